@@ -1,5 +1,5 @@
 # syntax=docker/dockerfile:1
-# The image holds the program and nothing else. From the root of the repository:
+# The image holds the program, and the CA certificates that backups to S3 need. From the root of the repository:
 #   docker build -f deploy/Dockerfile -t shoal .
 FROM --platform=$BUILDPLATFORM golang:1.26 AS build
 ARG TARGETOS TARGETARCH
@@ -13,6 +13,7 @@ RUN --mount=type=cache,target=/go/pkg/mod --mount=type=cache,target=/root/.cache
 
 FROM scratch
 COPY --from=build /image/usr /usr
+COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 COPY --from=build --chown=65532:65532 /image/data /data
 USER 65532:65532
 # Every setting has an environment variable: see docs/reference/configuration.md. The secret files are read if they exist.

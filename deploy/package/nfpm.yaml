@@ -18,8 +18,11 @@ contents:
   - {src: dist/build/_shoal, dst: /usr/share/zsh/site-functions/_shoal, packager: rpm}
   - {src: dist/build/shoal.fish, dst: /usr/share/fish/vendor_completions.d/shoal.fish}
   - {src: deploy/systemd/shoal.service, dst: /usr/lib/systemd/system/shoal.service}
+  - {src: deploy/systemd/shoal-backup.service, dst: /usr/lib/systemd/system/shoal-backup.service}
+  - {src: deploy/systemd/shoal-backup.timer, dst: /usr/lib/systemd/system/shoal-backup.timer}
   - {src: LICENSE, dst: /usr/share/doc/shoal/copyright}
   - {src: deploy/package/shoal.conf, dst: /etc/shoal/shoal.conf, type: config|noreplace, file_info: {mode: 0640}}
+  - {src: deploy/package/backup.env, dst: /etc/shoal/backup.env, type: config|noreplace, file_info: {mode: 0640}}
 scripts:
   postinstall: deploy/package/postinstall.sh
   preremove: deploy/package/preremove.sh

@@ -108,6 +108,8 @@ func TestBadValuesAreRefused(t *testing.T) {
 		"auth: {pasword: x}":                     "pasword",
 		"replicaCount: three":                    "replicaCount",
 		"image: {tag: 1.10}":                     "tag",
+		"backup: {enabled: true}":                "backup.destination or backup.existingClaim",
+		"backup: {destination: /tmp}":            "destination",
 		"tls: {cluster: maybe}":                  "cluster",
 		"auth: {password: 12345678901234567891}": "put it in quotes",
 	} {
@@ -126,6 +128,23 @@ func TestDefaults(t *testing.T) {
 	}
 	if !r.get("Service/shoal-headless").Spec.PublishNotReadyAddresses {
 		t.Error("peers cannot find a pod that is still syncing")
+	}
+}
+
+func TestBackupJob(t *testing.T) {
+	job := func(values string) string {
+		r := render(t, "", values)
+		return r.compact(&r.get("CronJob/shoal-backup").Spec.Job.Spec.Template)
+	}
+	contains(t, job(given+"tls: {enabled: true}\nbackup: {enabled: true, destination: s3://b/p, existingSecret: aws}"),
+		`["backup","s3://b/p","--at=shoal.db.svc:6379","--keep=7","--verify",`+
+			`"--requirepass-file=/run/secrets/shoal-password","--tls",`,
+		`"envFrom":[{"secretRef":{"name":"aws"}}]`, `"secretName":"shoal-crt"`,
+		`"app.kubernetes.io/name":"shoal-backup"`) // the Service must not send clients to this pod
+	contains(t, job("auth: {enabled: false}\nbackup: {enabled: true, existingClaim: disk, keep: 0, verify: false}"),
+		`["backup","/backups/shoal","--at=shoal.db.svc:6379"]`, `"claimName":"disk"`)
+	if render(t, "", given).objects["CronJob/shoal-backup"] != nil {
+		t.Error("backups are enabled by default")
 	}
 }
 

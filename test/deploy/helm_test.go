@@ -27,6 +27,7 @@ type object struct {
 		PodManagementPolicy      string `yaml:"podManagementPolicy"`
 		PublishNotReadyAddresses bool   `yaml:"publishNotReadyAddresses"`
 		Template                 yaml.Node
+		Job                      struct{ Spec struct{ Template yaml.Node } } `yaml:"jobTemplate"`
 		Groups                   []struct {
 			Rules []struct{ Alert, Expr string }
 		}
@@ -60,8 +61,13 @@ func (r release) secret(key string) string {
 // pod is the pod template as compact JSON. Kubernetes restarts the pods when it changes.
 func (r release) pod() string {
 	r.t.Helper()
+	return r.compact(&r.get("StatefulSet/shoal").Spec.Template)
+}
+
+func (r release) compact(node *yaml.Node) string {
+	r.t.Helper()
 	var tree map[string]any
-	if err := r.get("StatefulSet/shoal").Spec.Template.Decode(&tree); err != nil {
+	if err := node.Decode(&tree); err != nil {
 		r.t.Fatal(err)
 	}
 	text, err := json.Marshal(tree)

@@ -3,7 +3,7 @@
 #
 #   packages  made by deploy/package.sh; the deb installed into an empty Debian, started there as the service starts it, and removed; what the
 #             rpm holds
-#   unit      the systemd unit verified, and systemd told when the node is ready
+#   unit      the systemd units verified, and systemd told when the node is ready
 #   docker    Dockerfile and compose.yaml read as Docker reads them
 #   chart     rendered with several values and read as strictly as Kubernetes' types are written; and run: see pods.sh
 #
@@ -69,6 +69,9 @@ check_deb() {
 	inside runuser -u shoal -- shoal serve /etc/shoal/shoal.conf --port "$PORT" </dev/null >"$dir/deb.log" 2>&1 &
 	pids+=($!)
 	await 20 "the installed program serves" answers
+	inside install -d -o shoal -g shoal /var/lib/shoal-backups # systemd does this
+	inside runuser -u shoal -- shoal backup --at "127.0.0.1:$PORT" $(sed -n 's/^BACKUP_[A-Z]*=//p' "$root/etc/shoal/backup.env") \
+		>"$dir/backup.log" 2>&1 || die "a backup with the packaged settings fails"
 	redis-cli -p "$PORT" SHUTDOWN >/dev/null 2>&1 || true
 	wait "${pids[-1]}" || die "it ends with status $?: $(<"$dir/deb.log")"
 	inside dpkg --purge shoal >"$dir/dpkg.log" 2>&1 || die "dpkg --purge: $(<"$dir/dpkg.log")"
@@ -79,10 +82,21 @@ check_deb() {
 check_rpm() {
 	local list rpm=(dist/*.rpm) file
 	list=$(rpm -qpl "${rpm[0]}")
-	for file in /usr/bin/shoal /etc/shoal/shoal.conf /usr/lib/systemd/system/shoal.service /usr/share/man/man1/shoal.1.gz; do
+	for file in /usr/bin/shoal /etc/shoal/shoal.conf /usr/lib/systemd/system/shoal.service /usr/share/man/man1/shoal.1.gz \
+		/etc/shoal/backup.env /usr/lib/systemd/system/shoal-backup.{service,timer}; do
 		[[ $'\n'$list$'\n' == *$'\n'$file$'\n'* ]] || die "the rpm lacks $file: $list"
 	done
 	say "the rpm holds what it should (it was not installed)"
+}
+
+check_timer() {
+	local out unit=$dir/shoal-backup.service
+	sed "s#/usr/bin/shoal#$PWD/dist/build/shoal#" deploy/systemd/shoal-backup.service >"$unit"
+	cp deploy/systemd/shoal-backup.timer "$dir"
+	out=$(systemd-analyze verify --man=no "$unit" "$dir/shoal-backup.timer" 2>&1) || die "systemd-analyze: $out"
+	[[ -z $out ]] || die "systemd-analyze: $out"
+	out=$(systemd-analyze security --offline=true --threshold=30 "$unit" 2>&1) || die "the backup unit is too open: $out"
+	say "the backup timer and its unit are in order"
 }
 
 check_unit() {
@@ -118,6 +132,8 @@ check_chart() {
 		tls.enabled=true tls.existingSecret=mine tls.authClients=false tls.cluster=optional auth.enabled=false
 		commonConfiguration=maxmemory=1gb priorityClassName=x nodeSelector.a=b image.digest=sha256:0 image.pullSecrets[0].name=x image.pullSecrets[1]=y
 		auth.password=12345678 auth.clusterSecretAccept=next podLabels.a=1 podAnnotations.a=true extraEnvVars[0].name=A extraEnvVars[0].value=1
+		backup.enabled=true backup.destination=s3://bucket/a backup.existingSecret=aws backup.timeZone=UTC backup.extraArgs[0]=--users tls.enabled=true image.pullSecrets[0]=x
+		backup.enabled=true backup.existingClaim=mine backup.keep=0 backup.podLabels.a=1 backup.podAnnotations.a=true auth.enabled=false nodeSelector.a=b
 	E
 	say "the chart renders, and Kubernetes' types know each field"
 	bash test/deploy/pods.sh dist/build/shoal "$dir/check"
@@ -129,6 +145,7 @@ bash deploy/package.sh >/dev/null
 say "made $(cd dist && ls -- *.deb *.rpm | tr '\n' ' ')"
 check_rpm
 check_unit
+check_timer
 check_chart
 check_deb
 say "deploy/ is in order, $SECONDS s"

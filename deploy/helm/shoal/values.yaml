@@ -87,6 +87,31 @@ metrics:
     # Label matchers for this release's metrics, such as job="mine". Default: those that the ServiceMonitor produces.
     selector: ""
 
+# A CronJob that runs `shoal backup`. It needs either destination or existingClaim. See docs/backups.md.
+backup:
+  enabled: false
+  schedule: "0 3 * * *"
+  timeZone: "" # default: that of the Kubernetes controller manager
+  # s3://bucket/prefix
+  destination: ""
+  # A Secret whose keys become environment variables: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, and if needed
+  # AWS_REGION and AWS_ENDPOINT_URL.
+  existingSecret: ""
+  # A PersistentVolumeClaim for the backups. They go to its directory shoal.
+  existingClaim: ""
+  # How many backups to keep. 0: all.
+  keep: 7
+  # Read each backup back before it counts as complete.
+  verify: true
+  # More flags, such as --users, or --s3-role for the IAM role of the service account.
+  extraArgs: []
+  serviceAccountName: "" # default: that of the nodes
+  # A backup that runs longer is stopped, so that the next one can start.
+  activeDeadlineSeconds: 43200
+  resources: {}
+  podLabels: {}
+  podAnnotations: {}
+
 pdb:
   create: true
   # A key has three replicas, of which two must answer.

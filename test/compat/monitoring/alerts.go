@@ -80,6 +80,8 @@ var causes = map[string]struct {
 	"ShoalReplicasNotWhole": {"shoal_ring_replicas_whole", is(7)},
 	"ShoalHintsStay":        {"shoal_repair_hints_waiting", is(5)},
 	"ShoalComparedLate":     {"shoal_repair_compare_age_seconds", is(4 * 86400)},
+	"ShoalBackupOld":        {"shoal_last_backup_age_seconds", is(2 * 86400)},
+	"ShoalNoBackup":         {"process_start_time_seconds", is(float64(time.Now().Unix() - 3*86400))},
 	"ShoalPartitionsLost":   {"shoal_ring_partitions_lost", is(1)},
 	"ShoalSettingsDiffer":   {"shoal_settings_differ", is(1)},
 	"ShoalDiskFull":         {"shoal_disk_full", is(1)},

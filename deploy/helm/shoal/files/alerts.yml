@@ -63,6 +63,19 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has not completed an anti-entropy comparison for {{ $value | humanizeDuration }}"
+      - alert: ShoalBackupOld
+        expr: min by (job) (shoal_last_backup_age_seconds >= 0) > 30 * 3600
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The last good backup of {{ $labels.job }} began {{ $value | humanizeDuration }} ago"
+          description: "Read the log of the job that runs `shoal backup`. This limit suits daily backups."
+      - alert: ShoalNoBackup
+        expr: count by (job) (shoal_last_backup_age_seconds < 0 and time() - process_start_time_seconds > 2 * 86400)
+        labels: {severity: info}
+        annotations:
+          summary: "{{ $labels.job }} has run for two days without any backup"
+          description: "Schedule `shoal backup`, or remove this alert if the data needs none."
       - alert: ShoalSettingsDiffer
         expr: shoal_settings_differ > 0
         for: 15m # settings differ during every rollout that changes them

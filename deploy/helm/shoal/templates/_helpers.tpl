@@ -29,6 +29,17 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- default (printf "%s-crt" (include "shoal.fullname" .)) .Values.tls.existingSecret -}}
 {{- end -}}
 
+{{- define "shoal.serviceAccount" -}}
+{{- $v := .Values.serviceAccount -}}
+{{- default (ternary (include "shoal.fullname" .) "default" (not (empty $v.create))) $v.name -}}
+{{- end -}}
+
+{{- define "shoal.pullSecrets" -}}
+{{- range . }}
+- name: {{ if kindIs "map" . }}{{ quote .name }}{{ else }}{{ quote . }}{{ end }}
+{{- end }}
+{{- end -}}
+
 {{/* YAML reads an unquoted yes or no as a boolean. */}}
 {{- define "shoal.yesno" -}}
 {{- $v := toString . -}}

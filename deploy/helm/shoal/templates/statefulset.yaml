@@ -26,16 +26,13 @@ spec:
         {{- include "shoal.textMap" . | nindent 8 }}
         {{- end }}
     spec:
-      serviceAccountName: {{ if .Values.serviceAccount.create }}{{ default $name .Values.serviceAccount.name }}{{ else }}{{ default "default" .Values.serviceAccount.name }}{{ end }}
+      serviceAccountName: {{ include "shoal.serviceAccount" . }}
       automountServiceAccountToken: false
       enableServiceLinks: false # shoal would read the SHOAL_... variables as settings
       terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
       securityContext: {{- toYaml .Values.podSecurityContext | nindent 8 }}
       {{- with .Values.image.pullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ if kindIs "map" . }}{{ quote .name }}{{ else }}{{ quote . }}{{ end }}
-        {{- end }}
+      imagePullSecrets: {{- include "shoal.pullSecrets" . | trim | nindent 8 }}
       {{- end }}
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ . }}
