@@ -8,6 +8,8 @@ import (
 	"shoal/internal/admin"
 	"shoal/internal/discovery"
 	"shoal/internal/member"
+	"shoal/internal/snapshot"
+	"shoal/internal/snapshot/online"
 	"shoal/internal/wire"
 	"shoal/ring"
 	"shoal/test/golden"
@@ -51,6 +53,13 @@ func TestPeerRequestsAndMetaFilesKeepTheirJSON(t *testing.T) {
 		Step: admin.SettleSyncs, Epoch: 4, WaitMs: 500, Fence: admin.Fence{Name: "shard", Node: 7, Client: 3},
 	}})
 	pinJSON(t, corpus, "settle reply", reply{Node: 7, Settled: &member.Obstacle{Why: member.NotSynced, Peer: 8}})
+	pinJSON(t, corpus, "snapshot request", request{Snapshot: &online.Request{
+		Open: &online.Opening{Partition: 3, Partial: true}, Read: "9-1", Close: "9-2",
+	}})
+	pinJSON(t, corpus, "snapshot reply", reply{Snapshot: &online.Reply{
+		ID: "9-1", Header: &snapshot.Header{Partition: 3, Node: "n1", TakenAt: 1_700_000_000_000, Partial: true},
+		Data: []byte("entries"), End: true, Err: "failed",
+	}})
 	progress := wire.Progress{Boot: 9, Position: 100}
 	pinJSON(t, corpus, metaAddresses, addresses{7: at})
 	pinJSON(t, corpus, metaPeerProgress, map[ring.NodeID]wire.Progress{7: progress})

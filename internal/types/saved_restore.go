@@ -24,7 +24,7 @@ var heavyRestoreCommand = &Command{
 const errRestoreLevel = "ERR VRESTORE needs feature level 3: finish upgrading all nodes first"
 
 func heavyRestoreVariant(call [][]byte) *Command {
-	if len(call) < 3 || len(call[2]) == 0 {
+	if len(call) < 3 || len(call[2]) == 0 || call[2][0] != savedFormat {
 		return nil
 	}
 	row := call[2]

@@ -40,6 +40,21 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./test/sim", "TestSeeds",
 	},
 	{
+		"a snapshot is taken without syncing from the other owners", "antientropy/sync_catchup.go",
+		"m.Complete(p, o) > since", "m.Complete(p, o) > 0",
+		"./test/cluster", "TestASnapshotHasEveryAcknowledgedWrite",
+	},
+	{
+		"a snapshot may hold rows that are ahead of its clock", "internal/snapshot/online/owner.go",
+		"r.Clock().Meets(&gaps)", "false",
+		"./internal/snapshot/online", "TestASnapshotWithAGapFailsOnlyIfTheGapCanBeFilled",
+	},
+	{
+		"a snapshot shows rows on disk that were deleted in memory", "engine/snapshot.go",
+		"!x.memory.Has(pair.Name)", "true",
+		"./engine", "TestASnapshotShowsNoLaterWrite",
+	},
+	{
 		"a new consumer group skips concurrent entries", "internal/types/stream_group.go",
 		"to.compare(m.id) < 0 || to.compare(g.s.last) > 0", "true",
 		"./test/sim", "TestAGroupGetsEntriesConcurrentWithItsCreation",

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 
+	"shoal/internal/causal"
 	"shoal/internal/types"
 )
 
@@ -120,6 +121,10 @@ func (a *arguments) byName(name string) (word string, ok bool) {
 		return "0", true
 	case "serialized-value":
 		return string(a.dump), true
+	case "saved-row":
+		v := causal.Version{Kind: causal.KindString, Payload: []byte(a.number(1, 9))}
+		row, _ := types.SaveRow(nil, causal.Row{Versions: []causal.Version{v}}, 0) // fails only for unknown kinds
+		return string(row), true
 	case "group", "groupname":
 		return consumerGroup, true
 	case "radius", "width", "height":
