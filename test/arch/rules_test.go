@@ -28,7 +28,7 @@ var floors = [][]string{
 		"internal/migrate/apply", "internal/backup"},
 	{"engine/rows", "engine/rowfiles", "engine/format1", "internal/transport/tcp", "coord", "antientropy",
 		"internal/migrate/load"},
-	{"engine", "handoff", "internal/migrate/verify"},
+	{"engine", "handoff", "internal/migrate/verify", "internal/migrate/scan"},
 	{"internal/member", "internal/stats", "internal/catalog"},
 	{"internal/discovery", "internal/admin"},
 	{"internal/node"},
