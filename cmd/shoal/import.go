@@ -17,6 +17,7 @@ type importFlags struct {
 	client  *nodeClient
 	options load.Options
 	check   bool
+	live    liveFlags
 }
 
 func importCommand() *cobra.Command {
@@ -24,12 +25,15 @@ func importCommand() *cobra.Command {
 		Use:   "import SOURCE",
 		Short: "Import the data of Redis or Valkey",
 		Long: "Import the data of Redis or Valkey into a running cluster. SOURCE is a dump.rdb, an appendonly.aof, " +
-			"an appendonlydir, or the data directory that holds them.\n\n" +
+			"an appendonlydir, the data directory that holds them, or the URL of a running server.\n\n" +
 			"The files are read twice. Nothing is written if they are corrupt, or if they hold something that " +
-			"cannot be imported and that --skip does not name.",
+			"cannot be imported and that --skip does not name.\n\n" +
+			"A running server, redis://user:password@host:port or rediss:// for TLS, is followed until --finish or " +
+			"--abort. For a Redis Cluster, name any of its nodes. After an interruption, repeat the command.",
 		Example: "  shoal import dump.rdb --check\n  shoal import /var/lib/redis --at 10.0.0.1:6379\n" +
-			"  shoal import appendonlydir --db 0=1 --skip modules",
-	}, 1, 1, "import needs one source, such as dump.rdb")
+			"  shoal import appendonlydir --db 0=1 --skip modules\n" +
+			"  shoal import redis://10.0.0.9:6379 --at 10.0.0.1:6379\n  shoal import --finish --freeze",
+	}, 0, 1, "import takes one source, such as dump.rdb")
 	i := &importFlags{client: addClientFlags(c)}
 	f := c.Flags()
 	f.Var(&i.options.Databases, "db", "import a database under another number, for example 0=1; may be repeated")
@@ -38,7 +42,8 @@ func importCommand() *cobra.Command {
 	f.BoolVar(&i.options.Replace, "replace", false, "import into databases that already have keys, and overwrite "+
 		"the keys and function libraries of the same name")
 	f.BoolVar(&i.check, "check", false, "only report what would be imported; this needs no cluster")
-	c.RunE = func(c *cobra.Command, args []string) error { return i.importFiles(c, args[0]) }
+	i.live.add(f)
+	c.RunE = func(c *cobra.Command, args []string) error { return runImport(c, i, args) }
 	return c
 }
 

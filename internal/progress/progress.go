@@ -94,6 +94,15 @@ func (m *Meter) change(apply func()) {
 	}
 }
 
+// Clear erases the bar until its next update, so that the caller can print a line.
+func (m *Meter) Clear() {
+	if m != nil && m.bar != nil {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		_ = m.bar.Clear() // as in change
+	}
+}
+
 // Close removes the bar, so that the caller can print its result.
 func (m *Meter) Close() {
 	if m != nil && m.bar != nil {

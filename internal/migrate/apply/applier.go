@@ -9,6 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"shoal/internal/migrate/rewrite"
+	"shoal/internal/types"
 )
 
 // ErrDiverged is part of the error after which the target differs from the source, whatever is applied next.
@@ -242,6 +243,9 @@ func (a *Applier) checkpoint() error {
 func (a *Applier) global(ctx context.Context, args [][]byte) error {
 	return a.config.Target.Retry(ctx, func() error {
 		_, err := a.do(ctx, 0, args)
+		if refusal := new(rewrite.Refusal); errors.As(err, &refusal) && types.Is(args[0], "function") {
+			refusal.Class = rewrite.Functions
+		}
 		return err
 	})
 }

@@ -25,6 +25,8 @@ const (
 	// markLength is the length of the random text that ends a snapshot of unknown size.
 	markLength = 40
 	bufferSize = 256 << 10
+	// tooManyClients is in the one ERR reply that is temporary.
+	tooManyClients = "max number of clients"
 )
 
 // Errors that another attempt does not cure.
@@ -88,6 +90,8 @@ func (c *Conn) introduce(o remote.Options) error {
 		}
 		if reply, err := c.ask(auth...); err != nil {
 			return err
+		} else if strings.Contains(reply, tooManyClients) {
+			return refusal(reply)
 		} else if reply != "+OK" {
 			return ErrCredentials // the reply of a server without AUTH repeats the arguments
 		}
@@ -111,7 +115,9 @@ func refusal(reply string) error {
 	case "-NOAUTH":
 		return ErrCredentials
 	case "-NOPERM", "-ERR":
-		return fmt.Errorf("%w (%s)", ErrForbidden, text)
+		if !strings.Contains(reply, tooManyClients) {
+			return fmt.Errorf("%w (%s)", ErrForbidden, text)
+		}
 	}
 	return fmt.Errorf("the source answers %q", text)
 }

@@ -45,7 +45,8 @@ func TestSync(t *testing.T) {
 func TestSnapshot(t *testing.T) {
 	mark := strings.Repeat("m", markLength)
 	data := strings.Repeat("data", 30) + mark[1:] + "."
-	for _, sent := range []string{fmt.Sprintf("\n\n$%d\r\n%s", len(data), data), "\n$EOF:" + mark + "\r\n" + data + mark} {
+	sized := fmt.Sprintf("\n\n$%d\r\n%s", len(data), data)
+	for _, sent := range []string{sized, "\n$EOF:" + mark + "\r\n" + data + mark} {
 		var got bytes.Buffer
 		if err := answering(t, sent).Snapshot(&got); err != nil || got.String() != data {
 			t.Errorf("%q: got %q, %v", sent, &got, err)

@@ -116,7 +116,7 @@ func (t *Translator) skip(args [][]byte, class Class, reason string) (Action, er
 }
 
 func (t *Translator) skipDatabase(args [][]byte, db int) (Action, error) {
-	return t.skip(args, ExtraDatabases, fmt.Sprintf("shoal has no database %d: map it with --db %[1]d=N", db))
+	return t.skip(args, ExtraDatabases, fmt.Sprintf("database %d has no target: map it with --db %[1]d=N", db))
 }
 
 // classOf returns the class of a command that shoal is known to lack.

@@ -15,6 +15,8 @@ import (
 	"sync"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"shoal/engine/files"
 )
 
 const (
@@ -133,16 +135,7 @@ func (s *Spool) addSegment() error {
 	s.mu.Lock()
 	s.segments = append(s.segments, s.end)
 	s.mu.Unlock()
-	return SyncDir(s.dir)
-}
-
-// SyncDir makes the creation and renaming of a directory's files durable.
-func SyncDir(dir string) error {
-	d, err := vfs.Default.OpenDir(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
+	return files.SyncDir(vfs.Default, s.dir)
 }
 
 // End returns the offset after the last appended byte.

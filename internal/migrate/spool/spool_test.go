@@ -72,7 +72,8 @@ func TestATornTailIsCutOff(t *testing.T) {
 	for size := range len(stored) + 1 {
 		for _, garbage := range []string{"", strings.Repeat("\x00", 20)} {
 			dir := t.TempDir()
-			must(t, os.WriteFile(filepath.Join(dir, "00000000000000000007.spool"), []byte(stored[:size]+garbage), 0o600))
+			segment := filepath.Join(dir, "00000000000000000007.spool")
+			must(t, os.WriteFile(segment, []byte(stored[:size]+garbage), 0o600))
 			want := ""
 			if size == len(stored) {
 				want = "abcd"

@@ -1,0 +1,73 @@
+package follow
+
+import (
+	"context"
+	"errors"
+	"fmt"
+)
+
+// A primary refuses writes, and still serves reads, while it has fewer replicas than this setting asks for.
+const (
+	freezeSetting = "min-replicas-to-write"
+	freezeValue   = "99"
+)
+
+// frozen reports whether all primaries refuse writes, and the followed servers have all that they accepted.
+func (s *source) frozen(ctx context.Context) (bool, error) {
+	for _, shard := range s.list() {
+		addr, followed, err := s.primary(ctx, shard.Addr)
+		if err != nil {
+			return false, err
+		}
+		setting, err := s.client(addr).ConfigGet(ctx, freezeSetting).Result()
+		if err != nil {
+			return false, fmt.Errorf("CONFIG GET on %s: %w", addr, err)
+		}
+		primary, err := s.info(ctx, addr, "replication")
+		_, enforced := primary["min_slaves_good_slaves"]
+		if err != nil || !enforced || info(setting).number(freezeSetting) <= primary.number("connected_slaves") {
+			return false, err
+		}
+		for addr != shard.Addr && followed.number("master_repl_offset") < primary.number("master_repl_offset") {
+			if followed["master_link_status"] != "up" {
+				return false, nil
+			}
+			if followed, err = s.info(ctx, shard.Addr, "replication"); err != nil || !sleep(ctx, pollInterval) {
+				return false, err
+			}
+		}
+	}
+	return true, nil
+}
+
+// freeze makes all primaries refuse writes. Also after an error, thaw undoes what it did.
+func (s *source) freeze(ctx context.Context) (thaw func() error, _ error) {
+	before := map[string]string{}
+	thaw = func() (err error) {
+		for addr, value := range before {
+			if e := s.client(addr).ConfigSet(context.WithoutCancel(ctx), freezeSetting, value).Err(); e != nil {
+				err = errors.Join(err, fmt.Errorf("%s may still refuse writes: run CONFIG SET %s %s there (%w)",
+					addr, freezeSetting, value, e))
+			}
+		}
+		return err
+	}
+	for _, shard := range s.list() {
+		addr, _, err := s.primary(ctx, shard.Addr)
+		if err != nil {
+			return thaw, err
+		}
+		setting, err := s.client(addr).ConfigGet(ctx, "min-replicas-*").Result()
+		if err == nil && setting["min-replicas-max-lag"] == "0" {
+			err = errors.New("min-replicas-max-lag is 0, which turns " + freezeSetting + " off")
+		}
+		if err == nil {
+			before[addr] = setting[freezeSetting]
+			err = s.client(addr).ConfigSet(ctx, freezeSetting, freezeValue).Err()
+		}
+		if err != nil {
+			return thaw, fmt.Errorf("cannot freeze %s: %w", addr, err)
+		}
+	}
+	return thaw, nil
+}
