@@ -14,7 +14,7 @@ import (
 )
 
 // dumps reads what Redis has written, by name.
-func dumps(t *testing.T, file string) map[string][]byte {
+func dumps(t testing.TB, file string) map[string][]byte {
 	t.Helper()
 	f, err := os.Open("testdata/" + file)
 	if err != nil {
@@ -58,7 +58,11 @@ func showStream(s *Stream) string {
 	for _, g := range s.Groups {
 		text += fmt.Sprintf("; %s at %v read %d", g.Name, g.Last, g.Read)
 		for _, p := range g.Pending {
-			text += fmt.Sprintf(", %v by %s %d times", p.ID, g.Consumers[p.Consumer].Name, p.Times)
+			owner := []byte("nobody")
+			if p.Consumer != Released {
+				owner = g.Consumers[p.Consumer].Name
+			}
+			text += fmt.Sprintf(", %v by %s %d times", p.ID, owner, p.Times)
 		}
 	}
 	return text
@@ -98,9 +102,6 @@ func TestWhatRedisHasWritten(t *testing.T) {
 			// tables of Redis have no order
 			if got := show(v); got != want[name] && (len(want[name]) > 2 || !strings.HasPrefix(got, want[name])) {
 				t.Errorf("%s: %s instead of %s", name, got, want[name])
-			}
-			if v.Stream != nil {
-				v.Stream.Counts = true // from now on
 			}
 			again, err := Decode(v.Append([]byte("before"))[6:])
 			if err != nil || !reflect.DeepEqual(again, v) {

@@ -1,0 +1,113 @@
+package load
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestDatabases(t *testing.T) {
+	var d Databases
+	if err := d.Set("0=1,20=0"); err != nil {
+		t.Fatal(err)
+	}
+	if got := fmt.Sprint(d.Target(0), d.Target(1), d.Target(2), d.Target(20), d.Target(21)); got != "1 16 2 0 21" {
+		t.Errorf("targets: %s", got)
+	}
+	for _, text := range []string{"3", "a=1", "-1=2", "3=16", "0=2", "3=1"} {
+		if d.Set(text) == nil {
+			t.Errorf("%s is accepted", text)
+		}
+	}
+}
+
+// snapshotOf returns an RDB file without a checksum.
+func snapshotOf(content string) string { return "REDIS0004" + content + "\xff" }
+
+func writeFiles(t *testing.T, files map[string]string) (dir string) {
+	dir = t.TempDir()
+	for name, content := range files {
+		path := filepath.Join(dir, name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if at := time.Unix(2000, 0); os.Chtimes(path, at, at) != nil {
+			t.Fatal("cannot set the time of", path)
+		}
+	}
+	return dir
+}
+
+const twoFiles = "file base.rdb seq 1 type b\nfile 1.aof seq 1 type i\n"
+
+func TestLocate(t *testing.T) {
+	earlier, later := snapshotOf("\xfa\x05ctime\x041999"), snapshotOf("\xfa\x05ctime\x042001")
+	for want, files := range map[string]map[string]string{
+		"[/dump.rdb]":                      {"dump.rdb": "", "temp-7.rdb": "", "redis.log": ""},
+		"[/appendonly.aof]":                {"appendonly.aof": "", "dump.rdb": earlier},
+		"[/base.rdb /1.aof]":               {"m.manifest": twoFiles, "base.rdb": "", "1.aof": ""},
+		"[/d/base.rdb /d/1.aof]":           {"d/m.manifest": twoFiles, "d/1.aof": "", "dump.rdb": earlier},
+		"[/later.rdb]":                     {"d/m.manifest": twoFiles, "d/1.aof": "", "later.rdb": later},
+		"sets: name one of /a.rdb, /b.rdb": {"a.rdb": "", "b.rdb": ""},
+		"holds no .rdb file":               {"notes": ""},
+	} {
+		dir := writeFiles(t, files)
+		if got := strings.ReplaceAll(fmt.Sprint(locate(dir)), dir, ""); !strings.Contains(got, want) {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestCheck(t *testing.T) {
+	const set, swap = "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n", "*3\r\n$6\r\nSWAPDB\r\n$1\r\n0\r\n$1\r\n1\r\n"
+	const expired = "\xfd\x01\x00\x00\x00\x00\x01e\x01v"
+	for _, c := range []struct {
+		files   map[string]string
+		options Options
+		want    string
+	}{
+		{map[string]string{"a.rdb": snapshotOf(expired + "\x02\x05empty\x00")}, Options{}, "0 keys\n  already expired: 1"},
+		{map[string]string{"a.rdb": snapshotOf("") + "mark"}, Options{}, "4 bytes after the checksum are ignored"},
+		{map[string]string{"a.rdb": ""}, Options{}, "a.rdb: at offset 0: the file is truncated"},
+		{map[string]string{"a.aof": snapshotOf("\xfa\x08aof-base\x011"+expired) + set}, Options{}, "1 key, 1 command"},
+		{map[string]string{"a.aof": set + set[:9]}, Options{}, "its last 9 bytes, from offset 27, are left out"},
+		{map[string]string{"a.aof": swap}, Options{}, "cannot apply SWAPDB"},
+		{
+			map[string]string{"m.manifest": twoFiles, "base.rdb": snapshotOf("") + set[:9], "1.aof": set}, Options{},
+			"base.rdb: at offset 10: the file is truncated, although another follows it",
+		},
+		{
+			map[string]string{"a.rdb": snapshotOf("\x00\x01k\x03abc")}, Options{Limits: Limits{Argument: 2}},
+			`key "k" in database 0: it has a value of 3 B, and proto-max-bulk-len is 2 B`,
+		},
+		{
+			map[string]string{"a.rdb": snapshotOf("\x01\x01k\x02\x01a\x01b")},
+			Options{Limits: Limits{Key: 1}, Skip: Classes{Oversized}}, "0 keys\n  skipped oversized: 1",
+		},
+		{
+			map[string]string{"a.rdb": snapshotOf("\xfe\x11" + strings.Repeat("\x00\x01k\x01v", 12))}, Options{},
+			"--db 17=N\n  and 2 more like these\nTo import without that, add --skip extra-databases",
+		},
+	} {
+		files, err := Open(writeFiles(t, c.files))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got strings.Builder
+		report, err := files.Check(t.Context(), c.options)
+		if files.Close(); err == nil {
+			fmt.Fprintln(&got, report.Summary())
+			report.WriteDetails(&got)
+			err = report.Err()
+		}
+		if fmt.Fprint(&got, err); !strings.Contains(got.String(), c.want) {
+			t.Errorf("got %s\nwant %s", &got, c.want)
+		}
+	}
+}
