@@ -52,7 +52,7 @@ func describe(b []byte) (lines []string, err error) {
 const (
 	vectorSet    = "\x81\xbd\xe7\x2d\xa2\xbb\x1e\xb4\x00"                        // the ID of a module type
 	moduleFields = "\x01\x05\x02\x07\x03abcd\x04abcdefgh\x05\x02ab\x00"          // one of each type
-	zipmap       = "\x15\x02\x01a\x01\x02bXX\x01c\xfe\x02\x00\x00\x00\x00de\xff" // with unused bytes and a long length
+	zipmap       = "\x13\x02\x01a\x01\x02bXX\x01c\xfe\x02\x00\x00\x00\x00de\xff" // with unused bytes and a long length
 )
 
 // everyOpcode has every opcode, and the types of which testdata has no dumps.
