@@ -11,14 +11,17 @@ import (
 	"strings"
 )
 
-// comparison is a suite that measures three shoal nodes beside Valkey with two asynchronous replicas, which also keeps
-// three copies. Its result is one table.
+// comparison is a suite whose result is one table. Most measure three shoal nodes beside Valkey with two asynchronous
+// replicas, which also keeps three copies.
 type comparison struct {
 	name    string
 	measure func(context.Context, *bench) (findings, error)
+	valkey  bool // it needs Valkey
 }
 
-var comparisons = []comparison{{"valkey", measureCommands}, {"cliffs", measureCliffs}}
+var comparisons = []comparison{
+	{"valkey", measureCommands, true}, {"cliffs", measureCliffs, true}, {"import", measureLoading, false},
+}
 
 var (
 	threeNodes = system{"shoal", 3, "everysec", startShoal, nil}
@@ -37,9 +40,12 @@ func (c comparison) publish(ctx context.Context, b *bench, stdout io.Writer, out
 	if err != nil {
 		return err
 	}
-	m := b.machine
-	text := fmt.Sprintf("\n%s\nRounds: %d.\nMeasured on %s, commit %s: %d processors (%s), Valkey %s.\n\n",
-		f.table.markdown(), b.rounds, m.Date, m.Commit, m.Processors, m.CPU, serverVersion(ctx, b.launcher.valkey))
+	m, peer := b.machine, ""
+	if c.valkey {
+		peer = ", Valkey " + serverVersion(ctx, b.launcher.valkey)
+	}
+	text := fmt.Sprintf("\n%s\nRounds: %d.\nMeasured on %s, commit %s: %d processors (%s)%s.\n\n",
+		f.table.markdown(), b.rounds, m.Date, m.Commit, m.Processors, m.CPU, peer)
 	if _, err := io.WriteString(stdout, text); err != nil {
 		return err
 	}

@@ -15,7 +15,7 @@ import (
 func TestAComparisonReplacesOnlyItsTableAndSavesItsChart(t *testing.T) {
 	const before, after = "intro\n<!-- begin cliffs -->\n", "<!-- end cliffs -->\nrest\n"
 	path, read := writePage(t, before+"stale\n"+after)
-	c := comparison{"cliffs", func(context.Context, *bench) (findings, error) {
+	c := comparison{name: "cliffs", measure: func(context.Context, *bench) (findings, error) {
 		return findings{table{{"Operation"}, {"SETBIT"}}, []byte("<svg/>")}, nil
 	}}
 	var printed bytes.Buffer

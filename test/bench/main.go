@@ -152,7 +152,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (err erro
 	if err != nil {
 		return errors.New("redis-server is missing: install it (Debian: apt-get install redis-server), ratios need it")
 	}
-	if _, err := exec.LookPath(o.valkey); err != nil && len(o.comparisons) > 0 {
+	needsValkey := slices.ContainsFunc(o.comparisons, func(c comparison) bool { return c.valkey })
+	if _, err := exec.LookPath(o.valkey); err != nil && needsValkey {
 		return errors.New("valkey-server is missing: install Valkey 9, or name the program with -valkey")
 	}
 	dir, err := os.MkdirTemp("", "shoal-bench-")
