@@ -42,3 +42,25 @@ redis_programs() {
 	bounded apt-get update || fail "apt-get update"
 	bounded apt-get install -y --no-install-recommends "${missing[@]}" || fail "cannot install ${missing[*]}"
 }
+
+tools=${TMPDIR:-/tmp}/shoal-ci-tools
+
+# conda_program installs a pinned package of conda-forge into a directory, unless the program is there already.
+conda_program() {
+	local dir=$1 program=$2 version=$3
+	[[ -x $dir/bin/$program ]] && return
+	command -v micromamba >/dev/null || fail "there is no micromamba to install $program $version"
+	bounded micromamba create -y -q -p "$dir" -c conda-forge "$program=$version"
+}
+
+# test/migration finds its servers through these variables, and Redis 7.0 on PATH.
+export TEST_REDIS_74=$tools-redis-7.4.7/bin/redis-server TEST_REDIS_88=$tools-redis-8.8.0/bin/redis-server
+export TEST_VALKEY=$tools-valkey-9.1.0/bin/valkey-server TEST_RCLONE=$tools-rclone-1.73.3/bin/rclone
+
+# pinned_programs installs the newer servers, whose replies and file formats depend on their versions, and an S3 server.
+pinned_programs() {
+	conda_program "$tools-redis-7.4.7" redis-server 7.4.7
+	conda_program "$tools-redis-8.8.0" redis-server 8.8.0
+	conda_program "$tools-valkey-9.1.0" valkey-server 9.1.0
+	conda_program "$tools-rclone-1.73.3" rclone 1.73.3
+}
