@@ -12,6 +12,7 @@ type unsupportedCommand struct {
 
 const (
 	noReplication = "shoal does not use Redis replication: nodes that join the cluster replicate automatically."
+	useImport     = noReplication + " To copy the data of a Redis server, run shoal import."
 	noSlotControl = "The ring assigns slots to nodes: use RING WEIGHT, RING LEAVE or CLUSTER MEET to change it."
 	noReplicaRole = "Nodes have no primary or replica role: CLUSTER SLOTS lists the owners of each slot."
 	noRingEditing = "Nodes agree on the ring and save it automatically: RING STATUS shows it."
@@ -44,9 +45,9 @@ var unsupportedCommands = []unsupportedCommand{
 	{"module|loadex", aclAdmin, noModules},
 	{"module|unload", aclAdmin, noModules},
 	{"psync", aclAdmin, noReplication},
-	{"replicaof", aclAdmin, noReplication},
+	{"replicaof", aclAdmin, useImport},
 	{"restore-asking", aclKeyspaceWrite, "Slots move between nodes automatically: use RESTORE to import a key."},
-	{"slaveof", aclAdmin, noReplication},
+	{"slaveof", aclAdmin, useImport},
 	{"swapdb", []string{"keyspace", "write", "fast", "dangerous"},
 		"Databases are stored on different nodes: MOVE the keys, or let clients SELECT the other database."},
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+	"github.com/redis/go-redis/v9/logging"
 	"github.com/spf13/cobra"
 
 	"shoal/internal/migrate/load"
@@ -49,6 +51,7 @@ func importCommand() *cobra.Command {
 
 // connect completes the options with the cluster's address, credentials and limits.
 func (i *importFlags) connect(c *cobra.Command) (err error) {
+	redis.SetLogger(&logging.VoidLogger{}) // the importer reports failed connections itself
 	if i.options.Target, err = i.client.connect(c.Context()); err != nil {
 		return err
 	}

@@ -31,9 +31,8 @@ func (s *settings) warnOfRedisData(dataDir string) {
 	for _, dir := range dirs {
 		names := redisData(dir, s.Lookup("dbfilename").Value.String(), s.Lookup("appenddirname").Value.String())
 		if len(names) > 0 {
-			s.Log.Warn("the directory holds Redis's data files, which shoal neither reads nor changes",
-				"in", dir, "files", names,
-				"dir", dataDir)
+			s.Log.Warn("the directory holds Redis's data files, which a node does not load: run shoal import for that",
+				"in", dir, "files", names, "dir", dataDir)
 		}
 	}
 }

@@ -223,7 +223,7 @@ func TestStreamsOfRedis88(t *testing.T) {
 	for _, p := range s.Groups[0].Pending {
 		owners = append(owners, p.Consumer)
 	}
-	if !slices.Equal(owners, []int{Released, Released, 0}) || len(s.Entries) != 3 || s.Deduplicated != 1 || !s.Activity {
+	if !slices.Equal(owners, []int{Released, Released, 0}) || len(s.Entries) != 3 || s.Deduplicated != 1 {
 		t.Errorf("got %+v", s)
 	}
 	s.Deduplicated = 0

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/redis/go-redis/v9"
+
+	"shoal/internal/rdb"
 )
 
 // TestImportFiles shares one cluster between its cases, each of which finds it empty.
@@ -26,6 +28,7 @@ func TestImportFiles(t *testing.T) {
 		run(p.name, func(t *testing.T, c *cluster) { importEveryEncoding(t, c, p) })
 	}
 	run("single append-only file", importSingleFile)
+	run("renewed TTLs", importRenewed)
 	run("refusals", importRefusals)
 	run("corrupt", importCorrupt)
 	run("replace", importReplace)
@@ -45,6 +48,11 @@ func importFile(t *testing.T, c *cluster, status int, args string, parts ...stri
 	}
 }
 
+// startLogging starts a server that appends each write before it replies. A slow fsync would postpone that.
+func startLogging(t *testing.T, p program, args ...string) *instance {
+	return startRedis(t, p, append([]string{"--appendonly", "yes", "--appendfsync", "no"}, args...)...)
+}
+
 func saved(s *instance) string {
 	s.do(0, "SAVE")
 	return filepath.Join(s.dir, "dump.rdb")
@@ -60,7 +68,7 @@ func rewriteLog(s *instance) {
 	})
 }
 
-// laterWrites follow the base of an append-only directory. The session's first TTL has passed when it is imported.
+// laterWrites follow the base of an append-only directory.
 const laterWrites = `
 	INCRBY small-number 10
 	RPUSH large-list last
@@ -75,7 +83,7 @@ const laterWrites = `
 	DEL compressed`
 
 func importEveryEncoding(t *testing.T, c *cluster, p program) {
-	source := startRedis(t, p, "--appendonly", "yes", "--aof-timestamp-enabled", "yes")
+	source := startLogging(t, p, "--aof-timestamp-enabled", "yes")
 	writeEveryEncoding(source, p)
 	same := func(times bool) {
 		t.Helper()
@@ -104,7 +112,7 @@ func importEveryEncoding(t *testing.T, c *cluster, p program) {
 // importSingleFile imports the files of Redis before 7.0, which are a base and an incremental file in one.
 func importSingleFile(t *testing.T, c *cluster) {
 	for db, preamble := range []string{"yes", "no"} {
-		source := startRedis(t, redis70, "--appendonly", "yes", "--aof-use-rdb-preamble", preamble)
+		source := startLogging(t, redis70, "--aof-use-rdb-preamble", preamble)
 		runLines(source, 0, "SET junk 1\nRPUSH list a b\nSET n 5\nPEXPIREAT n "+fmt.Sprint(farFuture))
 		rewriteLog(source)
 		runLines(source, 0, "INCR n\nRPUSH list c")
@@ -119,6 +127,30 @@ func importSingleFile(t *testing.T, c *cluster) {
 		must(t, os.WriteFile(filepath.Join(dir, "appendonly.aof"), append(content, torn...), 0o600))
 		importFile(t, c, 0, fmt.Sprintf("%s --db 0=%d", dir, db), fmt.Sprintf("its last %d bytes", len(torn)))
 		requireSameContent(t, source, 0, c, db, false)
+	}
+}
+
+// importRenewed imports a base whose TTLs passed long ago, and the commands that removed some of them in time.
+func importRenewed(t *testing.T, c *cluster) {
+	v := []byte("v")
+	text := rdb.Value{Kind: rdb.String, Items: [][]byte{v}}
+	hash := rdb.Value{Kind: rdb.Hash, Items: [][]byte{v, v}, Deadlines: []int64{1000}}
+	w, base := rdb.BeginFile(nil, rdb.ForRedis, "test")
+	base = w.AppendKey(base, 0, []byte("renewed"), 1000, text)
+	base = w.AppendKey(base, 0, []byte("expired"), 1000, text)
+	base = w.AppendKey(base, 0, []byte("h"), 0, hash)
+	dir := t.TempDir()
+	for name, content := range map[string]string{
+		"base.rdb": string(w.End(base)),
+		"incr.aof": "*2\r\n$7\r\nPERSIST\r\n$7\r\nrenewed\r\n" +
+			"*5\r\n$8\r\nHPERSIST\r\n$1\r\nh\r\n$6\r\nFIELDS\r\n$1\r\n1\r\n$1\r\nv\r\n",
+		"aof.manifest": "file base.rdb seq 1 type b\nfile incr.aof seq 1 type i\n",
+	} {
+		must(t, os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600))
+	}
+	importFile(t, c, 0, dir)
+	if got := fmt.Sprint(c.do(0, "MGET", "renewed", "expired"), c.do(0, "HGETALL", "h")); got != "[v <nil>] [v v]" {
+		t.Errorf("got %s", got)
 	}
 }
 
@@ -174,7 +206,7 @@ func importCorrupt(t *testing.T, c *cluster) {
 }
 
 func importReplace(t *testing.T, c *cluster) {
-	source := startRedis(t, redis70, "--appendonly", "yes")
+	source := startLogging(t, redis70)
 	runLines(source, 0, "RPUSH list a\nINCR n")
 	runLines(c.instance, 0, "RPUSH list old\nSET other kept")
 	log := filepath.Join(source.dir, "appendonlydir")

@@ -12,17 +12,21 @@ import (
 // command holds the arguments of a command for go-redis.
 type command []any
 
-// wholeKey returns the command that overwrites a key with a value of one piece. It does not point into the file's
-// buffers, which a waiting batch would otherwise keep in memory.
+// wholeKey returns the command that overwrites a key with a value of one piece. Small parts are copied, because each
+// would keep a whole buffer of the file in memory while its batch waits.
 func wholeKey(k *key) command {
 	name := bytes.Clone(k.Name)
-	switch {
-	case k.Kind != rdb.String:
+	if k.Kind != rdb.String {
 		return command{"RESTORE", name, k.Expiry, k.last.Append(nil), "REPLACE", "ABSTTL"}
-	case k.Expiry != 0:
-		return command{"SET", name, string(k.last.Items[0]), "PXAT", k.Expiry}
 	}
-	return command{"SET", name, string(k.last.Items[0])}
+	value := k.last.Items[0]
+	if len(value) < rdb.PieceBytes {
+		value = bytes.Clone(value)
+	}
+	if k.Expiry != 0 {
+		return command{"SET", name, value, "PXAT", k.Expiry}
+	}
+	return command{"SET", name, value}
 }
 
 // beforePieces returns the commands that prepare a key for its pieces.

@@ -3,7 +3,6 @@ package load
 import (
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"path/filepath"
 
@@ -93,12 +92,7 @@ func (f *Files) Check(ctx context.Context, o Options) (report *Report, err error
 	return report, f.checkCommands(ctx, o, report)
 }
 
-func (p *part) located(err error) error {
-	if errors.Is(err, context.Canceled) {
-		return err
-	}
-	return fmt.Errorf("%s: %w", p.file.Name(), err)
-}
+func (p *part) located(err error) error { return fmt.Errorf("%s: %w", p.file.Name(), err) }
 
 // Import imports the files, for which Check has returned the given report. It writes nothing if that report has
 // refusals, or if the cluster has data that o.Replace does not cover.

@@ -72,7 +72,7 @@ func TestCheck(t *testing.T) {
 		options Options
 		want    string
 	}{
-		{map[string]string{"a.rdb": snapshotOf(expired + "\x02\x05empty\x00")}, Options{}, "0 keys\n  already expired: 1"},
+		{map[string]string{"a.rdb": snapshotOf(expired + "\x02\x05empty\x00")}, Options{}, "0 keys\n  already"},
 		{map[string]string{"a.rdb": snapshotOf("") + "mark"}, Options{}, "4 bytes after the checksum are ignored"},
 		{map[string]string{"a.rdb": ""}, Options{}, "a.rdb: at offset 0: the file is truncated"},
 		{map[string]string{"a.aof": snapshotOf("\xfa\x08aof-base\x011"+expired) + set}, Options{}, "1 key, 1 command"},

@@ -27,8 +27,8 @@ func (f *Files) eachCommand(ctx context.Context, o Options, fn func(args [][]byt
 			}
 		}
 		err := aof.Each(p.in, p.from, p.to, func(args [][]byte, end int64) error {
-			if err := ctx.Err(); err != nil {
-				return err
+			if ctx.Err() != nil {
+				return context.Cause(ctx)
 			}
 			o.progress(before + end)
 			return fn(args, before+end)

@@ -55,8 +55,8 @@ func (s *snapshot) read(ctx context.Context, in *io.SectionReader) error {
 }
 
 func (s *snapshot) record(ctx context.Context, file *rdb.File, r rdb.Record) error {
-	if err := ctx.Err(); err != nil {
-		return err
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
 	}
 	switch r.Type {
 	case rdb.KeyRecord:
