@@ -70,6 +70,15 @@ var encoders = sync.Pool{New: func() any {
 	return e
 }}
 
+// decoders work without goroutines, so they need not be closed.
+var decoders = sync.Pool{New: func() any {
+	d, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(window))
+	if err != nil {
+		panic(err) // the options are valid
+	}
+	return d
+}}
+
 // compress writes what write writes as a file of a backup.
 func compress(out io.Writer, write func(io.Writer) error) (File, error) {
 	compressed, raw := &tally{hash: sha256.New()}, &tally{}
@@ -123,11 +132,11 @@ func (f File) check(in io.Reader, location string) error {
 // the manifest gives, so a file cannot expand beyond that.
 func (f File) decompress(in io.Reader, location string, read func(io.Reader) error) error {
 	return f.scan(in, location, func(compressed io.Reader) error {
-		decoder, err := zstd.NewReader(compressed, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(window))
-		if err != nil {
+		decoder := decoders.Get().(*zstd.Decoder)
+		defer decoders.Put(decoder)
+		if err := decoder.Reset(compressed); err != nil {
 			return stopError{err}
 		}
-		defer decoder.Close()
 		content := &io.LimitedReader{R: decoder, N: f.RawBytes}
 		if err := read(content); err != nil {
 			return err

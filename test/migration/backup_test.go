@@ -65,42 +65,45 @@ func wantOutput(t testing.TB, output string, parts ...string) {
 // node joins, and the node that the tool uses is killed. In full, it does so through S3 too, and also restores to five
 // nodes while one of them restarts.
 func TestBackupUnderFaults(t *testing.T) {
-	megabytes, places, sizes := 4, []func(testing.TB) backupPlace{directoryPlace}, []int{1}
-	if *backupMegabytes > 0 {
-		megabytes, places, sizes = *backupMegabytes, append(places, s3Place), []int{1, 5}
+	if *backupMegabytes == 0 {
+		checkBackupUnderFaults(t, directoryPlace(t), 4, 1)
+		return
 	}
-	memory := []string{"--memory", fmt.Sprint(megabytes << 20 / 4)}
-	for _, newPlace := range places {
-		place, source := newPlace(t), startCluster(t, 3, memory...)
-		data := writeSavedData(t, source.instance, megabytes)
-		source.do(0, "HPEXPIREAT", "hash", savedExpiry, "FIELDS", 1, "b")
-		load := startTransfers(t, source.client(0))
-		keys, acknowledged := source.do(0, "DBSIZE"), load.counts()
-		t.Log(backUpUnderFaults(t, source, place, memory))
-		load.stop()
-		if source.info("persistence", "last_backup_time") == "0" {
-			t.Error("the cluster has not recorded the backup")
-		}
-		for _, n := range source.nodes {
-			n.kill()
-		}
-		wantOutput(t, runShoal(t, 0, place.args("backup", "verify")...), "is intact")
+	t.Run("directory", func(t *testing.T) { checkBackupUnderFaults(t, directoryPlace(t), *backupMegabytes, 1, 5) })
+	t.Run("s3", func(t *testing.T) { checkBackupUnderFaults(t, s3Place(t), *backupMegabytes, 1, 5) })
+}
 
-		for _, size := range sizes {
-			target := startCluster(t, size)
-			t.Log(restoreUnderFaults(t, target, place))
-			data.check(t, target.instance)
-			checkSiblings(t, target.instance)
-			checkTransfers(t, target.instance, acknowledged)
-			wantSaved(t, target.instance, 0, fmt.Sprint(keys), "DBSIZE")
-			wantSaved(t, target.instance, 0, fmt.Sprint([]int{-1, savedExpiry}),
-				"HPEXPIRETIME", "hash", "FIELDS", 2, "a", "b")
-			for _, n := range target.nodes {
-				if keys := n.info("siblings", "siblings_keys"); keys != "0" && keys != "1" {
-					t.Errorf("the restore has left %s keys with siblings on %s", keys, n.name)
-				}
-				n.kill()
+func checkBackupUnderFaults(t *testing.T, place backupPlace, megabytes int, targetSizes ...int) {
+	memory := []string{"--memory", fmt.Sprint(megabytes << 20 / 4)}
+	source := startCluster(t, 3, memory...)
+	data := writeSavedData(t, source.instance, megabytes)
+	source.do(0, "HPEXPIREAT", "hash", savedExpiry, "FIELDS", 1, "b")
+	load := startTransfers(t, source.client(0))
+	keys, acknowledged := source.do(0, "DBSIZE"), load.counts()
+	t.Log(backUpUnderFaults(t, source, place, memory))
+	load.stop()
+	if source.info("persistence", "last_backup_time") == "0" {
+		t.Error("the cluster has not recorded the backup")
+	}
+	for _, n := range source.nodes {
+		n.kill()
+	}
+	wantOutput(t, runShoal(t, 0, place.args("backup", "verify")...), "is intact")
+
+	for _, size := range targetSizes {
+		target := startCluster(t, size)
+		t.Log(restoreUnderFaults(t, target, place))
+		data.check(t, target.instance)
+		checkSiblings(t, target.instance)
+		checkTransfers(t, target.instance, acknowledged)
+		wantSaved(t, target.instance, 0, fmt.Sprint(keys), "DBSIZE")
+		wantSaved(t, target.instance, 0, fmt.Sprint([]int{-1, savedExpiry}),
+			"HPEXPIRETIME", "hash", "FIELDS", 2, "a", "b")
+		for _, n := range target.nodes {
+			if keys := n.info("siblings", "siblings_keys"); keys != "0" && keys != "1" {
+				t.Errorf("the restore has left %s keys with siblings on %s", keys, n.name)
 			}
+			n.kill()
 		}
 	}
 }
@@ -216,8 +219,9 @@ func TestExportsLoadInOtherServers(t *testing.T) {
 		t.Run(p.name, func(t *testing.T) {
 			for _, file := range []string{exported, synced, filepath.Join(c.dir, "dump.rdb")} {
 				s := load(t, p, file)
-				data.check(t, s)
-				wantSaved(t, s, 0, fmt.Sprint(c.do(0, "DBSIZE")), "DBSIZE")
+				if found := differencesOf(t, comparisonOf(c, nil, s)); len(found) > 0 {
+					t.Errorf("%s differs: %.200v", file, found)
+				}
 				s.kill()
 			}
 		})
