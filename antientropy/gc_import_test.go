@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
 )
 
@@ -32,5 +33,20 @@ func TestAnImportKeepsExpiredRowsUntilItEnds(t *testing.T) {
 	x.setImports(0)
 	if x.pass(25); len(x.graves[0].rows) != 0 {
 		t.Fatal("the expired row stays after the import")
+	}
+}
+
+// Outside an import, a missing version that has expired is taken to be garbage-collected.
+func TestAnImportRestoresAnExpiredVersion(t *testing.T) {
+	x := newReaping(t, 100)
+	x.put("k", causal.Version{Kind: causal.KindString, Expiry: 5})
+	rep, in := x.stores[0].Replica(0), &wire.KeyRow{Key: []byte("k"), Row: x.stores[0].rows["k"]}
+	for imports, versions := range map[ring.DatabaseSet]int{ring.OneDatabase(0): 1, ring.OneDatabase(1): 0} {
+		m := &Comparer{ring: ring.WithImports(ring.AtLevel(x.collectors[0].ring, ring.Level3), imports)}
+		m.active = &exchange{}
+		r := m.restoration(100_000, rep, in, causal.Row{}, nil, &rep.Clock)
+		if got := len(unexpired(rep, r.row, r.in, r.expired).Versions); got != versions {
+			t.Errorf("with the databases %v under import, %d versions are restored", imports.List(), got)
+		}
 	}
 }

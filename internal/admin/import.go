@@ -40,11 +40,9 @@ func (o *Operator) EndImport(ctx context.Context, dbs ring.DatabaseSet) error {
 	return nil
 }
 
+// changeImports asks for agreement even if this node's map needs no change, because that map may be outdated.
 func (o *Operator) changeImports(ctx context.Context, edit func(ring.DatabaseSet) ring.DatabaseSet) error {
 	done := func(m *ring.Map) bool { return edit(ring.ImportsOf(m)) == ring.ImportsOf(m) }
-	if done(o.Membership.Map()) {
-		return nil
-	}
 	err := o.apply(ctx, change{done: done, plan: func(m *ring.Map, _ func(ring.NodeID) bool) (*ring.Map, error) {
 		return ring.WithImports(m, edit(ring.ImportsOf(m))), nil
 	}})
@@ -105,8 +103,9 @@ const MaxSettleWait = 3 * time.Second
 type Settler struct {
 	// Map returns the ring map with the members' current addresses.
 	Map func() *ring.Map
-	// Ask has members take a step at once, and returns the answers that arrive.
-	Ask func([]ring.Member, SettleRequest) map[ring.NodeID]member.Obstacle
+	// Ask has members take a step at once, and returns the answers that arrive. known is false if a member does not
+	// know the request.
+	Ask func([]ring.Member, SettleRequest) (answers map[ring.NodeID]member.Obstacle, known bool)
 }
 
 // Settle repeats the steps until all members have completed them under one ring map. It gives up after the timeout, or
@@ -114,9 +113,9 @@ type Settler struct {
 func (s Settler) Settle(ctx context.Context, timeout time.Duration, fence Fence, wanted func() bool) error {
 	end := time.Now().Add(timeout)
 	for {
-		waitsFor := s.attempt(end, fence)
+		waitsFor, err := s.attempt(end, fence)
 		if waitsFor == "" {
-			return nil
+			return err
 		}
 		select {
 		case <-ctx.Done():
@@ -128,25 +127,28 @@ func (s Settler) Settle(ctx context.Context, timeout time.Duration, fence Fence,
 	}
 }
 
-// attempt takes each step once, and returns what stopped it, or "".
-func (s Settler) attempt(end time.Time, fence Fence) string {
+// attempt takes each step once, and returns what it would have to wait for, or "".
+func (s Settler) attempt(end time.Time, fence Fence) (waitsFor string, _ error) {
 	m := s.Map()
 	members := slices.DeleteFunc(byName(m.Members), func(x ring.Member) bool { return x.State == ring.Lost })
 	for _, step := range settleSteps {
 		wait := min(time.Until(end), MaxSettleWait).Milliseconds()
-		answers := s.Ask(members, SettleRequest{Step: step, Epoch: m.Epoch, WaitMs: wait, Fence: fence})
+		answers, known := s.Ask(members, SettleRequest{Step: step, Epoch: m.Epoch, WaitMs: wait, Fence: fence})
+		if !known {
+			return "", errors.New("a member runs a release without IMPORT SETTLE: upgrade every member first")
+		}
 		for _, x := range members {
 			if _, ok := answers[x.ID]; !ok {
-				return x.Name + " cannot be reached"
+				return x.Name + " cannot be reached", nil
 			}
 		}
 		for _, x := range members {
 			if obstacle := answers[x.ID]; obstacle.Why != member.NoObstacle {
-				return x.Name + " " + describeObstacle(m, obstacle)
+				return x.Name + " " + describeObstacle(m, obstacle), nil
 			}
 		}
 	}
-	return ""
+	return "", nil
 }
 
 func describeObstacle(m *ring.Map, x member.Obstacle) string {

@@ -56,18 +56,18 @@ type settler struct {
 // settlePollEvery is how often a step checks whether it is complete.
 const settlePollEvery = 2 * time.Millisecond
 
-func (s *settler) ask(members []ring.Member, q admin.SettleRequest) map[ring.NodeID]member.Obstacle {
+func (s *settler) ask(members []ring.Member, q admin.SettleRequest) (_ map[ring.NodeID]member.Obstacle, known bool) {
 	own := make(chan member.Obstacle, 1)
 	go func() { own <- s.take(q) }()
-	answers := map[ring.NodeID]member.Obstacle{}
+	answers, known := map[ring.NodeID]member.Obstacle{}, true
 	timeout := time.Duration(q.WaitMs)*time.Millisecond + s.opts.Timeout
 	for _, r := range s.peers.sendTo(members, timeout, request{Settle: &q}) {
-		if r.Settled != nil {
+		if known = known && r.Refused == ""; r.Settled != nil {
 			answers[r.Node] = *r.Settled
 		}
 	}
 	answers[s.self.ID] = <-own
-	return answers
+	return answers, known
 }
 
 // take waits until a step is complete, for as long as the request allows.

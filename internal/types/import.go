@@ -24,9 +24,10 @@ func (s Snapshot) ForImporter() Snapshot {
 func (s *Snapshot) Wall() int64 { return s.Now + s.behind }
 
 // refusesWrite reports whether a call is another client's write to a database under import. The commands of a chain are
-// judged one by one.
+// judged one by one, and WATCH is only routed as a write.
 func refusesWrite(c *Call) bool {
-	return c.Rules.Imports.HasKey(c.Key) && c.Code.Write() && c.Code&^Writes != chainCode && c.behind == 0
+	return c.Rules.Imports.HasKey(c.Key) && c.Code.Write() && c.Code&^Writes != chainCode &&
+		c.Code != Watch && c.behind == 0
 }
 
 // refusesWriteIn is refusesWrite for an operation on a Space. A script may run until it calls a write.

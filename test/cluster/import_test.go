@@ -99,6 +99,7 @@ func TestOnlyTheImporterWrites(t *testing.T) {
 		}
 		want(t, outside, "[mine]", "KEYS", "*")
 		want(t, c, "v", "EVAL", "return redis.call('get', KEYS[1])", 1, "k")
+		want(t, c.Conn(), "OK", "WATCH", "k")
 		for _, p := range []redis.Pipeliner{c.Pipeline(), c.TxPipeline()} {
 			write, read := p.Append(background, "k", "x"), p.Get(background, "k")
 			if _, _ = p.Exec(background); !redis.HasErrorPrefix(write.Err(), "READONLY") || read.Val() != "v" {

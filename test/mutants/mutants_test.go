@@ -20,6 +20,11 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./antientropy", "TestAnImportKeepsExpiredRowsUntilItEnds",
 	},
 	{
+		"the importer's write leaves an expired sibling", "coord/local.go",
+		"types.ExpiryTime(l.imports, key,", "types.ExpiryTime(0, key,",
+		"./coord", "TestTheImporterReplacesAnExpiredValueThatItsCoordinatorLacked",
+	},
+	{
 		"keys expire for the importer", "coord/eval.go",
 		"return s.ForImporter()", "s = s.ForImporter()\ns.Now = now - 1\nreturn s",
 		"./test/cluster", "TestALateImporterGetsTheResultsOfTheSource",
