@@ -169,7 +169,7 @@ func (w *watch) halfFull() bool {
 }
 
 // drain returns once the names of all writes that the server has acknowledged have arrived. The server queues a
-// notification before it sends the write's reply, so a ping's reply comes after it. After an error, the watch is useless.
+// notification before it sends the write's reply, so a ping's reply comes after it. An error ends the watch.
 func (w *watch) drain(ctx context.Context) error {
 	if err := w.subscription.Ping(ctx); err != nil {
 		return err
