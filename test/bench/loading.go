@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	loadingKeys     = 300_000 // without -n
+	loadingKeys     = 200_000 // without -n
 	loadingClients  = 4
 	loadingPipeline = 500
 )
