@@ -34,7 +34,7 @@ func backupCommand() *cobra.Command {
 	f.BoolVar(&r.options.Verify, "verify", false, "read everything back before the backup counts as complete")
 	f.BoolVar(&r.options.Users, "users", false, "include the ACL users, with the hashes of their passwords")
 	f.BoolVar(&r.options.Partial, "partial", false, partialUsage)
-	f.IntVar(&r.options.Parallel, "parallel", 2, "`number` of partitions to read at once; more is faster, but slows "+
+	f.IntVar(&r.options.Parallel, "parallel", 1, "`number` of partitions to read at once; more is faster, but slows "+
 		"clients")
 	c.RunE = r.run
 	c.AddCommand(backupListCommand(), backupVerifyCommand())
