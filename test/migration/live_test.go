@@ -250,7 +250,9 @@ func TestLiveFreezeIsShort(t *testing.T) {
 	source.do(0, "DEBUG", "POPULATE", 1_000_000)
 	app := startApplication(t, source.client(0), true)
 	l := startLiveImport(t, "redis://"+source.addr, target)
-	l.await("Following", 1)
+	for l.running() && !strings.Contains(l.output(), "Loaded the snapshot") { // may take longer than patience
+		time.Sleep(time.Second)
+	}
 	out := l.finish("--freeze")
 	t.Log(l.output())
 	seconds, err := strconv.ParseFloat(regexp.MustCompile(`lasted ([\d.]+) s`).FindStringSubmatch(out)[1], 64)

@@ -69,7 +69,7 @@ func (a *Applier) RemoveMarks(ctx context.Context) error {
 		}
 		places = slices.DeleteFunc(places, func(p rewrite.Place) bool {
 			mark, known := a.marks.known[p]
-			return known && mark == 0
+			return known && mark == 0 || db == 0 && a.config.Owns != nil && !a.config.Owns(a.marks.names.Mark(p))
 		})
 		for some := range slices.Chunk(places, keysPerCommand) {
 			remove := func() error { return a.config.Target.Client(db).Del(ctx, a.marks.keys(some)...).Err() }
