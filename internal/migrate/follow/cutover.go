@@ -77,8 +77,8 @@ func (c *cutover) verify(ctx context.Context) error {
 			}
 			c.askForFreeze(ctx)
 		}
-		if !frozen {
-			c.frozenAt = time.Now()
+		if !frozen && c.thaw == nil {
+			c.frozenAt = began
 		}
 		sleep(ctx, roundPause)
 	}

@@ -79,7 +79,8 @@ func RequestFinish(ctx context.Context, dir string, how Finish, out io.Writer) e
 	if s, err := readState(dir); err != nil || s.Phase == finished {
 		return err
 	}
-	return errors.New("the cut-over did not finish: do not switch clients to shoal")
+	return errors.New("the cut-over did not finish, so do not switch clients to shoal. If the source still refuses " +
+		"writes, restore its " + freezeSetting + ", usually to 0")
 }
 
 func inUse(dir string) bool {
