@@ -233,12 +233,16 @@ func TestLiveImportOfACluster(t *testing.T) {
 
 	l = startLiveImport(t, "redis://"+shards[1].addr, target)
 	l.await("Loaded the snapshot", 3)
+	fill()
+	l.catchUp(client, 0)
 	for _, s := range []*instance{shards[2], shards[0]} {
 		s.do(0, "CLUSTER", "SETSLOT", 7, "NODE", shards[2].do(0, "CLUSTER", "MYID"))
 	}
 	if status := l.wait(); status != 1 || !strings.Contains(l.output(), "slots are moving") {
 		t.Errorf("exit status %d after a slot has moved", status)
 	}
+	runShoal(t, 0, "import", "--abort", "--state", l.state, "--at", target.addr)
+	l.requireNoTraces()
 }
 
 // The time of the freeze must not depend on the number of keys.
