@@ -132,7 +132,8 @@ func TestASnapshotWithAGapFailsOnlyIfTheGapCanBeFilled(t *testing.T) {
 			}
 			s := mustOpen(t, clusterOf(t, node), false)
 			node.clock.Add(causal.Dot{Actor: 1, Seq: filled})
-			if _, err := countEntries(s); (err != nil) != torn || torn && !strings.Contains(err.Error(), "transaction") {
+			_, err := countEntries(s)
+			if (err != nil) != torn || torn && !strings.Contains(err.Error(), errTorn.Error()) {
 				t.Errorf("write %d arrives later: got %v", filled, err)
 			}
 		}
