@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"shoal/internal/rdb"
 )
 
 // redisData lists the snapshots and append-only files of Redis in a directory. more are their configured names.
@@ -19,6 +21,16 @@ func redisData(dir string, more ...string) (names []string) {
 	return names
 }
 
+// isOwnExport reports whether BGSAVE or shoal export wrote a file.
+func isOwnExport(path string) bool {
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	return rdb.IsOwnFile(f)
+}
+
 // warnOfRedisData tells an operator who replaces redis-server that its data is not loaded. Redis looks for it in dir,
 // which is the working directory by default. dataDir is where the node keeps its own.
 func (s *settings) warnOfRedisData(dataDir string) {
@@ -30,6 +42,7 @@ func (s *settings) warnOfRedisData(dataDir string) {
 	}
 	for _, dir := range dirs {
 		names := redisData(dir, s.Lookup("dbfilename").Value.String(), s.Lookup("appenddirname").Value.String())
+		names = slices.DeleteFunc(names, func(name string) bool { return isOwnExport(filepath.Join(dir, name)) })
 		if len(names) > 0 {
 			s.Log.Warn("the directory holds Redis's data files, which a node does not load: run shoal import for that",
 				"in", dir, "files", names, "dir", dataDir)

@@ -1,9 +1,9 @@
 package rdb
 
 import (
-	"bytes"
 	"encoding/binary"
 	"hash/crc64"
+	"io"
 )
 
 // Flavor says which servers load a file that has hash field TTLs. Without them, every flavor but ForValkey is loaded by
@@ -30,12 +30,11 @@ const ownField = "\xfa\x09shoal-ver"
 
 const headerBytes = len("REDIS0010")
 
-// OwnPrefixBytes is how much of a file IsOwnFile needs.
-const OwnPrefixBytes = headerBytes + len(ownField)
-
-// IsOwnFile reports whether a FileWriter wrote the file that begins with prefix.
-func IsOwnFile(prefix []byte) bool {
-	return len(prefix) >= OwnPrefixBytes && bytes.HasPrefix(prefix[headerBytes:], []byte(ownField))
+// IsOwnFile reports whether a FileWriter wrote a file.
+func IsOwnFile(file io.ReaderAt) bool {
+	field := make([]byte, len(ownField))
+	n, _ := file.ReadAt(field, int64(headerBytes))
+	return string(field[:n]) == ownField
 }
 
 // FileWriter encodes an RDB file. Each method appends the next part to a buffer. A copy continues from the same point,

@@ -3,7 +3,6 @@ package online
 import (
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"log/slog"
 	"sync"
@@ -96,8 +95,7 @@ func (s *Saver) checkReplaceable() error {
 		return err
 	}
 	defer f.Close()
-	prefix := make([]byte, rdb.OwnPrefixBytes)
-	if n, _ := io.ReadFull(f, prefix); !rdb.IsOwnFile(prefix[:n]) {
+	if !rdb.IsOwnFile(f) {
 		return fmt.Errorf("%s was not written by shoal: load it with shoal import, or move it away", path)
 	}
 	return nil
