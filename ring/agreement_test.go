@@ -23,6 +23,22 @@ func TestALoneMemberDecidesAtOnce(t *testing.T) {
 	}
 }
 
+// The founder and the node that admits a member keep the map that they built, and the others decode it.
+func TestAMapOfMembersWithTLSPortsCanBeFollowed(t *testing.T) {
+	var members []Member
+	for id := range 4 {
+		members = append(members, member(NodeID(id+1), "", 1))
+		members[id].TLS = 6380
+	}
+	founded := NewMap(ClusterID{1}, [32]byte{1}, 3, 4, members[:3]...)
+	joined, _ := founded.WithMember(members[3])
+	for _, m := range []*Map{founded, joined} {
+		if _, err := m.decodeNext(m.successor().tidy().Append(nil)); err != nil {
+			t.Errorf("epoch %d: %v", m.Epoch, err)
+		}
+	}
+}
+
 func TestProposeRefuses(t *testing.T) {
 	m := grown(t, 3, 4, 3)
 	next, _ := m.WithMember(member(5, "", 1))

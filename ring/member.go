@@ -67,8 +67,10 @@ func (m Member) Validate() error {
 	return nil
 }
 
-// normal returns the member with defaults applied.
+// normal returns the member as a map holds it. A map must equal its decoded encoding, or the node that built it would
+// take the members of the next map for changed ones.
 func (m Member) normal() Member {
+	m.TLS = 0
 	if m.Weight == 0 {
 		m.Weight = 1
 	}
