@@ -47,13 +47,13 @@ func (s snapshotSource) WithReplica(p ring.Partition, f func(online.Replica)) er
 	return err
 }
 
-// Rest gives a snapshot the share of time that repair has, but at most half while clients are active.
+// Rest gives a snapshot the share of time that repair has, but at most a quarter while clients are active.
 func (s snapshotSource) Rest(worked time.Duration) time.Duration {
 	const longest = time.Second
 	percent := 100
 	s.exec.locked(func() {
 		if m := s.exec.member; m.Throttled(s.Now()) {
-			percent = min(max(m.RatePercent(), 10), 50)
+			percent = min(max(m.RatePercent(), 10), 25)
 		}
 	})
 	return min(worked*time.Duration(100-percent)/time.Duration(percent), longest)

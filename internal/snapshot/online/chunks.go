@@ -12,8 +12,8 @@ import (
 
 // The limits of a chunk. That of rows keeps a request short among tombstones.
 const (
-	chunkBytes = 512 << 10
-	chunkRows  = 8192
+	chunkBytes = 128 << 10
+	chunkRows  = 1024
 )
 
 // chunker encodes the rows of a snapshot as a stream of entries.
