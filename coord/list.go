@@ -36,6 +36,9 @@ type ListConfig struct {
 	// RandomKey serves Lister.Random. It returns a live key of a database, or nil if it finds none soon. from is a
 	// random cursor. If RandomKey is nil, the answer is an ordinary page.
 	RandomKey func(p ring.Partition, from ring.Cursor, db int, now int64) []byte
+	// Conflicts is ListStore.List for wire.FlagConflicts. If it is nil, the answer is an ordinary page.
+	Conflicts func(p ring.Partition, db int, from ring.Cursor, limit, maxBytes int,
+		fn func(at ring.Cursor, key []byte)) (next ring.Cursor, done bool, err error)
 }
 
 // Key is a key of a Page.
@@ -126,7 +129,7 @@ func (m *Lister) List(now int64, token uint64, index int, p ring.Partition, from
 	m.ListWith(now, token, index, p, from, limit, 0)
 }
 
-// ListWith is List with flags for the owners, which may be wire.FlagExpired.
+// ListWith is List with flags for the owners, which may be wire.FlagExpired or wire.FlagConflicts.
 func (m *Lister) ListWith(
 	now int64, token uint64, index int, p ring.Partition, from ring.Cursor, limit int, flags wire.Flags,
 ) {
@@ -222,11 +225,8 @@ func (m *Lister) look(
 	if rep := m.store.Replica(p); rep == nil || rep.Syncing || !m.inSync(p) {
 		return t, false
 	}
+	db := wire.DatabaseOfList(flags, from)
 	if flags&wire.FlagRandom != 0 && m.cfg.RandomKey != nil {
-		db := 0
-		if flags&wire.FlagOfDatabase != 0 {
-			db = ring.DatabaseAt(from.Slot())
-		}
 		if key := m.cfg.RandomKey(p, from, db, now+m.drift); key != nil {
 			t.keys = []Key{{At: ring.CursorOf(ring.SlotOf(key), key), Name: key, Kind: causal.KindTombstone}} // unsure
 		}
@@ -236,12 +236,17 @@ func (m *Lister) look(
 	if flags&wire.FlagExpired != 0 {
 		liveAt = types.BeforeAllDeadlines
 	}
-	next, done, err := m.store.List(p, from, min(limit, m.cfg.MaxRows), m.cfg.MaxBytes, liveAt,
-		func(at ring.Cursor, key []byte, kind causal.Kind) {
-			t.keys = append(t.keys, Key{At: at, Name: bytes.Clone(key), Kind: kind})
-		})
-	t.next, t.done = next, done
-	if next == from && !done {
+	add := func(at ring.Cursor, key []byte, kind causal.Kind) {
+		t.keys = append(t.keys, Key{At: at, Name: bytes.Clone(key), Kind: kind})
+	}
+	var err error
+	if limit = min(limit, m.cfg.MaxRows); flags&wire.FlagConflicts != 0 && m.cfg.Conflicts != nil {
+		t.next, t.done, err = m.cfg.Conflicts(p, db, from, limit, m.cfg.MaxBytes,
+			func(at ring.Cursor, key []byte) { add(at, key, causal.KindTombstone) }) // unsure
+	} else {
+		t.next, t.done, err = m.store.List(p, from, limit, m.cfg.MaxBytes, liveAt, add)
+	}
+	if t.next == from && !t.done {
 		m.readyBy = now + m.cfg.Hedge
 	}
 	return t, err == nil

@@ -16,7 +16,8 @@ type counts struct {
 	tombstones int64 // rows with tombstones and no value
 	data       int64 // bytes of rows with a value
 	values     map[int]int64
-	fieldTTLs  map[int]int64 // by database: hashes with a field that has a TTL; no entry is 0
+	fieldTTLs  byDatabase // hashes with a field that has a TTL
+	conflicts  byDatabase
 
 	liveCounts                     // over all databases
 	databases  map[int]*liveCounts // per database, except database 0
@@ -58,7 +59,10 @@ func (c *counts) change(s summary, by int64, all *counters) {
 		all.siblings(s.values, by)
 	}
 	if s.fieldTTLs {
-		c.countFieldTTLs(s.database, by)
+		c.fieldTTLs.add(s.database, by)
+	}
+	if s.conflict {
+		c.conflicts.add(s.database, by)
 	}
 	// A row that is replaced after its expiry counts as expired. A row that arrives already expired does not.
 	if s.until != forever && s.until > c.settled && s.until <= all.now() {
@@ -76,12 +80,15 @@ func (c *counts) change(s summary, by int64, all *counters) {
 	}
 }
 
-func (c *counts) countFieldTTLs(db int, by int64) {
-	if c.fieldTTLs == nil {
-		c.fieldTTLs = map[int]int64{}
+// byDatabase holds a number of rows for each database. No entry is 0.
+type byDatabase map[int]int64
+
+func (m *byDatabase) add(db int, by int64) {
+	if *m == nil {
+		*m = byDatabase{}
 	}
-	if c.fieldTTLs[db] += by; c.fieldTTLs[db] == 0 {
-		delete(c.fieldTTLs, db)
+	if (*m)[db] += by; (*m)[db] == 0 {
+		delete(*m, db)
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"slices"
 
 	"shoal/engine/files"
 	"shoal/engine/format"
@@ -26,14 +25,14 @@ import (
 //	per partition: number, 1 when a sweep goes on, rows, their bytes, tombstones, data,
 //	  number of counts of values, per count: values, rows
 //	  live counts, number of databases other than 0, per database: number, its live counts
-//	to the end, only in format 3: partition, database, number of hashes with field TTLs
+//	  and by database, as a number of pairs and the pairs: hashes with field TTLs; keys in conflict
 //	live counts: settled, lasting, number of expiries, per expiry: its distance from settled (ms), rows
 //
 // all of it unsigned varints.
 const (
 	countsFile = "counts"
 	// The name under which the file is sealed. It rejects files of earlier versions, which counted differently.
-	countsSeal = "counts, with data, bytes, large collections from 24 elements on and databases"
+	countsSeal = "counts, with data, bytes, large collections from 24 elements on, databases and conflicts"
 )
 
 // scanAtMost is the number of rows up to which Open scans even if it has saved counters. The scan loads a small store
@@ -59,11 +58,6 @@ func (s *Store) saveCounts() error {
 		b = binary.AppendUvarint(b, s.sweepsPartition(p))
 		b = r.counts.append(b)
 	}
-	for p, r := range s.replicas.all() {
-		for db, n := range r.counts.fieldTTLs {
-			b = binary.AppendUvarint(binary.AppendUvarint(binary.AppendUvarint(b, uint64(p)), uint64(db)), uint64(n))
-		}
-	}
 	format.Seal([]byte(countsSeal), b)
 	return files.Replace(s.fs, s.opt.Dir, countsFile, b)
 }
@@ -81,6 +75,14 @@ func (c *counts) append(b []byte) []byte {
 	b = binary.AppendUvarint(b, uint64(len(c.databases)))
 	for db, x := range c.databases {
 		b = x.append(binary.AppendUvarint(b, uint64(db)))
+	}
+	return c.conflicts.append(c.fieldTTLs.append(b))
+}
+
+func (m byDatabase) append(b []byte) []byte {
+	b = binary.AppendUvarint(b, uint64(len(m)))
+	for db, n := range m {
+		b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(db)), uint64(n))
 	}
 	return b
 }
@@ -169,13 +171,8 @@ func decodeCounts(b []byte) (*savedCounts, error) {
 		p.counts.read(r)
 		out.partitions = append(out.partitions, p)
 	}
-	for r.err == nil && r.r.Len() > 0 {
-		p, db, n := ring.Partition(r.next()), int(r.next()), r.next()
-		if i := slices.IndexFunc(out.partitions, func(x savedPartition) bool { return x.p == p }); i >= 0 {
-			out.partitions[i].counts.countFieldTTLs(db, n)
-		} else {
-			r.err = errCounts
-		}
+	if r.r.Len() > 0 {
+		r.err = errCounts
 	}
 	if r.err != nil {
 		return nil, fmt.Errorf("engine: %w: %w", ErrUnreadable, r.err)
@@ -199,6 +196,11 @@ func (c *counts) read(r *countReader) {
 			db, x := int(r.next()), new(liveCounts)
 			x.read(r)
 			c.databases[db] = x
+		}
+	}
+	for _, m := range []*byDatabase{&c.fieldTTLs, &c.conflicts} {
+		for range r.many() {
+			m.add(int(r.next()), r.next())
 		}
 	}
 }

@@ -59,6 +59,8 @@ type writer struct {
 	reader
 	dying     uint64 // see DeadOrExpiring
 	trimmedIn uint32 // the segment that has the newest Trim, 0: none
+
+	onConflict func(p ring.Partition, key []byte, before, after causal.Row) // see OnConflict; may be nil
 }
 
 // collector finds the rows that can be garbage-collected.

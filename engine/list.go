@@ -19,6 +19,23 @@ import (
 // cost is proportional to the rows examined.
 func (s *reader) List(p ring.Partition, from ring.Cursor, limit, maxBytes int, now int64,
 	fn func(at ring.Cursor, key []byte, kind causal.Kind)) (next ring.Cursor, done bool, err error) {
+	return listRows(s, p, from, limit, maxBytes, func(r *replica, name, value []byte, err error) {
+		if kind, there := s.kindShown(r, value, now, err); there {
+			fn(format.CursorOf(name), keyOf(&s.base, name), kind)
+		}
+	})
+}
+
+// keyOf returns the key of a row's name. It is valid until the next call.
+func keyOf(s *base, name []byte) []byte {
+	ref, _ := format.ParseRowInto(s.scratch.key[:0], name)
+	s.scratch.key = ref.Key
+	return ref.Key
+}
+
+// listRows is List for all rows, as they are stored.
+func listRows(s *reader, p ring.Partition, from ring.Cursor, limit, maxBytes int,
+	fn func(r *replica, name, value []byte, err error)) (next ring.Cursor, done bool, err error) {
 	r := s.replicas.of(p)
 	if r == nil {
 		return from, true, nil
@@ -46,11 +63,7 @@ func (s *reader) List(p ring.Partition, from ring.Cursor, limit, maxBytes int, n
 			}
 			looked, last = looked+1, place
 			size += len(name) + len(value)
-			if kind, there := s.kindShown(r, value, now, err); there {
-				ref, _ := format.ParseRowInto(s.scratch.key[:0], name)
-				s.scratch.key = ref.Key
-				fn(place, s.scratch.key, kind)
-			}
+			fn(r, name, value, err)
 			return true
 		})
 		switch {

@@ -19,6 +19,7 @@ type summary struct {
 	bytes      int64 // of the row with its name, if it holds a value: see Data
 	database   int   // of the key
 	fieldTTLs  bool  // it is a hash with a field that has a TTL
+	conflict   bool  // see causal.MayHaveConflict
 }
 
 const forever = math.MaxInt64
@@ -54,6 +55,7 @@ func summarize(view causal.Row) summary {
 	}
 	s.values = max(s.values, counts) + elements
 	s.fieldTTLs = causal.DeadlinesOf(view).First != 0
+	s.conflict = causal.MayHaveConflict(&view)
 	return s
 }
 

@@ -53,7 +53,10 @@ func (s *writer) keep(
 	r *replica, p ring.Partition, name []byte, row causal.Row, value []byte, was int, segment uint32,
 ) {
 	size := rows.StoredSize(row, value)
-	r.counts.add(r.summarize(name, row, size), &s.stats)
+	sum := r.summarize(name, row, size)
+	if r.counts.add(sum, &s.stats); sum.conflict {
+		reportConflict(s, r, p, name, row)
+	}
 	s.resize(r, len(name), was, size+format.SealSize)
 	s.rows.Put(r.rows, name, row, value, segment)
 }

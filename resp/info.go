@@ -39,6 +39,7 @@ var infoSections = []infoSection{
 	{name: "keyspace", title: "Keyspace"},
 	{name: "ring", title: "Ring"},
 	{name: "siblings", title: "Siblings"},
+	{name: "conflicts", title: "Conflicts"},
 	{name: "repair", title: "Repair"},
 }
 

@@ -93,6 +93,7 @@ func (s *subscriptions) replyCount(k pubsub.Kind) int {
 type broker struct {
 	relay  Relay
 	pusher *pusher
+	access *accessControl
 
 	mu    sync.Mutex
 	index pubsub.Index[*Conn]
@@ -150,13 +151,25 @@ func (b *broker) deliver(m pubsub.Message) (receivers int) {
 	if m.Kind == pubsub.Shard {
 		word = "smessage"
 	}
-	receivers = b.fanOut(b.index.Exactly(m.Kind, m.Channel), word, m.Channel, m.Body)
+	receivers = b.fanOut(b.entitled(b.index.Exactly(m.Kind, m.Channel), m), word, m.Channel, m.Body)
 	if m.Kind == pubsub.Channel {
 		b.index.Matching(m.Channel, func(pattern string, subscribers []pubsub.Listener[*Conn]) {
-			receivers += b.fanOut(subscribers, "pmessage", []byte(pattern), m.Channel, m.Body)
+			receivers += b.fanOut(b.entitled(subscribers, m), "pmessage", []byte(pattern), m.Channel, m.Body)
 		})
 	}
 	return receivers
+}
+
+// entitled returns the subscribers that may get a message. The announcement of a conflict needs read access to its key.
+func (b *broker) entitled(subscribers []pubsub.Listener[*Conn], m pubsub.Message) []pubsub.Listener[*Conn] {
+	key, ok := conflictedKey(m.Channel)
+	if !ok {
+		return subscribers
+	}
+	return slices.DeleteFunc(slices.Clone(subscribers), func(l pubsub.Listener[*Conn]) bool {
+		u := b.access.restrictedUser(l.Who)
+		return u != nil && !u.Reads(key)
+	})
 }
 
 // fanOut pushes a message to subscribers. It encodes the message once per RESP version.

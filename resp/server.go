@@ -35,10 +35,11 @@ type Options struct {
 
 	ScriptControl ScriptControl // nil: there are no other nodes
 
-	Relay    Relay         // to the clients of other nodes; nil: there are none
-	Shutdown func()        // asks the program to end this node; nil: it cannot
-	Sync     func() error  // writes all acknowledged data to disk; nil: there is no disk
-	Saver    *online.Saver // nil: there are no snapshots
+	Relay     Relay         // to the clients of other nodes; nil: there are none
+	Shutdown  func()        // asks the program to end this node; nil: it cannot
+	Sync      func() error  // writes all acknowledged data to disk; nil: there is no disk
+	Saver     *online.Saver // nil: there are no snapshots
+	Conflicts Conflicts     // nil: they cannot be listed
 
 	ConfigFile string                          // the file that the node was started with, for INFO; "" none
 	Rewrite    func(changed []InfoField) error // writes parameters into it; nil: there is none
@@ -164,7 +165,7 @@ func NewServer(opts Options) *Server {
 	s.budgets.noAuth.limit.Store(noAuthBudget)
 	pusher := &pusher{config: &s.sockets, clients: s.clients, log: opts.Log}
 	s.access = accessControl{users: opts.Users, settings: opts.Settings, now: opts.Now, denied: &s.stats.ACL}
-	s.broker = broker{relay: opts.Relay, pusher: pusher}
+	s.broker = broker{relay: opts.Relay, pusher: pusher, access: &s.access}
 	s.tracking = trackingTable{
 		relay: opts.Relay, pusher: pusher, registry: s.clients, limit: &opts.Settings.TrackedKeys,
 	}

@@ -26,6 +26,7 @@ func Commands() *Table {
 		importCommands(),
 	)
 	addTo(commands, "memory", memoryCommands())
+	addTo(commands, "conflicts", conflictCommands())
 	slices.SortFunc(commands, func(a, b *Command) int {
 		if a.Name < b.Name {
 			return -1
@@ -59,7 +60,7 @@ func describe(c *Command) {
 			Complexity: constant, ACL: helpCategories[c.parent.Name],
 		}
 	} else if c.Data == nil {
-		for _, some := range []map[string]types.Help{docs, operatorDocs, importDocs} {
+		for _, some := range []map[string]types.Help{docs, operatorDocs, importDocs, conflictDocs} {
 			if help, ok := some[c.FullName()]; ok {
 				c.Help = help
 			}

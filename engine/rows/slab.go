@@ -278,7 +278,7 @@ func contentFlags(row causal.Row) byte {
 	return plainFlag(row)
 }
 
-// plainFlag returns flagPlain for the common kind of row: one value, or only elements, without a TTL.
+// plainFlag returns flagPlain for the usual row: one value, or only elements, without a TTL or a conflict.
 func plainFlag(c causal.Row) byte {
 	for i := range c.Versions {
 		if v := &c.Versions[i]; v.Kind == causal.KindTombstone || v.Expiry != 0 || v.HasFieldTTL() ||
@@ -286,7 +286,8 @@ func plainFlag(c causal.Row) byte {
 			return 0
 		}
 	}
-	if c.Text != nil || len(c.Versions) == 0 || len(c.Versions) > 1 && !c.Versions[0].Kind.Element() {
+	if c.Text != nil || len(c.Versions) == 0 || len(c.Versions) > 1 && !c.Versions[0].Kind.Element() ||
+		causal.MayHaveConflict(&c) {
 		return 0
 	}
 	return flagPlain

@@ -71,6 +71,11 @@ func (u *User) ReadsAll(call *Call) bool {
 	})
 }
 
+// Reads reports whether any selector grants read access to a key.
+func (u *User) Reads(key []byte) bool {
+	return slices.ContainsFunc(u.selectors, func(s *selector) bool { return s.hasKey(Use{key, Read}) })
+}
+
 func (s *selector) check(call *Call) (why Denial, at int) {
 	if !s.all && !call.Open && !s.commands.has(call.Command) && !s.allowsFirstArg(call) {
 		return NoCommand, -1

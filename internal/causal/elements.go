@@ -27,6 +27,7 @@ type Elements struct {
 	hlc        uint64        // the newest that any element has had
 	digest     uint64        // of all dots
 	bytes      int           // of names and values
+	conflicts  int           // number of names whose versions hold different values
 	since      *since        // non-nil during an edit: see Row.Edit
 }
 
@@ -137,6 +138,7 @@ func (e *Elements) PutWith(name []byte, v Version, added, value []byte) (isNew b
 func (e *Elements) put(key, name []byte, x *element) (isNew bool) {
 	if e.siblings.Len() > 0 {
 		if siblings := e.siblingsOf(name); len(siblings) > 0 {
+			uncountConflict(e, name)
 			b, _ := e.named.Get(key)
 			e.unrank(name, b) // the rank is that of the merged value
 			for _, t := range siblings {
@@ -175,6 +177,7 @@ func (e *Elements) Drop(name []byte) bool {
 }
 
 func (e *Elements) drop(key, name []byte) bool {
+	uncountConflict(e, name)
 	if _, had := e.cut(key, name); !had {
 		return false
 	}
@@ -200,6 +203,7 @@ func (e *Elements) cut(key, name []byte) (old element, had bool) {
 
 // join adds a version as a sibling of those with the same name.
 func (e *Elements) join(key, name []byte, x *element) {
+	uncountConflict(e, name)
 	x.expiry = e.ttl.of(x.hlc, x.expiry)
 	e.remember(name, x)
 	newest := e.append(nil, x)
@@ -215,6 +219,7 @@ func (e *Elements) join(key, name []byte, x *element) {
 	}
 	e.named = e.named.Set(key, newest)
 	e.rank(name, newest)
+	countConflict(e, name)
 }
 
 // remove removes one version of a name, and reports whether it existed.
@@ -225,6 +230,7 @@ func (e *Elements) remove(name []byte, d Dot) bool {
 	if !ok || !e.has(name, d) {
 		return false
 	}
+	uncountConflict(e, name)
 	e.unrank(name, b)
 	newest := e.read(b)
 	if newest.dot != d {
@@ -233,6 +239,7 @@ func (e *Elements) remove(name []byte, d Dot) bool {
 		e.siblings, _ = e.siblings.Delete(siblingKey(name, d))
 		e.forget(name, &x)
 		e.rank(name, b)
+		countConflict(e, name)
 		return true
 	}
 	e.named, _ = e.named.Delete(key)
@@ -248,6 +255,7 @@ func (e *Elements) remove(name []byte, d Dot) bool {
 		e.siblings, _ = e.siblings.Delete(siblingKey(name, next.dot))
 		e.named = e.named.Set(key, b)
 		e.rank(name, b)
+		countConflict(e, name)
 	}
 	return true
 }

@@ -103,6 +103,7 @@ func (e *Elements) build(versions []Version) {
 		shown.Add(key, values[at:])
 	}
 	e.named = shown.Tree()
+	countAllConflicts(e)
 	if buildIndex(e); hasFieldTTLs(versions) {
 		buildDeadlineIndex(e)
 	}
@@ -280,6 +281,7 @@ func (d *decoder) large(wide bool) Row {
 	} else if e.kind == KindHash {
 		FieldsOf(&e).findDeadlines()
 	}
+	countAllConflicts(&e)
 	e.hlc, c.Elements = hlc, &e
 	return c
 }

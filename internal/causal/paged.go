@@ -61,14 +61,18 @@ func (c Row) Paged() bool { return c.Source() != nil }
 
 // AppendHead encodes the head of a row whose Trees are stored: format, kind, newest HLC, digest, bytes, TTL, actors,
 // expiries, the roots of the trees, the first and last deadline of a hash that has an index, and the rest as a flat
-// row. A string has its length and its root after the kind.
+// row. A string has its length and its root after the kind. If elements are in conflict, the kind has headConflicts and
+// is followed by their number.
 func (c Row) AppendHead(b []byte) []byte {
 	if t := c.Text; t != nil {
 		b = binary.AppendUvarint(append(b, formatHead, byte(KindString)), uint64(t.size))
 		return Row{Versions: c.Versions, Vector: c.Vector}.Append(t.chunks.AppendRoot(b))
 	}
 	e := c.Elements
-	b = append(b, formatHead, byte(e.kind))
+	if b = append(b, formatHead, byte(e.kind)); e.conflicts > 0 {
+		b[len(b)-1] |= headConflicts
+		b = binary.AppendUvarint(b, uint64(e.conflicts))
+	}
 	b = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, e.hlc), e.digest)
 	b = binary.AppendUvarint(b, uint64(e.bytes))
 	b = append(binary.AppendUvarint(binary.AppendUvarint(b, uint64(e.ttl.at)), e.ttl.hlc), byte(e.ttl.reach))
@@ -88,6 +92,8 @@ func (c Row) AppendHead(b []byte) []byte {
 	}
 	return Row{Versions: c.Versions, Vector: c.Vector}.Append(b)
 }
+
+const headConflicts = 0x80
 
 // IsHead reports whether b begins with the head of a paged row.
 func IsHead(b []byte) bool { return len(b) > 0 && b[0] == formatHead }
@@ -119,7 +125,13 @@ func DecodeHead(b []byte, src btree.Source) (Row, error) {
 }
 
 func (d *decoder) elementsHead(kind Kind, src btree.Source) *Elements {
-	e := &Elements{kind: kind, hlc: d.uint64(), digest: d.uint64(), bytes: int(d.uvarint())}
+	e := &Elements{kind: kind &^ headConflicts}
+	if kind&headConflicts != 0 {
+		if e.conflicts = int(d.uvarint()); e.conflicts <= 0 {
+			d.fail("malformed number of conflicts")
+		}
+	}
+	e.hlc, e.digest, e.bytes = d.uint64(), d.uint64(), int(d.uvarint())
 	if !e.kind.large() {
 		d.later("a large collection of kind %d", e.kind)
 	}
@@ -136,7 +148,7 @@ func (d *decoder) elementsHead(kind Kind, src btree.Source) *Elements {
 		e.expiries, e.persistent, last = append(e.expiries, x), e.persistent-x.n, x.at
 	}
 	e.named, e.ranked, e.siblings = d.root(src), d.root(src), d.root(src)
-	if kind == KindHash && e.ranked.Len() > 0 {
+	if e.kind == KindHash && e.ranked.Len() > 0 {
 		e.deadlines = Deadlines{int64(d.uvarint()), int64(d.uvarint())}
 		if e.deadlines.First <= 0 || e.deadlines.Last < e.deadlines.First {
 			d.fail("malformed deadlines")

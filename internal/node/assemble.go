@@ -45,7 +45,7 @@ func (n *Node) assemble() (requester, error) {
 	n.config = newConfiguration(n.env, n.exec, n.book, post, n.settings)
 	n.settings.OutOfMemory, n.settings.NodeParameters = n.limiter.outOfMemory, n.config.tunables.parameters()
 	snapshots, saver := newSnapshots(n.env, n.exec, post)
-	n.server = resp.NewServer(n.serverOptions(back, commands, saver))
+	n.server = resp.NewServer(n.serverOptions(back, peers, commands, saver))
 	n.config.peers.server = n.server
 	n.exec.attach(n.server, n.transport, n.catalog.ScriptCache, n.id.acceptor)
 	n.progress.stop = n.exec.refuseAndStop
@@ -114,7 +114,7 @@ func (n *Node) transportConfig(h *peerHandler) tcp.Config {
 	}
 }
 
-func (n *Node) serverOptions(b *backend, commands *resp.Table, saver *online.Saver) resp.Options {
+func (n *Node) serverOptions(b *backend, peers *cluster, commands *resp.Table, saver *online.Saver) resp.Options {
 	return resp.Options{
 		Backend:     b,
 		Relay:       pubsubService{n.exec, &n.exec.relay},
@@ -130,6 +130,7 @@ func (n *Node) serverOptions(b *backend, commands *resp.Table, saver *online.Sav
 		Loop:        n.exec.loop,
 		Shutdown:    func() { n.tasks.fail(resp.ErrShutdown) },
 		Saver:       saver,
+		Conflicts:   conflictSearch{b, peers},
 		Sync:        n.store.Sync,
 		ResetStats:  b.resetStats,
 		IsLoopback:  n.world.IsLoopback,

@@ -225,11 +225,7 @@ func (d *diskWaits) eachRow(msg *wire.Message, fn func(ref wire.Ref, in *causal.
 func (d *diskWaits) prefetchRanges(w *engine.Wait, msg *wire.Message) {
 	switch msg.Kind {
 	case wire.MsgList:
-		if msg.Has(wire.FlagRandom) {
-			d.loader.PrefetchRandom(w, msg.Partition, ring.Cursor(msg.Digest))
-			return
-		}
-		d.loader.PrefetchList(w, msg.Partition, ring.Cursor(msg.Digest), int(min(msg.Compare.At, listRows)), listBytes)
+		prefetchPage(d.loader, w, msg.Partition, ring.Cursor(msg.Digest), int(min(msg.Compare.At, listRows)), msg.Flags)
 	case wire.MsgFullSync:
 		d.loader.PrefetchRange(w, msg.Partition, msg.Digest == 0, msg.Ref(), fullSyncRows, fullSyncBytes)
 	case wire.MsgSync:

@@ -112,7 +112,7 @@ func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.S
 	x.scans = newScans(x.env, x.store, m.Syncer.InSync)
 	x.relay = relay{
 		env: x.env, member: m, store: x.store, server: server,
-		topics: topics, barriers: map[uint64]chan struct{}{},
+		topics: topics, barriers: map[uint64]chan struct{}{}, conflicts: newConflictWatch(x.env, m, x.store),
 	}
 	x.blocked = blockedClients{
 		waiters: coord.NewWaiters(x.self.ID, x.store.Look, m.Coord.Election.Nearest),

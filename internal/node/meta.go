@@ -13,6 +13,7 @@ const (
 	metaHistory      = "boots"           // member.History
 	metaPeerProgress = "peer-progress"   // the last wire.Progress of each peer
 	metaLosses       = "lost-partitions" // stored so that a restart does not silence the alert
+	metaConflictLog  = "conflict-log"    // a list of conflict.Entry
 	metaIsolated     = "isolated"        // the directory has been made a cluster of its own
 	metaForced       = "forced"          // the ring map that the next start applies
 	metaReset        = "anew"            // the next start erases the directory

@@ -99,6 +99,7 @@ func (n *Node) start() error {
 	n.tasks.spawn(n.exec.runTimers)
 	n.tasks.spawn(func() { n.store.syncPeriodically(n.tasks.ctx, n.config.tunables.fsync) })
 	n.tasks.spawn(n.catalog.Run)
+	n.tasks.spawn(n.exec.relay.conflicts.saveLog)
 	return nil
 }
 

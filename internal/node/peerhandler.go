@@ -97,6 +97,8 @@ func (h *peerHandler) answer(from tcp.Identity, q request) reply {
 		return h.restart.answerForced(q.Forced)
 	case q.Snapshot != nil:
 		return reply{Snapshot: new(h.snapshots.Answer(h.tasks.ctx, *q.Snapshot))}
+	case q.ConflictLog != nil:
+		return reply{Node: h.self.ID, ConflictLog: h.exec.relay.conflicts.answer(*q.ConflictLog)}
 	case q.Init:
 		return h.bootstrapper.bootstrapNow()
 	}

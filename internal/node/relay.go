@@ -23,6 +23,8 @@ type relay struct {
 	// executor's lock.
 	delivering sync.Mutex
 
+	conflicts *conflictWatch
+
 	topics *pubsub.Relay
 	events types.Events // the keyspace events that the coordinator reports
 	// A barrier is closed once all peers know this node's subscriptions.
@@ -41,7 +43,7 @@ func (r *relay) applyEventSetting() {
 		r.server.Tracks())
 }
 
-// publishEvents publishes the keyspace events of this tick, and the messages of its scripts.
+// publishEvents publishes the keyspace events and conflicts of this tick, and the messages of its scripts.
 func (r *relay) publishEvents() {
 	events := r.member.Coord.Effects().Events
 	for _, ref := range r.member.Collector.ExpiredKeys() {
@@ -52,12 +54,12 @@ func (r *relay) publishEvents() {
 			})
 		}
 	}
-	if len(events) == 0 || r.topics.Deaf() {
-		return
-	}
 	send := func(m pubsub.Message) {
 		r.topics.Publish(m)
 		r.server.Deliver(m)
+	}
+	if r.conflicts.announce(send); len(events) == 0 || r.topics.Deaf() {
+		return
 	}
 	publish := func(channel string, body []byte) { send(pubsub.Message{Channel: []byte(channel), Body: body}) }
 	for _, e := range events {

@@ -11,6 +11,7 @@ import (
 
 	"shoal/internal/admin"
 	"shoal/internal/catalog"
+	"shoal/internal/conflict"
 	"shoal/internal/discovery"
 	"shoal/internal/member"
 	"shoal/internal/snapshot/online"
@@ -32,27 +33,30 @@ type request struct {
 	Snapshot  *online.Request        `json:"Snapshot,omitempty"` // a member reads a snapshot of a partition
 	Settle    *admin.SettleRequest   `json:"Settle,omitempty"`   // a step of IMPORT SETTLE
 
+	ConflictLog *conflictLogRequest `json:"ConflictLog,omitempty"`
+
 	Forward *forwarding `json:"Forward,omitempty"` // the request is meant for another member
 }
 
 // reply has the fields that the request asks for. Its JSON is a wire format.
 type reply struct {
-	Bootstrap *ring.BootstrapMessage `json:"Founding,omitempty"`
-	Level     ring.Level             `json:"Level,omitempty"`    // with Bootstrap: that node's feature level
-	Map       []byte                 `json:"Map,omitempty"`      // the encoded ring map of the node that answers
-	Replaces  bool                   `json:"Replaces,omitempty"` // the joining node replaces a lost member
-	Retry     string                 `json:"Retry,omitempty"`    // a temporary failure
-	Refused   string                 `json:"Refused,omitempty"`  // a permanent failure
-	Node      ring.NodeID            `json:"Node,omitempty"`     // the node that answers
-	Holdings  *admin.Report          `json:"Holdings,omitempty"`
-	Settled   *member.Obstacle       `json:"Settled,omitempty"`
-	Catalog   []byte                 `json:"Script,omitempty"`
-	Config    *configReply           `json:"Config,omitempty"`
-	Duplicate *discovery.Address     `json:"Running,omitempty"` // a connected process has the prober's ID
-	Addresses addresses              `json:"Places"`
-	Users     []byte                 `json:"Users,omitempty"` // for a joining node, before it accepts clients
-	Snapshot  *online.Reply          `json:"Snapshot,omitempty"`
-	Forwarded *reply                 `json:"Forwarded,omitempty"` // the reply to a forwarded request
+	Bootstrap   *ring.BootstrapMessage `json:"Founding,omitempty"`
+	Level       ring.Level             `json:"Level,omitempty"`    // with Bootstrap: that node's feature level
+	Map         []byte                 `json:"Map,omitempty"`      // the encoded ring map of the node that answers
+	Replaces    bool                   `json:"Replaces,omitempty"` // the joining node replaces a lost member
+	Retry       string                 `json:"Retry,omitempty"`    // a temporary failure
+	Refused     string                 `json:"Refused,omitempty"`  // a permanent failure
+	Node        ring.NodeID            `json:"Node,omitempty"`     // the node that answers
+	Holdings    *admin.Report          `json:"Holdings,omitempty"`
+	Settled     *member.Obstacle       `json:"Settled,omitempty"`
+	Catalog     []byte                 `json:"Script,omitempty"`
+	Config      *configReply           `json:"Config,omitempty"`
+	Duplicate   *discovery.Address     `json:"Running,omitempty"` // a connected process has the prober's ID
+	Addresses   addresses              `json:"Places"`
+	Users       []byte                 `json:"Users,omitempty"` // for a joining node, before it accepts clients
+	Snapshot    *online.Reply          `json:"Snapshot,omitempty"`
+	ConflictLog []conflict.Entry       `json:"ConflictLog,omitempty"`
+	Forwarded   *reply                 `json:"Forwarded,omitempty"` // the reply to a forwarded request
 }
 
 // declined returns the reply to a request that failed.

@@ -40,6 +40,10 @@ func newScans(e env, s *store, inSync func(ring.Partition) bool) scans {
 	return scans{byToken: map[uint64]*listing{}, lister: coord.NewLister(coord.ListConfig{
 		Self: e.self.ID, R: e.opts.R, Timeout: timeout, Hedge: max(1, timeout/10),
 		MaxRows: listRows, MaxBytes: listBytes, RandomKey: s.Sampler().RandomKey,
+		Conflicts: func(p ring.Partition, db int, from ring.Cursor, limit, maxBytes int,
+			fn func(ring.Cursor, []byte)) (ring.Cursor, bool, error) {
+			return engine.ListConflicts(s.Store, p, db, from, limit, maxBytes, fn)
+		},
 	}, s, inSync)}
 }
 
@@ -60,7 +64,7 @@ func (s *scans) deliver() {
 
 // listPages returns one page from each of consecutive partitions, starting at a cursor.
 func (b *backend) listPages(from ring.Cursor, m *ring.Map, partitions, limit int, flags wire.Flags) []coord.Page {
-	b.prefetchPages(from, m, partitions, limit)
+	b.prefetchPages(from, m, partitions, limit, flags)
 	return b.awaitPages(partitions, func(now int64, token uint64) {
 		first := m.PartitionOfSlot(from.Slot())
 		for i := range partitions {
@@ -94,14 +98,26 @@ func (b *backend) awaitPages(n int, request func(now int64, token uint64)) []coo
 
 // prefetchPages waits, for at most the timeout, until this node can list its own rows of some pages without reading
 // the disk under the lock.
-func (b *backend) prefetchPages(from ring.Cursor, m *ring.Map, partitions, limit int) {
+func (b *backend) prefetchPages(from ring.Cursor, m *ring.Map, partitions, limit int, flags wire.Flags) {
 	newLoadWaiter(b.exec).await(func(l *engine.Loader, w *engine.Wait) {
 		first := m.PartitionOfSlot(from.Slot())
 		for p := first; p < first+ring.Partition(partitions); p++ {
-			l.PrefetchList(w, p, from, limit, listBytes)
+			prefetchPage(l, w, p, from, limit, flags)
 			from = partitionEnd(m, p)
 		}
 	})
+}
+
+// prefetchPage requests the rows that a wire.MsgList with these flags reads.
+func prefetchPage(l *engine.Loader, w *engine.Wait, p ring.Partition, from ring.Cursor, limit int, flags wire.Flags) {
+	switch {
+	case flags&wire.FlagRandom != 0:
+		l.PrefetchRandom(w, p, from)
+	case flags&wire.FlagConflicts != 0:
+		engine.PrefetchConflicts(l, w, p, wire.DatabaseOfList(flags, from), from, limit, listBytes)
+	default:
+		l.PrefetchList(w, p, from, limit, listBytes)
+	}
 }
 
 func partitionEnd(m *ring.Map, p ring.Partition) ring.Cursor {

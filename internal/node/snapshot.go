@@ -46,6 +46,7 @@ func (x *executor) fillStatus(st *stats.Status) {
 	if !x.service.closed && current != nil {
 		x.fillKeyCounts(st, current)
 		x.fillRingStatus(st, current)
+		x.relay.conflicts.fillStatus(st, x.store.Store)
 	}
 }
 

@@ -1,6 +1,7 @@
 package stats
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -21,6 +22,11 @@ func Info(section string, st *Status, since *Baseline) []resp.InfoField {
 	if section == "ring" {
 		for _, d := range st.SettingsDiffer {
 			fields = append(fields, resp.InfoField{Name: "settings_differ_" + d.Setting, Value: d.ByNode()})
+		}
+	}
+	for db, n := range st.ConflictKeys {
+		if section == "conflicts" && n > 0 {
+			fields = append(fields, resp.InfoField{Name: fmt.Sprint("conflicts_db", db), Value: fmt.Sprint(n)})
 		}
 	}
 	if section == "persistence" && st.DiskFull { // Redis's field for refusing writes with MISCONF

@@ -252,6 +252,11 @@ var table = []metric{
 	{"siblings", "conflicts_seen", counter, "Writes that were concurrent with a live value of the key.",
 		func(s *Status) any { return s.Coord.Conflicts }},
 
+	{"conflicts", "conflicts_keys", gauge, "This node's share of the keys that have a conflict of any kind.",
+		func(s *Status) any { return sumOf(s.ConflictKeys[:]) }},
+	{"conflicts", "conflicts_detected", counter, "This node's share of the conflicts that have arisen.",
+		func(s *Status) any { return s.ConflictsDetected }},
+
 	{"repair", "repair_hints_waiting", gauge, "Hints stored for unreachable owners (hinted handoff).",
 		func(s *Status) any { return s.Hints }},
 	{"repair", "repair_hints_bytes", size, "Size of the stored hints.", func(s *Status) any { return s.HintBytes }},
@@ -325,6 +330,13 @@ var table = []metric{
 type series []struct {
 	of    string
 	value float64
+}
+
+func sumOf(numbers []int64) (sum int64) {
+	for _, n := range numbers {
+		sum += n
+	}
+	return sum
 }
 
 func eachDatabase(s *Status, read func(*DatabaseStatus) any) any {

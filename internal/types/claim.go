@@ -55,7 +55,7 @@ func setAllNew(s *Space, args [][]byte) Reply {
 
 func getDel(c *Call) {
 	if v, ok := c.text(); ok && v != nil {
-		c.remove()
+		deleteKey(c)
 		c.event(GenericEvents, "del")
 		c.Conditional = true
 		c.bulk(v.Payload)

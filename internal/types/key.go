@@ -26,7 +26,7 @@ var keyCommands = []*Command{
 func del(c *Call) {
 	c.int(0)
 	if c.shown() != nil {
-		c.remove()
+		deleteKey(c)
 		c.event(GenericEvents, "del")
 		c.int(1)
 	}

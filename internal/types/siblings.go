@@ -71,7 +71,7 @@ func (c *Call) replySiblings(sealed []byte, live []causal.Version) {
 	for i := range live {
 		v := &live[i]
 		b = appendBulk(appendArray(b, 3), v.Payload)
-		b = appendBulk(b, fmt.Sprintf("%016x:%d", uint64(v.Dot.Actor), v.Dot.Seq))
+		b = appendBulk(b, dotText(v.Dot))
 		b = appendInt(b, int64(v.HLC>>16))
 	}
 	c.Reply = Reply{Form: Raw, Value: b}

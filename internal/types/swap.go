@@ -131,7 +131,7 @@ func deleteIf(c *Call) {
 		return
 	}
 	if len(c.Args) == 0 {
-		c.remove()
+		deleteKey(c)
 		c.event(GenericEvents, "del")
 		c.int(1)
 		return

@@ -172,6 +172,7 @@ var Commands = slices.SortedFunc(slices.Values(slices.Concat(
 	hyperLogLogDebugCommands,
 	dumpCommands,
 	savedCommands,
+	conflictCommands,
 	sortCommands,
 )), func(a, b *Command) int { return strings.Compare(a.Name, b.Name) })
 
@@ -179,7 +180,8 @@ var Commands = slices.SortedFunc(slices.Values(slices.Concat(
 var byNumber []*Command
 
 func init() {
-	internal := slices.Concat([]*Command{releaseCommand, setIfCommand, heavyRestoreCommand}, rankVariants, moveCommands)
+	internal := slices.Concat(rankVariants, moveCommands,
+		[]*Command{releaseCommand, setIfCommand, heavyRestoreCommand, conflictKindsCommand})
 	for _, cmd := range slices.Concat(internal, Commands) {
 		n := int(cmd.Code &^ Writes)
 		byNumber = append(byNumber, make([]*Command, max(0, n+1-len(byNumber)))...)

@@ -148,6 +148,18 @@ const FlagSummary = FlagShared
 // FlagExpired on MsgList asks for expired keys too. It is sent only during an import.
 const FlagExpired = FlagUncovered
 
+// FlagConflicts on MsgList asks only for the keys that may have a conflict, in database 0 or that of FlagOfDatabase. It
+// is sent only at feature level 3.
+const FlagConflicts = FlagHandedOver
+
+// DatabaseOfList returns the database that a MsgList with FlagRandom or FlagConflicts asks about.
+func DatabaseOfList(flags Flags, from ring.Cursor) int {
+	if flags&FlagOfDatabase != 0 {
+		return ring.DatabaseAt(from.Slot())
+	}
+	return 0
+}
+
 // FlagNoTouch on MsgRead and MsgReadAll means that the read is not a use of the keys. Earlier releases ignore it.
 const FlagNoTouch = FlagComplete
 

@@ -17,7 +17,8 @@ const module = "shoal"
 // each other, and the binary may carry the simulator (topFloor).
 var floors = [][]string{
 	{"internal/btree", "internal/tally", "internal/loglimit", "internal/backup/store",
-		"internal/lua/libm", "internal/progress", "engine/files"},
+		"internal/lua/libm", "internal/progress", "engine/files",
+		"internal/conflict"},
 	{"internal/causal", "ring", "internal/rdb", "internal/conf", "internal/lua", "internal/migrate/spool"},
 	{"internal/types", "internal/lua/stdlib"},
 	{"internal/wire", "internal/script", "internal/acl", "internal/transport/secure", "internal/snapshot",
@@ -46,7 +47,7 @@ var pure = []string{
 	"internal/discovery", "resp/plan", "internal/lua", "internal/lua/libm", "internal/lua/stdlib",
 	"internal/btree", "internal/tally", "internal/causal", "ring", "internal/rdb", "internal/conf", "internal/types",
 	"internal/script", "internal/acl", "internal/wire", "internal/pubsub", "engine/format", "coord", "handoff",
-	"antientropy", "internal/member", "internal/evict", "internal/durable", "internal/snapshot",
+	"antientropy", "internal/conflict", "internal/member", "internal/evict", "internal/durable", "internal/snapshot",
 	"internal/migrate/rewrite",
 }
 

@@ -1,0 +1,219 @@
+package causal
+
+import (
+	"bytes"
+	"iter"
+	"slices"
+
+	"shoal/internal/conflict"
+	"shoal/internal/tally"
+)
+
+// A row has a conflict where it holds concurrent writes of which reads show only one. Equal values, increments,
+// HyperLogLogs, set members and the parts of a stream merge, and are no conflicts. Conflicts are only reported here:
+// resolving one is an ordinary write, because a merge must stay commutative.
+
+// FlagDeletes marks the tombstone of a command that a client sent to delete the key. Every later write drops that
+// tombstone, so a value beside it is concurrent. Other tombstones only carry the dot of a removal.
+const FlagDeletes = 1
+
+// Conflict is a conflict in a row.
+type Conflict struct {
+	Kind    conflict.Kind
+	Element []byte
+	// Rivals begins with the one that reads show. The Payload of a string or an element is its value, with any
+	// increments of that element. A collection or a counter is one version of its kind, without a Payload.
+	Rivals []Version
+}
+
+// Conflicts yields the conflicts of a row at now (Unix ms): that of the whole key first, then those of the visible
+// collection's elements. A paged row needs Try.
+func Conflicts(row Row, now int64) iter.Seq[Conflict] {
+	return func(yield func(Conflict) bool) {
+		shown := row.Visible(now)
+		if shown == nil {
+			return
+		}
+		if c, ok := keyConflict(row, shown, now); ok && !yield(c) {
+			return
+		}
+		for name, versions := range contested(row, shown.Kind) {
+			if c, ok := elementConflict(shown.Kind, name, versions, now); ok && !yield(c) {
+				return
+			}
+		}
+	}
+}
+
+// MayHaveConflict is true for every row that has a conflict from its last write on. It reads no page and does not
+// depend on the time, so that rows can be counted by it, in any of their forms.
+func MayHaveConflict(row *Row) bool {
+	if row.Elements != nil {
+		return row.Elements.conflicts > 0 || deletion(row.Versions) != nil
+	}
+	return len(row.Versions) > 1 && flatMayHaveConflict(row)
+}
+
+func flatMayHaveConflict(row *Row) bool {
+	var kind Kind
+	mixed, newest := false, uint64(0)
+	for i := range row.Versions {
+		if v := &row.Versions[i]; v.Kind != KindTombstone {
+			mixed, kind = mixed || kind != 0 && (kind != v.Kind || !kind.Element()), v.Kind
+			newest = max(newest, v.HLC)
+		}
+	}
+	if !mixed && kind.Element() {
+		for _, versions := range contested(*row, kind) {
+			if len(distinctValues(kind, versions)) > 1 {
+				return true
+			}
+		}
+		return deletion(row.Versions) != nil
+	}
+	if !mixed && deletion(row.Versions) == nil {
+		return false
+	}
+	for range Conflicts(*row, max(int64(newest>>16), longAgo)) { // what had expired by then was no rival
+		return true
+	}
+	return false
+}
+
+// deletion returns the newest tombstone with FlagDeletes, or nil.
+func deletion(versions []Version) (newest *Version) {
+	for i := range versions {
+		v := &versions[i]
+		if v.IsDeletion() && v.Flags&FlagDeletes != 0 && (newest == nil || v.Compare(newest) > 0) {
+			newest = v
+		}
+	}
+	return newest
+}
+
+// keyConflict returns the conflict between whole values of a row, whose visible version is shown.
+func keyConflict(row Row, shown *Version, now int64) (c Conflict, ok bool) {
+	if len(row.Versions) < 2 && row.Elements == nil {
+		return c, false
+	}
+	strings, collections := stringRivals(&row, now), collectionRivals(row, shown, now)
+	if c.Rivals = slices.Concat(strings, collections); shown.Kind.Element() {
+		c.Rivals = slices.Concat(collections, strings)
+	}
+	deleted := deletion(row.Versions)
+	switch {
+	case min(len(strings), 1)+len(collections) > 1:
+		c.Kind = conflict.Type
+	case len(strings) > 1:
+		c.Kind = conflict.Value
+	case deleted != nil && len(c.Rivals) == 1 && c.Rivals[0].Kind != KindCount: // a later INCR keeps the tombstone too
+		c.Kind = conflict.Delete
+	default:
+		return Conflict{}, false
+	}
+	if deleted != nil {
+		c.Rivals = append(c.Rivals, Version{Dot: deleted.Dot, Kind: KindTombstone, HLC: deleted.HLC})
+	}
+	return c, true
+}
+
+// stringRivals returns the different live strings of a row, newest first, and then its counter unless that adds to the
+// first of them.
+func stringRivals(row *Row, now int64) (rivals []Version) {
+	var strings []Version
+	var count *Version
+	for i := range row.Versions {
+		switch v := &row.Versions[i]; {
+		case !row.Live(v, now):
+		case v.isString():
+			strings = append(strings, *v)
+		case v.Kind == KindCount && (count == nil || v.HLC > count.HLC):
+			count = v
+		}
+	}
+	slices.SortFunc(strings, func(a, b Version) int { return b.Compare(&a) })
+	for _, v := range strings {
+		if v.Kind == KindOverCounts {
+			var cancelled tally.Tally
+			v.Kind = KindString
+			v.Payload, _ = cancelled.Join(v.Payload, 0)
+		}
+		if !slices.ContainsFunc(rivals, func(x Version) bool { return mergeAsStrings(x.Payload, v.Payload) }) {
+			rivals = append(rivals, v)
+		}
+	}
+	if count != nil && (len(rivals) == 0 || !IsNumber(rivals[0].Payload)) {
+		rivals = append(rivals, Version{Kind: KindCount, HLC: count.HLC, Expiry: row.ExpiryOf(count)})
+	}
+	return rivals
+}
+
+// IsNumber reports whether concurrent increments add to a string.
+func IsNumber(text []byte) bool {
+	_, ok := tally.OfText(text)
+	return ok
+}
+
+func mergeAsStrings(a, b []byte) bool {
+	hyperLogLog := []byte("HYLL")
+	return bytes.Equal(a, b) || bytes.HasPrefix(a, hyperLogLog) && bytes.HasPrefix(b, hyperLogLog)
+}
+
+// collectionRivals returns one version for each type of live collection in a row, newest first.
+func collectionRivals(row Row, shown *Version, now int64) (rivals []Version) {
+	if row.Elements != nil {
+		return []Version{{Kind: shown.Kind, HLC: shown.HLC, Expiry: shown.Expiry}}
+	}
+	for _, v := range row.ReadableAt(now).Versions {
+		if !v.Kind.Element() || !v.Live(now) {
+			continue
+		}
+		switch i := slices.IndexFunc(rivals, func(x Version) bool { return x.Kind == v.Kind }); {
+		case i < 0:
+			rivals = append(rivals, Version{Kind: v.Kind, HLC: v.HLC, Expiry: v.Expiry})
+		case v.HLC > rivals[i].HLC:
+			rivals[i].HLC, rivals[i].Expiry = v.HLC, v.Expiry
+		}
+	}
+	slices.SortStableFunc(rivals, func(a, b Version) int { return b.Compare(&a) })
+	return rivals
+}
+
+// NewConflicts returns up to most conflicts of the row after that have a rival which they lacked in the row before.
+// The cost for a large collection depends on the elements that were written.
+func NewConflicts(before, after Row, now int64, most int) (list []Conflict) {
+	shown := after.Visible(now)
+	if shown == nil {
+		return nil
+	}
+	if c, ok := keyConflict(after, shown, now); ok {
+		var old Conflict
+		if was := before.Visible(now); was != nil {
+			old, _ = keyConflict(before, was, now)
+		}
+		if c.extends(old) {
+			list = append(list, c)
+		}
+	}
+	earlier := versionFinder(before, shown.Kind)
+	for name, versions := range contestedByWrite(after, shown.Kind) {
+		if c, ok := elementConflict(shown.Kind, name, versions, now); ok {
+			if old, _ := elementConflict(shown.Kind, name, earlier(name), now); c.extends(old) {
+				list = append(list, c)
+			}
+		}
+		if len(list) >= most {
+			break
+		}
+	}
+	return list
+}
+
+// extends reports whether c has a rival that old lacks. A TTL change makes no new rival.
+func (c *Conflict) extends(old Conflict) bool {
+	return slices.ContainsFunc(c.Rivals, func(v Version) bool {
+		return !slices.ContainsFunc(old.Rivals, func(x Version) bool {
+			return x.Kind == v.Kind && x.Source().Dot == v.Source().Dot
+		})
+	})
+}

@@ -1,0 +1,186 @@
+package types
+
+import (
+	"slices"
+
+	"shoal/internal/causal"
+	"shoal/internal/conflict"
+)
+
+const (
+	errConflictContext = "ERR the context is not one that CONFLICTS GET has returned for this key"
+	errRivalValue      = "ERR VALUE cannot replace a collection or a deletion: keep one, and then write the key"
+	errRivalCounted    = "ERR the key was incremented after the context was read: repeat CONFLICTS GET"
+)
+
+// resolution is a call of CONFLICTS KEEP.
+type resolution struct {
+	*Call
+	seen   causal.Context
+	kept   causal.Version // the rival
+	merged []byte         // the value in its place; nil: its own
+}
+
+// keepRival is CONFLICTS KEEP key context rival [VALUE value]. It replaces only what the context covers. A kept value
+// is written again: if its rivals were merely removed, two clients that keep different ones would lose both.
+func keepRival(c *Call) {
+	r := resolution{Call: c}
+	if len(c.Args) == 4 && Is(c.Args[2], "value") {
+		r.merged = notNil(c.Args[3])
+	} else if len(c.Args) != 2 {
+		c.fail(errSyntax)
+		return
+	}
+	var ok bool
+	if r.seen, ok = c.Rules.Signer.open(c.Key, c.Args[0]); !ok || len(r.seen.Dots) > 0 {
+		c.fail(errConflictContext)
+		return
+	}
+	c.ReadsState = true
+	c.int(0)
+	for x := range causal.Conflicts(c.Row, c.Now) {
+		i := slices.IndexFunc(x.Rivals, func(v causal.Version) bool { return rivalID(&v) == string(c.Args[1]) })
+		if i >= 0 {
+			r.kept = x.Rivals[i]
+			resolve(&r, x)
+			return
+		}
+	}
+}
+
+func resolve(r *resolution, x causal.Conflict) {
+	wasSeen := func(v causal.Version) bool { return v.Dot == causal.Dot{} || r.seen.Covers(v.Dot) }
+	switch {
+	case !wasSeen(r.kept):
+	case x.Kind.OfElement():
+		keepElement(r, x)
+	case r.kept.Kind == causal.KindString, r.kept.Kind == causal.KindCount && r.merged != nil:
+		keepString(r)
+	case r.merged != nil:
+		r.fail(errRivalValue)
+	case r.kept.Kind == causal.KindTombstone:
+		keepDeletion(r)
+	default:
+		keepCollection(r)
+	}
+	if len(r.Dots) > 0 {
+		r.int(1)
+	}
+}
+
+// value returns the value to write.
+func (r *resolution) value() []byte {
+	if r.merged != nil {
+		return r.merged
+	}
+	return r.kept.Payload
+}
+
+// split returns the row without the versions that the context covers, and those versions. Versions for which stays is
+// true are left in the row.
+func (r *resolution) split(stays func(*causal.Version) bool) (left causal.Row, gone []causal.Version) {
+	left.Vector = r.Row.Vector
+	for _, v := range r.Row.Versions {
+		if r.seen.Covers(v.Dot) && !stays(&v) {
+			gone = append(gone, v)
+		} else {
+			left.Versions = append(left.Versions, v)
+		}
+	}
+	return left, gone
+}
+
+// hasUnseenCount fails the call if a count has grown since the context. The context does not say which of its
+// increments the client has seen.
+func (r *resolution) hasUnseenCount() bool {
+	unseen := slices.ContainsFunc(r.Row.Versions, func(v causal.Version) bool {
+		return v.Kind == causal.KindCount && r.Row.Live(&v, r.Now) && !r.seen.Covers(v.Dot)
+	})
+	if unseen {
+		r.fail(errRivalCounted)
+	}
+	return unseen
+}
+
+// keepString leaves the increments that add to the kept string as they are.
+func keepString(r *resolution) {
+	adds := r.merged == nil && causal.IsNumber(r.kept.Payload)
+	if !adds && r.hasUnseenCount() {
+		return
+	}
+	left, gone := r.split(func(v *causal.Version) bool { return adds && v.Kind == causal.KindCount })
+	r.Concurrent = left.LiveCount(r.Now) > 0
+	v := r.version(causal.KindString)
+	v.Payload, v.Expiry = r.value(), r.kept.Expiry
+	r.over(&v, gone)
+	r.After = left.Add(v)
+	r.event(StringEvents, "set")
+}
+
+func keepDeletion(r *resolution) {
+	if r.hasUnseenCount() {
+		return
+	}
+	left, gone, _ := discarding(r.Call, r.seen)
+	t := r.version(causal.KindTombstone)
+	r.over(&t, gone)
+	r.After, r.Concurrent = left.Add(t), left.LiveCount(r.Now) > 0
+	r.event(GenericEvents, "del")
+}
+
+// keepCollection removes the rivals of a collection or a counter, whose cost must not depend on its size.
+func keepCollection(r *resolution) {
+	if r.kept.Kind != causal.KindCount && r.hasUnseenCount() {
+		return
+	}
+	left, gone := r.split(func(v *causal.Version) bool { return v.Kind == r.kept.Kind || v.IsTTL() })
+	if len(gone) == 0 {
+		return
+	}
+	t := r.version(causal.KindTombstone)
+	r.over(&t, gone)
+	if r.compose(left.Versions, []causal.Version{t}); r.Row.Large() {
+		r.After.Edited(r.Row.Edit())
+	}
+}
+
+var elementEvents = map[conflict.Kind]Event{
+	conflict.Field: {HashEvents, "hset"}, conflict.Score: {SortedSetEvents, "zadd"},
+	conflict.Item: {ListEvents, "lset"},
+}
+
+func keepElement(r *resolution, x causal.Conflict) {
+	value, name, kind := r.value(), x.Element, r.kept.Kind
+	if x.Kind == conflict.Score && r.merged != nil {
+		score, ok := parseDouble(r.merged)
+		if !ok {
+			r.fail(errNotFloat)
+			return
+		}
+		value = encodeScore(score)
+	}
+	isElement := func(v *causal.Version) bool {
+		have, _ := v.Element()
+		return v.Kind == kind && string(have) == string(name)
+	}
+	versions := r.Row.Versions
+	if r.Row.Large() {
+		versions = r.Row.Elements.VersionsOf(name)
+	}
+	e, _ := r.open(kind)
+	deadline := timedFields{e}.deadline(name)
+	r.Concurrent = slices.ContainsFunc(versions, func(v causal.Version) bool {
+		return isElement(&v) && !v.IsFieldTTLChange() && !r.seen.Covers(v.Dot)
+	})
+	if r.Concurrent { // the element has a value that the client has not seen, which stays
+		r.flat()
+		left, _ := r.split(func(v *causal.Version) bool { return !isElement(v) })
+		v := r.version(kind)
+		v.Payload, v.Expiry = causal.CountedPayload(name, causal.ValueRecord(deadline), value), e.expiry
+		r.compose(left.Versions, []causal.Version{v})
+	} else {
+		timedFields{e}.putUntil(name, value, deadline)
+		e.close()
+	}
+	r.event(elementEvents[x.Kind].Class, elementEvents[x.Kind].Name)
+}
