@@ -38,8 +38,14 @@ func keepServing(ctx context.Context, s *settings, started func() bool) error {
 		o.Log.Warn("the data directory was restored from a copy: the node syncs with the others "+
 			"before it trusts its replicas", "dir", o.Dir)
 	}
+	shown := &soleNode{name: o.Name}
+	closeConsole, err := s.serveConsole(shown)
+	if err != nil {
+		return err
+	}
+	defer closeConsole()
 	for {
-		cause, err := runNode(ctx, s, started)
+		cause, err := runNode(ctx, s, shown, started)
 		switch {
 		case err != nil:
 			return errors.Join(cause, err)
@@ -62,13 +68,15 @@ func restarts(cause error) bool {
 
 // runNode starts a node and closes it when it ends. The cause is why it ended, nil if an operator stopped it. The
 // error is a failure to start or to close it.
-func runNode(ctx context.Context, s *settings, started func() bool) (cause, err error) {
+func runNode(ctx context.Context, s *settings, shown *soleNode, started func() bool) (cause, err error) {
 	o := &s.Options
 	n, err := node.Start(*o, s.endpoints.world(o.Peer))
 	if err != nil {
 		return nil, err
 	}
 	started()
+	shown.running.Store(n)
+	defer shown.running.Store(nil)
 	notify("STATUS=waiting for the other nodes")
 	if o.Restored { // the store remembers it from now on
 		if err := markOrigin(o.Dir, filepath.Join(o.Dir, originFile)); err != nil {

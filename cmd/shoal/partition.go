@@ -8,6 +8,7 @@ import (
 	"io"
 	"maps"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -17,29 +18,36 @@ import (
 	"shoal/ring/gossip"
 )
 
-// network connects the nodes of a cluster in this process. It can simulate a network partition between the first half
-// of the nodes and the rest.
+// network connects the nodes of a cluster in this process, which it knows by index. It can cut any link.
 type network struct {
 	first, count int // the first node's peer port, and the number of nodes
 	sync.Mutex
-	cut   bool
-	links map[*link]bool // the connections between the two halves
+	cuts  map[pair]bool
+	links map[*link]bool // the connections between nodes
 }
+
+// pair is two nodes, in ascending order.
+type pair [2]int
+
+func pairOf(a, b int) pair { return pair{min(a, b), max(a, b)} }
 
 var errPartitioned = errors.New("simulated network partition")
 
-// apart reports whether a node and an address are on different sides of the partition.
-func (w *network) separated(node int, addr string) bool {
-	_, port, _ := net.SplitHostPort(addr)
-	n, err := strconv.Atoi(port)
-	other := n - w.first
-	return err == nil && other >= 0 && other < w.count && (node < w.count/2) != (other < w.count/2)
+func newNetwork(firstPeerPort, count int) *network {
+	return &network{first: firstPeerPort, count: count, cuts: map[pair]bool{}, links: map[*link]bool{}}
 }
 
-func (w *network) isPartitioned() bool {
+// route returns the pair of a node and the one at a peer address, if there is one.
+func (w *network) route(node int, addr string) (pair, bool) {
+	port, err := strconv.Atoi(portOf(addr))
+	other := port - w.first
+	return pairOf(node, other), err == nil && other >= 0 && other < w.count
+}
+
+func (w *network) isCut(p pair) bool {
 	w.Lock()
 	defer w.Unlock()
-	return w.cut
+	return w.cuts[p]
 }
 
 // world returns the real world, with this network between the nodes.
@@ -47,20 +55,21 @@ func (w *network) world(self int) node.World {
 	world := realWorld()
 	dial, listen := world.Dial, world.ListenPacket
 	world.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
-		if !w.separated(self, addr) {
+		ends, ok := w.route(self, addr)
+		if !ok {
 			return dial(ctx, addr)
 		}
-		if w.isPartitioned() {
+		if w.isCut(ends) {
 			return nil, errPartitioned
 		}
 		conn, err := dial(ctx, addr)
 		if err != nil {
 			return nil, err
 		}
-		l := &link{TCPConn: conn.(*net.TCPConn), of: w}
+		l := &link{TCPConn: conn.(*net.TCPConn), of: w, ends: ends}
 		w.Lock()
 		defer w.Unlock()
-		if w.cut { // the partition began during the dial
+		if w.cuts[ends] { // the link was cut during the dial
 			return nil, errors.Join(errPartitioned, conn.Close())
 		}
 		maps.DeleteFunc(w.links, func(old *link, _ bool) bool { return old.loop != nil && old.loop.Closed() })
@@ -74,14 +83,14 @@ func (w *network) world(self int) node.World {
 	return world
 }
 
-// set starts or ends the network partition.
-func (w *network) set(cut bool) {
+// edit changes the set of cut links, and closes their connections.
+func (w *network) edit(change func(cuts map[pair]bool)) {
 	w.Lock()
 	defer w.Unlock()
-	w.cut = cut
+	change(w.cuts)
 	for l := range w.links {
 		switch { // the connection's user gets an error and closes it again
-		case !cut:
+		case !w.cuts[l.ends]:
 		case l.loop != nil:
 			_ = l.loop.Close()
 		default:
@@ -90,10 +99,52 @@ func (w *network) set(cut bool) {
 	}
 }
 
-// link is a connection between the two halves.
+// separate cuts exactly the links between two groups of nodes.
+func (w *network) separate(left, right []int) {
+	w.edit(func(cuts map[pair]bool) {
+		clear(cuts)
+		for _, a := range left {
+			for _, b := range right {
+				cuts[pairOf(a, b)] = true
+			}
+		}
+	})
+}
+
+func (w *network) heal() { w.separate(nil, nil) }
+
+// cutLinks lists the links that are cut, in order.
+func (w *network) cutLinks() []pair {
+	w.Lock()
+	defer w.Unlock()
+	return slices.SortedFunc(maps.Keys(w.cuts), func(a, b pair) int { return slices.Compare(a[:], b[:]) })
+}
+
+// sides divides nodes into the groups whose members are connected, directly or through each other.
+func (w *network) sides(nodes []int) (groups [][]int) {
+	for rest := slices.Clone(nodes); len(rest) > 0; {
+		group := []int{rest[0]}
+		rest = rest[1:]
+		for i := 0; i < len(group); i++ {
+			rest = slices.DeleteFunc(rest, func(other int) bool {
+				connected := !w.isCut(pairOf(group[i], other))
+				if connected {
+					group = append(group, other)
+				}
+				return connected
+			})
+		}
+		slices.Sort(group)
+		groups = append(groups, group)
+	}
+	return groups
+}
+
+// link is a connection between two nodes.
 type link struct {
 	*net.TCPConn
 	of   *network
+	ends pair
 	loop *loop.Conn // the event loop's connection that owns the socket, or nil
 }
 
@@ -104,7 +155,7 @@ func (l *link) Socket() net.Conn { return l.TCPConn }
 func (l *link) Adopted(by *loop.Conn) {
 	l.of.Lock()
 	l.loop = by
-	cut := l.of.cut
+	cut := l.of.cuts[l.ends]
 	l.of.Unlock()
 	if cut {
 		_ = by.Close()
@@ -118,7 +169,7 @@ func (l *link) Close() error {
 	return l.TCPConn.Close()
 }
 
-// packets drops the packets that would cross a network partition.
+// packets drops the packets that would cross a cut link.
 type packets struct {
 	gossip.PacketConn
 	of   *network
@@ -126,34 +177,33 @@ type packets struct {
 }
 
 func (p packets) WriteTo(b []byte, addr net.Addr) (int, error) {
-	if p.of.isPartitioned() && p.of.separated(p.node, addr.String()) {
+	if ends, ok := p.of.route(p.node, addr.String()); ok && p.of.isCut(ends) {
 		return len(b), nil
 	}
 	return p.PacketConn.WriteTo(b, addr)
 }
 
-// readCommands starts and ends the network partition as the user types cut and heal.
-func (w *network) readCommands(in io.Reader, out io.Writer) {
+// readCommands starts and ends a network partition between the halves of the cluster as the user types cut and heal.
+func (w *network) readCommands(in io.Reader, out io.Writer, heal func() error) {
+	all := make([]int, w.count)
+	for i := range all {
+		all[i] = i
+	}
+	left, right := all[:w.count/2], all[w.count/2:]
 	lines := bufio.NewScanner(in)
 	for lines.Scan() {
 		switch strings.TrimSpace(lines.Text()) {
 		case "cut":
-			w.set(true)
+			w.separate(left, right)
 			fmt.Fprintf(out, "cut: network partition separates %s from %s\n",
-				w.names(0, w.count/2), w.names(w.count/2, w.count))
+				strings.Join(devNames(left), " and "), strings.Join(devNames(right), " and "))
 		case "heal":
-			w.set(false)
+			if err := heal(); err != nil {
+				fmt.Fprintln(out, err)
+			}
 			fmt.Fprintln(out, "healed")
 		default:
 			fmt.Fprintln(out, "type cut or heal")
 		}
 	}
-}
-
-func (w *network) names(from, to int) string {
-	var names []string
-	for i := from; i < to; i++ {
-		names = append(names, "n"+strconv.Itoa(i+1))
-	}
-	return strings.Join(names, " and ")
 }

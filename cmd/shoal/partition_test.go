@@ -18,13 +18,13 @@ func TestNetworkPartitionSeparatesTheHalves(t *testing.T) {
 	}
 	defer ln.Close()
 	addr := ln.Addr().String()
-	w := &network{first: ln.Addr().(*net.TCPAddr).Port - 2, count: 4, links: map[*link]bool{}}
+	w := newNetwork(ln.Addr().(*net.TCPAddr).Port-2, 4)
 	link, err := w.world(0).Dial(context.Background(), addr)
 	if err != nil {
 		t.Fatal(err)
 	}
 	var said strings.Builder
-	w.readCommands(strings.NewReader("cut\nwhat\n"), &said)
+	w.readCommands(strings.NewReader("cut\nwhat\n"), &said, nil)
 	want := "cut: network partition separates n1 and n2 from n3 and n4\ntype cut or heal\n"
 	if said.String() != want {
 		t.Errorf("%s", said.String())
@@ -39,7 +39,7 @@ func TestNetworkPartitionSeparatesTheHalves(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.set(false)
+	w.heal()
 	again, err := w.world(0).Dial(context.Background(), addr)
 	if err != nil {
 		t.Fatal(err)
@@ -57,7 +57,7 @@ func TestNetworkPartitionClosesAdoptedSockets(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer ln.Close()
-	w := &network{first: ln.Addr().(*net.TCPAddr).Port - 1, count: 2, links: map[*link]bool{}}
+	w := newNetwork(ln.Addr().(*net.TCPAddr).Port-1, 2)
 	for range 3 {
 		conn, err := w.world(0).Dial(context.Background(), ln.Addr().String())
 		if err != nil {
@@ -69,11 +69,11 @@ func TestNetworkPartitionClosesAdoptedSockets(t *testing.T) {
 		if taken == nil {
 			t.Skip("there are no loops on this system")
 		}
-		w.set(true)
+		w.separate([]int{0}, []int{1})
 		if !taken.Closed() {
 			t.Fatal("it outlives the cut")
 		}
-		w.set(false)
+		w.heal()
 	}
 	if len(w.links) != 1 {
 		t.Errorf("%d connections are remembered", len(w.links))

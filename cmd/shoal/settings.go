@@ -34,6 +34,8 @@ type settings struct {
 	passwordFile, secretFile string
 	acceptSecretFile         string
 	pprof                    bool
+	console                  string
+	consoleHosts             []string
 	aclFile                  string
 	whenRemoved              string
 	compare                  time.Duration
@@ -133,6 +135,9 @@ func newSettings() *settings {
 		"member: exit, wait (alive but not ready), or auto (wait in Kubernetes and as a container's first process)")
 	s.StringVar(&o.HTTP, "http", "", "`host:port` of /metrics, /healthz, /readyz and /status.json")
 	s.BoolVar(&s.pprof, "pprof", true, "serve Go's profiler at /debug/pprof on the --http port")
+	s.StringVar(&s.console, "console", "", "`host:port` of the web console; HTTPS if the node has a certificate")
+	s.StringSliceVar(&s.consoleHosts, "console-hosts", nil,
+		"further host `names` under which browsers reach the console, separated by commas")
 	s.StringVar(&s.level, "loglevel", "notice", "log `level`: debug, verbose, notice, warning or nothing")
 
 	trial := resp.NewServer(resp.Options{})
@@ -221,6 +226,9 @@ func (s *settings) finish() (err error) {
 	}
 	if s.whenRemoved = strings.ToLower(s.whenRemoved); !slices.Contains(whenRemoved, s.whenRemoved) {
 		return fmt.Errorf("--when-removed %q: want auto, exit or wait", s.whenRemoved)
+	}
+	if err = checkConsoleAddress(s.console); err != nil {
+		return err
 	}
 	o.NoPprof = !s.pprof
 	o.ZoneGiven, o.WeightGiven = o.Zone != "", s.Changed("weight")

@@ -2,6 +2,7 @@ package console
 
 import (
 	"context"
+	"crypto/tls"
 	"net"
 	"net/http"
 	"slices"
@@ -16,16 +17,16 @@ const (
 	grace = 10 * time.Millisecond
 )
 
-// listener keeps at most maxConns connections open. At the limit it evicts the connection that has gone longest without
+// Listener keeps at most maxConns connections open. At the limit it evicts the connection that has gone longest without
 // being served, so idle and slow clients cannot keep a health check waiting.
-type listener struct {
+type Listener struct {
 	net.Listener
 
 	mu    sync.Mutex
 	conns []*conn // ordered by since
 }
 
-// conn is a connection of a listener, whose mutex guards since and serving.
+// conn is a connection of a Listener, whose mutex guards since and serving.
 type conn struct {
 	net.Conn
 	release func()        // frees its place in the listener
@@ -40,7 +41,8 @@ func (c *conn) Close() error {
 	return err
 }
 
-func (l *listener) Accept() (net.Conn, error) {
+// Accept returns the next connection, after it has made room for it.
+func (l *Listener) Accept() (net.Conn, error) {
 	accepted, err := l.Listener.Accept()
 	if err != nil {
 		return nil, err
@@ -66,7 +68,7 @@ func (l *listener) Accept() (net.Conn, error) {
 }
 
 // admit adds c if there is room. Otherwise it returns the connection to evict, or how long to wait for one.
-func (l *listener) admit(c *conn) (victim *conn, wait time.Duration) {
+func (l *Listener) admit(c *conn) (victim *conn, wait time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(l.conns) < maxConns {
@@ -83,7 +85,7 @@ func (l *listener) admit(c *conn) (victim *conn, wait time.Duration) {
 	return l.conns[i], 0
 }
 
-func (l *listener) remove(c *conn) (found bool) {
+func (l *Listener) remove(c *conn) (found bool) {
 	i := slices.Index(l.conns, c)
 	if i >= 0 {
 		l.conns = slices.Delete(l.conns, i, i+1)
@@ -91,7 +93,7 @@ func (l *listener) remove(c *conn) (found bool) {
 	return i >= 0
 }
 
-func (l *listener) setServing(c *conn, serving bool) {
+func (l *Listener) setServing(c *conn, serving bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.remove(c) {
@@ -101,14 +103,17 @@ func (l *listener) setServing(c *conn, serving bool) {
 
 type connKey struct{}
 
-// withConn is the http.Server's ConnContext.
-func withConn(ctx context.Context, c net.Conn) context.Context {
+// WithConn must be the ConnContext of an http.Server that uses Listener.Limit.
+func WithConn(ctx context.Context, c net.Conn) context.Context {
+	if secured, ok := c.(*tls.Conn); ok {
+		c = secured.NetConn()
+	}
 	return context.WithValue(ctx, connKey{}, c)
 }
 
-// limit lets at most n requests run h at once, and protects their connections from eviction meanwhile. Other requests
+// Limit lets at most n requests run h at once, and protects their connections from eviction meanwhile. Other requests
 // wait, and may be evicted. All limits together must stay well below maxConns.
-func (l *listener) limit(n int, h http.Handler) http.Handler {
+func (l *Listener) Limit(n int, h http.Handler) http.Handler {
 	slots := make(chan struct{}, n)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c := r.Context().Value(connKey{}).(*conn)

@@ -37,8 +37,8 @@ type Options struct {
 
 // Serve answers on the listener until Close.
 func Serve(ln net.Listener, o Options) *Server {
-	conns, mux := &listener{Listener: ln}, http.NewServeMux()
-	handle := func(path string, h http.HandlerFunc) { mux.Handle("GET "+path, conns.limit(perRoute, h)) }
+	conns, mux := &Listener{Listener: ln}, http.NewServeMux()
+	handle := func(path string, h http.HandlerFunc) { mux.Handle("GET "+path, conns.Limit(perRoute, h)) }
 	// The probes only fill the response buffer, so no client can hold one of their slots.
 	handle("/healthz", func(w http.ResponseWriter, _ *http.Request) { say(w, http.StatusOK, "ok\n") })
 	handle("/readyz", func(w http.ResponseWriter, _ *http.Request) {
@@ -62,7 +62,7 @@ func Serve(ln net.Listener, o Options) *Server {
 	}
 	s := &Server{
 		http: &http.Server{
-			Handler: mux, ConnContext: withConn, MaxHeaderBytes: 16 << 10,
+			Handler: mux, ConnContext: WithConn, MaxHeaderBytes: 16 << 10,
 			ReadTimeout: 10 * time.Second, WriteTimeout: 30 * time.Second, // pprof adds the length of a profile
 		},
 		done: make(chan struct{}),

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strconv"
 	"time"
 
 	"shoal/engine"
@@ -202,6 +203,15 @@ func (n *Node) NotReady() string { return n.reporter.notReady() }
 
 // Status returns a snapshot of the node.
 func (n *Node) Status() stats.Status { return n.reporter.status() }
+
+// Entrance admits clients that are in this process.
+func (n *Node) Entrance() resp.Entrance { return resp.NewEntrance(n.server) }
+
+// SetQuorums changes R and W on this node, as CONFIG SET does.
+func (n *Node) SetQuorums(r, w int) error {
+	_, err := resp.RunConfig(n.server, []string{"set", "r", strconv.Itoa(r), "w", strconv.Itoa(w)})
+	return err
+}
 
 // ClientAddr returns the address of the plain client listener, or of the TLS listener if there is no plain one.
 func (n *Node) ClientAddr() net.Addr {

@@ -28,7 +28,7 @@ var floors = [][]string{
 	{"engine/wal", "engine/sorted", "engine/pages", "resp", "internal/console", "ring/gossip",
 		"internal/migrate/apply", "internal/migrate/psync", "internal/backup"},
 	{"engine/rows", "engine/rowfiles", "engine/format1", "internal/transport/tcp", "coord", "antientropy",
-		"internal/migrate/load"},
+		"internal/migrate/load", "internal/webconsole"},
 	{"engine", "handoff", "internal/migrate/verify", "internal/migrate/scan"},
 	{"internal/member", "internal/stats", "internal/catalog", "internal/migrate/follow"},
 	{"internal/discovery", "internal/admin"},

@@ -78,6 +78,14 @@ func (c *Certificates) Clients() Clients { return c.ask }
 // Until returns when the node's certificate expires. It checks for changed files as a handshake does.
 func (c *Certificates) Until() time.Time { return c.current().clients.Certificates[0].Leaf.NotAfter }
 
+// ForClients returns the server's configuration for client connections. It follows changes of the files.
+func (c *Certificates) ForClients() *tls.Config { return c.forClients }
+
+// Covers reports whether the node's certificate is valid for a host.
+func (c *Certificates) Covers(host string) bool {
+	return c.current().clients.Certificates[0].Leaf.VerifyHostname(host) == nil
+}
+
 // current returns the current contents, reloading the files if they have changed.
 func (c *Certificates) current() *loaded {
 	c.lock.Lock()

@@ -1,0 +1,46 @@
+package webconsole
+
+import (
+	"crypto/sha256"
+	"embed"
+	"encoding/base64"
+	"io/fs"
+	"net/http"
+	"path"
+	"regexp"
+	"strings"
+)
+
+//go:embed static
+var static embed.FS
+
+// pages serves the embedded files. Browsers must not reuse them, because an upgrade changes them under the same names.
+func pages() http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		name := path.Join("static", r.URL.Path)
+		if r.URL.Path == "/" {
+			name = "static/index.html"
+		}
+		if info, err := fs.Stat(static, name); err != nil || info.IsDir() {
+			http.NotFound(w, r)
+			return
+		}
+		if strings.HasSuffix(name, ".js") { // the system's table of types may be wrong, and modules need this one
+			w.Header().Set("Content-Type", "text/javascript; charset=utf-8")
+		}
+		http.ServeFileFS(w, r, static, name)
+	})
+}
+
+var importMap = regexp.MustCompile(`(?s)<script type="importmap">(.*?)</script>`)
+
+// contentPolicy lets the pages load only the console's own files. An import map must be inline, so its hash allows it.
+func contentPolicy() string {
+	policy := "default-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+	index, _ := static.ReadFile("static/index.html") // a test shows that it exists
+	if found := importMap.FindSubmatch(index); found != nil {
+		sum := sha256.Sum256(found[1])
+		policy += "; script-src 'self' 'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
+	}
+	return policy
+}
