@@ -324,14 +324,19 @@ func TestAnUnchangedExpiryIsNotQueuedAgain(t *testing.T) {
 	}
 }
 
-func TestTheCountOfHashesWithFieldTTLsIsSaved(t *testing.T) {
+func TestTheCountsByDatabaseAreSaved(t *testing.T) {
 	b := binary.AppendUvarint(binary.AppendUvarint(nil, 7), 1) // the log's sequence number, and one partition
-	b = new(counts).append(append(b, 5, 0))
-	saved, err := decodeCounts(append(b, 5, 2, 9))
-	if err != nil || !maps.Equal(saved.partitions[0].counts.fieldTTLs, map[int]int64{2: 9}) {
-		t.Fatalf("got %+v, error %v", saved, err)
+	want := counts{fieldTTLs: byDatabase{2: 9}, conflicts: byDatabase{0: 1, 15: 3}}
+	b = want.append(append(b, 5, 0))
+	saved, err := decodeCounts(b)
+	if err != nil {
+		t.Fatal(err)
 	}
-	if _, err := decodeCounts(append(b, 6, 2, 9)); err == nil {
-		t.Error("a count for an unknown partition is accepted")
+	if got := saved.partitions[0].counts; !maps.Equal(got.fieldTTLs, want.fieldTTLs) ||
+		!maps.Equal(got.conflicts, want.conflicts) {
+		t.Errorf("got %+v", got)
+	}
+	if _, err := decodeCounts(append(b, 6)); err == nil {
+		t.Error("bytes after the last partition are accepted")
 	}
 }

@@ -55,29 +55,56 @@ func MayHaveConflict(row *Row) bool {
 }
 
 func flatMayHaveConflict(row *Row) bool {
-	var kind Kind
-	mixed, newest := false, uint64(0)
+	var elements Kind // of the last one
+	var text *Version
+	values, counts, newest := 0, false, uint64(0)
 	for i := range row.Versions {
-		if v := &row.Versions[i]; v.Kind != KindTombstone {
-			mixed, kind = mixed || kind != 0 && (kind != v.Kind || !kind.Element()), v.Kind
-			newest = max(newest, v.HLC)
+		switch v := &row.Versions[i]; {
+		case v.Kind == KindTombstone:
+			continue
+		case v.Kind == KindCount:
+			counts = true
+		case !v.Kind.Element():
+			values, text = values+1, v
+		case v.Kind != elements:
+			values, elements = values+1, v.Kind
 		}
+		newest = max(newest, row.Versions[i].HLC)
 	}
-	if !mixed && kind.Element() {
-		for _, versions := range contested(*row, kind) {
-			if len(distinctValues(kind, versions)) > 1 {
-				return true
-			}
-		}
-		return deletion(row.Versions) != nil
-	}
-	if !mixed && deletion(row.Versions) == nil {
+	switch deleted := deletion(row.Versions) != nil; {
+	case values == 0:
+		return false
+	case values == 1 && text == nil && !counts:
+		return deleted || hasRivalElements(*row, elements)
+	case values == 1 && text != nil && !deleted && (!counts || IsNumber(PlainText(text))):
 		return false
 	}
-	for range Conflicts(*row, max(int64(newest>>16), longAgo)) { // what had expired by then was no rival
+	return hasConflictAt(*row, max(int64(newest>>16), longAgo)) // what had expired by then was no rival
+}
+
+func hasRivalElements(row Row, k Kind) bool {
+	if _, ok := k.conflictKind(); !ok || !repeatsName(row.Versions, k) {
+		return false
+	}
+	names, versions := byName(row.Versions, k)
+	return slices.ContainsFunc(names, func(name []byte) bool { return len(distinctValues(k, versions[string(name)])) > 1 })
+}
+
+func hasConflictAt(row Row, now int64) bool {
+	for range Conflicts(row, now) {
 		return true
 	}
 	return false
+}
+
+// PlainText returns the text of a string, without the increments that it has cancelled.
+func PlainText(v *Version) []byte {
+	if v.Kind != KindOverCounts {
+		return v.Payload
+	}
+	var cancelled tally.Tally
+	text, _ := cancelled.Join(v.Payload, 0)
+	return text
 }
 
 // deletion returns the newest tombstone with FlagDeletes, or nil.
@@ -133,11 +160,7 @@ func stringRivals(row *Row, now int64) (rivals []Version) {
 	}
 	slices.SortFunc(strings, func(a, b Version) int { return b.Compare(&a) })
 	for _, v := range strings {
-		if v.Kind == KindOverCounts {
-			var cancelled tally.Tally
-			v.Kind = KindString
-			v.Payload, _ = cancelled.Join(v.Payload, 0)
-		}
+		v.Kind, v.Payload = KindString, PlainText(&v)
 		if !slices.ContainsFunc(rivals, func(x Version) bool { return mergeAsStrings(x.Payload, v.Payload) }) {
 			rivals = append(rivals, v)
 		}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"shoal/internal/admin"
+	"shoal/internal/conflict"
 	"shoal/internal/discovery"
 	"shoal/internal/member"
 	"shoal/internal/snapshot"
@@ -60,6 +61,13 @@ func TestPeerRequestsAndMetaFilesKeepTheirJSON(t *testing.T) {
 		ID: "9-1", Header: &snapshot.Header{Partition: 3, Node: "n1", TakenAt: 1_700_000_000_000, Partial: true},
 		Data: []byte("entries"), End: true, Err: "failed",
 	}})
+	logged := []conflict.Entry{{At: 9, Node: "n1", DB: 3, Key: []byte("k"), Conflict: conflict.Conflict{
+		Kind: conflict.Field, Element: []byte("f"),
+		Rivals: []conflict.Rival{{ID: "a:1", Value: []byte("v"), Deleted: true, Written: 7, Expiry: 8}},
+	}}}
+	pinJSON(t, corpus, "conflict log request", request{ConflictLog: &conflictLogRequest{Last: 5, Clear: true}})
+	pinJSON(t, corpus, "conflict log reply", reply{Node: 7, ConflictLog: logged})
+	pinJSON(t, corpus, metaConflictLog, logged)
 	progress := wire.Progress{Boot: 9, Position: 100}
 	pinJSON(t, corpus, metaAddresses, addresses{7: at})
 	pinJSON(t, corpus, metaPeerProgress, map[ring.NodeID]wire.Progress{7: progress})

@@ -92,7 +92,7 @@ func removeEqual(c *Call, value []byte) {
 	}
 	for i := range c.Row.Versions {
 		v := &c.Row.Versions[i]
-		if v.Live(c.Now) && isString(v) && string(plain(v)) == string(value) {
+		if v.Live(c.Now) && isString(v) && string(causal.PlainText(v)) == string(value) {
 			t := c.version(causal.KindTombstone)
 			c.over(&t, c.Row.Versions[i:i+1])
 			c.Row.ReplacedBy(&t, c.Row.Versions[i:i+1])

@@ -240,7 +240,7 @@ func (c *Call) counted(v *causal.Version) *causal.Version {
 	v.Kind, v.Flags = causal.KindString, 0
 	v.Expiry, _ = c.newestExpiry()
 	if text != nil {
-		v.Payload = plain(text)
+		v.Payload = causal.PlainText(text)
 	}
 	if !adds {
 		return v
@@ -255,16 +255,6 @@ func (c *Call) counted(v *causal.Version) *causal.Version {
 	}
 	v.Payload = sum.Append(nil)
 	return v
-}
-
-// plain returns the text of a string version, without any counter state.
-func plain(v *causal.Version) []byte {
-	if v.Kind != causal.KindOverCounts {
-		return v.Payload
-	}
-	var t tally.Tally
-	text, _ := t.Join(v.Payload, 0)
-	return text
 }
 
 // over makes v record the increments in the versions that it replaces. If there are none, v is unchanged.

@@ -45,7 +45,7 @@ func (c *Call) hyperLogLog(h *hyperLogLog) (v *causal.Version, ok bool) {
 	for i := range c.Row.Versions {
 		var other hyperLogLog
 		if x := &c.Row.Versions[i]; len(c.Row.Versions) > 1 && x.Live(c.Now) && isString(x) &&
-			isHyperLogLog(plain(x)) && other.decode(plain(x)) {
+			isHyperLogLog(causal.PlainText(x)) && other.decode(causal.PlainText(x)) {
 			h.merge(&other)
 		}
 	}

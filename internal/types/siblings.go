@@ -87,7 +87,7 @@ func (c *Call) values() []causal.Version {
 	var out []causal.Version
 	for _, v := range byHLC(c.Row.Versions) {
 		if isString(&v) && v.Live(c.Now) {
-			v.Payload = plain(&v)
+			v.Payload = causal.PlainText(&v)
 			out = append(out, v)
 		}
 	}

@@ -60,7 +60,8 @@ func TestSeedsOfWorkloads(t *testing.T) {
 func TestEveryCommandSucceeds(t *testing.T) {
 	missing := map[string][]string{} // by group
 	for _, cmd := range types.Commands {
-		if !slices.Contains(resolvedByServer, cmd.Name) {
+		// KEEP needs a reply of CONFLICTS GET, which the test of merge policies gives it.
+		if !slices.Contains(resolvedByServer, cmd.Name) && cmd.Name != "conflicts|keep" {
 			missing[cmd.Help.Group] = append(missing[cmd.Help.Group], cmd.Name)
 		}
 	}
