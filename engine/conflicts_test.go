@@ -56,7 +56,8 @@ func TestAPagedCollectionKeepsItsNumberOfConflicts(t *testing.T) {
 	x.Put(hashRef, x.look().Flat().Add(rival), []causal.Dot{rival.Dot})
 	x.checkpointAll()
 	x.restart(true)
-	if read := x.loaded(func() { causal.MayHaveConflict(new(x.look())) }); CountConflicts(x.Store, 0, 0) != 1 || read > 0 {
+	read := x.loaded(func() { causal.MayHaveConflict(new(x.look())) })
+	if CountConflicts(x.Store, 0, 0) != 1 || read > 0 {
 		t.Errorf("%d keys are counted, and %d bytes of pages read", CountConflicts(x.Store, 0, 0), read)
 	}
 	if x.write(7, 8, 1, 1); CountConflicts(x.Store, 0, 0) != 0 {

@@ -202,7 +202,8 @@ func runConflictsLog(s *Server, c *Conn, args [][]byte, w *Writer) {
 	if s.access.restrictedUser(c) != nil {
 		fromEach = conflict.MaxEntries
 	}
-	entries := slices.DeleteFunc(s.opts.Conflicts.Log(fromEach), func(e conflict.Entry) bool { return !readable(e.Key) })
+	entries := s.opts.Conflicts.Log(fromEach)
+	entries = slices.DeleteFunc(entries, func(e conflict.Entry) bool { return !readable(e.Key) })
 	entries = entries[:min(int64(len(entries)), n)]
 	w.Array(len(entries))
 	for _, e := range entries {
@@ -217,7 +218,7 @@ func runConflictsLog(s *Server, c *Conn, args [][]byte, w *Writer) {
 
 func runConflictsClearLog(s *Server, _ *Conn, _ [][]byte, w *Writer) {
 	if missed := s.opts.Conflicts.ClearLog(); missed > 0 {
-		w.Error(fmt.Sprintf("ERR %d of the nodes did not answer and keep their logs: repeat this when they are up", missed))
+		w.Error(fmt.Sprintf("ERR %d of the nodes did not answer and keep their logs: try again later", missed))
 		return
 	}
 	w.OK()

@@ -87,7 +87,9 @@ func hasRivalElements(row Row, k Kind) bool {
 		return false
 	}
 	names, versions := byName(row.Versions, k)
-	return slices.ContainsFunc(names, func(name []byte) bool { return len(distinctValues(k, versions[string(name)])) > 1 })
+	return slices.ContainsFunc(names, func(name []byte) bool {
+		return len(distinctValues(k, versions[string(name)])) > 1
+	})
 }
 
 func hasConflictAt(row Row, now int64) bool {

@@ -26,7 +26,8 @@ func (k Kind) conflictKind() (_ conflict.Kind, ok bool) {
 
 // elementConflict returns the conflict between the versions of one element at now.
 func elementConflict(k Kind, name []byte, versions []element, now int64) (c Conflict, ok bool) {
-	versions = slices.DeleteFunc(slices.Clone(versions), func(x element) bool { return x.expiry != 0 && x.expiry <= now })
+	expired := func(x element) bool { return x.expiry != 0 && x.expiry <= now }
+	versions = slices.DeleteFunc(slices.Clone(versions), expired)
 	values := distinctValues(k, versions)
 	if len(values) < 2 {
 		return c, false

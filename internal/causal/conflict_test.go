@@ -14,7 +14,7 @@ func TestTheCheckForConflictsAllocatesNothing(t *testing.T) {
 	}
 	for name, row := range map[string]Row{
 		"string":  {Versions: []Version{{Kind: KindString}}},
-		"counter": {Versions: []Version{{Kind: KindString, Payload: []byte("5")}, {Kind: KindCount}, {Kind: KindCount}}},
+		"counter": {Versions: []Version{{Kind: KindString, Payload: []byte("5")}, {Kind: KindCount}}},
 		"hash":    hash, "large hash": hash.ToLarge(1),
 	} {
 		if n := testing.AllocsPerRun(10, func() {

@@ -15,7 +15,7 @@ const (
 
 // resolution is a call of CONFLICTS KEEP.
 type resolution struct {
-	*Call
+	c      *Call
 	seen   causal.Context
 	kept   causal.Version // the rival
 	merged []byte         // the value in its place; nil: its own
@@ -24,7 +24,7 @@ type resolution struct {
 // keepRival is CONFLICTS KEEP key context rival [VALUE value]. It replaces only what the context covers. A kept value
 // is written again: if its rivals were merely removed, two clients that keep different ones would lose both.
 func keepRival(c *Call) {
-	r := resolution{Call: c}
+	r := resolution{c: c}
 	if len(c.Args) == 4 && Is(c.Args[2], "value") {
 		r.merged = notNil(c.Args[3])
 	} else if len(c.Args) != 2 {
@@ -57,14 +57,14 @@ func resolve(r *resolution, x causal.Conflict) {
 	case r.kept.Kind == causal.KindString, r.kept.Kind == causal.KindCount && r.merged != nil:
 		keepString(r)
 	case r.merged != nil:
-		r.fail(errRivalValue)
+		r.c.fail(errRivalValue)
 	case r.kept.Kind == causal.KindTombstone:
 		keepDeletion(r)
 	default:
 		keepCollection(r)
 	}
-	if len(r.Dots) > 0 {
-		r.int(1)
+	if len(r.c.Dots) > 0 {
+		r.c.int(1)
 	}
 }
 
@@ -79,8 +79,8 @@ func (r *resolution) value() []byte {
 // split returns the row without the versions that the context covers, and those versions. Versions for which stays is
 // true are left in the row.
 func (r *resolution) split(stays func(*causal.Version) bool) (left causal.Row, gone []causal.Version) {
-	left.Vector = r.Row.Vector
-	for _, v := range r.Row.Versions {
+	left.Vector = r.c.Row.Vector
+	for _, v := range r.c.Row.Versions {
 		if r.seen.Covers(v.Dot) && !stays(&v) {
 			gone = append(gone, v)
 		} else {
@@ -93,11 +93,11 @@ func (r *resolution) split(stays func(*causal.Version) bool) (left causal.Row, g
 // hasUnseenCount fails the call if a count has grown since the context. The context does not say which of its
 // increments the client has seen.
 func (r *resolution) hasUnseenCount() bool {
-	unseen := slices.ContainsFunc(r.Row.Versions, func(v causal.Version) bool {
-		return v.Kind == causal.KindCount && r.Row.Live(&v, r.Now) && !r.seen.Covers(v.Dot)
+	unseen := slices.ContainsFunc(r.c.Row.Versions, func(v causal.Version) bool {
+		return v.Kind == causal.KindCount && r.c.Row.Live(&v, r.c.Now) && !r.seen.Covers(v.Dot)
 	})
 	if unseen {
-		r.fail(errRivalCounted)
+		r.c.fail(errRivalCounted)
 	}
 	return unseen
 }
@@ -109,23 +109,23 @@ func keepString(r *resolution) {
 		return
 	}
 	left, gone := r.split(func(v *causal.Version) bool { return adds && v.Kind == causal.KindCount })
-	r.Concurrent = left.LiveCount(r.Now) > 0
-	v := r.version(causal.KindString)
+	r.c.Concurrent = left.LiveCount(r.c.Now) > 0
+	v := r.c.version(causal.KindString)
 	v.Payload, v.Expiry = r.value(), r.kept.Expiry
-	r.over(&v, gone)
-	r.After = left.Add(v)
-	r.event(StringEvents, "set")
+	r.c.over(&v, gone)
+	r.c.After = left.Add(v)
+	r.c.event(StringEvents, "set")
 }
 
 func keepDeletion(r *resolution) {
 	if r.hasUnseenCount() {
 		return
 	}
-	left, gone, _ := discarding(r.Call, r.seen)
-	t := r.version(causal.KindTombstone)
-	r.over(&t, gone)
-	r.After, r.Concurrent = left.Add(t), left.LiveCount(r.Now) > 0
-	r.event(GenericEvents, "del")
+	left, gone, _ := discarding(r.c, r.seen)
+	t := r.c.version(causal.KindTombstone)
+	r.c.over(&t, gone)
+	r.c.After, r.c.Concurrent = left.Add(t), left.LiveCount(r.c.Now) > 0
+	r.c.event(GenericEvents, "del")
 }
 
 // keepCollection removes the rivals of a collection or a counter, whose cost must not depend on its size.
@@ -137,10 +137,10 @@ func keepCollection(r *resolution) {
 	if len(gone) == 0 {
 		return
 	}
-	t := r.version(causal.KindTombstone)
-	r.over(&t, gone)
-	if r.compose(left.Versions, []causal.Version{t}); r.Row.Large() {
-		r.After.Edited(r.Row.Edit())
+	t := r.c.version(causal.KindTombstone)
+	r.c.over(&t, gone)
+	if r.c.compose(left.Versions, []causal.Version{t}); r.c.Row.Large() {
+		r.c.After.Edited(r.c.Row.Edit())
 	}
 }
 
@@ -154,7 +154,7 @@ func keepElement(r *resolution, x causal.Conflict) {
 	if x.Kind == conflict.Score && r.merged != nil {
 		score, ok := parseDouble(r.merged)
 		if !ok {
-			r.fail(errNotFloat)
+			r.c.fail(errNotFloat)
 			return
 		}
 		value = encodeScore(score)
@@ -163,24 +163,24 @@ func keepElement(r *resolution, x causal.Conflict) {
 		have, _ := v.Element()
 		return v.Kind == kind && string(have) == string(name)
 	}
-	versions := r.Row.Versions
-	if r.Row.Large() {
-		versions = r.Row.Elements.VersionsOf(name)
+	versions := r.c.Row.Versions
+	if r.c.Row.Large() {
+		versions = r.c.Row.Elements.VersionsOf(name)
 	}
-	e, _ := r.open(kind)
+	e, _ := r.c.open(kind)
 	deadline := timedFields{e}.deadline(name)
-	r.Concurrent = slices.ContainsFunc(versions, func(v causal.Version) bool {
+	r.c.Concurrent = slices.ContainsFunc(versions, func(v causal.Version) bool {
 		return isElement(&v) && !v.IsFieldTTLChange() && !r.seen.Covers(v.Dot)
 	})
-	if r.Concurrent { // the element has a value that the client has not seen, which stays
-		r.flat()
+	if r.c.Concurrent { // the element has a value that the client has not seen, which stays
+		r.c.flat()
 		left, _ := r.split(func(v *causal.Version) bool { return !isElement(v) })
-		v := r.version(kind)
+		v := r.c.version(kind)
 		v.Payload, v.Expiry = causal.CountedPayload(name, causal.ValueRecord(deadline), value), e.expiry
-		r.compose(left.Versions, []causal.Version{v})
+		r.c.compose(left.Versions, []causal.Version{v})
 	} else {
 		timedFields{e}.putUntil(name, value, deadline)
 		e.close()
 	}
-	r.event(elementEvents[x.Kind].Class, elementEvents[x.Kind].Name)
+	r.c.event(elementEvents[x.Kind].Class, elementEvents[x.Kind].Name)
 }

@@ -99,8 +99,10 @@ func TestEveryKindOfConflictIsListedAndResolved(t *testing.T) {
 		{"hset a 1", "hincrby a 1", "hset a 7", "field a: 7 2", []string{`hget a => "7"`, `hincrby a 1 => 3`}},
 		{"zadd 1 a 2 b", "zadd 1.5 a", "zadd 3 a", "score a: 3 1.5", []string{
 			"zrange 0 -1 withscores => [b:2 a:3]", "zrange 0 -1 withscores => [a:1.5 b:2]"}},
-		{"rpush a b c", "lset 1 x", "lset 1 y", "item: y x", []string{"lrange 0 -1 => [a y c]", "lrange 0 -1 => [a x c]"}},
-		{"", "set v", "sadd a b", "type: 2 members v", []string{"scard => 2; siblings => 1", `get => "v"; siblings => 1`}},
+		{"rpush a b c", "lset 1 x", "lset 1 y", "item: y x", []string{
+			"lrange 0 -1 => [a y c]", "lrange 0 -1 => [a x c]"}},
+		{"", "set v", "sadd a b", "type: 2 members v", []string{
+			"scard => 2; siblings => 1", `get => "v"; siblings => 1`}},
 		{"", "rpush a", "hset a 1", "type: 1 field 1 item", []string{"hlen => 1", "lrange 0 -1 => [a]"}},
 		{"", "incr", "xadd 1-1 f v", "type: 1 entry 1", []string{"xlen => 1", `get => "1"`}},
 		{"set a", "del", "set b", "delete: b (deleted)", []string{`get => "b"`, "exists => 0"}},
