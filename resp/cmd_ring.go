@@ -7,6 +7,7 @@ func ringCommands() []*Command {
 	}
 	return []*Command{{Name: "ring", Arity: -2, Subcommands: []*Command{
 		sub("status", -2, 0),
+		sub("overview", 2, FlagNoMulti|FlagSkipSlowlog),
 		sub("progress", 2, 0),
 		sub("plan", -2, 0),
 		sub("commit", 2, FlagAdmin),

@@ -133,6 +133,9 @@ func (s *Server) dispatch(c *Conn, v *batcher, args [][]byte) {
 // run adds a command's operations to the batcher if it can. Otherwise it runs the command after all earlier ones.
 func (s *Server) run(c *Conn, v *batcher, cmd *Command, args [][]byte) {
 	c.calls.count(cmd)
+	if top := s.opts.TopKeys; top != nil && top.Sampler.Active() {
+		sampleKeys(top.Sampler, c, cmd, args)
+	}
 	if s.monitors.n.Load() > 0 {
 		if cmd.Name == "exec" {
 			for queued, args := range c.tx.commands {

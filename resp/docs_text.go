@@ -415,6 +415,9 @@ var docs = map[string]types.Help{
 		Since: "0.1.0", Group: groupCluster,
 		Args:       []types.Argument{{Name: "json", Kind: "pure-token", Token: "JSON", Flags: optional}},
 		Complexity: "O(N) where N is the number of partitions", Tips: tipsVaries},
+	"ring|overview": {Summary: "Returns the ring, the moves, each node's load and all problems, as JSON",
+		Since: "0.3.0", Group: groupCluster,
+		Complexity: "O(N) where N is the number of partitions", Tips: tipsVaries},
 	"ring|progress": {Summary: "Returns the progress of partition moves as name:number lines", Since: "0.1.0",
 		Group:      groupCluster,
 		Complexity: "O(N) where N is the number of partitions", Tips: tipsVaries},
@@ -433,6 +436,7 @@ var docs = map[string]types.Help{
 		Complexity: "O(N) where N is the number of partitions", Args: []types.Argument{text("node"), text("zone")}},
 	"ring|plan": {Summary: "Shows what a command would move, without running it", Since: "0.1.0", Group: groupCluster,
 		Complexity: "O(N) where N is the number of partitions", Tips: tipsVaries, Args: []types.Argument{
+			{Name: "json", Kind: "pure-token", Token: "JSON", Flags: optional},
 			{Name: "command", Kind: "string", Flags: []string{"optional", "multiple"}},
 		}},
 	"ring|leave": {Summary: "Moves a node's data to the other nodes, and then shuts it down", Since: "0.1.0",

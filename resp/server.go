@@ -15,6 +15,7 @@ import (
 
 	"shoal/internal/pubsub"
 	"shoal/internal/snapshot/online"
+	"shoal/internal/topkeys"
 	"shoal/internal/transport/loop"
 )
 
@@ -35,11 +36,12 @@ type Options struct {
 
 	ScriptControl ScriptControl // nil: there are no other nodes
 
-	Relay     Relay         // to the clients of other nodes; nil: there are none
-	Shutdown  func()        // asks the program to end this node; nil: it cannot
-	Sync      func() error  // writes all acknowledged data to disk; nil: there is no disk
-	Saver     *online.Saver // nil: there are no snapshots
-	Conflicts Conflicts     // nil: they cannot be listed
+	Relay     Relay            // to the clients of other nodes; nil: there are none
+	Shutdown  func()           // asks the program to end this node; nil: it cannot
+	Sync      func() error     // writes all acknowledged data to disk; nil: there is no disk
+	Saver     *online.Saver    // nil: there are no snapshots
+	TopKeys   *topkeys.Cluster // nil: keys cannot be ranked
+	Conflicts Conflicts        // nil: they cannot be listed
 
 	ConfigFile string                          // the file that the node was started with, for INFO; "" none
 	Rewrite    func(changed []InfoField) error // writes parameters into it; nil: there is none

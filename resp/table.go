@@ -24,6 +24,7 @@ func Commands() *Table {
 		ringCommands(),
 		snapshotCommands(),
 		importCommands(),
+		topKeysCommands(),
 	)
 	addTo(commands, "memory", memoryCommands())
 	addTo(commands, "conflicts", conflictCommands())
@@ -60,7 +61,7 @@ func describe(c *Command) {
 			Complexity: constant, ACL: helpCategories[c.parent.Name],
 		}
 	} else if c.Data == nil {
-		for _, some := range []map[string]types.Help{docs, operatorDocs, importDocs, conflictDocs} {
+		for _, some := range []map[string]types.Help{docs, operatorDocs, importDocs, conflictDocs, topKeysDocs} {
 			if help, ok := some[c.FullName()]; ok {
 				c.Help = help
 			}

@@ -33,26 +33,12 @@ func (o *Operator) Run(ctx context.Context, m *ring.Map, args []string) (string,
 		return "OK", o.meet(m, args[1:])
 	case args[0] == "force":
 		return o.force(m, args[1:], false)
-	case args[0] == "plan" && len(args) > 2 && strings.EqualFold(args[1], "force"):
-		return o.force(m, args[2:], true)
+	case args[0] == "overview":
+		return o.overview(m)
 	case args[0] == "progress":
 		return o.survey(m).progress().lines(), nil
-	case args[0] == "plan" && len(args) == 1: // the moves in progress, or those that a commit would start
-		next := m
-		if slices.ContainsFunc(m.Members, func(x ring.Member) bool { return m.Idle(x.ID) }) {
-			next = m.Planned(o.Membership.Away)
-		}
-		return o.survey(m).plan(next), nil
 	case args[0] == "plan":
-		s, err := o.parseChange(m, args[1:])
-		if err != nil {
-			return "", err
-		}
-		next, err := s.plan(m, o.Membership.Away)
-		if err != nil {
-			return "", plain(err)
-		}
-		return o.survey(m).plan(next), nil
+		return o.plan(m, args[1:])
 	}
 	s, err := o.parseChange(m, args)
 	if err != nil {

@@ -30,6 +30,8 @@ type Membership interface {
 type Peers interface {
 	// Reports collects the reports of the members that answer, including this node.
 	Reports(m *ring.Map) map[ring.NodeID]*Report
+	// ReportsWithVitals is Reports with each member's Vitals, and with a timeout of its own.
+	ReportsWithVitals(m *ring.Map, timeout time.Duration) map[ring.NodeID]*Report
 	// SendForced sends a forced map to its other members, and fails if one refuses it.
 	SendForced(next *ring.Map) error
 	// CheckJoinable fails unless a member of some cluster answers at a peer address.
@@ -51,6 +53,9 @@ type Operator struct {
 	Peers      Peers
 	Restarter  Restarter
 	Quorums    func() (r, w int)
+	Now        func() int64 // unix ms
+
+	recent recentSurvey
 }
 
 // PeerPortOffset is the default distance from a node's client port to its peer port, as in Redis Cluster.

@@ -46,6 +46,7 @@ type memberStatus struct {
 	DiskBytes   *int64                 `json:"disk_bytes"`
 	Settings    stats.SharedSettings   `json:"settings"`
 	Ignored     []stats.IgnoredSetting `json:"settings_ignored"`
+	Vitals      *Vitals                `json:"vitals,omitempty"` // only in RING OVERVIEW
 }
 
 // unnamedVersion is the only release that can be a peer and does not send its version.

@@ -29,6 +29,8 @@ type Report struct {
 	Lost      []ring.Partition       `json:"Lost,omitempty"` // every copy of these was lost in the last 24 hours
 
 	BrokenLinks []ring.NodeID `json:"BrokenLinks,omitempty"` // members that it reaches only through another member
+
+	Vitals *Vitals `json:"Vitals,omitempty"` // only on request
 }
 
 // survey holds the reports of all members that answered.
@@ -40,8 +42,10 @@ type survey struct {
 }
 
 // survey collects the members' reports: no member knows alone what a change would move, or how far it has come.
-func (o *Operator) survey(m *ring.Map) *survey {
-	s := &survey{ring: m, of: o.Peers.Reports(m), keys: make([]int64, m.Q)}
+func (o *Operator) survey(m *ring.Map) *survey { return newSurvey(m, o.Peers.Reports(m)) }
+
+func newSurvey(m *ring.Map, reports map[ring.NodeID]*Report) *survey {
+	s := &survey{ring: m, of: reports, keys: make([]int64, m.Q)}
 	held, bytes := int64(0), int64(0)
 	for _, h := range s.of {
 		held, bytes = held+h.Held, bytes+h.Bytes
@@ -159,12 +163,8 @@ func (s *survey) reasons() []string {
 	}
 	var lines []string
 	for r, partitions := range count {
-		whom := s.nameOf(r.whom)
-		if r.whom != 0 && s.of[r.whom] == nil {
-			whom += ", which cannot be reached"
-		}
 		lines = append(lines, fmt.Sprintf("%s: %d partitions %s",
-			s.nameOf(r.who), partitions, describeWait(r.why, r.whom != 0, whom)))
+			s.nameOf(r.who), partitions, s.describeWait(r.why, r.whom).ofMany))
 	}
 	for _, x := range s.ring.Members {
 		if take := s.incoming(x.ID); take > 0 && s.of[x.ID] == nil {
@@ -194,26 +194,39 @@ func (s *survey) incoming(id ring.NodeID) (n int) {
 	return n
 }
 
-// describeWait words the reason why partitions wait.
-func describeWait(why handoff.WaitReason, somebody bool, whom string) string {
+// waitText is the reason why partitions wait, as the predicate of a sentence about several, and as the state of one.
+type waitText struct{ ofMany, ofOne string }
+
+// describeWait words a reason. awaited is 0 if the wait is for no member in particular.
+func (s *survey) describeWait(why handoff.WaitReason, awaited ring.NodeID) waitText {
+	whom := s.nameOf(awaited)
+	if awaited != 0 && s.of[awaited] == nil {
+		whom += ", which cannot be reached"
+	}
+	state := func(text string) waitText { return waitText{"are " + text, text} }
 	switch why {
 	case handoff.Queued:
-		return "wait for their turn to be copied"
+		return waitText{"wait for their turn to be copied", "waiting for its turn to be copied"}
 	case handoff.NoSource:
-		return "have no reachable owner to copy from, such as " + whom
+		text := "no reachable owner to copy from, such as " + whom
+		return waitText{"have " + text, text}
 	case handoff.Copying:
-		return "are being copied from " + whom
+		return state("being copied from " + whom)
 	case handoff.Lagging, handoff.Handover:
-		if somebody {
-			return "wait for the last writes from " + whom
+		if awaited != 0 {
+			return waitText{"wait for the last writes from " + whom, "waiting for the last writes from " + whom}
 		}
 	case handoff.Offered:
-		if somebody {
-			return "are kept until they have been compared with " + whom
+		if awaited != 0 {
+			return waitText{
+				"are kept until they have been compared with " + whom, "kept until it has been compared with " + whom,
+			}
 		}
-		return "are about to be deleted here"
+		return state("about to be deleted here")
 	case handoff.OtherMove:
-		return "wait until another of their replicas has moved"
+		return waitText{
+			"wait until another of their replicas has moved", "waiting until another of its replicas has moved",
+		}
 	}
-	return "are about to be taken over"
+	return state("about to be taken over")
 }

@@ -4,17 +4,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"shoal/internal/stats"
 	"shoal/ring"
-)
-
-// Typical speed of a full sync on idle machines, per second.
-const (
-	typicalKeyRate  = 40_000
-	typicalByteRate = 30 << 20
 )
 
 // owned counts a member's replicas and their keys.
@@ -47,42 +40,6 @@ func (s *survey) owned(m *ring.Map, id ring.NodeID) (has, will owned) {
 	}
 	return has, will
 }
-
-// plan shows what another map would change.
-func (s *survey) plan(next *ring.Map) string {
-	var b strings.Builder
-	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "node\tpartitions\tafter\tkeys\tafter\tdata\tafter")
-	all, move, longest := 0, owned{}, 0.0
-	for _, x := range byName(next.Members) {
-		has, _ := s.owned(s.ring, x.ID)
-		_, will := s.owned(next, x.ID)
-		comes := owned{}
-		for p := range next.Q {
-			if list := next.NextOf(ring.Partition(p)); slices.Contains(list, x.ID) &&
-				s.ring.Position(ring.Partition(p), x.ID) < 0 {
-				comes = owned{comes.replicas + 1, comes.keys + max(0, s.keys[p])}
-			}
-		}
-		all, move = all+has.replicas, owned{move.replicas + comes.replicas, move.keys + comes.keys}
-		longest = max(longest, float64(comes.keys)/typicalKeyRate, s.bytes(comes.keys)/typicalByteRate)
-		fmt.Fprintf(t, "%s\t%d\t%d\t%d\t%d\t%s\t%s\n", x.Name, has.replicas, will.replicas, has.keys, will.keys,
-			formatBytes(s.bytes(has.keys)), formatBytes(s.bytes(will.keys)))
-	}
-	_ = t.Flush()
-	fmt.Fprintf(&b, "%d of %d replicas move: %d keys, %s", move.replicas, all, move.keys,
-		formatBytes(s.bytes(move.keys)))
-	if longest >= 1 {
-		fmt.Fprintf(&b, ", in %s or more", formatSeconds(int64(longest)))
-	}
-	b.WriteByte('\n')
-	if before, after, spread := sharingZone(s.ring), sharingZone(next), zones(next); spread > 1 {
-		fmt.Fprintf(&b, "partitions with two replicas in one zone: %d, after: %d\n", before, after)
-	}
-	return b.String()
-}
-
-func (s *survey) bytes(keys int64) float64 { return float64(keys) * s.size }
 
 // zones counts the zones of the members that are not being removed.
 func zones(m *ring.Map) int {

@@ -45,7 +45,10 @@ func (n *Node) assemble() (requester, error) {
 	n.config = newConfiguration(n.env, n.exec, n.book, post, n.settings)
 	n.settings.OutOfMemory, n.settings.NodeParameters = n.limiter.outOfMemory, n.config.tunables.parameters()
 	snapshots, saver := newSnapshots(n.env, n.exec, post)
-	n.server = resp.NewServer(n.serverOptions(back, peers, commands, saver))
+	options := n.serverOptions(back, peers, commands, saver)
+	topKeys, ranked := newTopKeys(n.env, n.exec, post, n.catalog.Users)
+	options.TopKeys = ranked
+	n.server = resp.NewServer(options)
 	n.config.peers.server = n.server
 	n.exec.attach(n.server, n.transport, n.catalog.ScriptCache, n.id.acceptor)
 	n.progress.stop = n.exec.refuseAndStop
@@ -64,13 +67,14 @@ func (n *Node) assemble() (requester, error) {
 	*handler = peerHandler{
 		env: n.env, exec: n.exec, book: n.book, members: members, bootstrapper: n.bootstrapper, prober: n.prober,
 		restart: restart, gossiper: n.gossiper, catalog: n.catalog, config: n.config, reporter: n.reporter,
-		courier: post, snapshots: snapshots, settler: settle,
+		courier: post, snapshots: snapshots, settler: settle, topKeys: topKeys,
 	}
 	*back = backend{
 		env: n.env, exec: n.exec, book: n.book, transport: n.transport, config: n.config, reporter: n.reporter,
 		settler: settle,
 		operator: &admin.Operator{
 			Self: n.self, Membership: members, Peers: peers, Restarter: restart, Quorums: n.config.tunables.quorums,
+			Now: n.clock.wall,
 		},
 	}
 	return ask, nil

@@ -18,7 +18,7 @@ import (
 func newSnapshots(e env, exec *executor, post courier) (*online.Owner, *online.Saver) {
 	owner := online.NewOwner(snapshotSource{exec}, e.self.Name, e.boot)
 	return owner, &online.Saver{
-		Cluster: online.NewCluster(e.tasks.ctx, snapshotOwners{e.self.ID, owner, post}),
+		Cluster: online.NewCluster(e.tasks.ctx, snapshotOwners{memberView{e.self.ID, post}, owner}),
 		FS:      e.world.FS, Dir: e.opts.Dir, Log: e.log, Go: e.tasks.spawn,
 	}
 }
@@ -80,44 +80,20 @@ func (r lockedReplica) Freeze() (online.Rows, int64, error) {
 
 // snapshotOwners implements online.Members.
 type snapshotOwners struct {
-	self    ring.NodeID
-	own     *online.Owner
-	courier courier
+	memberView
+	own *online.Owner
 }
-
-func (o snapshotOwners) Map() *ring.Map { return o.courier.ring() }
-
-func (o snapshotOwners) Reachable(id ring.NodeID) bool { return id == o.self || o.courier.via(id) != 0 }
 
 func (o snapshotOwners) Ask(ctx context.Context, to ring.Member, q online.Request) (online.Reply, error) {
 	if to.ID == o.self {
 		return o.own.Answer(ctx, q), nil
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	go o.cancelIfLost(ctx, to.ID, cancel)
-	err := errUnresolved
-	for _, r := range o.courier.send(ctx, to, request{Snapshot: &q}) {
-		switch {
-		case r.err != nil:
-			err = r.err
-		case r.Snapshot == nil:
-			err = errors.New("it runs a release without snapshots")
-		default:
-			return *r.Snapshot, nil
-		}
-	}
-	return online.Reply{}, err
-}
-
-// cancelIfLost ends a request to a node that hangs. A request has no heartbeats of its own, and may take minutes.
-func (o snapshotOwners) cancelIfLost(ctx context.Context, id ring.NodeID, cancel func()) {
-	defer cancel()
-	for check := time.Tick(time.Second); o.Reachable(id); {
-		select {
-		case <-ctx.Done():
-			return
-		case <-check:
-		}
+	switch r, err := o.await(ctx, to, request{Snapshot: &q}); {
+	case err != nil:
+		return online.Reply{}, err
+	case r.Snapshot == nil:
+		return online.Reply{}, errors.New("it runs a release without snapshots")
+	default:
+		return *r.Snapshot, nil
 	}
 }

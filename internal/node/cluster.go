@@ -19,7 +19,7 @@ type cluster struct {
 	env
 	courier courier
 	book    *addressBook
-	own     func() *admin.Report
+	own     func(withVitals bool) *admin.Report
 }
 
 var (
@@ -83,8 +83,16 @@ func (c *cluster) broadcast(q catalog.Request) (replies [][]byte) {
 }
 
 func (c *cluster) Reports(m *ring.Map) map[ring.NodeID]*admin.Report {
-	all := map[ring.NodeID]*admin.Report{c.self.ID: c.own()}
-	for _, r := range c.sendTo(c.reachable(m), c.opts.Timeout, request{Holdings: true}) {
+	return c.reports(m, c.opts.Timeout, false)
+}
+
+func (c *cluster) ReportsWithVitals(m *ring.Map, timeout time.Duration) map[ring.NodeID]*admin.Report {
+	return c.reports(m, timeout, true)
+}
+
+func (c *cluster) reports(m *ring.Map, timeout time.Duration, withVitals bool) map[ring.NodeID]*admin.Report {
+	all := map[ring.NodeID]*admin.Report{c.self.ID: c.own(withVitals)}
+	for _, r := range c.sendTo(c.reachable(m), timeout, request{Holdings: true, Vitals: withVitals}) {
 		if r.Holdings != nil && m.Knows(r.Node) {
 			all[r.Node] = r.Holdings
 		}

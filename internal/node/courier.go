@@ -72,3 +72,39 @@ func (c courier) member(id ring.NodeID) (ring.Member, bool) {
 	}
 	return ring.Member{}, false
 }
+
+// memberView lets a part see the members, and send them requests that take long.
+type memberView struct {
+	self    ring.NodeID
+	courier courier
+}
+
+func (v memberView) Map() *ring.Map { return v.courier.ring() }
+
+func (v memberView) Reachable(id ring.NodeID) bool { return id == v.self || v.courier.via(id) != 0 }
+
+// await sends a request to another member, and waits for the reply as long as that member is reachable.
+func (v memberView) await(ctx context.Context, to ring.Member, q request) (reply, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go v.cancelIfLost(ctx, to.ID, cancel)
+	err := errUnresolved
+	for _, r := range v.courier.send(ctx, to, q) {
+		if err = r.err; err == nil {
+			return r.reply, nil
+		}
+	}
+	return reply{}, err
+}
+
+// cancelIfLost ends a request to a node that hangs. A request has no heartbeats of its own, and may take minutes.
+func (v memberView) cancelIfLost(ctx context.Context, id ring.NodeID, cancel func()) {
+	defer cancel()
+	for check := time.Tick(time.Second); v.Reachable(id); {
+		select {
+		case <-ctx.Done():
+			return
+		case <-check:
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"shoal/internal/catalog"
 	"shoal/internal/member"
 	"shoal/internal/snapshot/online"
+	"shoal/internal/topkeys"
 	"shoal/internal/transport/tcp"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -28,6 +29,7 @@ type peerHandler struct {
 	courier      courier
 	snapshots    *online.Owner
 	settler      *settler
+	topKeys      *topkeys.Responder
 }
 
 // identity returns what this node sends in a handshake.
@@ -90,7 +92,7 @@ func (h *peerHandler) answer(from tcp.Identity, q request) reply {
 	case q.Config != nil:
 		return reply{Config: h.config.peers.answer(from.Node, *q.Config)}
 	case q.Holdings:
-		return reply{Node: h.self.ID, Holdings: h.reporter.holdings()}
+		return reply{Node: h.self.ID, Holdings: h.reporter.holdings(q.Vitals)}
 	case q.Settle != nil:
 		return reply{Node: h.self.ID, Settled: new(h.settler.take(*q.Settle))}
 	case q.Forced != nil:
@@ -99,6 +101,8 @@ func (h *peerHandler) answer(from tcp.Identity, q request) reply {
 		return reply{Snapshot: new(h.snapshots.Answer(h.tasks.ctx, *q.Snapshot))}
 	case q.ConflictLog != nil:
 		return reply{Node: h.self.ID, ConflictLog: h.exec.relay.conflicts.answer(*q.ConflictLog)}
+	case q.TopKeys != nil:
+		return reply{TopKeys: new(h.topKeys.Answer(h.tasks.ctx, *q.TopKeys))}
 	case q.Init:
 		return h.bootstrapper.bootstrapNow()
 	}

@@ -30,6 +30,7 @@ type meter struct {
 	clock      *clock
 	syncedRows atomic.Int64 // received by full syncs since the start
 	rates      stats.RateMeter
+	activity   stats.ActivityMeter
 }
 
 func (m *meter) sample() stats.Sample {
@@ -40,7 +41,11 @@ func (m *meter) sample() stats.Sample {
 	}
 }
 
-func (m *meter) record() { m.rates.Add(m.sample()) }
+func (m *meter) record() {
+	now := m.sample()
+	m.rates.Add(now)
+	m.activity.Add(now.At, m.server.Commands())
+}
 
 func (m *meter) read() (rates stats.Throughput, peakMemory int64) {
 	return m.rates.PerSecond(m.sample())
@@ -132,7 +137,7 @@ func (r *reporter) status() stats.Status {
 }
 
 // holdings returns this node's report for RING commands.
-func (r *reporter) holdings() *admin.Report {
+func (r *reporter) holdings(withVitals bool) *admin.Report {
 	rates, _ := r.exec.meter.read()
 	h := &admin.Report{
 		Version: resp.ShoalVersion, Rate: int64(rates.Synced),
@@ -140,6 +145,9 @@ func (r *reporter) holdings() *admin.Report {
 	}
 	if !r.exec.fillHoldings(h, r.notReady() == "") {
 		return &admin.Report{}
+	}
+	if withVitals {
+		h.Vitals = r.vitals()
 	}
 	return h
 }

@@ -15,12 +15,13 @@ import (
 	"shoal/internal/discovery"
 	"shoal/internal/member"
 	"shoal/internal/snapshot/online"
+	"shoal/internal/topkeys"
 	"shoal/internal/transport/tcp"
 	"shoal/ring"
 )
 
 // request is what nodes send each other outside their peer connection, one at a time (tcp.Transport.Request). Exactly
-// one field is set, apart from Forward. Its JSON is a wire format.
+// one field is set, apart from Vitals and Forward. Its JSON is a wire format.
 type request struct {
 	Bootstrap *ring.BootstrapMessage `json:"Founding,omitempty"` // a node without a map looks for one
 	Join      *member.JoinRequest    `json:"Join,omitempty"`     // a node without a map asks to be admitted
@@ -34,7 +35,9 @@ type request struct {
 	Settle    *admin.SettleRequest   `json:"Settle,omitempty"`   // a step of IMPORT SETTLE
 
 	ConflictLog *conflictLogRequest `json:"ConflictLog,omitempty"`
+	TopKeys     *topkeys.Request    `json:"TopKeys,omitempty"`
 
+	Vitals  bool        `json:"Vitals,omitempty"`  // with Holdings: include the vitals
 	Forward *forwarding `json:"Forward,omitempty"` // the request is meant for another member
 }
 
@@ -56,6 +59,7 @@ type reply struct {
 	Users       []byte                 `json:"Users,omitempty"` // for a joining node, before it accepts clients
 	Snapshot    *online.Reply          `json:"Snapshot,omitempty"`
 	ConflictLog []conflict.Entry       `json:"ConflictLog,omitempty"`
+	TopKeys     *topkeys.Reply         `json:"TopKeys,omitempty"`
 	Forwarded   *reply                 `json:"Forwarded,omitempty"` // the reply to a forwarded request
 }
 

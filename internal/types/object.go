@@ -68,14 +68,19 @@ func usage(c *Call) {
 	if c.shown() == nil {
 		return
 	}
-	n := len(c.Key)
-	for _, v := range c.Row.Versions {
+	c.int(int64(Usage(c.Key, c.Row)))
+}
+
+// Usage returns the bytes that a row takes on one replica, with its stored key.
+func Usage(key []byte, row causal.Row) int {
+	n := len(key)
+	for _, v := range row.Versions {
 		if v.Kind != causal.KindTombstone {
 			n += versionOverhead + len(v.Payload)
 		}
 	}
-	if e := c.Row.Elements; e != nil {
+	if e := row.Elements; e != nil {
 		n += versionOverhead*e.Versions() + e.Bytes()
 	}
-	c.int(int64(n))
+	return n
 }

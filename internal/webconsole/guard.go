@@ -17,12 +17,11 @@ type guard struct {
 	hosts        []string
 	certificates *secure.Certificates
 	origins      http.CrossOriginProtection
-	policy       string
 	next         http.Handler
 }
 
 func newGuard(hosts []string, certificates *secure.Certificates, next http.Handler) *guard {
-	g := &guard{certificates: certificates, policy: contentPolicy(), next: next}
+	g := &guard{certificates: certificates, next: next}
 	for _, h := range hosts {
 		if name := hostName(h); name != "" {
 			g.hosts = append(g.hosts, name)
@@ -33,7 +32,7 @@ func newGuard(hosts []string, certificates *secure.Certificates, next http.Handl
 
 func (g *guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
-	h.Set("Content-Security-Policy", g.policy)
+	h.Set("Content-Security-Policy", contentPolicy)
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Referrer-Policy", "same-origin")
 	h.Set("Cache-Control", "no-store")

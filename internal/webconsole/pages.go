@@ -1,13 +1,10 @@
 package webconsole
 
 import (
-	"crypto/sha256"
 	"embed"
-	"encoding/base64"
 	"io/fs"
 	"net/http"
 	"path"
-	"regexp"
 	"strings"
 )
 
@@ -32,15 +29,6 @@ func pages() http.Handler {
 	})
 }
 
-var importMap = regexp.MustCompile(`(?s)<script type="importmap">(.*?)</script>`)
-
-// contentPolicy lets the pages load only the console's own files. An import map must be inline, so its hash allows it.
-func contentPolicy() string {
-	policy := "default-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
-	index, _ := static.ReadFile("static/index.html") // a test shows that it exists
-	if found := importMap.FindSubmatch(index); found != nil {
-		sum := sha256.Sum256(found[1])
-		policy += "; script-src 'self' 'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
-	}
-	return policy
-}
+// contentPolicy lets the pages load only the console's own files, and forbids other sites to frame them.
+const contentPolicy = "default-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'none'; " +
+	"frame-ancestors 'none'"

@@ -23,7 +23,7 @@ var floors = [][]string{
 	{"internal/types", "internal/lua/stdlib"},
 	{"internal/wire", "internal/script", "internal/acl", "internal/transport/secure", "internal/snapshot",
 		"internal/migrate/rewrite"},
-	{"internal/transport/loop", "internal/pubsub", "engine/format", "resp/plan", "resp/proto",
+	{"internal/transport/loop", "internal/pubsub", "engine/format", "resp/plan", "resp/proto", "internal/topkeys",
 		"internal/evict", "internal/durable", "internal/migrate/aof", "internal/remote", "internal/snapshot/online"},
 	{"engine/wal", "engine/sorted", "engine/pages", "resp", "internal/console", "ring/gossip",
 		"internal/migrate/apply", "internal/migrate/psync", "internal/backup"},

@@ -1,0 +1,130 @@
+package admin
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"shoal/ring"
+)
+
+// Typical speed of a full sync on idle machines, per second.
+const (
+	typicalKeyRate  = 40_000
+	typicalByteRate = 30 << 20
+)
+
+// preview is the reply of RING PLAN: what another map would change. Its JSON form is public: keys may be added, but not
+// changed.
+type preview struct {
+	Nodes            []memberPreview `json:"nodes"`
+	Replicas         int             `json:"replicas"`
+	ReplicasMoving   int             `json:"replicas_moving"`
+	KeysMoving       int64           `json:"keys_moving"`
+	BytesMoving      int64           `json:"bytes_moving"`
+	Seconds          int64           `json:"seconds"` // at least
+	Zones            int             `json:"zones"`
+	SharingZone      int             `json:"sharing_zone"` // partitions with two replicas in one zone
+	SharingZoneAfter int             `json:"sharing_zone_after"`
+}
+
+type memberPreview struct {
+	Name            string `json:"name"`
+	Partitions      int    `json:"partitions"`
+	PartitionsAfter int    `json:"partitions_after"`
+	Keys            int64  `json:"keys"`
+	KeysAfter       int64  `json:"keys_after"`
+	Bytes           int64  `json:"bytes"`
+	BytesAfter      int64  `json:"bytes_after"`
+}
+
+// plan is RING PLAN [JSON] [command].
+func (o *Operator) plan(m *ring.Map, args []string) (string, error) {
+	asJSON := len(args) > 0 && strings.EqualFold(args[0], "json")
+	if asJSON {
+		args = args[1:]
+	}
+	if len(args) > 1 && strings.EqualFold(args[0], "force") {
+		if asJSON {
+			return "", errors.New("RING PLAN FORCE has no JSON form")
+		}
+		return o.force(m, args[1:], true)
+	}
+	next, err := o.planned(m, args)
+	if err != nil {
+		return "", err
+	}
+	p := o.survey(m).preview(next)
+	if !asJSON {
+		return p.text(), nil
+	}
+	raw, err := json.MarshalIndent(p, "", "  ")
+	return string(raw) + "\n", err
+}
+
+// planned returns the map after a command. Without one it shows the moves in progress, or those that a commit would
+// start.
+func (o *Operator) planned(m *ring.Map, args []string) (*ring.Map, error) {
+	if len(args) == 0 {
+		if slices.ContainsFunc(m.Members, func(x ring.Member) bool { return m.Idle(x.ID) }) {
+			return m.Planned(o.Membership.Away), nil
+		}
+		return m, nil
+	}
+	s, err := o.parseChange(m, args)
+	if err != nil {
+		return nil, err
+	}
+	next, err := s.plan(m, o.Membership.Away)
+	if err != nil {
+		return nil, plain(err)
+	}
+	return next, nil
+}
+
+func (s *survey) preview(next *ring.Map) *preview {
+	v := &preview{Zones: zones(next), SharingZone: sharingZone(s.ring), SharingZoneAfter: sharingZone(next)}
+	bytes := func(keys int64) int64 { return int64(float64(keys)*s.size + 0.5) }
+	for _, x := range byName(next.Members) {
+		has, _ := s.owned(s.ring, x.ID)
+		_, will := s.owned(next, x.ID)
+		incoming := int64(0) // keys
+		for p := range ring.Partition(next.Q) {
+			if slices.Contains(next.NextOf(p), x.ID) && s.ring.Position(p, x.ID) < 0 {
+				v.ReplicasMoving++
+				incoming += s.keys[p]
+			}
+		}
+		v.Replicas, v.KeysMoving = v.Replicas+has.replicas, v.KeysMoving+incoming
+		v.Seconds = max(v.Seconds, incoming/typicalKeyRate, bytes(incoming)/typicalByteRate)
+		v.Nodes = append(v.Nodes, memberPreview{
+			x.Name, has.replicas, will.replicas, has.keys, will.keys, bytes(has.keys), bytes(will.keys),
+		})
+	}
+	v.BytesMoving = bytes(v.KeysMoving)
+	return v
+}
+
+func (v *preview) text() string {
+	var b strings.Builder
+	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(t, "node\tpartitions\tafter\tkeys\tafter\tdata\tafter")
+	for _, x := range v.Nodes {
+		fmt.Fprintf(t, "%s\t%d\t%d\t%d\t%d\t%s\t%s\n", x.Name, x.Partitions, x.PartitionsAfter, x.Keys, x.KeysAfter,
+			formatBytes(float64(x.Bytes)), formatBytes(float64(x.BytesAfter)))
+	}
+	_ = t.Flush() // a strings.Builder does not fail
+	fmt.Fprintf(&b, "%d of %d replicas move: %d keys, %s", v.ReplicasMoving, v.Replicas, v.KeysMoving,
+		formatBytes(float64(v.BytesMoving)))
+	if v.Seconds > 0 {
+		fmt.Fprintf(&b, ", in %s or more", formatSeconds(v.Seconds))
+	}
+	b.WriteByte('\n')
+	if v.Zones > 1 {
+		fmt.Fprintf(&b, "partitions with two replicas in one zone: %d, after: %d\n", v.SharingZone, v.SharingZoneAfter)
+	}
+	return b.String()
+}

@@ -1,0 +1,53 @@
+package node
+
+import (
+	"context"
+	"errors"
+
+	"shoal/internal/snapshot/online"
+	"shoal/internal/topkeys"
+	"shoal/resp"
+	"shoal/ring"
+)
+
+// The node's side of the interfaces of package topkeys.
+
+// newTopKeys returns the part that ranks this node's keys, and the one that asks all nodes.
+func newTopKeys(e env, exec *executor, post courier, users *resp.Users) (*topkeys.Responder, *topkeys.Cluster) {
+	sampler := new(topkeys.Sampler)
+	own := topkeys.NewResponder(rankedNode{snapshotSource{exec}, users}, sampler)
+	return own, &topkeys.Cluster{Members: rankedMembers{memberView{e.self.ID, post}, own}, Sampler: sampler}
+}
+
+// rankedNode implements topkeys.Node.
+type rankedNode struct {
+	snapshotSource
+	*resp.Users
+}
+
+func (n rankedNode) Freeze(p ring.Partition) (rows topkeys.Rows, at int64, err error) {
+	if refused := n.WithReplica(p, func(r online.Replica) { rows, at, err = r.Freeze() }); refused != nil {
+		return nil, 0, refused
+	}
+	return rows, at, err
+}
+
+// rankedMembers implements topkeys.Members.
+type rankedMembers struct {
+	memberView
+	own *topkeys.Responder
+}
+
+func (m rankedMembers) Ask(ctx context.Context, to ring.Member, q topkeys.Request) (topkeys.Reply, error) {
+	if to.ID == m.self {
+		return m.own.Answer(ctx, q), nil
+	}
+	switch r, err := m.await(ctx, to, request{TopKeys: &q}); {
+	case err != nil:
+		return topkeys.Reply{}, errors.New("it does not answer")
+	case r.TopKeys == nil:
+		return topkeys.Reply{}, errors.New("it runs a release without TOPKEYS")
+	default:
+		return *r.TopKeys, nil
+	}
+}

@@ -1,0 +1,35 @@
+package node
+
+import (
+	"math"
+	"slices"
+
+	"shoal/internal/admin"
+	"shoal/internal/stats"
+)
+
+// vitals returns this node's load and health, for RING OVERVIEW.
+func (r *reporter) vitals() *admin.Vitals {
+	st, server := r.status(), r.exec.server
+	recent, rate := r.exec.meter.activity.Recent(r.clock.now(), server.Commands())
+	v := &admin.Vitals{
+		Reaches: []string{}, OpsPerSecond: math.Round(10*rate) / 10,
+		P50: recent.Percentile(50), P99: recent.Percentile(99),
+		Clients: server.ConnCount(), MaxClients: st.MaxClients,
+		MemoryBytes: st.Process().Resident, DataBytes: st.DataBytes, MaxMemory: st.MaxMemory, Hints: st.Hints,
+		ConflictsDetected: st.ConflictsDetected,
+		Uptime:            int64(server.Now().Sub(server.Started()).Seconds()), LastBackup: st.LastBackup,
+		DiskFull: st.DiskFull, ClockOff: st.ClockOff, Unreadable: st.Unreadable, Refusal: st.Displaced,
+	}
+	r.exec.locked(func() { v.OutOfMemory = r.exec.evictor.state.Short })
+	for _, keys := range st.ConflictKeys {
+		v.Conflicts += keys
+	}
+	for _, peer := range st.Peers {
+		if peer.Up {
+			v.Reaches = append(v.Reaches, peer.Name)
+		}
+	}
+	slices.SortFunc(v.Reaches, stats.CompareNames)
+	return v
+}
