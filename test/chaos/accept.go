@@ -59,10 +59,10 @@ func (f *fleet) answers(ctx context.Context, s *shelf, what string, nodes ...int
 	for _, i := range nodes {
 		bad := s.readAll(ctx, f.nodes[i])
 		for _, b := range bad {
-			f.fault("%s, through %s: %s", what, f.nodes[i].name, b)
+			f.fault("%s, through %s: %s", what, f.nodes[i].Name, b)
 		}
 		if len(bad) == 0 {
-			f.say("pass: %s, through %s: all %d keys are right", what, f.nodes[i].name, len(s.tried))
+			f.say("pass: %s, through %s: all %d keys are right", what, f.nodes[i].Name, len(s.tried))
 		}
 	}
 }
@@ -109,17 +109,17 @@ func awayUnderLoad(ctx context.Context, h *house, wiped bool) error {
 	sc := s.disturb(load, f.hasty[1:])
 	stop()
 	h.say("while %s was away for %v: %d SETs acknowledged, %d refused, %d unknown",
-		f.nodes[victim].name, h.away, sc[acknowledged], sc[refused], sc[unknown])
-	before := f.net.received(victim)
+		f.nodes[victim].Name, h.away, sc[acknowledged], sc[refused], sc[unknown])
+	before := f.net.Received(victim)
 	if err := f.start(victim); err != nil {
 		return err
 	}
 	took, err := f.equal(ctx, 2*backWithin)
 	if err != nil {
-		return fmt.Errorf("%s came back but is not whole and equal: %w", f.nodes[victim].name, err)
+		return fmt.Errorf("%s came back but is not whole and equal: %w", f.nodes[victim].Name, err)
 	}
 	h.measured("whole and equal after its return", took.Seconds(), backWithin.Seconds(), "s")
-	h.say("%d bytes went to it", f.net.received(victim)-before)
+	h.say("%d bytes went to it", f.net.Received(victim)-before)
 	f.kill(1)
 	f.kill(2)
 	sleep(ctx, noticeAfter)

@@ -24,7 +24,7 @@ func catchUp(ctx context.Context, h *house) error {
 	if err := s.fill(ctx, []*redis.Client{f.nodes[0].client, f.nodes[1].client}, upTo(changed)); err != nil {
 		return err
 	}
-	before := f.net.received(victim)
+	before := f.net.Received(victim)
 	if err := f.start(victim); err != nil {
 		return err
 	}
@@ -32,14 +32,14 @@ func catchUp(ctx context.Context, h *house) error {
 	if err != nil {
 		return err
 	}
-	moved := float64(f.net.received(victim) - before)
+	moved := float64(f.net.Received(victim) - before)
 	h.measured("whole and equal after its return", took.Seconds(), backWithin.Seconds(), "s")
 	size := float64(changed * (len(s.key(0)) + valueSize))
 	h.measured("bytes sent to it, per byte that changed", moved/size, catchUpBytes, "times")
 	for _, n := range f.nodes {
 		x := n.info(ctx, "repair")
 		h.say("%s: repair_bytes %d, repair_log %d, repair_tree %d",
-			n.name, x["repair_bytes"], x["repair_log"], x["repair_tree"])
+			n.Name, x["repair_bytes"], x["repair_log"], x["repair_tree"])
 	}
 	f.answers(ctx, s, "afterwards", victim)
 	f.alarms(ctx)
@@ -67,7 +67,7 @@ func idle(ctx context.Context, h *house) error {
 	}
 	sleep(ctx, idleFor)
 	for i, n := range f.nodes {
-		h.measured(n.name+": processor time in 60 s of idleness", float64(used(f.pid(i))-before[i])/idleTicks,
+		h.measured(n.Name+": processor time in 60 s of idleness", float64(used(f.pid(i))-before[i])/idleTicks,
 			idleLimit, "s")
 	}
 	return ctx.Err()

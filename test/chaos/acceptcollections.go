@@ -111,7 +111,7 @@ func cutShops(ctx context.Context, h *house) error {
 		for _, s := range shops {
 			s.check(ctx, n.client, &bad)
 		}
-		f.verdict(fmt.Sprintf("through %s: %d carts, leaderboards and queues", n.name, len(shops)), &bad)
+		f.verdict(fmt.Sprintf("through %s: %d carts, leaderboards and queues", n.Name, len(shops)), &bad)
 	}
 	f.drain(ctx, shops)
 	f.alarms(ctx)
@@ -166,9 +166,9 @@ func (f *fleet) tellShops(shops []*shop) {
 
 // cutApart cuts all links between the sides, or mends them.
 func (f *fleet) cutApart(sides [][]int, apart bool) {
-	do := f.net.mend
+	do := f.net.Heal
 	if apart {
-		do = f.net.cut
+		do = f.net.Cut
 	}
 	for _, a := range sides[0] {
 		for _, b := range sides[1] {
@@ -299,7 +299,7 @@ func (f *fleet) drain(ctx context.Context, shops []*shop) {
 					job, err := n.client.LPop(ctx, s.key("jobs")).Result()
 					if err != nil {
 						if !errors.Is(err, redis.Nil) {
-							f.fault("LPOP through %s: %v", n.name, err)
+							f.fault("LPOP through %s: %v", n.Name, err)
 						}
 						return
 					}

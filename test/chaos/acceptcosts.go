@@ -101,7 +101,7 @@ func cpuOfEach(
 ) (float64, error) {
 	spent := func() (all time.Duration) {
 		for _, n := range nodes {
-			all += usedExactly(n.cmd.Process.Pid)
+			all += usedExactly(n.Cmd.Process.Pid)
 		}
 		return all
 	}

@@ -76,7 +76,7 @@ func cutInTwo(ctx context.Context, h *house) error {
 func (f *fleet) strangers(ctx context.Context) string {
 	for _, n := range f.nodes {
 		if live := n.info(ctx, "ring")["ring_live"]; live != int64(len(f.nodes)) {
-			return fmt.Sprintf("%s sees %d members", n.name, live)
+			return fmt.Sprintf("%s sees %d members", n.Name, live)
 		}
 	}
 	return ""
@@ -178,11 +178,11 @@ func (c *cutWrites) check(ctx context.Context, f *fleet, n *node) {
 			}
 		})
 	for _, what := range bad.list() {
-		f.fault("after the cut, through %s: %s", n.name, what)
+		f.fault("after the cut, through %s: %s", n.Name, what)
 	}
 	if bad.count == 0 {
 		f.say("pass: after the cut, through %s: all %d keys that were written have what was acknowledged",
-			n.name, len(keys))
+			n.Name, len(keys))
 	}
 }
 

@@ -73,10 +73,10 @@ func (f *fleet) recovers(ctx context.Context, s *shelf) error {
 	f.measured("whole and equal after the damage", took.Seconds(), backWithin.Seconds(), "s")
 	for _, n := range f.nodes {
 		x, log := n.info(ctx, "repair"), int64(0)
-		if st, err := os.Stat(n.log); err == nil {
+		if st, err := os.Stat(n.Log); err == nil {
 			log = st.Size()
 		}
-		f.say("%s: unreadable_rows %d, repair_tree %d, repair_log %d, repair_read %d, %d bytes in its log file", n.name,
+		f.say("%s: unreadable_rows %d, repair_tree %d, repair_log %d, repair_read %d, %d bytes in its log file", n.Name,
 			n.info(ctx, "stats")["unreadable_rows"], x["repair_tree"], x["repair_log"], x["repair_read"], log)
 	}
 	return nil
@@ -109,7 +109,7 @@ func (f *fleet) damage(r *rand.Rand, i int, pattern string, choose func([]string
 		return err
 	}
 	if len(files) == 0 {
-		return fmt.Errorf("node %s has no %s to damage: use more --keys", f.nodes[i].name, pattern)
+		return fmt.Errorf("node %s has no %s to damage: use more --keys", f.nodes[i].Name, pattern)
 	}
 	slices.Sort(files)
 	file := choose(files)
@@ -123,7 +123,7 @@ func (f *fleet) damage(r *rand.Rand, i int, pattern string, choose func([]string
 	for range flips {
 		raw[r.IntN(max(1, len(raw)/2))] ^= 1 << r.IntN(8)
 	}
-	f.say("%d bytes of %s of %s, %d bytes long, are damaged", flips, filepath.Base(file), f.nodes[i].name, len(raw))
+	f.say("%d bytes of %s of %s, %d bytes long, are damaged", flips, filepath.Base(file), f.nodes[i].Name, len(raw))
 	return os.WriteFile(file, raw, 0o644)
 }
 
@@ -144,7 +144,7 @@ func watchValues(ctx context.Context, f *fleet, s *shelf) func() (reads int64, f
 				reads.Add(1)
 				if err != nil && !errors.Is(err, redis.Nil) {
 					mu.Lock()
-					failed[f.nodes[n].name+": "+told(err)]++
+					failed[f.nodes[n].Name+": "+told(err)]++
 					mu.Unlock()
 					sleep(ctx, 20*time.Millisecond)
 					continue

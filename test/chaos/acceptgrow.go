@@ -40,7 +40,7 @@ func growIdle(ctx context.Context, h *house) error {
 	if err := h.operate(ctx, f.nodes[0], nil, "plan"); err != nil {
 		return err
 	}
-	before, from := f.net.carried(), time.Now()
+	before, from := f.net.Carried(), time.Now()
 	var bars []bar
 	copied := make(chan time.Time, 1)
 	go func() { copied <- newcomer.filledAt(ctx) }()
@@ -54,7 +54,7 @@ func growIdle(ctx context.Context, h *house) error {
 		return err
 	}
 	h.measured("settled after", time.Since(from).Seconds(), grownWithin.Seconds(), "s")
-	end, carried := <-copied, float64(f.net.carried()-before)
+	end, carried := <-copied, float64(f.net.Carried()-before)
 	keys := float64(newcomer.field(ctx, "repair", "replica_keys"))
 	rate := keys / end.Sub(from).Seconds()
 	if h.say("%.0f rows were copied, %.0f a second", keys, rate); rate < leastFilling {
@@ -158,7 +158,7 @@ func growBusy(ctx context.Context, h *house) error {
 	g := &grower{house: h, flags: []string{"--staged"}}
 	newcomer := g.joins(3, "d", nodes[0])
 	s, err := stock(ctx, h.some(growKeys), nodes...)
-	if err = errors.Join(err, newcomer.start(), g.settles(ctx, append(nodes, newcomer)...)); err != nil {
+	if err = errors.Join(err, newcomer.Start(), g.settles(ctx, append(nodes, newcomer)...)); err != nil {
 		return err
 	}
 	h.waits(ctx, "warming up", s, nodes, func() { sleep(ctx, steadyFor/2) })

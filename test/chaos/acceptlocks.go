@@ -98,7 +98,7 @@ func locksUnderFaults(ctx context.Context, h *house) error {
 			if _, err := f.together(ctx, time.Minute); err != nil {
 				return err
 			}
-			for _, change := range []func(from, to int){f.net.cut, f.net.mend} {
+			for _, change := range []func(from, to int){f.net.Cut, f.net.Heal} {
 				sleep(ctx, h.hold)
 				for _, j := range from {
 					change(i, j)

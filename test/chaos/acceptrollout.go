@@ -38,12 +38,12 @@ func rollout(ctx context.Context, h *house) error {
 			return err
 		}
 		for !n.ready(ctx) {
-			if ctx.Err() != nil || !n.running() || time.Since(from) > 5*backWithin {
-				return fmt.Errorf("%s is not ready after %v", n.name, time.Since(from))
+			if ctx.Err() != nil || !n.Running() || time.Since(from) > 5*backWithin {
+				return fmt.Errorf("%s is not ready after %v", n.Name, time.Since(from))
 			}
 			sleep(ctx, 10*time.Millisecond)
 		}
-		h.say("%s is ready again after %.1f s", n.name, time.Since(from).Seconds())
+		h.say("%s is ready again after %.1f s", n.Name, time.Since(from).Seconds())
 	}
 	stop()
 	h.say("%d SETs were acknowledged during the rollout", (<-written)[acknowledged])
@@ -59,18 +59,18 @@ func rollout(ctx context.Context, h *house) error {
 
 // restartEmpty stops a node with SIGTERM, deletes its data directory and starts it again.
 func (h *house) restartEmpty(n *node) error {
-	if err := n.signal(syscall.SIGTERM); err != nil {
+	if err := n.Signal(syscall.SIGTERM); err != nil {
 		return err
 	}
 	select {
-	case <-n.exited:
+	case <-n.Exited:
 	case <-time.After(endsWithin):
-		return fmt.Errorf("%s does not end %v after SIGTERM", n.name, endsWithin)
+		return fmt.Errorf("%s does not end %v after SIGTERM", n.Name, endsWithin)
 	}
-	if err := os.RemoveAll(filepath.Join(h.home(n.name), n.name)); err != nil {
+	if err := os.RemoveAll(filepath.Join(h.home(n.Name), n.Name)); err != nil {
 		return err
 	}
-	return n.start()
+	return n.Start()
 }
 
 // ready reports whether /readyz answers 200.

@@ -15,7 +15,7 @@ func upgrade(ctx context.Context, h *house) error {
 	var nodes []*node
 	for i := range 3 {
 		nodes = append(nodes, h.node(i, names[i], "--strict"))
-		nodes[i].program = cmp.Or(h.older, h.shoal)
+		nodes[i].Program = cmp.Or(h.older, h.shoal)
 	}
 	if err := cluster(ctx, nodes...); err != nil {
 		return err
@@ -27,25 +27,25 @@ func upgrade(ctx context.Context, h *house) error {
 	}
 	for _, n := range nodes {
 		sleep(ctx, noticeAfter)
-		if err := n.signal(syscall.SIGTERM); err != nil {
+		if err := n.Signal(syscall.SIGTERM); err != nil {
 			return err
 		}
 		select {
-		case <-n.exited:
+		case <-n.Exited:
 		case <-time.After(endsWithin):
-			return fmt.Errorf("%s does not end %v after SIGTERM", n.name, endsWithin)
+			return fmt.Errorf("%s does not end %v after SIGTERM", n.Name, endsWithin)
 		}
-		n.program = h.shoal
-		if err := errors.Join(n.err, n.start()); err != nil {
+		n.Program = h.shoal
+		if err := errors.Join(n.Err, n.Start()); err != nil {
 			return err
 		}
-		for ctx.Err() == nil && n.running() && n.client.Ping(ctx).Err() != nil {
+		for ctx.Err() == nil && n.Running() && n.client.Ping(ctx).Err() != nil {
 			sleep(ctx, lookEvery)
 		}
 		if err := h.operate(ctx, n, nil, "status", "--wait"); err != nil {
 			return err
 		}
-		h.say("%s runs the new program; the slowest operation took %v", n.name, load.slowest())
+		h.say("%s runs the new program; the slowest operation took %v", n.Name, load.slowest())
 	}
 	load.judge(ctx, h, nodes...)
 	h.measured("failed with clients that try twice", float64(load.counts().late), 0, "operations")

@@ -111,7 +111,7 @@ func (g *grower) zoned(ctx context.Context, nodes []*node) error {
 	zones := map[string]int{}
 	for i, n := range nodes {
 		zones[n.addr] = (i + 2) / 3 // the heavy node is one by itself
-		if err := g.types(ctx, nodes[1], "ZONE", n.name, fmt.Sprint("z", zones[n.addr])); err != nil {
+		if err := g.types(ctx, nodes[1], "ZONE", n.Name, fmt.Sprint("z", zones[n.addr])); err != nil {
 			return err
 		}
 	}

@@ -57,7 +57,7 @@ func appsUnderFaults(ctx context.Context, h *house) error {
 	defer f.close() //nolint:errcheck // it returns none that matters here
 	config := apps.Config{Apps: strings.Split(h.appList, ","), Rate: h.rate, Dir: h.dir}
 	for _, n := range f.nodes {
-		config.Nodes = append(config.Nodes, apps.Node{Name: n.name, Addr: n.addr})
+		config.Nodes = append(config.Nodes, apps.Node{Name: n.Name, Addr: n.addr})
 	}
 	running, err := apps.Start(ctx, config)
 	if err != nil {
@@ -117,7 +117,7 @@ func (f *fleet) injectInTurn(ctx context.Context, cycle []appFault) (faults []ap
 func (f *fleet) namesOf(nodes []int) string {
 	var list []string
 	for _, i := range nodes {
-		list = append(list, f.nodes[i].name)
+		list = append(list, f.nodes[i].Name)
 	}
 	return strings.Join(list, " ")
 }
@@ -146,9 +146,9 @@ func linkCuts(f *fleet, owners []int) (cycle []appFault) {
 		pair := pairs[i%len(pairs)]
 		there, back := direction{owners[pair[0]], owners[pair[1]]}, direction{owners[pair[1]], owners[pair[0]]}
 		directions, arrow := [][]direction{{there, back}, {there}, {back}}[i%3], []string{"<->", "->", "<-"}[i%3]
-		how, cut, mend := "drop", f.net.cut, f.net.mend
+		how, cut, mend := "drop", f.net.Cut, f.net.Heal
 		if i%2 == 1 {
-			how, cut, mend = "reset", f.net.reject, f.net.admit
+			how, cut, mend = "reset", f.net.Reject, f.net.Admit
 		}
 		name := fmt.Sprintf("%s owner %d %s %d", how, pair[0]+1, arrow, pair[1]+1)
 		cycle = append(cycle, cutOf(name, cut, mend, directions...))
@@ -187,7 +187,7 @@ func coordinatorCutOff(f *fleet, owners []int) []appFault {
 			}
 		}
 	}
-	fault := cutOf("partition between owner 1 and the other owners", f.net.cut, f.net.mend, directions...)
+	fault := cutOf("partition between owner 1 and the other owners", f.net.Cut, f.net.Heal, directions...)
 	if len(f.nodes) == len(owners) {
 		fault.out = owners[:1]
 	}

@@ -99,7 +99,7 @@ func (f *fleet) difference(ctx context.Context) ([]int64, error) {
 	for _, n := range f.nodes {
 		d, err := n.digests(ctx)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", n.name, err)
+			return nil, fmt.Errorf("%s: %w", n.Name, err)
 		}
 		all = append(all, d)
 	}

@@ -79,7 +79,7 @@ func (h *house) home(name string) string {
 	return filepath.Join(h.disks, name)
 }
 
-func (f *fleet) ballast(i int) string { return filepath.Join(f.home(f.nodes[i].name), "ballast") }
+func (f *fleet) ballast(i int) string { return filepath.Join(f.home(f.nodes[i].Name), "ballast") }
 
 // fillDisk leaves so many bytes free.
 func (f *fleet) fillDisk(i int, left int64) error {

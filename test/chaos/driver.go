@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"shoal/internal/harness"
 )
 
 const (
@@ -135,7 +137,7 @@ func (d *driver) begin(ctx context.Context, kind string) {
 	d.count[kind]++
 	switch kind {
 	case "kill":
-		d.say("kill -9 of %s for %v", d.nodes[i].name, length)
+		d.say("kill -9 of %s for %v", d.nodes[i].Name, length)
 		d.wg.Go(func() {
 			defer d.give(i)
 			d.kill(i)
@@ -143,7 +145,7 @@ func (d *driver) begin(ctx context.Context, kind string) {
 			d.failed(d.start(i))
 		})
 	case "stop":
-		d.say("SIGSTOP of %s for %v", d.nodes[i].name, length)
+		d.say("SIGSTOP of %s for %v", d.nodes[i].Name, length)
 		d.wg.Go(func() {
 			defer d.give(i)
 			d.stop(i)
@@ -153,7 +155,7 @@ func (d *driver) begin(ctx context.Context, kind string) {
 	case "clock":
 		jumps := []time.Duration{200 * time.Millisecond, 450 * time.Millisecond, 3 * time.Second, 10 * time.Minute}
 		ahead := jumps[d.r.IntN(len(jumps))] * time.Duration(1-2*d.r.IntN(2))
-		d.say("the clock of %s is off by %v for %v", d.nodes[i].name, ahead, length)
+		d.say("the clock of %s is off by %v for %v", d.nodes[i].Name, ahead, length)
 		d.wg.Go(func() {
 			defer d.give(i)
 			d.failed(d.setClock(ctx, i, ahead))
@@ -173,13 +175,13 @@ func (d *driver) begin(ctx context.Context, kind string) {
 		d.wg.Go(func() {
 			defer d.give(i)
 			for _, l := range lanes {
-				l.slow(delay)
-				l.lossy(loss)
+				l.Slow(delay)
+				l.Lossy(loss)
 			}
 			sleep(ctx, length)
 			for _, l := range lanes {
-				l.slow(0)
-				l.lossy(0)
+				l.Slow(0)
+				l.Lossy(0)
 			}
 		})
 	case "link", "cut":
@@ -192,16 +194,16 @@ func (d *driver) begin(ctx context.Context, kind string) {
 		d.wg.Go(func() {
 			defer d.give(i)
 			for _, l := range lanes {
-				d.net.cut(l[0], l[1])
+				d.net.Cut(l[0], l[1])
 			}
 			sleep(ctx, length)
 			for _, l := range lanes {
-				d.net.mend(l[0], l[1])
+				d.net.Heal(l[0], l[1])
 			}
 		})
 	case "storm":
 		times, seed := 3+d.r.IntN(6), d.r.Uint64()
-		d.say("%s is killed and started %d times in a row", d.nodes[i].name, times)
+		d.say("%s is killed and started %d times in a row", d.nodes[i].Name, times)
 		d.wg.Go(func() {
 			defer d.give(i)
 			d.failed(d.storm(ctx, i, times, rand.New(rand.NewPCG(seed, 0))))
@@ -219,7 +221,7 @@ func (d *driver) begin(ctx context.Context, kind string) {
 		})
 	case "full":
 		left := int64(d.r.IntN(100)) << 20
-		d.say("the disk of %s has %d MiB left for %v", d.nodes[i].name, left>>20, 2*length)
+		d.say("the disk of %s has %d MiB left for %v", d.nodes[i].Name, left>>20, 2*length)
 		d.wg.Go(func() {
 			defer d.give(i)
 			d.failed(d.fillDisk(i, left))
@@ -230,12 +232,12 @@ func (d *driver) begin(ctx context.Context, kind string) {
 }
 
 // chooseSpoilt chooses what a node sends to all, or what it sends to one and hears from it.
-func (d *driver) chooseSpoilt(i int) (lanes []*lane, what string) {
+func (d *driver) chooseSpoilt(i int) (lanes []*harness.Lane, what string) {
 	if d.r.IntN(2) == 0 {
-		return d.net.lanes[i], "from " + d.nodes[i].name + " to all"
+		return d.net.Lanes[i], "from " + d.nodes[i].Name + " to all"
 	}
 	j := d.another(i)
-	return []*lane{d.net.lanes[i][j], d.net.lanes[j][i]}, "between " + d.nodes[i].name + " and " + d.nodes[j].name
+	return []*harness.Lane{d.net.Lanes[i][j], d.net.Lanes[j][i]}, "between " + d.nodes[i].Name + " and " + d.nodes[j].Name
 }
 
 func (d *driver) another(i int) int { return (i + 1 + d.r.IntN(len(d.nodes)-1)) % len(d.nodes) }
@@ -244,16 +246,16 @@ func (d *driver) another(i int) int { return (i + 1 + d.r.IntN(len(d.nodes)-1)) 
 func (d *driver) chooseLink(i int) (lanes [][2]int, what string) {
 	j := d.another(i)
 	if d.r.IntN(3) == 0 {
-		return [][2]int{{i, j}}, "from " + d.nodes[i].name + " to " + d.nodes[j].name
+		return [][2]int{{i, j}}, "from " + d.nodes[i].Name + " to " + d.nodes[j].Name
 	}
-	return [][2]int{{i, j}, {j, i}}, "between " + d.nodes[i].name + " and " + d.nodes[j].name
+	return [][2]int{{i, j}, {j, i}}, "between " + d.nodes[i].Name + " and " + d.nodes[j].Name
 }
 
 // chooseCut chooses lanes around a node: one direction of all, or a side.
 func (d *driver) chooseCut(i int) (lanes [][2]int, what string) {
 	others := d.r.Perm(len(d.nodes))
 	others = slices.DeleteFunc(others, func(j int) bool { return j == i })
-	name := func(j int) string { return d.nodes[j].name }
+	name := func(j int) string { return d.nodes[j].Name }
 	both := func(a, b int) { lanes = append(lanes, [2]int{a, b}, [2]int{b, a}) }
 	switch d.r.IntN(4) {
 	case 0:
@@ -346,7 +348,7 @@ func (d *driver) wipeOne(ctx context.Context, i int) error {
 	}
 	d.mu.Unlock()
 	d.invite(i)
-	d.counted("wipe", "the folder of %s is removed", d.nodes[i].name)
+	d.counted("wipe", "the folder of %s is removed", d.nodes[i].Name)
 	sleep(ctx, 500*time.Millisecond)
 	return d.start(i)
 }
@@ -357,7 +359,7 @@ func (d *driver) copyOne(i int) error {
 	if err := d.copyFolder(i); err != nil {
 		return err
 	}
-	d.say("the folder of %s is copied", d.nodes[i].name)
+	d.say("the folder of %s is copied", d.nodes[i].Name)
 	return d.start(i)
 }
 
@@ -370,7 +372,7 @@ func (d *driver) restoreOne(ctx context.Context, i int, age time.Duration) error
 	if err := d.putBack(i); err != nil {
 		return err
 	}
-	d.counted("backup", "the folder of %s is put back as it was %.1f s ago", d.nodes[i].name, age.Seconds())
+	d.counted("backup", "the folder of %s is put back as it was %.1f s ago", d.nodes[i].Name, age.Seconds())
 	return d.start(i)
 }
 

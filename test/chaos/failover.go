@@ -93,9 +93,9 @@ func (t *trial) calm(ctx context.Context) error {
 
 // killTwo kills one node, then another, watches what the third answers alone, and restarts both.
 func (t *trial) killTwo(ctx context.Context, first, second, last int) error {
-	name := func(i int) string { return t.nodes[i].name }
+	name := func(i int) string { return t.nodes[i].Name }
 	killed := time.Now()
-	t.nodes[first].kill()
+	t.nodes[first].Kill()
 	if _, _, err := t.watch(ctx, grace); err != nil {
 		return err
 	}
@@ -107,7 +107,7 @@ func (t *trial) killTwo(ctx context.Context, first, second, last int) error {
 	t.flawless(name(first)+" killed, from then on", from, to, second, last)
 
 	killed = time.Now()
-	t.nodes[second].kill()
+	t.nodes[second].Kill()
 	if _, _, err := t.watch(ctx, grace); err != nil {
 		return err
 	}
@@ -125,7 +125,7 @@ func (t *trial) killTwo(ctx context.Context, first, second, last int) error {
 	t.alone(last, from, to, noise[0])
 
 	for _, i := range []int{second, first} {
-		if err := t.nodes[i].start(); err != nil {
+		if err := t.nodes[i].Start(); err != nil {
 			return err
 		}
 	}
@@ -150,34 +150,34 @@ func (t *trial) pauseOne(ctx context.Context, paused int) error {
 		}
 	}
 	stopped := time.Now()
-	if err := n.signal(syscall.SIGSTOP); err != nil {
+	if err := n.Signal(syscall.SIGSTOP); err != nil {
 		return err
 	}
-	defer n.signal(syscall.SIGCONT) //nolint:errcheck // also when it goes on already
+	defer n.Signal(syscall.SIGCONT) //nolint:errcheck // also when it goes on already
 	seen, err := live(ctx, 2, pauseSeen, t.nodes[others[0]], t.nodes[others[1]])
 	if err != nil {
-		t.fault("%s stopped: %v", n.name, err)
+		t.fault("%s stopped: %v", n.Name, err)
 	} else {
-		t.say("%s stopped: the others take it for down after %v", n.name, seen.Round(time.Millisecond))
+		t.say("%s stopped: the others take it for down after %v", n.Name, seen.Round(time.Millisecond))
 	}
 	if _, _, err := t.watch(ctx, time.Until(stopped.Add(grace))); err != nil {
 		return err
 	}
-	t.tell(n.name+" stopped, the first 3 s", stopped, others...)
+	t.tell(n.Name+" stopped, the first 3 s", stopped, others...)
 	from, to, err := t.watch(ctx, time.Until(stopped.Add(pause)))
 	if err != nil {
 		return err
 	}
-	t.flawless(n.name+" stopped, from then on", from, to, others...)
+	t.flawless(n.Name+" stopped, from then on", from, to, others...)
 	resumed := time.Now()
-	if err := n.signal(syscall.SIGCONT); err != nil {
+	if err := n.Signal(syscall.SIGCONT); err != nil {
 		return err
 	}
 	back, err := live(ctx, 3, readyWithin, t.nodes...)
 	if err != nil {
 		return err
 	}
-	t.say("%s goes on: all see each other after %v", n.name, back.Round(time.Millisecond))
+	t.say("%s goes on: all see each other after %v", n.Name, back.Round(time.Millisecond))
 	if _, _, err := t.watch(ctx, time.Until(resumed.Add(grace))); err != nil {
 		return err
 	}
@@ -214,8 +214,8 @@ func (t *trial) flawless(what string, from, to time.Time, nodes ...int) {
 // alone checks the answers of the one node that is left.
 func (t *trial) alone(i int, from, to time.Time, noise latency) {
 	n, within := t.nodes[i], aloneWithin+noise.Worst
-	strict := slices.Contains(n.args, "--strict")
-	what := n.name + " alone"
+	strict := slices.Contains(n.Args, "--strict")
+	what := n.Name + " alone"
 	if strict {
 		what += ", strict"
 	}

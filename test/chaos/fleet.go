@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"shoal/internal/harness"
 )
 
 const (
@@ -25,7 +27,7 @@ const (
 type fleet struct {
 	*house
 	nodes []*node
-	net   *network
+	net   *harness.Network
 	hasty []*redis.Client // one per node, with little patience
 
 	down []atomic.Bool  // killed on purpose
@@ -54,21 +56,21 @@ func (h *house) newStagedFleet(ctx context.Context, founders, staged int, flags 
 		f.hasty = append(f.hasty, impatient(n.addr))
 	}
 	var err error
-	if f.net, err = newNetwork(peers, fronts, f.pid); err != nil {
+	if f.net, err = harness.NewNetwork(peers, fronts, f.pid); err != nil {
 		return nil, err
 	}
 	for i, n := range f.nodes {
-		n.args = append(n.args, "--announce-peer", f.net.fronts[i].addr)
+		n.Args = append(n.Args, "--announce-peer", f.net.Fronts[i].Address())
 		if i < founders {
-			n.args = append(n.args, founding(fronts[:founders])...)
+			n.Args = append(n.Args, founding(fronts[:founders])...)
 		} else {
 			if _, err := live(ctx, i, time.Minute, f.nodes[:i]...); err != nil {
 				return nil, errors.Join(err, f.close())
 			}
-			n.args = append(n.args, "--join", fronts[0], "--staged")
+			n.Args = append(n.Args, "--join", fronts[0], "--staged")
 		}
 		if err := f.start(i); err != nil {
-			return nil, errors.Join(err, f.net.close())
+			return nil, errors.Join(err, f.net.Close())
 		}
 	}
 	if _, err := f.together(ctx, time.Minute); err != nil {
@@ -92,50 +94,50 @@ func (f *fleet) close() error {
 		f.kill(i)
 		_, _ = f.nodes[i].client.Close(), f.hasty[i].Close()
 	}
-	return f.net.close()
+	return f.net.Close()
 }
 
 func (f *fleet) pid(i int) int { return int(f.pids[i].Load()) }
 
 func (f *fleet) start(i int) error {
-	if err := f.nodes[i].start(); err != nil {
+	if err := f.nodes[i].Start(); err != nil {
 		return err
 	}
-	f.pids[i].Store(int64(f.nodes[i].cmd.Process.Pid))
+	f.pids[i].Store(int64(f.nodes[i].Cmd.Process.Pid))
 	f.down[i].Store(false)
-	return f.net.fronts[i].raise()
+	return f.net.Fronts[i].Listen()
 }
 
 // kill ends the process with SIGKILL. Its address refuses from then on.
 func (f *fleet) kill(i int) {
 	f.down[i].Store(true)
 	f.pids[i].Store(0)
-	f.net.fronts[i].lower()
-	f.nodes[i].kill()
+	f.net.Fronts[i].Refuse()
+	f.nodes[i].Kill()
 }
 
 // end asks the process to end, as who restarts a service does, and waits for it; it has 10 seconds.
 func (f *fleet) end(i int) error {
 	f.down[i].Store(true)
-	_ = f.nodes[i].signal(syscall.SIGTERM)
+	_ = f.nodes[i].Signal(syscall.SIGTERM)
 	select {
-	case <-f.nodes[i].exited:
+	case <-f.nodes[i].Exited:
 	case <-time.After(endsWithin):
-		_ = f.nodes[i].signal(syscall.SIGQUIT) // its log then says what each goroutine waits for
+		_ = f.nodes[i].Signal(syscall.SIGQUIT) // its log then says what each goroutine waits for
 		select {
-		case <-f.nodes[i].exited:
+		case <-f.nodes[i].Exited:
 		case <-time.After(endsWithin):
 		}
-		return fmt.Errorf("%s does not end %v after SIGTERM", f.nodes[i].name, endsWithin)
+		return fmt.Errorf("%s does not end %v after SIGTERM", f.nodes[i].Name, endsWithin)
 	}
 	f.kill(i) // its address refuses, too
 	return nil
 }
 
-func (f *fleet) stop(i int) { _ = f.nodes[i].signal(syscall.SIGSTOP) }
-func (f *fleet) cont(i int) { _ = f.nodes[i].signal(syscall.SIGCONT) }
+func (f *fleet) stop(i int) { _ = f.nodes[i].Signal(syscall.SIGSTOP) }
+func (f *fleet) cont(i int) { _ = f.nodes[i].Signal(syscall.SIGCONT) }
 
-func (f *fleet) folder(i int) string { return filepath.Join(f.home(f.nodes[i].name), f.nodes[i].name) }
+func (f *fleet) folder(i int) string { return filepath.Join(f.home(f.nodes[i].Name), f.nodes[i].Name) }
 func (f *fleet) backup(i int) string { return f.folder(i) + ".backup" }
 
 // wipe removes the folder of a killed node.
@@ -164,16 +166,16 @@ func (f *fleet) state(ctx context.Context) string {
 		ring := n.info(ctx, "ring")
 		switch {
 		case ring == nil:
-			return n.name + " does not answer"
+			return n.Name + " does not answer"
 		case ring["ring_live"] != int64(len(f.nodes)):
-			return fmt.Sprintf("%s sees %d of %d members", n.name, ring["ring_live"], len(f.nodes))
+			return fmt.Sprintf("%s sees %d of %d members", n.Name, ring["ring_live"], len(f.nodes))
 		case ring["ring_members"] != int64(len(f.nodes)):
-			return fmt.Sprintf("%s has a map of %d members", n.name, ring["ring_members"])
+			return fmt.Sprintf("%s has a map of %d members", n.Name, ring["ring_members"])
 		case ring["ring_replicas_whole"] != ring["ring_replicas"]:
 			return fmt.Sprintf("%s has %d of %d replicas whole",
-				n.name, ring["ring_replicas_whole"], ring["ring_replicas"])
+				n.Name, ring["ring_replicas_whole"], ring["ring_replicas"])
 		case ring["ring_pending_transfers"] != 0:
-			return fmt.Sprintf("%s knows of %d replicas being filled", n.name, ring["ring_pending_transfers"])
+			return fmt.Sprintf("%s knows of %d replicas being filled", n.Name, ring["ring_pending_transfers"])
 		}
 	}
 	return ""
@@ -194,8 +196,8 @@ func (f *fleet) until(ctx context.Context, within time.Duration, missing func() 
 			return time.Since(from), nil
 		}
 		for i, n := range f.nodes {
-			if !f.down[i].Load() && !n.running() {
-				return 0, fmt.Errorf("%w: %s, %w; its last words: %s", errExited, n.name, n.exit(), n.lastWords())
+			if !f.down[i].Load() && !n.Running() {
+				return 0, fmt.Errorf("%w: %s, %w; its last words: %s", errExited, n.Name, n.Exit(), n.ExitMessage())
 			}
 		}
 		switch {

@@ -124,15 +124,15 @@ func (h *house) redisServer(ctx context.Context, i int, password string) (string
 	p := h.process("redis"+port, program, "--port", port, "--bind", "127.0.0.1", "--save", "", "--proto-max-bulk-len",
 		"64mb",
 		"--requirepass", password, "--dir", h.dir)
-	if err := p.start(); err != nil {
+	if err := p.Start(); err != nil {
 		return "", err
 	}
 	addr := "127.0.0.1:" + port
 	client := redis.NewClient(&redis.Options{Addr: addr, Password: password, MaxRetries: -1})
 	defer client.Close()
 	for end := time.Now().Add(10 * time.Second); client.Ping(ctx).Err() != nil; time.Sleep(20 * time.Millisecond) {
-		if !p.running() || time.Now().After(end) {
-			return "", fmt.Errorf("redis-server does not start, see %s", p.log)
+		if !p.Running() || time.Now().After(end) {
+			return "", fmt.Errorf("redis-server does not start, see %s", p.Log)
 		}
 	}
 	return addr, nil
@@ -200,12 +200,12 @@ func (a *arena) verify(ctx context.Context) error {
 	for _, n := range a.nodes {
 		for i := range small {
 			if got, err := n.client.Get(ctx, fmt.Sprintf("small:%d", i)).Result(); err != nil || got != fmt.Sprint(i) {
-				a.fault("node %s: key small:%d reads %q, %v", n.name, i, got, err)
+				a.fault("node %s: key small:%d reads %q, %v", n.Name, i, got, err)
 				break
 			}
 		}
 		if got := n.field(ctx, "siblings", "siblings_keys"); got != 0 {
-			a.fault("node %s: siblings_keys is %d after attacks without a failure, want 0", n.name, got)
+			a.fault("node %s: siblings_keys is %d after attacks without a failure, want 0", n.Name, got)
 		}
 	}
 	if len(a.faults) == faults {
@@ -306,8 +306,8 @@ func judge(attacked, quiet latency, others float64, last bool) verdict {
 // aftermath checks that the cluster is whole and that the attacked node has let go of what the attack held.
 func (a *arena) aftermath(ctx context.Context, attack attack, files int) {
 	for _, n := range append([]*node{a.quiet, a.locked}, a.nodes...) {
-		if !n.running() {
-			a.fault("%s: node %s died: %v", attack.name, n.name, n.exit())
+		if !n.Running() {
+			a.fault("%s: node %s died: %v", attack.name, n.Name, n.Exit())
 		}
 	}
 	if took, err := live(ctx, len(a.nodes), 5*time.Second, a.nodes...); err != nil {

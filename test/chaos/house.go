@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"shoal/internal/harness"
 )
 
 // house is one run: its processes, its folder and its report.
@@ -61,11 +63,11 @@ func (h *house) fault(format string, args ...any) {
 // close ends every process, reads the logs and gives the verdict.
 func (h *house) close(err error) error {
 	for _, p := range h.all {
-		p.kill()
+		p.Kill()
 	}
 	for _, p := range h.all {
-		if line := p.panicLine(); line != "" {
-			h.fault("log of %s: %s", p.name, line)
+		if line := p.PanicLine(); line != "" {
+			h.fault("log of %s: %s", p.Name, line)
 		}
 	}
 	what := "data and logs"
@@ -113,7 +115,7 @@ func (h *house) node(i int, name string, flags ...string) *node {
 }
 
 func (h *house) process(name, program string, args ...string) *process {
-	p := &process{name: name, program: program, args: args, log: filepath.Join(h.dir, name+".log")}
+	p := &process{harness.Process{Name: name, Program: program, Args: args, Log: filepath.Join(h.dir, name+".log")}}
 	h.all = append(h.all, p)
 	return p
 }
@@ -156,10 +158,10 @@ func live(ctx context.Context, want int, within time.Duration, nodes ...*node) (
 			switch {
 			case ctx.Err() != nil:
 				return 0, ctx.Err()
-			case !n.running():
-				return 0, fmt.Errorf("node %s has exited: %w", n.name, n.exit())
+			case !n.Running():
+				return 0, fmt.Errorf("node %s has exited: %w", n.Name, n.Exit())
 			case time.Since(from) > within:
-				return 0, fmt.Errorf("node %s does not see %d live members after %v", n.name, want, within)
+				return 0, fmt.Errorf("node %s does not see %d live members after %v", n.Name, want, within)
 			}
 			time.Sleep(10 * time.Millisecond)
 		}
@@ -179,8 +181,8 @@ func cluster(ctx context.Context, nodes ...*node) error {
 		peers = append(peers, n.peer)
 	}
 	for _, n := range nodes {
-		n.args = append(n.args, founding(peers)...)
-		if err := n.start(); err != nil {
+		n.Args = append(n.Args, founding(peers)...)
+		if err := n.Start(); err != nil {
 			return err
 		}
 	}
@@ -194,10 +196,10 @@ func works(ctx context.Context, nodes ...*node) error {
 	for i, n := range nodes {
 		writer, reader := connect(n.addr), connect(nodes[(i+1)%len(nodes)].addr)
 		value := fmt.Sprint(time.Now().UnixNano())
-		if err := writer.Set(ctx, "works:"+n.name, value, 0).Err(); err != nil {
-			errs = append(errs, fmt.Errorf("SET through %s: %w", n.name, err))
-		} else if got, err := reader.Get(ctx, "works:"+n.name).Result(); err != nil || got != value {
-			errs = append(errs, fmt.Errorf("GET of what %s acknowledged: %q, %w", n.name, got, err))
+		if err := writer.Set(ctx, "works:"+n.Name, value, 0).Err(); err != nil {
+			errs = append(errs, fmt.Errorf("SET through %s: %w", n.Name, err))
+		} else if got, err := reader.Get(ctx, "works:"+n.Name).Result(); err != nil || got != value {
+			errs = append(errs, fmt.Errorf("GET of what %s acknowledged: %q, %w", n.Name, got, err))
 		}
 		_, _ = writer.Close(), reader.Close()
 	}

@@ -196,14 +196,14 @@ func (l *load) verify(ctx context.Context) error {
 				err = errors.New(stale)
 			}
 			if err != nil && wrong == 0 {
-				errs = append(errs, fmt.Errorf("node %s: %w", n.name, err))
+				errs = append(errs, fmt.Errorf("node %s: %w", n.Name, err))
 			}
 			if err != nil {
 				wrong++
 			}
 		}
 		if wrong > 0 {
-			errs = append(errs, fmt.Errorf("node %s: %d of %d keys read wrong", n.name, wrong, len(l.book.keys)))
+			errs = append(errs, fmt.Errorf("node %s: %d of %d keys read wrong", n.Name, wrong, len(l.book.keys)))
 		}
 	}
 	return errors.Join(errs...)

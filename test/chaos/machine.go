@@ -31,8 +31,8 @@ func (h *house) machine(others ...int) (t ticks) {
 	}
 	pids := append(others, os.Getpid())
 	for _, p := range h.all {
-		if p.cmd != nil {
-			pids = append(pids, p.cmd.Process.Pid)
+		if p.Cmd != nil {
+			pids = append(pids, p.Cmd.Process.Pid)
 		}
 	}
 	for _, pid := range pids {

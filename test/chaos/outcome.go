@@ -1,6 +1,6 @@
 package main
 
-import "shoal/test/refusal"
+import "shoal/internal/refusal"
 
 // outcome is what is known of a write.
 type outcome byte

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"shoal/internal/harness"
 )
 
 const (
@@ -169,7 +171,7 @@ func watch(addrs ...string) (*watcher, error) {
 		return nil, err
 	}
 	w := &watcher{cmd: exec.Command(self, append([]string{"probe"}, addrs...)...)}
-	w.cmd.Stderr, w.cmd.SysProcAttr = os.Stderr, endWithParent()
+	w.cmd.Stderr, w.cmd.SysProcAttr = os.Stderr, harness.EndWithParent()
 	in, errIn := w.cmd.StdinPipe()
 	out, errOut := w.cmd.StdoutPipe()
 	if err := errors.Join(errIn, errOut); err != nil {

@@ -124,7 +124,7 @@ func (f *fleet) stretchOf(
 	for _, w := range works {
 		for _, n := range f.nodes {
 			for _, what := range w.check(ctx, n) {
-				f.fault("stretch %d, %s through %s: %s", turn+1, w.name(), n.name, what)
+				f.fault("stretch %d, %s through %s: %s", turn+1, w.name(), n.Name, what)
 			}
 		}
 		w.settle()
@@ -171,7 +171,7 @@ func (f *fleet) settled(ctx context.Context) {
 func (f *fleet) alarms(ctx context.Context) {
 	for _, i := range f.up() {
 		if count, known := f.nodes[i].info(ctx, "stats")["alarms_two_values"]; !known || count != 0 {
-			f.fault("%s: alarms_two_values is %d", f.nodes[i].name, count)
+			f.fault("%s: alarms_two_values is %d", f.nodes[i].Name, count)
 		}
 	}
 }
@@ -191,7 +191,7 @@ func (t *tale) tell(h *house, works []workload, d *driver) {
 	if len(t.equal) > 0 {
 		h.say("seconds to equality: worst %.1f of %d", slices.Max(t.equal).Seconds(), len(t.equal))
 	}
-	if lost := d.net.lost.Load(); lost > 0 {
+	if lost := d.net.Unidentified.Load(); lost > 0 {
 		h.say("%d connections of nobody known were closed by the proxy", lost)
 	}
 }

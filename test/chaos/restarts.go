@@ -54,7 +54,7 @@ func (d *driver) restart(ctx context.Context, i int, gently bool) error {
 	}
 	_, err := d.until(ctx, answersWithin, func() string {
 		if d.nodes[i].client.Ping(ctx).Err() != nil {
-			return d.nodes[i].name + " does not answer after a restart"
+			return d.nodes[i].Name + " does not answer after a restart"
 		}
 		return ""
 	})
@@ -79,14 +79,14 @@ func (d *driver) takeThis(i int) bool {
 // that, and nobody else is told: who remembers whom must do.
 func (d *driver) moveOne(ctx context.Context, i int, down time.Duration) error {
 	d.kill(i)
-	addr, err := d.net.fronts[i].move()
+	addr, err := d.net.Fronts[i].Move()
 	if err != nil {
 		return err
 	}
 	n := d.nodes[i]
-	n.args = slices.Clone(n.args)
-	n.args[announced(n.args)] = addr
-	d.say("%s comes back at another address", n.name)
+	n.Args = slices.Clone(n.Args)
+	n.Args[announced(n.Args)] = addr
+	d.say("%s comes back at another address", n.Name)
 	sleep(ctx, down)
 	return d.start(i)
 }
@@ -96,9 +96,9 @@ func announced(args []string) int { return slices.Index(args, "--announce-peer")
 // invite tells a node that remembers nobody where the others are by now.
 func (f *fleet) invite(i int) {
 	var fronts []string
-	for _, front := range f.net.fronts {
-		fronts = append(fronts, front.address())
+	for _, front := range f.net.Fronts {
+		fronts = append(fronts, front.Address())
 	}
 	n := f.nodes[i]
-	n.args = append(slices.Clone(n.args[:announced(n.args)+1]), founding(fronts)...)
+	n.Args = append(slices.Clone(n.Args[:announced(n.Args)+1]), founding(fronts)...)
 }

@@ -87,7 +87,7 @@ func (o *operator) drive(ctx context.Context, length time.Duration, _ int) (sett
 // command types one at a node that runs.
 func (o *operator) command(ctx context.Context) {
 	up := o.up()
-	at, name := o.nodes[up[o.r.IntN(len(up))]], o.nodes[o.r.IntN(len(o.nodes))].name
+	at, name := o.nodes[up[o.r.IntN(len(up))]], o.nodes[o.r.IntN(len(o.nodes))].Name
 	words := []any{"RING", "WEIGHT", name, 1 + o.r.IntN(4)}
 	switch x := o.r.IntN(10); {
 	case x < 4 && o.staying(ctx, at) > leastNodes:
@@ -100,11 +100,11 @@ func (o *operator) command(ctx context.Context) {
 	said := strings.TrimSuffix(fmt.Sprintln(words...), "\n")
 	if err := at.client.Do(ctx, words...).Err(); err != nil {
 		o.refused++
-		o.say("%s: %s: %v", at.name, said, err)
+		o.say("%s: %s: %v", at.Name, said, err)
 		return
 	}
 	o.typed[strings.ToLower(fmt.Sprint(words[1]))]++
-	o.say("%s: %s", at.name, said)
+	o.say("%s: %s", at.Name, said)
 }
 
 // staying is how many members a node knows that are not about to leave.
@@ -120,7 +120,7 @@ func (o *operator) staying(ctx context.Context, at *node) int {
 // comeAgain starts the nodes that have left, with empty folders.
 func (o *operator) comeAgain(ctx context.Context) error {
 	for i, n := range o.nodes {
-		if o.down[i].Load() || n.running() || !o.takeThis(i) {
+		if o.down[i].Load() || n.Running() || !o.takeThis(i) {
 			continue
 		}
 		err := o.joinAgain(ctx, i)
@@ -133,15 +133,15 @@ func (o *operator) comeAgain(ctx context.Context) error {
 
 func (o *operator) joinAgain(ctx context.Context, i int) error {
 	n := o.nodes[i]
-	end, words := n.exit(), n.lastWords()
+	end, words := n.Exit(), n.ExitMessage()
 	// killed when it was to end, it hears it at its next start
-	if n.err != nil && !strings.Contains(words, "no longer a member") {
-		return fmt.Errorf("%w: %s, %w; its last words: %s", errExited, n.name, end, words)
+	if n.Err != nil && !strings.Contains(words, "no longer a member") {
+		return fmt.Errorf("%w: %s, %w; its last words: %s", errExited, n.Name, end, words)
 	}
 	o.left++
 	o.kill(i) // its address refuses
 	sleep(ctx, time.Duration(o.r.IntN(2000))*time.Millisecond)
-	o.say("%s has left, and comes again with an empty folder", n.name)
+	o.say("%s has left, and comes again with an empty folder", n.Name)
 	o.invite(i)
 	return errors.Join(o.wipe(i), o.start(i))
 }
@@ -155,9 +155,9 @@ func (o *operator) moving(ctx context.Context) string {
 	for _, n := range o.nodes {
 		switch ring := n.info(ctx, "ring"); {
 		case ring == nil:
-			return n.name + " does not answer"
+			return n.Name + " does not answer"
 		case ring["ring_moving"] != 0:
-			return fmt.Sprintf("%s says that %d partitions are to move", n.name, ring["ring_moving"])
+			return fmt.Sprintf("%s says that %d partitions are to move", n.Name, ring["ring_moving"])
 		case ring["ring_epoch"] != epoch:
 			return "the nodes have different maps"
 		}

@@ -227,7 +227,7 @@ func (g *sequences) check(ctx context.Context, n *node) []string {
 				if err != nil {
 					got = err.Error()
 				}
-				if s.note(sent, n.name, q, got); got == want {
+				if s.note(sent, n.Name, q, got); got == want {
 					continue
 				}
 				g.mistaken(s, want)

@@ -29,7 +29,7 @@ const (
 func wholeLife(ctx context.Context, h *house) error {
 	g := &grower{house: h, flags: []string{"--strict"}}
 	a := h.node(0, "a", g.flags...)
-	if err := errors.Join(a.start(), g.settles(ctx, a)); err != nil {
+	if err := errors.Join(a.Start(), g.settles(ctx, a)); err != nil {
 		return err
 	}
 	load := newPlot(h.some(lifeKeys), a)
@@ -61,12 +61,12 @@ func wholeLife(ctx context.Context, h *house) error {
 	again := g.joins(5, "d", b) // by then a is gone
 	type nodes = []*node
 	err := stage("one becomes three, and a newcomer is killed", nodes{a}, nodes{a, b, c}, func() error {
-		return errors.Join(b.start(), c.start(), g.hit(ctx, a, b))
+		return errors.Join(b.Start(), c.Start(), g.hit(ctx, a, b))
 	})
 	if err == nil {
 		err = stage("three become five, and a giver and a taker are killed",
 			nodes{a, b, c}, nodes{a, b, c, d, e}, func() error {
-				return errors.Join(d.start(), e.start(), g.hit(ctx, c, b, d))
+				return errors.Join(d.Start(), e.Start(), g.hit(ctx, c, b, d))
 			})
 	}
 	if err == nil {
@@ -78,9 +78,9 @@ func wholeLife(ctx context.Context, h *house) error {
 	if err == nil {
 		err = stage("a disk is lost, and the node that takes the place is killed",
 			nodes{b, c, e}, nodes{b, c, again, e}, func() error {
-				d.kill()
+				d.Kill()
 				sleep(ctx, 3*time.Second)
-				return errors.Join(os.RemoveAll(filepath.Join(h.home("d"), "d")), again.start(), g.hit(ctx, b, again))
+				return errors.Join(os.RemoveAll(filepath.Join(h.home("d"), "d")), again.Start(), g.hit(ctx, b, again))
 			})
 	}
 	if err == nil {
@@ -130,14 +130,14 @@ func (g *grower) hit(ctx context.Context, witness *node, victims ...*node) error
 			sleep(ctx, impatience) // go-redis takes an address for dead for another second
 		}
 		x := progress()
-		if x["settled"] == 1 || !n.running() {
-			return fmt.Errorf("the move was over before %s could be killed: it needs more --keys", n.name)
+		if x["settled"] == 1 || !n.Running() {
+			return fmt.Errorf("the move was over before %s could be killed: it needs more --keys", n.Name)
 		}
-		n.kill()
+		n.Kill()
 		g.say("kill -9 of %s, with %d partitions to move, %d to fill and %d former copies",
-			n.name, x["partitions"], x["fills"], x["former"])
+			n.Name, x["partitions"], x["fills"], x["former"])
 		sleep(ctx, 300*time.Millisecond)
-		if err := n.start(); err != nil {
+		if err := n.Start(); err != nil {
 			return err
 		}
 	}
@@ -156,7 +156,7 @@ func (g *grower) settles(ctx context.Context, nodes ...*node) error {
 				!strings.Contains(text, "\nleaving:0\n")
 			if live := n.field(ctx, "ring", "ring_live"); err != nil || moving || live != len(nodes) ||
 				n.field(ctx, "ring", "ring_members") != live || !n.whole(ctx) {
-				what = fmt.Sprintf("%s: %d live, %s %v", n.name, live, strings.Join(strings.Fields(text), " "), err)
+				what = fmt.Sprintf("%s: %d live, %s %v", n.Name, live, strings.Join(strings.Fields(text), " "), err)
 			}
 		}
 		if what == "" {
@@ -223,7 +223,7 @@ func (p *plot) judge(ctx context.Context, h *house, nodes ...*node) {
 	}
 	for _, n := range nodes {
 		if bad := p.check(ctx, n); bad > 0 {
-			h.fault("through %s %d keys are wrong", n.name, bad)
+			h.fault("through %s %d keys are wrong", n.Name, bad)
 		}
 	}
 	h.say("%d operations, %d keys written, each read through every node", p.counts().done, len(p.keys))

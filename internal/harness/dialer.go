@@ -1,4 +1,4 @@
-package main
+package harness
 
 import (
 	"fmt"
@@ -11,12 +11,12 @@ import (
 // owner finds which of the processes holds the other end of a connection that was accepted on this machine. Nodes dial
 // from any free port, so the address does not tell; the kernel's table of sockets does. ok is false when none has it.
 func owner(conn net.Conn, pids []int) (i int, ok bool) {
-	dialler, err1 := netip.ParseAddrPort(conn.RemoteAddr().String())
-	dialled, err2 := netip.ParseAddrPort(conn.LocalAddr().String())
+	dialer, err1 := netip.ParseAddrPort(conn.RemoteAddr().String())
+	dialed, err2 := netip.ParseAddrPort(conn.LocalAddr().String())
 	if err1 != nil || err2 != nil {
 		return 0, false
 	}
-	inode := socketInode(dialler, dialled)
+	inode := socketInode(dialer, dialed)
 	if inode == 0 {
 		return 0, false
 	}

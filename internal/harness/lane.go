@@ -1,4 +1,4 @@
-package main
+package harness
 
 import (
 	"bytes"
@@ -15,10 +15,10 @@ const (
 	chunksHeld = 64       // of one direction of a connection, before its sender has to wait
 )
 
-// lane is one direction between two nodes. A cut lane swallows packets and holds what streams carry, the end of the
+// Lane is one direction between two nodes. A cut lane swallows packets and holds what streams carry, the end of the
 // stream included, as a network does that loses everything: the sender is not told, and when the lane heals the
 // kernel's retransmissions bring the old bytes after all, however late.
-type lane struct {
+type Lane struct {
 	bytes atomic.Int64 // that passed, packets and streams
 
 	mu    sync.Mutex
@@ -29,14 +29,14 @@ type lane struct {
 	reset chan struct{} // closed while it rejects connections
 }
 
-func newLane() *lane {
-	l := &lane{open: make(chan struct{}), reset: make(chan struct{})}
+func newLane() *Lane {
+	l := &Lane{open: make(chan struct{}), reset: make(chan struct{})}
 	close(l.open)
 	return l
 }
 
-// cut makes it swallow. Cuts add up: it heals when each has been taken back.
-func (l *lane) cut() {
+// Cut makes it swallow. Cuts add up: it heals when each has been taken back.
+func (l *Lane) Cut() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.cuts == 0 {
@@ -45,8 +45,8 @@ func (l *lane) cut() {
 	l.cuts++
 }
 
-// mend takes one cut back.
-func (l *lane) mend() {
+// Heal takes one cut back.
+func (l *Lane) Heal() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.cuts--
@@ -55,29 +55,29 @@ func (l *lane) mend() {
 	}
 }
 
-// reject makes the lane act like a firewall that rejects: it drops packets and resets the connections that use it,
+// Reject makes the lane act like a firewall that rejects: it drops packets and resets the connections that use it,
 // which are those of both directions. Rejections do not add up.
-func (l *lane) reject() {
+func (l *Lane) Reject() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	close(l.reset)
 }
 
-// admit ends the rejection.
-func (l *lane) admit() {
+// Admit ends the rejection.
+func (l *Lane) Admit() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.reset = make(chan struct{})
 }
 
 // rejection returns a channel that is closed if the lane rejects, or as soon as it does.
-func (l *lane) rejection() <-chan struct{} {
+func (l *Lane) rejection() <-chan struct{} {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.reset
 }
 
-func (l *lane) rejects() bool {
+func (l *Lane) rejects() bool {
 	select {
 	case <-l.rejection():
 		return true
@@ -86,15 +86,15 @@ func (l *lane) rejects() bool {
 	}
 }
 
-// slow makes everything take longer on the way; 0 ends it.
-func (l *lane) slow(delay time.Duration) {
+// Slow makes everything take longer on the way; 0 ends it.
+func (l *Lane) Slow(delay time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.delay = delay
 }
 
-// lossy makes a share of what is sent get lost; 0 ends it.
-func (l *lane) lossy(share float64) {
+// Lossy makes a share of what is sent get lost; 0 ends it.
+func (l *Lane) Lossy(share float64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.loss = share
@@ -105,7 +105,7 @@ const retransmission = 200 * time.Millisecond
 
 // lost is what losses cost a piece of a stream: the time of its retransmissions, in which everything behind it waits,
 // too.
-func (l *lane) lost() (late time.Duration) {
+func (l *Lane) lost() (late time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for wait := retransmission; late < 3*time.Second && rand.Float64() < l.loss; wait *= 2 {
@@ -114,14 +114,14 @@ func (l *lane) lost() (late time.Duration) {
 	return late
 }
 
-func (l *lane) state() (open chan struct{}, cut bool, delay time.Duration) {
+func (l *Lane) state() (open chan struct{}, cut bool, delay time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.open, l.cuts > 0, l.delay
 }
 
 // packet sends one packet by the lane, now or later or never.
-func (l *lane) packet(size int, send func()) {
+func (l *Lane) packet(size int, send func()) {
 	_, cut, delay := l.state()
 	if cut || l.rejects() || l.lost() > 0 {
 		return
@@ -145,7 +145,7 @@ type chunk struct {
 }
 
 // stream carries one direction of a connection until it ends, the other end is gone, or ctx ends.
-func (l *lane) stream(ctx context.Context, to, from net.Conn) {
+func (l *Lane) stream(ctx context.Context, to, from net.Conn) {
 	chunks := make(chan chunk, chunksHeld)
 	go func() {
 		defer close(chunks)
@@ -182,7 +182,7 @@ func (l *lane) stream(ctx context.Context, to, from net.Conn) {
 }
 
 // pass waits until the moment has come and the lane is open; false when ctx ended first.
-func (l *lane) pass(ctx context.Context, due time.Time) bool {
+func (l *Lane) pass(ctx context.Context, due time.Time) bool {
 	if wait := time.Until(due); wait > 0 {
 		select {
 		case <-time.After(wait):

@@ -1,4 +1,4 @@
-package main
+package harness
 
 import (
 	"context"
@@ -10,20 +10,22 @@ import (
 	"time"
 )
 
-// network is a proxy, TCP and UDP, that every pair of nodes talks through. Each node announces its front to the others;
-// the front passes on to the node's own peer port by the lane of whoever dialled.
-type network struct {
-	fronts []*front
-	lanes  [][]*lane // from, to
+// Network is a proxy, TCP and UDP, that every pair of nodes talks through. Each node announces its front to the others;
+// the front passes on to the node's own peer port by the lane of whoever dialed.
+type Network struct {
+	Fronts []*Front
+	Lanes  [][]*Lane // from, to
 	ctx    context.Context
 	stop   context.CancelFunc
 	wg     sync.WaitGroup
-	lost   atomic.Int64 // connections whose dialler could not be told
+
+	// Unidentified counts the connections that were reset because no node had dialed them.
+	Unidentified atomic.Int64
 }
 
-// front stands before one node.
-type front struct {
-	of   *network
+// Front stands before one node.
+type Front struct {
+	of   *Network
 	i    int
 	addr string       // what the node announces
 	node *net.UDPAddr // where the node itself listens, TCP and UDP
@@ -34,53 +36,54 @@ type front struct {
 	tcp net.Listener // nil while the node is down: its address refuses
 }
 
-// newNetwork makes the fronts of the nodes with these peer addresses. They refuse until raised.
-func newNetwork(peers, fronts []string, pid func(i int) int) (*network, error) {
-	w := &network{}
+// NewNetwork makes the fronts of the nodes with these peer addresses. They refuse until Listen is called.
+func NewNetwork(peers, fronts []string, pid func(i int) int) (*Network, error) {
+	w := &Network{}
 	w.ctx, w.stop = context.WithCancel(context.Background())
 	for i, peer := range peers {
 		node, err1 := net.ResolveUDPAddr("udp4", peer)
 		at, err2 := net.ResolveUDPAddr("udp4", fronts[i])
 		if err := errors.Join(err1, err2); err != nil {
-			return nil, errors.Join(err, w.close())
+			return nil, errors.Join(err, w.Close())
 		}
 		udp, err := net.ListenUDP("udp4", at)
 		if err != nil {
-			return nil, errors.Join(err, w.close())
+			return nil, errors.Join(err, w.Close())
 		}
-		f := &front{of: w, i: i, addr: udp.LocalAddr().String(), node: node, pid: func() int { return pid(i) }}
+		f := &Front{of: w, i: i, addr: udp.LocalAddr().String(), node: node, pid: func() int { return pid(i) }}
 		f.udp.Store(udp)
-		w.fronts = append(w.fronts, f)
-		w.lanes = append(w.lanes, make([]*lane, len(peers)))
+		w.Fronts = append(w.Fronts, f)
+		w.Lanes = append(w.Lanes, make([]*Lane, len(peers)))
 		for j := range peers {
-			w.lanes[i][j] = newLane()
+			w.Lanes[i][j] = newLane()
 		}
 	}
-	for _, f := range w.fronts {
+	for _, f := range w.Fronts {
 		w.wg.Go(f.packets)
 	}
 	return w, nil
 }
 
-// close ends everything and waits for it.
-func (w *network) close() error {
+// Close ends everything and waits for it.
+func (w *Network) Close() error {
 	w.stop()
-	for _, f := range w.fronts {
-		f.lower()
+	for _, f := range w.Fronts {
+		f.Refuse()
 		_ = f.udp.Load().Close()
 	}
 	w.wg.Wait()
 	return nil
 }
 
-func (f *front) address() string {
+// Address is where the other nodes reach this one.
+func (f *Front) Address() string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.addr
 }
 
-// move gives the front, lowered, an address of its own choice, and tells it.
-func (f *front) move() (string, error) {
+// Move gives a front that refuses connections a free address, and returns it.
+func (f *Front) Move() (string, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	ln, err := net.Listen("tcp4", "127.0.0.1:0") // whose number is free for both
@@ -97,8 +100,8 @@ func (f *front) move() (string, error) {
 	return f.addr, old.Close()
 }
 
-// raise makes the front accept, as soon as its node runs.
-func (f *front) raise() error {
+// Listen makes the front accept, as soon as its node runs.
+func (f *Front) Listen() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.tcp != nil {
@@ -117,8 +120,8 @@ func (f *front) raise() error {
 	return fmt.Errorf("the front of a node: %w", err)
 }
 
-// lower makes the address refuse, as that of a dead process does.
-func (f *front) lower() {
+// Refuse makes the address refuse, as that of a dead process does.
+func (f *Front) Refuse() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.tcp != nil {
@@ -127,7 +130,7 @@ func (f *front) lower() {
 	}
 }
 
-func (f *front) accept(ln net.Listener) {
+func (f *Front) accept(ln net.Listener) {
 	for {
 		conn, err := ln.Accept()
 		if errors.Is(err, net.ErrClosed) {
@@ -142,19 +145,19 @@ func (f *front) accept(ln net.Listener) {
 }
 
 // serve joins a connection with one to the node.
-func (f *front) serve(conn net.Conn) {
+func (f *Front) serve(conn net.Conn) {
 	defer conn.Close()
-	pids := make([]int, len(f.of.fronts))
-	for i, other := range f.of.fronts {
+	pids := make([]int, len(f.of.Fronts))
+	for i, other := range f.of.Fronts {
 		pids[i] = other.pid()
 	}
 	from, ok := owner(conn, pids)
 	if !ok {
-		f.of.lost.Add(1)
+		f.of.Unidentified.Add(1)
 		reset(conn)
 		return
 	}
-	inbound, outbound := f.of.lanes[from][f.i], f.of.lanes[f.i][from]
+	inbound, outbound := f.of.Lanes[from][f.i], f.of.Lanes[f.i][from]
 	if inbound.rejects() || outbound.rejects() {
 		reset(conn)
 		return
@@ -187,7 +190,7 @@ func (f *front) serve(conn net.Conn) {
 
 // packets passes on what nodes send to this front. A node sends from the port that it listens on, which tells who it
 // is, and the packet arrives from that node's front.
-func (f *front) packets() {
+func (f *Front) packets() {
 	buf := make([]byte, 64<<10)
 	for {
 		n, from, err := f.udp.Load().ReadFromUDP(buf)
@@ -197,39 +200,42 @@ func (f *front) packets() {
 		if err != nil {
 			continue // a node that is down refuses packets
 		}
-		for j, other := range f.of.fronts {
+		for j, other := range f.of.Fronts {
 			if other.node.Port == from.Port {
 				b := append([]byte(nil), buf[:n]...)
-				f.of.lanes[j][f.i].packet(n, func() { _, _ = other.udp.Load().WriteToUDP(b, f.node) })
+				f.of.Lanes[j][f.i].packet(n, func() { _, _ = other.udp.Load().WriteToUDP(b, f.node) })
 			}
 		}
 	}
 }
 
-// cut swallows everything from one node to another, in this direction only.
-func (w *network) cut(from, to int) { w.lanes[from][to].cut() }
+// Cut swallows everything from one node to another, in this direction only.
+func (w *Network) Cut(from, to int) { w.Lanes[from][to].Cut() }
 
-// mend takes one such cut back.
-func (w *network) mend(from, to int) { w.lanes[from][to].mend() }
+// Heal takes one such cut back.
+func (w *Network) Heal(from, to int) { w.Lanes[from][to].Heal() }
 
-// reject resets the connections between two nodes, now and until admit, and drops the packets of this direction.
-func (w *network) reject(from, to int) { w.lanes[from][to].reject() }
+// Reject resets the connections between two nodes, now and until Admit, and drops the packets of this direction.
+func (w *Network) Reject(from, to int) { w.Lanes[from][to].Reject() }
 
-// admit ends such a rejection.
-func (w *network) admit(from, to int) { w.lanes[from][to].admit() }
+// Admit ends such a rejection.
+func (w *Network) Admit(from, to int) { w.Lanes[from][to].Admit() }
 
-// received is how many bytes have reached the node from the others.
-func (w *network) received(i int) (n int64) {
-	for from := range w.lanes {
-		n += w.lanes[from][i].bytes.Load()
+// Received is how many bytes have reached the node from the others.
+func (w *Network) Received(i int) (n int64) {
+	for from := range w.Lanes {
+		n += w.Lanes[from][i].bytes.Load()
 	}
 	return n
 }
 
-// carried is how many bytes all nodes have sent each other.
-func (w *network) carried() (n int64) {
-	for i := range w.lanes {
-		n += w.received(i)
+// Carried is how many bytes all nodes have sent each other.
+func (w *Network) Carried() (n int64) {
+	for i := range w.Lanes {
+		n += w.Received(i)
 	}
 	return n
 }
+
+// reset makes a later Close send a TCP reset.
+func reset(conn net.Conn) { _ = conn.(*net.TCPConn).SetLinger(0) }

@@ -1,0 +1,106 @@
+package harness
+
+import (
+	"bufio"
+	"errors"
+	"os"
+	"os/exec"
+	"strings"
+	"syscall"
+)
+
+// Process is a program that is started, killed and started again with the same arguments.
+type Process struct {
+	Name, Program string
+	Args          []string
+	Env           []string // nil: that of this process
+	Log           string   // file that takes both outputs, of all runs
+
+	Cmd    *exec.Cmd
+	Exited chan struct{} // closed once this run has ended
+	err    error         // how; to be read after Exited
+}
+
+// Start runs the program, and appends its output to the log.
+func (p *Process) Start() error {
+	log, err := os.OpenFile(p.Log, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	p.Cmd = exec.Command(p.Program, p.Args...)
+	p.Cmd.Env, p.Cmd.Stdout, p.Cmd.Stderr = p.Env, log, log
+	p.Cmd.SysProcAttr = EndWithParent()
+	if err := p.Cmd.Start(); err != nil {
+		return err
+	}
+	p.Exited = make(chan struct{})
+	go func(cmd *exec.Cmd, exited chan struct{}) {
+		p.err = cmd.Wait()
+		close(exited)
+	}(p.Cmd, p.Exited)
+	return nil
+}
+
+// Signal sends a signal to a running process.
+func (p *Process) Signal(s syscall.Signal) error { return p.Cmd.Process.Signal(s) }
+
+// Kill ends the process with SIGKILL, if it runs, and waits until it is gone.
+func (p *Process) Kill() {
+	if p.Exited == nil || !p.Running() {
+		return
+	}
+	_ = p.Signal(syscall.SIGKILL) // also when it has just ended by itself
+	<-p.Exited
+}
+
+// Running reports whether the process has not ended since it was last started.
+func (p *Process) Running() bool {
+	select {
+	case <-p.Exited:
+		return false
+	default:
+		return true
+	}
+}
+
+// Exit says how the process ended.
+func (p *Process) Exit() error {
+	<-p.Exited
+	if p.err == nil {
+		return errors.New("status 0")
+	}
+	return p.err
+}
+
+// ExitMessage is the line of the log in which the last run says why it ended, else its last line.
+func (p *Process) ExitMessage() string {
+	log, _ := os.ReadFile(p.Log)
+	lines := strings.Split(strings.TrimSpace(string(log)), "\n")
+	for i := len(lines) - 1; i >= 0; i-- {
+		if strings.HasPrefix(lines[i], "shoal: ") {
+			return lines[i]
+		}
+	}
+	return lines[len(lines)-1]
+}
+
+// PanicLine is the first line of the log that tells of a panic, "" when there is none. A recovered one counts.
+func (p *Process) PanicLine() string {
+	log, err := os.Open(p.Log)
+	if err != nil {
+		return ""
+	}
+	defer log.Close()
+	lines := bufio.NewScanner(log)
+	lines.Buffer(nil, 16<<20)
+	for lines.Scan() {
+		line := lines.Text()
+		for _, sign := range []string{"panic", "fatal error", "goroutine stack exceeds"} {
+			if strings.Contains(line, sign) {
+				return line
+			}
+		}
+	}
+	return ""
+}
