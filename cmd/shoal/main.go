@@ -123,7 +123,8 @@ func shoal() *cobra.Command {
 		return wrong(err)
 	})
 	root.AddCommand(devCommand(), serveCommand(), initCommand(), ringCommand(), configCommand(), pingCommand(),
-		importCommand(), backupCommand(), restoreCommand(), exportCommand(), versionCommand(), referenceCommand())
+		importCommand(), backupCommand(), restoreCommand(), exportCommand(), verifyCommand(), versionCommand(),
+		referenceCommand())
 	return root
 }
 

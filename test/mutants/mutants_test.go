@@ -10,6 +10,8 @@ import (
 	"testing"
 )
 
+const root = "../.."
+
 var plant = flag.Bool("plant", false, "compile each mutant and run the test that must find it")
 
 // A test's name may be followed by flags.
@@ -405,24 +407,9 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 }
 
 func TestMutantsAreFound(t *testing.T) {
-	root, err := filepath.Abs("../..")
-	must(t, err)
 	for _, m := range mutants {
 		t.Run(m.name, func(t *testing.T) {
-			file := filepath.Join(root, m.file)
-			source, err := os.ReadFile(file)
-			must(t, err)
-			if n := strings.Count(string(source), m.right); n != 1 {
-				t.Fatalf("%s has %q %d times: the mutant must follow the source", m.file, m.right, n)
-			}
-			if !*plant {
-				t.Skip("it fits the source; -plant runs it")
-			}
-			wrong, overlay := filepath.Join(t.TempDir(), "wrong.go"), filepath.Join(t.TempDir(), "overlay.json")
-			replace, err := json.Marshal(map[string]any{"Replace": map[string]string{file: wrong}})
-			must(t, err)
-			must(t, os.WriteFile(overlay, replace, 0o600))
-			must(t, os.WriteFile(wrong, []byte(strings.Replace(string(source), m.right, m.wrong, 1)), 0o600))
+			overlay := overlayOf(t, m.file, m.right, m.wrong)
 			test := strings.Fields(m.test)
 			args := []string{"-C", root, "test", "-overlay", overlay, "-vet=off", "-failfast", "-timeout=2m"}
 			args = append(append(args, "-run", "^"+test[0]+"$", m.pkg), test[1:]...)
@@ -434,6 +421,27 @@ func TestMutantsAreFound(t *testing.T) {
 			t.Logf("%s%.300s", m.test, said)
 		})
 	}
+}
+
+// overlayOf returns the argument of go's -overlay flag that plants a bug. Without -plant, it only checks that the
+// replacement fits the source, and skips the test.
+func overlayOf(t *testing.T, name, right, wrong string) string {
+	file, err := filepath.Abs(filepath.Join(root, name))
+	must(t, err)
+	source, err := os.ReadFile(file)
+	must(t, err)
+	if n := strings.Count(string(source), right); n != 1 {
+		t.Fatalf("%s has %q %d times: the mutant must follow the source", name, right, n)
+	}
+	if !*plant {
+		t.Skip("it fits the source; -plant runs it")
+	}
+	mutant, overlay := filepath.Join(t.TempDir(), "wrong.go"), filepath.Join(t.TempDir(), "overlay.json")
+	replace, err := json.Marshal(map[string]any{"Replace": map[string]string{file: mutant}})
+	must(t, err)
+	must(t, os.WriteFile(overlay, replace, 0o600))
+	must(t, os.WriteFile(mutant, []byte(strings.Replace(string(source), right, wrong, 1)), 0o600))
+	return overlay
 }
 
 func must(t *testing.T, err error) {

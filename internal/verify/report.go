@@ -1,0 +1,119 @@
+package verify
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+)
+
+// minAcknowledged is how many operations of each workload must succeed for a run to mean something.
+const minAcknowledged = 200
+
+const redisNote = `
+%s ran as a cluster of %d masters and %d replicas. Each network partition cut off
+one master from its replica. It had no kills and no disk loss, and its clients did not use WAIT.
+Its settings were the defaults, except:
+  %s
+`
+
+var errInconclusive = errors.New("the run proves nothing")
+
+// report is everything that a run found.
+type report struct {
+	faults  faultCounts
+	shoal   []result
+	crashes []string
+	redis   *comparison // nil without --against
+}
+
+// comparison is the result of the unique writes on a Redis Cluster.
+type comparison struct {
+	server string
+	result
+}
+
+// err is the verdict: nil if shoal passed.
+func (r *report) err() error {
+	violations := len(r.crashes)
+	for _, result := range r.shoal {
+		violations += result.violations.count
+	}
+	if violations > 0 {
+		return fmt.Errorf("FAILED with %s of the guarantees", count(violations, "violation", "violations"))
+	}
+	if min(r.faults[faultPartition], r.faults[faultKill], r.faults[faultDiskLoss]) == 0 {
+		return fmt.Errorf("%w: it needs a fault of each kind, and had %v; use a longer --duration",
+			errInconclusive, r.faults)
+	}
+	for _, result := range r.shoal {
+		if n := result.outcomes[acknowledged]; n < minAcknowledged {
+			return fmt.Errorf("%w: only %d %s were acknowledged, and it needs %d; use a longer --duration or a "+
+				"less busy machine", errInconclusive, n, result.workload, minAcknowledged)
+		}
+	}
+	return nil
+}
+
+func (r *report) print(w io.Writer) {
+	const columns = "%-14s %-15s %12s %8s %8s  %s\n"
+	row := func(system string, r result) {
+		fmt.Fprintf(w, columns, system, r.workload, thousands(r.outcomes[acknowledged]), thousands(r.outcomes[refused]),
+			thousands(r.outcomes[unknown]), r.summary())
+	}
+	fmt.Fprintf(w, "\nAfter %v:\n\n", r.faults)
+	fmt.Fprintf(w, columns, "", "", "acknowledged", "refused", "unknown", "result")
+	for _, result := range r.shoal {
+		row("shoal", result)
+	}
+	if r.redis != nil {
+		row(r.redis.server, r.redis.result)
+	}
+
+	fmt.Fprintln(w, "\nAnomalies that shoal's guarantees permit during such faults:")
+	violations := r.crashes
+	for _, result := range r.shoal {
+		if result.anomaly != "" {
+			fmt.Fprintf(w, "  %s: %s\n", result.anomaly, thousands(result.anomalies))
+		}
+		violations = append(violations, result.violations.examples...)
+	}
+	if r.redis != nil {
+		fmt.Fprintf(w, redisNote, r.redis.server, masterCount, nodeCount-masterCount,
+			strings.Join(redisSettings, "\n  "))
+	}
+	if len(violations) > 0 {
+		fmt.Fprintf(w, "\nExamples of shoal's violations:\n  %s\n", strings.Join(violations, "\n  "))
+	}
+	if r.err() == nil {
+		fmt.Fprintln(w, "\nPASSED: shoal kept every acknowledged write, and no lock had two holders.")
+	}
+}
+
+func (r result) summary() string {
+	text := thousands(r.violations.count-r.violations.wrong) + " " + r.checked
+	if r.violations.wrong > 0 {
+		text += ", " + thousands(r.violations.wrong) + " wrong"
+	}
+	return text
+}
+
+func (c faultCounts) String() string {
+	return fmt.Sprintf("%s, %s and %s", count(c[faultPartition], "network partition", "network partitions"),
+		count(c[faultKill], "kill", "kills"), count(c[faultDiskLoss], "lost disk", "lost disks"))
+}
+
+func count(n int, one, several string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return thousands(n) + " " + several
+}
+
+func thousands(n int) string {
+	if n < 1000 {
+		return strconv.Itoa(n)
+	}
+	return fmt.Sprintf("%s,%03d", thousands(n/1000), n%1000)
+}

@@ -1,0 +1,73 @@
+package verify
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// shoalCluster is the cluster under test. Its nodes have the default settings.
+type shoalCluster struct{ *cluster }
+
+func newShoalCluster(program, dir string, env []string, ports *portBlock) (*shoalCluster, error) {
+	addrs, peers, fronts := ports.take(), ports.take(), ports.take()
+	c := &shoalCluster{newCluster("shoal", program, dir, env, addrs)}
+	for i := range nodeCount {
+		c.nodes[i].Args = []string{"serve", "--name", nodeName(i), "--dir", c.dataDir(i), "--listen", addrs[i],
+			"--peer", peers[i], "--announce-peer", fronts[i],
+			"--join", strings.Join(fronts, ","), "--expect", strconv.Itoa(nodeCount)}
+	}
+	return c, c.proxy(fronts, peers)
+}
+
+// form starts the nodes and waits until they are one cluster.
+func (c *shoalCluster) form(ctx context.Context) error {
+	if err := c.startAll(); err != nil {
+		return err
+	}
+	return c.recover(ctx)
+}
+
+// recover waits until every node reaches all others, has its replicas in sync and has delivered its hints.
+func (c *shoalCluster) recover(ctx context.Context) error {
+	return c.await(ctx, func(ctx context.Context, i int) error {
+		f, err := c.fields(ctx, i, "INFO", "ring", "repair")
+		return cmp.Or(err, f.want("ring_members", nodeCount), f.want("ring_live", nodeCount),
+			f.want("ring_replicas_whole", f["ring_replicas"]), f.want("ring_pending_transfers", 0),
+			f.want("repair_hints_waiting", 0))
+	})
+}
+
+// missesNodes reports whether a node says that it cannot reach some others, which shows that a fault is real.
+func (c *shoalCluster) missesNodes(ctx context.Context, i int) bool {
+	f, err := c.fields(ctx, i, "INFO", "ring")
+	return err == nil && f.want("ring_live", nodeCount) != nil
+}
+
+func (c *shoalCluster) send(ctx context.Context, node int, args ...any) *redis.Cmd {
+	return c.clients[node].Do(ctx, args...)
+}
+
+// checkEverywhere checks a workload through each node, and returns the first result that has violations, if any does.
+func (c *shoalCluster) checkEverywhere(ctx context.Context, w workload) (r result, err error) {
+	for i := 0; i < nodeCount && r.violations.count == 0; i++ {
+		if r, err = w.check(ctx, c.clients[i]); err != nil {
+			return r, fmt.Errorf("reading through shoal node %s: %w", nodeName(i), err)
+		}
+	}
+	return r, nil
+}
+
+// crashes lists the panics in the nodes' logs, including those from which a node recovered.
+func (c *shoalCluster) crashes() (lines []string) {
+	for i := range nodeCount {
+		if line := c.nodes[i].PanicLine(); line != "" {
+			lines = append(lines, nodeName(i)+" logged: "+line)
+		}
+	}
+	return lines
+}

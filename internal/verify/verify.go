@@ -1,0 +1,159 @@
+package verify
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"runtime"
+	"time"
+
+	"github.com/redis/go-redis/v9/logging"
+)
+
+// convergeWithin is how long the nodes may take, once they report that they have recovered, to return every write.
+const convergeWithin = 15 * time.Second
+
+// Options configures a run.
+type Options struct {
+	Shoal    string   // the program that runs the nodes
+	Redis    string   // the redis-server to compare with; empty for none
+	Env      []string // the environment of the nodes
+	Duration time.Duration
+	Seed     uint64
+}
+
+// Run prints its progress and a report. It returns nil only if the run was long enough to mean something and shoal
+// kept every guarantee; what Redis loses is reported but is no error. After a failure the logs and data directories
+// are kept, and the error says where. Cancelling ctx stops the nodes and removes them.
+func Run(ctx context.Context, o Options, out io.Writer) error {
+	if runtime.GOOS != "linux" {
+		return errors.New("verify needs Linux to tell the nodes' connections apart: run it in a container")
+	}
+	logging.Disable() // the clients' errors are expected, and counted
+	dir, err := os.MkdirTemp("", "shoal-verify-")
+	if err != nil {
+		return err
+	}
+	r := &run{Options: o, out: out, began: time.Now()}
+	err = r.execute(ctx, dir)
+	switch {
+	case ctx.Err() != nil:
+		err = errors.New("interrupted: the nodes are stopped, and nothing was verified")
+	case err != nil && !errors.Is(err, errInconclusive):
+		return fmt.Errorf("%w; the logs and data directories are in %s", err, dir)
+	}
+	return errors.Join(err, os.RemoveAll(dir))
+}
+
+// run is one execution of the command.
+type run struct {
+	Options
+	out   io.Writer
+	began time.Time
+	shoal *shoalCluster
+	redis *redisCluster // nil without Options.Redis
+}
+
+func (r *run) say(format string, args ...any) {
+	fmt.Fprintf(r.out, "%4.0fs  %s\n", time.Since(r.began).Seconds(), fmt.Sprintf(format, args...))
+}
+
+func (r *run) execute(ctx context.Context, dir string) error {
+	ports, err := reservePorts()
+	if err != nil {
+		return err
+	}
+	defer ports.release()
+	r.say("starting %d shoal nodes on 127.0.0.1 with default settings (seed %d)", nodeCount, r.Seed)
+	if r.shoal, err = newShoalCluster(r.Shoal, filepath.Join(dir, "shoal"), r.Env, ports); err != nil {
+		return err
+	}
+	defer r.shoal.close()
+	if err := r.shoal.form(ctx); err != nil {
+		return err
+	}
+	if r.Redis != "" {
+		r.say("starting a Redis Cluster of %d nodes", nodeCount)
+		if r.redis, err = newRedisCluster(r.Redis, filepath.Join(dir, "redis"), r.Env, ports); err != nil {
+			return err
+		}
+		defer r.redis.close()
+		if err := r.redis.form(ctx); err != nil {
+			return err
+		}
+	}
+	report, err := r.test(ctx)
+	if err != nil {
+		return err
+	}
+	report.print(r.out)
+	return report.err()
+}
+
+// test runs the clients through the faults, and checks what they recorded.
+func (r *run) test(ctx context.Context) (*report, error) {
+	workloads := []workload{&writes{}, &counters{}, &locks{}, &queues{}}
+	redisWrites := &writes{}
+	r.say("clients at every node write keys, increment counters, take locks and work on queues for %v", r.Duration)
+	load := newLoad(ctx, r.Seed)
+	for _, w := range workloads {
+		load.start(w, r.shoal.send)
+	}
+	if r.redis != nil {
+		load.start(redisWrites, r.redis.send)
+	}
+	faults, err := r.injectFaults(ctx)
+	load.stop()
+	if err != nil {
+		return nil, err
+	}
+
+	r.say("reading everything back through each node")
+	report := &report{faults: faults}
+	if report.shoal, err = r.checkShoal(ctx, workloads); err != nil {
+		return nil, err
+	}
+	if r.redis != nil {
+		result, err := redisWrites.check(ctx, r.redis.reader)
+		if err != nil {
+			return nil, fmt.Errorf("reading from the Redis Cluster: %w", err)
+		}
+		report.redis = &comparison{server: r.redis.version(ctx), result: result}
+	}
+	report.crashes = r.shoal.crashes()
+	return report, nil
+}
+
+// checkShoal checks each workload through every node. Replicas may still be converging, so a violation counts only if
+// it is still there after convergeWithin.
+func (r *run) checkShoal(ctx context.Context, workloads []workload) ([]result, error) {
+	if err := r.shoal.recover(ctx); err != nil {
+		return nil, err
+	}
+	deadline := time.Now().Add(convergeWithin)
+	var results []result
+	for _, w := range workloads {
+		result, err := r.shoal.checkEverywhere(ctx, w)
+		for (err != nil || result.violations.count > 0) && time.Now().Before(deadline) && sleep(ctx, time.Second) {
+			result, err = r.shoal.checkEverywhere(ctx, w)
+		}
+		if err != nil {
+			return nil, err
+		}
+		results = append(results, result)
+	}
+	return results, ctx.Err()
+}
+
+// sleep waits, and reports whether it did so before ctx ended.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return ctx.Err() == nil
+	case <-ctx.Done():
+		return false
+	}
+}
