@@ -18,7 +18,7 @@ type Process struct {
 
 	Cmd    *exec.Cmd
 	Exited chan struct{} // closed once this run has ended
-	err    error         // how; to be read after Exited
+	Err    error         // how; to be read after Exited
 }
 
 // Start runs the program, and appends its output to the log.
@@ -36,7 +36,7 @@ func (p *Process) Start() error {
 	}
 	p.Exited = make(chan struct{})
 	go func(cmd *exec.Cmd, exited chan struct{}) {
-		p.err = cmd.Wait()
+		p.Err = cmd.Wait()
 		close(exited)
 	}(p.Cmd, p.Exited)
 	return nil
@@ -67,10 +67,10 @@ func (p *Process) Running() bool {
 // Exit says how the process ended.
 func (p *Process) Exit() error {
 	<-p.Exited
-	if p.err == nil {
+	if p.Err == nil {
 		return errors.New("status 0")
 	}
-	return p.err
+	return p.Err
 }
 
 // ExitMessage is the line of the log in which the last run says why it ended, else its last line.

@@ -103,7 +103,8 @@ func (r *run) kill(ctx context.Context, f fault) error {
 
 // loseDisk isolates the node first, so that whatever it acknowledges alone is lost with it.
 func (r *run) loseDisk(ctx context.Context, f fault) error {
-	r.say("disk loss: shoal %s is cut off for %.0f s, killed, and restarted empty", nodeName(f.node), f.length.Seconds())
+	r.say("disk loss: shoal %s is cut off for %.0f s, killed, and restarted empty",
+		nodeName(f.node), f.length.Seconds())
 	r.shoal.partition(1 << f.node)
 	sleep(ctx, f.length)
 	r.shoal.kill(f.node)

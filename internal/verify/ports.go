@@ -34,7 +34,8 @@ func reservePorts() (*portBlock, error) {
 		}
 		_ = guard.Close()
 	}
-	return nil, fmt.Errorf("no %d consecutive ports are free between %d and %d: %w", blockSize, firstPort, lastPort, err)
+	return nil, fmt.Errorf("no %d consecutive ports are free between %d and %d: %w",
+		blockSize, firstPort, lastPort, err)
 }
 
 func tryPort(port int) error {

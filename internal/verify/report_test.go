@@ -59,7 +59,7 @@ func TestARunFailsOrProvesNothing(t *testing.T) {
 	}{
 		{func(r *report) { r.shoal[1].violations.add(2, "job:7 is lost") }, "2 violations", "job:7 is lost", false},
 		{func(r *report) { r.crashes = []string{"n1 logged: panic"} }, "1 violation ", "n1 logged: panic", false},
-		{func(r *report) { r.faults = faultCounts{}; r.shoal[0].violations.add(1, "x") }, "1 violation ", "1 lost", false},
+		{func(r *report) { r.faults = faultCounts{}; r.crashes = []string{"x"} }, "1 violation ", "", false},
 		{func(r *report) { r.faults[faultPartition] = 0 }, "had 0 network partitions", "", true},
 		{func(r *report) { r.faults[faultKill] = 0 }, "0 kills", "", true},
 		{func(r *report) { r.faults[faultDiskLoss] = 0 }, "0 lost disks", "", true},

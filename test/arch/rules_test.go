@@ -17,9 +17,10 @@ const module = "shoal"
 // each other, and the binary may carry the simulator (topFloor).
 var floors = [][]string{
 	{"internal/btree", "internal/tally", "internal/loglimit", "internal/backup/store",
-		"internal/lua/libm", "internal/progress", "engine/files",
+		"internal/lua/libm", "internal/progress", "engine/files", "internal/harness", "internal/refusal",
 		"internal/conflict"},
-	{"internal/causal", "ring", "internal/rdb", "internal/conf", "internal/lua", "internal/migrate/spool"},
+	{"internal/causal", "ring", "internal/rdb", "internal/conf", "internal/lua", "internal/migrate/spool",
+		"internal/verify"},
 	{"internal/types", "internal/lua/stdlib"},
 	{"internal/wire", "internal/script", "internal/acl", "internal/transport/secure", "internal/snapshot",
 		"internal/migrate/rewrite"},
@@ -126,10 +127,10 @@ var backPointers = []string{
 	"types.elements -> types.Call",
 }
 
-// sleepers are the folders whose tests may call time.Sleep: chaos, migration and coldreads wait for real processes,
-// and all of cluster runs in testing/synctest bubbles, where time is virtual. Elsewhere a sleeping test is slow and
-// flaky at once, except in a file that imports testing/synctest or test/bubble itself.
-var sleepers = []string{"test/chaos", "test/cluster", "test/bench/coldreads", "test/migration"}
+// sleepers are the folders whose tests may call time.Sleep: chaos, harness, migration and coldreads wait for real
+// processes, and all of cluster runs in testing/synctest bubbles, where time is virtual. Elsewhere a sleeping test is
+// slow and flaky at once, except in a file that imports testing/synctest or test/bubble itself.
+var sleepers = []string{"test/chaos", "internal/harness", "test/cluster", "test/bench/coldreads", "test/migration"}
 
 // bubbles is the one package that may call synctest.Test, which by itself crashes the race detector now and then.
 const bubbles = "test/bubble"

@@ -237,7 +237,8 @@ func (d *driver) chooseSpoilt(i int) (lanes []*harness.Lane, what string) {
 		return d.net.Lanes[i], "from " + d.nodes[i].Name + " to all"
 	}
 	j := d.another(i)
-	return []*harness.Lane{d.net.Lanes[i][j], d.net.Lanes[j][i]}, "between " + d.nodes[i].Name + " and " + d.nodes[j].Name
+	return []*harness.Lane{d.net.Lanes[i][j], d.net.Lanes[j][i]},
+		"between " + d.nodes[i].Name + " and " + d.nodes[j].Name
 }
 
 func (d *driver) another(i int) int { return (i + 1 + d.r.IntN(len(d.nodes)-1)) % len(d.nodes) }
@@ -248,7 +249,8 @@ func (d *driver) chooseLink(i int) (lanes [][2]int, what string) {
 	if d.r.IntN(3) == 0 {
 		return [][2]int{{i, j}}, "from " + d.nodes[i].Name + " to " + d.nodes[j].Name
 	}
-	return [][2]int{{i, j}, {j, i}}, "between " + d.nodes[i].Name + " and " + d.nodes[j].Name
+	return [][2]int{{i, j}, {j, i}},
+		"between " + d.nodes[i].Name + " and " + d.nodes[j].Name
 }
 
 // chooseCut chooses lanes around a node: one direction of all, or a side.

@@ -8,7 +8,10 @@ import (
 	"testing"
 )
 
-// Each of these builds behaves correctly until a fault. shoal verify must fail on it, with these rows in its table.
+// some matches a row up to a result other than 0.
+const some = ` .* [1-9][\d,]* `
+
+// shoal verify must fail on each of these builds, with these rows in its table.
 var verifyMutants = []struct {
 	name, file, right, wrong string
 	rows                     []string
@@ -16,12 +19,12 @@ var verifyMutants = []struct {
 	{
 		"one copy is a quorum", "coord/machine.go",
 		"return max(1, min(setting, len(owners)))", "return 1",
-		[]string{`unique SETs .* [1-9][\d,]* lost`, `counter INCRs .* [1-9][\d,]* lost`, `queue jobs .* [1-9][\d,]* lost`},
+		[]string{`unique SETs` + some + `lost`, `counter INCRs` + some + `lost`, `queue jobs` + some + `lost`},
 	},
 	{
 		"a lock needs no majority", "coord/view_quorum.go",
 		"return max(quorum(v.cfg.R, owners), quorum(v.cfg.W, owners), len(owners)/2+1)", "return 1",
-		[]string{`locks .* [1-9][\d,]* held twice`},
+		[]string{`locks` + some + `held twice`},
 	},
 }
 
