@@ -1,0 +1,39 @@
+// The state of the cluster, polled once a second for all pages, and its recent history for the charts.
+
+import { command } from './api.js';
+import { useLoad } from './requests.js';
+
+export const historyMs = 5 * 60_000;
+const pollMs = 1000;
+const timeoutMs = 10_000;
+const gapMs = 5000; // a longer pause between two samples is drawn as a gap
+
+// useCluster returns {overview, history, failure, reload}. The overview is the reply of RING OVERVIEW.
+export function useCluster() {
+  const { data, failure, reload } = useLoad(async (before) => {
+    const overview = JSON.parse(await command(['RING', 'OVERVIEW'], { timeoutMs }));
+    return { overview, history: extended(before?.history ?? [], overview) };
+  }, [], pollMs);
+  return { ...data, failure, reload };
+}
+
+// A sample is {time, nodes}, where nodes maps a name to what the charts show of that node.
+function extended(history, overview) {
+  const time = Date.now();
+  const kept = history.filter((sample) => sample.time > time - historyMs && sample.time < time);
+  const last = kept.at(-1);
+  if (last && time - last.time > gapMs) kept.push({ time: last.time + 1, nodes: new Map() });
+  const nodes = overview.nodes.map(({ name, disk_bytes: disk, vitals }) => [name, {
+    disk,
+    rate: vitals?.ops_per_second,
+    p99: vitals && vitals.p99_us / 1000,
+    hints: vitals?.hints,
+  }]);
+  return [...kept, { time, nodes: new Map(nodes) }];
+}
+
+export const total = (overview, vital) => overview.nodes.reduce((sum, node) => sum + (node.vitals?.[vital] ?? 0), 0);
+
+// colorVariable names the CSS variable with the color of the node at an index of overview.nodes.
+export const colorVariable = (index) => `--series-${index % 10}`;
+export const nodeColor = (index) => `var(${colorVariable(index)})`;

@@ -1,0 +1,94 @@
+// The cluster at a glance: its problems, main numbers, ring, charts, connections and nodes.
+
+import { total } from '../../lib/cluster.js';
+import { compact, count, duration, latency, plural, size } from '../../lib/format.js';
+import { html } from '../../lib/preact.js';
+import { Chart } from '../../ui/chart.js';
+import { Figures, Page } from '../../ui/layout.js';
+import { Badge, Notice, WithOverview } from '../../ui/status.js';
+import { Connections } from './connections.js';
+import { Nodes } from './nodes.js';
+import { Ring } from './ring.js';
+
+const charts = [
+  { title: 'Operations per second', measure: 'rate', format: compact, least: 10 },
+  { title: 'Latency, 99th percentile', measure: 'p99', format: latency, least: 1 },
+  { title: 'Disk used', measure: 'disk', format: size, least: 1024, binary: true },
+  { title: 'Writes kept for unreachable nodes', measure: 'hints', format: compact, least: 10 },
+];
+
+export function ClusterPage({ cluster }) {
+  const { overview, history, failure } = cluster;
+  const names = overview?.nodes.map((node) => node.name);
+  return html`
+    <${Page} title="Cluster" lead=${overview && describe(overview)}
+      actions=${overview && !failure && html`<${Health} problems=${overview.problems} />`}>
+      <${WithOverview} cluster=${cluster}>${() => html`
+        <${Problems} problems=${overview.problems} />
+        <${Figures} figures=${figures(overview)} />
+        <div class="split even">
+          <${Ring} overview=${overview} />
+          <div class="columns charts">
+            ${charts.map((chart) => html`<${Chart} ...${chart} history=${history} names=${names} />`)}
+          </div>
+        </div>
+        <div class="split even">
+          <${Connections} overview=${overview} />
+          <${Nodes} overview=${overview} />
+        </div>`}
+      <//>
+    <//>`;
+}
+
+function describe({ n, r, w, time_ms: now, last_backup_ms: backup }) {
+  const backedUp = backup ? `Last backup ${duration(now - backup)} ago.` : 'No backup yet.';
+  return `${plural(n, 'replica')} of each key. Reads wait for ${r}, writes for ${w}. ${backedUp}`;
+}
+
+const toneOf = (problem) => (problem.severity === 'error' ? 'bad' : 'warn');
+
+function Health({ problems }) {
+  if (problems.length === 0) return html`<${Badge} tone="good">Healthy<//>`;
+  const tone = problems.map(toneOf).includes('bad') ? 'bad' : 'warn';
+  return html`<${Badge} tone=${tone}>${plural(problems.length, 'problem')}<//>`;
+}
+
+const problemsShown = 4;
+
+function Problems({ problems }) {
+  if (problems.length === 0) return null;
+  const notices = problems.map((problem) => html`<${Notice} tone=${toneOf(problem)}>${problem.text}<//>`);
+  return html`
+    <section class="stack tight" aria-label="Problems">
+      ${notices.slice(0, problemsShown)}
+      ${notices.length > problemsShown && html`
+        <details>
+          <summary>${plural(notices.length - problemsShown, 'more problem')}</summary>
+          <div class="stack tight">${notices.slice(problemsShown)}</div>
+        </details>`}
+    </section>`;
+}
+
+function figures(overview) {
+  const { nodes, keys, conflicts } = overview;
+  const up = nodes.filter((node) => node.reachable).length;
+  const p99 = Math.max(...nodes.map((node) => node.vitals?.p99_us ?? 0));
+  const disk = nodes.reduce((sum, node) => sum + (node.disk_bytes ?? 0), 0);
+  return [
+    {
+      title: 'Nodes', value: `${up} of ${nodes.length}`, tone: up < nodes.length ? 'bad' : null,
+      note: `reachable from ${overview.asked}`,
+    },
+    { title: 'Keys', value: count(keys), note: `${size(total(overview, 'data_bytes'))} with replicas` },
+    {
+      title: 'Operations', value: `${compact(Math.round(total(overview, 'ops_per_second')))}/s`,
+      note: plural(total(overview, 'clients'), 'client'),
+    },
+    { title: 'Latency, p99', value: p99 ? latency(p99 / 1000) : '–', note: p99 ? 'on the slowest node' : 'idle' },
+    { title: 'Disk', value: size(disk), note: `${size(total(overview, 'memory_bytes'))} of memory` },
+    {
+      title: 'Keys in conflict', value: count(conflicts), tone: conflicts ? 'warn' : null,
+      note: html`<a href="#/conflicts">${conflicts ? 'Resolve them' : 'See conflicts'}</a>`,
+    },
+  ];
+}
