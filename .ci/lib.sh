@@ -35,12 +35,17 @@ redis_programs() {
 		redis-cli --version
 		return
 	fi
-	command -v apt-get >/dev/null || fail "${missing[*]} missing, and there is no apt-get to install them"
-	((EUID == 0)) || fail "${missing[*]} missing, and installing them needs root"
-	# RUNLEVEL=1 keeps the packages from starting a server on port 6379.
+	debian_packages "${missing[@]}"
+}
+
+# debian_packages installs packages that are missing. Only one call may run at a time.
+debian_packages() {
+	command -v apt-get >/dev/null || fail "$* missing, and there is no apt-get to install them"
+	((EUID == 0)) || fail "$* missing, and installing them needs root"
+	# RUNLEVEL=1 keeps the packages from starting a server, such as Redis on port 6379.
 	export DEBIAN_FRONTEND=noninteractive RUNLEVEL=1
 	bounded apt-get update || fail "apt-get update"
-	bounded apt-get install -y --no-install-recommends "${missing[@]}" || fail "cannot install ${missing[*]}"
+	bounded apt-get install -y --no-install-recommends "$@" || fail "cannot install $*"
 }
 
 tools=${TMPDIR:-/tmp}/shoal-ci-tools

@@ -1,0 +1,218 @@
+package main
+
+import (
+	"net/http"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// The key and one of its values would run as code if a page took them for markup.
+const (
+	markupKey   = "<script>"
+	markupValue = `<img src="x" onerror="console.error('injected')">`
+)
+
+// consoleVisit is a browser on the console of a shoal dev process, with a Redis client to check what the pages did.
+type consoleVisit struct {
+	*browser
+	dev   *process
+	url   string
+	redis func(words ...string) any
+}
+
+// TestConsoleInABrowser is one visit, because a browser and a cluster are expensive to start. Each part builds on the
+// state that the one before has left.
+func TestConsoleInABrowser(t *testing.T) {
+	v := visitConsole(t)
+	v.seeTheCluster()
+	v.makeAConflict(markupValue, "eggs")
+	v.failToResolveAsAReader()
+	v.keepARival()
+	v.makeAConflict("bread", "tea")
+	v.writeAMergedValue()
+	v.lookUpKeys()
+	v.checkForeignSitesAreRefused()
+
+	for _, complaint := range v.complaints {
+		t.Errorf("the browser reported %s", complaint)
+	}
+	if len(v.requests) == 0 {
+		t.Error("no request was recorded")
+	}
+	for _, url := range v.requests {
+		if !strings.HasPrefix(url, v.url) {
+			t.Errorf("the page asked for %s", url)
+		}
+	}
+
+	v.dev.kill()
+	v.see("[role=alert]", "Disconnected")
+}
+
+func visitConsole(t *testing.T) *consoleVisit {
+	v := &consoleVisit{browser: startBrowser(t)}
+	port := freePort(t)
+	for freePort(t) != port+1 || freePort(t) != port+2 {
+		port = freePort(t)
+	}
+	cmd := shoalServe(t)
+	cmd.Args = append(cmd.Args[:1], "dev", "--port", strconv.Itoa(port), "--dir", "data", "--console", "127.0.0.1:0",
+		"--deadline", "20s")
+	v.dev = launch(t, t.TempDir(), cmd)
+	v.dev.await("it printed the console's URL", func() bool {
+		v.url = strings.TrimSpace(regexp.MustCompile(`http://\S+\n`).FindString(v.dev.output()))
+		return v.url != ""
+	})
+	v.redis = v.dev.connect(address(port))
+	v.open(v.url)
+	return v
+}
+
+func (v *consoleVisit) run(words ...string) any {
+	v.t.Helper()
+	reply := v.redis(words...)
+	if err, failed := reply.(error); failed {
+		v.t.Fatalf("%q: %v", words, err)
+	}
+	return reply
+}
+
+func (v *consoleVisit) expect(want any, words ...string) {
+	v.t.Helper()
+	if got := v.run(words...); got != want {
+		v.t.Fatalf("%q: got %q, want %q", words, got, want)
+	}
+}
+
+func (v *consoleVisit) goTo(page string) {
+	v.t.Helper()
+	v.click(".side a", page)
+	v.see("h1", page)
+}
+
+func (v *consoleVisit) logInAs(user, password string) {
+	v.t.Helper()
+	v.click("button", "Log out")
+	v.fill("input[name=user]", user)
+	v.fill("input[name=password]", password)
+	v.click("button", "Log in")
+	v.see(".account", user)
+}
+
+func (v *consoleVisit) seeTheCluster() {
+	v.see(".figures", "3 of 3")
+	v.see(".ring path", "")
+	v.see(".chart canvas", "")
+	v.goTo("Moves")
+	v.see("h3", "Nothing is moving")
+	v.see("p", "No replica would move")
+}
+
+func (v *consoleVisit) makeAConflict(one, other string) {
+	v.goTo("Playground")
+	v.fill("input[name=key]", markupKey)
+	v.click("button", "Split in two")
+	v.see("p", "These sides cannot reach each other")
+	for client, value := range map[string]string{"A": one, "B": other} {
+		form := `form[aria-label="Client ` + client + `"] `
+		v.fill(form+"input", value)
+		v.click(form+"button", "SET")
+		v.see(form+"output", value)
+	}
+	v.click("button", "Heal all links")
+	v.see(".rival pre", one)
+	v.see(".rival pre", other)
+}
+
+func (v *consoleVisit) failToResolveAsAReader() {
+	v.run("ACL", "SETUSER", "reader", "on", ">secret", "~*", "+@read")
+	v.logInAs("reader", "secret")
+	v.goTo("Conflicts")
+	v.click(".choices a", markupKey)
+	v.see(".notice", "You cannot resolve this conflict")
+	// The node must refuse too, whatever the page allows.
+	v.with(".rival button:disabled", "Keep this", "e.disabled = false; e.click()")
+	v.see("[role=alert]", "NOPERM")
+	v.expect(int64(1), "CONFLICTS", "COUNT")
+	v.logInAs("default", "any")
+}
+
+// keepARival keeps the value that reads do not show.
+func (v *consoleVisit) keepARival() {
+	choice := markupValue
+	if v.run("GET", markupKey) == choice {
+		choice = "eggs"
+	}
+	v.see("h2", markupKey)
+	v.see(".rival pre", markupValue)
+	v.with("main", "", "if (e.querySelector('script, img')) throw 'a key or value became markup'")
+	v.see(".rival:nth-child(2) pre", choice)
+	v.click(".rival:nth-child(2) button", "Keep this")
+	v.see(".notice", "Your choice was saved")
+	v.expect(choice, "GET", markupKey)
+	v.click(".tabs a", "Log")
+	v.see("td", markupValue)
+}
+
+func (v *consoleVisit) writeAMergedValue() {
+	v.click("button", "Write a merged value")
+	v.fill("textarea", "bread and tea")
+	v.click("button", "Write this value")
+	v.see(".notice", "The conflict is resolved")
+	v.expect("bread and tea", "GET", markupKey)
+}
+
+func (v *consoleVisit) lookUpKeys() {
+	v.run("SET", "large", strings.Repeat("é", 50_000), "EX", "90000")
+	v.run("SET", "binary", "\x00\xff")
+	v.run("HSET", "hash", "field\xff", "value")
+	v.run("SADD", "set", "member\u202e")
+	v.run("ZADD", "zset", "1.5", "member")
+	v.run("XADD", "stream", "7-1", "field", "value")
+	v.run(append([]string{"RPUSH", "list"}, append(make([]string, 100), "last")...)...)
+	v.goTo("Keys")
+	for _, key := range []struct{ name, shown string }{
+		{"missing", "No such key"}, {"large", "The first 64 KiB of 97.7 KiB"}, {"large", "TTL 1 d"},
+		{"binary", "00 ff"}, {"hash", `field\xff`}, {"set", `member\xe2\x80\xae`}, {"zset", "1.5"}, {"stream", "7-1"},
+		{"list", "101 items"},
+	} {
+		v.fill("input[name=key]", key.name)
+		v.click("button", "Look up")
+		v.see(".card", key.shown)
+	}
+	v.click("button", "Next")
+	v.see("td", "last")
+	v.click(".tabs a", "Largest")
+	v.click("button", "Find the largest")
+	v.see("tbody tr:first-child", "large")
+}
+
+func (v *consoleVisit) checkForeignSitesAreRefused() {
+	own := strings.TrimSuffix(v.url, "/")
+	host := strings.TrimPrefix(own, "http://")
+	for _, c := range []struct {
+		host, origin string
+		allowed      bool
+	}{
+		{host, own, true},
+		{host, "http://foreign.example", false},
+		{"foreign.example", "http://foreign.example", false}, // as after DNS rebinding
+	} {
+		request, err := http.NewRequest(http.MethodPost, v.url+"api/login", strings.NewReader("{}"))
+		if err != nil {
+			v.t.Fatal(err)
+		}
+		request.Host, request.Close = c.host, true
+		request.Header = http.Header{"Origin": {c.origin}, "Content-Type": {"application/json"}}
+		response, err := http.DefaultClient.Do(request)
+		if err != nil {
+			v.t.Fatal(err)
+		}
+		_ = response.Body.Close()
+		if allowed := response.StatusCode == http.StatusOK; allowed != c.allowed {
+			v.t.Errorf("login with Host %s and Origin %s: %s", c.host, c.origin, response.Status)
+		}
+	}
+}
