@@ -85,7 +85,7 @@ function figures(overview) {
       note: plural(total(overview, 'clients'), 'client'),
     },
     { title: 'Latency, p99', value: p99 ? latency(p99 / 1000) : '–', note: p99 ? 'on the slowest node' : 'idle' },
-    { title: 'Disk', value: size(disk), note: `${size(total(overview, 'memory_bytes'))} of memory` },
+    { title: 'Disk', value: size(disk), note: 'on all nodes' },
     {
       title: 'Keys in conflict', value: count(conflicts), tone: conflicts ? 'warn' : null,
       note: html`<a href="#/conflicts">${conflicts ? 'Resolve them' : 'See conflicts'}</a>`,

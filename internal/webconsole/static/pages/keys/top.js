@@ -6,7 +6,7 @@ import { html, useRef, useState } from '../../lib/preact.js';
 import { useAction, useRefusal } from '../../lib/requests.js';
 import { Button } from '../../ui/forms.js';
 import { Card, Table } from '../../ui/layout.js';
-import { Badge, Empty, Failed, Loading, Meter, Refused } from '../../ui/status.js';
+import { Badge, Empty, Failed, Loading, Meter, Notice, Refused } from '../../ui/status.js';
 import { KeyLink } from '../../ui/value.js';
 
 const listed = 25;
@@ -25,21 +25,22 @@ function Ranking({ rows, measure, format, more = [] }) {
 }
 
 export function Largest() {
-  const [{ rows, share }, setFound] = useState({});
+  const [{ rows, share, missed = [] }, setFound] = useState({});
   const { run, busy, failure } = useAction();
   const refused = useRefusal(['TOPKEYS', 'LARGEST']);
   const stopped = useRef(false);
 
   async function walk(mounted) {
-    let cursor = '0', largest = [];
+    let cursor = '0', largest = [], reasons = [];
     stopped.current = false;
     setFound({ share: 0 });
     do {
-      const [next, done, page] = await command(['TOPKEYS', 'LARGEST', 'COUNT', listed, 'CURSOR', cursor]);
+      const [next, done, page, unread] = await command(['TOPKEYS', 'LARGEST', 'COUNT', listed, 'CURSOR', cursor]);
+      reasons = reasons.concat(unread);
       largest = [...largest, ...page.map(([db, key, type, amount]) => ({ db, key, type, amount }))]
         .sort((a, b) => b.amount - a.amount).slice(0, listed);
       cursor = String(next);
-      setFound({ rows: largest, share: cursor === '0' ? 1 : done / 100 });
+      setFound({ rows: largest, missed: reasons, share: cursor === '0' ? 1 : done / 100 });
     } while (cursor !== '0' && mounted() && !stopped.current);
   }
 
@@ -49,6 +50,10 @@ export function Largest() {
       <button class=${busy ? null : 'primary'} disabled=${Boolean(refused)}
         onClick=${() => (busy ? stopped.current = true : run(walk))}>${busy ? 'Stop' : 'Find the largest'}</button>`}>
       <${Failed} failure=${failure} />
+      ${missed.length > 0 && html`
+        <${Notice} tone="warn">
+          The list is incomplete: ${missed[0]}${missed.length > 1 && `, and ${missed.length - 1} more like it`}.
+        <//>`}
       ${share < 1 && html`
         <div class="row muted small">
           <div class="grow"><${Meter} label="Keys read" share=${share} /></div>${Math.floor(share * 100)}% read
