@@ -43,6 +43,7 @@ func conflictCommands() []*Command {
 		{Name: "scan", Arity: -3, Flags: flags, Run: withConflicts(runConflictsScan)},
 		{Name: "log", Arity: -2, Flags: flags, Run: withConflicts(runConflictsLog)},
 		{Name: "clearlog", Arity: 2, Flags: FlagAdmin | FlagNoscript, Run: withConflicts(runConflictsClearLog)},
+		conflictPolicyCommand(),
 	}
 }
 

@@ -10,8 +10,8 @@ import (
 	"errors"
 )
 
-// Users, function libraries and the times of saves are last-writer-wins maps, of which every node holds a full copy.
-// Nodes exchange them as JSON arrays of entries. This file has what the maps share.
+// Users, function libraries, merge policies and the times of saves are last-writer-wins maps, of which every node holds
+// a full copy. Nodes exchange them as JSON arrays of entries. This file has what the maps share.
 
 // revision is the part of an entry that decides which of two copies wins.
 type revision struct {
@@ -97,7 +97,7 @@ func (p Publisher) publish(entries []byte, saveErr error) error {
 	return nil
 }
 
-// changeErrorText is the reply to a failed change of users or libraries.
+// changeErrorText is the reply to a failed change of users, libraries or policies.
 func changeErrorText(err error) string {
 	if errors.As(err, new(uncertainError)) {
 		return err.Error()

@@ -32,6 +32,7 @@ type Options struct {
 	ScriptPeers ScriptPeers // nil: there are none
 	Users       *Users      // nil: this server has its own
 	Saves       *Saves      // nil: this server has its own
+	Policies    *Policies   // nil: this server has its own
 	ACLFile     ACLFile     // nil: there is none
 
 	ScriptControl ScriptControl // nil: there are no other nodes
@@ -77,6 +78,9 @@ func (o *Options) fill() {
 	}
 	if o.Saves == nil {
 		o.Saves = new(Saves)
+	}
+	if o.Policies == nil {
+		o.Policies = new(Policies)
 	}
 	if o.ScriptPeers == nil {
 		o.ScriptPeers = noPeers{}

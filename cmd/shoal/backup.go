@@ -23,8 +23,9 @@ func backupCommand() *cobra.Command {
 		Use:   "backup DEST",
 		Short: "Save the running cluster to a directory or to S3",
 		Long: "Save the running cluster as a new backup in DEST, which is a directory or s3://bucket/prefix. The " +
-			"backup has all keys with their siblings and TTLs, and the function libraries. Its name is the time at " +
-			"which it began, so one DEST holds many backups. " + onlyClientFlagsFromEnvironment,
+			"backup has all keys with their siblings and TTLs, the function libraries and the merge policies. " +
+			"Its name is the time at which it began, so one DEST holds many backups. " +
+			onlyClientFlagsFromEnvironment,
 		Example: "  shoal backup /var/backups/shoal --keep 7 --verify\n  shoal backup s3://acme/shoal --at db1:6379\n" +
 			"  shoal backup list /var/backups/shoal",
 	}, 1, 1, "backup needs one destination: a directory or s3://bucket/prefix")
@@ -98,6 +99,9 @@ func (r *backupRun) prune(ctx context.Context, out io.Writer, b *backup.Backup) 
 
 func describeBackup(b *backup.Backup) string {
 	text := counted(b.Keys(), "key", "keys") + ", " + counted(int64(b.Libraries), "library", "libraries")
+	if b.Policies > 0 {
+		text += ", " + counted(int64(b.Policies), "merge policy", "merge policies")
+	}
 	if b.Users > 0 {
 		text += ", " + counted(int64(b.Users), "user", "users")
 	}

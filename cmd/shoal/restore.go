@@ -18,21 +18,22 @@ func restoreCommand() *cobra.Command {
 	c := checked(&cobra.Command{
 		Use:   "restore SOURCE",
 		Short: "Write a backup into a running cluster of any size",
-		Long: "Write the keys and function libraries of a backup into a running cluster, which may have any number " +
-			"of nodes and partitions. " + sourceHelp + " Keys that are not in the backup stay. Keys that exist stay " +
+		Long: "Write the keys, function libraries and merge policies of a backup into a running cluster, which may " +
+			"have any number of nodes and partitions. " + sourceHelp +
+			" Keys that are not in the backup stay. Keys that exist stay " +
 			"too, and make the exit status 1, unless --replace is given. " + onlyClientFlagsFromEnvironment,
 		Example: "  shoal restore /var/backups/shoal\n  shoal restore s3://acme/shoal/2030-01-31T03-00-00.000Z " +
 			"--replace\n  shoal restore /var/backups/shoal --match 'cart:*' --db 0=9",
 	}, 1, 1, "restore needs one source: a directory or s3://bucket/prefix")
 	r := restoreRun{cluster: addRetryingClient(c), stores: addStoreFlags(c)}
 	f := c.Flags()
-	f.BoolVar(&r.options.Replace, "replace", false, "overwrite keys, libraries and users that exist")
+	f.BoolVar(&r.options.Replace, "replace", false, "overwrite keys, libraries, policies and users that exist")
 	f.StringArrayVar(&r.options.Patterns, "match", nil, "restore only keys that match this glob `pattern`; may be "+
 		"repeated")
 	f.StringSliceVar(&r.databases, "db", nil, "restore only this `database`; 0=1 restores database 0 into database "+
 		"1; may be repeated")
-	f.BoolVar(&r.options.Functions, "functions", false, "restore the function libraries (default: true, but false "+
-		"with --match or --db)")
+	f.BoolVar(&r.options.Functions, "functions", false, "restore the function libraries and merge policies "+
+		"(default: true, but false with --match or --db)")
 	f.BoolVar(&r.options.Users, "users", false, "restore the ACL users of a backup that was taken with --users")
 	f.BoolVar(&r.options.SkipCorrupt, "partial", false, "accept a partial backup, and leave out corrupt files")
 	f.IntVar(&r.options.Connections, "connections", 8, "`number` of connections that write at once")
@@ -105,6 +106,9 @@ func parseDatabaseMap(values []string) (map[int]int, error) {
 
 func printRestored(out io.Writer, r backup.Report, took time.Duration) {
 	text := counted(r.Keys.Restored, "key", "keys") + ", " + counted(r.Libraries.Restored, "library", "libraries")
+	if r.Policies.Restored > 0 {
+		text += ", " + counted(r.Policies.Restored, "merge policy", "merge policies")
+	}
 	if r.Users.Restored > 0 {
 		text += ", " + counted(r.Users.Restored, "user", "users")
 	}
@@ -128,6 +132,7 @@ func keptError(r backup.Report) error {
 	}
 	add(r.Keys, "key", "keys")
 	add(r.Libraries, "library", "libraries")
+	add(r.Policies, "merge policy", "merge policies")
 	add(r.Users, "user", "users")
 	if len(kept) == 0 {
 		return nil

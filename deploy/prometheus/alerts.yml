@@ -83,6 +83,19 @@ groups:
         annotations:
           summary: "R, W, strict or the maxmemory policy of {{ $labels.instance }} differs from another node's"
           description: "Guarantees depend on the node that a client reaches. `shoal ring status` shows the differences."
+      - alert: ShoalConflictsStay
+        expr: sum by (job) (shoal_conflicts_keys) > 0
+        for: 1h
+        labels: {severity: info}
+        annotations:
+          summary: "{{ $value }} keys of {{ $labels.job }} are in conflict: reads show only one of their values"
+          description: "Resolve them with `shoal conflicts resolve`, or set a merge policy."
+      - alert: ShoalMergePolicyFails
+        expr: increase(shoal_conflicts_policy_failures_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A merge policy fails on {{ $labels.instance }}: the keys keep their siblings"
+          description: "The node's log names the function, a key and the error."
 
       # A node needs an operator.
       - alert: ShoalDiskFull

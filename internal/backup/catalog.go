@@ -17,9 +17,11 @@ import (
 type catalog struct {
 	Libraries []definition `json:"libraries,omitempty"`
 	Users     []definition `json:"users,omitempty"`
+	Policies  []definition `json:"policies,omitempty"`
 }
 
-// definition is a library with its code, or a user with the rules that ACL LIST shows. Neither need be UTF-8.
+// definition is a library with its code, a user with the rules that ACL LIST shows, or the pattern of a merge policy
+// with its action. Neither part need be UTF-8.
 type definition struct {
 	Name []byte `json:"name"`
 	Text []byte `json:"text"`
@@ -71,7 +73,7 @@ func (c *Cluster) readCatalog(ctx context.Context, withUsers bool) (catalog, err
 			return catalog{}, fmt.Errorf("users: %w", err)
 		}
 	}
-	return catalog{libraries.sorted(), users.sorted()}, nil
+	return catalog{Libraries: libraries.sorted(), Users: users.sorted()}, nil
 }
 
 // restoreDefinitions calls set for the saved definitions that the cluster lacks, and with replace for those that

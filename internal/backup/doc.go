@@ -4,7 +4,7 @@
 // A destination holds backups under names that are their start times. Each is a directory with these files:
 //
 //	partition-00000.zst   one for each partition: a zstd stream of snapshot entries
-//	catalog.zst           a zstd stream of JSON with the function libraries and, if asked for, the users
+//	catalog.zst           a zstd stream of JSON with the libraries, the merge policies and, if asked for, the users
 //	manifest.json         the format number, and the size and SHA-256 of each other file
 //
 // The manifest is written last and removed first, so a directory without one is not a backup. Files in testdata were

@@ -60,6 +60,8 @@ type fakeCluster struct {
 	faults map[string][]string
 	calls  []string
 	keys   map[string]bool // as "db/key"
+
+	policies map[string][]string // the action of each pattern; nil: the release has none
 }
 
 // newFakeCluster starts two nodes of a cluster with three partitions, of which the second is empty.
@@ -116,6 +118,8 @@ func (f *fakeCluster) serve(c redcon.Conn, command redcon.Command) {
 		c.WriteRaw([]byte("*1\r\n*3\r\n:0\r\n:16383\r\n*2\r\n+127.0.0.1\r\n:" + port + "\r\n"))
 	case name == "FUNCTION":
 		c.WriteArray(0)
+	case name == "CONFLICTS" && f.policies != nil:
+		f.servePolicies(c, command.Args[2:])
 	case name == "IMPORT":
 		c.WriteString("OK")
 	default:

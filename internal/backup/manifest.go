@@ -36,6 +36,7 @@ type Manifest struct {
 	Ended      time.Time        `json:"ended"`
 	Libraries  int              `json:"libraries"`
 	Users      int              `json:"users"`
+	Policies   int              `json:"policies,omitempty"`
 	Catalog    File             `json:"catalog"`
 	Partitions []Partition      `json:"partitions"`
 }

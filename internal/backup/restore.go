@@ -60,14 +60,14 @@ func (s Selection) keysIn(p Partition) (n int64) {
 type RestoreOptions struct {
 	Selection
 	Replace     bool // overwrite what exists
-	Functions   bool
+	Functions   bool // restore the function libraries and the merge policies
 	Users       bool
 	SkipCorrupt bool // leave out corrupt files, instead of restoring nothing
 	Connections int
 	Progress    io.Writer
 }
 
-// Count says what became of the keys, the libraries or the users of a restore.
+// Count says what became of the keys, the libraries, the policies or the users of a restore.
 type Count struct {
 	Restored int64
 	Kept     int64  // those that exist, and were left as they are
@@ -82,11 +82,11 @@ func (c *Count) keep(name []byte) {
 
 // Report says what a restore has done.
 type Report struct {
-	Keys, Libraries, Users Count
+	Keys, Libraries, Policies, Users Count
 	// Found counts the keys that existed when their write was repeated after a failure. The first attempt may have
 	// written them, or they were there before. They count as restored.
 	Found   int64
-	Skipped []error // the corrupt files that were left out
+	Skipped []error // the corrupt files and the policies that were left out
 }
 
 // Restore writes a backup into a cluster. It writes nothing before it has checked the checksums of all files that it
@@ -123,6 +123,13 @@ func (r *restorer) run(ctx context.Context) (err error) {
 	if r.Functions && len(saved.Libraries) > 0 {
 		if r.report.Libraries, err = r.cluster.restoreLibraries(ctx, saved.Libraries, r.Replace); err != nil {
 			return fmt.Errorf("function libraries: %w", err)
+		}
+	}
+	if r.Functions && len(saved.Policies) > 0 {
+		var skipped []error
+		r.report.Policies, skipped, err = r.cluster.restorePolicies(ctx, saved.Policies, r.Replace)
+		if r.report.Skipped = append(r.report.Skipped, skipped...); err != nil {
+			return fmt.Errorf("merge policies: %w", err)
 		}
 	}
 	if err := r.restoreKeys(ctx, partitions); err != nil || !r.Users {

@@ -58,6 +58,9 @@ func Take(ctx context.Context, c *Cluster, to store.Store, o TakeOptions) (*Back
 func (b *Backup) write(ctx context.Context, c *Cluster, o TakeOptions) error {
 	saved, err := c.readCatalog(ctx, o.Users)
 	if err == nil {
+		saved.Policies, err = c.readPolicies(ctx)
+	}
+	if err == nil {
 		err = b.writeCatalog(ctx, saved)
 	}
 	if err == nil {
@@ -74,7 +77,7 @@ func (b *Backup) write(ctx context.Context, c *Cluster, o TakeOptions) error {
 }
 
 func (b *Backup) writeCatalog(ctx context.Context, saved catalog) error {
-	b.Libraries, b.Users = len(saved.Libraries), len(saved.Users)
+	b.Libraries, b.Users, b.Policies = len(saved.Libraries), len(saved.Users), len(saved.Policies)
 	return b.store.Put(ctx, path.Join(b.dir, catalogFile), func(out io.Writer) (err error) {
 		b.Catalog, err = compress(out, func(w io.Writer) error { return json.NewEncoder(w).Encode(saved) })
 		return err

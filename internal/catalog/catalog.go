@@ -33,6 +33,9 @@ type Request struct {
 	Saves       bool   `json:"Saves,omitempty"`       // return the times of the last saves
 	SaveEntries []byte `json:"SaveEntries,omitempty"` // merge these times; the reply is empty or a Reply
 
+	Policies      bool   `json:"Policies,omitempty"`      // return all entries of merge policies
+	PolicyEntries []byte `json:"PolicyEntries,omitempty"` // merge these entries; the reply is empty or a Reply
+
 	Digests  bool        `json:"Digests,omitempty"`  // return a Reply with the digests
 	SyncFrom ring.NodeID `json:"PullFrom,omitempty"` // fetch and merge this member's entries; return a Reply
 }
@@ -42,6 +45,7 @@ type Reply struct {
 	Users     string `json:"Users,omitempty"`
 	Libraries string `json:"Libraries,omitempty"`
 	Saves     string `json:"Saves,omitempty"`
+	Policies  string `json:"Policies,omitempty"`
 	Error     string `json:"Error,omitempty"`
 }
 
@@ -56,6 +60,7 @@ const (
 	metaLibraries = "libraries"
 	metaUsers     = "users"
 	metaSaves     = "saves"
+	metaPolicies  = "policies"
 )
 
 // Peers is the catalog's access to the other members.
@@ -88,6 +93,7 @@ type Catalog struct {
 	Functions   *resp.Libraries
 	Users       *resp.Users
 	Saves       *resp.Saves
+	Policies    *resp.Policies
 
 	ctx  context.Context
 	cfg  Config
@@ -96,23 +102,25 @@ type Catalog struct {
 
 var _ resp.ScriptPeers = (*Catalog)(nil)
 
-// Open loads the libraries, users and times of saves from the store. Replication stops when ctx ends.
+// Open loads the replicated sets from the store. Replication stops when ctx ends.
 func Open(ctx context.Context, cfg Config) (*Catalog, error) {
 	c := &Catalog{
 		ScriptCache: resp.NewScripts(), Functions: resp.NewLibraries(), Users: resp.NewUsers(), Saves: new(resp.Saves),
-		ctx: ctx, cfg: cfg,
+		Policies: new(resp.Policies), ctx: ctx, cfg: cfg,
 	}
-	if err := errors.Join(c.loadLibraries(), c.loadUsers(), c.loadSaves()); err != nil {
+	if err := errors.Join(c.loadLibraries(), c.loadUsers(), c.loadSaves(), c.loadPolicies()); err != nil {
 		return nil, err
 	}
 	users, libraries, saves := newUserSet(c.Users, cfg.LearnUsers), newLibrarySet(c.Functions), newSaveSet(c.Saves)
+	policies := newPolicySet(c.Policies)
 	c.sync = replicator{
-		self: cfg.Self, peers: cfg.Peers, sets: []*replicatedSet{users, libraries, saves},
+		self: cfg.Self, peers: cfg.Peers, sets: []*replicatedSet{users, libraries, saves, policies},
 		timeout: max(minConfirmTimeout, 2*cfg.Timeout),
 	}
 	c.Users.Publish = func(entries []byte) error { return c.sync.publish(ctx, users, entries) }
 	c.Functions.Publish = func(entries []byte) error { return c.sync.publish(ctx, libraries, entries) }
 	c.Saves.Publish = func(entries []byte) error { return c.sync.publish(ctx, saves, entries) }
+	c.Policies.Publish = func(entries []byte) error { return c.sync.publish(ctx, policies, entries) }
 	return c, nil
 }
 
@@ -152,6 +160,18 @@ func (c *Catalog) loadSaves() error {
 	return nil
 }
 
+func (c *Catalog) loadPolicies() error {
+	raw, err := c.cfg.Store.Meta(metaPolicies)
+	if err == nil {
+		err = c.Policies.Merge(raw)
+	}
+	if err != nil {
+		return fmt.Errorf("the merge policies are corrupt: %w", err)
+	}
+	c.Policies.Save = func(all []byte) error { return c.cfg.Store.SetMeta(metaPolicies, all) }
+	return nil
+}
+
 // Answer handles another member's request.
 func (c *Catalog) Answer(q Request) []byte {
 	switch {
@@ -167,8 +187,15 @@ func (c *Catalog) Answer(q Request) []byte {
 		return c.Saves.All()
 	case q.SaveEntries != nil:
 		return c.confirm(c.Saves.Merge(q.SaveEntries))
+	case q.Policies:
+		return c.Policies.All()
+	case q.PolicyEntries != nil:
+		return c.confirm(c.Policies.Merge(q.PolicyEntries))
 	case q.Digests:
-		return Reply{Users: c.Users.Digest(), Libraries: c.Functions.Digest(), Saves: c.Saves.Digest()}.encode()
+		return Reply{
+			Users: c.Users.Digest(), Libraries: c.Functions.Digest(), Saves: c.Saves.Digest(),
+			Policies: c.Policies.Digest(),
+		}.encode()
 	case q.SyncFrom != 0:
 		return c.confirm(c.sync.pullFrom(c.ctx, q.SyncFrom))
 	case q.KillScripts, q.KillFunctions:
@@ -190,7 +217,7 @@ func (c *Catalog) Answer(q Request) []byte {
 // confirm is the reply to a request that changes a replicated set.
 func (c *Catalog) confirm(err error) []byte {
 	if err != nil {
-		c.cfg.Log.Warn("cannot store users or function libraries from another node", "cause", err)
+		c.cfg.Log.Warn("cannot store users, function libraries or merge policies from another node", "cause", err)
 		return Reply{Error: err.Error()}.encode()
 	}
 	return Reply{}.encode()

@@ -44,7 +44,7 @@ type entrySet interface {
 	MissingFrom(peer []byte) ([]byte, error)
 }
 
-// replicatedSet is the users, the libraries or the times of saves, with the requests that carry them.
+// replicatedSet is the users, the libraries, the policies or the times of saves, with the requests that carry them.
 type replicatedSet struct {
 	entrySet
 	merge    func(entries []byte) error
@@ -80,6 +80,15 @@ func newSaveSet(saves *resp.Saves) *replicatedSet {
 		entrySet: saves, merge: saves.Merge, pull: Request{Saves: true},
 		push:     func(entries []byte) Request { return Request{SaveEntries: entries} },
 		digestIn: func(r Reply) string { return r.Saves },
+		sending:  make(chan struct{}, 1),
+	}
+}
+
+func newPolicySet(policies *resp.Policies) *replicatedSet {
+	return &replicatedSet{
+		entrySet: policies, merge: policies.Merge, pull: Request{Policies: true},
+		push:     func(entries []byte) Request { return Request{PolicyEntries: entries} },
+		digestIn: func(r Reply) string { return r.Policies },
 		sending:  make(chan struct{}, 1),
 	}
 }

@@ -51,6 +51,8 @@ func (n *Node) assemble() (requester, error) {
 	n.server = resp.NewServer(options)
 	n.config.peers.server = n.server
 	n.exec.attach(n.server, n.transport, n.catalog.ScriptCache, n.id.acceptor)
+	n.resolver = newResolver(n.env, back, conflictSearch{back, peers}, n.catalog)
+	n.exec.relay.conflicts.found = n.resolver.found
 	n.progress.stop = n.exec.refuseAndStop
 
 	members := &membership{env: n.env, exec: n.exec, book: n.book, ask: ask, users: n.catalog.Users}
@@ -61,7 +63,9 @@ func (n *Node) assemble() (requester, error) {
 		env: n.env, members: members, book: n.book, progress: n.progress, ask: ask, restart: restart,
 		remember: n.bootstrapper.remember, state: discovery.NewProber(n.self, n.boot, len(n.opts.Join) > 0),
 	}
-	n.reporter = &reporter{env: n.env, exec: n.exec, config: n.config, waitsFor: n.bootstrapper.waitingFor}
+	n.reporter = &reporter{
+		env: n.env, exec: n.exec, config: n.config, resolver: n.resolver, waitsFor: n.bootstrapper.waitingFor,
+	}
 	*peers = cluster{env: n.env, courier: post, book: n.book, own: n.reporter.holdings}
 	settle := &settler{env: n.env, exec: n.exec, peers: peers, server: n.server}
 	*handler = peerHandler{
@@ -126,6 +130,7 @@ func (n *Node) serverOptions(b *backend, peers *cluster, commands *resp.Table, s
 		Libraries:   n.catalog.Functions,
 		Users:       n.catalog.Users,
 		Saves:       n.catalog.Saves,
+		Policies:    n.catalog.Policies,
 		ACLFile:     n.opts.ACLFile,
 		ScriptPeers: n.catalog,
 		Commands:    commands,

@@ -16,10 +16,12 @@ func TestCatalogRequestsKeepTheirJSON(t *testing.T) {
 		"UserNews": {UserEntries: []byte("[]")}, "Digests": {Digests: true}, "PullFrom": {SyncFrom: 1<<63 + 1},
 		"KillScripts": {KillScripts: true}, "KillFunctions": {KillFunctions: true},
 		"OldestScript": {OldestScript: true}, "Saves": {Saves: true}, "SaveEntries": {SaveEntries: []byte("[]")},
+		"Policies": {Policies: true}, "PolicyEntries": {PolicyEntries: []byte("[]")},
 	} {
 		pinJSON(t, corpus, name, request{Catalog: &q})
 	}
 	pinJSON(t, corpus, "reply", catalog.Reply{Users: "a", Libraries: "b", Error: "c"})
 	pinJSON(t, corpus, "reply with saves", catalog.Reply{Saves: "d"})
+	pinJSON(t, corpus, "reply with policies", catalog.Reply{Policies: "e"})
 	pinJSON(t, corpus, "script", resp.ScriptStatus{Name: "f", Command: [][]byte{[]byte("fcall")}, Millis: 7})
 }

@@ -31,9 +31,9 @@ type conflictWatch struct {
 	member *member.Member
 	meta   metaStore
 
-	// found is called under the executor's lock with the stored key of a conflict that this node announces. It must not
-	// block or keep the key. It may be nil.
-	found func(key []byte)
+	// found is called under the executor's lock with the stored key of each new conflict. It must not block or keep
+	// the key.
+	found func(p ring.Partition, key []byte, leads bool)
 
 	// The executor's lock guards these.
 	detected    int64
@@ -77,16 +77,14 @@ func (w *conflictWatch) onWrite(p ring.Partition, stored []byte, before, after c
 			log.Add(conflict.Entry{At: now, Node: w.self.Name, DB: db, Key: key, Conflict: c})
 		}
 	})
-	if w.member.Map() == nil || !w.leads(p) {
+	leads := w.member.Map() != nil && w.leads(p)
+	if w.found(p, stored, leads); !leads {
 		return
 	}
 	w.detected += int64(len(list))
 	channel := []byte(resp.ConflictChannel + strconv.Itoa(db) + "__:" + string(key))
 	for _, c := range list[:min(len(list), maxUnannounced-len(w.unannounced))] {
 		w.unannounced = append(w.unannounced, pubsub.Message{Channel: channel, Body: []byte(c.Kind.String())})
-	}
-	if w.found != nil {
-		w.found(stored)
 	}
 }
 

@@ -36,6 +36,7 @@ type Node struct {
 	config    *configuration
 	limiter   memoryLimiter
 	reporter  *reporter
+	resolver  *resolver
 
 	bootstrapper *bootstrapper
 	prober       *prober
@@ -159,6 +160,7 @@ func (n *Node) begin(m *ring.Map, wasMember bool) error {
 	close(n.ready)
 	n.log.Info("ring map loaded", "epoch", m.Epoch, "members", len(m.Members), "n", m.N)
 	n.tasks.spawn(func() { n.prober.run(n.id.Seeds) })
+	n.tasks.spawn(func() { n.resolver.run(resp.NewMerger(n.server, n.tasks.ctx.Err)) })
 	return nil
 }
 

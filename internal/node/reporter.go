@@ -18,6 +18,7 @@ type reporter struct {
 	env
 	exec     *executor
 	config   *configuration
+	resolver *resolver
 	waitsFor func() string // why the node has no ring map yet
 
 	wasReady atomic.Bool                    // see notReady
@@ -132,6 +133,7 @@ func (r *reporter) status() stats.Status {
 	}
 	st.R, st.W = r.config.tunables.quorums()
 	st.Rates, st.PeakMemory = r.exec.meter.read()
+	st.PolicyResolved, st.PolicyFailures = r.resolver.resolved.Load(), r.resolver.failures.Load()
 	r.exec.fillStatus(&st)
 	return st
 }

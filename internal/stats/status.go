@@ -49,18 +49,21 @@ type Status struct {
 	// ConflictKeys is by database. Like ConflictsDetected, it covers the partitions that this node leads.
 	ConflictKeys      [ring.Databases]int64
 	ConflictsDetected int64
-	RowBytes          int64 // rows in memory
-	DiskBytes         int64
-	LogBytes          int64  // the log's share of DiskBytes
-	DataBytes         int64  // keys with their values, in memory or not: what maxmemory limits
-	Evicted           uint64 // keys, since the node's start
-	DiskFull          bool   // writes are refused
-	Unreadable        int64  // rows and blocks that the store found unreadable
-	PageReads         int64  // pages of large values read from the disk
-	Pending           int    // operations that wait for other nodes
-	FramesSent        uint64
-	Combined          uint64 // see coord.Combiner
-	Unsupported       uint64 // peer messages that this version does not know
+	PolicyResolved    int64 // conflicts that the merge policies have resolved on this node
+	PolicyFailures    int64
+
+	RowBytes    int64 // rows in memory
+	DiskBytes   int64
+	LogBytes    int64  // the log's share of DiskBytes
+	DataBytes   int64  // keys with their values, in memory or not: what maxmemory limits
+	Evicted     uint64 // keys, since the node's start
+	DiskFull    bool   // writes are refused
+	Unreadable  int64  // rows and blocks that the store found unreadable
+	PageReads   int64  // pages of large values read from the disk
+	Pending     int    // operations that wait for other nodes
+	FramesSent  uint64
+	Combined    uint64 // see coord.Combiner
+	Unsupported uint64 // peer messages that this version does not know
 
 	BlockingReads   int64 // of the sorted store, under the node's lock
 	BackgroundReads int64 // of the sorted store, while other requests ran

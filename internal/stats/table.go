@@ -256,6 +256,10 @@ var table = []metric{
 		func(s *Status) any { return sumOf(s.ConflictKeys[:]) }},
 	{"conflicts", "conflicts_detected", counter, "This node's share of the conflicts that have arisen.",
 		func(s *Status) any { return s.ConflictsDetected }},
+	{"conflicts", "conflicts_policy_resolved", counter, "Conflicts that merge policies have resolved on this node.",
+		func(s *Status) any { return s.PolicyResolved }},
+	{"conflicts", "conflicts_policy_failures", counter, "Conflicts that a merge policy has failed to resolve.",
+		func(s *Status) any { return s.PolicyFailures }},
 
 	{"repair", "repair_hints_waiting", gauge, "Hints stored for unreachable owners (hinted handoff).",
 		func(s *Status) any { return s.Hints }},

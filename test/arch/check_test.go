@@ -16,7 +16,7 @@ func floor(dir string) int {
 			return i
 		}
 	}
-	if strings.HasPrefix(dir, "cmd/") || strings.HasPrefix(dir, "test/") {
+	if strings.HasPrefix(dir, "cmd/") || strings.HasPrefix(dir, "test/") || under(dir, examples) {
 		return len(floors)
 	}
 	return -1

@@ -25,7 +25,8 @@ var floors = [][]string{
 	{"internal/wire", "internal/script", "internal/acl", "internal/transport/secure", "internal/snapshot",
 		"internal/migrate/rewrite"},
 	{"internal/transport/loop", "internal/pubsub", "engine/format", "resp/plan", "resp/proto", "internal/topkeys",
-		"internal/evict", "internal/durable", "internal/migrate/aof", "internal/remote", "internal/snapshot/online"},
+		"internal/evict", "internal/durable", "internal/migrate/aof", "internal/remote", "internal/snapshot/online",
+		"internal/conflict/policy"},
 	{"engine/wal", "engine/sorted", "engine/pages", "resp", "internal/console", "ring/gossip",
 		"internal/migrate/apply", "internal/migrate/psync", "internal/backup"},
 	{"engine/rows", "engine/rowfiles", "engine/format1", "internal/transport/tcp", "coord", "antientropy",
@@ -36,9 +37,14 @@ var floors = [][]string{
 	{"internal/node"},
 }
 
+// examples holds the programs of the manual. They are on the top floor, and tests may import them.
+const examples = "docs/examples"
+
 // topFloor says which packages of the top floor may be imported from where (both are prefixes of whole path elements).
 var topFloor = []struct{ importer, imported string }{
 	{"test", "test"},
+	{"test", examples},
+	{examples, examples},
 	{"cmd", "test/sim"},
 }
 
@@ -49,7 +55,7 @@ var pure = []string{
 	"internal/btree", "internal/tally", "internal/causal", "ring", "internal/rdb", "internal/conf", "internal/types",
 	"internal/script", "internal/acl", "internal/wire", "internal/pubsub", "engine/format", "coord", "handoff",
 	"antientropy", "internal/conflict", "internal/member", "internal/evict", "internal/durable", "internal/snapshot",
-	"internal/migrate/rewrite",
+	"internal/migrate/rewrite", "internal/conflict/policy",
 }
 
 // impureImports are the standard packages a pure package must not import, each with everything below it.

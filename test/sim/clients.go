@@ -67,6 +67,7 @@ var (
 		types.Named("set"), types.Named("del")
 	opExpire, opPersist = types.Named("pexpireat"), types.Named("persist")
 	opVSet, opVDel      = types.Named("vset"), types.Named("vdel")
+	opKeep              = types.Named("conflicts|keep")
 )
 
 // wire is the operation in memory of its own. relative leaves it to the coordinator's clock when the operation's time

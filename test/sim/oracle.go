@@ -245,6 +245,8 @@ func (o *oracle) create(
 		o.seeElement(f, before, after)
 	case v.Kind == causal.KindCount: // there may be a string beside it
 		o.seeReplaced(f, before, after)
+	case op.code == opKeep:
+		f.seen.join(op.seen)
 	case op.code == opExpire, op.code == opPersist, (op.any || op.claims()) && beside > 0:
 		o.seeSame(f, before, after, v)
 	case op.code == opVSet, op.code == opVDel:

@@ -84,6 +84,8 @@ var causes = map[string]struct {
 	"ShoalNoBackup":         {"process_start_time_seconds", is(float64(time.Now().Unix() - 3*86400))},
 	"ShoalPartitionsLost":   {"shoal_ring_partitions_lost", is(1)},
 	"ShoalSettingsDiffer":   {"shoal_settings_differ", is(1)},
+	"ShoalConflictsStay":    {"shoal_conflicts_keys", is(2)},
+	"ShoalMergePolicyFails": {"shoal_conflicts_policy_failures_total", is(3)},
 	"ShoalDiskFull":         {"shoal_disk_full", is(1)},
 	"ShoalClockOff":         {"shoal_ring_clock_off", is(1)},
 	"ShoalCertificateEnds":  {"shoal_tls_certificate_not_after_seconds", is(float64(time.Now().Unix() + 13*86400))},

@@ -1,0 +1,134 @@
+package policy
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+
+	"shoal/internal/conflict"
+	"shoal/internal/types"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// maxRounds bounds how often one Resolution reads and writes, so that a key cannot hold up the others.
+const maxRounds = 32
+
+var opGet, opKeep = types.Named("conflicts|get"), types.Named("conflicts|keep")
+
+// Resolution applies a policy to one key. It reads the conflicts and writes its choices until a read shows nothing more
+// to do: a rival may arrive in between, and one reply does not hold all conflicts of a large collection.
+type Resolution struct {
+	Key    []byte // the stored name
+	Policy Policy
+
+	Resolved int   // conflicts
+	Failures int   // conflicts that another attempt would not resolve either
+	Cause    error // of the first of those
+	Retry    bool  // the resolution is incomplete for a reason that may pass
+
+	rounds  int
+	reading bool
+	stopped bool            // no further read follows
+	failed  map[string]bool // the elements for which the function has failed
+}
+
+// Next takes the results of the operations that it returned last, and returns the next ones. The first call gets no
+// results. The resolution has ended when there are no operations.
+func (r *Resolution) Next(results []wire.Result, merger Merger) []wire.Op {
+	if r.reading {
+		r.reading = false
+		if !r.succeeded(results[0]) {
+			return nil
+		}
+		return r.decide(results[0].Value, merger)
+	}
+	for _, result := range results {
+		if r.succeeded(result) {
+			r.Resolved += int(result.Int)
+		}
+	}
+	if r.stopped {
+		return nil
+	}
+	if r.rounds++; r.rounds > maxRounds {
+		r.Retry = true
+		return nil
+	}
+	r.reading = true
+	return []wire.Op{{Code: opGet, Key: r.Key, NoTouch: true}}
+}
+
+// succeeded reports whether an operation has succeeded, and otherwise stops the resolution. Errors that pass, such as
+// OOM, have prefixes of their own.
+func (r *Resolution) succeeded(result wire.Result) bool {
+	switch {
+	case result.Status == wire.OK:
+		return true
+	case result.Status == wire.Failed && strings.HasPrefix(result.Err, "ERR "):
+		r.fail(errors.New(result.Err))
+	default:
+		r.Retry = true
+	}
+	r.stopped = true
+	return false
+}
+
+func (r *Resolution) fail(err error) {
+	if r.Failures++; r.Cause == nil {
+		r.Cause = err
+	}
+}
+
+// decide returns the writes for a reply of CONFLICTS GET.
+func (r *Resolution) decide(reply []byte, merger Merger) (writes []wire.Op) {
+	context, conflicts, err := types.DecodeConflicts(reply)
+	if err != nil {
+		r.fail(err)
+		return nil
+	}
+	for _, c := range conflicts {
+		if choice := r.choose(c, merger); choice != nil {
+			writes = append(writes, wire.Op{Code: opKeep, Key: r.Key, Args: append([][]byte{context}, choice...)})
+		}
+	}
+	return writes
+}
+
+// choose returns the arguments of CONFLICTS KEEP after the context, or nil to leave a conflict.
+func (r *Resolution) choose(c conflict.Conflict, merger Merger) [][]byte {
+	switch {
+	case r.Policy.Action == Newest && c.Kind != conflict.Delete:
+		newest := slices.MaxFunc(c.Rivals, func(a, b conflict.Rival) int { return cmp.Compare(a.Written, b.Written) })
+		return [][]byte{[]byte(newest.ID)}
+	case r.Policy.Action == Function && (c.Kind == conflict.Value || c.Kind == conflict.Field):
+		if value, ok := r.merge(c, merger); ok {
+			return [][]byte{[]byte(c.Rivals[0].ID), []byte("VALUE"), value}
+		}
+	}
+	return nil
+}
+
+// merge calls the function, unless it has failed for this element or has exceeded a limit for any.
+func (r *Resolution) merge(c conflict.Conflict, merger Merger) (value []byte, ok bool) {
+	if r.stopped || r.failed[string(c.Element)] {
+		return nil, false
+	}
+	_, key := ring.DatabaseOf(r.Key)
+	keys, values := [][]byte{key}, make([][]byte, len(c.Rivals))
+	if c.Kind == conflict.Field {
+		keys = append(keys, c.Element)
+	}
+	for i, rival := range c.Rivals {
+		values[i] = rival.Value
+	}
+	value, err := merger.Merge(r.Policy.Function, keys, values)
+	if err != nil {
+		if r.fail(err); r.failed == nil {
+			r.failed = map[string]bool{}
+		}
+		r.failed[string(c.Element)], r.stopped = true, errors.As(err, new(abortError))
+	}
+	return value, err == nil
+}

@@ -1,0 +1,103 @@
+package sim
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"shoal/internal/conflict/policy"
+	"shoal/internal/types"
+	"shoal/internal/wire"
+)
+
+// unionMerger merges lists of items that are separated by commas.
+type unionMerger struct{}
+
+func (unionMerger) Merge(_ string, _, values [][]byte) ([]byte, error) {
+	var items []string
+	for _, v := range values {
+		items = append(items, strings.Split(string(v), ",")...)
+	}
+	slices.Sort(items)
+	return []byte(strings.Join(slices.Compact(items), ",")), nil
+}
+
+// seenByConflictsGet tells the oracle which writes a reply of CONFLICTS GET has shown.
+func (h *history) seenByConflictsGet(reply []byte) set {
+	context, conflicts, err := types.DecodeConflicts(reply)
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	var shown []types.Sibling
+	for _, rival := range conflicts[0].Rivals {
+		for _, f := range h.oracle.facts {
+			if f.value == string(rival.Value) { // one rival stands for all equal values
+				shown = append(shown, types.Sibling{Dot: f.dot})
+			}
+		}
+	}
+	return h.oracle.contextSeen(h.keys[0], context, shown)
+}
+
+// startResolution applies the union policy to the only key on one node, as its resolver would.
+func (h *history) startResolution(at int) *policy.Resolution {
+	r := &policy.Resolution{Key: []byte(h.keys[0]), Policy: policy.Policy{Action: policy.Function}}
+	var step func(results []wire.Result)
+	step = func(results []wire.Result) {
+		for _, next := range r.Next(results, unionMerger{}) { // a string has at most one conflict
+			op := h.newOp(next.Code, h.keys[0])
+			if op.any, op.args = true, next.Args; op.code == opKeep {
+				op.seen = h.seenByConflictsGet(results[0].Value)
+			}
+			op.then = func() { step([]wire.Result{op.result}) }
+			h.start(at, op)
+		}
+	}
+	step(nil)
+	return r
+}
+
+// Two owners without a link between them each coordinate the key, and resolve its conflict at almost the same time,
+// while a client may add a rival that neither has seen.
+func TestAUnionPolicyConvergesAndStopsWriting(t *testing.T) {
+	bothWrote := false
+	for lag := range int64(12) {
+		for _, late := range []bool{false, true} {
+			t.Run(fmt.Sprint(lag, late), func(t *testing.T) {
+				h := newHistory(t, func(c *Config) { c.contexts = false })
+				a, b, key, want := h.owner(0), h.owner(1), h.keys[0], "eggs,milk"
+				h.part(a, b, 3000)
+				h.advance(h.now + 600)
+				h.finish(a, h.newCommand("vset", key, "", "milk"))
+				h.finish(b, h.newCommand("vset", key, "", "eggs"))
+
+				one := h.startResolution(a)
+				h.advance(h.now + lag)
+				two := h.startResolution(b)
+				if late {
+					h.finish(b, h.newCommand("vset", key, "", "tea"))
+					want += ",tea"
+				}
+				h.advance(h.now + 5000)
+				bothWrote = bothWrote || one.Resolved > 0 && two.Resolved > 0
+
+				for round := range 2 { // the first is for conflicts that the healed link has brought
+					one, two = h.startResolution(a), h.startResolution(b)
+					h.advance(h.now + 1000)
+					if wrote := one.Resolved + two.Resolved; wrote > 0 && (round > 0 || !late) {
+						t.Fatalf("round %d has written %d times", round, wrote)
+					}
+				}
+				for i := range 3 {
+					if got := h.finish(h.owner(i), h.newCommand("get", key)).result.Value; string(got) != want {
+						t.Errorf("owner %d has %q, want %q", i, got, want)
+					}
+				}
+			})
+		}
+	}
+	if !bothWrote {
+		t.Error("the owners never resolved the conflict at once")
+	}
+}
