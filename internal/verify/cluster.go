@@ -165,7 +165,8 @@ func (c *cluster) await(ctx context.Context, conditions ...condition) error {
 			return nil
 		}
 		if time.Now().After(deadline) || !sleep(ctx, pollInterval) {
-			return fmt.Errorf("the %s cluster is not healthy after %v: %w", c.name, recoverWithin, err)
+			return fmt.Errorf("the %s cluster is not healthy after %v, which an overloaded machine can cause: %w",
+				c.name, recoverWithin, err)
 		}
 	}
 }
