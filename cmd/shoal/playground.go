@@ -7,7 +7,6 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"shoal/internal/node"
 	"shoal/internal/webconsole"
 )
 
@@ -170,9 +169,7 @@ func (p *playground) Start(name string) error {
 	if c.nodes[i].running.Load() != nil {
 		return nil
 	}
-	if err := c.resume(c.nodes[i]); node.Removed(err) {
-		return fmt.Errorf("%s has left the cluster", name)
-	} else if err != nil || p.usual.Load() == nil {
+	if err := c.resume(c.nodes[i]); err != nil || p.usual.Load() == nil {
 		return err
 	}
 	return p.setQuorums(lowestQuorums)

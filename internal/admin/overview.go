@@ -152,7 +152,8 @@ func (s *survey) moves() []move {
 			continue
 		}
 		m := move{Partition: p, From: s.namesExcept(owners, next), To: s.namesExcept(next, owners), Keys: s.keys[p]}
-		silent := slices.IndexFunc(next, func(id ring.NodeID) bool { return s.ring.IsLearner(p, id) && s.of[id] == nil })
+		isSilent := func(id ring.NodeID) bool { return s.ring.IsLearner(p, id) && s.of[id] == nil }
+		silent := slices.IndexFunc(next, isSilent)
 		switch w, ok := waits[p]; {
 		case silent >= 0:
 			m.Waiting = "waiting for " + s.nameOf(next[silent]) + ", which does not answer"

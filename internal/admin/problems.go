@@ -58,8 +58,8 @@ func (l *problemList) addOfData(v *overview) {
 		}
 	}
 	if orphans > 0 {
-		l.add(severityError, "", fmt.Sprintf("%s reaches no owner of %d of %d partitions, so it cannot serve their keys",
-			v.Asked, orphans, v.Partitions))
+		l.add(severityError, "",
+			fmt.Sprintf("%s reaches no owner of %d of %d partitions", v.Asked, orphans, v.Partitions))
 	}
 	if v.Conflicts == 1 {
 		l.add(severityWarning, "", "1 key has conflicting values")
@@ -106,7 +106,7 @@ func (l *problemList) addOfConfiguration(v *overview) {
 	}
 	if copies := len(v.Owners[0]); v.R+v.W <= copies {
 		l.add(severityWarning, "", fmt.Sprintf(
-			"R=%d and W=%d do not overlap among %d replicas, so a read may miss an acknowledged write", v.R, v.W, copies))
+			"With R=%d, W=%d and %d replicas, a read may miss an acknowledged write", v.R, v.W, copies))
 	}
 	for _, d := range v.Differences {
 		l.add(severityWarning, "", fmt.Sprintf("The setting %s differs between nodes: %s", d.Setting, d.ByNode()))

@@ -11,6 +11,7 @@ import (
 	"shoal/internal/member"
 	"shoal/internal/snapshot"
 	"shoal/internal/snapshot/online"
+	"shoal/internal/topkeys"
 	"shoal/internal/wire"
 	"shoal/ring"
 	"shoal/test/golden"
@@ -68,6 +69,18 @@ func TestPeerRequestsAndMetaFilesKeepTheirJSON(t *testing.T) {
 	pinJSON(t, corpus, "conflict log request", request{ConflictLog: &conflictLogRequest{Last: 5, Clear: true}})
 	pinJSON(t, corpus, "conflict log reply", reply{Node: 7, ConflictLog: logged})
 	pinJSON(t, corpus, metaConflictLog, logged)
+	pinJSON(t, corpus, "vitals request", request{Holdings: true, Vitals: true})
+	pinJSON(t, corpus, "vitals", admin.Vitals{
+		Reaches: []string{"n2"}, OpsPerSecond: 1.5, P50: 2, P99: 3, Clients: 4, MaxClients: 5, MemoryBytes: 6,
+		DataBytes: 7, MaxMemory: 8, Hints: 9, Conflicts: 10, ConflictsDetected: 11, Uptime: 12, LastBackup: 13,
+		OutOfMemory: true, DiskFull: true, ClockOff: true, Unreadable: 14, Refusal: "why",
+	})
+	pinJSON(t, corpus, "top keys request", request{TopKeys: &topkeys.Request{
+		User: "app", Walk: new(ring.Partition(3)), SampleMs: 1000, Count: 20,
+	}})
+	pinJSON(t, corpus, "top keys reply", reply{TopKeys: &topkeys.Reply{
+		Keys: []topkeys.Key{{DB: 1, Name: []byte("k"), Type: "hash", Amount: 5}}, Unfinished: true, Err: "failed",
+	}})
 	progress := wire.Progress{Boot: 9, Position: 100}
 	pinJSON(t, corpus, metaAddresses, addresses{7: at})
 	pinJSON(t, corpus, metaPeerProgress, map[ring.NodeID]wire.Progress{7: progress})

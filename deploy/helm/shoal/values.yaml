@@ -52,6 +52,10 @@ commonConfiguration: ""
 # More environment variables. Every setting has one, such as SHOAL_MAXMEMORY.
 extraEnvVars: []
 
+console:
+  # Serve the web console on each pod's loopback interface: kubectl port-forward POD 8379
+  enabled: false
+
 pprof:
   # Serve Go's profiler at /debug/pprof on the metrics port, which has no authentication.
   enabled: false

@@ -64,6 +64,9 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args: [serve, /etc/shoal/shoal.conf, --pprof={{ (.Values.pprof).enabled | default false }}]
           env:
+            {{- if (.Values.console).enabled }}
+            - {name: SHOAL_CONSOLE, value: "127.0.0.1:8379"}
+            {{- end }}
             - name: SHOAL_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             # The stable name lets peers recognize a pod that has lost its volume as the replacement of the old member.
