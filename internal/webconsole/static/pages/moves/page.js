@@ -6,7 +6,7 @@ import { html, useRef, useState } from '../../lib/preact.js';
 import { useAction, useRefusal } from '../../lib/requests.js';
 import { Button, Confirm } from '../../ui/forms.js';
 import { Card, Figures, Page, Table } from '../../ui/layout.js';
-import { Empty, Failed, Meter, Notice, WithOverview } from '../../ui/status.js';
+import { Empty, Failed, Meter, WithOverview } from '../../ui/status.js';
 import { Plan } from './plan.js';
 
 const movesShown = 50;
@@ -36,10 +36,9 @@ export function MovesPage({ cluster }) {
     <${Page} title="Moves" lead="Partitions move when a node joins, leaves, or gets another weight or zone.">
       <${Failed} failure=${failure} />
       <${WithOverview} cluster=${cluster}>${(overview) => html`
-        ${overview.settled ? html`
-          <${Card}>
-            <${Empty} icon="good" tone="good" title="Nothing is moving">Every partition is with its owners.<//>
-          <//>` : html`<${Progress} overview=${overview} cancel=${button('CANCEL', 'danger')} />`}
+        ${overview.progress.partitions > 0
+          ? html`<${Progress} overview=${overview} cancel=${button('CANCEL', 'danger')} />`
+          : html`<${AtRest} overview=${overview} />`}
         <${Plan} overview=${overview} commit=${button('COMMIT', 'primary')} />
         ${overview.moves.length > 0 && html`<${Partitions} overview=${overview} />`}`}
       <//>
@@ -56,6 +55,19 @@ function Change({ name, style, busy, onAsk }) {
     <//>`;
 }
 
+const AtRest = ({ overview: { settled, summary, waiting } }) => html`
+  <${Card}>
+    <${Empty} icon=${settled ? 'good' : 'info'} tone=${settled ? 'good' : 'info'} title="Nothing is moving">
+      ${settled ? 'Every partition is with its owners.' : `The ring has not settled: ${summary}.`}
+    <//>
+    <${Reasons} waiting=${waiting} />
+  <//>`;
+
+const Reasons = ({ waiting }) => waiting.length > 0 && html`
+  <ul class="reasons" aria-label="Reasons for waiting" tabindex="0">
+    ${waiting.map((reason) => html`<li>${reason}</li>`)}
+  </ul>`;
+
 // The cluster reports only what is left, so the meter measures from the most that this page has seen.
 function Progress({ overview: { progress, summary, waiting }, cancel }) {
   const most = useRef(0);
@@ -65,16 +77,15 @@ function Progress({ overview: { progress, summary, waiting }, cancel }) {
     { title: 'Partitions left', value: count(progress.partitions) },
     { title: 'Keys left', value: count(progress.keys) },
     { title: 'Keys per second', value: count(progress.keys_per_second) },
-    { title: 'Time left', value: progress.seconds < 0 ? 'Unknown' : duration(progress.seconds * 1000) },
+    { title: 'Time left', value: progress.seconds > 0 ? duration(progress.seconds * 1000) : 'Unknown' },
   ];
   return html`
     <${Figures} figures=${figures} />
-    <${Card} title="Progress" note=${summary} actions=${progress.partitions > 0 && cancel}>
+    <${Card} title="Progress" note=${summary} actions=${cancel}>
       <div class="stack tight">
-        ${most.current > 0 && html`
-          <${Meter} label="Partitions moved" share=${done / most.current} />
-          <p class="muted small">${count(done)} of ${plural(most.current, 'partition')} moved while you watched.</p>`}
-        ${waiting.map((reason) => html`<${Notice} tone="info" role="note">${reason}<//>`)}
+        <${Meter} label="Partitions moved" share=${done / most.current} />
+        <p class="muted small">${count(done)} of ${plural(most.current, 'partition')} moved while you watched.</p>
+        <${Reasons} waiting=${waiting} />
       </div>
     <//>`;
 }

@@ -22,7 +22,8 @@ const changes = {
 export function Plan({ overview, commit }) {
   const [words, setWords] = useState(['COMMIT']);
   const plan = useLoad(async () => JSON.parse(await command(['RING', 'PLAN', 'JSON', ...words])), [words]);
-  useChange(overview.epoch, plan.reload);
+  // A plan gives nothing to a node that does not answer.
+  useChange([overview.epoch, ...overview.nodes.map((node) => node.reachable)].join(), plan.reload);
   const names = overview.nodes.map((node) => node.name);
   const isCommit = words[0] === 'COMMIT';
   // While partitions move, a commit adds something only if a node is staged.
