@@ -46,6 +46,7 @@ func startBrowser(t *testing.T) *browser {
 	cmd := exec.Command("chromium", "--headless", "--remote-debugging-pipe", "--user-data-dir="+dir,
 		"--window-size=1280,900", "--no-first-run", "--disable-gpu", "--disable-dev-shm-usage", "--disable-extensions",
 		"--disable-background-networking", "--disable-component-update", "--disable-sync", "--disable-quic",
+		"--no-startup-window", "--force-prefers-reduced-motion", // an animation would keep a core busy
 		"--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1")
 	if os.Geteuid() == 0 {
 		cmd.Args = append(cmd.Args, "--no-sandbox") // Chromium's sandbox does not start as root

@@ -33,6 +33,7 @@ func TestConsoleInABrowser(t *testing.T) {
 	v.makeAConflict("bread", "tea")
 	v.writeAMergedValue()
 	v.lookUpKeys()
+	v.setAPolicy()
 	v.checkForeignSitesAreRefused()
 
 	for _, complaint := range v.complaints {
@@ -187,6 +188,18 @@ func (v *consoleVisit) lookUpKeys() {
 	v.click(".tabs a", "Largest")
 	v.click("button", "Find the largest")
 	v.see("tbody tr:first-child", "large")
+}
+
+func (v *consoleVisit) setAPolicy() {
+	v.goTo("Conflicts")
+	v.click(".tabs a", "Policies")
+	v.fill("input[name=pattern]", "session:*")
+	v.click("button", "Set the policy")
+	v.click("dialog button", "Set")
+	v.see("td", "session:*")
+	v.click("td button", "Remove")
+	v.click("dialog button", "Remove")
+	v.see("h3", "No policies")
 }
 
 func (v *consoleVisit) checkForeignSitesAreRefused() {

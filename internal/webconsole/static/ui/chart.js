@@ -27,7 +27,7 @@ function options({ names, format, binary, least }, onCursor) {
     },
     axes: [
       {
-        ...axis, size: 22, space: 80, grid: { show: false }, ticks: { show: false },
+        ...axis, size: 24, gap: 9, space: 80, grid: { show: false }, ticks: { show: false },
         values: (_, times) => times.map(clock),
       },
       {
