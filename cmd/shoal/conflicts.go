@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -146,7 +145,7 @@ func (r *conflictsRun) show(c *cobra.Command, args []string) error {
 	for _, x := range conflicts {
 		printRivals(out, r.db, key, x, terminalWidth(out))
 	}
-	_, err = fmt.Fprintf(out, "Context: %s\n", hex.EncodeToString([]byte(seen)))
+	_, err = fmt.Fprintf(out, "Context: %s\n", printable(seen))
 	return err
 }
 
@@ -170,11 +169,7 @@ func (r *conflictsRun) keep(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	given, err := hex.DecodeString(r.context)
-	if err != nil {
-		return wrong(errors.New("--context must be the hexadecimal text that shoal conflicts show prints"))
-	}
-	seen, kept := string(given), false
+	seen, kept := r.context, false
 	if seen == "" {
 		var conflicts []conflict.Conflict
 		if seen, conflicts, err = r.cluster.get(c.Context(), r.db, key); err != nil {

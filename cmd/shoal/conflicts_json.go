@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -97,7 +96,7 @@ func printConflictsAsJSON(out io.Writer, db int, key, context string, conflicts 
 		jsonKey
 		Context   string         `json:"context"`
 		Conflicts []jsonConflict `json:"conflicts"`
-	}{jsonKey{db, jsonBytes(key)}, hex.EncodeToString([]byte(context)), list})
+	}{jsonKey{db, jsonBytes(key)}, context, list})
 }
 
 func printLogAsJSON(out io.Writer, entries []conflict.Entry) error {

@@ -1,6 +1,7 @@
 package types
 
 import (
+	"encoding/hex"
 	"fmt"
 	"slices"
 
@@ -56,7 +57,8 @@ func conflictKinds(c *Call) {
 	c.int(int64(kinds))
 }
 
-// getConflicts replies [context, [[kind, element, rivals], ...]].
+// getConflicts replies [context, [[kind, element, rivals], ...]]. The context is hexadecimal, so that it can be pasted,
+// and survives clients that decode replies as text.
 func getConflicts(c *Call) {
 	c.ReadsState = true
 	var list []byte
@@ -67,7 +69,7 @@ func getConflicts(c *Call) {
 			break
 		}
 	}
-	b := appendBulk(appendArray(nil, 2), c.Rules.Signer.seal(c.Key, c.Row.Context()))
+	b := appendBulk(appendArray(nil, 2), hex.AppendEncode(nil, c.Rules.Signer.seal(c.Key, c.Row.Context())))
 	c.Reply = Reply{Form: Tree, Value: append(appendArray(b, n), list...)}
 }
 

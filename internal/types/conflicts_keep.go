@@ -1,6 +1,7 @@
 package types
 
 import (
+	"encoding/hex"
 	"slices"
 
 	"shoal/internal/causal"
@@ -31,12 +32,13 @@ func keepRival(c *Call) {
 		c.fail(errSyntax)
 		return
 	}
-	var ok bool
-	if r.seen, ok = c.Rules.Signer.open(c.Key, c.Args[0]); !ok || len(r.seen.Dots) > 0 {
+	sealed, err := hex.AppendDecode(nil, c.Args[0])
+	seen, ok := c.Rules.Signer.open(c.Key, sealed)
+	if err != nil || !ok || len(seen.Dots) > 0 {
 		c.fail(errConflictContext)
 		return
 	}
-	c.ReadsState = true
+	r.seen, c.ReadsState = seen, true
 	c.int(0)
 	for x := range causal.Conflicts(c.Row, c.Now) {
 		i := slices.IndexFunc(x.Rivals, func(v causal.Version) bool { return rivalID(&v) == string(c.Args[1]) })

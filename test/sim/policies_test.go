@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"encoding/hex"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -25,8 +27,9 @@ func (unionMerger) Merge(_ string, _, values [][]byte) ([]byte, error) {
 
 // seenByConflictsGet tells the oracle which writes a reply of CONFLICTS GET has shown.
 func (h *history) seenByConflictsGet(reply []byte) set {
-	context, conflicts, err := types.DecodeConflicts(reply)
-	if err != nil {
+	text, conflicts, err := types.DecodeConflicts(reply)
+	context, notHex := hex.AppendDecode(nil, text)
+	if err = errors.Join(err, notHex); err != nil {
 		h.t.Fatal(err)
 	}
 	var shown []types.Sibling

@@ -123,11 +123,13 @@ func TestAFunctionMustReturnAStringWithinItsLimits(t *testing.T) {
 	}
 }
 
-// conflictsReply is the result of CONFLICTS GET. Each conflict has the rivals a and b, of which b was written last.
+// conflictsReply is the result of CONFLICTS GET. Each conflict has the rivals a and b, and a newer deletion.
 func conflictsReply(list ...conflict.Conflict) []wire.Result {
 	b := fmt.Appendf(nil, "*2\r\n$3\r\nctx\r\n*%d\r\n", len(list))
 	for _, x := range list {
-		x.Rivals = []conflict.Rival{{ID: "1", Value: []byte("a")}, {ID: "2", Value: []byte("b"), Written: 2}}
+		x.Rivals = []conflict.Rival{
+			{ID: "1", Value: []byte("a")}, {ID: "2", Value: []byte("b")}, {ID: "3", Deleted: true, Written: 2},
+		}
 		b = types.AppendConflict(append(b, "*3\r\n"...), x)
 	}
 	return []wire.Result{{Form: types.Tree, Value: b}}
@@ -140,7 +142,7 @@ func field(name string) conflict.Conflict {
 func TestWhatEachActionWrites(t *testing.T) {
 	merger := luaWith(t, "return table.concat(keys) .. table.concat(values)")
 	for kind := conflict.Value; kind <= conflict.Delete; kind++ {
-		want := map[Action]string{Newest: "[ctx 2]"}
+		want := map[Action]string{Newest: "[ctx 1]"}
 		switch kind {
 		case conflict.Value:
 			want[Function] = "[ctx 1 VALUE kab]"

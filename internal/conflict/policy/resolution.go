@@ -1,7 +1,6 @@
 package policy
 
 import (
-	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -98,10 +97,11 @@ func (r *Resolution) decide(reply []byte, merger Merger) (writes []wire.Op) {
 
 // choose returns the arguments of CONFLICTS KEEP after the context, or nil to leave a conflict.
 func (r *Resolution) choose(c conflict.Conflict, merger Merger) [][]byte {
+	// A deletion is a rival only until its tombstone is collected, so a result must not depend on it.
+	c.Rivals = slices.DeleteFunc(slices.Clone(c.Rivals), func(x conflict.Rival) bool { return x.Deleted })
 	switch {
 	case r.Policy.Action == Newest && c.Kind != conflict.Delete:
-		newest := slices.MaxFunc(c.Rivals, func(a, b conflict.Rival) int { return cmp.Compare(a.Written, b.Written) })
-		return [][]byte{[]byte(newest.ID)}
+		return [][]byte{[]byte(c.Rivals[0].ID)}
 	case r.Policy.Action == Function && (c.Kind == conflict.Value || c.Kind == conflict.Field):
 		if value, ok := r.merge(c, merger); ok {
 			return [][]byte{[]byte(c.Rivals[0].ID), []byte("VALUE"), value}
