@@ -51,6 +51,7 @@ func Connect(ctx context.Context, node remote.Options, patience time.Duration) (
 	}
 	c := &Cluster{Cluster: info, patience: patience, addrs: []string{node.Addr}, node: node}
 	c.clients = map[clientKey]*redis.Client{}
+	//lint:ignore SA1019 Any reply that lists the nodes will do, and this is the shortest.
 	for _, slots := range c.client(node, 0).ClusterSlots(ctx).Val() { // a user who may not ask keeps to one node
 		for _, owner := range slots.Nodes {
 			if !slices.Contains(c.addrs, owner.Addr) {

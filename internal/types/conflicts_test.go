@@ -170,7 +170,7 @@ func TestTwoClientsThatKeepDifferentRivalsLoseNeither(t *testing.T) {
 
 func TestKeepRefusals(t *testing.T) {
 	s, _ := savedCase{left: "set 1", right: "sadd a"}.saved(t, false)
-	context, list, _ := s.conflictsOf()
+	context, _, _ := s.conflictsOf()
 	for want, args := range map[string][]string{
 		errConflictContext: {"forged", "set"},
 		errRivalValue:      {context, "set", "value", "v"},
@@ -182,7 +182,7 @@ func TestKeepRefusals(t *testing.T) {
 		}
 	}
 	s, _ = savedCase{left: "set 1", right: "set 2"}.saved(t, false)
-	context, list, _ = s.conflictsOf()
+	context, list, _ := s.conflictsOf()
 	s.onKey("incr => 3")
 	if got := s.keepRival(context, list[0].Rivals[0].ID, "value", "9"); got != errRivalCounted {
 		t.Errorf("after an increment: got %s", got)

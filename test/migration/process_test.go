@@ -80,13 +80,6 @@ func (p *process) kill() {
 	}
 }
 
-// stop ends the process with SIGTERM and returns its exit status.
-func (p *process) stop() int {
-	p.t.Helper()
-	p.signal(syscall.SIGTERM)
-	return p.wait()
-}
-
 // wait returns the exit status once the process has ended, or -1 if a signal ended it. The limit is the test's timeout.
 func (p *process) wait() int {
 	p.t.Helper()

@@ -109,6 +109,7 @@ func (s *source) discover(ctx context.Context, addr string) ([]shard, error) {
 	if cluster, err := s.info(ctx, addr, "cluster"); err != nil || cluster["cluster_enabled"] != "1" {
 		return []shard{{Addr: addr}}, err
 	}
+	//lint:ignore SA1019 Sources before Redis 7.0 have no CLUSTER SHARDS.
 	ranges, err := s.client(addr).ClusterSlots(ctx).Result()
 	if err != nil {
 		return nil, fmt.Errorf("the source at %s: %w", addr, err)
