@@ -36,7 +36,7 @@ type Map struct {
 	Prior    [][]NodeID
 	Left     [][]NodeID // per partition, the nodes that gave up a position without a successor
 	Step     uint8      // reserved, 0
-	Sections []Section  // the feature level, imports, and extensions of later versions; sorted by Tag
+	Sections []Section  // the feature level, imports, modes, and extensions of later versions; sorted by Tag
 }
 
 // Section is an optional part of a map. A version that does not know its tag preserves it byte for byte.

@@ -271,6 +271,9 @@ func validateSections(m *Map) error {
 		if err := validateImports(m, s); err != nil {
 			return err
 		}
+		if err := validateModes(m, s); err != nil {
+			return err
+		}
 		size += 6 + len(s.Body)
 	}
 	if size > MaxSections {

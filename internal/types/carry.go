@@ -125,8 +125,8 @@ func discarding(c *Call, ctx causal.Context) (left causal.Row, gone []causal.Ver
 	return left, gone, slices.ContainsFunc(gone, func(v causal.Version) bool { return c.Row.Live(&v, c.Now) })
 }
 
-// anySlot is the slot of a Space of copies, whose keys may be in any slot.
-const anySlot ring.Slot = 1<<16 - 1
+// AnySlot is the slot of a Space whose keys may be in any slot: one of copies, or of a strong database 0.
+const AnySlot ring.Slot = 1<<16 - 1
 
 // Gather returns a Space of copies of keys from any slots, given the Fetch reply for each. The caller applies the
 // resulting writes itself, one key at a time; see Outputs.
@@ -136,7 +136,7 @@ func Gather(keys, answers [][]byte) (s *Space, ok bool) {
 
 func gatherAt(now int64, keys, answers [][]byte) (s *Space, ok bool) {
 	s = &Space{Rules: &Rules{Events: AllEvents}}
-	s.Begin(anySlot, Snapshot{Now: now})
+	s.Begin(AnySlot, Snapshot{Now: now})
 	for i, key := range keys {
 		var row causal.Row
 		if contents, _, found := Fetched(answers[i]); found {

@@ -283,7 +283,7 @@ func (s *Space) find(key []byte) (x *place, errText string) {
 		return x, ""
 	case x == nil && s.database == 0 && foreign(key):
 		return nil, ErrForeignKey
-	case x == nil && s.slot != anySlot && ring.SlotOf(key) != s.slot:
+	case x == nil && s.slot != AnySlot && ring.SlotOf(key) != s.slot:
 		return nil, ErrCrossSlot
 	case x == nil:
 		if s.database > 0 {

@@ -13,12 +13,14 @@ const (
 	opUnlock
 	opNoTouch  // earlier releases ignore it
 	opImporter // likewise; they are not members during an import
+
+	opSideShift = 5 // two bits
 )
 
 func (op *Op) append(b []byte) []byte {
-	flags := byte(0)
+	flags := byte(op.Side) << opSideShift
 	if op.ReadOne {
-		flags = opReadOne
+		flags |= opReadOne
 	}
 	if op.NoTouch {
 		flags |= opNoTouch
@@ -50,7 +52,7 @@ func (r *reader) op(op *Op) {
 	op.Code = types.Code(r.uint16())
 	flags := r.byte()
 	op.ReadOne, op.NoTouch, op.Importer = flags&opReadOne != 0, flags&opNoTouch != 0, flags&opImporter != 0
-	op.Partition, op.Slot = r.partition(), r.slot()
+	op.Side, op.Partition, op.Slot = Side(flags>>opSideShift&3), r.partition(), r.slot()
 	op.Key = r.bytes()
 	n := r.count(1)
 	args := r.newArgs(n)

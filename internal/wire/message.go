@@ -112,6 +112,7 @@ const (
 	MsgFsync // asks the receiver to fsync and to report its clocks: ID, Blob (FsyncRequest.Encode)
 	// MsgFsynced answers it: ID, Blob (FsyncReport.Encode). With ID 0 it only tells of a power failure.
 	MsgFsynced
+	MsgStrong // a message of package strong, which encodes it: Blob
 	itemKinds
 )
 

@@ -83,7 +83,7 @@ func (msg *Message) appendBody(b []byte) []byte {
 		}
 	case MsgSynced:
 		b = msg.appendSynced(b)
-	case MsgMap, MsgAgree, MsgSyncing, MsgStream, MsgRetired, MsgQuota, MsgFsync, MsgFsynced:
+	case MsgMap, MsgAgree, MsgSyncing, MsgStream, MsgRetired, MsgQuota, MsgFsync, MsgFsynced, MsgStrong:
 		b = appendBytes(b, msg.Blob)
 	case MsgWritten:
 		b = binary.BigEndian.AppendUint64(b, uint64(msg.ActorID))
@@ -270,7 +270,7 @@ func (r *reader) body(msg *Message) {
 		}
 	case MsgSynced:
 		r.synced(msg)
-	case MsgMap, MsgAgree, MsgSyncing, MsgStream, MsgRetired, MsgQuota, MsgFsync, MsgFsynced:
+	case MsgMap, MsgAgree, MsgSyncing, MsgStream, MsgRetired, MsgQuota, MsgFsync, MsgFsynced, MsgStrong:
 		msg.Blob = r.bytes()
 	case MsgWritten:
 		msg.ActorID = causal.Actor(r.uint64())

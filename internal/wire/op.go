@@ -25,6 +25,7 @@ type Op struct {
 	Unlock    bool // with Lock: the transaction's locks on the slot end when this operation has been evaluated
 	NoTouch   bool // a read does not count as a use of its key, for eviction (CLIENT NO-TOUCH)
 	Importer  bool // the client has sent CLIENT IMPORT-SOURCE ON
+	Side      Side
 	Partition ring.Partition
 	Slot      ring.Slot
 	Key       []byte

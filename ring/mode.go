@@ -1,0 +1,125 @@
+package ring
+
+import (
+	"encoding/binary"
+	"errors"
+	"math/bits"
+	"slices"
+)
+
+// Mode says how a database is replicated.
+type Mode uint8
+
+// The modes. Their values are part of the stored format. While a database changes from one mode to the other, its keys
+// are being copied, and it refuses clients.
+const (
+	Merging Mode = iota // leaderless, the default
+	BecomingStrong
+	Strong // linearizable, by a Raft group
+	BecomingMerging
+)
+
+// String returns the name that operators see.
+func (m Mode) String() string {
+	return [...]string{"merging", "becoming-strong", "strong", "becoming-merging"}[m]
+}
+
+// Switching reports whether the database is between two modes.
+func (m Mode) Switching() bool { return m == BecomingStrong || m == BecomingMerging }
+
+// DatabaseMode is what the ring map says about a database.
+type DatabaseMode struct {
+	Mode Mode
+	// Generation identifies the database's Raft group. It is the random ID of the replica that started the group, or 0
+	// until one has. Recovery from the loss of a majority starts a new generation.
+	Generation uint64
+}
+
+// Modes holds the mode of every database.
+type Modes [Databases]DatabaseMode
+
+// modesTag is the tag of the section that lists the databases that are not merging: a big-endian DatabaseSet, and for
+// each of them its mode and generation. It exists only while there are any, and only from Level3 on.
+const (
+	modesTag  = 0x0101
+	modeBytes = 1 + 8
+)
+
+func modesSection(m *Map) string {
+	if m != nil {
+		for i := range m.Sections {
+			if m.Sections[i].Tag == modesTag {
+				return m.Sections[i].Body
+			}
+		}
+	}
+	return ""
+}
+
+// StrongOf returns the databases that have a Raft group: those that are strong or switching. m may be nil.
+func StrongOf(m *Map) DatabaseSet { return setOfModes(modesSection(m)) }
+
+func setOfModes(body string) DatabaseSet {
+	if len(body) < 2 {
+		return 0
+	}
+	return DatabaseSet(body[0])<<8 | DatabaseSet(body[1])
+}
+
+// ModesOf returns the modes of a map, which may be nil.
+func ModesOf(m *Map) Modes { return decodeModes(modesSection(m)) }
+
+func decodeModes(body string) (modes Modes) {
+	for i, db := range setOfModes(body).List() {
+		b := []byte(body[2+i*modeBytes:][:modeBytes])
+		modes[db] = DatabaseMode{Mode(b[0]), binary.BigEndian.Uint64(b[1:])}
+	}
+	return modes
+}
+
+// WithModes returns the map after m, with the given modes.
+func WithModes(m *Map, modes Modes) *Map { return setModes(m.successor().tidy(), modes) }
+
+// AllStrong returns a copy of a cluster's first map in which every database is strong.
+func AllStrong(m *Map) *Map {
+	var modes Modes
+	for db := range modes {
+		modes[db].Mode = Strong
+	}
+	return setModes(AtLevel(m, Level3), modes)
+}
+
+func setModes(m *Map, modes Modes) *Map {
+	body, set := make([]byte, 2), DatabaseSet(0)
+	for db, x := range modes {
+		if x.Mode != Merging {
+			body, set = binary.BigEndian.AppendUint64(append(body, byte(x.Mode)), x.Generation), set|OneDatabase(db)
+		}
+	}
+	m.Sections = slices.DeleteFunc(slices.Clone(m.Sections), func(s Section) bool { return s.Tag == modesTag })
+	if set != 0 {
+		binary.BigEndian.PutUint16(body, uint16(set))
+		m.Sections = append(m.Sections, Section{Tag: modesTag, Body: string(body)})
+		slices.SortFunc(m.Sections, func(a, b Section) int { return int(a.Tag) - int(b.Tag) })
+	}
+	return m
+}
+
+// HomeOf returns the partition whose owners keep the replicas of a strong database.
+func HomeOf(m *Map, db int) Partition { return m.PartitionOfSlot(SlotOfDatabase(db)) }
+
+func validateModes(m *Map, s Section) error {
+	if s.Tag != modesTag {
+		return nil
+	}
+	set := setOfModes(s.Body)
+	if set == 0 || len(s.Body) != 2+modeBytes*bits.OnesCount16(uint16(set)) || LevelOf(m) < Level3 {
+		return errors.New("ring: invalid list of strong databases")
+	}
+	for db, x := range decodeModes(s.Body) {
+		if set.Has(db) && (x.Mode == Merging || x.Mode > BecomingMerging) {
+			return errors.New("ring: invalid mode of a database")
+		}
+	}
+	return nil
+}
