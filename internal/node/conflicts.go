@@ -1,6 +1,7 @@
 package node
 
 import (
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -19,8 +20,12 @@ import (
 
 const (
 	conflictsPerWrite    = 64   // that are logged and announced; a merge of two collections can have millions
-	maxUnannounced       = 4096 // conflicts of one tick
+	maxUnannounced       = 8192 // conflicts; further ones of the same tick are only logged and counted
 	conflictLogSaveDelay = 2 * time.Second
+
+	// Announcements are held for at most this long, which covers a few attempts to reconnect, and up to this number.
+	maxHoldTime = 5 * time.Second
+	maxHeld     = maxUnannounced / 2
 )
 
 // conflictWatch notices new conflicts where rows are stored, whether a write, a sync, a hint or a read has brought
@@ -38,6 +43,7 @@ type conflictWatch struct {
 	// The executor's lock guards these.
 	detected    int64
 	unannounced []pubsub.Message
+	holdUntil   int64 // when the oldest of them has waited long enough
 
 	mu      sync.Mutex
 	log     conflict.Log
@@ -82,14 +88,26 @@ func (w *conflictWatch) onWrite(p ring.Partition, stored []byte, before, after c
 		return
 	}
 	w.detected += int64(len(list))
+	if len(w.unannounced) == 0 {
+		w.holdUntil = w.clock.now() + maxHoldTime.Milliseconds()
+	}
 	channel := []byte(resp.ConflictChannel + strconv.Itoa(db) + "__:" + string(key))
 	for _, c := range list[:min(len(list), maxUnannounced-len(w.unannounced))] {
 		w.unannounced = append(w.unannounced, pubsub.Message{Channel: channel, Body: []byte(c.Kind.String())})
 	}
 }
 
-// announce publishes the conflicts of this tick. The lock is held.
-func (w *conflictWatch) announce(publish func(pubsub.Message)) {
+// announce publishes the new conflicts. Most are found just as a network partition heals, when some members have yet to
+// reconnect and send their subscriptions, so it holds them for these members. The lock is held.
+func (w *conflictWatch) announce(topics *pubsub.Relay, publish func(pubsub.Message)) {
+	if len(w.unannounced) == 0 {
+		return
+	}
+	awaited := func(x ring.Member) bool { return x.State != ring.Lost && !topics.HasSubscriptionsOf(x.ID) }
+	if len(w.unannounced) < maxHeld && w.clock.now() < w.holdUntil &&
+		slices.ContainsFunc(w.member.Map().Members, awaited) {
+		return
+	}
 	for _, m := range w.unannounced {
 		publish(m)
 	}

@@ -62,6 +62,13 @@ func (r *Relay) Via(id ring.NodeID) ring.NodeID {
 	return 0
 }
 
+// HasSubscriptionsOf reports whether Publish can reach a node's subscribers: there is a route to the node, and its
+// subscriptions have arrived in the current session. If they exceed one chunk, the rest may still be on its way.
+func (r *Relay) HasSubscriptionsOf(id ring.NodeID) bool {
+	return id == r.self.id ||
+		slices.ContainsFunc(r.peers, func(p *peer) bool { return p.id == id && p.in[control].taken > 0 })
+}
+
 // reroute opens, moves or ends the session with a process, according to its current route.
 func (r *Relay) reroute(to process) {
 	switch p, via := r.peer(to), r.router.route(to); {

@@ -33,7 +33,9 @@ func (w *world) diverge(t *testing.T, n1, n2, n3 *machine, left, right string, d
 	inDB := func(o *redis.Options) { o.DB = db }
 	w.net.CutBoth(n1.ip, n2.ip)
 	w.net.CutBoth(n1.ip, n3.ip)
-	time.Sleep(3 * time.Second)
+	// Both links are then in the middle of an attempt to reconnect, so they return together. If one were between two
+	// attempts, two owners could count the same conflict.
+	time.Sleep(2500 * time.Millisecond)
 	runAll(t, n1.client(inDB), left)
 	time.Sleep(10 * time.Millisecond)
 	runAll(t, n2.client(inDB), right)
@@ -185,6 +187,51 @@ func TestConflictsRespectKeyPatternsAndDatabases(t *testing.T) {
 		wantError(t, reader, "NOPERM", "CONFLICTS", "GET", "theirs:1")
 		wantError(t, reader, "NOPERM", "CONFLICTS", "KEEP", "mine:1", "", "")
 		wantError(t, reader, "NOPERM", "CONFLICTS", "CLEARLOG")
+	})
+}
+
+// Two nodes find a conflict while the third is still isolated. Its subscriber gets the announcement if it returns soon,
+// and the other subscribers get theirs even if it does not.
+func TestAnnouncementsWaitForTheLastLinkToHeal(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, n3 := w.three(writeAlone)
+		pair := clients(n1, n2)
+		const keys = 30
+		// findConflicts makes conflicts between n1 and n2, heals only their link, and waits until they find one.
+		findConflicts := func(prefix string) {
+			w.net.CutBoth(n1.ip, n2.ip)
+			w.net.CutBoth(n1.ip, n3.ip)
+			w.net.CutBoth(n2.ip, n3.ip)
+			time.Sleep(3 * time.Second)
+			before := sumOfField(t, pair, "conflicts_detected")
+			for i := range keys {
+				runAll(t, pair[0], fmt.Sprint("SET ", prefix, i, " a"))
+				runAll(t, pair[1], fmt.Sprint("SET ", prefix, i, " b"))
+			}
+			w.net.Heal(n1.ip, n2.ip)
+			w.net.Heal(n2.ip, n1.ip)
+			for i := 0; sumOfField(t, pair, "conflicts_detected") == before; i++ {
+				if time.Sleep(50 * time.Millisecond); i == 300 {
+					t.Fatal("no conflict is found")
+				}
+			}
+		}
+
+		heard := announcements(t, n3.client())
+		findConflicts("soon")
+		time.Sleep(time.Second)
+		w.net.HealAll()
+		w.together(15*time.Second, n1, n2, n3)
+		if got := heard(); len(got) != keys { // n3 announces some of them again
+			t.Errorf("the subscriber of the last node to return has heard of %d of %d keys", len(got), keys)
+		}
+
+		heard = announcements(t, n1.client())
+		findConflicts("late")
+		time.Sleep(20 * time.Second)
+		if got := heard(); len(got) != keys {
+			t.Errorf("while a node stays away, %d of %d conflicts are announced", len(got), keys)
+		}
 	})
 }
 
