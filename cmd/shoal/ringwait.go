@@ -172,6 +172,8 @@ func (w *ringWaiter) line(now map[string]int64, early bool) string {
 		}
 		return fmt.Sprintf("[%-*s] %3.0f%%  %d keys to copy, %d per second, %s",
 			progressWidth, bar, 100*done, keys, now["keys_per_second"], left)
+	case now["partitions"] == 1:
+		return "1 partition is moving"
 	case now["partitions"] > 0:
 		return fmt.Sprintf("%d partitions are moving", now["partitions"])
 	case now["fills"] > 0:

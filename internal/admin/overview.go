@@ -78,7 +78,7 @@ type move struct {
 
 type moveProgress struct {
 	Partitions    int   `json:"partitions"`
-	Keys          int64 `json:"keys"`
+	Keys          int64 `json:"keys"` // -1: unknown
 	KeysPerSecond int64 `json:"keys_per_second"`
 	Seconds       int64 `json:"seconds"` // -1: unknown
 }
@@ -119,6 +119,9 @@ func (s *survey) overview(asked string, r, w int, now int64) *overview {
 	index := map[ring.NodeID]int{}
 	for i, x := range byName(s.ring.Members) {
 		index[x.ID] = i
+		if s.of[x.ID] == nil && s.incoming(x.ID) > 0 { // only the receiver knows how many keys it has copied
+			v.Progress.Keys, v.Progress.Seconds = -1, -1
+		}
 		if h := s.of[x.ID]; h != nil && h.Vitals != nil {
 			v.Nodes[i].Vitals = h.Vitals
 			v.Conflicts, v.LastBackup = v.Conflicts+h.Vitals.Conflicts, max(v.LastBackup, h.Vitals.LastBackup)

@@ -56,9 +56,19 @@ func TestMovesSayWhatTheyWaitFor(t *testing.T) {
 	corpus := golden.Open(t, "testdata/plan.golden")
 	sameAfterDecoding(t, corpus, "plan", *plan)
 	sameAfterDecoding(t, corpus, "moves", want)
+	if got := s.reasons(); !reflect.DeepEqual(got, []string{"n4: 1 partition is being copied from n1"}) {
+		t.Error(got)
+	}
 
 	delete(reports, 4)
-	if got := newSurvey(m, reports).moves()[0].Waiting; got != "waiting for n4, which does not answer" {
+	s = newSurvey(m, reports)
+	if got := s.moves()[0].Waiting; got != "waiting for n4, which does not answer" {
 		t.Error(got)
+	}
+	if got := s.reasons(); !reflect.DeepEqual(got, []string{"n4 does not answer, and 1 partition is moving to it"}) {
+		t.Error(got)
+	}
+	if got := s.overview("n1", 2, 2, 0).Progress; got != (moveProgress{Partitions: 1, Keys: -1, Seconds: -1}) {
+		t.Errorf("while the receiver does not answer, the progress is %+v", got)
 	}
 }

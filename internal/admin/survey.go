@@ -163,13 +163,11 @@ func (s *survey) reasons() []string {
 	}
 	var lines []string
 	for r, partitions := range count {
-		lines = append(lines, fmt.Sprintf("%s: %d partitions %s",
-			s.nameOf(r.who), partitions, s.describeWait(r.why, r.whom).ofMany))
+		lines = append(lines, s.nameOf(r.who)+": "+s.describeWait(r.why, r.whom).sentence(partitions))
 	}
 	for _, x := range s.ring.Members {
 		if take := s.incoming(x.ID); take > 0 && s.of[x.ID] == nil {
-			lines = append(lines,
-				fmt.Sprintf("%s does not answer, and %d partitions are moving to it", x.Name, take))
+			lines = append(lines, x.Name+" does not answer, and "+inState("moving to it").sentence(take))
 		}
 	}
 	slices.Sort(lines)
@@ -195,7 +193,20 @@ func (s *survey) incoming(id ring.NodeID) (n int) {
 }
 
 // waitText is the reason why partitions wait, as the predicate of a sentence about several, and as the state of one.
-type waitText struct{ ofMany, ofOne string }
+type waitText struct {
+	ofMany, ofOne string
+	verb          string // makes ofOne a predicate
+}
+
+func inState(state string) waitText { return waitText{"are " + state, state, "is"} }
+
+// sentence says it of a number of partitions.
+func (w waitText) sentence(partitions int) string {
+	if partitions == 1 {
+		return "1 partition " + w.verb + " " + w.ofOne
+	}
+	return fmt.Sprintf("%d partitions %s", partitions, w.ofMany)
+}
 
 // describeWait words a reason. awaited is 0 if the wait is for no member in particular.
 func (s *survey) describeWait(why handoff.WaitReason, awaited ring.NodeID) waitText {
@@ -203,30 +214,30 @@ func (s *survey) describeWait(why handoff.WaitReason, awaited ring.NodeID) waitT
 	if awaited != 0 && s.of[awaited] == nil {
 		whom += ", which cannot be reached"
 	}
-	state := func(text string) waitText { return waitText{"are " + text, text} }
 	switch why {
 	case handoff.Queued:
-		return waitText{"wait for their turn to be copied", "waiting for its turn to be copied"}
+		return waitText{"wait for their turn to be copied", "waiting for its turn to be copied", "is"}
 	case handoff.NoSource:
 		text := "no reachable owner to copy from, such as " + whom
-		return waitText{"have " + text, text}
+		return waitText{"have " + text, text, "has"}
 	case handoff.Copying:
-		return state("being copied from " + whom)
+		return inState("being copied from " + whom)
 	case handoff.Lagging, handoff.Handover:
 		if awaited != 0 {
-			return waitText{"wait for the last writes from " + whom, "waiting for the last writes from " + whom}
+			return waitText{"wait for the last writes from " + whom, "waiting for the last writes from " + whom, "is"}
 		}
 	case handoff.Offered:
 		if awaited != 0 {
 			return waitText{
-				"are kept until they have been compared with " + whom, "kept until it has been compared with " + whom,
+				"are kept until they have been compared with " + whom,
+				"kept until it has been compared with " + whom, "is",
 			}
 		}
-		return state("about to be deleted here")
+		return inState("about to be deleted here")
 	case handoff.OtherMove:
 		return waitText{
-			"wait until another of their replicas has moved", "waiting until another of its replicas has moved",
+			"wait until another of their replicas has moved", "waiting until another of its replicas has moved", "is",
 		}
 	}
-	return state("about to be taken over")
+	return inState("about to be taken over")
 }

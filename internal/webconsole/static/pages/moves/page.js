@@ -75,7 +75,7 @@ function Progress({ overview: { progress, summary, waiting }, cancel }) {
   const done = most.current - progress.partitions;
   const figures = [
     { title: 'Partitions left', value: count(progress.partitions) },
-    { title: 'Keys left', value: count(progress.keys) },
+    { title: 'Keys left', value: progress.keys < 0 ? 'Unknown' : count(progress.keys) },
     { title: 'Keys per second', value: count(progress.keys_per_second) },
     { title: 'Time left', value: progress.seconds > 0 ? duration(progress.seconds * 1000) : 'Unknown' },
   ];
