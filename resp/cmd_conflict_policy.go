@@ -99,6 +99,19 @@ func changeMergePolicy(s *Server, c *Conn, to policy.Policy) (changed bool, err 
 	return changed, err
 }
 
+// runConflictsPolicies is CONFLICTS POLICY LIST for users who are not administrators. A pattern can reveal the name of
+// a key, so it is shown only to those who may read a key of that name.
+func runConflictsPolicies(s *Server, c *Conn, args [][]byte, w *Writer) {
+	var shown []policy.Policy
+	readable := readableBy(s, c, args)
+	for _, p := range s.opts.Policies.Current().All() {
+		if readable([]byte(p.Pattern)) {
+			shown = append(shown, p)
+		}
+	}
+	listMergePolicies(shown, w)
+}
+
 // listMergePolicies writes the arguments of SET for each policy.
 func listMergePolicies(all []policy.Policy, w *Writer) {
 	w.Array(len(all))

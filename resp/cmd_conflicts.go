@@ -43,6 +43,7 @@ func conflictCommands() []*Command {
 		{Name: "scan", Arity: -3, Flags: flags, Run: withConflicts(runConflictsScan)},
 		{Name: "log", Arity: -2, Flags: flags, Run: withConflicts(runConflictsLog)},
 		{Name: "clearlog", Arity: 2, Flags: FlagAdmin | FlagNoscript, Run: withConflicts(runConflictsClearLog)},
+		{Name: "policies", Arity: 2, Flags: flags, Run: runConflictsPolicies},
 		conflictPolicyCommand(),
 	}
 }
@@ -242,6 +243,9 @@ var conflictDocs = map[string]types.Help{
 		Since: "0.3.0", Group: groupServer, ACL: []string{"keyspace"},
 		Complexity: "O(N) where N is the number of nodes",
 		Args:       []types.Argument{{Name: "count", Kind: "integer", Flags: optional}}},
+	"conflicts|policies": {Summary: "Lists the merge policies whose patterns the user may read as keys",
+		Since: "0.3.0", Group: groupServer, ACL: []string{"keyspace"},
+		Complexity: "O(N) where N is the number of policies"},
 	"conflicts|clearlog": {Summary: "Empties the conflict log on all nodes", Since: "0.3.0", Group: groupServer,
 		Complexity: "O(N) where N is the number of nodes"},
 }

@@ -19,6 +19,7 @@ type consoleVisit struct {
 	*browser
 	dev   *process
 	url   string
+	port  int // of the first node
 	redis func(words ...string) any
 }
 
@@ -34,6 +35,7 @@ func TestConsoleInABrowser(t *testing.T) {
 	v.writeAMergedValue()
 	v.lookUpKeys()
 	v.setAPolicy()
+	v.keepAFieldAndADeletion()
 	v.checkForeignSitesAreRefused()
 
 	for _, complaint := range v.complaints {
@@ -66,7 +68,7 @@ func visitConsole(t *testing.T) *consoleVisit {
 		v.url = strings.TrimSpace(regexp.MustCompile(`http://\S+\n`).FindString(v.dev.output()))
 		return v.url != ""
 	})
-	v.redis = v.dev.connect(address(port))
+	v.port, v.redis = port, v.dev.connect(address(port))
 	v.open(v.url)
 	return v
 }
@@ -197,9 +199,54 @@ func (v *consoleVisit) setAPolicy() {
 	v.click("button", "Set the policy")
 	v.click("dialog button", "Set")
 	v.see("td", "session:*")
+	v.logInAs("reader", "secret")
+	v.see(".notice", "You cannot change policies")
+	v.see("td", "session:*")
+	v.logInAs("default", "any")
 	v.click("td button", "Remove")
 	v.click("dialog button", "Remove")
 	v.see("h3", "No policies")
+}
+
+// keepAFieldAndADeletion stops a node, because a delete conflict ends by itself once all owners have its tombstone.
+func (v *consoleVisit) keepAFieldAndADeletion() {
+	v.run("SET", "doomed", "old")
+	v.goTo("Playground")
+	// The client would otherwise poll n3 while it stops, and the browser would report the failed request.
+	v.with(`form[aria-label="Client B"] select`, "", "e.value = 'n2'; e.dispatchEvent(new Event('change'))")
+	v.click("button", "Split in two")
+	v.see("p", "These sides cannot reach each other")
+	v.click("button", "Stop n3")
+	v.see("button:not(:disabled, [aria-disabled=true])", "Start n3")
+	write := func(node func(words ...string) any, words ...string) {
+		v.dev.await("a side took "+words[0], func() bool {
+			_, failed := node(words...).(error)
+			return !failed
+		})
+	}
+	otherSide := v.dev.connect(address(v.port + 1))
+	write(v.redis, "HSET", "profile", "city", "Oslo")
+	write(otherSide, "HSET", "profile", "city", "Lima")
+	write(v.redis, "DEL", "doomed")
+	write(otherSide, "SET", "doomed", "new")
+	v.click("button", "Heal all links")
+	v.dev.await("it found both conflicts", func() bool { return v.redis("CONFLICTS", "COUNT") == int64(2) })
+
+	choice := "Oslo" // the one that reads do not show
+	if v.run("HGET", "profile", "city") == choice {
+		choice = "Lima"
+	}
+	v.goTo("Conflicts")
+	v.click(".choices a", "profile")
+	v.see(".conflict h3", "city")
+	v.see(".rival:nth-child(2) pre", choice)
+	v.click(".rival:nth-child(2) button", "Keep this")
+	v.see(".notice", "Your choice was saved")
+	v.expect(choice, "HGET", "profile", "city")
+	v.click(".choices a", "doomed")
+	v.click(".rival button", "Keep the deletion")
+	v.see("h3", "No conflict")
+	v.expect(int64(0), "EXISTS", "doomed")
 }
 
 func (v *consoleVisit) checkForeignSitesAreRefused() {

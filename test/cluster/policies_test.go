@@ -166,3 +166,16 @@ func TestPolicyCommandRefusesBadInput(t *testing.T) {
 		want(t, c, "[]", "CONFLICTS", "POLICY", "LIST")
 	})
 }
+
+func TestAReaderSeesOnlyThePoliciesOfItsKeys(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, _, _ := w.three()
+		c := n1.client()
+		runAll(t, c, "CONFLICTS POLICY SET mine:* NEWEST; CONFLICTS POLICY SET theirs:1 KEEP; "+
+			"ACL SETUSER reader on >secret ~mine:* +@read")
+		reader := n1.client(func(o *redis.Options) { o.Username, o.Password = "reader", "secret" })
+		want(t, c, "[[theirs:1 keep] [mine:* newest]]", "CONFLICTS", "POLICIES")
+		want(t, reader, "[[mine:* newest]]", "CONFLICTS", "POLICIES")
+		wantError(t, reader, "NOPERM", "CONFLICTS", "POLICY", "LIST")
+	})
+}

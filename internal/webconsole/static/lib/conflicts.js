@@ -55,6 +55,6 @@ export async function log(limit) {
 }
 
 export async function policies() {
-  const listed = await command(['CONFLICTS', 'POLICY', 'LIST']);
+  const listed = await command(['CONFLICTS', 'POLICIES']);
   return listed.map(([pattern, action, name]) => ({ pattern, action: action.toLowerCase(), name }));
 }
