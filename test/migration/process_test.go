@@ -1,12 +1,13 @@
 package migration
 
 import (
+	"fmt"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -124,20 +125,23 @@ func runShoal(t testing.TB, wantStatus int, args ...string) string {
 	return p.output()
 }
 
-// usedAddresses keeps the address of a stopped process from being handed out again.
-var usedAddresses sync.Map
+// The ports lie below those that the kernel hands out, so no other test gets one while its process is down.
+const firstPort, ports = 28000, 4000
 
-// freeAddress returns a loopback address on which nothing listens.
+var portsTaken atomic.Int64
+
+// freeAddress returns a loopback address on which nothing listens. Runs of this package begin at different ports.
 func freeAddress(t testing.TB) string {
 	t.Helper()
-	for {
-		ln, err := net.Listen("tcp", "127.0.0.1:0")
-		must(t, err)
-		must(t, ln.Close())
-		if _, used := usedAddresses.LoadOrStore(ln.Addr().String(), true); !used {
-			return ln.Addr().String()
+	for range ports {
+		addr := fmt.Sprint("127.0.0.1:", firstPort+(int64(os.Getpid())*997+portsTaken.Add(1))%ports)
+		if ln, err := net.Listen("tcp", addr); err == nil {
+			must(t, ln.Close())
+			return addr
 		}
 	}
+	t.Fatal("no port is free")
+	return ""
 }
 
 // eventually waits until check returns nil, and otherwise fails the test with its last error.
