@@ -117,10 +117,9 @@ func TestANodeStartsWithAWrongClock(t *testing.T) {
 }
 
 func TestClockJumpUnderLoadCausesNoErrors(t *testing.T) {
-	for _, how := range [][]time.Duration{
-		{wrong, 0}, {-wrong, 0}, {wrong, -wrong, 0, -wrong, wrong, 0},
-		{450 * time.Millisecond, -450 * time.Millisecond, 0},
-	} {
+	for _, how := range variants([][]time.Duration{
+		{wrong, -wrong, 0, -wrong, wrong, 0}, {450 * time.Millisecond, -450 * time.Millisecond, 0},
+	}, []time.Duration{wrong, 0}, []time.Duration{-wrong, 0}) {
 		t.Run(fmt.Sprint(how), func(t *testing.T) {
 			inBubble(t, func(t *testing.T, w *world) {
 				n1, n2, n3 := w.three()

@@ -73,7 +73,7 @@ func (o *operator) comeAgain() {
 // Twenty commands in a row, some while a node is killed, end with all nodes there, whole, and with everything that was
 // acknowledged.
 func TestTwentyConsecutiveRingCommands(t *testing.T) {
-	for seed := range uint64(2) {
+	for _, seed := range variants([]uint64{0}, 1) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			inBubble(t, func(t *testing.T, w *world) { twentyCommands(w, seed) })
 		})

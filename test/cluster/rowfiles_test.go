@@ -67,7 +67,7 @@ func (f meteredLog) WriteAt(b []byte, at int64) (int, error) {
 func TestWholeCollectionsAreWrittenOutsideTheTick(t *testing.T) {
 	const mostLogged = 64 << 10 // an entry may list 4,096 dots
 	value := strings.Repeat("v", 8<<10)
-	for _, fields := range []int{260, 2600} {
+	for _, fields := range variants([]int{260}, 2600) {
 		inBubble(t, func(t *testing.T, w *world) {
 			var largest largestWrite
 			for _, name := range []string{"n1", "n2", "n3"} {

@@ -34,7 +34,7 @@ func (m *machine) gone(within time.Duration) {
 // three, under load. In each move somebody who takes or gives is killed. Nothing that was acknowledged is lost; with
 // three nodes and more nobody fails twice.
 func TestClusterLifecycle(t *testing.T) {
-	for seed := range uint64(3) {
+	for _, seed := range variants([]uint64{0}, 1, 2) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { inBubble(t, func(t *testing.T, w *world) { wholeLife(w, seed) }) })
 	}
 }

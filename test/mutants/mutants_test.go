@@ -44,7 +44,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"a synced row is assumed to include later writes", "antientropy/sync_answer.go",
 		"x.taken.Covers(d)", "x.taken != nil",
-		"./test/sim", "TestSeeds",
+		"./test/sim", "TestSeeds -seeds=4000",
 	},
 	{
 		"a snapshot is taken without syncing from the other owners", "antientropy/sync_catchup.go",
@@ -114,7 +114,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{ // with full disks, the oracle is more lenient about what a context has seen
 		"VSET replaces what its context had not seen", "internal/types/siblings.go",
 		"left = c.Row.Discard(ctx)", "left = c.Row.Discard(c.Row.Context())",
-		"./test/sim", "TestSeeds -with=fulls",
+		"./test/sim", "TestSeeds -with=fulls -seeds=4000",
 	},
 	{ // with corrupt rows, the oracle allows expired versions to be missing
 		"a corrupt row is restored without its versions that have a TTL", "antientropy/compare_restore.go",
@@ -139,7 +139,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"a summary is accepted without comparing its digest", "internal/causal/summary.go",
 		"c.Vector.CoversAll(in.Vector) && (c.Digest()", "true || (c.Digest()",
-		"./test/sim", "TestSeeds",
+		"./test/sim", "TestSeeds -seeds=4000",
 	},
 	{
 		"an owner acknowledges a summary that it cannot resolve", "coord/responder_write.go",
