@@ -230,6 +230,11 @@ func newOperation(m *Machine, op *wire.Op, o origin) *operation {
 // from the error of a script that failed after it had written.
 func (m *Machine) finish(p *operation) {
 	r := p.outcome
+	if r.Status == wire.OK && missedSwitch(&m.local, p.op) {
+		if r = (wire.Result{Status: wire.Loading, Err: errSwitching}); p.op.Code.Write() {
+			r = uncertain(0, quorum(m.cfg.W, p.owners))
+		}
+	}
 	scriptError := r.Status == wire.Failed && r.Status == p.result.Status && r.Err == p.result.Err
 	if p.wrote() && r.Status != wire.OK && r.Status != wire.Uncertain && !scriptError {
 		r = uncertain(1, quorum(m.cfg.W, p.owners))

@@ -19,6 +19,8 @@ type local struct {
 	store   Store
 	ring    *ring.Map
 	imports ring.DatabaseSet          // of ring
+	strong  ring.DatabaseSet          // likewise
+	modes   ring.Modes                // likewise
 	inSync  func(ring.Partition) bool // see New
 	now     int64                     // of the current step
 	drift   int64                     // see Machine.Drift

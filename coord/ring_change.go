@@ -20,7 +20,7 @@ func (m *Machine) Install(now int64, r *ring.Map) {
 	m.Grants.install(was)
 	m.Eval.call.Rules.Signer = types.ContextSigner{OriginID: r.OriginID[:], Secret: r.ContextKey[:]}
 	m.Eval.call.Rules.Level = ring.LevelOf(r)
-	m.imports = ring.ImportsOf(r)
+	m.imports, m.strong, m.modes = ring.ImportsOf(r), ring.StrongOf(r), ring.ModesOf(r)
 	m.Eval.call.Rules.Imports = m.imports
 	m.View.at(now)
 	m.View.installedAt = now

@@ -66,6 +66,10 @@ func (m *Machine) onOp(from ring.NodeID, it *wire.Message) {
 
 // coordinate evaluates a request on this node, unless the election sends it elsewhere.
 func (m *Machine) coordinate(op *wire.Op, o origin) {
+	if why := modeRefusal(&m.local, op); why != "" {
+		m.deliver(o, wire.Result{Status: wire.Loading, Err: why})
+		return
+	}
 	var r route
 	if needsCoordinator(op) {
 		r = m.Election.routeOf(op.Partition)

@@ -33,16 +33,19 @@ type DatabaseMode struct {
 	// Generation identifies the database's Raft group. It is the random ID of the replica that started the group, or 0
 	// until one has. Recovery from the loss of a majority starts a new generation.
 	Generation uint64
+	// Attempt is the random number of the one attempt at a switch that may copy and delete keys, or 0. In mode Strong
+	// it remains until the merging copy of the keys has been deleted.
+	Attempt uint32
 }
 
 // Modes holds the mode of every database.
 type Modes [Databases]DatabaseMode
 
 // modesTag is the tag of the section that lists the databases that are not merging: a big-endian DatabaseSet, and for
-// each of them its mode and generation. It exists only while there are any, and only from Level3 on.
+// each of them its DatabaseMode. It exists only while there are any, and only from Level3 on.
 const (
 	modesTag  = 0x0101
-	modeBytes = 1 + 8
+	modeBytes = 1 + 8 + 4
 )
 
 func modesSection(m *Map) string {
@@ -72,7 +75,7 @@ func ModesOf(m *Map) Modes { return decodeModes(modesSection(m)) }
 func decodeModes(body string) (modes Modes) {
 	for i, db := range setOfModes(body).List() {
 		b := []byte(body[2+i*modeBytes:][:modeBytes])
-		modes[db] = DatabaseMode{Mode(b[0]), binary.BigEndian.Uint64(b[1:])}
+		modes[db] = DatabaseMode{Mode(b[0]), binary.BigEndian.Uint64(b[1:]), binary.BigEndian.Uint32(b[9:])}
 	}
 	return modes
 }
@@ -94,6 +97,7 @@ func setModes(m *Map, modes Modes) *Map {
 	for db, x := range modes {
 		if x.Mode != Merging {
 			body, set = binary.BigEndian.AppendUint64(append(body, byte(x.Mode)), x.Generation), set|OneDatabase(db)
+			body = binary.BigEndian.AppendUint32(body, x.Attempt)
 		}
 	}
 	m.Sections = slices.DeleteFunc(slices.Clone(m.Sections), func(s Section) bool { return s.Tag == modesTag })

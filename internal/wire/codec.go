@@ -14,7 +14,7 @@ const (
 	opNoTouch  // earlier releases ignore it
 	opImporter // likewise; they are not members during an import
 
-	opSideShift = 5 // two bits
+	opSideShift = 5 // two bits; unless they are 0, Attempt comes last
 )
 
 func (op *Op) append(b []byte) []byte {
@@ -44,6 +44,9 @@ func (op *Op) append(b []byte) []byte {
 	if op.Lock != 0 {
 		b = binary.BigEndian.AppendUint64(b, op.Lock)
 	}
+	if op.Side != AnySide {
+		b = binary.BigEndian.AppendUint32(b, op.Attempt)
+	}
 	return b
 }
 
@@ -62,6 +65,9 @@ func (r *reader) op(op *Op) {
 	if op.Args = args; flags&opLocked != 0 {
 		op.Lock = r.uint64()
 		op.Unlock = op.Lock != 0 && flags&opUnlock != 0
+	}
+	if op.Attempt = 0; op.Side != AnySide {
+		op.Attempt = r.uint32()
 	}
 }
 

@@ -28,6 +28,7 @@ type Op struct {
 	Side      Side
 	Partition ring.Partition
 	Slot      ring.Slot
+	Attempt   uint32 // with a Side: see ring.DatabaseMode.Attempt
 	Key       []byte
 	Args      [][]byte // the arguments after the key
 	ClientID  int64    // the requesting client, if it wants no notice of its own writes; not encoded

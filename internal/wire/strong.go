@@ -26,6 +26,11 @@ const (
 	StrongSide
 )
 
+// Superseded reports whether an operation is a write by an attempt at a switch that has ended or been replaced.
+func (op *Op) Superseded(mode ring.DatabaseMode) bool {
+	return op.Side != AnySide && op.Code.Write() && op.Attempt != mode.Attempt
+}
+
 // Database returns the database that an operation works on. ok is false for one on a partition, a slot or locks.
 func (op *Op) Database() (db int, ok bool) {
 	switch op.Code {
