@@ -46,7 +46,6 @@ var fixedParameters = []struct{ name, value string }{
 	{"appendonly", "yes"},
 	{"bind", "* -::*"},
 	{"cluster-announce-human-nodename", ""},
-	{"cluster-enabled", "yes"},
 	{"cluster-require-full-coverage", "no"},
 	{"daemonize", "no"},
 	{"databases", strconv.Itoa(ring.Databases)},
@@ -81,7 +80,8 @@ func parameters(srv *Server) parameterList {
 			list[i].value = f.Value
 		}
 	}
-	for _, p := range srv.Settings().NodeParameters {
+	clusterEnabled := Parameter{Name: "cluster-enabled", Get: func() string { return yesNo(!srv.hidesCluster()) }}
+	for _, p := range append([]Parameter{clusterEnabled}, srv.Settings().NodeParameters...) {
 		list = slices.DeleteFunc(list, func(x parameter) bool { return x.name == p.Name })
 		list = append(list, parameter{name: p.Name, value: p.Get()})
 	}

@@ -211,7 +211,7 @@ func (s *Server) resolve(c *Conn, args [][]byte) (*Command, string) {
 					return cmd, why
 				}
 			}
-			return cmd, errUnknownSubcommand(cmd.Name, args[1])
+			return cmd, s.unknownSubcommand(cmd.Name, args[1])
 		}
 	}
 	switch {
@@ -241,7 +241,7 @@ func (s *Server) resolve(c *Conn, args [][]byte) (*Command, string) {
 		}
 		c.backendReady = true
 	}
-	if led := s.departure.leaving.Load(); led != nil {
+	if led := s.departure.leaving.Load(); led != nil && !s.hidesCluster() {
 		if moved := s.redirect(c, *led, cmd, args); moved != "" {
 			return cmd, moved
 		}

@@ -50,7 +50,7 @@ func resolveScript(s *Server, c *Conn, cmd *types.Command, args [][]byte) (e eva
 	switch {
 	case flags&(script.Compat|script.NoWrites) == 0 && !cmd.Code.Write():
 		return e, "ERR Can not execute a script with write flag using *_ro command."
-	case flags&script.NoCluster != 0:
+	case flags&script.NoCluster != 0 && !s.hidesCluster():
 		return e, "ERR Can not run script on cluster, 'no-cluster' flag is set."
 	}
 	source := script.Source{Code: e.text[0], Settings: c.session().Settings}

@@ -47,6 +47,8 @@ type Options struct {
 	ConfigFile string                          // the file that the node was started with, for INFO; "" none
 	Rewrite    func(changed []InfoField) error // writes parameters into it; nil: there is none
 
+	HideCluster bool // present a single Redis to clients, even if the cluster is not standalone
+
 	ResetStats func() // called by CONFIG RESETSTAT, unless nil
 
 	Now        func() time.Time         // nil: time.Now. What commands see; deadlines are in real time

@@ -38,6 +38,7 @@ func Commands() *Table {
 		withHelp(c)
 	}
 	t := NewTable(commands)
+	restrictToClusterMode(t)
 	for _, c := range commands {
 		describe(c)
 		for _, sub := range c.Subcommands {

@@ -20,6 +20,9 @@ import (
 //
 // Times are in milliseconds of a monotonic clock. A Bootstrap is not safe for concurrent use.
 type Bootstrap struct {
+	// Standalone says that the node wants all databases to be strong. The founders must agree on it.
+	Standalone bool
+
 	self      Member
 	expect    int    // how many nodes bootstrap together; 0: wait for others to do it
 	n         int    // requested replication factor; 0: any
@@ -47,6 +50,8 @@ type BootstrapMessage struct {
 	Told    bool   `json:"Told"`
 	Leads   bool   `json:"Leads"`   // it wants to bootstrap, and follows no other node
 	Follows NodeID `json:"Follows"` // 0: none
+
+	Standalone bool `json:"Standalone,omitempty"`
 }
 
 // NewBootstrap returns the state machine of a node without a ring map. expect is the number of nodes that bootstrap the
@@ -81,7 +86,7 @@ func (f *Bootstrap) follow(id NodeID, requested bool) {
 }
 
 func (f *Bootstrap) message() BootstrapMessage {
-	w := BootstrapMessage{Member: f.self, Expect: f.expect, N: f.n, Told: f.requested}
+	w := BootstrapMessage{Member: f.self, Expect: f.expect, N: f.n, Told: f.requested, Standalone: f.Standalone}
 	if f.leader == f.self.ID {
 		w.Leads = f.listed
 	} else {
@@ -225,6 +230,13 @@ func (f *Bootstrap) conflict() string {
 		case f.n > 0 && w.N > 0 && f.n != w.N:
 			return fmt.Sprintf("this node asks for N=%d and %s for N=%d: start all with the same --n",
 				f.n, w.Member.Name, w.N)
+		case f.Standalone != w.Standalone:
+			with, without := f.self.Name, w.Member.Name
+			if w.Standalone {
+				with, without = without, with
+			}
+			return fmt.Sprintf("%s was started with --standalone and %s without: start all with it, or none",
+				with, without)
 		}
 		names[w.Member.Name] = true
 	}

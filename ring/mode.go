@@ -92,6 +92,9 @@ func AllStrong(m *Map) *Map {
 	return setModes(AtLevel(m, Level3), modes)
 }
 
+// IsStandalone reports whether a cluster was bootstrapped with AllStrong. Only then is database 0 strong. m may be nil.
+func IsStandalone(m *Map) bool { return StrongOf(m).Has(0) }
+
 func setModes(m *Map, modes Modes) *Map {
 	body, set := make([]byte, 2), DatabaseSet(0)
 	for db, x := range modes {

@@ -26,6 +26,7 @@ type devFlags struct {
 	nodes, port      int
 	dir, console     string
 	verbose, secured bool
+	standalone       bool
 	deadline         time.Duration
 }
 
@@ -54,6 +55,8 @@ func devCommand() *cobra.Command {
 		"`host:port` of the web console, or off; if the port is taken, a free one is used")
 	c.Flags().StringVar(&f.dir, "dir", "",
 		"`directory` to keep the data in (default: a temporary one, removed at exit)")
+	c.Flags().BoolVar(&f.standalone, "standalone", false,
+		"act as a single Redis: all databases are strongly consistent")
 	c.Flags().BoolVar(&f.verbose, "verbose", false, "show the nodes' logs")
 	c.Flags().DurationVar(&f.deadline, "deadline", node.DefaultTimeout, "`timeout` of an operation")
 	c.Flags().BoolVar(&f.secured, "tls", false,
@@ -96,9 +99,13 @@ func dev(ctx context.Context, f devFlags, stdin io.Reader, stdout, stderr io.Wri
 	if err = c.start(ctx); err == nil {
 		p := &playground{cluster: c}
 		closeConsole := serveDevConsole(f.console, p, certificates, stdout)
-		fmt.Fprintf(stdout, "\nConnect to any of them, for example:\n  redis-cli -p %d%s\n  redis-cli -c -p %d%s\n"+
+		follow := " -c"
+		if f.standalone {
+			follow = ""
+		}
+		fmt.Fprintf(stdout, "\nConnect to any of them, for example:\n  redis-cli -p %d%s\n  redis-cli%s -p %d%s\n"+
 			"Type cut to simulate a network partition, and heal to end it. Ctrl-C stops the cluster.\n",
-			f.port, how, f.port+f.nodes-1, how)
+			f.port, how, follow, f.port+f.nodes-1, how)
 		readInBackground()
 		go c.network.readCommands(stdin, stdout, p.HealAll)
 		select {

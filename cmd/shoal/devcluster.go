@@ -72,6 +72,8 @@ func newDevCluster(f devFlags, certificates *secure.Certificates, stdout, stderr
 			Timeout:   f.deadline,
 			ReadLease: node.DefaultReadLease,
 			OnFatal:   die,
+
+			Standalone: f.standalone,
 		}
 		o.Log, o.LogLevel = newLog(stderr, level)
 		if certificates != nil {

@@ -33,7 +33,7 @@ type settings struct {
 	fsync, level             string
 	passwordFile, secretFile string
 	acceptSecretFile         string
-	pprof                    bool
+	pprof, clusterEnabled    bool
 	console                  string
 	consoleHosts             []string
 	aclFile                  string
@@ -75,6 +75,10 @@ func newSettings() *settings {
 	s.StringSliceVar(&o.Join, "join", nil, "`host:peerport` of the nodes to form a cluster with, or to join, "+
 		"separated by commas; this node may be among them")
 	s.IntVar(&o.Expect, "expect", 0, "`number` of new nodes that bootstrap the cluster together")
+	s.BoolVar(&o.Standalone, "standalone", false,
+		"bootstrap a cluster that acts as a single Redis: all databases are strongly consistent")
+	s.BoolVar(&s.clusterEnabled, "cluster-enabled", true,
+		"present the node to clients as part of a Redis Cluster; with no or --standalone, as a single Redis")
 	s.BoolVar(&o.Staged, "staged", false,
 		"join a cluster, but take no partitions until shoal ring commit or shoal ring replace")
 	s.StringVar(&o.Announce, "announce", "",
@@ -230,7 +234,7 @@ func (s *settings) finish() (err error) {
 	if err = checkConsoleAddress(s.console); err != nil {
 		return err
 	}
-	o.NoPprof = !s.pprof
+	o.NoPprof, o.HideCluster = !s.pprof, !s.clusterEnabled
 	o.ZoneGiven, o.WeightGiven = o.Zone != "", s.Changed("weight")
 	renames := slices.Concat(s.renames[:]...)
 	for _, r := range renames {

@@ -145,6 +145,7 @@ func (n *Node) serverOptions(b *backend, peers *cluster, commands *resp.Table, s
 		IsLoopback:  n.world.IsLoopback,
 		ConfigFile:  n.opts.ConfigFile,
 		Rewrite:     n.opts.Rewrite,
+		HideCluster: n.opts.HideCluster || n.opts.Standalone,
 
 		ScriptControl: n.catalog,
 	}

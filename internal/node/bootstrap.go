@@ -48,9 +48,11 @@ type bootstrapper struct {
 func newBootstrapper(
 	e env, id *identity, s metaStore, members *membership, ask requester, joinUsers func([]byte, bool) error,
 ) *bootstrapper {
+	protocol := ring.NewBootstrap(e.self, e.opts.Expect, e.opts.N)
+	protocol.Standalone = e.opts.Standalone
 	return &bootstrapper{
 		env: e, id: id, store: s, members: members, ask: ask, joinUsers: joinUsers,
-		protocol: ring.NewBootstrap(e.self, e.opts.Expect, e.opts.N), alone: len(id.Seeds) == 0,
+		protocol: protocol, alone: len(id.Seeds) == 0,
 	}
 }
 
@@ -158,6 +160,9 @@ func (b *bootstrapper) join(r response, promised uint64) (m *ring.Map, why strin
 	if m, err = ring.DecodeMap(r.Map); err != nil {
 		return nil, err.Error(), nil
 	}
+	if err := b.opts.checkStandalone(m); err != nil {
+		return nil, "", fmt.Errorf("cannot join: %w", err)
+	}
 	if _, ok := m.Member(b.self.ID); !ok {
 		b.mu.Lock()
 		promised = b.protocol.Promised()
@@ -216,7 +221,11 @@ func (b *bootstrapper) firstMap(founders []ring.Member, level ring.Level) *ring.
 		}
 	}
 	b.log.Info("bootstrapping a new cluster", "members", admin.Names(founders), "n", b.opts.initialN())
-	return ring.AtLevel(ring.NewMap(id, key, b.opts.initialN(), b.opts.partitions(), founders...), level)
+	m := ring.NewMap(id, key, b.opts.initialN(), b.opts.partitions(), founders...)
+	if b.opts.Standalone {
+		return ring.AllStrong(m)
+	}
+	return ring.AtLevel(m, level)
 }
 
 // answer replies to a node without a ring map.

@@ -115,6 +115,9 @@ func (c *configuration) fixedParameters(o *Options) []resp.InfoField {
 		{Name: "dir", Value: o.Dir}, {Name: "port", Value: port},
 		{Name: "n", Value: strconv.Itoa(c.tunables.copies())},
 	}...)
+	if ring.IsStandalone(c.peers.ring()) {
+		fields = append(fields, resp.InfoField{Name: "standalone", Value: "yes"})
+	}
 	if self, ok := c.member(); ok {
 		for name, value := range stats.PlacementOf(self) {
 			fields = append(fields, resp.InfoField{Name: name, Value: value})

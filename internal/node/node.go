@@ -124,6 +124,9 @@ func (n *Node) openDataDir() (from origin, err error) {
 	if n.id, m, err = loadIdentity(n.store.Store, n.opts, n.world.Random); err != nil {
 		return from, err
 	}
+	if err := n.opts.checkStandalone(m); err != nil {
+		return from, err
+	}
 	n.self, n.boot = n.opts.member(n.id.Node), uint64(n.store.Incarnation())
 	n.book = loadAddressBook(n.env, n.store)
 	from = origin{opts: n.opts, self: n.self.ID, ring: m, lastAddress: n.book.lastAddress(m)}

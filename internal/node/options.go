@@ -57,6 +57,10 @@ type Options struct {
 	Dir    string
 	// Isolated opens a copy of a data directory as a cluster of its own, which never contacts the original's members.
 	Isolated bool
+	// Standalone makes all databases strong when the cluster is bootstrapped. Other members learn it from the ring map.
+	Standalone bool
+	// HideCluster makes the node present itself as a single Redis, as the nodes of a standalone cluster always do.
+	HideCluster bool
 
 	Zone   string
 	Weight uint32
@@ -223,12 +227,23 @@ func (o *Options) applyDefaults() error {
 			len(o.Join), o.Expect)
 	case o.FeatureLevel < ring.Level2 || o.FeatureLevel > ring.LatestLevel:
 		return fmt.Errorf("--feature-level must be between %d and %d", ring.Level2, ring.LatestLevel)
+	case o.Standalone && o.FeatureLevel < ring.Level3:
+		return fmt.Errorf("--standalone needs feature level %d: remove --feature-level", ring.Level3)
 	case o.R < 1 || o.W < 1:
 		return errors.New("read and write quorum must be at least 1")
 	case o.Timeout < 10*time.Millisecond:
 		return errors.New("--deadline must be at least 10ms")
 	}
 	return nil
+}
+
+// checkStandalone returns an error if the node was told to be standalone, but its cluster is not. m may be nil.
+func (o *Options) checkStandalone(m *ring.Map) error {
+	if !o.Standalone || m == nil || ring.IsStandalone(m) {
+		return nil
+	}
+	return errors.New("the cluster was bootstrapped without --standalone, which cannot be added later: remove it, " +
+		`and use "shoal strong on" for databases 1 to 15, or copy the data to a new cluster with backup and restore`)
 }
 
 func orElse[T comparable](at *T, def T) {
