@@ -10,7 +10,7 @@ import (
 type Backend interface {
 	// Exec executes operations on distinct keys and blocks until out, which is zeroed and as long as ops, has their
 	// results. The operations point into the connection's buffers, so Exec must copy what it retains. The memory that
-	// results point to must never change.
+	// results point to must never change. The operations on one strong database run in order, and may repeat keys.
 	Exec(ops []wire.Op, out []wire.Result)
 
 	// Ready returns "" once the node has a ring map, and until then the text of the LOADING error.

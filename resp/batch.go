@@ -59,6 +59,9 @@ type batcher struct {
 	awaited bool // such an operation is not a script that only stores, so even those wait for it
 	ordered bool // a later operation has plan.Announces, so the batch may need several rounds
 
+	inOrder  bool // the open batch is for a strong database; see takeInOrder
+	runStart int  // with inOrder: the first operation of the batch's last run on one key
+
 	round plan.Merger // of the round that is executing
 }
 
@@ -69,6 +72,7 @@ type pending struct {
 	first, last int             // its operations are ops[first:last]
 	release     *script.Program // set if the command is a lock release; see lockRelease
 	args        [][]byte        // as the client sent them
+	grouped     int             // if not 0, its only operation is a group of so many steps
 	isScript    bool
 	onlyStores  bool // it is a script that announces nothing
 }
@@ -137,6 +141,9 @@ func (v *batcher) fail(cmd *Command, errText string) {
 // take adds ops[i] to the open batch. It returns false if that batch must be executed first. Scripts that only
 // store need no order among each other, like the commands that they call.
 func (v *batcher) take(i int, onlyStores bool) bool {
+	if v.inOrder {
+		return v.takeInOrder(i)
+	}
 	op := &v.ops[i]
 	if script := op.Code.Spans(); script && !v.takeScript(i) || !script && !v.takePlain(i) {
 		return false
@@ -374,6 +381,8 @@ func (v *batcher) writeReply(p *pending, t *joinedReply) {
 		w.Error(p.err)
 	case t != nil:
 		t.write(w)
+	case p.grouped > 0:
+		writeGroupReply(w, p.cmd.Data.Join, v.res[p.first], p.grouped)
 	case p.isScript:
 		writeResult(w, &v.res[p.first])
 	case p.release != nil && v.res[p.first].Status == wire.Failed:

@@ -18,7 +18,7 @@ func batchableScript(c *Conn, cmd *Command, args [][]byte) bool {
 		return false
 	}
 	keys, _ := types.ParseInt(args[2])
-	return keys > 0 || c.DB() != 0
+	return keys > 0 || c.session().DatabaseIsUnit()
 }
 
 // addScript queues a call of a script or function.
@@ -35,7 +35,7 @@ func (v *batcher) addScript(s *Server, c *Conn, cmd *Command, args [][]byte) {
 		}
 		return
 	}
-	if errText == "" && len(e.run.Keys) > 1 && !c.session().OneSlot(cmd.Data, args) {
+	if errText == "" && len(e.run.Keys) > 1 && !c.session().OneOperation(cmd.Data, args) {
 		errText = errCrossSlot
 	}
 	if errText != "" {

@@ -86,7 +86,7 @@ func waitForKeys(s *Server, c *Conn, waiter Waiter, cmd *types.Command, name []b
 	stored.Keys = make([][]byte, len(what.Keys))
 	for i, key := range what.Keys {
 		stored.Keys[i] = c.storedKey(key)
-		if args := again(i); c.session().OneSlot(cmd, args) {
+		if args := again(i); c.session().OneOperation(cmd, args) {
 			ops[i] = wire.Op{Code: cmd.Code, Key: stored.Keys[i], Args: args[1:]}
 		}
 	}

@@ -83,6 +83,9 @@ func roundPage(page Page, from ring.Cursor) Page {
 // listKeys is Backend.List restricted to the selected database. It skips up to maxScanCount keys of other databases
 // that share the slot.
 func listKeys(c *Conn, from, to ring.Cursor, count int) (page Page, res wire.Result) {
+	if c.inStrongDB() {
+		return listStrongKeys(c, from, to, count)
+	}
 	db, passed := c.DB(), 0
 	others := func(k Key) bool { is, _ := ring.DatabaseOf(k.Name); return is != db }
 	page.Next = from
@@ -142,6 +145,10 @@ var typeCode = types.Named("type")
 
 // runKeys collects all matching keys before it replies, because the reply begins with their number.
 func runKeys(_ *Server, c *Conn, args [][]byte, w *Writer) {
+	if c.inStrongDB() {
+		writeResult(w, new(c.execOne(listingOp(c, "keys", args))))
+		return
+	}
 	s := types.KeyScan{Pattern: args[1]}
 	var names [][]byte
 	before := c.memory.batch
@@ -180,6 +187,12 @@ const sliceBytes = 24 // of a slice's header
 
 // runRandomKey replies with a key of the selected database, or null if it is empty.
 func runRandomKey(_ *Server, c *Conn, _ [][]byte, w *Writer) {
+	if c.inStrongDB() {
+		r := execOnDatabase(c, wire.OpRandomKey)
+		_, r.Value = ring.DatabaseOf(r.Value)
+		writeResult(w, &r)
+		return
+	}
 	var all types.KeyScan
 	answered := func(page Page, res wire.Result) bool {
 		var names [][]byte

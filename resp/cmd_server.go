@@ -76,10 +76,10 @@ func runFlush(_ *Server, c *Conn, args [][]byte, w *Writer) {
 		w.Error(types.ErrImporting)
 		return
 	}
-	c.noteFlush()
+	c.noteFlush(dbs)
 	var res wire.Result
 	if all {
-		res = keyspaceOf(c, dbs).Flush(nil)
+		res = flushAll(keyspaceOf(c, dbs))
 	} else {
 		res = flushDatabase(keyspaceOf(c, dbs), c.DB())
 	}

@@ -7,6 +7,7 @@ import (
 
 	"shoal/internal/durable"
 	"shoal/internal/types"
+	"shoal/ring"
 )
 
 // Fsyncer is a Backend that supports WAITAOF. With any other Backend it confirms nothing.
@@ -14,6 +15,12 @@ type Fsyncer interface {
 	// AwaitFsync has writes fsynced, and reports the progress until stop is called. The first write is at most age old,
 	// from which the backend sets writes.Since.
 	AwaitFsync(writes durable.Writes, age time.Duration) (progress <-chan durable.Progress, stop func())
+}
+
+// Voters is a Backend that has strong databases.
+type Voters interface {
+	// FewestVoters returns the size of the smallest Raft group among some databases.
+	FewestVoters(dbs ring.DatabaseSet) int
 }
 
 const (
@@ -49,10 +56,27 @@ func runWait(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	if m := c.backend.Ring(); m != nil {
 		copies = min(copies, m.N, len(m.Members))
 	}
+	if fsynced, ok := strongCopies(c); ok && (c.written.empty() || fsynced < copies) {
+		copies = fsynced
+	}
 	if c.uncertain.sinceWait || c.inScript() {
 		c.uncertain.sinceWait, copies = false, 0
 	}
 	w.Int(int64(max(0, copies-1)))
+}
+
+// strongCopies returns how many replicas had fsynced each of the client's strong writes when it was acknowledged. ok
+// is false if the client has neither written to a strong database nor selected one.
+func strongCopies(c *Conn) (copies int, ok bool) {
+	dbs := c.wroteStrong
+	if dbs == 0 && c.written.empty() && c.inStrongDB() {
+		dbs = ring.OneDatabase(c.DB())
+	}
+	backend, ok := c.backend.(Voters)
+	if !ok || dbs == 0 {
+		return 0, false
+	}
+	return backend.FewestVoters(dbs)/2 + 1, true
 }
 
 // uncertainWrites records that a write was answered UNCERTAIN since the last call of each command.
@@ -82,15 +106,24 @@ func runWaitAOF(s *Server, c *Conn, args [][]byte, w *Writer) {
 		w.Error(errText)
 		return
 	}
+	copies, strong := strongCopies(c)
+	if strong { // nothing is known about the replicas beyond a majority
+		replicas = min(replicas, int64(copies-1))
+	}
 	enough := func(p durable.Progress) bool { return (p.Local || local == 0) && int64(p.Replicas) >= replicas }
 	var got durable.Progress
 	switch backend, ok := c.backend.(Fsyncer); {
 	case !ok || c.inScript():
 	case c.uncertain.sinceWaitAOF:
 		c.uncertain.sinceWaitAOF = false
+	case strong && c.written.empty():
+		got = durable.Progress{Local: true, Replicas: copies - 1}
 	default:
 		if got, errText = awaitFsync(s, c, backend, enough, timeout); c.closing {
 			return
+		}
+		if strong {
+			got.Replicas = min(got.Replicas, copies-1)
 		}
 	}
 	if errText != "" {

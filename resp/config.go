@@ -80,7 +80,7 @@ func parameters(srv *Server) parameterList {
 			list[i].value = f.Value
 		}
 	}
-	clusterEnabled := Parameter{Name: "cluster-enabled", Get: func() string { return yesNo(!srv.hidesCluster()) }}
+	clusterEnabled := Parameter{Name: "cluster-enabled", Get: func() string { return yesNo(!hidesCluster(srv)) }}
 	for _, p := range append([]Parameter{clusterEnabled}, srv.Settings().NodeParameters...) {
 		list = slices.DeleteFunc(list, func(x parameter) bool { return x.name == p.Name })
 		list = append(list, parameter{name: p.Name, value: p.Get()})

@@ -35,14 +35,18 @@ type Conn struct {
 	closing      bool // close after the replies written so far
 	skipReply    bool // CLIENT REPLY SKIP applies to the next command
 	backendReady bool // already checked in this pipeline
-	lookups      lookupCache
-	calls        callCounter
-	routing      routing
-	scripts      scriptReferences
-	written      unsyncedWrites
-	uncertain    uncertainWrites
-	export       exportState
-	importer     importerState
+
+	strong      ring.DatabaseSet // the strong databases, as of that check; it changes only between batches
+	wroteStrong ring.DatabaseSet // those that the client has written to, for WAIT
+
+	lookups   lookupCache
+	calls     callCounter
+	routing   routing
+	scripts   scriptReferences
+	written   unsyncedWrites
+	uncertain uncertainWrites
+	export    exportState
+	importer  importerState
 
 	tx            transaction
 	locks         heldLocks
@@ -152,22 +156,29 @@ func (c *Conn) inSubscriberMode() bool { return c.Proto() == 2 && c.subscribed()
 
 // session returns the state that affects the operations of the client's next command.
 func (c *Conn) session() plan.Session {
-	return plan.Session{DB: c.DB(), ReadOnly: c.ReadOnly(), Settings: c.settings.data.load()}
+	db := c.DB()
+	return plan.Session{DB: db, Strong: c.strong.Has(db), ReadOnly: c.ReadOnly(), Settings: c.settings.data.load()}
 }
+
+// inStrongDB reports whether the selected database is strong.
+func (c *Conn) inStrongDB() bool { return c.strong != 0 && c.strong.Has(c.DB()) }
 
 // storedKey returns the name under which a key of the selected database is stored.
 func (c *Conn) storedKey(key []byte) []byte { return ring.InDatabase(c.DB(), key) }
 
-// exec executes operations on distinct keys and waits for their results, without blocking the event loop.
+// exec is Backend.Exec for a client, without blocking the event loop.
 func (c *Conn) exec(ops []wire.Op, res []wire.Result) {
 	c.noteWrites(ops)
 	if c.locks.token != 0 {
 		c.locks.mark(ops)
 	}
-	if len(c.scripts.list) > 0 {
-		c.scripts.exec(ops, res, c.send)
-	} else {
+	switch {
+	case len(c.scripts.list) == 0:
 		c.send(ops, res)
+	case c.inStrongDB():
+		c.scripts.execInOrder(ops, res, c.send)
+	default:
+		c.scripts.exec(ops, res, c.send)
 	}
 }
 

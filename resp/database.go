@@ -82,20 +82,28 @@ func runAtomically(c *Conn, cmd *Command, args [][]byte, w *Writer) {
 		w.Error(errText)
 		return
 	}
-	all, t := c.execOne(session.Atomic(&p)), joinedReply{join: cmd.Data.Join}
-	for range p.Len() {
+	writeGroupReply(w, cmd.Data.Join, c.execOne(session.Atomic(&p)), p.Len())
+}
+
+// writeGroupReply writes the reply of a command whose steps ran as one operation.
+func writeGroupReply(w *Writer, join types.Join, all wire.Result, steps int) {
+	t := joinedReply{join: join}
+	for range steps {
 		one := all.CutReply()
 		t.add(&one)
 	}
 	t.write(w)
 }
 
-// flushDatabase removes all keys of one database. It flushes the partitions that hold no other database, and removes
-// keys one by one from the others.
+// flushDatabase removes all keys of one database. For a merging one, it flushes the partitions that hold no other
+// database, and removes keys one by one from the others.
 func flushDatabase(backend Keyspace, db int) wire.Result {
 	m := backend.Ring()
 	if m == nil {
 		return wire.Result{Status: wire.Loading}
+	}
+	if ring.StrongOf(m).Has(db) {
+		return flushStrong(backend, ring.OneDatabase(db))
 	}
 	if db > 0 {
 		slot := ring.SlotOfDatabase(db)
@@ -150,9 +158,13 @@ func dropKeys(backend Keyspace, db int, from, to ring.Cursor) wire.Result {
 	return wire.Result{}
 }
 
-// isAtomicInDatabase reports whether a command such as MSET names several keys in a database other than 0, and is small
-// enough for runAtomically.
+// isAtomicInDatabase reports whether a command such as MSET names several keys in a merging database other than 0, and
+// is small enough for runAtomically.
 func isAtomicInDatabase(db int, cmd *Command, args [][]byte) bool {
-	return db != 0 && cmd.Data.Join != types.Single && len(args) > cmd.FirstKey+cmd.KeyStep &&
-		len(args) < maxTransactionArgs
+	return db != 0 && hasSeveralSteps(cmd, args) && len(args) < maxTransactionArgs
+}
+
+// hasSeveralSteps reports whether a command that runs once per key names more than one.
+func hasSeveralSteps(cmd *Command, args [][]byte) bool {
+	return cmd.Data.Join != types.Single && len(args) > cmd.FirstKey+cmd.KeyStep
 }

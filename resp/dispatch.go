@@ -8,6 +8,7 @@ import (
 	"shoal/internal/causal"
 	"shoal/internal/types"
 	"shoal/resp/proto"
+	"shoal/ring"
 )
 
 const errNoAuth = "NOAUTH Authentication required."
@@ -103,6 +104,7 @@ func (s *Server) dispatch(c *Conn, v *batcher, args [][]byte) {
 		if waitOutPause(s, c, p); c.closing {
 			return
 		}
+		c.backendReady = false // a database may have changed its mode meanwhile
 		cmd, errText = s.resolve(c, args)
 	}
 	switch {
@@ -144,6 +146,9 @@ func (s *Server) run(c *Conn, v *batcher, cmd *Command, args [][]byte) {
 		}
 		s.monitors.show(c, cmd, args)
 	}
+	if v.inOrder = c.inStrongDB(); v.inOrder && v.addInOrder(c.session(), cmd, args) {
+		return
+	}
 	if cmd.Run == nil {
 		if isAtomicInDatabase(c.DB(), cmd, args) {
 			v.drain()
@@ -169,6 +174,9 @@ func (s *Server) run(c *Conn, v *batcher, cmd *Command, args [][]byte) {
 	before := c.w.Errors()
 	if s.runHandler(c, cmd, args); c.w.Errors() != before {
 		cmd.stats.Failed.Add(1)
+	}
+	if cmd.Has(FlagBlocking) {
+		c.backendReady = false // a database may have changed its mode meanwhile
 	}
 }
 
@@ -211,7 +219,7 @@ func (s *Server) resolve(c *Conn, args [][]byte) (*Command, string) {
 					return cmd, why
 				}
 			}
-			return cmd, s.unknownSubcommand(cmd.Name, args[1])
+			return cmd, unknownSubcommand(s, cmd.Name, args[1])
 		}
 	}
 	switch {
@@ -235,13 +243,16 @@ func (s *Server) resolve(c *Conn, args [][]byte) (*Command, string) {
 	case !cmd.inSubscriberMode && c.inSubscriberMode():
 		return cmd, errSubscriberMode(cmd)
 	}
-	if !c.backendReady && !cmd.Has(FlagLoading) {
-		if text := s.opts.Backend.Ready(); text != "" {
-			return cmd, "LOADING " + text
+	if !c.backendReady {
+		if !cmd.Has(FlagLoading) {
+			if text := s.opts.Backend.Ready(); text != "" {
+				return cmd, "LOADING " + text
+			}
+			c.backendReady = true
 		}
-		c.backendReady = true
+		c.strong = ring.StrongOf(s.opts.Backend.Ring())
 	}
-	if led := s.departure.leaving.Load(); led != nil && !s.hidesCluster() {
+	if led := s.departure.leaving.Load(); led != nil && !hidesCluster(s) {
 		if moved := s.redirect(c, *led, cmd, args); moved != "" {
 			return cmd, moved
 		}

@@ -50,7 +50,7 @@ func resolveScript(s *Server, c *Conn, cmd *types.Command, args [][]byte) (e eva
 	switch {
 	case flags&(script.Compat|script.NoWrites) == 0 && !cmd.Code.Write():
 		return e, "ERR Can not execute a script with write flag using *_ro command."
-	case flags&script.NoCluster != 0 && !s.hidesCluster():
+	case flags&script.NoCluster != 0 && !hidesCluster(s):
 		return e, "ERR Can not run script on cluster, 'no-cluster' flag is set."
 	}
 	source := script.Source{Code: e.text[0], Settings: c.session().Settings}
@@ -108,7 +108,7 @@ func (e *evaluation) operation(s *Server, c *Conn, args [][]byte) (op wire.Op, e
 	if len(e.run.Keys) > 0 {
 		op.Key = c.storedKey(e.run.Keys[0])
 	}
-	if e.needsDryRun(c.DB()) {
+	if e.needsDryRun(c.session()) {
 		key, errText := routeScript(s, c, new(*e), args) // a copy, so that e stays on the stack
 		if errText != "" {
 			return op, errText
@@ -147,7 +147,7 @@ func runEval(s *Server, c *Conn, args [][]byte, w *Writer) {
 	case errText != "":
 		w.Error(errText)
 		return
-	case !c.session().OneSlot(cmd, args):
+	case !c.session().OneOperation(cmd, args):
 		w.Error(errCrossSlot)
 		return
 	}

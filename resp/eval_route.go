@@ -5,11 +5,13 @@ import (
 
 	"shoal/internal/script"
 	"shoal/internal/types"
+	"shoal/resp/plan"
 	"shoal/ring"
 )
 
-// In database 0, the declared keys do not always tell where a script must run: it may declare none, or list the keys of
-// all slots. Such a script first makes a dry run on the client's node, up to the first command that decides.
+// In a merging database 0, the declared keys do not always tell where a script must run: it may declare none, or list
+// the keys of all slots. Such a script first makes a dry run on the client's node, up to the first command that
+// decides.
 //
 // A command that lists all slots fails in the dry run, as it would in an atomic script. A script that catches that
 // error and goes on to use a key, other than to delete it, does not depend on the list and stays atomic.
@@ -22,8 +24,8 @@ const errListsCluster = "ERR a script that lists the keys of database 0 is not a
 var dryRunLimits = script.Limits{Steps: 50_000, Bytes: 4 << 20}
 
 // needsDryRun reports whether a script must be routed by routeScript.
-func (e *evaluation) needsDryRun(db int) bool {
-	return db == 0 && (len(e.run.Keys) == 0 || e.mayList())
+func (e *evaluation) needsDryRun(session plan.Session) bool {
+	return !session.DatabaseIsUnit() && (len(e.run.Keys) == 0 || e.mayList())
 }
 
 func (e *evaluation) mayList() bool { return e.run.Program != nil && e.run.Program.MayList() }
@@ -110,7 +112,7 @@ func (d *dryRun) Call(command [][]byte) types.Reply {
 		return types.Reply{}
 	}
 	if lists, slot, oneSlot := d.commands.Listing(command); lists {
-		if d.commands.Keys.Database() != 0 || oneSlot && d.key != nil && slot == ring.SlotOf(d.key) {
+		if d.commands.Elsewhere() || oneSlot && d.key != nil && slot == ring.SlotOf(d.key) {
 			d.decided = true
 			return types.Reply{}
 		}

@@ -44,12 +44,20 @@ func (r *scriptReferences) sourceOf(reference []byte) []byte {
 	return nil
 }
 
-// of returns the reference for an argument, or nil. It recognizes a source by its address, so it never reads the text.
-func (r *scriptReferences) of(arg []byte) []byte {
-	for _, x := range r.list {
+// index finds the source that an argument is, or returns -1. It compares addresses, so it never reads the text.
+func (r *scriptReferences) index(arg []byte) int {
+	for i, x := range r.list {
 		if len(arg) == len(x.source) && &arg[0] == &x.source[0] {
-			return x.reference
+			return i
 		}
+	}
+	return -1
+}
+
+// of returns the reference for an argument, or nil.
+func (r *scriptReferences) of(arg []byte) []byte {
+	if i := r.index(arg); i >= 0 {
+		return r.list[i].reference
 	}
 	return nil
 }
@@ -94,6 +102,44 @@ func (r *scriptReferences) exec(ops []wire.Op, res []wire.Result, send func([]wi
 	send(again, results)
 	for i, at := range indexes {
 		res[at] = results[i]
+	}
+}
+
+// execInOrder is exec for operations that must run in order, so that only the last one can be sent again. The others
+// carry the source of a script that no earlier one has carried.
+func (r *scriptReferences) execInOrder(ops []wire.Op, res []wire.Result, send func([]wire.Op, []wire.Result)) {
+	var carried uint64 // a bit for each entry of r.list
+	brief, last := append([]wire.Op(nil), ops...), len(ops)-1
+	for i := range brief {
+		op := &brief[i]
+		reference := func(arg []byte) []byte {
+			at := r.index(arg)
+			switch {
+			case at < 0:
+			case i == last || carried&(1<<at) != 0:
+				return r.list[at].reference
+			default:
+				carried |= 1 << at
+			}
+			return nil
+		}
+		if !op.Code.Spans() {
+			continue
+		}
+		if code, args, ok := types.BySHA(op.Code, op.Args, reference); ok {
+			op.Code, op.Args = code, args
+		}
+	}
+	send(brief, res)
+	for i := range res {
+		switch {
+		case res[i].Err != types.ErrScriptNotSent:
+		case i == last:
+			res[i] = wire.Result{}
+			send(ops[i:], res[i:])
+		default:
+			res[i] = wire.Result{Status: wire.TryAgain, Err: "the leader dropped the script from its cache meanwhile"}
+		}
 	}
 }
 

@@ -22,7 +22,7 @@ func runMultiKey(s *Server, c *Conn, args [][]byte, w *Writer) {
 // execMultiKey executes a multi-key command: as one operation if its keys are in one slot, and otherwise in several
 // steps. A command that pops from the first non-empty key then tries the keys in order.
 func execMultiKey(c *Conn, cmd *types.Command, args [][]byte) (r wire.Result) {
-	if c.session().OneSlot(cmd, args) {
+	if c.session().OneOperation(cmd, args) {
 		r = execInSlot(c, cmd, args)
 		// On CROSSSLOT it has computed a key in another slot, and has written nothing.
 		if r.Status != wire.Failed || r.Err != types.ErrCrossSlot {
@@ -141,10 +141,13 @@ func transferValue(c *Conn, x transfer) wire.Result {
 		return wire.Result{Status: wire.Failed, Err: types.ErrImporting}
 	}
 	var locks wire.LockSet
-	if locks.Key(x.to, wire.LockExclusive); x.removeEvent == "" {
-		locks.Key(x.from, wire.LockShared)
+	if lockKey(&locks, c.strong, x.to, wire.LockExclusive); x.removeEvent == "" {
+		lockKey(&locks, c.strong, x.from, wire.LockShared)
 	} else {
-		locks.Key(x.from, wire.LockExclusive)
+		lockKey(&locks, c.strong, x.from, wire.LockExclusive)
+	}
+	if len(locks) == 0 {
+		return transferLocked(c, x)
 	}
 	return c.withLocks(&locks, func() wire.Result { return transferLocked(c, x) })
 }

@@ -12,13 +12,13 @@ import (
 const errClusterDisabled = "ERR This instance has cluster support disabled"
 
 // hidesCluster reports whether the node presents itself as a single Redis.
-func (s *Server) hidesCluster() bool {
+func hidesCluster(s *Server) bool {
 	return s.opts.HideCluster || ring.IsStandalone(s.opts.Backend.Ring())
 }
 
-// mode returns the mode that INFO and HELLO report.
-func (s *Server) mode() string {
-	if s.hidesCluster() {
+// reportedMode returns the mode that INFO and HELLO report.
+func reportedMode(s *Server) string {
+	if hidesCluster(s) {
 		return "standalone"
 	}
 	return "cluster"
@@ -38,7 +38,7 @@ func restrictToClusterMode(t *Table) {
 	for _, cmd := range restricted {
 		run := cmd.Run
 		cmd.Run = func(s *Server, c *Conn, args [][]byte, w *Writer) {
-			if s.hidesCluster() {
+			if hidesCluster(s) {
 				w.Error(errClusterDisabled)
 				return
 			}
@@ -48,9 +48,9 @@ func restrictToClusterMode(t *Table) {
 }
 
 // unknownSubcommand returns the error for a subcommand that the table lacks.
-func (s *Server) unknownSubcommand(container string, sub []byte) string {
+func unknownSubcommand(s *Server, container string, sub []byte) string {
 	inRedis := unsupportedReason(container+"|"+folded(clip(sub, maxErrorArg))) != ""
-	if container == "cluster" && inRedis && s.hidesCluster() {
+	if container == "cluster" && inRedis && hidesCluster(s) {
 		return errClusterDisabled
 	}
 	return errUnknownSubcommand(container, sub)

@@ -14,10 +14,11 @@ import (
 //
 // The commands run in segments, which end before and after each barrier. Within a segment the commands of one slot are
 // one atomic operation (see plan.Transaction). The replies are in order, but different slots execute concurrently, in
-// the rounds of plan.Rounds. A transaction over several slots first locks the keys of all its segments.
+// the rounds of plan.Rounds. A transaction over several slots first locks the keys of all its segments. A
+// strong database counts as one slot, and is never locked.
 func runTransaction(s *Server, c *Conn) {
 	defer c.unlock()
-	var e execution
+	e := execution{plan: plan.Transaction{Strong: c.strong}}
 	e.plan.Watch(c.tx.watched)
 	for cmd, args := range c.tx.commands {
 		barrier := isBarrier(c.session(), cmd, args)
@@ -33,12 +34,19 @@ func runTransaction(s *Server, c *Conn) {
 }
 
 // isBarrier reports whether a command must run after all earlier commands and before all later ones: it uses several
-// slots or the whole keyspace, or it selects another database.
+// slots or the whole keyspace, or it selects another database. In a strong database, it reaches beyond that database.
 func isBarrier(session plan.Session, cmd *Command, args [][]byte) bool {
 	if cmd.Data != nil {
-		return cmd.Data.Across != nil && !session.OneSlot(cmd.Data, args)
+		return cmd.Data.Across != nil && !session.OneOperation(cmd.Data, args)
 	}
-	return cmd.Flags&(FlagWrite|FlagReadonly) != 0 || cmd.Name == "select"
+	if !session.Strong {
+		return cmd.Flags&(FlagWrite|FlagReadonly) != 0 || cmd.Name == "select"
+	}
+	if cmd.Name == "select" {
+		db, errText := parseDB(args[1])
+		return errText == "" && db != session.DB
+	}
+	return cmd.Has(FlagWrite) && !listsKeys(cmd)
 }
 
 // execution is the progress of one EXEC.
@@ -76,6 +84,9 @@ func (e *execution) add(s *Server, c *Conn, cmd *Command, args [][]byte, barrier
 	call := queuedCall{cmd: cmd, args: args, handler: cmd.Data == nil || barrier}
 	switch call.err = s.access.checkQueued(c, cmd, args); {
 	case call.err != "":
+	case c.inStrongDB() && listsKeys(cmd):
+		call.handler = false
+		e.plan.Add(listingOp(c, cmd.Name, args))
 	case call.handler:
 		e.scripts.planHandler(s, c, &call)
 	case cmd.Data.Help.Group == groupScripting:
@@ -90,7 +101,15 @@ func (e *execution) add(s *Server, c *Conn, cmd *Command, args [][]byte, barrier
 		session := c.session()
 		p, call.err = session.Plan(cmd.Data, args)
 		for i := range p.Len() {
-			e.plan.Add(session.Op(&p, i))
+			op, ok := session.Op(&p, i), true
+			if session.Strong {
+				op.Code, ok = types.InStrongGroup(op.Code)
+			}
+			if !ok {
+				call.err = "ERR '" + cmd.FullName() + "' works on siblings, which a strong database does not have"
+				break
+			}
+			e.plan.Add(op)
 		}
 	}
 	call.end = len(e.plan.Steps)
@@ -134,7 +153,7 @@ func (e *execution) finishSegment(s *Server, c *Conn) bool {
 		first = e.calls[i].end
 	}
 	c.tx.mayHaveWritten = false
-	*e = execution{started: true, wrote: e.wrote, added: e.added}
+	*e = execution{started: true, wrote: e.wrote, added: e.added, plan: plan.Transaction{Strong: c.strong}}
 	return true
 }
 
@@ -149,9 +168,9 @@ func (e *execution) lock(c *Conn) wire.Result {
 	}
 	locks := e.plan.Locks()
 	if !e.isLast(c) {
-		c.tx.addLocks(&locks, c.session(), e.added)
+		c.tx.addLocks(&locks, c.session(), c.strong, e.added)
 	}
-	if !locks.SpansSlots() && len(c.tx.watched) == 0 {
+	if len(locks) == 0 || !locks.SpansSlots() && len(c.tx.watched) == 0 {
 		return wire.Result{}
 	}
 	return c.lock(locks)
@@ -270,7 +289,7 @@ func (e *execution) reply(s *Server, c *Conn, call *queuedCall, steps []plan.Ste
 		s.timer.record(c, call.cmd, call.args, 0)
 	case call.handler:
 		s.runHandler(c, call.cmd, call.args)
-	case call.cmd.Data.Join == types.Single:
+	case call.cmd.Data == nil || call.cmd.Data.Join == types.Single:
 		writeResult(w, e.plan.Result(steps[0]))
 	default:
 		joined := joinedReply{join: call.cmd.Data.Join}

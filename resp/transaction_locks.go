@@ -54,8 +54,15 @@ func (c *Conn) unlock() {
 	}
 }
 
+// lockKey adds the lock of a stored key, unless it is in a strong database, which has no locks.
+func lockKey(locks *wire.LockSet, strong ring.DatabaseSet, key []byte, mode wire.LockMode) {
+	if !strong.HasKey(key) {
+		locks.Key(key, mode)
+	}
+}
+
 // addLocks adds the locks for the queued commands from index first on, which have not been planned yet.
-func (t *transaction) addLocks(locks *wire.LockSet, session plan.Session, first int) {
+func (t *transaction) addLocks(locks *wire.LockSet, session plan.Session, strong ring.DatabaseSet, first int) {
 	i := 0
 	for cmd, args := range t.commands {
 		if i++; i <= first {
@@ -70,13 +77,18 @@ func (t *transaction) addLocks(locks *wire.LockSet, session plan.Session, first 
 				session.DB = db
 			}
 		} else if cmd.Data != nil || cmd.Flags&(FlagWrite|FlagReadonly) != 0 {
-			addCommandLocks(locks, session, cmd, args, mode)
+			addCommandLocks(locks, session, strong, cmd, args, mode)
 		}
 	}
 }
 
-func addCommandLocks(locks *wire.LockSet, session plan.Session, cmd *Command, args [][]byte, mode wire.LockMode) {
+func addCommandLocks(
+	locks *wire.LockSet, session plan.Session, strong ring.DatabaseSet, cmd *Command, args [][]byte, mode wire.LockMode,
+) {
 	script := cmd.Data != nil && cmd.Data.Help.Group == groupScripting
+	if script && strong.Has(session.DB) {
+		return
+	}
 	if script && session.DB > 0 {
 		locks.Slot(ring.SlotOfDatabase(session.DB), mode)
 		return
@@ -85,17 +97,17 @@ func addCommandLocks(locks *wire.LockSet, session plan.Session, cmd *Command, ar
 		if script { // it may compute other keys of the slot
 			locks.Slot(ring.SlotOf(key), mode)
 		} else {
-			locks.Key(session.Key(key), mode)
+			lockKey(locks, strong, session.Key(key), mode)
 		}
 	}
 	switch cmd.Name {
 	case "move":
 		if db, errText := parseDB(args[2]); errText == "" {
-			locks.Key(ring.InDatabase(db, args[1]), mode)
+			lockKey(locks, strong, ring.InDatabase(db, args[1]), mode)
 		}
 	case "copy":
 		if _, db, errText := types.CopyOptions(args[1:]); errText == "" && db >= 0 {
-			locks.Key(ring.InDatabase(db, args[2]), mode)
+			lockKey(locks, strong, ring.InDatabase(db, args[2]), mode)
 		}
 	}
 }

@@ -29,19 +29,28 @@ func (c *Conn) noteWrites(ops []wire.Op) {
 		if !ops[i].Code.Write() {
 			continue
 		}
+		if c.strong.HasKey(ops[i].Key) {
+			db, _ := ring.DatabaseOf(ops[i].Key)
+			c.wroteStrong |= ring.OneDatabase(db)
+			continue
+		}
 		if !begun {
 			begun = true
 			c.beginWrite()
 		}
-		if c.written.count == slotGroups {
+		if c.written.count < slotGroups {
+			c.written.add(int(ring.SlotOf(ops[i].Key)) * slotGroups / ring.Slots)
+		} else if c.strong == 0 {
 			return
 		}
-		c.written.add(int(ring.SlotOf(ops[i].Key)) * slotGroups / ring.Slots)
 	}
 }
 
-// noteFlush records a write to all slots.
-func (c *Conn) noteFlush() {
+// noteFlush records a write to all keys of some databases.
+func (c *Conn) noteFlush(dbs ring.DatabaseSet) {
+	if c.wroteStrong |= dbs & c.strong; dbs&^c.strong == 0 {
+		return
+	}
 	c.beginWrite()
 	for group := range slotGroups {
 		c.written.add(group)

@@ -5,26 +5,31 @@ import (
 	"shoal/ring"
 )
 
-// countDatabases returns the sizes of databases other than 0, each from the first live owner of its partition.
-func (b *backend) countDatabases(list ...int) (out []wire.Result) {
-	ops := make([]wire.Op, len(list))
-	for i, db := range list {
-		ops[i] = wire.Op{Code: wire.OpCountDatabase, Slot: ring.SlotOfDatabase(db)}
+// countDatabases returns how many keys the partitions hold of each database other than 0, each from its first live
+// owner. A strong database has keys there only while it switches.
+func (b *backend) countDatabases() (out []wire.Result) {
+	ops, strong := make([]wire.Op, len(otherDatabases)), ring.StrongOf(b.Ring())
+	for i, db := range otherDatabases {
+		if ops[i] = (wire.Op{Code: wire.OpCountDatabase, Slot: ring.SlotOfDatabase(db)}); strong.Has(db) {
+			ops[i].Side = wire.MergingSide
+		}
 	}
-	out = make([]wire.Result, len(list))
+	out = make([]wire.Result, len(ops))
 	b.Exec(ops, out)
 	return out
 }
 
-// DBSize counts the live keys of a database. For database 0, that is all keys minus those of the other databases.
+// DBSize counts the live keys of a database. For a merging database 0, that is all keys of the partitions minus those
+// of the other databases.
 func (b *backend) DBSize(db int) (int64, wire.Result) {
-	if db > 0 {
-		out := b.countDatabases(db)
+	if db > 0 || ring.IsStandalone(b.Ring()) {
+		out := make([]wire.Result, 1)
+		b.Exec([]wire.Op{{Code: wire.OpCountDatabase, Slot: ring.SlotOfDatabase(db)}}, out)
 		keys, _, _ := out[0].DatabaseSize()
 		return keys, out[0]
 	}
 	out, res := b.everyPartition(wire.Op{Code: wire.OpCount})
-	out = append(out, b.countDatabases(otherDatabases...)...)
+	out = append(out, b.countDatabases()...)
 	keys := int64(0)
 	for i := range out {
 		if out[i].Status != wire.OK {

@@ -219,7 +219,7 @@ func (b *backend) Sample(db int) (resp.Page, wire.Result) {
 		return b.sampleSlot(slot)
 	}
 	counts, res := b.everyPartition(wire.Op{Code: wire.OpCount})
-	for i, r := range b.countDatabases(otherDatabases...) {
+	for i, r := range b.countDatabases() {
 		if m := b.Ring(); res.Status == wire.OK && r.Status == wire.OK {
 			keys, _, _ := r.DatabaseSize()
 			p := m.PartitionOfSlot(ring.SlotOfDatabase(otherDatabases[i]))

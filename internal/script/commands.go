@@ -39,7 +39,12 @@ type Commands struct {
 	lock     []byte   // the last key for which GET returned one of Args
 	token    [][]byte // that value; nil if there is none, or the key may have changed since
 	cluster  clusterRun
+
+	elsewhere bool // SELECT has left the database of Keys
 }
+
+// Elsewhere reports whether the script has selected another database, whose keys it cannot use.
+func (c *Commands) Elsewhere() bool { return c.elsewhere }
 
 // Check returns why the run must end, or nil. It returns ErrTooLong once a command would have had to wait: the run must
 // then be discarded, and repeated where waiting is allowed.
@@ -243,14 +248,14 @@ func (c *Commands) do(cmd *types.Command, key []byte, args [][]byte) types.Reply
 	if c.Cluster != nil {
 		return c.Cluster.Do(cmd.Code, key, args)
 	}
+	if c.elsewhere {
+		return refuse(errOtherDatabase)
+	}
 	code := cmd.Code
 	if c.token != nil && (code == delCode || code == unlinkCode) && bytes.Equal(key, c.lock) {
 		code, args = types.Release, c.token
 	}
 	r := c.Keys.Do(code, key, args)
-	if r.Err == types.ErrCrossSlot && c.Keys.Database() > 0 { // only SELECT leads there
-		r.Err = errOtherDatabase
-	}
 	if code == getCode && r.Form == types.Bulk {
 		c.noteToken(key, r.Value)
 	} else if code.Write() && (key == nil || bytes.Equal(key, c.lock)) {

@@ -51,19 +51,16 @@ var keyless = map[string]keylessCommand{
 	"time":      {1, false, scopeScript, (*Commands).time},
 	"publish":   {3, true, scopeChannel, publish(types.Published)},
 	"spublish":  {3, true, scopeChannel, publish(types.PublishedToShard)},
-	"scan":      {-2, false, scopeDatabase, (*Commands).scan},
-	"keys":      {2, false, scopeDatabase, (*Commands).keys},
-	"dbsize":    {1, false, scopeDatabase, (*Commands).dbSize},
-	"randomkey": {1, false, scopeDatabase, (*Commands).randomKey},
-	"flushdb":   {-1, true, scopeDatabase, (*Commands).flushDB},
+	"scan":      {-2, false, scopeDatabase, (*Commands).list},
+	"keys":      {2, false, scopeDatabase, (*Commands).list},
+	"dbsize":    {1, false, scopeDatabase, (*Commands).list},
+	"randomkey": {1, false, scopeDatabase, (*Commands).list},
+	"flushdb":   {-1, true, scopeDatabase, (*Commands).list},
 	"flushall":  {-1, true, scopeDatabase, func(*Commands, [][]byte) types.Reply { return refuse(errFlushAll) }},
 }
 
-const (
-	errSyntax   = "ERR syntax error"
-	errFlushAll = "ERR FLUSHALL cannot be part of a script's atomic writes, because other nodes hold the other " +
-		"databases: call FLUSHDB, or send FLUSHALL outside the script"
-)
+const errFlushAll = "ERR FLUSHALL cannot be part of a script's atomic writes, because other nodes hold the other " +
+	"databases: call FLUSHDB, or send FLUSHALL outside the script"
 
 // callKeyless checks and runs a command that is not a data command. name is its name in lower case.
 func (c *Commands) callKeyless(name []byte, command [][]byte) types.Reply {
@@ -127,7 +124,7 @@ func (c *Commands) selectDatabase(command [][]byte) types.Reply {
 	case db < 0 || db >= ring.Databases:
 		return refuse("ERR DB index is out of range")
 	case c.Cluster == nil:
-		c.Keys.Select(int(db))
+		c.elsewhere = int(db) != c.Keys.Database()
 	case db != 0:
 		return refuse(errOtherDatabase)
 	}

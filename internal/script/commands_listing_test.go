@@ -33,7 +33,7 @@ func storeKeys(n int) *storedKeys {
 		neighbor = fmt.Append(nil, "n", i)
 	}
 	s.Do(types.Named("set"), neighbor, [][]byte{[]byte("v")})
-	s.Select(1)
+	s.Enter(ring.InDatabase(1, nil))
 	for i := 1; i <= n; i++ {
 		s.Do(types.Named("set"), fmt.Append(nil, "k", i), [][]byte{[]byte("v")})
 	}
@@ -116,11 +116,11 @@ func TestListingOptions(t *testing.T) {
 		`local seen, names = {}, {} for i = 1, 200 do seen[call('randomkey')] = true end
 			for key in pairs(seen) do names[#names + 1] = key end return sorted(names)`: "k1 k2 k3",
 		`return redis.pcall('scan', 'x')`:                   types.ErrCursor,
-		`return redis.pcall('scan', 0, 'count', 0)`:         errSyntax,
-		`return redis.pcall('flushdb', 'now')`:              errSyntax,
+		`return redis.pcall('scan', 0, 'count', 0)`:         "ERR syntax error",
+		`return redis.pcall('flushdb', 'now')`:              "ERR syntax error",
 		`return redis.pcall('flushall')`:                    errFlushAll,
 		`call('select', 2) return redis.pcall('keys', '*')`: errOtherDatabase,
-		`call('select', 0) return redis.pcall('dbsize')`:    errSpreadKeys,
+		`call('select', 0) return redis.pcall('dbsize')`:    errOtherDatabase,
 	} {
 		if got := evalIn(storeKeys(3).space(), text); got != want {
 			t.Errorf("%s: got %q, want %q", text, got, want)

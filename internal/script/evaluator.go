@@ -160,7 +160,7 @@ func (e *Evaluator) run(
 ) (reply types.Reply) {
 	e.current = run
 	r := &e.current
-	full := e.Full != nil && e.Full(s.Slot())
+	full := e.Full != nil && e.Full(s.HomeSlot())
 	why := flags.MayRun(full)
 	if why != "" {
 		return refuse(why)

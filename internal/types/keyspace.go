@@ -19,7 +19,7 @@ type Keyspace interface {
 	// ErrCorruptKeys means that it has given up waiting for that.
 	List(from ring.Cursor, limit int) (KeyPage, error)
 
-	// Count returns the number of keys in one of the databases 1 to 15.
+	// Count returns the number of keys in one of the databases 1 to 15, or in a strong database 0.
 	Count(db int) int64
 }
 
@@ -100,16 +100,24 @@ func (s *Space) currentOverlay() (o *keyOverlay, errText string) {
 		case x.was:
 			o.deleted[string(key)] = struct{}{}
 		case exists:
-			created = created.Set(overlayKey(ring.CursorOf(s.slot, key), key), nil)
+			created = created.Set(overlayKey(ring.CursorOf(ring.SlotOf(key), key), key), nil)
 		default:
-			created, _ = created.Delete(overlayKey(ring.CursorOf(s.slot, key), key))
+			created, _ = created.Delete(overlayKey(ring.CursorOf(ring.SlotOf(key), key), key))
 		}
 	}
 	o.created, o.written = created.Final(), o.written[:0]
 	return o, ""
 }
 
-// CountKeys returns the number of keys in the current database, which must be the one that occupies the Space's slot.
+// cursors returns the range of cursors in which the Space's keys are.
+func (s *Space) cursors() (first, end ring.Cursor) {
+	if s.slot == AnySlot {
+		return 0, ring.CursorEnd
+	}
+	return ring.CursorAt(s.slot), ring.CursorAt(s.slot + 1)
+}
+
+// CountKeys returns the number of keys in the current database, all of which the Space must have.
 func (s *Space) CountKeys() (n int64, errText string) {
 	o, errText := s.currentOverlay()
 	if o == nil {
@@ -126,8 +134,8 @@ func (s *Space) ListKeys(from ring.Cursor, limit int) (page KeyPage, errText str
 	if o == nil {
 		return page, errText
 	}
-	from, end := max(from, ring.CursorAt(s.slot)), ring.CursorAt(s.slot+1)
-	if from >= end {
+	first, end := s.cursors()
+	if from = max(from, first); from >= end {
 		return KeyPage{Next: ring.CursorEnd}, ""
 	}
 	page, err := s.Keyspace.List(from, limit)

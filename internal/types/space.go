@@ -8,8 +8,8 @@ import (
 	"shoal/ring"
 )
 
-// Space is a set of keys in one slot on which commands run in sequence, each seeing the results of the previous ones.
-// Nothing is stored until the end; Changes then returns what to store, atomically.
+// Space is a set of keys in one slot, or in a strong database, on which commands run in sequence, each seeing the
+// results of the previous ones. Nothing is stored until the end; Changes then returns what to store, atomically.
 //
 // A command may touch any key of the slot, including one that it computes. If the Space was not given that key's row,
 // Missing lists the key and the run is void: call Begin again, add that row too, and repeat the run. A caller that
@@ -132,8 +132,13 @@ func (s *Space) NeedCurrent() bool {
 	return s.Current
 }
 
-// Slot returns the slot of all the Space's keys.
-func (s *Space) Slot() ring.Slot { return s.slot }
+// HomeSlot returns the slot whose owners store the Space's keys.
+func (s *Space) HomeSlot() ring.Slot {
+	if s.slot == AnySlot {
+		return ring.SlotOfDatabase(s.database)
+	}
+	return s.slot
+}
 
 // Enter switches to the database of a stored key, so that subsequent commands name keys as its clients do. It returns
 // the key's name in that database.
@@ -141,10 +146,6 @@ func (s *Space) Enter(stored []byte) (key []byte) {
 	s.database, key = ring.DatabaseOf(stored)
 	return key
 }
-
-// Select switches to a database until the next operation begins. That database's keys are in another slot, so they are
-// not accessible.
-func (s *Space) Select(db int) { s.database = db }
 
 // Database returns the current database.
 func (s *Space) Database() int { return s.database }

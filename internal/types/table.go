@@ -180,7 +180,7 @@ var Commands = slices.SortedFunc(slices.Values(slices.Concat(
 var byNumber []*Command
 
 func init() {
-	internal := slices.Concat(rankVariants, moveCommands,
+	internal := slices.Concat(rankVariants, moveCommands, keyListerCommands, strongVariants,
 		[]*Command{releaseCommand, setIfCommand, heavyRestoreCommand, conflictKindsCommand})
 	for _, cmd := range slices.Concat(internal, Commands) {
 		n := int(cmd.Code &^ Writes)

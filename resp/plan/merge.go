@@ -9,7 +9,12 @@ import (
 )
 
 // ReturnsValue reports whether the result of an operation can be as large as its key's value.
-func ReturnsValue(op *wire.Op) bool { return op.Code.Command().Flags&types.LargeReply != 0 }
+func ReturnsValue(op *wire.Op) bool {
+	if cmd := op.Code.Command(); cmd != nil {
+		return cmd.Flags&types.LargeReply != 0
+	}
+	return !op.Code.Write() // a group, such as MGET
+}
 
 // MustRunAlone reports whether an operation cannot be combined with others.
 func MustRunAlone(op *wire.Op) bool { return op.Code.Command().Flags&types.Dots != 0 }

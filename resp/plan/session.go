@@ -11,9 +11,14 @@ import (
 // Session is the state of a client that affects the operations of its commands.
 type Session struct {
 	DB       int             // the selected database
+	Strong   bool            // that database is strong
 	ReadOnly bool            // the client has sent READONLY: any owner may answer reads
 	Settings *types.Settings // of this node; nil for the defaults
 }
+
+// DatabaseIsUnit reports whether one operation can use any keys of the selected database. Only a merging database 0 is
+// spread over many coordinators.
+func (s Session) DatabaseIsUnit() bool { return s.DB > 0 || s.Strong }
 
 // Key returns the name under which a key of the selected database is stored.
 func (s Session) Key(key []byte) []byte { return ring.InDatabase(s.DB, key) }
@@ -41,7 +46,7 @@ func (s Session) KeyOp(code types.Code, key []byte, args [][]byte) wire.Op {
 	return wire.Op{Code: code, Key: s.Key(key), Args: args, ReadOne: s.ReadOnly && !code.Write()}
 }
 
-// Atomic returns all steps of a plan as one operation. Their keys must be in one slot. The result holds one reply per
+// Atomic returns all steps of a plan as one operation, which requires DatabaseIsUnit. The result holds one reply per
 // step, for wire.Result.CutReply.
 func (s Session) Atomic(p *types.Plan) wire.Op {
 	var g types.Group
@@ -53,13 +58,12 @@ func (s Session) Atomic(p *types.Plan) wire.Op {
 	return s.KeyOp(g.Code, first, g.Args)
 }
 
-// OneSlot reports whether all keys of a call are in one slot, so that it can be one operation. Each database other than
-// 0 occupies a single slot.
-func (s Session) OneSlot(cmd *types.Command, call [][]byte) bool {
+// OneOperation reports whether a call can be one operation, because its keys are in one slot or DatabaseIsUnit.
+func (s Session) OneOperation(cmd *types.Command, call [][]byte) bool {
 	if s.copiesToOtherDB(cmd, call) {
 		return false
 	}
-	if s.DB > 0 {
+	if s.DatabaseIsUnit() {
 		return true
 	}
 	keys := cmd.Keys.Of(call)

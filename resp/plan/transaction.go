@@ -16,8 +16,12 @@ type WatchedKey struct{ Key, Version []byte }
 // isolated from other clients and written together or not at all. Units of different slots are separate
 // operations; Locks isolates them, and Order makes them visible in a safe order.
 //
+// All operations on a strong database form one unit, which needs no locks.
+//
 // The caller executes each unit's Op, stores its Result, and then reads the results of the steps in order.
 type Transaction struct {
+	Strong ring.DatabaseSet // set it first
+
 	Units []Unit // those with watched keys come first
 	Steps []Step // one for each call of Add
 
@@ -52,7 +56,7 @@ type Step struct {
 // Watch makes the units of the keys' slots conditional on the keys being unchanged. Call it before Add.
 func (t *Transaction) Watch(keys []WatchedKey) {
 	for _, k := range keys {
-		slot := ring.SlotOf(k.Key)
+		slot := t.slotOf(k.Key)
 		at, found := t.lastInSlot[slot]
 		if !found {
 			at = t.addUnit(slot, Unit{after: -1})
@@ -63,7 +67,7 @@ func (t *Transaction) Watch(keys []WatchedKey) {
 
 // Add appends an operation to the last unit of its slot if it can, and otherwise starts a unit.
 func (t *Transaction) Add(op wire.Op) {
-	slot := ring.SlotOf(op.Key)
+	slot := t.slotOf(op.Key)
 	switch at, found := t.lastInSlot[slot]; {
 	case !found:
 		t.addUnit(slot, Unit{after: -1, alone: MustRunAlone(&op)})
@@ -82,6 +86,15 @@ func (t *Transaction) Add(op wire.Op) {
 		u.reads++
 	}
 	t.Steps = append(t.Steps, Step{Unit: at})
+}
+
+// slotOf returns the slot of a stored key. Each strong database counts as a slot of its own, beyond the real ones.
+func (t *Transaction) slotOf(key []byte) ring.Slot {
+	if t.Strong.HasKey(key) {
+		db, _ := ring.DatabaseOf(key)
+		return ring.Slots + ring.Slot(db)
+	}
+	return ring.SlotOf(key)
 }
 
 func (t *Transaction) addUnit(slot ring.Slot, u Unit) int32 {
@@ -105,6 +118,9 @@ func (t *Transaction) Locks() wire.LockSet {
 	locks := make(wire.LockSet, 0, len(t.Steps))
 	for i := range t.Units {
 		u := &t.Units[i]
+		if u.slot >= ring.Slots {
+			continue
+		}
 		for _, k := range u.Watched {
 			locks = append(locks, wire.Lock{Key: wire.LockKey(k.Key), Slot: u.slot, Mode: wire.LockShared})
 		}
