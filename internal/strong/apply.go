@@ -1,0 +1,99 @@
+package strong
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	pb "go.etcd.io/raft/v3/raftpb"
+
+	"shoal/internal/causal"
+)
+
+// applier applies committed entries to a disk.
+type applier struct {
+	*disk
+	arena      causal.Arena
+	writers    []int64 // of the next entry's puts, if this node has proposed it: see Machine.Writer
+	catchingUp uint64  // see disk.trim
+}
+
+// apply stores an entry's rows together with the applied index. After an error the replica is lost.
+func (a *applier) apply(e *pb.Entry) (err error) {
+	a.store.Together(func() {
+		allHave := uint64(0)
+		if e.GetType() == pb.EntryNormal {
+			if fault := causal.Try(func() { allHave, err = a.applyRecords(e.Data) }); fault != nil {
+				err = fault
+			}
+		}
+		if err != nil {
+			err = fmt.Errorf("entry %d cannot be applied: %w", e.GetIndex(), err)
+			a.markLost()
+			return
+		}
+		a.state.index, a.state.term, a.logged(e.GetIndex()).entry = e.GetIndex(), e.GetTerm(), nil
+		a.trim(allHave, a.catchingUp)
+		a.save()
+	})
+	a.arena.Reset()
+	a.writers, a.writer = nil, 0
+	a.stats.Applied++
+	return err
+}
+
+func (a *applier) applyRecords(data []byte) (allHave uint64, err error) {
+	r, s := reader{b: data}, &a.state
+	for r.more() && err == nil {
+		switch recordKind(r.number()) {
+		case recordPut:
+			if key, row := readRow(&r, &a.arena); r.err == nil {
+				err = a.put(key, row)
+			}
+		case recordExpire:
+			a.store.Expire(a.ref(r.bytes()), causal.Row{})
+		case recordCollect:
+			a.store.Collect(a.ref(r.bytes()), causal.Row{}, nil)
+		case recordClear:
+			dot := causal.Dot{Actor: s.actor, Seq: r.number()}
+			a.see(dot.Seq - 1)
+			a.store.Clear(a.rows(), dot, slices.Clone(s.seen))
+		case recordClocks:
+			a.see(r.number())
+			s.hlc, allHave = r.number(), r.number()
+		case recordConfirm:
+			confIndex, open := r.number(), r.flag()
+			s.confirmed, s.open = s.confirmed || confIndex == s.confIndex, s.open || open
+		default:
+			r.fail()
+		}
+	}
+	return allHave, errors.Join(err, r.err)
+}
+
+func (a *applier) see(seq uint64) {
+	if seq > 0 {
+		a.state.seen = a.state.seen.With(causal.Dot{Actor: a.state.actor, Seq: seq})
+	}
+}
+
+func (a *applier) put(key []byte, row causal.Row) error {
+	ref := a.ref(key)
+	if row.Delta != nil {
+		before, err := a.store.Look(ref)
+		if err != nil {
+			return err
+		}
+		var follows bool
+		if row, follows = causal.Replay(before, row); !follows {
+			return fmt.Errorf("the stored row of key %.64q lacks an earlier write", key)
+		}
+	}
+	if len(a.writers) > 0 {
+		a.writer, a.writers = a.writers[0], a.writers[1:]
+	} else {
+		a.writer = 0
+	}
+	a.store.Put(ref, row, nil)
+	return nil
+}

@@ -1,0 +1,92 @@
+package strong
+
+import (
+	"shoal/internal/causal"
+	"shoal/internal/types"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// Config is a Machine's settings. Times are in ms.
+type Config struct {
+	Self    ring.NodeID
+	Timeout int64 // from a request's arrival to its deadline; Travel adds time for large values
+	Travel  wire.Travel
+	Random  func() uint64 // for replica IDs and election delays
+	Limits  Limits        // zero: DefaultLimits
+
+	// These are as in coord.Config.
+	MaxPending int
+	MaxRow     int
+	HeavyFrom  causal.HeavyFrom
+	PatchFrom  int
+	Scripts    types.Scripts
+	Panicked   func(code types.Code, cause any)
+
+	// Notify is told of the events that an operator should see. It may be nil.
+	Notify func(Notice)
+}
+
+// Limits bound a replica's log and messages, in bytes unless noted.
+type Limits struct {
+	Log        int // of applied entries that are kept for a replica that is away
+	CatchUpLog int // the same, for a replica that is catching up or receives a snapshot
+	Entry      int // no further request joins an entry of this size
+	Chunk      int // of a snapshot
+	LargeFrom  int // elements from which the Store keeps a collection in the large form
+}
+
+// DefaultLimits are those of a real node.
+var DefaultLimits = Limits{Log: 64 << 20, CatchUpLog: 1 << 30, Entry: 1 << 20, Chunk: 192 << 10, LargeFrom: 24}
+
+// Notice is an event of a strong database.
+type Notice struct {
+	DB      int
+	Warning bool // data or redundancy may have been lost
+	Text    string
+	Node    ring.NodeID // that the event is about; 0: none
+}
+
+// Health is what a node knows about itself. An unfit node hands its databases to other leaders.
+type Health struct {
+	ClockSkewed, DiskFull, Stopping bool
+}
+
+func (h Health) fit() bool { return h == Health{} }
+
+// Uses tracks how keys are used, for eviction; see coord.Uses.
+type Uses interface {
+	Of(ref wire.Ref) types.Use
+	Set(ref wire.Ref, u types.Use)
+	Overlook(bool)
+}
+
+// Done is the result of one operation of Machine.Exec.
+type Done struct {
+	Token  uint64
+	Index  int
+	Result wire.Result
+}
+
+// Effects is what a tick has produced, apart from messages.
+type Effects struct {
+	Done     []Done
+	Events   []types.KeyEvent // of writes that were committed under this node's leadership
+	LongRuns []*LongRun
+	// Unsettled holds the databases in which any key may have changed without a call of Store.Put, or whose leader has
+	// changed. Their cached keys must be invalidated, and their blocked clients must look again.
+	Unsettled ring.DatabaseSet
+}
+
+// Stats counts events since the Machine was created.
+type Stats struct {
+	Proposed, Applied                uint64 // log entries
+	Elections                        uint64 // that this node has won
+	Forwarded, Relayed               uint64 // requests
+	Refused, Uncertain               uint64 // operations of this node's clients that ended so
+	SnapshotsSent, SnapshotsReceived uint64
+	ReplicasLost                     uint64 // that lost durable state, or met a corrupt row
+	Expired, ExpiredFields           uint64 // removed as the leader
+	Hits, Misses                     uint64 // reads of one key, as the leader
+	LongScripts                      uint64
+}

@@ -1,0 +1,102 @@
+package strong
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"shoal/internal/types"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// env is what all parts of a Machine share: its settings, its inputs and its outputs.
+type env struct {
+	cfg   Config
+	store Store
+	jobs  *wire.Jobs
+	stats *Stats
+	rules types.Rules
+	uses  Uses // nil: usage is not tracked
+
+	now, drift  int64
+	ring        *ring.Map
+	modes       ring.Modes
+	health      Health
+	keepExpired bool
+	peers       []*peer // connected ones, by ID
+
+	fsyncs  fsyncs
+	touched ring.DatabaseSet // those that the next Flush must look at
+	writer  int64            // see Machine.Writer
+
+	waiting [ring.Databases][]*request // for a leader
+	effects Effects
+	out     []wire.Out
+}
+
+func (e *env) wall() int64 { return e.now + e.drift }
+
+func (e *env) touch(db int) { e.touched |= ring.OneDatabase(db) }
+
+// jitter returns a random time below limit.
+func (e *env) jitter(limit int64) int64 { return int64(e.cfg.Random() % uint64(limit)) }
+
+// newID returns a random ID. The top bit is clear, because Raft reserves the highest numbers.
+func (e *env) newID() uint64 { return e.cfg.Random()>>1 | 1 }
+
+// owners returns the nodes that should have the replicas of a database, the preferred leader first.
+func (e *env) owners(db int) []ring.NodeID {
+	owners := e.ring.OwnersOf(ring.HomeOf(e.ring, db))
+	if slices.ContainsFunc(owners, e.ring.Lost) {
+		return slices.DeleteFunc(slices.Clone(owners), e.ring.Lost)
+	}
+	return owners
+}
+
+func (e *env) owns(db int) bool { return slices.Contains(e.owners(db), e.cfg.Self) }
+
+func (e *env) findPeer(id ring.NodeID) (at int, found bool) {
+	return slices.BinarySearchFunc(e.peers, id, func(p *peer, id ring.NodeID) int { return cmp.Compare(p.id, id) })
+}
+
+// advertOf returns what a connected peer has said about the current generation of a database, or nil.
+func (e *env) advertOf(id ring.NodeID, db int) *advert {
+	if i, ok := e.findPeer(id); ok && e.peers[i].adverts[db].generation == e.modes[db].Generation {
+		return &e.peers[i].adverts[db]
+	}
+	return nil
+}
+
+func (e *env) send(to ring.NodeID, message []byte) {
+	if _, connected := e.findPeer(to); connected {
+		e.out = append(e.out, wire.Out{To: to, Msg: wire.Message{Kind: wire.MsgStrong, Blob: message}})
+	}
+}
+
+func (e *env) notify(n Notice) {
+	if e.cfg.Notify != nil {
+		e.cfg.Notify(n)
+	}
+}
+
+func (e *env) warn(db int, format string, args ...any) {
+	e.notify(Notice{DB: db, Warning: true, Text: fmt.Sprintf(format, args...)})
+}
+
+// fsyncs numbers the store's fsyncs, of which one runs at a time.
+type fsyncs struct{ wanted, begun, ended uint64 }
+
+// request returns the number of an fsync that will cover all writes so far.
+func (f *fsyncs) request() uint64 {
+	f.wanted = f.begun + 1
+	return f.wanted
+}
+
+func (f *fsyncs) begin() bool {
+	if f.begun > f.ended || f.wanted <= f.begun {
+		return false
+	}
+	f.begun++
+	return true
+}

@@ -1,0 +1,101 @@
+package strong
+
+import (
+	"bytes"
+	"cmp"
+	"math"
+
+	"shoal/internal/causal"
+	"shoal/internal/types"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// Only the leader's clock decides what has expired. It logs the removal before any client learns of it, so a successor
+// with a slower clock cannot bring the value back.
+
+const (
+	never = math.MaxInt64
+
+	tombstoneAge = 2000 // ms for which a deletion stays, so that WATCH notices a key that has come and gone
+	sweepAgain   = 1000 // ms after which a row is swept again, in case its entry is lost
+	sweepRows    = 256  // per sweep, and two more for each row written since the last
+)
+
+// expiresAt returns when the row's value or its first field expires.
+func expiresAt(row causal.Row) int64 {
+	return min(cmp.Or(row.ExpiresAt(), never), cmp.Or(causal.DeadlinesOf(row).First, never))
+}
+
+// removableAt returns when a row that has no value, not even an expired one, can be removed.
+func removableAt(row causal.Row, now int64) int64 {
+	if row.Visible(types.BeforeAllDeadlines) != nil {
+		return never
+	}
+	at := int64(0)
+	for i := range row.Versions {
+		if written := int64(row.Versions[i].HLC >> 16); written <= now+tombstoneAge { // or else the clock was set back
+			at = max(at, written+tombstoneAge)
+		}
+	}
+	return at
+}
+
+// expire removes what has expired in a key at now. It does nothing during an import, whose source sends expirations.
+func (e *evaluator) expire(key []byte, now int64) {
+	if e.importing() {
+		return
+	}
+	err := causal.Try(func() {
+		for e.expireSome(key, now) {
+		}
+	})
+	e.corrupt = cmp.Or(e.corrupt, err)
+}
+
+func (e *evaluator) expireSome(key []byte, now int64) (again bool) {
+	row, err := e.loader.look(key)
+	if err != nil || expiresAt(row) > now {
+		return false
+	}
+	if at := row.ExpiresAt(); at != 0 && at <= now {
+		if e.remove(recordExpire, key); e.rules.Events&types.ExpiredEvents != 0 {
+			e.emit(key, types.Event{Class: types.ExpiredEvents, Name: "expired"})
+		}
+		e.stats.Expired++
+		return false
+	}
+	before := e.last
+	res := e.runOnRow(&wire.Op{Code: types.Reclaim, Key: key, Args: types.ReclaimArgs(now)}, row)
+	e.stats.ExpiredFields += uint64(res.Int)
+	return e.last != before
+}
+
+// sweep removes some expired values and old tombstones that no client touches, and reports whether more are due.
+func (e *evaluator) sweep() (more bool) {
+	if e.keepExpired || e.health.ClockSkewed || e.health.DiskFull {
+		return false
+	}
+	if e.uses != nil {
+		e.uses.Overlook(true)
+		defer e.uses.Overlook(false)
+	}
+	now, limit := e.wall(), sweepRows+2*e.written
+	var due [][]byte
+	more = e.store.Dead(e.disk.rows(), now, nil, limit, func(_ ring.Slot, key []byte, row causal.Row) (causal.Dot, int64) {
+		at := min(expiresAt(row), removableAt(row, now))
+		if at <= now {
+			due, at = append(due, bytes.Clone(key)), now+sweepAgain
+		}
+		return causal.Dot{}, at % never
+	})
+	for _, key := range due {
+		if row, err := e.loader.look(key); err == nil && !row.Empty() && removableAt(row, now) <= now {
+			e.remove(recordCollect, key)
+		} else {
+			e.expire(key, now)
+		}
+	}
+	e.written = 0
+	return more
+}

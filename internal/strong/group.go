@@ -1,0 +1,202 @@
+package strong
+
+import (
+	"errors"
+	"math"
+	"slices"
+
+	"shoal/ring"
+)
+
+// group is a node's part in one database. It compares the disk with the ring map, and starts or stops the replica.
+type group struct {
+	*env
+	disk    *disk
+	replica *replica // nil: the node takes no part
+
+	unfoundedSince int64  // when the map began to lack a generation
+	fsync          uint64 // that makes a new generation's state durable
+}
+
+// foundStagger is the time, in ms, that each owner leaves to the one before it for starting the first generation.
+const foundStagger = 2000
+
+// loadGroup reads what the store has of a database. stateLost is Store.StateLost.
+func loadGroup(e *env, db int, stateLost bool) *group {
+	g := &group{env: e, disk: &disk{env: e, db: db}}
+	err := g.disk.load()
+	if err == nil && stateLost && g.disk.exists && !g.disk.lost {
+		err = errors.New("the data directory was restored from a copy, or its log was corrupt")
+	}
+	if err != nil {
+		g.lose(err)
+	}
+	return g
+}
+
+// lose retires the stored replica for good.
+func (g *group) lose(cause error) {
+	g.stop()
+	g.disk.markLost()
+	g.fsyncs.request()
+	g.stats.ReplicasLost++
+	g.warn(g.disk.db, "this node's replica no longer votes, and will be replaced from the leader: %v", cause)
+}
+
+func (g *group) stop() {
+	if g.replica != nil {
+		g.replica.stop()
+		g.replica = nil
+	}
+}
+
+// discard deletes all that the node has of the database.
+func (g *group) discard() {
+	g.stop()
+	g.disk.forget()
+}
+
+// candidate reports whether the disk holds a generation that the map should name next.
+func (g *group) candidate() bool {
+	d, mode := g.disk, g.modes[g.disk.db]
+	return d.exists && d.unnamed && mode.Mode != ring.Merging && d.replaces == mode.Generation
+}
+
+// review starts or stops the replica, as the disk and the ring map require.
+func (g *group) review() {
+	d, mode := g.disk, g.modes[g.disk.db]
+	if r := g.replica; r != nil && r.failure != nil {
+		g.lose(r.failure)
+	} else if r != nil && (r.links.generation != mode.Generation || r.storage.joining && !g.owns(d.db)) {
+		g.stop()
+	}
+	if mode.Mode == ring.Merging || mode.Generation != 0 {
+		g.unfoundedSince = 0
+	}
+	switch {
+	case g.replica != nil || g.candidate():
+	case mode.Generation == 0:
+		if d.exists {
+			g.discard()
+		}
+		if mode.Mode != ring.Merging {
+			g.found()
+		}
+	case d.exists && !d.lost && d.generation == mode.Generation:
+		if d.unnamed {
+			d.unnamed = false
+			d.save()
+		}
+		g.replica = newReplica(d, false)
+	case g.wasAlone():
+		_ = g.recover() // it is tried again
+	case g.owns(d.db):
+		g.replica = newReplica(d, true)
+	}
+}
+
+// wasAlone reports whether the stored replica was the only one, in a cluster of one node. No other can have more.
+func (g *group) wasAlone() bool {
+	return g.disk.exists && len(g.ring.Members) == 1 && len(g.disk.state.members) == 1
+}
+
+// found starts the first generation, if no earlier owner has in time.
+func (g *group) found() {
+	if g.unfoundedSince == 0 {
+		g.unfoundedSince = g.now
+	}
+	rank := slices.Index(g.owners(g.disk.db), g.cfg.Self)
+	if rank >= 0 && g.now >= g.unfoundedSince+int64(rank)*foundStagger && g.disk.prepareSpare() {
+		g.disk.startGeneration(0)
+		g.fsync = g.fsyncs.request()
+	}
+}
+
+// recover starts a new generation from the stored rows and the whole log, committed or not.
+func (g *group) recover() error {
+	d, replaces := g.disk, g.modes[g.disk.db].Generation
+	switch {
+	case replaces == 0:
+		return errors.New("the database has no Raft group")
+	case g.candidate():
+		return nil
+	case g.health.DiskFull:
+		return errors.New("the disk is full: free some space, or recover on another node")
+	}
+	if g.stop(); !d.exists && !d.prepareSpare() {
+		return errors.New("the store is busy: try again")
+	}
+	d.markLost() // it is about to apply entries that may never be committed
+	for a := (applier{disk: d, catchingUp: math.MaxUint64}); d.state.index < d.last; {
+		if err := a.apply(d.logged(d.state.index + 1).entry); err != nil {
+			g.warn(d.db, "recovery omits the end of the log: %v", err)
+			break
+		}
+	}
+	d.startGeneration(replaces)
+	g.fsync = g.fsyncs.request()
+	g.effects.Unsettled |= ring.OneDatabase(d.db)
+	g.warn(d.db, "recovering from this node's rows; acknowledged writes that it lacks are lost")
+	return nil
+}
+
+// onDismiss deletes a replica that the leader no longer needs. A leader that is behind it may not know that it was
+// added again.
+func (g *group) onDismiss(leaderApplied uint64) {
+	d := g.disk
+	if d.exists && !g.owns(d.db) && !g.candidate() && (g.replica == nil || leaderApplied >= d.state.index) {
+		g.discard()
+		g.notify(Notice{DB: d.db, Text: "this node's replica is no longer needed, and is deleted"})
+	}
+}
+
+// live returns the replica if it has rows, and otherwise nil.
+func (g *group) live() *replica {
+	if g == nil || g.replica == nil || g.replica.storage.joining {
+		return nil
+	}
+	return g.replica
+}
+
+func (g *group) advert() advert {
+	a := advert{generation: g.modes[g.disk.db].Generation, stores: g.disk.exists}
+	if r := g.replica; r != nil {
+		a.replica, a.fit = r.id, r.fit()
+	}
+	if r := g.live(); r != nil && r.leader != 0 {
+		a.leader, a.term = r.links.nodeOf(r.leader), r.term
+	}
+	return a
+}
+
+func (g *group) status() Status {
+	d, r := g.disk, g.replica
+	s := Status{DB: d.db, Role: NoRole}
+	switch {
+	case r == nil && d.exists:
+		s.Role = Retired
+	case r == nil:
+	case r.storage.joining:
+		s.Role = Joining
+	case r.lead != nil:
+		s.Role, s.Serving, s.Settled = Leader, r.serving(), r.lead.eval != nil && r.steward.settled()
+		s.InSync, s.Lag = r.steward.votersInSync(), d.last-min(d.last, r.steward.allHave())
+	case d.state.votes(r.id):
+		s.Role = Follower
+	default:
+		s.Role = Learner
+	}
+	if !d.exists {
+		return s
+	}
+	s.Generation, s.Lost, s.Rows, s.Term, s.Applied = d.generation, d.lost, d.rows(), d.term, d.state.index
+	s.LastTerm, s.LastIndex, s.LogBytes = d.termOf(d.last), d.last, d.log.bytes
+	for _, m := range d.state.members {
+		if d.state.votes(m.id) {
+			s.Voters = append(s.Voters, m.node)
+		} else {
+			s.Learners = append(s.Learners, m.node)
+		}
+	}
+	return s
+}

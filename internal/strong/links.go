@@ -1,0 +1,101 @@
+package strong
+
+import (
+	"slices"
+
+	pb "go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
+
+	"shoal/ring"
+)
+
+// links carries a replica's Raft messages, and knows which other replicas respond.
+type links struct {
+	*env
+	disk       *disk
+	self       uint64
+	generation uint64
+	contacts   []contact     // the replicas that were heard on the current connections; one for each node
+	notices    []*pb.Message // postponed: see postpone
+}
+
+type contact struct {
+	member
+	heardAt int64
+}
+
+func (l *links) heard(id uint64, node ring.NodeID) {
+	c := contact{member{id, node}, l.now}
+	if i := slices.IndexFunc(l.contacts, func(c contact) bool { return c.node == node }); i >= 0 {
+		l.contacts[i] = c
+	} else {
+		l.contacts = append(l.contacts, c)
+	}
+}
+
+func (l *links) down(node ring.NodeID) {
+	l.contacts = slices.DeleteFunc(l.contacts, func(c contact) bool { return c.node == node })
+}
+
+// nodeOf returns the node of a replica, or 0. A replica that is behind may hear of one that it has not applied yet.
+func (l *links) nodeOf(id uint64) ring.NodeID {
+	for _, c := range l.contacts {
+		if c.id == id {
+			return c.node
+		}
+	}
+	if id == l.self {
+		return l.cfg.Self
+	}
+	return l.disk.state.nodeOf(id)
+}
+
+func (l *links) responds(id uint64) bool {
+	return id == l.self ||
+		slices.ContainsFunc(l.contacts, func(c contact) bool { return c.id == id && l.now-c.heardAt < silence })
+}
+
+// majorityResponds is true for an empty list of voters.
+func (l *links) majorityResponds(voters []uint64) bool {
+	n := 0
+	for _, id := range voters {
+		n += int(bit(l.responds(id)))
+	}
+	return len(voters) == 0 || n > len(voters)/2
+}
+
+func marshal(b []byte, m proto.Message) []byte {
+	b, err := proto.MarshalOptions{}.MarshalAppend(b, m)
+	if err != nil {
+		panic(err) // Raft's messages have no field that can be invalid
+	}
+	return b
+}
+
+func (l *links) transmit(m *pb.Message) {
+	if m.GetType() == pb.MsgApp {
+		l.dropNotice(m.GetTo())
+	}
+	size := 0
+	for _, e := range m.Entries {
+		size += len(e.Data) + entryOverhead
+	}
+	l.send(l.nodeOf(m.GetTo()), marshal(newMessage(msgRaft, l.disk.db, l.generation, size+entryOverhead), m))
+}
+
+// postpone keeps an append without entries until the next tick. Under load the next entry replaces it, which halves the
+// messages.
+func (l *links) postpone(m *pb.Message) {
+	l.dropNotice(m.GetTo())
+	l.notices = append(l.notices, m)
+}
+
+func (l *links) dropNotice(to uint64) {
+	l.notices = slices.DeleteFunc(l.notices, func(m *pb.Message) bool { return m.GetTo() == to })
+}
+
+func (l *links) releaseNotices() {
+	for len(l.notices) > 0 {
+		l.transmit(l.notices[0])
+	}
+}

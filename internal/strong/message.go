@@ -1,0 +1,66 @@
+package strong
+
+import (
+	"shoal/ring"
+)
+
+// A message is the Blob of a wire.MsgStrong: its kind, the database, the generation and the body of its kind. All
+// numbers are varints. The values are part of the peer protocol, and a receiver ignores a kind that it does not know.
+type kind uint64
+
+const (
+	msgRaft    kind = iota + 1 // a raftpb.Message
+	msgAdverts                 // for all databases; see appendAdverts
+	msgRequest                 // ID, the leader's term, ms until the deadline, operations
+	msgResults                 // ID, results; the operations that have none were not applied, and may be sent again
+	msgWait                    // ID, ms until the request's new deadline
+	msgChunk                   // of a snapshot; see chunk
+	msgChunked                 // its answer: the transfer's ID, the next chunk that the receiver wants
+	msgDismiss                 // the receiver may delete its replica: the sender's applied index
+)
+
+func newMessage(k kind, db int, generation uint64, bodyBytes int) []byte {
+	const headerBytes = 48 // with a few numbers of the body
+	return appendNumbers(make([]byte, 0, headerBytes+bodyBytes), uint64(k), uint64(db), generation)
+}
+
+// peer is a connected node.
+type peer struct {
+	id      ring.NodeID
+	since   int64
+	adverts [ring.Databases]advert
+}
+
+// advert is what a node tells all others about a database, so that they find its leader and the leader finds replicas.
+type advert struct {
+	generation uint64      // in the node's ring map
+	replica    uint64      // the Raft ID of its live replica; 0: none
+	term       uint64      // of the leader
+	leader     ring.NodeID // the node itself, or one that it hears; 0: none
+	fit        bool        // to lead
+	stores     bool        // it has rows of the database, possibly without a live replica
+}
+
+func appendAdverts(b []byte, adverts *[ring.Databases]advert) []byte {
+	for db := range adverts {
+		if a := &adverts[db]; a.generation != 0 {
+			b = appendNumbers(b, uint64(db))
+			b = appendBytes(b, appendNumbers(nil,
+				a.generation, a.replica, a.term, uint64(a.leader), bit(a.fit), bit(a.stores)))
+		}
+	}
+	return b
+}
+
+func readAdverts(r *reader) (adverts [ring.Databases]advert) {
+	for r.more() {
+		db, x := r.number(), reader{b: r.bytes()}
+		a := advert{x.number(), x.number(), x.number(), ring.NodeID(x.number()), x.flag(), x.flag()}
+		if db >= ring.Databases || x.err != nil {
+			r.fail()
+			break
+		}
+		adverts[db] = a
+	}
+	return adverts
+}

@@ -1,0 +1,108 @@
+package strong
+
+import (
+	"slices"
+
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// request is a sequence of operations on one database, of a local client or a peer. At any time it waits for a leader,
+// has been forwarded, or belongs to this node's leadership. Once it has ended, those places skip it.
+type request struct {
+	db       int
+	ops      []wire.Op
+	results  []wire.Result
+	done     int  // the results before this are final
+	next     int  // ops[done:next] are evaluated or forwarded, and wait for their outcome
+	inDoubt  bool // they may take effect
+	deadline int64
+	retryAt  int64 // it is not forwarded again before then
+
+	token uint64      // of Machine.Exec, or the peer's ID of the request
+	first int         // the index of ops[0] in that call
+	from  ring.NodeID // 0: a local client
+	term  uint64      // the only term in which a peer's request may run
+
+	queued  bool // in the leadership's queue
+	running bool // a LongRun reads its operations, so it cannot end
+	ended   bool
+}
+
+const errNoMajority = "the strong database has no leader that reaches a majority of its replicas"
+
+// settle makes the pending results final.
+func (e *env) settle(r *request) {
+	switch r.done, r.inDoubt = r.next, false; {
+	case r.ended:
+	case r.done == len(r.ops):
+		e.end(r)
+	case !r.queued:
+		e.giveBack(r)
+	}
+}
+
+// giveBack has the operations without a final result sent to the leader again. None of them has taken effect, or will.
+func (e *env) giveBack(r *request) {
+	switch r.next, r.inDoubt, r.queued = r.done, false, false; {
+	case r.ended:
+	case r.from != 0:
+		e.end(r)
+	default:
+		e.waiting[r.db] = append(e.waiting[r.db], r)
+		e.touch(r.db)
+	}
+}
+
+// fail ends a request with a refusal, except for the writes that may take effect.
+func (e *env) fail(r *request, refusal wire.Result) {
+	if r.ended {
+		return
+	}
+	for i := r.done; i < len(r.ops); i++ {
+		if r.results[i] = refusal; r.inDoubt && i < r.next && r.ops[i].Code.Write() {
+			r.results[i] = wire.Result{Status: wire.Uncertain, Err: "the leader of the strong database did not confirm it"}
+		}
+	}
+	r.done = len(r.ops)
+	e.end(r)
+}
+
+func (e *env) abandon(r *request) {
+	e.fail(r, wire.Result{Status: wire.ClusterDown, Err: errNoMajority})
+}
+
+// end delivers the final results.
+func (e *env) end(r *request) {
+	results := r.results[:r.done]
+	r.ended, r.ops, r.results = true, nil, nil
+	if r.from != 0 {
+		size := 0
+		for i := range results {
+			size += len(results[i].Value) + len(results[i].Err) + 8
+		}
+		e.send(r.from, wire.AppendResults(appendNumbers(newMessage(msgResults, r.db, 0, size), r.token), results))
+		return
+	}
+	for i := range results {
+		e.effects.Done = append(e.effects.Done, Done{r.token, r.first + i, results[i]})
+		e.stats.Refused += bit(results[i].Refused())
+		e.stats.Uncertain += bit(results[i].Status == wire.Uncertain)
+	}
+}
+
+// extend moves a request's deadline, also at the node that has forwarded it.
+func (e *env) extend(r *request, deadline int64) {
+	if r.ended || deadline <= r.deadline {
+		return
+	}
+	if r.deadline = deadline; r.from != 0 {
+		e.send(r.from, appendNumbers(newMessage(msgWait, r.db, 0, 0), r.token, uint64(deadline-e.now)))
+	}
+}
+
+func (r *request) writes() bool {
+	return slices.ContainsFunc(r.ops[r.done:], func(op wire.Op) bool { return op.Code.Write() })
+}
+
+func hasEnded(r *request) bool { return r.ended }

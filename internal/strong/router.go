@@ -1,0 +1,195 @@
+package strong
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// route is the way to a database's leader.
+type route struct {
+	leader ring.NodeID // 0: none is known
+	via    ring.NodeID // the leader itself, or a replica that hears it
+	term   uint64
+}
+
+// router takes requests to the leaders, and ends those that are late.
+type router struct {
+	*env
+	routes    [ring.Databases]route
+	requests  []*request  // all in progress, and some that have ended
+	forwarded []forwarded // by ID
+	lastID    uint64
+}
+
+type forwarded struct {
+	id      uint64
+	to      ring.NodeID
+	request *request // nil once it is answered
+}
+
+// retryAfter is the pause, in ms, before a request that a peer has returned is forwarded again.
+const retryAfter = 3
+
+// findRoute returns the route to the leader of the highest term. own is this node's advert. A leader of a term up to
+// silent has stopped answering this node's replica, so it is believed only if another replica still hears it.
+func (r *router) findRoute(db int, own *advert, silent uint64) (best route) {
+	if own.leader == r.cfg.Self {
+		best = route{r.cfg.Self, r.cfg.Self, own.term}
+	}
+	for _, p := range r.peers {
+		a := &p.adverts[db]
+		if a.generation != own.generation || a.leader == 0 || a.leader == r.cfg.Self {
+			continue
+		}
+		direct := a.leader == p.id
+		if direct && a.term > silent && a.term >= best.term || !direct && a.term > best.term {
+			best = route{a.leader, p.id, a.term}
+		}
+	}
+	return best
+}
+
+// add takes a new request.
+func (r *router) add(x *request) {
+	x.results = make([]wire.Result, len(x.ops))
+	if len(r.requests) >= r.cfg.MaxPending {
+		r.requests = slices.DeleteFunc(r.requests, hasEnded)
+	}
+	if len(r.requests) >= r.cfg.MaxPending {
+		r.fail(x, wire.Result{Status: wire.TryAgain, Err: "too many operations in flight"})
+		return
+	}
+	r.requests, r.waiting[x.db] = append(r.requests, x), append(r.waiting[x.db], x)
+	r.touch(x.db)
+}
+
+// dispatch passes the waiting requests of a database to the local leadership, which may be nil, or to a peer. A peer's
+// request is passed on only to the leader itself, and only in the term that its sender meant. Otherwise a delayed write
+// could take effect after later ones of the same client.
+func (r *router) dispatch(db int, local *leadership) {
+	to, waiting := r.routes[db], r.waiting[db]
+	left := waiting[:0]
+	for _, x := range waiting {
+		switch {
+		case x.ended:
+		case x.from != 0 && (x.term != to.term || to.via != to.leader || to.leader == 0):
+			r.end(x)
+		case r.modes[db].Mode == ring.Merging:
+			r.fail(x, wire.Result{Status: wire.TryAgain, Err: "the mode of the database has just changed"})
+		case to.leader == r.cfg.Self:
+			local.enqueue(x)
+		case to.leader == 0 || r.now < x.retryAt || x.deadline-r.now <= r.transit():
+			left = append(left, x)
+		default:
+			r.forward(x, to)
+		}
+	}
+	clear(waiting[len(left):])
+	r.waiting[db] = left
+}
+
+// transit is by how much the receiver's deadline is earlier than the sender's, so that its refusal arrives in time.
+func (r *router) transit() int64 { return r.cfg.Timeout / 10 }
+
+func (r *router) forward(x *request, to route) {
+	r.lastID++
+	r.forwarded = append(r.forwarded, forwarded{r.lastID, to.via, x})
+	x.next, x.inDoubt = len(x.ops), true
+	size := 0
+	for i := x.done; i < len(x.ops); i++ {
+		size += x.ops[i].Size() + 12 + 2*len(x.ops[i].Args)
+	}
+	b := newMessage(msgRequest, x.db, r.modes[x.db].Generation, size)
+	b = appendNumbers(b, r.lastID, to.term, uint64(x.deadline-r.now-r.transit()))
+	r.send(to.via, wire.AppendOps(b, x.ops[x.done:]))
+	r.stats.Forwarded++
+	r.stats.Relayed += bit(x.from != 0)
+}
+
+// maxBudget bounds, in ms, the time that a peer may give a request.
+const maxBudget = 3_600_000
+
+func (r *router) onRequest(from ring.NodeID, db int, generation uint64, body *reader) {
+	x := &request{db: db, from: from, token: body.number(), term: body.number()}
+	x.deadline = r.now + int64(min(body.number(), maxBudget))
+	var err error
+	if x.ops, err = wire.DecodeOps(bytes.Clone(body.b)); err != nil || body.err != nil {
+		return
+	}
+	for i := range x.ops {
+		if of, ok := x.ops[i].Database(); !ok || of != db {
+			return
+		}
+	}
+	if generation != r.modes[db].Generation || len(x.ops) == 0 {
+		r.end(x)
+		return
+	}
+	r.add(x)
+}
+
+// find returns the entry of a request that a peer has yet to answer, or nil.
+func (r *router) find(from ring.NodeID, id uint64) *forwarded {
+	i, ok := slices.BinarySearchFunc(r.forwarded, id, func(f forwarded, id uint64) int { return cmp.Compare(f.id, id) })
+	if !ok || r.forwarded[i].to != from || r.forwarded[i].request == nil || r.forwarded[i].request.ended {
+		return nil
+	}
+	return &r.forwarded[i]
+}
+
+func (r *router) onResults(from ring.NodeID, body *reader) {
+	f := r.find(from, body.number())
+	results, err := wire.DecodeResults(bytes.Clone(body.b))
+	if f == nil || err != nil {
+		return
+	}
+	x := f.request
+	f.request = nil
+	x.next, x.retryAt = x.done+copy(x.results[x.done:], results), r.now+retryAfter
+	r.settle(x)
+}
+
+func (r *router) onWait(from ring.NodeID, body *reader) {
+	if f := r.find(from, body.number()); f != nil {
+		r.extend(f.request, r.now+int64(min(body.number(), maxBudget))+r.transit())
+	}
+}
+
+// down ends what depends on the connection to a peer. A write that was forwarded there may have arrived.
+func (r *router) down(peer ring.NodeID) {
+	for _, x := range r.requests {
+		if x.from == peer && !x.ended {
+			x.ended = true // its ID means nothing on the next connection
+		}
+	}
+	for i := range r.forwarded {
+		switch f := &r.forwarded[i]; {
+		case f.to != peer || f.request == nil || f.request.ended:
+		case f.request.writes():
+			r.abandon(f.request)
+		default:
+			r.giveBack(f.request)
+			f.request = nil
+		}
+	}
+}
+
+// tick ends the requests that have reached their deadline.
+func (r *router) tick() {
+	for _, x := range r.requests {
+		if r.now >= x.deadline && !x.running {
+			r.abandon(x)
+		}
+	}
+	r.requests = slices.DeleteFunc(r.requests, hasEnded)
+	r.forwarded = slices.DeleteFunc(r.forwarded, func(f forwarded) bool { return f.request == nil || f.request.ended })
+	for db := range r.waiting {
+		if len(r.waiting[db]) > 0 {
+			r.touch(db)
+		}
+	}
+}
