@@ -23,7 +23,7 @@ import (
 type Waiters struct {
 	self  ring.NodeID
 	row   func(ref wire.Ref) (causal.Row, error)
-	first func(p ring.Partition) (coordinator ring.NodeID, ok bool)
+	first func(ref wire.Ref) (coordinator ring.NodeID)
 	ring  *ring.Map
 	drift int64
 	now   int64
@@ -75,11 +75,8 @@ const (
 )
 
 // NewWaiters makes a Waiters without a ring map. row returns a key's local row, and first the node that keeps the
-// queues of a partition: see Election.Nearest.
-func NewWaiters(
-	self ring.NodeID, row func(wire.Ref) (causal.Row, error),
-	first func(ring.Partition) (ring.NodeID, bool),
-) *Waiters {
+// key's queue, or 0: see Election.Nearest.
+func NewWaiters(self ring.NodeID, row func(wire.Ref) (causal.Row, error), first func(wire.Ref) ring.NodeID) *Waiters {
 	return &Waiters{self: self, row: row, first: first, queues: map[string]*waitQueue{}}
 }
 
@@ -173,7 +170,7 @@ func (m *Waiters) waiter(id uint64) *waiter {
 
 // subscribe moves a subscription to the key's coordinator. With again it is sent even if it is there already.
 func (m *Waiters) subscribe(w *waiter, p *subscription, again bool) {
-	at, _ := m.first(p.Partition)
+	at := m.first(p.Ref)
 	if at == p.at && !again {
 		return
 	}
@@ -246,6 +243,12 @@ func (m *Waiters) Changed(key []byte) {
 	if l := m.queues[string(key)]; l != nil {
 		m.touch(l)
 	}
+}
+
+// Recheck reports that any row may have changed, and that queues may have to move.
+func (m *Waiters) Recheck() {
+	m.checked = 0
+	m.touchAll()
 }
 
 // Settle gives out turns for the keys that have changed since the last call. Call it after rows are stored.

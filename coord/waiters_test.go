@@ -56,7 +56,7 @@ func newHall(t *testing.T, seed int64) *hall {
 			}
 			return c, nil
 		}
-		w := NewWaiters(id, row, func(ring.Partition) (ring.NodeID, bool) { return h.reaches(id), true })
+		w := NewWaiters(id, row, func(wire.Ref) ring.NodeID { return h.reaches(id) })
 		w.Install(m)
 		h.nodes = append(h.nodes, w)
 	}

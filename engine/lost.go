@@ -31,7 +31,7 @@ func (s *opening) setAside(r *wal.Recovery) error {
 		"and keeps the corrupt segments for inspection",
 		"last", r.Next-1, "needed", r.Needs, "segments", r.Aside)
 	s.sorted.Corruption.Count()
-	s.run.tailLost = true
+	s.run.tailLost, s.run.stateLost = true, true
 	if err := writeRun(s.fs, s.opt.Dir, s.run); err != nil {
 		return err
 	}

@@ -50,7 +50,8 @@ func (s *opening) beginRun() error {
 	}
 	s.afterStop = found && last.clean
 	s.run = last.next(s.opt.MachineBoot, s.opt.Durability != Always)
-	s.run.tailLost = s.run.tailLost || s.opt.Restored
+	s.run.tailLost = s.run.tailLost || s.opt.Restored || s.opt.Behind
+	s.run.stateLost = s.run.stateLost || s.opt.Restored
 	s.run.incarnation = s.newActor(func(a causal.Actor) bool { return a == last.incarnation })
 	return writeRun(s.fs, s.opt.Dir, s.run)
 }

@@ -25,6 +25,7 @@ type run struct {
 	clean       bool   // stopped by Close
 	deferred    bool   // some of its writes may not have been fsynced
 	tailLost    bool   // recent writes may be lost, and TailRestored has not been called
+	stateLost   bool   // even fsynced writes may be lost, and ForgetStateLost has not been called
 	boot        string // Options.MachineBoot
 }
 
@@ -38,6 +39,7 @@ const (
 	runClean = 1 << iota
 	runDeferred
 	runTailLost
+	runStateLost
 )
 
 var runSums = crc32.MakeTable(crc32.Castagnoli)
@@ -48,8 +50,8 @@ func (r run) next(boot string, deferred bool) run {
 	lost := r.tailLost || !r.clean && r.deferred && !sameBoot
 	return run{
 		format:   r.format,
-		tailLost: lost,
-		boot:     boot,
+		tailLost: lost, stateLost: r.stateLost,
+		boot: boot,
 		// Until what the last run left unsynced is in a synced table, this run inherits the risk.
 		deferred: deferred || !r.clean && r.deferred,
 	}
@@ -57,7 +59,7 @@ func (r run) next(boot string, deferred bool) run {
 
 func (r run) append(b []byte) []byte {
 	var flags byte
-	for i, set := range []bool{r.clean, r.deferred, r.tailLost} {
+	for i, set := range []bool{r.clean, r.deferred, r.tailLost, r.stateLost} {
 		if set {
 			flags |= 1 << i
 		}
@@ -82,6 +84,7 @@ func decodeRun(b []byte) (run, error) {
 		clean:       b[1]&runClean != 0,
 		deferred:    b[1]&runDeferred != 0,
 		tailLost:    b[1]&runTailLost != 0,
+		stateLost:   b[1]&runStateLost != 0,
 		incarnation: causal.Actor(binary.BigEndian.Uint64(b[2:])),
 		boot:        string(b[10 : len(b)-4]),
 	}, nil
@@ -136,5 +139,23 @@ func RaiseFormat(s *Store, level ring.Level) error {
 	}
 	s.run = raised
 	s.run.allowForms(s.rows.Pages, s.rowFiles)
+	return nil
+}
+
+// StateLost reports whether the store may lack writes that it had fsynced, because the directory was restored from a
+// copy or the log was corrupt. Unlike TailMayBeLost, it is not set by a power failure. It stays true across restarts.
+func StateLost(s *Store) bool { return s.run.stateLost }
+
+// ForgetStateLost durably clears StateLost, after it has fsynced what the caller wrote in response.
+func ForgetStateLost(s *Store) error {
+	if err := s.EndDurably(); err != nil {
+		return err
+	}
+	next := s.run
+	next.stateLost = false
+	if err := writeRun(s.fs, s.opt.Dir, next); err != nil {
+		return err
+	}
+	s.run = next
 	return nil
 }

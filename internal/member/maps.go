@@ -123,6 +123,9 @@ func (m *Member) install(now int64, r *ring.Map) error {
 	m.Retirer.Install(r)
 	m.Leaver.Install(now, r)
 	m.Mover.Install(now, r)
+	if m.Strong != nil {
+		m.Strong.Install(now, r)
+	}
 	m.Roster.install(now, was, r)
 	m.checkClock(now)
 	m.cfg.Installed(was, r)

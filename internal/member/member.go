@@ -8,6 +8,7 @@ import (
 	"shoal/coord"
 	"shoal/handoff"
 	"shoal/internal/causal"
+	"shoal/internal/strong"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -50,6 +51,9 @@ type Config struct {
 	Clock    ClockConfig
 	Moves    MovesConfig
 
+	Strong      strong.Config
+	StrongStore strong.Store // nil: the member has no strong databases
+
 	SpaceAfter int64 // ms of free space before a full disk is used again
 	AwayAfter  int64 // ms without a connection before a member is assigned no new partitions
 	// Settle is how many milliseconds a member waits for the others after startup, before it proposes moves.
@@ -76,6 +80,7 @@ type Member struct {
 	Retirer    *antientropy.Retirer
 	Leaver     *handoff.Leaver
 	Mover      *handoff.Mover
+	Strong     *strong.Machine // nil without Config.StrongStore
 
 	Frames Frames
 	Clock  Clock
@@ -135,6 +140,9 @@ func New(cfg Config, store Store) *Member {
 	m.Retirer = antientropy.NewRetirer(cfg.Retire, store, m.Syncer.PeerClocks(), m.Collector.Blocking, m.Keeper.Held)
 	m.Leaver = handoff.NewLeaver(cfg.Leave, store, m.Syncer.PeerClocks(), m.Comparer.Compared)
 	m.Mover = handoff.NewMover(cfg.Self, cfg.Settle, store, m.Syncer, m.Leaver)
+	if cfg.StrongStore != nil {
+		m.Strong = newStrong(&cfg, m)
+	}
 	m.ListParts()
 	m.NewCoordinator(cfg.Coord, m.Syncer.InSync)
 	return m
@@ -153,6 +161,9 @@ func (m *Member) fetchCorruptRows(p ring.Partition, keys []wire.KeyDigest) {
 // ListParts sets the list of state machines, in calling order, from the Member's current fields.
 func (m *Member) ListParts() {
 	m.parts = []wire.Part{m.Syncer, m.Comparer, m.Keeper, m.FullSyncer, m.Collector, m.Retirer, m.Leaver}
+	if m.Strong != nil {
+		m.parts = append(m.parts, m.Strong)
+	}
 	m.driverParts = len(m.parts)
 }
 

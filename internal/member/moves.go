@@ -96,7 +96,8 @@ func (x *Moves) announce(now int64) (outs []wire.Out) {
 	return outs
 }
 
-// NextMove returns the map to propose now, or nil. busy reports whether the member still holds hints for others.
+// NextMove returns the map to propose now, or nil. busy reports whether the member still holds hints for others. A
+// leaving member stays while it does, and while it has a replica of a strong database.
 func (m *Member) NextMove(now int64, busy func() bool) (*ring.Map, handoff.Step) {
 	if m.maps.ring == nil || m.Proposing() || m.Full() {
 		return nil, ""
@@ -105,7 +106,7 @@ func (m *Member) NextMove(now int64, busy func() bool) (*ring.Map, handoff.Step)
 		syncingUnderLoad: !m.rate.idle(now) && m.FullSyncer.Progress().Asking > 0,
 		peerRestarting:   m.Roster.anyRestarting(now, m.maps.ring),
 		operations:       m.Coord.Pending() > 0,
-	}, busy)
+	}, func() bool { return busy() || m.Strong != nil && m.Strong.HoldsReplicas() })
 }
 
 // MayExit reports whether a majority of the remaining members has the map that removed this member. Until then it

@@ -71,6 +71,22 @@ func (x *batches) add(v *batch) uint64 {
 	return x.list[i].token
 }
 
+// addPart adds a batch of some operations of another, and returns them with its token.
+func (x *batches) addPart(whole uint64, ops []wire.Op, belongs func(*wire.Op) bool) (part []wire.Op, token uint64) {
+	var indexes []int
+	for i := range ops {
+		if belongs(&ops[i]) {
+			part, indexes = append(part, ops[i]), append(indexes, i)
+		}
+	}
+	results := make([]wire.Result, len(part))
+	return part, x.add(&batch{out: results, left: len(part), then: func() {
+		for i, at := range indexes {
+			x.put(whole, at, &results[i])
+		}
+	}})
+}
+
 // done records the results of a tick.
 func (x *batches) done(list []coord.Done) {
 	for i := range list {

@@ -2,10 +2,13 @@ package node
 
 import (
 	"shoal/coord"
+	"shoal/internal/causal"
 	"shoal/internal/durable"
+	"shoal/internal/member"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/resp"
+	"shoal/ring"
 )
 
 // blockedClient is a client in a blocking command such as BLPOP: see coord.Waiters. Its operation runs in the tick in
@@ -23,12 +26,29 @@ type blockedClient struct {
 // blockedClients holds a node's blocked clients. The executor's lock guards it and them.
 type blockedClients struct {
 	waiters *coord.Waiters
-	coord   *coord.Machine
+	member  *member.Member
 	batches *batches
 	clock   *clock
 	byID    map[uint64]*blockedClient
 	served  []*blockedClient // whose last turn has yet to be sent
 	fsyncs  *durable.Part    // for the clients in WAITAOF
+}
+
+// newWaiters keeps the queues of a merging database at the coordinators, and those of a strong one at its leader.
+func newWaiters(self ring.NodeID, m *member.Member, s *store) *coord.Waiters {
+	row := func(ref wire.Ref) (causal.Row, error) {
+		if ref, ok := localRef(m, ref.Key); ok {
+			return s.Look(ref)
+		}
+		return causal.Row{}, nil
+	}
+	return coord.NewWaiters(self, row, func(ref wire.Ref) ring.NodeID {
+		if db, _ := ring.DatabaseOf(ref.Key); ring.StrongOf(m.Map()).Has(db) {
+			return m.Strong.Nearest(db)
+		}
+		nearest, _ := m.Coord.Election.Nearest(ref.Partition)
+		return nearest
+	})
 }
 
 func (b *blockedClients) remove(now int64, c *blockedClient) {
@@ -51,7 +71,7 @@ func (b *blockedClients) runTurns(now int64) bool {
 		v := batchPool.Get().(*batch)
 		v.out, v.left, v.blocked = c.out[:], 1, c
 		c.running = true
-		b.coord.Exec(now, b.batches.add(v), c.ops[t.Key:t.Key+1])
+		startOps(b.member, b.batches, now, b.batches.add(v), c.ops[t.Key:t.Key+1], false)
 	}
 	return len(turns) > 0
 }

@@ -118,7 +118,7 @@ func (w *conflictWatch) announce(topics *pubsub.Relay, publish func(pubsub.Messa
 func (w *conflictWatch) fillStatus(st *stats.Status, s *engine.Store) {
 	st.ConflictsDetected = w.detected
 	for _, p := range s.Partitions() {
-		if w.leads(p) {
+		if int(p) < w.member.Map().Q && w.leads(p) {
 			for _, db := range ring.DatabasesIn(w.member.Map(), p).List() {
 				st.ConflictKeys[db] += engine.CountConflicts(s, p, db)
 			}

@@ -92,12 +92,11 @@ func (d *diskWaits) execute(now int64, token uint64, ops []wire.Op) {
 }
 
 func (d *diskWaits) coordinate(now int64, token uint64, ops []wire.Op) {
-	switch {
-	case d.service.refusal != "":
+	if d.service.refusal != "" {
 		d.fail(token, len(ops), wire.Result{Status: wire.Failed, Err: "CLUSTERDOWN " + d.service.refusal})
-	case !d.batches.combiner.Add(token, ops):
-		d.member.Coord.Exec(now, token, ops)
+		return
 	}
+	startOps(d.member, d.batches, now, token, ops, true)
 }
 
 func (d *diskWaits) fail(token uint64, ops int, r wire.Result) {
@@ -127,9 +126,12 @@ func (d *diskWaits) prefetchOps(now int64, w *engine.Wait, ops []wire.Op) {
 }
 
 func (d *diskWaits) prefetchOp(w *engine.Wait, op *wire.Op) {
-	if m := d.member.Map(); m != nil && op.Code.Keyed() {
+	if op.Code.Keyed() {
 		types.NamedKeys(op.Code, op.Key, op.Args, func(key []byte, code types.Code, args [][]byte) {
-			ref := wire.RefOf(m, key)
+			ref, ok := localRef(d.member, key)
+			if !ok {
+				return
+			}
 			if d.loader.Prefetch(w, ref); code != 0 {
 				d.rehearseCommand(w, ref, code, args)
 			}

@@ -60,7 +60,7 @@ func (x *evictor) evict(now int64) {
 	token := x.batches.add(&batch{out: results, left: len(ops), then: func() {
 		x.evicted += uint64(x.victims.Finished(x.clock.now(), results, promised))
 	}})
-	x.member.Coord.Exec(now, token, ops)
+	startOps(x.member, x.batches, now, token, ops, false)
 	promised = max(0, bytes-(before-x.store.Data()))
 	x.victims.Started(len(ops), promised)
 }
@@ -94,6 +94,9 @@ func (x *evictor) divide(now int64) {
 	}
 	var replicas []evict.Replica
 	for _, p := range x.store.Partitions() {
+		if int(p) >= x.member.Map().Q {
+			continue
+		}
 		by, _ := x.member.Coord.Election.Nearest(p)
 		if !x.peers[by].Evicts || !slices.Contains(nodes, by) {
 			by = x.self.ID

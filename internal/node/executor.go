@@ -1,12 +1,12 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
 	"time"
 
-	"shoal/coord"
 	"shoal/engine"
 	"shoal/internal/causal"
 	"shoal/internal/member"
@@ -84,6 +84,7 @@ func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.S
 	evaluator.Server = server.ForHurriedScripts(topics)
 	cfg.Coord.Scripts, cfg.Coord.Keys = evaluator, x.store
 	cfg.Coord.LongRuns, x.long.evaluator = maxLongRuns(), evaluator
+	cfg.StrongStore = strongStore{x.store}
 	cfg.Coord.Prewrite = x.store.Prewrite
 	cfg.Coord.Panicked = panicLogger(x.log, server.Stats())
 	// Send drops a frame if its connection is gone, which onDown reports, or leaves a large row to a later sync.
@@ -115,8 +116,8 @@ func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.S
 		topics: topics, barriers: map[uint64]chan struct{}{}, conflicts: newConflictWatch(x.env, m, x.store),
 	}
 	x.blocked = blockedClients{
-		waiters: coord.NewWaiters(x.self.ID, x.store.Look, m.Coord.Election.Nearest),
-		coord:   m.Coord, batches: &x.batches, clock: x.clock, byID: map[uint64]*blockedClient{},
+		waiters: newWaiters(x.self.ID, m, x.store),
+		member:  m, batches: &x.batches, clock: x.clock, byID: map[uint64]*blockedClient{},
 	}
 	x.repairs = newRepairLog(x.env, m, x.store)
 	x.jobs = jobRunner{env: x.env, member: m, tick: x.tick, running: &x.long.running}
@@ -128,7 +129,8 @@ func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.S
 		m.AddPart(part)
 	}
 	x.store.written, x.store.ringMap = x.blocked.waiters.Changed, m.Map
-	x.store.changes.tracked, x.store.changes.writer = server.Tracks, func() int64 { return m.Coord.Eval.Writer() }
+	x.store.changes.tracked = server.Tracks
+	x.store.changes.writer = func() int64 { return cmp.Or(m.Coord.Eval.Writer(), m.Strong.Writer()) }
 	x.evictor.configure(x.clock.now())
 	x.readUptime(x.clock.now())
 	m.Drift(x.clock.now(), x.clock.wall()-x.clock.now())
@@ -307,7 +309,9 @@ const handoverTimeouts = 3
 func (x *executor) awaitHandover(ctx context.Context) {
 	for until := time.Now().Add(handoverTimeouts * x.opts.Timeout); ctx.Err() == nil && time.Now().Before(until); {
 		done := false
-		x.locked(func() { done = x.member.Coord.Long.Stop() == 0 && x.member.Coord.Election.HandedOver() })
+		x.locked(func() {
+			done = x.member.Coord.Long.Stop() == 0 && x.member.Coord.Election.HandedOver() && x.member.Strong.HandedOver()
+		})
 		if done {
 			return
 		}

@@ -25,9 +25,13 @@ func newDurability(e env, m *member.Member, s *store, settings *resp.Settings) *
 
 // startFsync starts an fsync outside the lock, if some WAITAOF needs one. The lock is held.
 func startFsync(x *executor) {
-	if x.tasks.stopping() || !x.blocked.fsyncs.Responder.Begin() {
-		return
+	if !x.tasks.stopping() && x.blocked.fsyncs.Responder.Begin() {
+		fsyncThen(x, x.blocked.fsyncs.Responder.Finish)
 	}
+}
+
+// fsyncThen fsyncs the store outside the lock, and then calls done in a tick.
+func fsyncThen(x *executor, done func(now int64)) {
 	x.tasks.spawn(func() {
 		if err := x.store.Sync(); err != nil {
 			if !x.tasks.stopping() {
@@ -37,7 +41,7 @@ func startFsync(x *executor) {
 		}
 		x.tick(func(now int64) {
 			if !x.service.closed {
-				x.blocked.fsyncs.Responder.Finish(now)
+				done(now)
 			}
 		})
 	})

@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"shoal/coord"
 	"shoal/engine"
 	"shoal/internal/script"
 	"shoal/internal/types"
@@ -42,32 +41,51 @@ func (h longRunHost) Pause() error {
 	return h.check()
 }
 
-// startLongRuns starts the runs that the coordinator has emitted in this tick. The lock is held.
+// longRun is a long-running script of a coordinator or of a leader.
+type longRun struct {
+	execute func(types.Scripts, longRunHost)
+	void    func() bool                   // called under the lock
+	ran     func(now int64, stopped bool) // called in a tick
+}
+
+// startLongRuns starts the runs that were emitted in this tick. The lock is held.
 func (x *executor) startLongRuns() {
-	for _, run := range x.member.Coord.Effects().LongRuns {
+	start := func(run longRun) {
 		if !x.tasks.stopping() {
 			evaluator := x.long.evaluator.Fork()
 			x.long.running.Go(func() { x.runLong(run, evaluator) })
 		}
 	}
+	for _, run := range x.member.Coord.Effects().LongRuns {
+		loads := newLoadWaiter(x)
+		run.Prefetch = func(ref wire.Ref) {
+			loads.await(func(l *engine.Loader, w *engine.Wait) { l.Prefetch(w, ref) })
+		}
+		start(longRun{
+			execute: func(scripts types.Scripts, host longRunHost) { run.Execute(scripts, host) }, void: run.Void,
+			ran: func(now int64, stopped bool) { x.member.Coord.Long.Ran(now, run, stopped) },
+		})
+	}
+	for _, run := range x.member.Strong.Effects().LongRuns {
+		start(longRun{
+			execute: func(scripts types.Scripts, host longRunHost) { run.Execute(scripts, host) }, void: run.Void,
+			ran: func(now int64, stopped bool) { x.member.Strong.Ran(now, run, stopped) },
+		})
+	}
 }
 
-// runLong executes a run and reports it to the coordinator.
-func (x *executor) runLong(run *coord.LongRun, evaluator *script.Evaluator) {
+// runLong executes a run and reports its end.
+func (x *executor) runLong(run longRun, evaluator *script.Evaluator) {
 	checked := time.Now()
 	evaluator.Full = func(slot ring.Slot) (full bool) {
 		x.locked(func() { full = x.evictor.refusesScriptWrite(slot) })
 		return full
 	}
-	loads := newLoadWaiter(x)
-	run.Prefetch = func(ref wire.Ref) {
-		loads.await(func(l *engine.Loader, w *engine.Wait) { l.Prefetch(w, ref) })
-	}
 	void := func(now time.Time) (err error) {
 		if now.Sub(checked) >= voidCheckEvery {
 			checked = now
 			x.locked(func() {
-				if run.Void() || x.tasks.stopping() {
+				if run.void() || x.tasks.stopping() {
 					err = errVoidRun
 				}
 			})
@@ -75,11 +93,11 @@ func (x *executor) runLong(run *coord.LongRun, evaluator *script.Evaluator) {
 		return err
 	}
 	stopped := x.server.RunLongScript(evaluator, void, func(scripts types.Scripts, check func() error) {
-		run.Execute(scripts, longRunHost{locked: x.locked, check: check})
+		run.execute(scripts, longRunHost{locked: x.locked, check: check})
 	})
 	x.tick(func(now int64) {
 		if !x.tasks.stopping() {
-			x.member.Coord.Long.Ran(now, run, stopped)
+			run.ran(now, stopped)
 		}
 	})
 }

@@ -13,6 +13,7 @@ import (
 	"shoal/internal/causal"
 	"shoal/internal/loglimit"
 	"shoal/internal/member"
+	"shoal/internal/strong"
 	"shoal/internal/transport/tcp"
 	"shoal/internal/types"
 	"shoal/internal/wire"
@@ -91,6 +92,7 @@ func memberConfig(e env, incarnation causal.Actor, nameOf func(ring.NodeID) stri
 			Incarnation: incarnation, Every: retireEvery, After: retireAfter, Timeout: retireTimeout,
 			Rows: retireRows, Partitions: retirePartitions, Actors: retireActors,
 		},
+		Strong:     strong.Config{Timeout: strongTimeouts * timeout, Notify: strongLogger(e.log, nameOf)},
 		Frames:     member.FramesConfig{Bytes: frameBytes, Headroom: tcp.HeaderSize, Postpone: o.Postpone > 0},
 		Leave:      handoff.LeaveConfig{Every: leaveEvery, Grace: timeout, TickRows: leaveRows},
 		Clock:      member.ClockConfig{Changed: clockLogger(e.log)},

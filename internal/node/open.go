@@ -34,7 +34,7 @@ func openStore(e env) (*store, error) {
 	}
 	forced, _ := engine.Peek(o, metaForced) // Open reports a read error again
 	// The replicas cannot be trusted under a forced map: quorums of the old map may not have included this node.
-	o.Restored = o.Restored || len(forced) > 0
+	o.Behind = len(forced) > 0
 	s, err := engine.Open(o)
 	if err == nil && len(forced) > 0 {
 		err = applyForced(s, forced)

@@ -38,6 +38,7 @@ func (r *relay) applyEventSetting() {
 	if e := r.topics.Setting().Events; e != r.events {
 		r.events = e
 		r.member.Coord.Eval.Notify(e, r.member.Collector.ExpiryReported)
+		r.member.Strong.Notify(e)
 	}
 	r.member.Collector.ReportExpired(r.clock.now(), r.events&(types.ExpiredEvents|types.HashEvents) != 0 ||
 		r.server.Tracks())
@@ -45,7 +46,7 @@ func (r *relay) applyEventSetting() {
 
 // publishEvents publishes the keyspace events and conflicts of this tick, and the messages of its scripts.
 func (r *relay) publishEvents() {
-	events := r.member.Coord.Effects().Events
+	events := append(r.member.Coord.Effects().Events, r.member.Strong.Effects().Events...)
 	for _, ref := range r.member.Collector.ExpiredKeys() {
 		// Every owner sees the key expire, but only one publishes the event.
 		if r.events&types.ExpiredEvents != 0 && r.member.Coord.Election.Leads(ref.Partition) {

@@ -98,11 +98,11 @@ func (l *repairLog) reportSiblings(now int64) {
 }
 
 // repairCorrupt starts anti-entropy at once for partitions in which corruption was found. That restores the corrupt
-// rows, and those that a corrupt block hides, from the other owners.
+// rows, and those that a corrupt block hides, from the other owners. A strong database replaces its own replica.
 func (l *repairLog) repairCorrupt() {
 	now := l.clock.now()
 	for _, p := range l.store.TakeCorrupt() {
-		if last, ok := l.repaired[p]; ok && now-last < corruptPause {
+		if last, ok := l.repaired[p]; ok && now-last < corruptPause || int(p) >= l.member.Map().Q {
 			continue
 		}
 		l.repaired[p] = now

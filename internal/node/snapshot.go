@@ -82,6 +82,9 @@ func (x *executor) fillRingStatus(st *stats.Status, current *ring.Map) {
 func (x *executor) fillKeyCounts(st *stats.Status, current *ring.Map) {
 	now, first, totalTTL := x.clock.wall(), &st.Databases[0], int64(0)
 	for _, p := range x.store.Partitions() {
+		if int(p) >= current.Q {
+			continue
+		}
 		st.OwnKeys += x.store.Count(p, now)
 		st.GCWaiting += x.store.Waiting(p)
 		expired := x.store.Expired(p, now)

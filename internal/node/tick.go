@@ -128,6 +128,7 @@ func (x *executor) commit() {
 	}
 	now := x.clock.now()
 	x.evictor.evict(now)
+	x.member.Strong.Flush(now)
 	if err := x.store.EndTick(); err != nil {
 		if !errors.Is(err, engine.ErrFull) {
 			x.store.fatal(err)
@@ -141,6 +142,7 @@ func (x *executor) commit() {
 		x.sendHeader()
 	}
 	x.batches.done(x.member.Coord.Effects().Done)
+	finishStrong(x)
 	x.blocked.settle()
 	x.startLongRuns()
 	x.member.Transmit(x.header())

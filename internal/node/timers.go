@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"shoal/engine"
+	"shoal/internal/strong"
 	"shoal/ring"
 )
 
@@ -49,7 +50,8 @@ func (x *executor) runTimers() {
 // endIdle fires the timers at once if they are idle and work has come up. The lock is held.
 func (x *executor) endIdle() {
 	t, m := &x.timers, x.member
-	if t.idle && (t.stirred || m.Coord.Pending() > 0 || x.scans.lister.Busy(x.clock.now()) || m.Busy(x.clock.now())) {
+	if t.idle && (t.stirred || m.Coord.Pending() > 0 || x.scans.lister.Busy(x.clock.now()) || m.Busy(x.clock.now()) ||
+		m.Strong.Busy()) {
 		t.idle, t.due = false, time.Now()
 		wake(t.hurry)
 	}
@@ -67,15 +69,18 @@ func (x *executor) fireTimers(now int64) (next time.Duration) {
 	switch more := x.maintain(); {
 	case m.Coord.Pending() > 0 || x.scans.lister.Busy(now):
 		next, t.lastBusy = hurriedEvery, now
-	case more || t.stirred || m.Busy(now) || x.disk.active():
+	case more || t.stirred || m.Busy(now) || x.disk.active() || m.Strong.Busy():
 		t.lastBusy, t.stirred = now, false
 	case now-t.lastBusy <= idleAfter.Milliseconds():
 	case x.settled(): // last, because it visits every partition
-		next = idleEvery
+		if next = idleEvery; m.Strong.Active() {
+			next = strong.IdleTickEvery * time.Millisecond
+		}
 	default:
 		t.lastBusy = now
 	}
 	m.Collector.KeepExpired(x.server.Settings().KeepExpired.Load())
+	m.Strong.KeepExpired(x.server.Settings().KeepExpired.Load())
 	m.Tick(now)
 	x.ticks.reclaimer.start(now, m.Collector.Reclaims(), &x.batches, x.disk.execute)
 	x.disk.expire(now)
@@ -85,7 +90,7 @@ func (x *executor) fireTimers(now int64) (next time.Duration) {
 	x.meter.syncedRows.Store(int64(m.FullSyncer.Stats.Rows))
 	x.proposeMove(now)
 	x.meter.record()
-	t.idle, t.due = next == idleEvery, time.Now().Add(next)
+	t.idle, t.due = next > tickEvery, time.Now().Add(next)
 	return next
 }
 
@@ -116,8 +121,8 @@ func (x *executor) maintain() (more bool) {
 	return more
 }
 
-// proposeMove proposes a higher feature level or the next step of moving partitions, if the member has one, and stops
-// a node that has left.
+// proposeMove proposes a higher feature level, new Raft groups or the next step of moving partitions, if the member has
+// one of them, and stops a node that has left.
 func (x *executor) proposeMove(now int64) {
 	knownBy := x.service.leftKnownBy
 	x.server.Follow(x.member.Map(), x.member.Moves.Draining())
@@ -125,6 +130,9 @@ func (x *executor) proposeMove(now int64) {
 		x.tasks.fail(ErrLeft)
 	}
 	if next := x.member.NextLevel(now); next != nil && x.member.Propose(now, next) == nil {
+		return
+	}
+	if next := x.member.NextGenerations(now); next != nil && x.member.Propose(now, next) == nil {
 		return
 	}
 	next, step := x.member.NextMove(now, func() bool { // a leaving node stays while it holds writes for others

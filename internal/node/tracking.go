@@ -24,9 +24,13 @@ type changes struct {
 // Put stores a row and records the change, because clients may cache the key or be blocked on it.
 func (s *store) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	s.Store.Put(ref, row, dots)
-	s.written(ref.Key)
+	s.changed(ref.Key)
+}
+
+func (s *store) changed(key []byte) {
+	s.written(key)
 	if s.changes.tracked() {
-		s.changes.list = append(s.changes.list, resp.Change{Key: slices.Clone(ref.Key), By: s.changes.writer()})
+		s.changes.list = append(s.changes.list, resp.Change{Key: slices.Clone(key), By: s.changes.writer()})
 	}
 }
 
@@ -43,7 +47,7 @@ func (r *relay) sendInvalidations() {
 		for _, ref := range r.member.Collector.ExpiredKeys() {
 			c.list = append(c.list, resp.Change{Key: ref.Key})
 		}
-		if c.all {
+		if c.all || r.member.Strong.Effects().Unsettled != 0 {
 			r.server.ChangedAll()
 		} else if len(c.list) > 0 {
 			r.server.Changed(c.list)
@@ -94,7 +98,11 @@ func (r *relay) uncacheable(keys [][]byte) (out [][]byte) {
 		r.checkCoverage()
 	}
 	for _, key := range keys {
-		if p := m.PartitionOfSlot(ring.SlotOf(key)); !r.seesAllWrites(p) {
+		if db, _ := ring.DatabaseOf(key); ring.StrongOf(m).Has(db) {
+			if !r.member.Strong.Follows(db) {
+				out = append(out, key)
+			}
+		} else if p := m.PartitionOfSlot(ring.SlotOf(key)); !r.seesAllWrites(p) {
 			out = append(out, key)
 		} else if len(r.covered) > 0 {
 			r.covered[p] = true

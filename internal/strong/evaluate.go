@@ -3,6 +3,7 @@ package strong
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"shoal/internal/causal"
 	"shoal/internal/types"
@@ -63,16 +64,19 @@ const (
 		"database's leader"
 )
 
+var siblingCommands = []types.Code{types.Named("vget"), types.Named("vset"), types.Named("vdel")}
+
 func failure(text string) wire.Result { return wire.Result{Status: wire.Failed, Err: text} }
 
 // refusal returns the result of an operation that must not run, or one with the status OK.
 func (e *evaluator) refusal(op *wire.Op) wire.Result {
-	switch cmd, switching := op.Code.Command(), e.modes[e.disk.db].Mode.Switching(); {
-	case switching && op.Side != wire.StrongSide:
+	mode := e.modes[e.disk.db]
+	switch switching := mode.Mode.Switching(); {
+	case switching && op.Side != wire.StrongSide || op.Superseded(mode):
 		return wire.Result{Status: wire.Loading, Err: errSwitching}
 	case !switching && op.Side != wire.AnySide:
 		return wire.Result{Status: wire.TryAgain, Err: "the database is not switching between modes"}
-	case cmd != nil && cmd.Flags&types.Dots != 0:
+	case slices.Contains(siblingCommands, op.Code):
 		return failure(errDots)
 	case op.Code.Write() && e.health.DiskFull:
 		return wire.Result{Status: wire.NoReplicas, Err: "the disk of the strong database's leader is full"}
@@ -117,8 +121,11 @@ func (e *evaluator) conclude(l *loader, res wire.Result, fault error) wire.Resul
 	return res
 }
 
+// noDots is the clock that commands see. Only causal contexts are compared with it.
+var noDots causal.Clock
+
 func (e *evaluator) snapshot(op *wire.Op) types.Snapshot {
-	s := types.Snapshot{Now: e.wall(), HLC: e.hlc, Last: e.last}
+	s := types.Snapshot{Now: e.wall(), HLC: e.hlc, Last: e.last, Clock: &noDots}
 	if op.Importer && e.importing() {
 		return s.ForImporter()
 	}

@@ -73,7 +73,7 @@ func (e *evaluator) expireSome(key []byte, now int64) (again bool) {
 
 // sweep removes some expired values and old tombstones that no client touches, and reports whether more are due.
 func (e *evaluator) sweep() (more bool) {
-	if e.keepExpired || e.health.ClockSkewed || e.health.DiskFull {
+	if e.keepExpired || e.health.ClockSkewed || e.health.DiskFull || e.modes[e.disk.db].Mode.Switching() {
 		return false
 	}
 	if e.uses != nil {

@@ -55,6 +55,7 @@ func (m *Machine) Install(now int64, r *ring.Map) {
 	e, first := m.env, m.env.ring == nil
 	e.now, e.ring, e.modes = now, r, ring.ModesOf(r)
 	e.rules.Level, e.rules.Imports = ring.LevelOf(r), ring.ImportsOf(r)
+	e.rules.Signer = types.ContextSigner{OriginID: r.OriginID[:], Secret: r.ContextKey[:]}
 	if first {
 		m.stateLost = e.store.StateLost()
 	}

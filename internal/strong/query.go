@@ -40,12 +40,9 @@ func (m *Machine) Writer() int64 { return m.env.writer }
 // Active reports whether any database is strong, or has rows that are yet to be deleted.
 func (m *Machine) Active() bool { return m.active != 0 }
 
-// Pending is the number of requests that were in progress at the last Tick, or have arrived since.
-func (m *Machine) Pending() int { return len(m.router.requests) }
-
 // Busy reports whether Tick should be called often.
 func (m *Machine) Busy() bool {
-	return m.active != 0 && slices.ContainsFunc(m.groups[:], func(g *group) bool {
+	return len(m.router.requests) > 0 || m.active != 0 && slices.ContainsFunc(m.groups[:], func(g *group) bool {
 		if g == nil {
 			return false
 		}

@@ -29,7 +29,10 @@ type request struct {
 	ended   bool
 }
 
-const errNoMajority = "the strong database has no leader that reaches a majority of its replicas"
+const (
+	errNoMajority  = "the strong database has no leader that reaches a majority of its replicas"
+	errUnconfirmed = "UNCERTAIN the leader of the strong database did not confirm the write; it may or may not be applied"
+)
 
 // settle makes the pending results final.
 func (e *env) settle(r *request) {
@@ -61,7 +64,7 @@ func (e *env) fail(r *request, refusal wire.Result) {
 	}
 	for i := r.done; i < len(r.ops); i++ {
 		if r.results[i] = refusal; r.inDoubt && i < r.next && r.ops[i].Code.Write() {
-			r.results[i] = wire.Result{Status: wire.Uncertain, Err: "the leader of the strong database did not confirm it"}
+			r.results[i] = wire.Result{Status: wire.Uncertain, Err: errUnconfirmed}
 		}
 	}
 	r.done = len(r.ops)

@@ -115,6 +115,7 @@ func oneOfEach() []Message {
 		{Kind: MsgQuota, Blob: Quota{Bytes: 1 << 30, Window: 1 << 20, Partitions: []ring.Partition{0, 9}}.Encode()},
 		{Kind: MsgFsync, ID: 4, Blob: someFsyncRequest.Encode()},
 		{Kind: MsgFsynced, ID: 4, Blob: someFsyncReport().Encode()},
+		{Kind: MsgStrong, Blob: []byte{1, 2, 3}},
 		{Kind: MsgOp, ID: 1, Op: &Op{Code: types.Named("get"), Key: []byte("k"), NoTouch: true}},
 		{Kind: MsgLease, ID: 1 << 40},
 		{Kind: MsgLeased, ID: 1 << 40, Digest: 150, ActorID: 7},

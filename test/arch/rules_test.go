@@ -26,7 +26,7 @@ var floors = [][]string{
 		"internal/migrate/rewrite"},
 	{"internal/transport/loop", "internal/pubsub", "engine/format", "resp/plan", "resp/proto", "internal/topkeys",
 		"internal/evict", "internal/durable", "internal/migrate/aof", "internal/remote", "internal/snapshot/online",
-		"internal/conflict/policy"},
+		"internal/conflict/policy", "internal/strong"},
 	{"engine/wal", "engine/sorted", "engine/pages", "resp", "internal/console", "ring/gossip",
 		"internal/migrate/apply", "internal/migrate/psync", "internal/backup"},
 	{"engine/rows", "engine/rowfiles", "engine/format1", "internal/transport/tcp", "coord", "antientropy",
@@ -55,7 +55,7 @@ var pure = []string{
 	"internal/btree", "internal/tally", "internal/causal", "ring", "internal/rdb", "internal/conf", "internal/types",
 	"internal/script", "internal/acl", "internal/wire", "internal/pubsub", "engine/format", "coord", "handoff",
 	"antientropy", "internal/conflict", "internal/member", "internal/evict", "internal/durable", "internal/snapshot",
-	"internal/migrate/rewrite", "internal/conflict/policy",
+	"internal/migrate/rewrite", "internal/conflict/policy", "internal/strong",
 }
 
 // impureImports are the standard packages a pure package must not import, each with everything below it.
@@ -81,6 +81,7 @@ const unsafeFile = "internal/lua/value.go"
 // them.
 var pureThirdParty = []string{
 	"github.com/cespare/xxhash/v2", "github.com/dchest/siphash", "github.com/zeebo/xxh3",
+	"go.etcd.io/raft/v3", "go.etcd.io/raft/v3/raftpb", "go.etcd.io/raft/v3/tracker", "google.golang.org/protobuf/proto",
 }
 
 // signature is the comment that allows a channel in the signature of a function, on its line. After it stands the

@@ -43,7 +43,10 @@ func (n *node) startFrontend() {
 		inSync = func(ring.Partition) bool { return true }
 	}
 	f.lister = coord.NewLister(list, n.disk, inSync)
-	f.waiters = coord.NewWaiters(n.id, n.disk.Look, n.Coord.Election.Nearest)
+	f.waiters = coord.NewWaiters(n.id, n.disk.Look, func(ref wire.Ref) ring.NodeID {
+		nearest, _ := n.Coord.Election.Nearest(ref.Partition)
+		return nearest
+	})
 	n.AddPart(f.lister)
 	n.AddPart(f.waiters)
 	if _, ok := n.w.workload.(*commands); ok {

@@ -1,0 +1,33 @@
+package member
+
+import (
+	"shoal/internal/strong"
+	"shoal/ring"
+)
+
+// newStrong returns the state machine of strong databases, with the coordinator's limits.
+func newStrong(cfg *Config, m *Member) *strong.Machine {
+	c, from := cfg.Strong, &cfg.Coord
+	c.Self, c.Travel, c.Random = cfg.Self, cfg.Travel, cfg.Random
+	c.MaxPending, c.MaxRow, c.HeavyFrom, c.PatchFrom = from.MaxPending, from.MaxRow, from.HeavyFrom, from.PatchFrom
+	c.Scripts, c.Panicked = from.Scripts, from.Panicked
+	return strong.New(c, cfg.StrongStore, &m.Jobs)
+}
+
+// reportHealth tells the strong databases whether this member should lead them.
+func (m *Member) reportHealth(now int64) {
+	if m.Strong != nil {
+		m.Strong.SetHealth(now, strong.Health{
+			ClockSkewed: m.Clock.skewed, DiskFull: m.disk.full, Stopping: m.Coord.Election.Resigned(),
+		})
+	}
+}
+
+// NextGenerations returns the map that names the Raft groups which this member has started, if it should propose that
+// now.
+func (m *Member) NextGenerations(now int64) *ring.Map {
+	if m.Strong == nil || m.Proposing() || m.Full() {
+		return nil
+	}
+	return m.Strong.NextMap(now)
+}
