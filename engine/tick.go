@@ -81,8 +81,8 @@ func (s *journal) pushLarge() {
 	}
 }
 
-// Together runs f and writes the rows that it puts in one log record, so a crash keeps all of them or none. f may look up
-// rows, but must not read the log or scan.
+// Together runs f and writes the rows that it puts in one log record, so a crash keeps all of them or none. f may look
+// up rows, but must not read the log or scan.
 func (s *journal) Together(f func()) {
 	s.tick.together = true
 	f()

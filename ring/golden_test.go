@@ -25,7 +25,13 @@ func goldenMaps() map[string]*Map {
 	moving.Members = []Member{a, leaving}
 	moving.Owners, moving.Next = [][]NodeID{{3, 5}, {3}}, [][]NodeID{{3}, nil}
 	moving.Prior, moving.Left = [][]NodeID{{3, 0}, nil}, [][]NodeID{nil, {5}}
-	return map[string]*Map{"at rest": still, "with what a later version says": &later, "moving": &moving}
+	strong := setModes(AtLevel(still, Level3), Modes{
+		0: {Mode: Strong, Generation: 77}, 3: {Mode: BecomingStrong, Attempt: 8},
+		15: {Mode: BecomingMerging, Generation: 5},
+	})
+	return map[string]*Map{
+		"at rest": still, "with what a later version says": &later, "moving": &moving, "with strong databases": strong,
+	}
 }
 
 func TestMapsOfAllVersionsAreRead(t *testing.T) {

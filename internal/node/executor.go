@@ -310,7 +310,8 @@ func (x *executor) awaitHandover(ctx context.Context) {
 	for until := time.Now().Add(handoverTimeouts * x.opts.Timeout); ctx.Err() == nil && time.Now().Before(until); {
 		done := false
 		x.locked(func() {
-			done = x.member.Coord.Long.Stop() == 0 && x.member.Coord.Election.HandedOver() && x.member.Strong.HandedOver()
+			m := x.member
+			done = m.Coord.Long.Stop() == 0 && m.Coord.Election.HandedOver() && m.Strong.HandedOver()
 		})
 		if done {
 			return

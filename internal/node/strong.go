@@ -47,7 +47,8 @@ func startOps(m *member.Member, b *batches, now int64, token uint64, ops []wire.
 		m.Strong.Exec(now, token, ops)
 	case forLeaders > 0:
 		for _, strong := range []bool{false, true} {
-			part, partToken := b.addPart(token, ops, func(op *wire.Op) bool { return forLeader(databases, op) == strong })
+			belongs := func(op *wire.Op) bool { return forLeader(databases, op) == strong }
+			part, partToken := b.addPart(token, ops, belongs)
 			startOps(m, b, now, partToken, part, false)
 		}
 	case !combine || !b.combiner.Add(token, ops):

@@ -1,6 +1,6 @@
 // Package strong replicates the databases whose mode is strong. Each is one Raft group (go.etcd.io/raft), and is
 // linearizable. docs/internals/strong.md gives the reasons for these rules:
-//   - Only the leader runs commands. Log entries hold their effects, so replicas need neither its clock nor its scripts.
+//   - Only the leader runs commands. Log entries hold their effects, so followers need no clock and no scripts.
 //   - The leader evaluates on the applied rows and an overlay of uncommitted ones. The store gets committed rows only.
 //   - A result is released when an entry of the same term that covers it is committed, or after a ReadIndex round.
 //   - Nothing is acknowledged, to a leader or to a client, before it is fsynced.
@@ -10,9 +10,9 @@
 //   - A replica is deleted only when a majority of the remaining voters knows of its removal.
 //
 // The Machine has one group for each database. A group (group.go) decides whether the node has a replica. The replica
-// (replica.go) drives the Raft node on the disk (disk.go, log.go, apply.go). While it leads, a leadership (leader.go)
-// runs requests through the evaluator (evaluate.go), and adjusts the membership (members.go). The router (router.go)
-// takes requests to the leader.
+// (replica.go, ready.go) drives the Raft node on the disk (disk.go, log.go, apply.go). While it leads, a leadership
+// (leader.go) runs requests through the evaluator (evaluate.go), and a steward (members.go) adjusts the membership. The
+// router (router.go) takes requests to the leader.
 //
 // The package is pure. Raft draws election timeouts from crypto/rand, but uses them only when a follower is ticked, so
 // only leaders are ticked and followers have a seeded timer of their own (election.go).

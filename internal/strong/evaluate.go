@@ -237,7 +237,8 @@ func (e *evaluator) commit(op *wire.Op, changes []types.Change, hlc uint64) (err
 	}
 	// The limit is that of merging databases, so that every key can switch back. It never prevents a removal.
 	if most := e.cfg.MaxRow / max(1, e.ring.N); e.cfg.MaxRow > 0 && bytes > most && e.grows(changes) {
-		return fmt.Sprintf("ERR the values of the keys would total %d bytes, and the limit is %d: write less", bytes, most)
+		return fmt.Sprintf("ERR the values of the keys would total %d bytes, and the limit is %d: write less",
+			bytes, most)
 	}
 	e.put(changes, op.ClientID)
 	e.last.Seq, e.hlc, e.written = e.last.Seq+uint64(dots), hlc, e.written+len(changes)

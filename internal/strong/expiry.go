@@ -82,13 +82,17 @@ func (e *evaluator) sweep() (more bool) {
 	}
 	now, limit := e.wall(), sweepRows+2*e.written
 	var due [][]byte
-	more = e.store.Dead(e.disk.rows(), now, nil, limit, func(_ ring.Slot, key []byte, row causal.Row) (causal.Dot, int64) {
+	examine := func(_ ring.Slot, key []byte, row causal.Row) (_ causal.Dot, again int64) {
 		at := min(expiresAt(row), removableAt(row, now))
 		if at <= now {
 			due, at = append(due, bytes.Clone(key)), now+sweepAgain
 		}
-		return causal.Dot{}, at % never
-	})
+		if at == never {
+			return causal.Dot{}, 0
+		}
+		return causal.Dot{}, at
+	}
+	more = e.store.Dead(e.disk.rows(), now, nil, limit, examine)
 	for _, key := range due {
 		if row, err := e.loader.look(key); err == nil && !row.Empty() && removableAt(row, now) <= now {
 			e.remove(recordCollect, key)

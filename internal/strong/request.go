@@ -31,7 +31,7 @@ type request struct {
 
 const (
 	errNoMajority  = "the strong database has no leader that reaches a majority of its replicas"
-	errUnconfirmed = "UNCERTAIN the leader of the strong database did not confirm the write; it may or may not be applied"
+	errUnconfirmed = "UNCERTAIN the database's leader did not confirm the write; it may or may not be applied"
 )
 
 // settle makes the pending results final.

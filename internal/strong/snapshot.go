@@ -14,8 +14,8 @@ import (
 )
 
 // A snapshot travels in chunks, of which one is unanswered at a time. A chunk has the transfer's ID, its own number,
-// whether it is the last, the checksum of all chunks so far, and its content. Chunk 0 holds Raft's snapshot message, and
-// the others hold rows.
+// whether it is the last, the checksum of all chunks so far, and its content. Chunk 0 holds Raft's snapshot message,
+// and the others hold rows.
 
 var checksums = crc32.MakeTable(crc32.Castagnoli)
 

@@ -1,0 +1,185 @@
+package strong
+
+import (
+	"math"
+	"slices"
+
+	"go.etcd.io/raft/v3"
+	pb "go.etcd.io/raft/v3/raftpb"
+
+	"shoal/ring"
+)
+
+// This file carries out what a replica's Raft node has decided: what to store, to send and to apply.
+
+// heldResponses are Raft's messages that may be delivered when an fsync has ended.
+type heldResponses struct {
+	fsync    uint64
+	messages []*pb.Message
+}
+
+// advance carries out what Raft has decided, and reports whether there was anything.
+func (r *replica) advance() (advanced bool) {
+	r.endTransfers(func(s *sender) bool { return s.ended })
+	for r.releaseSynced(); r.failure == nil && r.node.HasReady(); advanced = true {
+		ready := r.node.Ready()
+		r.observe(&ready)
+		for _, m := range ready.Messages {
+			switch {
+			case r.failure != nil:
+			case m.GetTo() == raft.LocalAppendThread:
+				r.persist(m)
+			case m.GetTo() == raft.LocalApplyThread:
+				r.apply(m)
+			default:
+				r.deliver(m)
+			}
+		}
+		for _, read := range ready.ReadStates {
+			if r.lead != nil {
+				r.lead.confirmed(read.RequestCtx)
+			}
+		}
+	}
+	return advanced
+}
+
+// observe follows changes of the term, the vote and the leader.
+func (r *replica) observe(ready *raft.Ready) {
+	if hard := ready.HardState; hard != nil {
+		if hard.GetVote() != 0 && (hard.GetVote() != r.vote || hard.GetTerm() != r.term) {
+			r.election.postpone(r.env) // the candidate gets time to win
+		}
+		r.term, r.vote = hard.GetTerm(), hard.GetVote()
+	}
+	if ready.SoftState != nil {
+		r.leader = ready.Lead
+	}
+	if r.lead != nil && (r.leader != r.id || r.lead.term != r.term) {
+		r.resign()
+		r.election.postpone(r.env)
+	}
+	switch {
+	case r.lead == nil && r.leader == r.id:
+		r.lead = &leadership{env: r.env, disk: r.disk, node: r.node, term: r.term}
+		r.steward = &steward{env: r.env, disk: r.disk, node: r.node, links: r.links, since: r.now}
+		r.stats.Elections++
+		r.notify(Notice{DB: r.disk.db, Text: "this node is now the leader"})
+	case r.lead == nil && r.leader != 0 && r.election.campaignAt != 0 && r.links.responds(r.leader):
+		r.election.heard(r.now)
+	}
+}
+
+// persist stores a snapshot, entries and the hard state, and holds back the responses that depend on them.
+func (r *replica) persist(m *pb.Message) {
+	d := r.disk
+	if m.Snapshot != nil {
+		r.abandonProposals()
+		d.replace(header{generation: r.links.generation, replica: r.id}, r.receiver.state)
+		r.storage.joining = false
+		r.effects.Unsettled |= ring.OneDatabase(d.db)
+		r.stats.SnapshotsReceived++
+	}
+	if !r.storage.joining && (m.Snapshot != nil || len(m.Entries) > 0 || d.term != r.term || d.vote != r.vote) {
+		d.term, d.vote, d.commit = r.term, r.vote, max(d.commit, m.GetCommit())
+		d.append(m.Entries)
+		r.unsynced = append(r.unsynced, heldResponses{r.fsyncs.request(), m.Responses})
+		return
+	}
+	if !r.storage.joining {
+		d.commit = max(d.commit, m.GetCommit()) // it is saved with the next write
+	}
+	if n := len(r.unsynced); n > 0 {
+		r.unsynced[n-1].messages = append(r.unsynced[n-1].messages, m.Responses...)
+		return
+	}
+	for _, response := range m.Responses {
+		r.deliver(response)
+	}
+}
+
+func (r *replica) releaseSynced() {
+	for len(r.unsynced) > 0 && r.unsynced[0].fsync <= r.fsyncs.ended {
+		for _, m := range r.unsynced[0].messages {
+			r.deliver(m)
+		}
+		r.unsynced = slices.Delete(r.unsynced, 0, 1)
+	}
+}
+
+func (r *replica) deliver(m *pb.Message) {
+	switch {
+	case m.GetTo() == r.id:
+		_ = r.node.Step(m)
+	case m.GetType() == pb.MsgSnap:
+		r.startTransfer(m)
+	case m.GetType() == pb.MsgApp && len(m.Entries) == 0 && r.disk.state.confirmed:
+		r.links.postpone(m)
+	default:
+		r.links.transmit(m)
+	}
+}
+
+func (r *replica) apply(m *pb.Message) {
+	if r.applier.catchingUp = math.MaxUint64; r.steward != nil {
+		r.applier.catchingUp = r.steward.catchingUp()
+	}
+	for _, e := range m.Entries {
+		own := r.takeProposal(e)
+		if own != nil {
+			r.applier.writers = own.writers
+		}
+		if e.GetType() == pb.EntryConfChangeV2 {
+			r.failure = applyChange(r.node, &r.disk.state, e)
+		}
+		if r.failure == nil {
+			r.failure = r.applier.apply(e)
+		}
+		if own != nil {
+			r.committed(own)
+		}
+		if r.failure != nil {
+			return
+		}
+		if l := r.lead; l != nil && l.eval == nil && e.GetTerm() == l.term {
+			l.eval = newEvaluator(r.disk)
+		}
+	}
+	for _, response := range m.Responses {
+		r.deliver(response)
+	}
+}
+
+// takeProposal returns the proposal of a committed entry, or nil. It returns the requests of the proposals that the
+// entry rules out: those at its index, and those of earlier terms.
+func (r *replica) takeProposal(e *pb.Entry) *proposal {
+	for len(r.proposals) > 0 {
+		p := r.proposals[0]
+		if p.index > e.GetIndex() && p.term >= e.GetTerm() {
+			break
+		}
+		if r.proposals = slices.Delete(r.proposals, 0, 1); p.index == e.GetIndex() && p.term == e.GetTerm() {
+			return p
+		}
+		for _, x := range p.requests {
+			r.giveBack(x)
+		}
+	}
+	return nil
+}
+
+// committed releases what has waited for an entry of this replica.
+func (r *replica) committed(p *proposal) {
+	if r.lead != nil && r.lead.term == p.term {
+		r.lead.applied(p)
+	}
+	for _, u := range p.uses {
+		if r.uses != nil {
+			r.uses.Set(r.disk.ref([]byte(u.key)), u.use)
+		}
+	}
+	r.effects.Events = append(r.effects.Events, p.events...)
+	for _, x := range p.requests {
+		r.settle(x)
+	}
+}

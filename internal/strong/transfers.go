@@ -1,0 +1,57 @@
+package strong
+
+import (
+	"slices"
+
+	"go.etcd.io/raft/v3"
+	pb "go.etcd.io/raft/v3/raftpb"
+
+	"shoal/ring"
+)
+
+// This file connects a replica's Raft node to the senders and the receiver of snapshots.
+
+// startTransfer sends the applied rows in place of Raft's snapshot message.
+func (r *replica) startTransfer(m *pb.Message) {
+	to := member{m.GetTo(), r.links.nodeOf(m.GetTo())}
+	if r.lead == nil || r.lead.term != m.GetTerm() ||
+		slices.ContainsFunc(r.senders, func(s *sender) bool { return s.to == to }) {
+		return
+	}
+	rows, err := r.store.Snapshot(r.disk.rows())
+	if err != nil {
+		r.node.ReportSnapshot(to.id, raft.SnapshotFailure)
+		return
+	}
+	m.Snapshot, _ = r.storage.Snapshot() // entries may have been applied since Raft asked
+	r.senders = append(r.senders, newSender(r.env, r.disk.db, r.links.generation, to, rows, marshal(nil, m)))
+}
+
+// endTransfers ends some of the transfers, and tells Raft how they went.
+func (r *replica) endTransfers(which func(*sender) bool) {
+	r.senders = slices.DeleteFunc(r.senders, func(s *sender) bool {
+		if !which(s) {
+			return false
+		}
+		status := raft.SnapshotFailure
+		if s.complete {
+			status = raft.SnapshotFinish
+			r.stats.SnapshotsSent++
+		}
+		if s.close(); r.lead != nil {
+			r.node.ReportSnapshot(s.to.id, status)
+		}
+		r.damaged = r.damaged || s.err != nil
+		return true
+	})
+}
+
+// onChunk stores a chunk of a snapshot, and passes the snapshot to Raft after the last.
+func (r *replica) onChunk(from ring.NodeID, body *reader) {
+	if m := r.receiver.take(from, r.id, body); m != nil {
+		r.advance()
+		r.step(from, m)
+		r.advance()
+		r.receiver.abort() // if Raft has not used it
+	}
+}
