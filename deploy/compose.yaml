@@ -3,6 +3,8 @@
 #   docker compose -f deploy/compose.yaml up --build
 #   redis-cli -a "$(cat deploy/secrets/shoal-password)" -p 6381 ping
 # All have one name in the network, shoal, under which they find each other, whatever their addresses are.
+# With SHOAL_STANDALONE=yes in the environment of the first start, they act as a single, strongly consistent Redis. Other
+# containers then need only the address shoal:6379.
 name: shoal
 
 x-node: &node
@@ -13,6 +15,7 @@ x-node: &node
   environment:
     SHOAL_JOIN: shoal
     SHOAL_EXPECT: "3"
+    SHOAL_STANDALONE: ${SHOAL_STANDALONE:-no}
   networks:
     default:
       aliases: [shoal]

@@ -81,6 +81,15 @@ func TestWhichChangesRestartThePods(t *testing.T) {
 	}
 }
 
+func TestStandalone(t *testing.T) {
+	for values, want := range map[string]bool{given: false, given + "standalone: true": true} {
+		configuration := render(t, "", values).get("ConfigMap/shoal").Data["shoal.conf"]
+		if strings.Contains(configuration, "\nstandalone yes") != want {
+			t.Errorf("%s: the configuration is\n%s", values, configuration)
+		}
+	}
+}
+
 func TestNumbersAndPullSecrets(t *testing.T) {
 	r := render(t, "", `
 auth: {password: 123456789012, clusterSecret: 0}

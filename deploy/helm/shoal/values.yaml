@@ -4,6 +4,10 @@
 #   kubectl exec shoal-3 -- shoal ring leave shoal-3
 replicaCount: 3
 
+# Act as a single Redis whose databases are all strongly consistent. Clients need only the address of the Service, and
+# no cluster mode. Choose this at the first install: it cannot be changed later. See docs/strong.md.
+standalone: false
+
 image:
   registry: ""
   repository: shoal

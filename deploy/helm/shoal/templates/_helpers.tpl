@@ -80,6 +80,9 @@ bootstraps, so that scaling restarts no pod.
 {{- define "shoal.configuration" -}}
 join {{ include "shoal.fullname" . }}-headless
 http :8080
+{{- if .Values.standalone }}
+standalone yes
+{{- end }}
 {{- if not .Values.auth.enabled }}
 protected-mode no
 {{- end }}
