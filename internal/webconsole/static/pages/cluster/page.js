@@ -1,4 +1,4 @@
-// The cluster at a glance: its problems, main numbers, ring, charts, connections and nodes.
+// The cluster at a glance: its problems, main numbers, ring, charts, connections, nodes and strong databases.
 
 import { total } from '../../lib/cluster.js';
 import { compact, count, duration, latency, plural, size } from '../../lib/format.js';
@@ -7,6 +7,7 @@ import { Chart } from '../../ui/chart.js';
 import { Figures, Page } from '../../ui/layout.js';
 import { Badge, Notice, WithOverview } from '../../ui/status.js';
 import { Connections } from './connections.js';
+import { allStrong, Databases } from './databases.js';
 import { Nodes } from './nodes.js';
 import { Ring } from './ring.js';
 
@@ -35,14 +36,17 @@ export function ClusterPage({ cluster }) {
         <div class="split even">
           <${Connections} overview=${overview} />
           <${Nodes} overview=${overview} />
-        </div>`}
+        </div>
+        <${Databases} overview=${overview} />`}
       <//>
     <//>`;
 }
 
-function describe({ n, r, w, time_ms: now, last_backup_ms: backup }) {
+function describe(overview) {
+  const { n, r, w, time_ms: now, last_backup_ms: backup } = overview;
+  const quorums = allStrong(overview) ? 'Reads and writes need a majority.' : `Reads wait for ${r}, writes for ${w}.`;
   const backedUp = backup ? `Last backup ${duration(now - backup)} ago.` : 'No backup yet.';
-  return `${plural(n, 'replica')} of each key. Reads wait for ${r}, writes for ${w}. ${backedUp}`;
+  return `${plural(n, 'replica')} of each key. ${quorums} ${backedUp}`;
 }
 
 const toneOf = (problem) => (problem.severity === 'error' ? 'bad' : 'warn');
