@@ -3,6 +3,8 @@ package resp
 import (
 	"encoding/json"
 	"io"
+	"net"
+	"strconv"
 
 	"shoal/internal/snapshot"
 	"shoal/internal/snapshot/online"
@@ -55,8 +57,14 @@ func withSnapshots(run Handler) Handler {
 	}
 }
 
-func runSnapshotInfo(s *Server, _ *Conn, _ [][]byte, w *Writer) {
-	writeJSON(w, s.opts.Saver.Cluster.Describe())
+func runSnapshotInfo(s *Server, c *Conn, _ [][]byte, w *Writer) {
+	info, t := snapshot.Info{Cluster: s.opts.Saver.Cluster.Describe()}, s.topology(c.tls)
+	for _, x := range t.ring.Members {
+		if host, _ := hostPort(x.Client); t.live[x.ID] && t.port(x) != 0 {
+			info.Addresses = append(info.Addresses, net.JoinHostPort(host, strconv.FormatInt(t.port(x), 10)))
+		}
+	}
+	writeJSON(w, info)
 }
 
 // runSnapshotOpen is SNAPSHOT OPEN partition [PARTIAL]. It replaces the connection's previous snapshot.
@@ -101,7 +109,7 @@ func runSnapshotClose(_ *Server, c *Conn, _ [][]byte, w *Writer) {
 	w.OK()
 }
 
-func writeJSON[T snapshot.Cluster | snapshot.Header](w *Writer, value T) {
+func writeJSON[T snapshot.Info | snapshot.Header](w *Writer, value T) {
 	text, _ := json.Marshal(value) // both have only numbers and strings
 	w.Bulk(text)
 }

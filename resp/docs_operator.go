@@ -98,7 +98,7 @@ var operatorDocs = map[string]types.Help{
 		Args: []types.Argument{{Name: "age-ms", Kind: "integer"}}},
 	"snapshot": {Summary: "Commands that read snapshots of partitions, for backups", Since: "0.3.0",
 		Group: groupServer, Complexity: "Depends on subcommand."},
-	"snapshot|info": {Summary: "Returns the cluster's ID and its numbers of partitions and nodes, as JSON",
+	"snapshot|info": {Summary: "Returns the cluster's ID, size, addresses and strong databases, as JSON",
 		Since: "0.3.0", Group: groupServer, Complexity: constant},
 	"snapshot|open": {Summary: "Takes a snapshot of a partition for this connection", Since: "0.3.0",
 		Group: groupServer, Complexity: "O(N) where N is the number of the partition's keys in memory",

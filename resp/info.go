@@ -41,6 +41,7 @@ var infoSections = []infoSection{
 	{name: "siblings", title: "Siblings"},
 	{name: "conflicts", title: "Conflicts"},
 	{name: "repair", title: "Repair"},
+	{name: "strong", title: "Strong"},
 }
 
 // runInfo answers INFO [section ...]. The backend's fields replace those of the same name and follow the others.

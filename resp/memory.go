@@ -1,10 +1,6 @@
 package resp
 
-import (
-	"strings"
-
-	"shoal/ring"
-)
+import "strings"
 
 // Policy is a value of maxmemory-policy.
 type Policy struct {
@@ -92,7 +88,7 @@ func (s *Server) outOfMemory(c *Conn, cmd *Command, args [][]byte) bool {
 			return cmd.Has(FlagDenyOOM)
 		}
 		for _, key := range cmd.Data.Keys.Of(args) {
-			if set.OutOfMemory(ring.SlotOf(c.storedKey(key))) {
+			if set.OutOfMemory(c.storedKey(key)) {
 				return true
 			}
 		}

@@ -11,7 +11,7 @@ import (
 func TestWritesAreRefusedWithoutMemory(t *testing.T) {
 	s, address := cmdServe(t, newCmdBackend())
 	full := ring.SlotOf([]byte("full"))
-	s.Settings().OutOfMemory = func(slot ring.Slot) bool { return slot == full }
+	s.Settings().OutOfMemory = func(key []byte) bool { return ring.SlotOf(key) == full }
 	c := cmdDial(t, address)
 	c.dialogue([]cmdCase{{"SET full 1", "+OK"}, {"MULTI", "+OK"}, {"SET full 2", "+QUEUED"}})
 	s.Settings().MemoryShort.Store(true)

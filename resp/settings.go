@@ -3,8 +3,6 @@ package resp
 import (
 	"sync/atomic"
 	"time"
-
-	"shoal/ring"
 )
 
 // Defaults of Settings, as CONFIG GET shows them before anything was set.
@@ -44,11 +42,11 @@ type Settings struct {
 	MemorySamples atomic.Int64           // maxmemory-samples: keys that are compared for each one that is evicted
 	MemoryPolicy  atomic.Pointer[Policy] // maxmemory-policy
 
-	// MemoryShort is set while some owner is out of memory; OutOfMemory then says whether a slot is affected.
+	// MemoryShort is set while some owner is out of memory; OutOfMemory then says whether a key is affected.
 	// MemoryChanged is called when one of the three settings above changes. Both functions are set before the server
 	// starts, if at all.
 	MemoryShort   atomic.Bool
-	OutOfMemory   func(ring.Slot) bool
+	OutOfMemory   func(storedKey []byte) bool
 	MemoryChanged func()
 
 	PubsubBuffer atomic.Pointer[bufferLimit] // client-output-buffer-limit pubsub

@@ -70,6 +70,9 @@ func (r *restoreRun) run(c *cobra.Command, args []string) (err error) {
 	}
 	defer cluster.Close()
 	o.Progress = c.ErrOrStderr()
+	for _, db := range o.Weakened(b, cluster) {
+		fmt.Fprintln(c.OutOrStdout(), weakenedWarning(db))
+	}
 	began := time.Now()
 	report, err := backup.Restore(c.Context(), cluster, b, *o)
 	printRestored(c.OutOrStdout(), report, time.Since(began))
@@ -82,6 +85,16 @@ func (r *restoreRun) run(c *cobra.Command, args []string) (err error) {
 		return interrupted(err)
 	}
 	return keptError(report)
+}
+
+// weakenedWarning is about a merging database that gets the keys of a strong one.
+func weakenedWarning(db int) string {
+	remedy := fmt.Sprintf(`run "shoal strong on %d"`, db)
+	if db == 0 {
+		remedy = "restore into a cluster that was founded with --standalone"
+	}
+	return fmt.Sprintf("Warning: database %d is not strong here, but gets the keys of one that was. If its "+
+		"application needs strong consistency, %s.", db, remedy)
 }
 
 func parseDatabaseMap(values []string) (map[int]int, error) {
@@ -116,6 +129,10 @@ func printRestored(out io.Writer, r backup.Report, took time.Duration) {
 	if r.Found > 0 {
 		fmt.Fprintf(out, "A retry found %s in place. If they existed before the restore, they have not changed.\n",
 			counted(r.Found, "key", "keys"))
+	}
+	if r.Siblings > 0 {
+		fmt.Fprintf(out, "Left out %s, because a strong database keeps only the value that reads show.\n",
+			counted(r.Siblings, "sibling", "siblings"))
 	}
 	for _, err := range r.Skipped {
 		fmt.Fprintf(out, "Left out: %v.\n", err)

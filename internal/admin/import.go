@@ -164,6 +164,8 @@ func describeObstacle(m *ring.Map, x member.Obstacle) string {
 		return "has writes in progress"
 	case x.Why == member.HintsHeld:
 		return "holds hints that it has not delivered"
+	case x.Why == member.NoLeader:
+		return "does not reach the leader of a strong database"
 	case named:
 		return "has not caught up with " + peer.Name
 	}

@@ -12,6 +12,7 @@ import (
 
 	"shoal/internal/remote"
 	"shoal/internal/snapshot"
+	"shoal/internal/types"
 )
 
 // settleTimeout is how long one IMPORT SETTLE waits.
@@ -28,26 +29,51 @@ type batch struct {
 type written struct {
 	restored int64
 	found    int64    // see Report.Found
+	siblings int64    // see Report.Siblings
 	kept     [][]byte // the keys that existed
 }
 
 // pendingEntry is an entry that has no final reply yet.
 type pendingEntry struct {
 	snapshot.Entry
-	uncertain bool // an earlier attempt may have written it
+	uncertain bool           // an earlier attempt may have written it
+	shown     types.Exported // if it has Siblings, it is written in place of the row
+}
+
+// command returns the command that writes the entry.
+func (e *pendingEntry) command(replace bool) []any {
+	args := []any{"VRESTORE", e.Key, e.Row}
+	if e.shown.Siblings > 0 {
+		args = []any{"RESTORE", e.Key, e.shown.Expiry, e.shown.Value.Append(nil), "ABSTTL"}
+	}
+	if replace {
+		args = append(args, "REPLACE")
+	}
+	return args
+}
+
+// pendingEntries returns a batch's entries. A strong database has no siblings, so it gets the values that reads show.
+func pendingEntries(b batch, strong bool) []pendingEntry {
+	pending := make([]pendingEntry, len(b.entries))
+	for i, e := range b.entries {
+		if pending[i].Entry = e; strong {
+			if row, err := types.ExportRow(e.Row); err == nil && row.Siblings > 0 { // VRESTORE reports a bad row
+				pending[i].shown = row
+			}
+		}
+	}
+	return pending
 }
 
 // write restores a batch, and repeats the writes that fail.
 //
 // A write without a clear reply may exist on a dead node alone. If it were repeated at once, the two attempts would
 // merge when that node returns, and leave siblings, doubled counters or doubled list elements. So it is repeated only
-// after all owners are up and in sync, when the second attempt sees the first.
+// after all owners are up and in sync, when the second attempt sees the first. A strong database runs the two
+// attempts one after the other, so it needs no such wait.
 func (c *Cluster) write(ctx context.Context, b batch, replace bool) (done written, err error) {
-	pending := make([]pendingEntry, len(b.entries))
-	for i, e := range b.entries {
-		pending[i].Entry = e
-	}
-	unsettled := false
+	strong := c.isStrong(b.db)
+	pending, unsettled := pendingEntries(b, strong), false
 	err = c.retry(ctx, func(node remote.Options) error {
 		if unsettled {
 			if err := c.client(node, 0).Do(ctx, "IMPORT", "SETTLE", settleTimeout.Milliseconds()).Err(); err != nil {
@@ -61,14 +87,14 @@ func (c *Cluster) write(ctx context.Context, b batch, replace bool) (done writte
 		for i, e := range sent {
 			switch err := replies[i]; {
 			case err == nil:
-				done.restored++
+				done.restored, done.siblings = done.restored+1, done.siblings+int64(e.shown.Siblings)
 			case hasCode(err, "BUSYKEY") && e.uncertain:
-				done.found++
+				done.found, done.siblings = done.found+1, done.siblings+int64(e.shown.Siblings)
 			case hasCode(err, "BUSYKEY"):
 				done.kept = append(done.kept, e.Key)
 			default:
 				if mayBeApplied(err) {
-					e.uncertain, unsettled = true, true
+					e.uncertain, unsettled = true, !strong
 				}
 				if failure == nil || mayPass(failure) && !mayPass(err) {
 					failure = fmt.Errorf("key %.100q of database %d: %w", e.Key, b.db, err)
@@ -81,15 +107,11 @@ func (c *Cluster) write(ctx context.Context, b batch, replace bool) (done writte
 	return done, err
 }
 
-// send runs VRESTORE for each entry in one pipeline, and returns the error of each.
+// send writes the entries in one pipeline, and returns the error of each.
 func send(ctx context.Context, client *redis.Client, entries []pendingEntry, replace bool) []error {
 	pipeline, commands := client.Pipeline(), make([]*redis.StatusCmd, len(entries))
 	for i, e := range entries {
-		args := []any{"VRESTORE", e.Key, e.Row, "REPLACE"}
-		if !replace {
-			args = args[:3]
-		}
-		commands[i] = redis.NewStatusCmd(ctx, args...)
+		commands[i] = redis.NewStatusCmd(ctx, e.command(replace)...)
 		_ = pipeline.Process(ctx, commands[i]) // it only queues the command
 	}
 	_, failure := pipeline.Exec(ctx)

@@ -45,22 +45,21 @@ type clientKey struct {
 
 // Connect reaches a cluster through one of its nodes. Later steps are retried for as long as patience.
 func Connect(ctx context.Context, node remote.Options, patience time.Duration) (*Cluster, error) {
-	info, err := remote.Snapshots{Options: node}.Cluster(ctx)
+	info, err := remote.Snapshots{Options: node}.Info(ctx)
 	if err != nil {
 		return nil, err
 	}
-	c := &Cluster{Cluster: info, patience: patience, addrs: []string{node.Addr}, node: node}
+	c := &Cluster{Cluster: info.Cluster, patience: patience, addrs: []string{node.Addr}, node: node}
 	c.clients = map[clientKey]*redis.Client{}
-	//lint:ignore SA1019 Any reply that lists the nodes will do, and this is the shortest.
-	for _, slots := range c.client(node, 0).ClusterSlots(ctx).Val() { // a user who may not ask keeps to one node
-		for _, owner := range slots.Nodes {
-			if !slices.Contains(c.addrs, owner.Addr) {
-				c.addrs = append(c.addrs, owner.Addr)
-			}
+	for _, addr := range info.Addresses {
+		if !slices.Contains(c.addrs, addr) {
+			c.addrs = append(c.addrs, addr)
 		}
 	}
 	return c, nil
 }
+
+func (c *Cluster) isStrong(db int) bool { return slices.Contains(c.Strong, db) }
 
 // Close ends all connections.
 func (c *Cluster) Close() {
@@ -93,7 +92,7 @@ func (c *Cluster) leave(ctx context.Context, failed remote.Options) {
 	for i := 1; i < len(c.addrs) && c.current() == failed; i++ {
 		next.Addr = c.addrs[(from+i)%len(c.addrs)]
 		probe, cancel := context.WithTimeout(ctx, probeTimeout)
-		info, err := remote.Snapshots{Options: next}.Cluster(probe)
+		info, err := remote.Snapshots{Options: next}.Info(probe)
 		cancel()
 		c.mu.Lock()
 		if err == nil && info.ID == c.ID && c.node == failed {

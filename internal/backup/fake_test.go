@@ -60,6 +60,7 @@ type fakeCluster struct {
 	faults map[string][]string
 	calls  []string
 	keys   map[string]bool // as "db/key"
+	strong []int           // databases
 
 	policies map[string][]string // the action of each pattern; nil: the release has none
 }
@@ -108,14 +109,11 @@ func (f *fakeCluster) serve(c redcon.Conn, command redcon.Command) {
 		c.WriteString("OK")
 	case name == "VRESTORE" && f.keys[key] && len(command.Args) == 3:
 		c.WriteError("BUSYKEY Target key name already exists.")
-	case name == "VRESTORE":
+	case name == "VRESTORE", name == "RESTORE":
 		f.keys[key] = true
 		c.WriteString("OK")
 	case name == "SNAPSHOT":
 		f.serveSnapshot(c, session, command.Args[1:])
-	case call == "CLUSTER slots":
-		_, port, _ := net.SplitHostPort(f.listeners[1].Addr().String())
-		c.WriteRaw([]byte("*1\r\n*3\r\n:0\r\n:16383\r\n*2\r\n+127.0.0.1\r\n:" + port + "\r\n"))
 	case name == "FUNCTION":
 		c.WriteArray(0)
 	case name == "CONFLICTS" && f.policies != nil:
@@ -130,7 +128,10 @@ func (f *fakeCluster) serve(c redcon.Conn, command redcon.Command) {
 func (f *fakeCluster) serveSnapshot(c redcon.Conn, session *fakeSession, args [][]byte) {
 	switch string(args[0]) {
 	case "INFO":
-		text, _ := json.Marshal(snapshot.Cluster{ID: "fake", Partitions: len(f.partitions), Nodes: 2})
+		text, _ := json.Marshal(snapshot.Info{
+			Cluster:   snapshot.Cluster{ID: "fake", Partitions: len(f.partitions), Nodes: 2, Strong: f.strong},
+			Addresses: []string{f.listeners[1].Addr().String()},
+		})
 		c.WriteBulk(text)
 	case "OPEN":
 		partition, _ := strconv.Atoi(string(args[1]))

@@ -56,6 +56,18 @@ func (s Selection) keysIn(p Partition) (n int64) {
 	return n
 }
 
+// Weakened lists the cluster's merging databases that get the keys of a database that was strong in the backup.
+func (s Selection) Weakened(b *Backup, c *Cluster) (targets []int) {
+	for _, db := range b.Cluster.Strong {
+		hasKeys := slices.ContainsFunc(b.Partitions, func(p Partition) bool { return p.Keys[db] > 0 })
+		if target, ok := s.target(db); ok && hasKeys && !c.isStrong(target) {
+			targets = append(targets, target)
+		}
+	}
+	slices.Sort(targets)
+	return targets
+}
+
 // RestoreOptions are the choices of a restore.
 type RestoreOptions struct {
 	Selection
@@ -85,8 +97,9 @@ type Report struct {
 	Keys, Libraries, Policies, Users Count
 	// Found counts the keys that existed when their write was repeated after a failure. The first attempt may have
 	// written them, or they were there before. They count as restored.
-	Found   int64
-	Skipped []error // the corrupt files and the policies that were left out
+	Found    int64
+	Siblings int64   // conflicting values that were left out, because their keys went to a strong database
+	Skipped  []error // the corrupt files and the policies that were left out
 }
 
 // Restore writes a backup into a cluster. It writes nothing before it has checked the checksums of all files that it
@@ -254,6 +267,7 @@ func (r *restorer) count(done written) {
 	defer r.mu.Unlock()
 	r.report.Keys.Restored += done.restored + done.found
 	r.report.Found += done.found
+	r.report.Siblings += done.siblings
 	for _, key := range done.kept {
 		r.report.Keys.keep(key)
 	}

@@ -1,12 +1,17 @@
 package backup
 
 import (
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"shoal/internal/causal"
+	"shoal/internal/snapshot"
+	"shoal/internal/types"
 )
 
 func TestRestoreSelects(t *testing.T) {
@@ -54,6 +59,29 @@ func TestRestoreRepeatsAnUnclearWriteOnlyAfterTheClusterHasSettled(t *testing.T)
 			wantError(t, err, x.err)
 		} else if err != nil || report.Keys.Restored != 1 || report.Found != x.found {
 			t.Errorf("after %v: %+v, %v", x.write, report, err)
+		}
+	}
+}
+
+func TestRestoreIntoAStrongDatabase(t *testing.T) {
+	f := newFakeCluster(t)
+	siblings := []causal.Version{
+		{Kind: causal.KindString, Payload: []byte("x"), Dot: causal.Dot{Actor: 1, Seq: 1}},
+		{Kind: causal.KindString, Payload: []byte("y"), Dot: causal.Dot{Actor: 2, Seq: 1}},
+	}
+	row, err := types.SaveRow(nil, causal.Row{Versions: siblings}, 1)
+	must(t, err)
+	f.partitions[1], f.strong = []snapshot.Entry{{Key: []byte("d"), Row: row}}, []int{3, 4}
+	b := f.newBackup()
+	f.strong = []int{0}
+	f.plan(map[string][]string{"VRESTORE c": {"UNCERTAIN"}})
+	report, err := f.restore(b, RestoreOptions{})
+	if calls := f.called("RESTORE", "IMPORT"); err != nil || calls != "RESTORE d" || report.Siblings != 1 {
+		t.Errorf("the calls are %q, and the result is %+v, %v", calls, report, err)
+	}
+	for want, databases := range map[string]map[int]int{"[3]": nil, "[5]": {3: 5}, "[]": {3: 0, 0: 1}} {
+		if got := fmt.Sprint(Selection{Databases: databases}.Weakened(b, f.connect())); got != want {
+			t.Errorf("with %v, the weakened databases are %s, want %s", databases, got, want)
 		}
 	}
 }

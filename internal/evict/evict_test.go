@@ -181,6 +181,23 @@ func TestGateSplitsALargeBatch(t *testing.T) {
 	}
 }
 
+func TestGateRunsThePiecesOfAnOrderedBatchOneAfterAnother(t *testing.T) {
+	g := Gate{Ordered: ring.OneDatabase(0)}
+	g.Set(250, false)
+	g.Enter(0, 1, batchOf("set", 5))
+	first, _ := g.Next(0)
+	g.Set(1000, false)
+	for _, now := range []int64{0, maxHold} {
+		if _, ok := g.Next(now); ok {
+			t.Errorf("at %d, the second piece passed before the first had ended", now)
+		}
+	}
+	g.Finish(first.Weight)
+	if p, ok := g.Next(maxHold); !ok || p.First != 3 || len(p.Ops) != 2 {
+		t.Errorf("the second piece is %+v", p)
+	}
+}
+
 func TestClosedGateHoldsOnlyGrowingWritesAndNotForever(t *testing.T) {
 	var g Gate
 	g.Set(250, true)

@@ -5,6 +5,7 @@ import (
 
 	"shoal/internal/types"
 	"shoal/internal/wire"
+	"shoal/ring"
 )
 
 const (
@@ -18,6 +19,10 @@ type Gate struct {
 	window     int64 // 0: no limit
 	closed     bool
 	inProgress int64 // the weight that has passed and not finished
+
+	// Ordered holds the databases whose operations must run in the order of their batch. A piece of such a batch
+	// passes only when the one before it has ended.
+	Ordered ring.DatabaseSet
 
 	queue    []Piece // what is left of the waiting batches
 	passedAt int64   // when a piece last passed, or the queue began
@@ -87,6 +92,9 @@ func (g *Gate) Next(now int64) (p Piece, ok bool) {
 		return p, false
 	}
 	rest, n := &g.queue[0], 0
+	if rest.First > 0 && g.inProgress > 0 && g.ordered(rest.Ops) {
+		return p, false
+	}
 	for p = *rest; n < len(rest.Ops) && (!limited || g.inProgress+p.Weight < g.window); n++ {
 		p.Weight += weigh(&rest.Ops[n])
 	}
@@ -96,4 +104,11 @@ func (g *Gate) Next(now int64) (p Piece, ok bool) {
 	}
 	g.inProgress, g.passedAt = g.inProgress+p.Weight, now
 	return p, true
+}
+
+func (g *Gate) ordered(ops []wire.Op) bool {
+	return g.Ordered != 0 && slices.ContainsFunc(ops, func(op wire.Op) bool {
+		db, ok := op.Database()
+		return ok && g.Ordered.Has(db)
+	})
 }

@@ -26,6 +26,7 @@ const (
 	WritesOpen                // it still coordinates or forwards a write
 	HintsHeld                 // it holds hints
 	NotSynced                 // it has not synced from the peer
+	NoLeader                  // it does not reach the leader of a strong database
 )
 
 // AwaitWrites is satisfied when the writes that had reached the member by then have ended, and it holds no hints. It

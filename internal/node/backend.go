@@ -119,6 +119,9 @@ func (b *backend) Info(section string) []resp.InfoField {
 		return nil
 	}
 	st := b.reporter.status()
+	if section == "keyspace" && (b.opts.HideCluster || ring.IsStandalone(b.Ring())) {
+		st.Databases = wholeKeyspace(b)
+	}
 	return stats.Info(section, &st, b.reporter.baseline.Load())
 }
 
@@ -157,15 +160,17 @@ func (b *backend) Repair(partition int) (started int) {
 }
 
 func (b *backend) Digests() []resp.PartitionDigest {
-	var partitions []ring.Partition
+	var replicas []keyReplica
 	b.exec.locked(func() {
 		if !b.exec.service.closed {
-			partitions = b.exec.store.Partitions()
+			replicas = keyReplicas(b.exec.member, b.exec.store)
 		}
 	})
-	out := make([]resp.PartitionDigest, 0, len(partitions))
-	for _, p := range partitions {
-		out = append(out, b.digest(p))
+	out := make([]resp.PartitionDigest, 0, len(replicas))
+	for _, r := range replicas {
+		d := b.digest(r.stored)
+		d.Partition = r.number
+		out = append(out, d)
 	}
 	return out
 }

@@ -3,12 +3,15 @@ package node
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"shoal/antientropy"
 	"shoal/engine"
 	"shoal/internal/causal"
 	"shoal/internal/snapshot/online"
+	"shoal/internal/strong"
+	"shoal/internal/wire"
 	"shoal/ring"
 )
 
@@ -47,6 +50,50 @@ func (s snapshotSource) WithReplica(p ring.Partition, f func(online.Replica)) er
 	return err
 }
 
+func (s snapshotSource) AwaitStrong(ctx context.Context, dbs ring.DatabaseSet) error {
+	list := dbs.List()
+	ctx, cancel := context.WithTimeout(ctx, applyTimeout)
+	defer cancel()
+	for i, index := range readIndexes(s.exec, list) {
+		if index.Status != wire.OK {
+			return fmt.Errorf("it cannot reach a majority of the replicas of strong database %d", list[i])
+		}
+		if err := s.awaitApplied(ctx, list[i], uint64(index.Int)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// A snapshot waits for applyTimeout until the replicas of strong databases have caught up.
+const (
+	applyTimeout = 10 * time.Second
+	applyPoll    = time.Millisecond
+)
+
+func (s snapshotSource) awaitApplied(ctx context.Context, db int, index uint64) error {
+	for {
+		applied, live := uint64(0), false
+		s.exec.locked(func() {
+			_, live = s.exec.member.Strong.Rows(db)
+			applied = strongStatus(s.exec.member, db).Applied
+		})
+		switch {
+		case !live:
+			return errNoStrongReplica(db)
+		case applied >= index:
+			return nil
+		case ctx.Err() != nil:
+			return fmt.Errorf("its replica of strong database %d has not caught up", db)
+		}
+		s.exec.tasks.sleep(applyPoll)
+	}
+}
+
+func errNoStrongReplica(db int) error {
+	return fmt.Errorf("it has no replica of strong database %d", db)
+}
+
 // Rest gives a snapshot the share of time that repair has, but at most a quarter while clients are active.
 func (s snapshotSource) Rest(worked time.Duration) time.Duration {
 	const longest = time.Second
@@ -76,6 +123,19 @@ func (r lockedReplica) Clock() *causal.Clock { return &r.exec.store.Replica(r.pa
 func (r lockedReplica) Freeze() (online.Rows, int64, error) {
 	rows, err := engine.TakeSnapshot(r.exec.store.Store, r.partition)
 	return rows, r.exec.clock.wall(), err
+}
+
+func (r lockedReplica) Map() *ring.Map { return r.exec.member.Map() }
+
+func (r lockedReplica) FreezeStrong(db int, partial bool) (online.Rows, error) {
+	p, live := r.exec.member.Strong.Rows(db)
+	if !live {
+		st := strongStatus(r.exec.member, db)
+		if p = st.Rows; !partial || st.Role != strong.Retired || r.exec.store.Replica(p) == nil {
+			return nil, errNoStrongReplica(db)
+		}
+	}
+	return engine.TakeSnapshot(r.exec.store.Store, p)
 }
 
 // snapshotOwners implements online.Members.

@@ -71,6 +71,9 @@ func (w *conflictWatch) leads(p ring.Partition) bool {
 }
 
 func (w *conflictWatch) onWrite(p ring.Partition, stored []byte, before, after causal.Row) {
+	if m := w.member.Map(); m != nil && int(p) >= m.Q { // a strong database has no conflicts to resolve
+		return
+	}
 	var list []conflict.Conflict
 	now := w.clock.wall()
 	// The next read of an unreadable page reports it.
@@ -117,8 +120,8 @@ func (w *conflictWatch) announce(topics *pubsub.Relay, publish func(pubsub.Messa
 // fillStatus counts the conflicts that this node reports. The lock is held.
 func (w *conflictWatch) fillStatus(st *stats.Status, s *engine.Store) {
 	st.ConflictsDetected = w.detected
-	for _, p := range s.Partitions() {
-		if int(p) < w.member.Map().Q && w.leads(p) {
+	for _, p := range mergingPartitions(w.member.Map(), s.Partitions()) {
+		if w.leads(p) {
 			for _, db := range ring.DatabasesIn(w.member.Map(), p).List() {
 				st.ConflictKeys[db] += engine.CountConflicts(s, p, db)
 			}

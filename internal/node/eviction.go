@@ -3,6 +3,7 @@ package node
 import (
 	"slices"
 
+	"shoal/coord"
 	"shoal/engine"
 	"shoal/internal/evict"
 	"shoal/internal/member"
@@ -40,10 +41,18 @@ func newEvictor(e env, s *store, b *batches, settings *resp.Settings) evictor {
 	}
 }
 
+func (x *evictor) data() int64 { return dataBytes(x.member, x.store) }
+
+// install takes a new ring map.
+func (x *evictor) install(m *ring.Map) {
+	x.view.install(m)
+	x.gate.Ordered = ring.StrongOf(m)
+}
+
 // configure applies maxmemory and its policy.
 func (x *evictor) configure(now int64) {
 	evicts := x.settings.MemoryPolicy.Load().By != resp.Refuse
-	x.budget.Configure(now, x.settings.MaxMemory.Load(), evicts, x.store.Data())
+	x.budget.Configure(now, x.settings.MaxMemory.Load(), evicts, x.data())
 	x.victims.ForgetCandidates()
 	x.trackUses()
 }
@@ -51,24 +60,24 @@ func (x *evictor) configure(now int64) {
 // evict starts the deletions that make room for the tick's writes. It must run after them, and before the tick is
 // stored.
 func (x *evictor) evict(now int64) {
-	x.view.wall, x.view.imports = now+x.member.Clock.Ahead(), ring.ImportsOf(x.member.Map())
+	x.view.wall = now + x.member.Clock.Ahead()
 	ops, bytes := x.victims.Choose(now)
 	if len(ops) == 0 {
 		return
 	}
-	results, before, promised := make([]wire.Result, len(ops)), x.store.Data(), int64(0)
+	results, before, promised := make([]wire.Result, len(ops)), x.data(), int64(0)
 	token := x.batches.add(&batch{out: results, left: len(ops), then: func() {
 		x.evicted += uint64(x.victims.Finished(x.clock.now(), results, promised))
 	}})
 	startOps(x.member, x.batches, now, token, ops, false)
-	promised = max(0, bytes-(before-x.store.Data()))
+	promised = max(0, bytes-(before-x.data()))
 	x.victims.Started(len(ops), promised)
 }
 
 // checkLimit compares the data with maxmemory at the end of each tick. It reports whether the node's state has changed,
 // which the peers must then be told.
 func (x *evictor) checkLimit(now int64) (changed bool) {
-	if x.budget.Observe(now, x.store.Data()) && x.member.Map() != nil {
+	if x.budget.Observe(now, x.data()) && x.member.Map() != nil {
 		x.divide(now)
 	}
 	was := x.state
@@ -78,7 +87,7 @@ func (x *evictor) checkLimit(now int64) (changed bool) {
 	x.applyStates()
 	if x.state.Short && !was.Short {
 		x.log.Warn("this node holds more data than maxmemory and can evict nothing; refusing writes that may add data",
-			"data", x.store.Data(), "maxmemory", x.settings.MaxMemory.Load())
+			"data", x.data(), "maxmemory", x.settings.MaxMemory.Load())
 	}
 	return true
 }
@@ -93,11 +102,8 @@ func (x *evictor) divide(now int64) {
 		}
 	}
 	var replicas []evict.Replica
-	for _, p := range x.store.Partitions() {
-		if int(p) >= x.member.Map().Q {
-			continue
-		}
-		by, _ := x.member.Coord.Election.Nearest(p)
+	for _, r := range keyReplicas(x.member, x.store) {
+		p, by := r.number, x.coordinatorOf(r.number)
 		if !x.peers[by].Evicts || !slices.Contains(nodes, by) {
 			by = x.self.ID
 		}
@@ -110,6 +116,15 @@ func (x *evictor) divide(now int64) {
 		x.member.Send(nodes[i], wire.Message{Kind: wire.MsgQuota, Blob: quotas[i].Encode()})
 	}
 	x.granted = grants
+}
+
+// coordinatorOf returns the node that sees every use of a replica's keys: for a strong database, its leader.
+func (x *evictor) coordinatorOf(number ring.Partition) ring.NodeID {
+	if db := int(number) - x.member.Map().Q; db >= 0 {
+		return x.member.Strong.Leader(db)
+	}
+	nearest, _ := x.member.Coord.Election.Nearest(number)
+	return nearest
 }
 
 func (x *evictor) setQuota(now int64, owner ring.NodeID, q wire.Quota) {
@@ -227,26 +242,33 @@ func (x *evictor) refusesScriptWrite(slot ring.Slot) bool {
 
 // trackUses has the store record what the eviction policy needs: the last use of each key, its frequency, or nothing.
 func (x *evictor) trackUses() {
-	by := x.settings.MemoryPolicy.Load().By
-	switch {
+	var tracker coord.Uses
+	switch by := x.settings.MemoryPolicy.Load().By; {
 	case by == resp.LeastUsed:
 		x.store.SetAccessStat(engine.UseRate)
-		x.member.Coord.Eval.TrackUses(uses{x.store.Store, types.Rate})
+		tracker = uses{x.store.Store, types.Rate}
 	case by == resp.LongIdle || x.settings.MaxMemory.Load() > 0:
 		x.store.SetAccessStat(engine.LastUse)
-		x.member.Coord.Eval.TrackUses(uses{x.store.Store, types.Idle})
+		tracker = uses{x.store.Store, types.Idle}
 	default:
 		x.store.SetAccessStat(engine.NoAccessStat)
-		x.member.Coord.Eval.TrackUses(nil)
 	}
+	x.member.Coord.Eval.TrackUses(tracker)
+	x.member.Strong.TrackUses(tracker)
 }
 
 // memoryLimiter is the RESP server's access to the evictor.
 type memoryLimiter struct{ exec *executor }
 
-// outOfMemory reports whether an owner of a slot is out of memory.
-func (l memoryLimiter) outOfMemory(slot ring.Slot) (short bool) {
-	l.exec.locked(func() { short = l.exec.evictor.ownerIsShort(slot) })
+// outOfMemory reports whether an owner of a stored key is out of memory.
+func (l memoryLimiter) outOfMemory(key []byte) (short bool) {
+	slot := ring.SlotOf(key)
+	l.exec.locked(func() {
+		if db, _ := ring.DatabaseOf(key); ring.StrongOf(l.exec.member.Map()).Has(db) {
+			slot = ring.SlotOfDatabase(db)
+		}
+		short = l.exec.evictor.ownerIsShort(slot)
+	})
 	return short
 }
 

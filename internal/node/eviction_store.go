@@ -1,6 +1,8 @@
 package node
 
 import (
+	"math/bits"
+
 	"shoal/engine"
 	"shoal/internal/causal"
 	"shoal/internal/evict"
@@ -13,29 +15,67 @@ import (
 // maxSamples bounds maxmemory-samples.
 const maxSamples = 64
 
-// policyView shows the store as the eviction policy sees it. It implements evict.Store.
+// policyView shows the store as the eviction policy sees it. It implements evict.Store, whose partitions are the
+// numbers of keyReplica.
 type policyView struct {
-	store    *store
-	settings *resp.Settings
-	wall     int64            // the time that decides expiry, which the evictor sets
-	imports  ring.DatabaseSet // likewise
-	watch    types.Call       // reused by Mark
+	store      *store
+	settings   *resp.Settings
+	strongRows func(db int) (ring.Partition, bool)
+	wall       int64      // the time that decides expiry, which the evictor sets
+	watch      types.Call // reused by Mark
+
+	// install sets these.
+	ring                      *ring.Map
+	firstStrong               ring.Partition   // the number of strong database 0
+	keptMerging, keptStrongly ring.DatabaseSet // not evicted from merging partitions, and from strong replicas
 }
 
-func (v *policyView) Bytes(p ring.Partition) int64 { return v.store.Sampler().Bytes(p) }
+// install takes a ring map. Nothing is evicted from a database that is under import or switching.
+func (v *policyView) install(m *ring.Map) {
+	imports := ring.ImportsOf(m)
+	v.ring, v.firstStrong = m, ring.Partition(m.Q)
+	v.keptMerging, v.keptStrongly = imports|ring.StrongOf(m), imports
+	for db, x := range ring.ModesOf(m) {
+		if x.Mode.Switching() {
+			v.keptStrongly |= ring.OneDatabase(db)
+		}
+	}
+}
 
-func (v *policyView) Holding(p ring.Partition) evict.Holding {
-	h := evict.Holding{Bytes: v.Bytes(p)}
-	if policy := v.settings.MemoryPolicy.Load(); policy.By != resp.Refuse {
-		h.Keys = v.store.Sampler().Keys(p, v.wall, policy.Expiring) - v.importedKeys(p, policy.Expiring)
+// locate returns where the store has a replica, and the databases whose keys must stay in it.
+func (v *policyView) locate(number ring.Partition) (p ring.Partition, kept ring.DatabaseSet, ok bool) {
+	if number < v.firstStrong {
+		return number, v.keptMerging, true
+	}
+	if db := int(number - v.firstStrong); v.ring != nil && db < ring.Databases {
+		p, ok = v.strongRows(db)
+	}
+	return p, v.keptStrongly, ok
+}
+
+func (v *policyView) Bytes(number ring.Partition) int64 {
+	if p, _, ok := v.locate(number); ok {
+		return v.store.Sampler().Bytes(p)
+	}
+	return 0
+}
+
+func (v *policyView) Holding(number ring.Partition) (h evict.Holding) {
+	p, kept, ok := v.locate(number)
+	if !ok {
+		return h
+	}
+	h.Bytes = v.store.Sampler().Bytes(p)
+	if policy := v.settings.MemoryPolicy.Load(); policy.By != resp.Refuse && h.Bytes > 0 {
+		h.Keys = v.store.Sampler().Keys(p, v.wall, policy.Expiring) - v.keysOf(kept, p, policy.Expiring)
 	}
 	return h
 }
 
-// importedKeys counts the live keys of a partition that are under import, or those of them that expire. They are not
-// evicted.
-func (v *policyView) importedKeys(p ring.Partition, onlyExpiring bool) (n int64) {
-	for _, db := range v.imports.List() {
+// keysOf counts the live keys that some databases have in a partition, or those of them that expire.
+func (v *policyView) keysOf(dbs ring.DatabaseSet, p ring.Partition, onlyExpiring bool) (n int64) {
+	for ; dbs != 0; dbs &= dbs - 1 {
+		db := bits.TrailingZeros16(uint16(dbs))
 		keys, expiring, _ := v.store.CountDatabase(p, db, v.wall)
 		if onlyExpiring {
 			keys = expiring
@@ -45,17 +85,24 @@ func (v *policyView) importedKeys(p ring.Partition, onlyExpiring bool) (n int64)
 	return n
 }
 
-func (v *policyView) Sample(p ring.Partition, random uint64, offer func(evict.Candidate)) {
+func (v *policyView) Sample(number ring.Partition, random uint64, offer func(evict.Candidate)) {
+	p, kept, ok := v.locate(number)
+	if !ok {
+		return
+	}
 	policy, n := v.settings.MemoryPolicy.Load(), int(min(v.settings.MemorySamples.Load(), maxSamples))
 	if policy.By == resp.AnyKey {
 		n = 1
 	}
-	from := randomCursor(v.store.ringMap(), p, random)
+	from := ring.Cursor(random) % ring.CursorEnd
+	if number < v.firstStrong {
+		from = randomCursor(v.ring, p, random)
+	}
 	v.store.Sampler().Sample(p, from, v.wall, n, policy.Expiring, func(s engine.Sampled) {
-		if v.imports.HasKey(s.Key) {
+		if kept.HasKey(s.Key) {
 			return
 		}
-		c := evict.Candidate{Ref: wire.Ref{Partition: p, Slot: s.Slot, Key: s.Key}, Score: s.Idle, Bytes: s.Bytes}
+		c := evict.Candidate{Ref: wire.Ref{Partition: number, Slot: s.Slot, Key: s.Key}, Score: s.Idle, Bytes: s.Bytes}
 		if policy.By == resp.SoonOver {
 			c.Score = -s.Until
 		} else if s.Idle == engine.NotInMemory {
@@ -73,8 +120,12 @@ func randomCursor(m *ring.Map, p ring.Partition, random uint64) ring.Cursor {
 }
 
 func (v *policyView) Mark(ref wire.Ref) (mark []byte, ok bool) {
+	p, kept, held := v.locate(ref.Partition)
+	if ref.Partition = p; !held || kept.HasKey(ref.Key) {
+		return nil, false
+	}
 	row, err := v.store.Look(ref)
-	if err != nil || v.imports.HasKey(ref.Key) || v.settings.MemoryPolicy.Load().Expiring && engine.NeverExpires(row) {
+	if err != nil || v.settings.MemoryPolicy.Load().Expiring && engine.NeverExpires(row) {
 		return nil, false
 	}
 	v.watch.Snapshot = types.Snapshot{Row: row, Now: v.wall}

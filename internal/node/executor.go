@@ -94,7 +94,7 @@ func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.S
 	}
 	m := member.New(cfg, x.store)
 	x.member, x.evictor.member = m, m
-	x.evictor.execute = x.disk.execute
+	x.evictor.execute, x.evictor.view.strongRows = x.disk.execute, m.Strong.Rows
 
 	x.disk = diskWaits{
 		member: m, batches: &x.batches, service: &x.service, maxWait: diskWaitTimeouts * x.opts.Timeout.Milliseconds(),
@@ -187,6 +187,7 @@ func (x *executor) install(m *ring.Map, origin member.Origin) error {
 func (x *executor) onInstalled(was, m *ring.Map) {
 	x.transport.RequireLevel(ring.LevelOf(m))
 	x.scans.lister.Install(m)
+	x.evictor.install(m)
 	x.blocked.waiters.Install(m)
 	x.book.install(m)
 	x.timers.stirred = true

@@ -29,7 +29,7 @@ func (n *Node) CorruptRow(key []byte) (err error) {
 // ForgetLog trims the log of every replica up to the first gap in its clock, as if the log had reached its size limit.
 func (n *Node) ForgetLog() {
 	n.exec.tick(func(int64) {
-		for _, p := range n.store.Partitions() {
+		for _, p := range mergingPartitions(n.exec.member.Map(), n.store.Partitions()) {
 			var to causal.Vector
 			for _, e := range n.store.Replica(p).Clock.Entries() {
 				if e.Base > 0 {

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"slices"
 	"time"
 
 	"shoal/internal/admin"
@@ -70,6 +71,14 @@ func (s *settler) ask(members []ring.Member, q admin.SettleRequest) (_ map[ring.
 	return answers, known
 }
 
+// followsStrongWrites sends a read to each strong database under import, and reports whether all have answered. A read
+// takes the way of the writes that this node has forwarded, so those have then reached the leader or failed.
+func (s *settler) followsStrongWrites() bool {
+	m := s.exec.book.current.Load()
+	results := readIndexes(s.exec, (ring.ImportsOf(m) & ring.StrongOf(m)).List())
+	return !slices.ContainsFunc(results, func(r wire.Result) bool { return r.Status != wire.OK })
+}
+
 // take waits until a step is complete, for as long as the request allows.
 func (s *settler) take(q admin.SettleRequest) (x member.Obstacle) {
 	began := s.clock.now()
@@ -88,6 +97,9 @@ func (s *settler) take(q admin.SettleRequest) (x member.Obstacle) {
 			return x
 		}
 	case admin.SettleWrites:
+		if !s.followsStrongWrites() {
+			return member.Obstacle{Why: member.NoLeader}
+		}
 		check = func(int64) member.Obstacle { return member.AwaitWrites(s.exec.member, began) }
 	}
 	for {

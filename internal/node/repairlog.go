@@ -67,7 +67,7 @@ func (l *repairLog) report(now int64) {
 	switch begun, over := l.fullSyncs.observe(now, syncing, counters); {
 	case begun:
 		l.log.Warn("full sync started: some replicas lack data that other owners have, and serve no reads meanwhile",
-			"syncing", syncing, "replicas", len(l.store.Partitions()))
+			"syncing", syncing, "replicas", len(mergingPartitions(l.member.Map(), l.store.Partitions())))
 	case over:
 		from := l.fullSyncs.start
 		l.log.Info("full sync finished", "replicas", counters.Finished-from.Finished, "rows", counters.Rows-from.Rows)

@@ -35,7 +35,7 @@ func (r *restarter) resolve(c discovery.Conflict) (held discovery.Contents, err 
 	// Counting and refusing happen in one tick, so that no client can write in between.
 	x.tick(func(int64) {
 		x.endTick() // runs the writes that wait to be combined, which would otherwise follow the count
-		held, wasServing = contentsOf(x.store.Store, r.clock.wall()), x.service.refusal == ""
+		held, wasServing = contentsOf(x.store.Store, x.member.Map(), r.clock.wall()), x.service.refusal == ""
 		switch action = c.Resolve(held); action {
 		case discovery.Erase:
 			x.service.refusal = "this node is restarting with a new identity: " + c.Reason

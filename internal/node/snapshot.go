@@ -4,11 +4,11 @@ import (
 	"encoding/hex"
 	"slices"
 
-	"shoal/engine"
 	"shoal/internal/admin"
 	"shoal/internal/causal"
 	"shoal/internal/member"
 	"shoal/internal/pubsub"
+	"shoal/internal/snapshot/online"
 	"shoal/internal/stats"
 	"shoal/ring"
 )
@@ -32,7 +32,8 @@ func (x *executor) fillStatus(st *stats.Status) {
 	st.Patterns, st.ShardChannels = topics.Count(pubsub.Pattern), topics.Count(pubsub.Shard)
 
 	es := x.store.Stats()
-	st.RowBytes, st.LogBytes, st.DiskBytes, st.DataBytes = es.MemoryBytes, es.LogBytes, es.DiskBytes, x.store.Data()
+	st.RowBytes, st.LogBytes, st.DiskBytes = es.MemoryBytes, es.LogBytes, es.DiskBytes
+	st.DataBytes = dataBytes(m, x.store)
 	st.Rows, st.Tombstones, st.SiblingsKeys, st.SiblingsMax = es.Rows, es.Tombstones, es.SiblingsKeys, es.SiblingsMax
 	st.Hints, st.HintBytes, st.LogEntries, st.LogTrimmed = int(es.Hints), es.HintBytes, es.LogEntries, es.LogTrimmed
 	st.BlockingReads, st.PageReads = es.BlockingReads, es.PageReads
@@ -46,6 +47,7 @@ func (x *executor) fillStatus(st *stats.Status) {
 	if !x.service.closed && current != nil {
 		x.fillKeyCounts(st, current)
 		x.fillRingStatus(st, current)
+		fillStrongStatus(x, st, current)
 		x.relay.conflicts.fillStatus(st, x.store.Store)
 	}
 }
@@ -80,34 +82,44 @@ func (x *executor) fillRingStatus(st *stats.Status, current *ring.Map) {
 
 // fillKeyCounts counts the keys of this node's replicas, and its share of each database. The lock is held.
 func (x *executor) fillKeyCounts(st *stats.Status, current *ring.Map) {
-	now, first, totalTTL := x.clock.wall(), &st.Databases[0], int64(0)
-	for _, p := range x.store.Partitions() {
-		if int(p) >= current.Q {
-			continue
-		}
-		st.OwnKeys += x.store.Count(p, now)
+	now, led := x.clock.wall(), []ring.Partition(nil)
+	st.OwnKeys = heldKeys(x.member, x.store, now)
+	for _, p := range mergingPartitions(current, x.store.Partitions()) {
 		st.GCWaiting += x.store.Waiting(p)
-		expired := x.store.Expired(p, now)
-		if !x.member.Coord.Election.Leads(p) {
-			continue
+		if expired := x.store.Expired(p, now); x.member.Coord.Election.Leads(p) {
+			x.ticks.expired, led = x.ticks.expired+expired, append(led, p)
 		}
-		x.ticks.expired += expired
-		keys, expiring, ttl := x.store.CountDatabase(p, 0, now)
-		first.Keys, first.Expiring, totalTTL = first.Keys+keys, first.Expiring+expiring, totalTTL+ttl
-		first.FieldTTLs += engine.CountFieldTTLs(x.store.Store, p, 0)
 	}
-	st.Expired, first.AverageTTL = x.ticks.expired, totalTTL/max(1, first.Expiring)
+	st.Expired, st.Databases[0] = x.ticks.expired, countSharded(x.store, led, now)
 	st.ExpiredFields = x.ticks.reclaimer.fields
 	for _, db := range otherDatabases {
 		p := current.PartitionOfSlot(ring.SlotOfDatabase(db))
 		serving := servingOwners(x, current, p)
 		if rank := slices.Index(serving, x.self.ID); rank >= 0 {
-			share := func(n int64) int64 { return (n + int64(len(serving)-1-rank)) / int64(len(serving)) }
-			keys, expiring, ttl := x.store.CountDatabase(p, db, now)
-			st.Databases[db] = stats.DatabaseStatus{
-				Keys: share(keys), Expiring: share(expiring), AverageTTL: ttl / max(1, expiring),
-				FieldTTLs: share(engine.CountFieldTTLs(x.store.Store, p, db)),
-			}
+			st.Databases[db] = countDatabase(x.store, p, db, now).Share(rank, len(serving))
+		}
+	}
+}
+
+// fillStrongStatus adds the strong databases, and this node's share of their keys. The lock is held.
+func fillStrongStatus(x *executor, st *stats.Status, current *ring.Map) {
+	if st.StrongStats = x.member.Strong.Stats; ring.StrongOf(current) == 0 {
+		return
+	}
+	modes, kept := ring.ModesOf(current), online.KeptStrong(current)
+	for _, d := range x.member.Strong.Statuses() {
+		leader, _ := current.Member(d.Leader)
+		st.Strong = append(st.Strong, stats.StrongStatus{Status: d, Mode: modes[d.DB].Mode, LeaderName: leader.Name})
+		if !kept.Has(d.DB) {
+			continue
+		}
+		st.Databases[d.DB] = stats.DatabaseStatus{}
+		serving := slices.DeleteFunc(slices.Sorted(slices.Values(d.Voters)), func(id ring.NodeID) bool {
+			return id != x.self.ID && x.relay.topics.Via(id) == 0
+		})
+		if rows, live := x.member.Strong.Rows(d.DB); live && slices.Contains(serving, x.self.ID) {
+			whole := countDatabase(x.store, rows, d.DB, x.clock.wall())
+			st.Databases[d.DB] = whole.Share(slices.Index(serving, x.self.ID), len(serving))
 		}
 	}
 }
@@ -132,12 +144,18 @@ func (x *executor) fillHoldings(h *admin.Report, ready bool) bool {
 		return false
 	}
 	disk := x.store.Stats().DiskBytes
-	h.DiskBytes, h.Bytes, h.Held = &disk, x.store.Data(), liveKeys(x.store.Store, now)
+	h.DiskBytes, h.Bytes, h.Held = &disk, dataBytes(x.member, x.store), heldKeys(x.member, x.store, now)
 	h.Keys, h.Waits = make([]int64, m.Q), x.member.Mover.Waits(x.member.FullSyncer)
 	for p := range ring.Partition(m.Q) {
 		h.Keys[p] = -1
 		if r := x.store.Replica(p); r != nil && !r.Partial() && !r.Syncing && r.Learner != causal.LearnerReady {
 			h.Keys[p] = x.store.Count(p, now)
+		}
+	}
+	for _, db := range online.KeptStrong(m).List() { // it counts toward its home, in place of what a switch has there
+		home := ring.HomeOf(m, db)
+		if rows, live := x.member.Strong.Rows(db); h.Keys[home] >= 0 && live {
+			h.Keys[home] += x.store.Count(rows, now) - countDatabase(x.store, home, db, now).Keys
 		}
 	}
 	inSync, all := x.member.Syncer.InSyncCount()

@@ -12,6 +12,7 @@ import (
 	"shoal/internal/causal"
 	"shoal/internal/discovery"
 	"shoal/internal/loglimit"
+	"shoal/internal/strong"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -126,16 +127,14 @@ func (s *store) Renew(p ring.Partition) error {
 	return s.Store.Renew(p)
 }
 
-// liveKeys counts the live keys of all replicas.
-func liveKeys(s *engine.Store, now int64) (keys int64) {
-	for _, p := range s.Partitions() {
-		keys += s.Count(p, now)
-	}
-	return keys
-}
-
-// contentsOf counts everything that erasing the store would lose.
-func contentsOf(s *engine.Store, now int64) discovery.Contents {
+// contentsOf counts everything that erasing the store would lose. m may be nil.
+func contentsOf(s *engine.Store, m *ring.Map, now int64) discovery.Contents {
 	hints, _ := s.HintStats()
-	return discovery.Contents{Keys: liveKeys(s, now), Tombstones: s.Stats().Tombstones, Hints: int64(hints)}
+	held := discovery.Contents{Tombstones: s.Stats().Tombstones, Hints: int64(hints)}
+	for _, p := range s.Partitions() {
+		if m == nil || !strong.IsLog(m.Q, p) {
+			held.Keys += s.Count(p, now)
+		}
+	}
+	return held
 }

@@ -26,7 +26,8 @@ type rankedNode struct {
 }
 
 func (n rankedNode) Freeze(p ring.Partition) (rows topkeys.Rows, at int64, err error) {
-	if refused := n.WithReplica(p, func(r online.Replica) { rows, at, err = r.Freeze() }); refused != nil {
+	freeze := func(r online.Replica) { rows, at, err = online.FreezeKeys(r, p, false) }
+	if refused := n.WithReplica(p, freeze); refused != nil {
 		return nil, 0, refused
 	}
 	return rows, at, err

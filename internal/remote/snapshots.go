@@ -16,13 +16,13 @@ import (
 // Snapshots reads snapshots of a cluster's partitions. It is safe for concurrent use.
 type Snapshots struct{ Options }
 
-// Cluster describes the cluster.
-func (s Snapshots) Cluster(ctx context.Context) (snapshot.Cluster, error) {
+// Info describes the cluster.
+func (s Snapshots) Info(ctx context.Context) (snapshot.Info, error) {
 	c := s.Client(0)
 	defer c.Close()
-	var cluster snapshot.Cluster
-	err := decodeReply(c.Do(ctx, "SNAPSHOT", "INFO"), &cluster)
-	return cluster, err
+	var info snapshot.Info
+	err := decodeReply(c.Do(ctx, "SNAPSHOT", "INFO"), &info)
+	return info, err
 }
 
 // Open takes a snapshot of a partition. With partial, it accepts one that may lack acknowledged writes, because too few
@@ -41,7 +41,7 @@ func (s Snapshots) Open(ctx context.Context, partition int, partial bool) (*Snap
 	return r, nil
 }
 
-func decodeReply[T snapshot.Cluster | snapshot.Header](reply *redis.Cmd, into *T) error {
+func decodeReply[T snapshot.Info | snapshot.Header](reply *redis.Cmd, into *T) error {
 	text, err := reply.Text()
 	switch {
 	case redis.HasErrorPrefix(err, "unknown command"):

@@ -1,10 +1,18 @@
 package snapshot
 
-// Cluster is the reply to SNAPSHOT INFO. Its JSON is a wire format.
+// Info is the reply to SNAPSHOT INFO. Its JSON is a wire format.
+type Info struct {
+	Cluster
+	Addresses []string `json:"addresses,omitempty"` // of the live nodes, for clients like the one that asks
+}
+
+// Cluster describes a cluster. Its JSON is a wire format, and part of a backup.
 type Cluster struct {
 	ID         string `json:"id"`
 	Partitions int    `json:"partitions"` // numbered from 0
 	Nodes      int    `json:"nodes"`
+	// Strong lists the strong databases. One that is switching counts with the mode that it had before.
+	Strong []int `json:"strong,omitempty"`
 }
 
 // Header describes a snapshot, and is the reply to SNAPSHOT OPEN. Its JSON is a wire format.

@@ -18,6 +18,9 @@ func Info(section string, st *Status, since *Baseline) []resp.InfoField {
 	if section == "keyspace" {
 		return keyspace(st)
 	}
+	if section == "strong" {
+		return strongInfo(st, since)
+	}
 	fields := append(infoOf(section, st, since), legacyInfo(section, st, since)...)
 	if section == "ring" {
 		for _, d := range st.SettingsDiffer {

@@ -36,7 +36,7 @@ func (x *metric) label() string {
 	switch {
 	case !strings.Contains(x.name, "*"):
 		return ""
-	case x.section == "keyspace":
+	case strings.Contains(x.name, "db*"):
 		return "database"
 	}
 	return "peer"
@@ -115,7 +115,7 @@ var units = map[kind]struct {
 func (x *metric) metricName() string {
 	name := metricNames[x.name]
 	if name == "" {
-		name = strings.TrimPrefix(strings.NewReplacer("_*", "", ".", "_").Replace(x.name), "total_")
+		name = strings.TrimPrefix(strings.NewReplacer("_db*", "", "_*", "", ".", "_").Replace(x.name), "total_")
 	}
 	if u, ok := units[x.kind]; ok {
 		name = strings.TrimSuffix(name, u.trim) + u.add

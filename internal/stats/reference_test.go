@@ -25,7 +25,7 @@ those of 'INFO' and '/status.json'. See [monitoring](../monitoring.md) for which
   KiB per second or percent where the INFO field says so; 'avg_ttl' is in milliseconds.
 - Counters start at 0 when the node starts. 'CONFIG RESETSTAT' resets the counters of these sections in 'INFO' only.
 - A '*' stands for a peer's name or a database number. 'db*.keys' is the 'keys' part of a line such as
-  'db0:keys=3,expires=1,avg_ttl=500'.
+  'db0:keys=3,expires=1,avg_ttl=500'. A line such as 'strong_db1' also has the parts 'mode', 'role' and 'leader'.
 - '/metrics' also has the standard 'go_*' and 'process_*' metrics.
 `
 

@@ -5,6 +5,7 @@ import (
 	"shoal/coord"
 	"shoal/handoff"
 	"shoal/internal/pubsub"
+	"shoal/internal/strong"
 	"shoal/resp"
 	"shoal/ring"
 )
@@ -39,6 +40,9 @@ type Status struct {
 	Expired   int64 // keys that have expired while this node coordinated them, since its start
 	// ExpiredFields is the number of expired hash fields that this node has reclaimed, since its start.
 	ExpiredFields int64
+
+	Strong      []StrongStatus // one for each database that is strong or switching
+	StrongStats strong.Stats
 
 	OwnKeys      int64 // live keys of this node's replicas
 	Rows         int64
@@ -143,10 +147,17 @@ type PeerStatus struct {
 
 // DatabaseStatus is this node's share of a database. The shares of all nodes add up to the whole. Of database 0 it is
 // the keys that the node coordinates. Any other database lies in one partition, whose owners take equal shares.
+// So do the voters of a strong database.
 type DatabaseStatus struct {
 	Keys, Expiring int64 // live keys, and how many of them will expire
 	AverageTTL     int64 // remaining TTL of those keys, ms
 	FieldTTLs      int64 // hashes with a field that has a TTL
+}
+
+// Share returns the part of a whole database that one of n nodes reports. rank is from 0 to n-1.
+func (d DatabaseStatus) Share(rank, n int) DatabaseStatus {
+	part := func(whole int64) int64 { return (whole + int64(n-1-rank)) / int64(n) }
+	return DatabaseStatus{part(d.Keys), part(d.Expiring), d.AverageTTL, part(d.FieldTTLs)}
 }
 
 // twoValues counts how often one dot was seen with two values, which must never happen.

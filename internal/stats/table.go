@@ -1,10 +1,15 @@
 package stats
 
-import "strconv"
+import (
+	"slices"
+	"strconv"
+)
 
 // table declares every metric of a node. Names that Redis also has keep Redis's meaning. Package resp adds the INFO
 // fields that are not numbers, or that count what cannot happen here.
-var table = []metric{
+var table = slices.Concat(generalMetrics, strongMetrics)
+
+var generalMetrics = []metric{
 	{"clients", "connected_clients", gauge, "Open client connections.",
 		func(s *Status) any { return s.Clients().Clients }},
 	{"clients", "cluster_connections", gauge, "Members to which this node is connected.",
@@ -112,15 +117,15 @@ var table = []metric{
 	{"stats", "evicted_scripts", counter, "Scripts evicted from the script cache.",
 		func(s *Status) any { return s.Clients().EvictedScripts }},
 	{"stats", "expired_keys", counter, "Expired keys, among those that this node coordinates.",
-		func(s *Status) any { return s.Expired }},
+		func(s *Status) any { return s.Expired + int64(s.StrongStats.Expired) }},
 	{"stats", "expired_subkeys", counter, "Expired hash fields that this node has removed in the background.",
-		func(s *Status) any { return s.ExpiredFields }},
+		func(s *Status) any { return s.ExpiredFields + int64(s.StrongStats.ExpiredFields) }},
 	{"stats", "evicted_keys", counter, "Keys that this node evicted because of maxmemory.",
 		func(s *Status) any { return s.Evicted }},
 	{"stats", "keyspace_hits", counter, "Reads coordinated by this node that found the key.",
-		func(s *Status) any { return int64(s.Coord.Hits) + s.Server.SharedHits.Load() }},
+		func(s *Status) any { return int64(s.Coord.Hits+s.StrongStats.Hits) + s.Server.SharedHits.Load() }},
 	{"stats", "keyspace_misses", counter, "Reads coordinated by this node that did not find the key.",
-		func(s *Status) any { return int64(s.Coord.Misses) + s.Server.SharedMisses.Load() }},
+		func(s *Status) any { return int64(s.Coord.Misses+s.StrongStats.Misses) + s.Server.SharedMisses.Load() }},
 	{"stats", "pubsub_channels", gauge, "Pub/sub channels with a subscriber on any node.",
 		func(s *Status) any { return s.Channels }},
 	{"stats", "pubsub_patterns", gauge, "Pub/sub patterns with a subscriber on any node.",
@@ -157,7 +162,7 @@ var table = []metric{
 	{"stats", "transactions_without_locks", counter, "Of those, the ones that ran without some of their locks.",
 		func(s *Status) any { return s.Coord.UnlockedTransactions }},
 	{"stats", "scripts_long", counter, "Scripts and transactions that became long-running on this node.",
-		func(s *Status) any { return s.Coord.LongScripts }},
+		func(s *Status) any { return s.Coord.LongScripts + s.StrongStats.LongScripts }},
 	{"stats", "operations_combined", counter, "Writes that shared their quorum with another client's to the same key.",
 		func(s *Status) any { return s.Combined }},
 	{"stats", "answers_postponed", counter, "Replies withheld until another owner's read lease expired.",

@@ -53,3 +53,9 @@ const partitionsPerDatabase = 3
 
 // logPartition returns the first partition of a database, in a cluster with q partitions for merging databases.
 func logPartition(q, db int) ring.Partition { return ring.Partition(q + partitionsPerDatabase*db) }
+
+// Partitions is how many partitions of the Store, from Q up, belong to strong databases.
+const Partitions = partitionsPerDatabase * ring.Databases
+
+// IsLog reports whether a partition of the Store holds a Raft log. q is as for logPartition.
+func IsLog(q int, p ring.Partition) bool { return int(p) >= q && (int(p)-q)%partitionsPerDatabase == 0 }

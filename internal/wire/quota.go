@@ -12,7 +12,7 @@ import (
 type Quota struct {
 	Bytes      int64            // the peer evicts keys of Partitions while they hold more than this
 	Window     int64            // bytes of writes that the peer's clients may have in progress
-	Partitions []ring.Partition // in ascending order
+	Partitions []ring.Partition // in ascending order; Q plus the number of a strong database stands for that database
 }
 
 // Encode returns the Blob of a MsgQuota: Bytes and Window as uvarints, then the number of partitions and each of them.
@@ -30,7 +30,7 @@ func DecodeQuota(blob []byte) (q Quota, ok bool) {
 	r := reader{b: blob}
 	bytes, window := r.uvarint(), r.uvarint()
 	for range r.count(2) {
-		p := r.partition()
+		p := ring.Partition(r.uint16())
 		if n := len(q.Partitions); n > 0 && p <= q.Partitions[n-1] {
 			return Quota{}, false
 		}

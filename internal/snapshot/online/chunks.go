@@ -18,12 +18,12 @@ const (
 
 // chunker encodes the rows of a snapshot as a stream of entries.
 type chunker struct {
-	rows Rows
+	rows *Keys
 	at   int64 // when the snapshot was taken, Unix ms
 
 	unsent    []byte
 	ended     bool          // all rows are encoded
-	uncovered causal.Vector // joins the rows' vectors that the snapshot's clock does not cover
+	uncovered causal.Vector // joins the rows' vectors that the merging replica's clock does not cover
 	saved     []byte        // scratch
 }
 
@@ -47,10 +47,10 @@ func (c *chunker) encodeRow() error {
 	if err != nil {
 		return err
 	}
-	if !c.rows.Clock().CoversVector(row.Vector) {
+	db, key := ring.DatabaseOf(stored)
+	if !c.rows.strong.Has(db) && !c.rows.clock.CoversVector(row.Vector) {
 		c.uncovered = c.uncovered.Join(row.Vector)
 	}
-	db, key := ring.DatabaseOf(stored)
 	if unreadable := causal.Try(func() { c.saved, err = types.SaveRow(c.saved[:0], row, c.at) }); unreadable != nil {
 		err = unreadable
 	}
@@ -68,7 +68,7 @@ func (c *chunker) encodeRow() error {
 
 // gaps returns the dots that the rows' vectors cover, but that the replica had not processed.
 func (c *chunker) gaps() (gaps causal.Clock) {
-	clock := c.rows.Clock()
+	clock := c.rows.clock
 	for _, last := range c.uncovered {
 		next := clock.Base(last.Actor) + 1
 		for _, e := range clock.Entries() {

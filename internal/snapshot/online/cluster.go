@@ -41,10 +41,12 @@ func NewCluster(ctx context.Context, members Members) *Cluster {
 	return &Cluster{ctx: ctx, members: members, failed: map[ring.Partition]ring.NodeID{}}
 }
 
-// Describe returns the reply to SNAPSHOT INFO.
+// Describe describes the cluster for SNAPSHOT INFO.
 func (c *Cluster) Describe() snapshot.Cluster {
 	m := c.members.Map()
-	return snapshot.Cluster{ID: m.Cluster.String(), Partitions: m.Q, Nodes: len(m.Members)}
+	return snapshot.Cluster{
+		ID: m.Cluster.String(), Partitions: m.Q, Nodes: len(m.Members), Strong: KeptStrong(m).List(),
+	}
 }
 
 // Open takes a snapshot of a partition at the first owner that can. With partial, it accepts one that may lack

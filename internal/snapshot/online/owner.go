@@ -40,6 +40,9 @@ type Node interface {
 	Now() int64
 	// WithReplica calls f under the node's lock. It fails if the node does not serve the partition.
 	WithReplica(p ring.Partition, f func(Replica)) error
+	// AwaitStrong waits until the node's replicas of some strong databases have every write that was acknowledged
+	// before the call.
+	AwaitStrong(ctx context.Context, dbs ring.DatabaseSet) error
 	// Rest returns how long background work should pause after it has run for a time.
 	Rest(worked time.Duration) time.Duration
 }
@@ -49,15 +52,12 @@ type Replica interface {
 	// CatchUp is antientropy.CatchUpSince.
 	CatchUp(since int64) (quorum, done bool)
 	Clock() *causal.Clock
+	Map() *ring.Map
 	// Freeze takes a snapshot, and returns it with the wall clock in Unix ms.
 	Freeze() (rows Rows, at int64, err error)
-}
-
-// Rows is an engine.Snapshot.
-type Rows interface {
-	Next() (key []byte, row causal.Row, err error)
-	Clock() *causal.Clock
-	Close()
+	// FreezeStrong takes a snapshot of the node's replica of a strong database. With partial, that may be one that is
+	// no longer part of its group.
+	FreezeStrong(db int, partial bool) (Rows, error)
 }
 
 const (
@@ -72,6 +72,7 @@ var (
 	errBusy     = fmt.Errorf("it is serving %d other snapshots", maxOpen)
 	errUnknown  = errors.New("it has restarted, or the snapshot was not read for two minutes")
 	errNoQuorum = errors.New("it cannot sync from enough other owners to have every acknowledged write")
+	errSwitched = errors.New("a database has changed its mode or has been recovered meanwhile")
 	errTorn     = errors.New("its snapshot may hold only a part of a transaction")
 )
 
@@ -124,15 +125,7 @@ func (o *Owner) take(ctx context.Context, q Opening) (Reply, error) {
 	default:
 		return Reply{}, errBusy
 	}
-	header := snapshot.Header{Partition: int(q.Partition), Node: o.name}
-	var rows Rows
-	err := o.catchUp(ctx, q.Partition, func(r Replica, quorum bool) (err error) {
-		if header.Partial = !quorum; header.Partial && !q.Partial {
-			return errNoQuorum
-		}
-		rows, header.TakenAt, err = r.Freeze()
-		return err
-	})
+	keys, header, err := o.freeze(ctx, q)
 	if err != nil {
 		<-o.slots
 		return Reply{}, err
@@ -141,8 +134,33 @@ func (o *Owner) take(ctx context.Context, q Opening) (Reply, error) {
 	o.lastID++
 	id := fmt.Sprintf("%x-%d", o.boot, o.lastID)
 	o.mu.Unlock()
-	o.put(id, &openSnapshot{partition: q.Partition, chunks: &chunker{rows: rows, at: header.TakenAt}})
+	o.put(id, &openSnapshot{partition: q.Partition, chunks: &chunker{rows: keys, at: header.TakenAt}})
 	return Reply{ID: id, Header: &header}, nil
+}
+
+// freeze takes a snapshot once the node has every acknowledged write. The modes must stay the same meanwhile, because
+// they decide which copy of a database is awaited and read.
+func (o *Owner) freeze(ctx context.Context, q Opening) (keys *Keys, h snapshot.Header, err error) {
+	var m *ring.Map
+	if err := o.node.WithReplica(q.Partition, func(r Replica) { m = r.Map() }); err != nil {
+		return nil, h, err
+	}
+	behind := o.node.AwaitStrong(ctx, strongIn(m, q.Partition))
+	if behind != nil && !q.Partial {
+		return nil, h, behind
+	}
+	h = snapshot.Header{Partition: int(q.Partition), Node: o.name}
+	err = o.catchUp(ctx, q.Partition, func(r Replica, quorum bool) (err error) {
+		switch h.Partial = !quorum || behind != nil; {
+		case h.Partial && !q.Partial:
+			return errNoQuorum
+		case ring.ModesOf(r.Map()) != ring.ModesOf(m):
+			return errSwitched
+		}
+		keys, h.TakenAt, err = FreezeKeys(r, q.Partition, h.Partial)
+		return err
+	})
+	return keys, h, err
 }
 
 // catchUp syncs a replica from the other owners, and calls then under the lock once there is nothing more to wait for.

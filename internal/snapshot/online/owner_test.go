@@ -24,6 +24,9 @@ type fakeNode struct {
 	quorum, done bool
 	failAt       int // the number of the row that is corrupt, from 1
 	open         int
+
+	ring  *ring.Map
+	await func() error // see AwaitStrong
 }
 
 func newFakeNode(rows int, value string) *fakeNode {
@@ -40,6 +43,21 @@ func (n *fakeNode) Rest(time.Duration) time.Duration  { return 0 }
 func (n *fakeNode) CatchUp(int64) (quorum, done bool) { return n.quorum, n.done }
 func (n *fakeNode) Clock() *causal.Clock              { return &n.clock }
 
+func (n *fakeNode) Map() *ring.Map { return n.ring }
+
+func (n *fakeNode) AwaitStrong(_ context.Context, dbs ring.DatabaseSet) error {
+	if dbs == 0 || n.await == nil {
+		return nil
+	}
+	return n.await()
+}
+
+// FreezeStrong returns two rows that the clock of the merging replica does not cover.
+func (n *fakeNode) FreezeStrong(int, bool) (Rows, error) {
+	n.open++
+	return &fakeRows{node: n, seqs: []uint64{100, 101}}, nil
+}
+
 func (n *fakeNode) WithReplica(_ ring.Partition, f func(Replica)) error {
 	f(n)
 	return nil
@@ -47,11 +65,12 @@ func (n *fakeNode) WithReplica(_ ring.Partition, f func(Replica)) error {
 
 func (n *fakeNode) Freeze() (Rows, int64, error) {
 	n.open++
-	return &fakeRows{node: n, clock: n.clock.Clone()}, n.Now(), nil
+	return &fakeRows{node: n, seqs: n.seqs, clock: n.clock.Clone()}, n.Now(), nil
 }
 
 type fakeRows struct {
 	node  *fakeNode
+	seqs  []uint64
 	clock causal.Clock
 	read  int
 }
@@ -60,10 +79,10 @@ func (r *fakeRows) Clock() *causal.Clock { return &r.clock }
 func (r *fakeRows) Close()               { r.node.open-- }
 
 func (r *fakeRows) Next() ([]byte, causal.Row, error) {
-	if r.read == len(r.node.seqs) {
+	if r.read == len(r.seqs) {
 		return nil, causal.Row{}, io.EOF
 	}
-	dot := causal.Dot{Actor: 1, Seq: r.node.seqs[r.read]}
+	dot := causal.Dot{Actor: 1, Seq: r.seqs[r.read]}
 	if r.read++; r.read == r.node.failAt {
 		return nil, causal.Row{}, errors.New("corrupt")
 	}
@@ -154,6 +173,48 @@ func TestAPartialSnapshotIsTheLastResort(t *testing.T) {
 		}
 		if s := mustOpen(t, c, true); !s.Partial {
 			t.Errorf("got %+v, which is not marked as partial", s.Header)
+		}
+	})
+}
+
+func mapWithMode(mode ring.Mode) *ring.Map {
+	return ring.WithModes(&ring.Map{Q: 1, Owners: [][]ring.NodeID{nil}}, ring.Modes{{Mode: mode}})
+}
+
+func TestASnapshotHasTheCompleteCopyOfADatabase(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		const merging, strong = 5, 2 // rows
+		for mode, want := range map[ring.Mode]int{
+			ring.Merging: merging, ring.BecomingStrong: merging, ring.Strong: strong, ring.BecomingMerging: strong,
+		} {
+			node := newFakeNode(merging, "v")
+			node.ring = mapWithMode(mode)
+			s := mustOpen(t, clusterOf(t, node), false)
+			node.clock.Add(causal.Dot{Actor: 1, Seq: merging + 1})
+			if n, err := countEntries(s); n != want || err != nil || node.open != 0 {
+				t.Errorf("%v: got %d entries and %v, and %d snapshots stay open", mode, n, err, node.open)
+			}
+		}
+	})
+}
+
+func TestASnapshotNeedsItsStrongDatabasesUpToDate(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		node, behind := newFakeNode(1, "v"), errors.New("no majority")
+		node.ring, node.await = mapWithMode(ring.Strong), func() error { return behind }
+		c := clusterOf(t, node)
+		if _, err := c.Open(0, false); err == nil || !strings.Contains(err.Error(), behind.Error()) {
+			t.Errorf("without a majority: got %v", err)
+		}
+		if s := mustOpen(t, c, true); !s.Partial {
+			t.Errorf("got %+v, which is not marked as partial", s.Header)
+		}
+		node.await = func() error {
+			node.ring = mapWithMode(ring.Merging)
+			return nil
+		}
+		if _, err := c.Open(0, false); err == nil || !strings.Contains(err.Error(), errSwitched.Error()) {
+			t.Errorf("after a switch: got %v", err)
 		}
 	})
 }
