@@ -110,6 +110,7 @@ func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.S
 	m.Coord.Disk.Use(engine.NewMisses(x.disk.loader, func(miss uint64, failed bool) {
 		m.Coord.Disk.Loaded(x.disk.now, miss, failed)
 	}))
+	m.Strong.UseLoader(strongLoader{&x.disk})
 	x.scans = newScans(x.env, x.store, m.Syncer.InSync)
 	x.relay = relay{
 		env: x.env, member: m, store: x.store, server: server,

@@ -32,7 +32,7 @@ type Limits struct {
 	Log        int // of applied entries that are kept for a replica that is away
 	CatchUpLog int // the same, for a replica that is catching up or receives a snapshot
 	Entry      int // no further request joins an entry of this size
-	Chunk      int // of a snapshot
+	Chunk      int // of a snapshot; the transport keeps messages up to this size in order
 	LargeFrom  int // elements from which the Store keeps a collection in the large form
 }
 

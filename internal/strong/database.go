@@ -60,7 +60,7 @@ func (e *evaluator) runOnDatabase(op *wire.Op) wire.Result {
 	case wire.OpListDatabase:
 		if from, limit, ok := op.ListRange(); ok {
 			page, err := keys.List(from, limit)
-			return e.conclude(&loader{}, wire.PageResult(page), err)
+			return e.conclude(&rowReads{}, wire.PageResult(page), err)
 		}
 	}
 	return failure("ERR the leader runs a version of shoal that does not support this operation")

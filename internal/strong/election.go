@@ -17,9 +17,16 @@ type electionTimer struct {
 	heardAt    int64 // when the leader was last heard
 	campaignAt int64 // 0: there is a leader
 	retry      int64
+	tickedAt   int64
 }
 
-func (t *electionTimer) heard(now int64) { *t = electionTimer{heardAt: now} }
+func (t *electionTimer) heard(now int64) { *t = electionTimer{heardAt: now, tickedAt: now} }
+
+// tick does not count a stall of this node as silence, because the leader's messages may be waiting to be read.
+func (t *electionTimer) tick(now int64) {
+	t.heardAt += max(0, now-t.tickedAt-heartbeatEvery)
+	t.tickedAt = now
+}
 
 // expired reports whether the leader has just been silent for too long.
 func (t *electionTimer) expired(now int64) bool { return t.campaignAt == 0 && now-t.heardAt >= silence }

@@ -28,14 +28,19 @@ func appendRow(b, key []byte, row causal.Row) (_ []byte, rowAt int) {
 	return b, rowAt
 }
 
-// readRow reads the output of appendRow. The results alias the reader's bytes and the arena.
-func readRow(r *reader, arena *causal.Arena) (key []byte, row causal.Row) {
+// readEncodedRow reads the output of appendRow. The results alias the reader's bytes.
+func readEncodedRow(r *reader) (key, row []byte) {
 	key = r.bytes()
-	size := r.take(4)
-	if r.err != nil {
-		return nil, row
+	if size := r.take(4); r.err == nil {
+		row = r.take(int(binary.BigEndian.Uint32(size)))
 	}
-	row, err := arena.Decode(r.take(int(binary.BigEndian.Uint32(size))))
+	return key, row
+}
+
+// readRow is readEncodedRow, and decodes the row into an arena.
+func readRow(r *reader, arena *causal.Arena) (key []byte, row causal.Row) {
+	key, encoded := readEncodedRow(r)
+	row, err := arena.Decode(encoded)
 	if err != nil {
 		r.fail()
 	}

@@ -12,12 +12,13 @@ import (
 
 // env is what all parts of a Machine share: its settings, its inputs and its outputs.
 type env struct {
-	cfg   Config
-	store Store
-	jobs  *wire.Jobs
-	stats *Stats
-	rules types.Rules
-	uses  Uses // nil: usage is not tracked
+	cfg    Config
+	store  Store
+	jobs   *wire.Jobs
+	stats  *Stats
+	rules  types.Rules
+	uses   Uses   // nil: usage is not tracked
+	loader Loader // may be nil
 
 	now, drift  int64
 	ring        *ring.Map

@@ -20,27 +20,27 @@ type evaluator struct {
 	written int   // rows since the last sweep
 	corrupt error // of the first unreadable row
 
-	call   types.Call
-	space  types.Space
-	loader loader
+	call  types.Call
+	space types.Space
+	reads rowReads
 }
 
 func newEvaluator(d *disk) *evaluator {
 	e := &evaluator{env: d.env, overlay: newOverlay(d), last: d.state.lastDot(), hlc: d.state.hlc}
 	e.call.Rules, e.space.Rules = &d.rules, &d.rules
-	e.loader.look = func(key []byte) (causal.Row, error) { return e.look(d.ref(key)) }
+	e.reads.look = func(key []byte) (causal.Row, error) { return e.look(d.ref(key)) }
 	return e
 }
 
-// loader loads the rows of one operation.
-type loader struct {
+// rowReads reads the rows of one operation.
+type rowReads struct {
 	look    func(key []byte) (causal.Row, error)
 	now     int64
 	expired [][]byte // the keys in which something has expired at now
 	err     error
 }
 
-func (l *loader) row(key []byte) (causal.Row, bool) {
+func (l *rowReads) row(key []byte) (causal.Row, bool) {
 	row, err := l.look(key)
 	if l.err = cmp.Or(l.err, err); err == nil && expiresAt(row) <= l.now {
 		l.expired = append(l.expired, key)
@@ -96,8 +96,8 @@ func (e *evaluator) run(op *wire.Op, drained bool) (res wire.Result, why obstacl
 		e.uses.Overlook(true)
 		defer e.uses.Overlook(false)
 	}
-	l := &e.loader
-	*l = loader{look: l.look, now: e.snapshot(op).Now, expired: l.expired[:0]}
+	l := &e.reads
+	*l = rowReads{look: l.look, now: e.snapshot(op).Now, expired: l.expired[:0]}
 	fault := causal.Try(func() {
 		if op.Code.Spans() {
 			res, why = e.runOnSpace(op, drained)
@@ -109,7 +109,7 @@ func (e *evaluator) run(op *wire.Op, drained bool) (res wire.Result, why obstacl
 }
 
 // conclude ends an operation: it logs the expiry of what the operation has seen expired.
-func (e *evaluator) conclude(l *loader, res wire.Result, fault error) wire.Result {
+func (e *evaluator) conclude(l *rowReads, res wire.Result, fault error) wire.Result {
 	if err := cmp.Or(fault, l.err); err != nil {
 		e.corrupt = cmp.Or(e.corrupt, err)
 		return wire.Result{Status: wire.TryAgain, Err: "a row is unreadable on the leader of the strong database"}
@@ -135,12 +135,12 @@ func (e *evaluator) snapshot(op *wire.Op) types.Snapshot {
 func (e *evaluator) importing() bool { return e.rules.Imports.Has(e.disk.db) }
 
 func (e *evaluator) runOnKey(op *wire.Op) wire.Result {
-	row, ok := e.loader.row(op.Key)
+	row, ok := e.reads.row(op.Key)
 	if !ok {
 		return wire.Result{}
 	}
 	if !op.Code.Write() {
-		hit := row.Visible(e.loader.now) != nil
+		hit := row.Visible(e.reads.now) != nil
 		e.stats.Hits, e.stats.Misses = e.stats.Hits+bit(hit), e.stats.Misses+bit(!hit)
 	}
 	return e.runOnRow(op, row)
@@ -201,12 +201,12 @@ func (e *evaluator) begin(s *types.Space, op *wire.Op) {
 func (e *evaluator) runOnSpace(op *wire.Op, drained bool) (wire.Result, obstacle) {
 	s := &e.space
 	e.begin(s, op)
-	s.Row, s.Keyspace = e.loader.row, keyspace{e.store, e.disk.rows(), e.loader.now}
+	s.Row, s.Keyspace = e.reads.row, keyspace{e.store, e.disk.rows(), e.reads.now}
 	s.Current, s.Hurried = drained, true
 	switch ok := contain(e.cfg.Panicked, op.Code, func() { s.Run(op.Code, op.Key, op.Args) }); {
 	case !ok:
 		return failure(errPanicked), noObstacle
-	case e.loader.err != nil:
+	case e.reads.err != nil:
 		return wire.Result{}, noObstacle
 	case s.WantsCurrent:
 		return wire.Result{}, needsDrain
@@ -231,25 +231,28 @@ func (e *evaluator) commit(op *wire.Op, changes []types.Change, hlc uint64) (err
 	if len(changes) == 0 {
 		return ""
 	}
-	bytes, dots := 0, 0
+	dots := 0
 	for i := range changes {
-		bytes, dots = bytes+changes[i].After.Bytes(), dots+len(changes[i].Dots)
+		if errText = e.tooLarge(&changes[i]); errText != "" {
+			return errText
+		}
+		dots += len(changes[i].Dots)
 	}
-	// The limit is that of merging databases, so that every key can switch back. It never prevents a removal.
-	if most := e.cfg.MaxRow / max(1, e.ring.N); e.cfg.MaxRow > 0 && bytes > most && e.grows(changes) {
-		return fmt.Sprintf("ERR the values of the keys would total %d bytes, and the limit is %d: write less",
-			bytes, most)
+	if !e.put(changes, op.ClientID) {
+		return fmt.Sprintf("ERR the command would write more than %d bytes: write less at once", e.cfg.MaxRow)
 	}
-	e.put(changes, op.ClientID)
 	e.last.Seq, e.hlc, e.written = e.last.Seq+uint64(dots), hlc, e.written+len(changes)
 	return ""
 }
 
-func (e *evaluator) grows(changes []types.Change) bool {
-	growth := 0
-	for i := range changes {
-		before, _ := e.loader.look(changes[i].Key)
-		growth += changes[i].After.Bytes() - before.Bytes()
+// tooLarge applies the limit of merging databases, so that every key can switch back. It never prevents a removal.
+func (e *evaluator) tooLarge(c *types.Change) (errText string) {
+	most, bytes := e.cfg.MaxRow/e.ring.N, c.After.Bytes()
+	if bytes <= most || e.cfg.MaxRow == 0 {
+		return ""
 	}
-	return growth > 0
+	if before, _ := e.reads.look(c.Key); bytes <= before.Bytes() {
+		return ""
+	}
+	return fmt.Sprintf("ERR the values of the key would total %d bytes, and the limit is %d: write less", bytes, most)
 }

@@ -54,7 +54,7 @@ func (e *evaluator) expire(key []byte, now int64) {
 }
 
 func (e *evaluator) expireSome(key []byte, now int64) (again bool) {
-	row, err := e.loader.look(key)
+	row, err := e.reads.look(key)
 	if err != nil || expiresAt(row) > now {
 		return false
 	}
@@ -94,7 +94,7 @@ func (e *evaluator) sweep() (more bool) {
 	}
 	more = e.store.Dead(e.disk.rows(), now, nil, limit, examine)
 	for _, key := range due {
-		if row, err := e.loader.look(key); err == nil && !row.Empty() && removableAt(row, now) <= now {
+		if row, err := e.reads.look(key); err == nil && !row.Empty() && removableAt(row, now) <= now {
 			e.remove(recordCollect, key)
 		} else {
 			e.expire(key, now)

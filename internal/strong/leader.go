@@ -78,10 +78,15 @@ func (l *leadership) evaluate(r *request) {
 		return
 	}
 	l.hold(r, func() {
-		for open := l.eval.open; r.next < len(r.ops) && !open.clears && len(open.data) < maxEntryBytes; r.next++ {
+		open, replies := l.eval.open, 0
+		for r.next < len(r.ops) && !open.clears && len(open.data) < splitBytes {
 			drained := l.proposed == 0 && len(open.data) == 0
 			if r.results[r.next], l.blocked = l.eval.run(&r.ops[r.next], drained); l.blocked != noObstacle {
 				break
+			}
+			replies += len(r.results[r.next].Value)
+			if r.next++; replies > splitBytes && r.from != 0 {
+				r.ops = r.ops[:r.next] // the peer sends the others again
 			}
 		}
 	})
@@ -90,8 +95,8 @@ func (l *leadership) evaluate(r *request) {
 	}
 }
 
-// maxEntryBytes splits a request whose effects are much larger than its arguments, so that each entry fits a frame.
-const maxEntryBytes = 32 << 20
+// splitBytes splits a request whose effects or results are much larger than its arguments, so that they fit a frame.
+const splitBytes = 8 << 20
 
 func (l *leadership) adopt() {
 	run, r := l.run, l.run.request

@@ -17,6 +17,7 @@ type links struct {
 	generation uint64
 	contacts   []contact     // the replicas that were heard on the current connections; one for each node
 	notices    []*pb.Message // postponed: see postpone
+	pacers     []pacer
 }
 
 type contact struct {
@@ -34,6 +35,7 @@ func (l *links) heard(id uint64, node ring.NodeID) {
 }
 
 func (l *links) down(node ring.NodeID) {
+	l.pacers = slices.DeleteFunc(l.pacers, func(p pacer) bool { return l.nodeOf(p.to) == node })
 	l.contacts = slices.DeleteFunc(l.contacts, func(c contact) bool { return c.node == node })
 }
 
@@ -73,12 +75,14 @@ func marshal(b []byte, m proto.Message) []byte {
 }
 
 func (l *links) transmit(m *pb.Message) {
-	if m.GetType() == pb.MsgApp {
-		l.dropNotice(m.GetTo())
-	}
 	size := 0
 	for _, e := range m.Entries {
 		size += len(e.Data) + entryOverhead
+	}
+	if m.GetType() == pb.MsgApp {
+		if l.dropNotice(m.GetTo()); !l.pace(m, size) {
+			return
+		}
 	}
 	l.send(l.nodeOf(m.GetTo()), marshal(newMessage(msgRaft, l.disk.db, l.generation, size+entryOverhead), m))
 }
@@ -94,7 +98,9 @@ func (l *links) dropNotice(to uint64) {
 	l.notices = slices.DeleteFunc(l.notices, func(m *pb.Message) bool { return m.GetTo() == to })
 }
 
-func (l *links) releaseNotices() {
+// tick sends what has waited long enough.
+func (l *links) tick() {
+	l.endPacing(func(p *pacer) bool { return l.now >= p.until })
 	for len(l.notices) > 0 {
 		l.transmit(l.notices[0])
 	}

@@ -16,7 +16,7 @@ type LongRun struct {
 	// These fields belong to the caller of Execute until Machine.Ran.
 	space    types.Space
 	rules    types.Rules
-	loader   loader
+	reads    rowReads
 	fault    error
 	keys     keyspace
 	panicked func(types.Code, any)
@@ -39,7 +39,7 @@ func (e *evaluator) newLongRun(r *request) *LongRun {
 	run.space.Rules = &run.rules
 	e.begin(&run.space, op)
 	run.keys = keyspace{e.store, e.disk.rows(), run.space.Now()}
-	run.loader.now = run.keys.now
+	run.reads.now = run.keys.now
 	return run
 }
 
@@ -51,8 +51,8 @@ func (r *LongRun) Void() bool { return r.void }
 // use.
 func (r *LongRun) Execute(scripts types.Scripts, host LongRunHost) {
 	shared := sharedRows{r.keys, &r.void, host}
-	r.rules.Scripts, r.loader.look = scripts, shared.look
-	r.space.Row, r.space.Keyspace, r.space.Current = r.loader.row, shared, true
+	r.rules.Scripts, r.reads.look = scripts, shared.look
+	r.space.Row, r.space.Keyspace, r.space.Current = r.reads.row, shared, true
 	panicked := r.panicked
 	if panicked != nil {
 		panicked = func(code types.Code, cause any) { host.Exclusive(func() { r.panicked(code, cause) }) }
@@ -67,10 +67,10 @@ func (r *LongRun) Execute(scripts types.Scripts, host LongRunHost) {
 // adopt takes the outcome of a run that has ended.
 func (e *evaluator) adopt(r *LongRun) wire.Result {
 	res, fault := wire.Reply(r.space.Reply), r.fault
-	if killed := r.stopped && res.Status != wire.OK; !killed && fault == nil && r.loader.err == nil {
+	if killed := r.stopped && res.Status != wire.OK; !killed && fault == nil && r.reads.err == nil {
 		fault = causal.Try(func() { res = e.commitSpace(r.Op, &r.space) })
 	}
-	return e.conclude(&r.loader, res, fault)
+	return e.conclude(&r.reads, res, fault)
 }
 
 // sharedRows reads the applied rows from outside the tick. A void run sees none, because they may be gone.

@@ -81,8 +81,9 @@ func (o *overlay) record(k recordKind) []byte {
 	return appendNumbers(o.open.data, uint64(k))
 }
 
-// put adds the changes of one operation. If a page cannot be read, it panics before it has changed anything.
-func (o *overlay) put(changes []types.Change, writer int64) {
+// put adds the changes of one operation, unless their entry would not fit a frame. If a page cannot be read, it panics
+// before it has changed anything.
+func (o *overlay) put(changes []types.Change, writer int64) (fits bool) {
 	var few [2]pendingRow
 	p, rows, data := o.open, few[:0], o.record(recordPut)
 	for i := range changes {
@@ -97,6 +98,9 @@ func (o *overlay) put(changes []types.Change, writer int64) {
 			data, at = appendRow(data, changes[i].Key, after.Flat())
 			rows = append(rows, pendingRow{encoded: slices.Clip(data[at:])})
 		}
+		if most := o.disk.cfg.MaxRow; most > 0 && len(data)-len(p.data) > most {
+			return false
+		}
 	}
 	p.data = data
 	for i := range changes {
@@ -106,6 +110,7 @@ func (o *overlay) put(changes []types.Change, writer int64) {
 		}
 		p.puts++
 	}
+	return true
 }
 
 // detach returns a row that outlives the tick and the client's buffers. Its trees are immutable, and shared.

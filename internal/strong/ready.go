@@ -83,6 +83,7 @@ func (r *replica) persist(m *pb.Message) {
 	if !r.storage.joining && (m.Snapshot != nil || len(m.Entries) > 0 || d.term != r.term || d.vote != r.vote) {
 		d.term, d.vote, d.commit = r.term, r.vote, max(d.commit, m.GetCommit())
 		d.append(m.Entries)
+		d.prefetch(m.Entries)
 		r.unsynced = append(r.unsynced, heldResponses{r.fsyncs.request(), m.Responses})
 		return
 	}

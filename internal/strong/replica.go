@@ -101,6 +101,9 @@ func (r *replica) step(from ring.NodeID, m *pb.Message) {
 	if r.links.heard(m.GetFrom(), from); fromLeader && current {
 		r.election.heard(r.now)
 	}
+	if kind == pb.MsgAppResp && current {
+		r.links.answered(m)
+	}
 	_ = r.node.Step(m) // an error means that the sender is no member
 }
 
@@ -147,8 +150,9 @@ func (r *replica) serving() bool {
 
 func (r *replica) tick() {
 	r.advance()
-	r.links.releaseNotices()
+	r.links.tick()
 	r.receiver.tick()
+	r.election.tick(r.now)
 	switch {
 	case r.lead != nil:
 		r.tickLeader()
@@ -218,6 +222,6 @@ func (r *replica) resign() {
 			return true
 		})
 	}
-	r.lead, r.steward = nil, nil
+	r.lead, r.steward, r.links.pacers = nil, nil, nil
 	r.endTransfers(func(*sender) bool { return true })
 }

@@ -63,8 +63,14 @@ func (r *router) add(x *request) {
 		r.fail(x, wire.Result{Status: wire.TryAgain, Err: "too many operations in flight"})
 		return
 	}
-	r.requests, r.waiting[x.db] = append(r.requests, x), append(r.waiting[x.db], x)
-	r.touch(x.db)
+	r.requests = append(r.requests, x)
+	ready := func() {
+		r.waiting[x.db] = append(r.waiting[x.db], x)
+		r.touch(x.db)
+	}
+	if x.from == 0 || r.loader == nil || !r.loader.Await(r.now, x.ops, ready) {
+		ready()
+	}
 }
 
 // dispatch passes the waiting requests of a database to the local leadership, which may be nil, or to a peer. A peer's

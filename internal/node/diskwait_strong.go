@@ -1,0 +1,22 @@
+package node
+
+import (
+	"shoal/engine"
+	"shoal/internal/wire"
+)
+
+// strongLoader is the strong.Loader. The executor's lock guards it.
+type strongLoader struct{ waits *diskWaits }
+
+func (l strongLoader) InMemory() bool { return l.waits.loader.InMemory() }
+
+func (l strongLoader) Prefetch(ref wire.Ref) { l.waits.loader.Prefetch(new(engine.Wait), ref) }
+
+func (l strongLoader) Await(now int64, ops []wire.Op, ready func()) (waiting bool) {
+	d := l.waits
+	if d.prefetchOps(now, d.spare, ops); !d.spare.Pending() {
+		return false
+	}
+	d.newWait().Done = ready
+	return true
+}
