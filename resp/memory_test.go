@@ -29,7 +29,8 @@ func TestWritesAreRefusedWithoutMemory(t *testing.T) {
 // The keys of databases 1 to 15 are where their database is, whatever their names are.
 func TestMemoryIsAskedForWhereADatabaseIs(t *testing.T) {
 	s, address := cmdServe(t, newCmdBackend())
-	s.Settings().OutOfMemory = func(slot ring.Slot) bool {
+	s.Settings().OutOfMemory = func(key []byte) bool {
+		slot := ring.SlotOf(key)
 		return slot == ring.SlotOfDatabase(1) || slot == ring.SlotOf([]byte("full"))
 	}
 	s.Settings().MemoryShort.Store(true)
