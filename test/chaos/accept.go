@@ -29,6 +29,7 @@ var scenarios = map[string]func(context.Context, *house) error{
 	"weights":     weights,
 	"upgrade":     upgrade,
 	"rollout":     rollout,
+	"standalone":  standaloneWithoutFaults,
 }
 
 const (

@@ -55,17 +55,18 @@ func appsUnderFaults(ctx context.Context, h *house) error {
 		return err
 	}
 	defer f.close() //nolint:errcheck // it returns none that matters here
-	config := apps.Config{Apps: strings.Split(h.appList, ","), Rate: h.rate, Dir: h.dir}
-	for _, n := range f.nodes {
-		config.Nodes = append(config.Nodes, apps.Node{Name: n.Name, Addr: n.addr})
+	config := apps.Config{Apps: h.chosenApps(apps.Names), Nodes: f.appNodes(), Rate: h.rate, Dir: h.dir}
+	owners, err := apps.Owners(ctx, config.Nodes)
+	if err != nil {
+		return err
 	}
 	running, err := apps.Start(ctx, config)
 	if err != nil {
 		return err
 	}
 	defer running.Close()
-	h.say("the owners of the keys, in order of preference: %s", f.namesOf(running.Owners))
-	cycle := slices.DeleteFunc(kind.cycle(f, running.Owners), func(a appFault) bool {
+	h.say("the owners of the keys, in order of preference: %s", f.namesOf(owners))
+	cycle := slices.DeleteFunc(kind.cycle(f, owners), func(a appFault) bool {
 		return !strings.Contains(a.name, h.only)
 	})
 	if len(cycle) == 0 {
@@ -82,6 +83,21 @@ func appsUnderFaults(ctx context.Context, h *house) error {
 	}
 	f.alarms(ctx)
 	return errors.Join(err, report.Table(h.out))
+}
+
+// chosenApps returns the applications of --apps, or else all.
+func (h *house) chosenApps(all []string) []string {
+	if h.appList == "" {
+		return all
+	}
+	return strings.Split(h.appList, ",")
+}
+
+func (f *fleet) appNodes() (nodes []apps.Node) {
+	for _, n := range f.nodes {
+		nodes = append(nodes, apps.Node{Name: n.Name, Addr: n.addr})
+	}
+	return nodes
 }
 
 // injectInTurn injects --count faults, and lets the cluster recover from each.

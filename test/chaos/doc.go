@@ -16,13 +16,17 @@
 //     be moving, and the checks of repair must pass.
 //   - apps runs BullMQ, list queues and transfers between accounts while it cuts single links, restarts or kills nodes,
 //     or partitions the network. Link cuts and graceful restarts may lose or duplicate nothing: see package apps.
+//   - standalone runs applications for a single Redis, among them BullMQ, RQ and Sidekiq, on a --standalone cluster
+//     behind one address. It kills, pauses and cuts off mostly the leader, permits no anomaly, and measures how soon
+//     writes resume. With --merging it runs on a merging database instead, where the checks must find anomalies.
 //   - accept NAME runs and measures one scenario: a node that was down, wiped or corrupted; a network partition, with
 //     carts and queues on both sides; catch-up traffic; the cost of an idle node; what deletes leave behind; growth
 //     with and without clients; weights and zones; a rolling upgrade; a rollout with empty data directories; a
 //     cluster's whole life cycle; locks and rate limiters under faults; and, without the proxy, hostile scripts, a
-//     thousand subscribers, and the cost of locks and counters compared with SET.
+//     thousand subscribers, the cost of locks and counters compared with SET, and a fully loaded --standalone cluster
+//     that runs long scripts and replaces its leader.
 //
-// In the last five, nodes reach each other through a proxy in this program. Each node advertises its proxy address, and
+// In the last six, nodes reach each other through a proxy in this program. Each node advertises its proxy address, and
 // the proxy identifies the dialing node from the kernel's socket table, so it can cut each direction of each link. A
 // seed fixes the order of faults but not their timing, so runs cannot be replayed. Use --strict to check the registers
 // of five nodes strictly, because consecutive sloppy quorums need not overlap.

@@ -89,9 +89,10 @@ func (h *house) close(err error) error {
 
 // Beside the client ports of a run are its other ones, all below those that the kernel gives to connections.
 const (
-	metricsAt = 100
-	peersAt   = 200
-	frontsAt  = 300 // of the proxy
+	balancerAt = 50
+	metricsAt  = 100
+	peersAt    = 200
+	frontsAt   = 300 // of the proxy
 )
 
 // node is a process that serves clients as shoal does.

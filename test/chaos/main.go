@@ -13,8 +13,6 @@ import (
 	"strings"
 	"syscall"
 	"time"
-
-	"shoal/test/chaos/apps"
 )
 
 const usage = `usage:
@@ -27,6 +25,8 @@ const usage = `usage:
   chaos ring     --shoal BIN [--port N] [--dir DIR] [--for 60s] [--stretch 20s] [--seed N] [--strict] [--pause 6ms]
   chaos apps     --shoal BIN [--port N] [--dir DIR] [--fault link|restart|kill|isolate|split] [--count 20] [--hold 3s]
                  [--apps LIST] [--rate 100] [--only TEXT] [--limit 20m]
+  chaos standalone --shoal BIN [--port N] [--dir DIR] [--for 60s] [--hold 3s] [--seed N] [--apps LIST] [--rate 100]
+                 [--only TEXT] [--merging] [--limit 5m]
   chaos accept NAME --shoal BIN [--port N] [--dir DIR] [--keys N] [--away 60s] [--from BIN] [--pause 6ms] [--limit 20m]
                  NAME: %[1]s`
 
@@ -56,7 +56,8 @@ type options struct {
 	appList    string // applications, separated by commas
 	appFault   string // the kind of fault that they run under
 	faultCount int
-	rate       int // jobs or transfers a second, in each application
+	merging    bool // standalone runs on a merging database
+	rate       int  // jobs or transfers a second, in each application
 }
 
 func main() {
@@ -94,7 +95,8 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 	flags.IntVar(&o.turns, "cycles", 1, "how often all faults are run through")
 	flags.DurationVar(&o.limit, "limit", 0, "give up after this long; default: "+limit.String()+" more than --for")
 	flags.IntVar(&o.count, "nodes", 3, "nodes of repair, 3 or 5")
-	flags.DurationVar(&o.span, "for", time.Minute, "how long repair makes faults, or ring changes who owns what")
+	flags.DurationVar(&o.span, "for", time.Minute,
+		"how long repair or standalone makes faults, or ring changes who owns what")
 	flags.DurationVar(&o.stretch, "stretch", 20*time.Second,
 		"length of its stretches; after each everything is checked")
 	flags.DurationVar(&o.pause, "pause", pauseOfWriter,
@@ -105,13 +107,15 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 		"no sloppy quorums, so that the registers of five nodes are judged strictly")
 	flags.IntVar(&o.keys, "keys", 0, "keys of an acceptance scenario; default: what it is meant for")
 	flags.DurationVar(&o.away, "away", time.Minute, "how long a node of it is down, or a cut lasts")
-	flags.StringVar(&o.appList, "apps", strings.Join(apps.Names, ","), "applications that apps runs")
+	flags.StringVar(&o.appList, "apps", "", "applications that apps or standalone runs; default: all")
 	flags.StringVar(&o.appFault, "fault", "link", "kind of fault that apps injects")
 	flags.IntVar(&o.faultCount, "count", 20, "number of faults that apps injects")
 	flags.IntVar(&o.rate, "rate", 100, "jobs or transfers a second, in each application")
+	flags.BoolVar(&o.merging, "merging", false,
+		"run standalone on database 1 of a default cluster, and fail unless its checks find anomalies")
 	commands := map[string]func(context.Context, *house) error{"hostile": hostile, "failover": failover,
 		"repair": repair,
-		"reads":  reads, "ring": ringUnderLoad, "apps": appsUnderFaults}
+		"reads":  reads, "ring": ringUnderLoad, "apps": appsUnderFaults, "standalone": standaloneUnderFaults}
 	command, rest := commands[args[0]], args[1:]
 	if args[0] == "accept" && len(rest) > 0 {
 		command, rest = scenarios[rest[0]], rest[1:]

@@ -97,6 +97,17 @@ func transferByScript(ctx context.Context, c *redis.Client, from, to string, amo
 	return transferScript.Run(ctx, c, []string{from, to}, amount).Err()
 }
 
+// computedTransferScript declares no keys.
+var computedTransferScript = redis.NewScript(`local from, to = ARGV[1] .. ARGV[2], ARGV[1] .. ARGV[3]
+	redis.call('set', from, redis.call('get', from) - ARGV[4])
+	return redis.call('set', to, redis.call('get', to) + ARGV[4])`)
+
+// transferByComputedKeys relies on the names of the accounts, which differ only in their last character.
+func transferByComputedKeys(ctx context.Context, c *redis.Client, from, to string, amount int) error {
+	last := len(from) - 1
+	return computedTransferScript.Run(ctx, c, nil, from[:last], from[last:], to[last:], amount).Err()
+}
+
 func transferByWatch(ctx context.Context, c *redis.Client, from, to string, amount int) error {
 	return c.Watch(ctx, func(tx *redis.Tx) error {
 		source, err := tx.Get(ctx, from).Int()

@@ -19,8 +19,11 @@ type op string
 
 const (
 	opAdd      op = "add"
-	opClaim    op = "claim"  // a successful one delivers its job; one that finds the queue empty is not recorded
-	opFinish   op = "finish" // recorded only if it fails
+	opClaim    op = "claim"   // a successful one delivers its job; one that finds the queue empty is not recorded
+	opFinish   op = "finish"  // recorded only if it fails
+	opAbandon  op = "abandon" // a worker has popped the job, but failed before it could run it
+	opIncr     op = "incr"
+	opGet      op = "get" // reads the counter
 	opTransfer op = "transfer"
 	opAudit    op = "audit" // reads all accounts
 	opOther    op = "other"
@@ -36,6 +39,7 @@ type call struct {
 	from, to time.Time
 	job      int
 	number   string // that the server gave to the job, if any
+	value    int64  // of the counter
 	balances []int  // that an audit has read
 	err      error
 }

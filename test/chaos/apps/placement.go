@@ -10,6 +10,18 @@ import (
 	"shoal/ring"
 )
 
+// TargetDatabase is the database that BullMQ uses, unless Config.Plain is set.
+const TargetDatabase = 1
+
+// Owners returns the indexes of the nodes that own TargetDatabase, with the preferred coordinator first.
+func Owners(ctx context.Context, nodes []Node) ([]int, error) {
+	p, err := readPlacement(ctx, nodes)
+	if err != nil {
+		return nil, err
+	}
+	return p.target(), nil
+}
+
 // placement is the owners of each slot, as indexes of nodes in order of preference.
 type placement [][]int
 
@@ -39,7 +51,7 @@ func readPlacement(ctx context.Context, nodes []Node) (placement, error) {
 
 // target returns the owners of BullMQ's database. The other applications choose keys with the same owners, so that one
 // fault hits them all.
-func (p placement) target() []int { return p[ring.SlotOfDatabase(bullMQDatabase)] }
+func (p placement) target() []int { return p[ring.SlotOfDatabase(TargetDatabase)] }
 
 // tag returns a hash tag whose slot has the wanted owners.
 func (p placement) tag(name string, wanted func(owners []int) bool) (string, error) {

@@ -51,23 +51,24 @@ func (r *Report) Anomalies() (n int) {
 // Table prints a line for each application.
 func (r *Report) Table(out io.Writer) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "application\tacknowledged\tlost\trun twice\tnumber twice\twrong totals\t"+
-		"excused: held\texcused: rerun\tlongest gap\terrors")
+	fmt.Fprintln(w, "application\tacknowledged\tlost\trun twice\tnumber twice\twrong totals\tstale\t"+
+		"refused but applied\texcused: held\texcused: dropped\texcused: rerun\tlongest gap\terrors")
 	for _, row := range r.rows {
 		v := row.verdict
-		fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%d ms\t%s\n", row.app, v.acknowledged,
-			v.count(lost), v.count(duplicated), v.count(sameNumber), v.count(wrongTotal), v.held, v.repeated,
+		fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%d ms\t%s\n", row.app, v.acknowledged,
+			v.count(lost), v.count(duplicated), v.count(sameNumber), v.count(wrongTotal), v.count(stale),
+			v.count(refusedApplied), v.held, v.dropped, v.repeated,
 			longestGap(row.calls, r.faults).Milliseconds(), errorCounts(row.calls))
 	}
 	return w.Flush()
 }
 
-// longestGap returns the longest time between two acknowledged additions or transfers through one node, from the first
+// longestGap returns the longest time between two acknowledged writes of producers through one node, from the first
 // fault on. It leaves out the time in which a fault took that node out.
 func longestGap(calls []call, faults []Fault) (longest time.Duration) {
 	last := map[int]time.Time{}
 	for _, c := range calls {
-		if c.err != nil || c.op != opAdd && c.op != opTransfer {
+		if c.err != nil || c.op != opAdd && c.op != opIncr && c.op != opTransfer {
 			continue
 		}
 		since, ok := last[c.node]
@@ -130,6 +131,8 @@ func (r *Report) describe(c call) string {
 		result = c.err.Error()
 	case c.op == opAudit:
 		result = fmt.Sprint(c.balances)
+	case c.op == opIncr || c.op == opGet:
+		result = fmt.Sprint(c.value)
 	case c.number != "":
 		result = "number " + c.number
 	}

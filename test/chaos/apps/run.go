@@ -17,24 +17,31 @@ import (
 )
 
 const (
-	clientsPerNode = 4 // of each role in each application; a quarter of it in crossslot
+	clientsPerNode = 4 // of each role in each application
 	pauseOnError   = 20 * time.Millisecond
 	patience       = 30 * time.Second // with clients that make no progress
 	afterglow      = time.Second      // with an empty queue, for late duplicates to show
 )
 
-// Names are the applications, which the package comment describes.
-var Names = []string{"bullmq", "list", "crossslot", "numbered", "transfer", "watch"}
+// The applications, which the package comment describes.
+var (
+	Names      = []string{"bullmq", "list", "crossslot", "numbered", "transfer", "watch"}
+	PlainNames = []string{"counter", "list", "numbered", "transfer", "watch", "bullmq", "rq", "sidekiq"}
+)
 
 // Node is a node that clients connect to.
 type Node struct{ Name, Addr string }
 
 // Config says what to run, and where.
 type Config struct {
-	Apps  []string // some of Names
+	Apps  []string // some of Names, or of PlainNames
 	Nodes []Node
-	Rate  int    // jobs or transfers a second, in each application; a quarter of it in crossslot
-	Dir   string // for the log of BullMQ's process
+	Rate  int    // jobs or transfers a second, in each application; a quarter of it in crossslot and rq
+	Dir   string // for the libraries' drivers and their logs
+
+	// Plain runs the applications as on a single Redis: all in Database, without hash tags or cluster commands.
+	Plain    bool
+	Database int
 }
 
 // pause returns the mean time between two calls of one producer.
@@ -52,9 +59,6 @@ type app interface {
 
 // Run is a set of running applications.
 type Run struct {
-	// Owners are the indexes of the nodes that own the applications' keys, with the preferred coordinator first.
-	Owners []int
-
 	config Config
 	apps   []app
 	envs   []*env
@@ -73,17 +77,23 @@ func Start(ctx context.Context, config Config) (*Run, error) {
 }
 
 func (r *Run) start(ctx context.Context) error {
-	slots, err := readPlacement(ctx, r.config.Nodes)
-	if err != nil {
-		return err
-	}
-	r.Owners = slots.target()
-	for _, name := range r.config.Apps {
-		e := newEnv(r.config)
-		r.envs = append(r.envs, e)
-		a, err := newApp(name, e, slots)
+	newApp := newPlainApp
+	if !r.config.Plain {
+		slots, err := readPlacement(ctx, r.config.Nodes)
 		if err != nil {
 			return err
+		}
+		newApp = slots.newApp
+	}
+	for _, name := range r.config.Apps {
+		e := &env{Config: r.config}
+		r.envs = append(r.envs, e)
+		a, err := newApp(name, e)
+		if err != nil {
+			return err
+		}
+		for _, n := range e.Nodes {
+			e.clients = append(e.clients, connect(n, e.Database))
 		}
 		r.apps = append(r.apps, a)
 		if err := a.start(ctx); err != nil {
@@ -93,20 +103,22 @@ func (r *Run) start(ctx context.Context) error {
 	return nil
 }
 
-func newApp(name string, e *env, slots placement) (app, error) {
-	target := slots.target()
-	tag, err := slots.tag(name, func(owners []int) bool { return slices.Equal(owners, target) })
+// newApp returns an application whose keys have the owners at which the faults are aimed.
+func (p placement) newApp(name string, e *env) (app, error) {
+	target := p.target()
+	tag, err := p.tag(name, func(owners []int) bool { return slices.Equal(owners, target) })
 	if err != nil {
 		return nil, err
 	}
 	switch name {
 	case "bullmq":
-		return &bullMQ{env: e}, nil
+		e.Database = TargetDatabase
+		return newBullMQ(e), nil
 	case "list":
 		return &queueApp{env: e, queue: listQueue{tag + "waiting", tag + "processing"}}, nil
 	case "crossslot":
 		e.Rate = max(1, e.Rate/4) // a list serves one move across slots at a time
-		other, err := slots.tag(name, func(owners []int) bool { return owners[0] == target[1] })
+		other, err := p.tag(name, func(owners []int) bool { return owners[0] == target[1] })
 		return &queueApp{env: e, queue: listQueue{tag + "waiting", other + "processing"}}, err
 	case "numbered":
 		return &queueApp{env: e, queue: numberedQueue{tag}}, nil
@@ -116,6 +128,31 @@ func newApp(name string, e *env, slots placement) (app, error) {
 		return newBank(e, tag, transferByWatch), nil
 	}
 	return nil, fmt.Errorf("there is no application %q: choose from %s", name, strings.Join(Names, ", "))
+}
+
+// newPlainApp returns an application that was written for a single Redis.
+func newPlainApp(name string, e *env) (app, error) {
+	prefix := name + ":"
+	switch name {
+	case "counter":
+		return &counter{env: e}, nil
+	case "list":
+		return &queueApp{env: e, queue: listQueue{prefix + "waiting", prefix + "processing"}}, nil
+	case "numbered":
+		return &queueApp{env: e, queue: numberedQueue{prefix}}, nil
+	case "transfer":
+		return newBank(e, prefix, transferByComputedKeys), nil
+	case "watch":
+		return newBank(e, prefix, transferByWatch), nil
+	case "bullmq":
+		return newBullMQ(e), nil
+	case "rq":
+		e.Rate = max(1, e.Rate/4) // a job takes dozens of commands, and Python must send them
+		return newRQ(e), nil
+	case "sidekiq":
+		return newSidekiq(e), nil
+	}
+	return nil, fmt.Errorf("there is no application %q: choose from %s", name, strings.Join(PlainNames, ", "))
 }
 
 // Finish stops the applications and judges them. The faults must be over.
@@ -159,19 +196,12 @@ type env struct {
 	running sync.WaitGroup
 }
 
-func newEnv(config Config) *env {
-	e := &env{Config: config}
-	for _, n := range config.Nodes {
-		e.clients = append(e.clients, connect(n, 0))
-	}
-	return e
-}
-
-// connect returns a client that never retries, and that waits for a reply longer than a fault lasts.
+// connect returns a client that never retries, and that waits for a reply longer than a fault lasts. It renews its
+// connections, so that a balancer spreads them over the nodes again after a restart.
 func connect(n Node, database int) *redis.Client {
 	return redis.NewClient(&redis.Options{
 		Addr: n.Addr, DB: database, MaxRetries: -1, DialerRetries: 1, PoolSize: 4 * clientsPerNode,
-		ReadTimeout: 10 * time.Second,
+		ReadTimeout: 10 * time.Second, ConnMaxLifetime: 10 * time.Second,
 	})
 }
 

@@ -15,8 +15,9 @@ const claimReach = 6 * time.Second
 
 // verdict is what went wrong in one application.
 type verdict struct {
-	acknowledged int // jobs or transfers
+	acknowledged int // jobs, increments or transfers
 	held         int // jobs that an uncertain claim left in the processing list
+	dropped      int // jobs that an uncertain claim removed from a queue that has no processing list
 	repeated     int // jobs that ran again because of an error of their own
 	findings     []finding
 }
@@ -29,6 +30,8 @@ const (
 	duplicated
 	sameNumber
 	wrongTotal
+	stale          // a reply is older than one that was given before its call began
+	refusedApplied // a write took effect although its error promised the opposite
 )
 
 // finding is one anomaly, with the calls that show it.
@@ -57,6 +60,7 @@ type queueOutcome struct {
 	left  []int  // jobs that are still stored, once for each copy
 	// likeBullMQ says that finishing a job also claims the next one, and that an unfinished job is queued again.
 	likeBullMQ bool
+	pops       bool // a claim removes the only copy of its job
 }
 
 // judge applies the rules in the package comment.
@@ -92,7 +96,7 @@ func (q queueOutcome) judge() verdict {
 }
 
 func (q queueOutcome) judgeJob(v *verdict, job int, calls []call, left int, claims *claimLog) {
-	acknowledged, runs, allowed := false, 0, 0
+	acknowledged, abandoned, runs, allowed := false, false, 0, 0
 	for _, c := range calls {
 		switch {
 		case c.op == opAdd && c.err == nil:
@@ -102,6 +106,8 @@ func (q queueOutcome) judgeJob(v *verdict, job int, calls []call, left int, clai
 			allowed++
 		case c.op == opClaim && c.err == nil:
 			runs++
+		case c.op == opAbandon:
+			abandoned = true
 		}
 	}
 	if acknowledged {
@@ -109,15 +115,19 @@ func (q queueOutcome) judgeJob(v *verdict, job int, calls []call, left int, clai
 	}
 	neverRan := acknowledged && runs == 0
 	switch {
+	case allowed == 0 && runs+left > 0:
+		v.report(refusedApplied, calls, "job %d exists, although every attempt to add it was refused", job)
 	case runs > allowed:
 		v.report(duplicated, calls, "job %d ran %d times, and its calls explain %d", job, runs, allowed)
+	case neverRan && q.pops && claims.take(job, calls[0].from):
+		v.dropped++
 	case neverRan && left == 0:
 		v.report(lost, calls, "job %d was acknowledged, never ran and is not stored", job)
 	case !neverRan && runs+left <= allowed:
 		if runs > 1 {
 			v.repeated++
 		}
-	case claims.take(job, calls[0].from):
+	case abandoned || claims.take(job, calls[0].from):
 		v.held++
 	case neverRan:
 		v.report(lost, calls, "job %d is stored but was never delivered, and no uncertain claim explains it", job)

@@ -39,19 +39,25 @@ func parseCalls(t *testing.T, text string) (calls []call) {
 }
 
 func TestErrorsExcuseOnlyTheirOwnJob(t *testing.T) {
-	type counts struct{ lost, twice, sameNumber, held, repeated int }
+	type counts struct{ lost, twice, sameNumber, refused, held, dropped, repeated int }
 	for _, c := range []struct {
-		name, calls string
-		left        []int
-		bullMQ      bool
-		want        counts
+		name, calls  string
+		left         []int
+		bullMQ, pops bool
+		want         counts
 	}{
 		{name: "runs once", calls: "add 1, claim 1"},
 		{name: "delivered before its acknowledgement", calls: "claim 1, add 1"},
 		{name: "vanishes", calls: "add 1", want: counts{lost: 1}},
 		{name: "vanishes beside an uncertain claim", calls: "add 1, claim 0 uncertain", want: counts{lost: 1}},
 		{name: "uncertain additions may or may not run", calls: "add 1 uncertain, add 2 broken, claim 2"},
-		{name: "refused additions must not run", calls: "add 1 refused, claim 1", want: counts{twice: 1}},
+		{name: "refused additions must not run", calls: "add 1 refused, claim 1", want: counts{refused: 1}},
+		{name: "nor be stored", calls: "add 1 refused, claim 0 uncertain", left: []int{1}, want: counts{refused: 1}},
+		{name: "one uncertain pop drops one job", calls: "add 1, add 2, claim 0 broken", pops: true,
+			want: counts{dropped: 1, lost: 1}},
+		{name: "a refused pop drops none", calls: "add 1, claim 0 refused", pops: true, want: counts{lost: 1}},
+		{name: "abandoned but stored", calls: "add 1, abandon 1", left: []int{1}, want: counts{held: 1}},
+		{name: "abandoned and gone", calls: "add 1, abandon 1", want: counts{lost: 1}},
 		{name: "runs twice", calls: "add 1, claim 1, claim 1", want: counts{twice: 1}},
 		{name: "an uncertain addition runs twice", calls: "add 1 uncertain, claim 1, claim 1", want: counts{twice: 1}},
 		{name: "runs twice beside errors of others", bullMQ: true, want: counts{twice: 1},
@@ -79,8 +85,9 @@ func TestErrorsExcuseOnlyTheirOwnJob(t *testing.T) {
 		{name: "one number for two jobs", calls: "add 1 #7, add 2 #7, claim 2 #7, claim 0 #7",
 			want: counts{sameNumber: 1, lost: 1, twice: 1}},
 	} {
-		v := queueOutcome{calls: parseCalls(t, c.calls), left: c.left, likeBullMQ: c.bullMQ}.judge()
-		got := counts{v.count(lost), v.count(duplicated), v.count(sameNumber), v.held, v.repeated}
+		v := queueOutcome{calls: parseCalls(t, c.calls), left: c.left, likeBullMQ: c.bullMQ, pops: c.pops}.judge()
+		got := counts{v.count(lost), v.count(duplicated), v.count(sameNumber), v.count(refusedApplied),
+			v.held, v.dropped, v.repeated}
 		if got != c.want {
 			t.Errorf("%s: got %+v, want %+v", c.name, got, c.want)
 		}
@@ -104,6 +111,33 @@ func TestWrongTotals(t *testing.T) {
 		}
 		if v := judgeTransfers(calls, 10); v.count(wrongTotal) != c.want {
 			t.Errorf("%v: got %+v, want %d wrong totals", c.totals, v.findings, c.want)
+		}
+	}
+}
+
+func TestCounterAnomalies(t *testing.T) {
+	type counts struct{ lost, sameNumber, stale, applied int }
+	for _, c := range []struct {
+		calls string // the number after the op is the reply
+		want  counts
+	}{
+		{"incr 1 @1, get 1 @2, incr 2 @3, get 2 @4", counts{}},
+		{"incr 2 @1, get 0 @1, incr 1 @1, get 2 @2", counts{}},
+		{"incr 0 uncertain @1, incr 0 broken @1, incr 2 @2, get 2 @3", counts{}},
+		{"incr 1 @1, incr 1 @1, get 2 @2", counts{sameNumber: 1}},
+		{"incr 1 @1, incr 1 @2, get 1 @3", counts{sameNumber: 1, lost: 1}},
+		{"incr 1 @1, get 0 @2, get 1 @3", counts{stale: 1}},
+		{"incr 2 @1, incr 1 @2, get 2 @3", counts{stale: 1}},
+		{"get 1 @1, incr 1 @2, get 1 @3", counts{stale: 1}},
+		{"incr 0 refused @1, incr 2 @2, get 2 @3", counts{applied: 1}},
+	} {
+		calls := parseCalls(t, c.calls)
+		for i := range calls {
+			calls[i].value = int64(calls[i].job)
+		}
+		v := judgeCounter(calls)
+		if got := (counts{v.count(lost), v.count(sameNumber), v.count(stale), v.count(refusedApplied)}); got != c.want {
+			t.Errorf("%s: got %+v, want %+v", c.calls, got, c.want)
 		}
 	}
 }

@@ -18,29 +18,29 @@ var drivers embed.FS
 type Library struct {
 	Name          string
 	produce, work []string
-	// prepare checks or installs what the driver needs, and returns additions to its environment.
-	prepare func(ctx context.Context) (env []string, err error)
+	// Prepare checks or installs what the driver needs, and returns additions to its environment.
+	Prepare func(ctx context.Context) (env []string, err error)
 }
 
 // The libraries that have a driver. Debian's RQ is installed for the system's Python, which need not be first in PATH.
 var (
 	BullMQ = &Library{
-		Name: "bullmq", prepare: InstallBullMQ,
+		Name: "bullmq", Prepare: InstallBullMQ,
 		produce: []string{"node", "bullmq-driver.js", "produce"}, work: []string{"node", "bullmq-driver.js", "work"},
 	}
 	RQ = &Library{
-		Name: "rq", prepare: requires("python3-rq", "/usr/bin/python3", "-c", "import rq"),
+		Name: "rq", Prepare: requires("python3-rq", "/usr/bin/python3", "-c", "import rq"),
 		produce: []string{"/usr/bin/python3", "rq_driver.py", "produce"},
 		work:    []string{"/usr/bin/python3", "rq_driver.py", "work"},
 	}
 	Sidekiq = &Library{
-		Name: "sidekiq", prepare: requires("ruby-sidekiq", "sidekiq", "--version"),
+		Name: "sidekiq", Prepare: requires("ruby-sidekiq", "sidekiq", "--version"),
 		produce: []string{"ruby", "sidekiq_driver.rb"},
 		work:    []string{"sh", "-c", `exec sidekiq --require ./sidekiq_driver.rb --concurrency "$CLIENTS"`},
 	}
 )
 
-// requires returns a prepare function that fails unless a probe command succeeds.
+// requires returns a Prepare function that fails unless a probe command succeeds.
 func requires(debianPackage string, probe ...string) func(context.Context) ([]string, error) {
 	return func(ctx context.Context) ([]string, error) {
 		if exec.CommandContext(ctx, probe[0], probe[1:]...).Run() != nil {

@@ -36,7 +36,7 @@ const (
 // Run runs a load and returns an error unless each job ran exactly once and no client saw an error. The drivers' logs
 // stay in a new subdirectory of dir.
 func Run(ctx context.Context, dir string, load Load) error {
-	env, err := load.Library.prepare(ctx)
+	env, err := load.Library.Prepare(ctx)
 	if err != nil {
 		return err
 	}

@@ -1,18 +1,16 @@
-// BullMQ's producers and workers, with its default options. Each call that matters to the verdict is printed as a line
-// of JSON. The producers stop when standard input ends.
+// BullMQ's producers and workers, with its default options. See driver.go for the input and the output.
 const { Queue, Worker } = require('bullmq');
 const { Redis } = require('ioredis');
 const { setTimeout: sleep } = require('timers/promises');
 
-const { addrs, db, clients, pauseMs } = JSON.parse(process.env.CONFIG);
+const { urls, clients, pauseMs } = JSON.parse(process.env.CONFIG);
 const record = call => console.log(JSON.stringify({ ...call, to: Date.now() }));
 const ignore = () => {}; // for errors that connect() has recorded
 
 // connect returns a connection that records each failed attempt at a script, including those that ioredis hides by
 // resending the command after a reconnect. describe gives the purpose and the job of a script from its arguments.
 function connect(node, describe) {
-  const [host, port] = addrs[node].split(':');
-  const redis = new Redis({ host, port: Number(port), db, maxRetriesPerRequest: null }).on('error', ignore);
+  const redis = new Redis(urls[node], { maxRetriesPerRequest: null }).on('error', ignore);
   const send = redis.sendCommand, written = new WeakMap();
   redis.sendCommand = function (command, stream) {
     if (this.status === 'ready' && command.name.startsWith('eval')) {
@@ -54,6 +52,6 @@ function work(node) {
   }, { connection }).on('error', e => console.error(new Date(), `node ${node}:`, e.message));
 }
 
-const nodes = addrs.flatMap((_, node) => Array(clients).fill(node));
+const nodes = urls.flatMap((_, node) => Array(clients).fill(node));
 nodes.forEach(work);
 Promise.all(nodes.map(produce)).then(() => record({ op: 'stopped' }));

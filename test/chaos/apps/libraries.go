@@ -1,0 +1,89 @@
+//go:build unix
+
+package apps
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"strconv"
+
+	"shoal/test/compat/queues/jobs"
+)
+
+type bullMQ struct{ driver }
+
+func newBullMQ(e *env) *bullMQ {
+	return &bullMQ{driver{env: e, library: jobs.BullMQ, file: "bullmq.js", command: []string{"node"}}}
+}
+
+func (b *bullMQ) finish(ctx context.Context) (verdict, error) {
+	const prefix = "bull:jobs:"
+	if err := b.stop(ctx, prefix+"wait"); err != nil {
+		return verdict{}, err
+	}
+	c := b.clients[0]
+	jobOf := func(number string) (int, error) {
+		var data struct {
+			Job int `json:"job"`
+		}
+		text, err := c.HGet(ctx, prefix+number, "data").Bytes()
+		if err == nil {
+			err = json.Unmarshal(text, &data)
+		}
+		return data.Job, err
+	}
+	// BullMQ fails a job without running it if two uncertain claims in a row have made it stall.
+	left, err := storedJobs(jobOf, c.LRange(ctx, prefix+"wait", 0, -1), c.LRange(ctx, prefix+"active", 0, -1),
+		c.ZRange(ctx, prefix+"failed", 0, -1))
+	return queueOutcome{calls: b.sorted(), left: left, likeBullMQ: true}.judge(), err
+}
+
+type rq struct{ driver }
+
+func newRQ(e *env) *rq {
+	return &rq{driver{env: e, library: jobs.RQ, file: "rq_driver.py", command: []string{"/usr/bin/python3"}}}
+}
+
+// finish looks for the jobs that never ran. RQ pops only the ID of a job, so the job itself must still be stored.
+func (q *rq) finish(ctx context.Context) (verdict, error) {
+	if err := q.stop(ctx, "rq:queue:jobs"); err != nil {
+		return verdict{}, err
+	}
+	outcome, ran := queueOutcome{calls: q.sorted()}, map[int]bool{noJob: true}
+	for _, c := range outcome.calls {
+		ran[c.job] = ran[c.job] || c.op == opClaim && c.err == nil
+	}
+	for job, hasRun := range ran {
+		if hasRun {
+			continue
+		}
+		stored, err := q.clients[0].HExists(ctx, "rq:job:"+strconv.Itoa(job), "data").Result()
+		if err != nil {
+			return verdict{}, err
+		}
+		if stored {
+			outcome.left = append(outcome.left, job)
+		}
+	}
+	return outcome.judge(), nil
+}
+
+type sidekiq struct{ driver }
+
+func newSidekiq(e *env) *sidekiq {
+	command := []string{"sidekiq", "--concurrency", strconv.Itoa(clientsPerNode), "--require"}
+	return &sidekiq{driver{env: e, library: jobs.Sidekiq, file: "sidekiq_driver.rb", command: command}}
+}
+
+func (s *sidekiq) finish(ctx context.Context) (verdict, error) {
+	const waiting = "queue:default"
+	if err := s.stop(ctx, waiting); err != nil {
+		return verdict{}, err
+	}
+	n, err := s.clients[0].LLen(ctx, waiting).Result()
+	if n > 0 {
+		err = errors.New("its workers did not empty the queue")
+	}
+	return queueOutcome{calls: s.sorted(), pops: true}.judge(), err
+}
