@@ -40,7 +40,7 @@ func (c *client) accept(r reply, rq *requests) (bool, error) {
 		good = r.kind == '+' && string(r.body) == "OK"
 	case get:
 		good = r.kind == '$' && r.n >= 0 && rq.values.check(r.body, c.keys[c.at])
-	case wait:
+	case wait, incr, limiter:
 		good = r.kind == ':'
 	case mget:
 		if c.elem == 0 {

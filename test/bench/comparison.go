@@ -21,6 +21,7 @@ type comparison struct {
 
 var comparisons = []comparison{
 	{"valkey", measureCommands, true}, {"cliffs", measureCliffs, true}, {"import", measureLoading, false},
+	{"strong", measureStrong, true},
 }
 
 var (

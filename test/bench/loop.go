@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -20,6 +21,7 @@ type traffic struct {
 	pipeline int      // commands of one batch
 	multi    int      // keys of one command; more than 1 means MGET and MSET
 	writes   int      // per cent of the commands
+	write    verb     // of those, if not SET
 	wait     bool     // batches with writes end with WAIT 1 100
 	readonly bool     // connections send READONLY first
 	source   source
@@ -169,7 +171,7 @@ func (l *loop) next(c *client, now int64) (sent bool, err error) {
 	}
 	return l.send(c, now, func() verb {
 		if l.t.writes == 100 || l.t.writes > 0 && l.rng.IntN(100) < l.t.writes {
-			return set
+			return cmp.Or(l.t.write, set)
 		}
 		return get
 	})
@@ -190,7 +192,7 @@ func (l *loop) send(c *client, start int64, choose func() verb) (bool, error) {
 	written := false
 	for i := 0; i < len(keys); i += l.t.multi {
 		v := choose()
-		written = written || v == set
+		written = written || v != get
 		if l.t.multi > 1 {
 			v += mget - get
 		}
@@ -293,7 +295,7 @@ func (l *loop) count(c *client, r reply, now int64) {
 	case get, mget:
 		l.tally.ops++
 		_ = l.tally.reads.RecordValue(latency) // in range
-	case set, mset:
+	case set, mset, incr, limiter:
 		l.tally.ops++
 		if !waits {
 			_ = l.tally.writes.RecordValue(latency)
@@ -303,7 +305,7 @@ func (l *loop) count(c *client, r reply, now int64) {
 			l.tally.alone++
 		}
 		for _, v := range c.verbs {
-			if v == set || v == mset {
+			if v != get && v != mget && v != wait {
 				_ = l.tally.writes.RecordValue(latency)
 			}
 		}

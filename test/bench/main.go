@@ -85,7 +85,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	f.IntVar(&o.port, "port", 17000, "first port to try; peers listen 10000 higher")
 	f.StringVar(&o.shoal, "shoal", "", "a built shoal (default: build ./cmd/shoal)")
 	f.StringVar(&o.before, "before", "", "an earlier shoal, built, for the suites before and types")
-	f.StringVar(&o.valkey, "valkey", "valkey-server", "the `program` for the suites valkey and cliffs")
+	f.StringVar(&o.valkey, "valkey", "valkey-server", "the `program` for the suites valkey, cliffs and strong")
 	if err := f.Parse(args); err != nil {
 		return o, err
 	}

@@ -113,8 +113,8 @@ func newMeter(ctx context.Context, c *cluster, d dataset) (*meter, loaded, error
 func (m *meter) traffic(x cell, seed uint64) traffic {
 	s := shapes[x.Shape]
 	t := traffic{addrs: m.c.addrs[:1], clients: s.clients, pipeline: s.pipeline, multi: max(1, x.multi),
-		writes: x.writes,
-		wait:   x.Op == setAndWait, readonly: x.readonly, values: m.values, data: x.Data, seed: seed, rate: s.rate,
+		writes: x.writes, write: x.write,
+		wait: x.waits, readonly: x.readonly, values: m.values, data: x.Data, seed: seed, rate: s.rate,
 		duration: max(m.seconds, s.atLeast), limit: m.limit}
 	if m.limit > 0 && s.rate == 0 {
 		t.duration = 10 * time.Minute
@@ -123,6 +123,8 @@ func (m *meter) traffic(x cell, seed uint64) traffic {
 	switch {
 	case x.Mode == clustered:
 		t.addrs, t.cluster, space = m.c.addrs, true, m.owned
+	case x.Mode == balanced:
+		t.addrs = m.c.addrs
 	case s.stops:
 		t.addrs = m.c.addrs[:len(m.c.addrs)-1]
 	}

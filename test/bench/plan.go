@@ -20,10 +20,12 @@ type cell struct {
 	Data  dataset `json:"data"`
 	Shape string  `json:"shape"` // a, b, c, rate or stop
 	Op    string  `json:"op"`
-	Mode  string  `json:"mode"` // plain or cluster: what clients do
+	Mode  string  `json:"mode"` // plain, cluster or balanced: what clients do
 
 	like     string // op of the plain cell that the reference is measured in, if not Op
 	writes   int    // per cent
+	write    verb   // of those, if not SET
+	waits    bool   // batches with writes end with WAIT
 	multi    int    // keys per command
 	zipf     bool
 	readonly bool
@@ -35,6 +37,7 @@ func (c cell) label() string { return fmt.Sprintf("%s %s %s %s", c.Data, c.Shape
 const (
 	plain     = "plain"
 	clustered = "cluster"
+	balanced  = "balanced" // plain clients, spread over all nodes
 )
 
 // setAndWait is how a client of Redis Cluster writes to two machines: every batch ends with WAIT 1 100.
@@ -258,7 +261,7 @@ func coreCells(system string) (cells []cell) {
 		case "shoal-always", "shoal-one":
 			cells = append(cells, write.by(plain), write.by(clustered))
 		case "redis-cluster":
-			write.Op, write.like = setAndWait, "SET"
+			write.Op, write.like, write.waits = setAndWait, "SET", true
 			cells = append(cells, write.by(clustered), cell{Data: small, Shape: s, Op: "GET", Mode: clustered})
 		case "shoal":
 			cells = append(cells, readsAndWrites(small, s)(system)...)

@@ -16,9 +16,13 @@ const (
 	mset
 	wait
 	element // of a collection, read or written
+	incr
+	limiter // limiterScript
 )
 
-func (v verb) String() string { return [...]string{"GET", "SET", "MGET", "MSET", "WAIT", "element"}[v] }
+func (v verb) String() string {
+	return [...]string{"GET", "SET", "MGET", "MSET", "WAIT", "element", "INCR", "EVALSHA"}[v]
+}
 
 // requests writes commands. What they have in common is made once.
 type requests struct {
@@ -27,7 +31,7 @@ type requests struct {
 	multi  int // keys of one MGET or MSET
 	data   dataset
 	loaded bool // the data are there already
-	parts  struct{ get, set, mget, mset, value, key string }
+	parts  struct{ get, set, mget, mset, incr, limiter, value, key string }
 }
 
 // waitOne waits until one replica has acknowledged what this connection wrote, at most 100 ms: what a client of Redis
@@ -42,6 +46,10 @@ func newRequests(v *values, multi int, d dataset, rng *rand.Rand) *requests {
 	r.parts.set = "*3\r\n$3\r\nSET\r\n" + r.parts.key
 	r.parts.mget = fmt.Sprintf("*%d\r\n$4\r\nMGET\r\n", multi+1)
 	r.parts.mset = fmt.Sprintf("*%d\r\n$4\r\nMSET\r\n", 2*multi+1)
+	// Counters have keys of their own, which start with one more letter.
+	r.parts.incr = fmt.Sprintf("*2\r\n$4\r\nINCR\r\n$%d\r\nn", keySize+1)
+	r.parts.limiter = fmt.Sprintf("*4\r\n$7\r\nEVALSHA\r\n$40\r\n%s\r\n$1\r\n1\r\n$%d\r\nl",
+		limiterScript.Hash(), keySize+1)
 	return r
 }
 
@@ -59,6 +67,10 @@ func (r *requests) append(b []byte, v verb, keys []uint32) []byte {
 		b = appendKey(b, keys[0])
 		b = append(b, r.parts.value...)
 		b = r.values.append(b, keys[0], r.rng.Uint64())
+	case incr:
+		b = appendKey(append(b, r.parts.incr...), keys[0])
+	case limiter:
+		b = appendKey(append(b, r.parts.limiter...), keys[0])
 	case wait:
 		return append(b, waitOne...)
 	case mget:

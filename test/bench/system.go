@@ -68,6 +68,7 @@ type launcher struct {
 
 // cluster is a running system.
 type cluster struct {
+	name     string // of the system
 	dir      string
 	procs    []*process
 	addrs    []string   // of the nodes that clients talk to; the first of procs
@@ -81,7 +82,7 @@ func (l *launcher) launch(ctx context.Context, s system) (*cluster, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	l.count++
-	c := &cluster{dir: filepath.Join(l.dir, strconv.Itoa(l.count))}
+	c := &cluster{name: s.name, dir: filepath.Join(l.dir, strconv.Itoa(l.count))}
 	if err := os.Mkdir(c.dir, 0o700); err != nil {
 		return nil, err
 	}
@@ -264,8 +265,16 @@ func (c *cluster) addShoal(ctx context.Context, l *launcher, s system) error {
 	return err
 }
 
-// awaitRing waits until all processes are members and no partition moves.
+// awaitRing waits for the members, and reads where keys go.
 func (c *cluster) awaitRing(ctx context.Context) error {
+	if err := c.awaitMembers(ctx); err != nil {
+		return err
+	}
+	return c.clustered(ctx, len(c.procs))
+}
+
+// awaitMembers waits until all processes are members and no partition moves.
+func (c *cluster) awaitMembers(ctx context.Context) error {
 	c.addrs = addrsOf(c.procs)
 	for _, p := range c.procs {
 		if err := p.untilSays(ctx, fmt.Sprintf("ring_live:%d", len(c.procs)), "INFO", "ring"); err != nil {
@@ -277,7 +286,7 @@ func (c *cluster) awaitRing(ctx context.Context) error {
 			return err
 		}
 	}
-	return c.clustered(ctx, len(c.procs))
+	return nil
 }
 
 // settled fails while partitions move: clients would go on asking nodes that own their keys no more.
