@@ -28,13 +28,15 @@ func verifyCommand() *cobra.Command {
 			"is lost. Then every operation is checked against the guarantees. It needs Linux, but no privileges.\n\n" +
 			"The exit status is 1 after a violation, and the logs are then kept. It is also 1 if there were too few " +
 			"faults or acknowledged operations to prove anything. What Redis loses does not change it.",
-		Example: "  shoal verify\n  shoal verify --against redis-server",
+		Example: "  shoal verify\n  shoal verify --standalone\n  shoal verify --against redis-server",
 	}, 0, 0, "")
 	c.Flags().DurationVar(&o.Duration, "duration", time.Minute,
 		"how long the clients run; a fault of each kind takes about 30s")
 	c.Flags().Uint64Var(&o.Seed, "seed", 0, "`number` that chooses the faults (default: a random one)")
 	c.Flags().StringVar(&o.Redis, "against", "",
 		"also run the unique writes through the same network partitions on a Redis Cluster of this `program`")
+	c.Flags().BoolVar(&o.Standalone, "standalone", false,
+		"check a cluster of strong databases: aim the faults at the leader, and permit no repeated number or job")
 	c.RunE = func(c *cobra.Command, _ []string) (err error) {
 		if err := fromEnvironment(c.Flags()); err != nil {
 			return wrong(err)

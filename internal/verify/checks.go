@@ -21,6 +21,13 @@ type result struct {
 	anomalies  int
 }
 
+// forbidAnomalies turns the anomalies into violations, as they are in a strong database.
+func (r *result) forbidAnomalies() {
+	if r.anomalies > 0 {
+		r.violations.addWrong(r.anomalies, "%s: %d", r.anomaly, r.anomalies)
+	}
+}
+
 // violations counts the operations that broke a guarantee, and describes the first few.
 type violations struct {
 	count    int

@@ -55,6 +55,9 @@ func (r *run) injectFaults(ctx context.Context) (counts faultCounts, err error) 
 			sleep(ctx, time.Until(end))
 			return counts, ctx.Err()
 		}
+		if r.Standalone {
+			f.node = r.shoal.leader
+		}
 		tookEffect := true
 		switch f.kind {
 		case faultPartition:

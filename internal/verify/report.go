@@ -23,6 +23,7 @@ var errInconclusive = errors.New("the run proves nothing")
 // report is everything that a run found.
 type report struct {
 	faults  faultCounts
+	strong  bool // the database is, so the results' anomalies are among their violations
 	shoal   []result
 	crashes []string
 	redis   *comparison // nil without --against
@@ -71,7 +72,11 @@ func (r *report) print(w io.Writer) {
 		row(r.redis.server, r.redis.result)
 	}
 
-	fmt.Fprintln(w, "\nAnomalies that shoal's guarantees permit during such faults:")
+	if r.strong {
+		fmt.Fprintln(w, "\nAnomalies that a strong database must not show:")
+	} else {
+		fmt.Fprintln(w, "\nAnomalies that shoal's guarantees permit during such faults:")
+	}
 	violations := r.crashes
 	for _, result := range r.shoal {
 		if result.anomaly != "" {

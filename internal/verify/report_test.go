@@ -89,3 +89,15 @@ func TestASeedFixesTheFaults(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAnomalyFailsAStrongDatabase(t *testing.T) {
+	r := passingReport()
+	r.strong = true
+	for i := range r.shoal {
+		r.shoal[i].forbidAnomalies()
+	}
+	got := printed(r)
+	if r.err() == nil || !strings.Contains(got, "0 lost, 4 wrong") || strings.Contains(got, "permit") {
+		t.Errorf("verdict %v after:%s", r.err(), got)
+	}
+}

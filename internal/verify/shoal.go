@@ -10,16 +10,23 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// shoalCluster is the cluster under test. Its nodes have the default settings.
-type shoalCluster struct{ *cluster }
+// shoalCluster is the cluster under test. Its nodes have the default settings, apart from --standalone.
+type shoalCluster struct {
+	*cluster
+	standalone bool
+	leader     int // of database 0, when a standalone cluster last recovered
+}
 
-func newShoalCluster(program, dir string, env []string, ports *portBlock) (*shoalCluster, error) {
+func newShoalCluster(o Options, dir string, ports *portBlock) (*shoalCluster, error) {
 	addrs, peers, fronts := ports.take(), ports.take(), ports.take()
-	c := &shoalCluster{newCluster("shoal", program, dir, env, addrs)}
+	c := &shoalCluster{cluster: newCluster("shoal", o.Shoal, dir, o.Env, addrs), standalone: o.Standalone}
 	for i := range nodeCount {
 		c.nodes[i].Args = []string{"serve", "--name", nodeName(i), "--dir", c.dataDir(i), "--listen", addrs[i],
 			"--peer", peers[i], "--announce-peer", fronts[i],
 			"--join", strings.Join(fronts, ","), "--expect", strconv.Itoa(nodeCount)}
+		if o.Standalone {
+			c.nodes[i].Args = append(c.nodes[i].Args, "--standalone")
+		}
 	}
 	return c, c.proxy(fronts, peers)
 }
@@ -39,7 +46,26 @@ func (c *shoalCluster) recover(ctx context.Context) error {
 		return cmp.Or(err, f.want("ring_members", nodeCount), f.want("ring_live", nodeCount),
 			f.want("ring_replicas_whole", f["ring_replicas"]), f.want("ring_pending_transfers", 0),
 			f.want("repair_hints_waiting", 0))
-	})
+	}, c.followsLeader)
+}
+
+// followsLeader holds if a node knows the leader of database 0, and for that leader if all its replicas are in sync.
+// It always holds in a merging cluster.
+func (c *shoalCluster) followsLeader(ctx context.Context, i int) error {
+	if !c.standalone {
+		return nil
+	}
+	info, err := c.fields(ctx, i, "INFO", "strong")
+	db := fields{}
+	for pair := range strings.SplitSeq(info["strong_db0"], ",") {
+		name, value, _ := strings.Cut(pair, "=")
+		db[name] = value
+	}
+	if db["role"] != "leader" {
+		return cmp.Or(err, db.want("has_leader", 1))
+	}
+	c.leader = i
+	return cmp.Or(db.want("serving", 1), db.want("settled", 1), db.want("voters_in_sync", db["voters"]))
 }
 
 // missesNodes reports whether a node says that it cannot reach some others, which shows that a fault is real.

@@ -23,6 +23,9 @@ type Options struct {
 	Env      []string // the environment of the nodes
 	Duration time.Duration
 	Seed     uint64
+
+	// Standalone makes the databases strong. The faults are then aimed at the leader, and no anomaly is permitted.
+	Standalone bool
 }
 
 // Run prints its progress and a report. It returns nil only if the run was long enough to mean something and shoal
@@ -67,8 +70,12 @@ func (r *run) execute(ctx context.Context, dir string) error {
 		return err
 	}
 	defer ports.release()
-	r.say("starting %d shoal nodes on 127.0.0.1 with default settings (seed %d)", nodeCount, r.Seed)
-	if r.shoal, err = newShoalCluster(r.Shoal, filepath.Join(dir, "shoal"), r.Env, ports); err != nil {
+	settings := "default settings"
+	if r.Standalone {
+		settings = "--standalone"
+	}
+	r.say("starting %d shoal nodes on 127.0.0.1 with %s (seed %d)", nodeCount, settings, r.Seed)
+	if r.shoal, err = newShoalCluster(r.Options, filepath.Join(dir, "shoal"), ports); err != nil {
 		return err
 	}
 	defer r.shoal.close()
@@ -112,7 +119,7 @@ func (r *run) test(ctx context.Context) (*report, error) {
 	}
 
 	r.say("reading everything back through each node")
-	report := &report{faults: faults}
+	report := &report{faults: faults, strong: r.Standalone}
 	if report.shoal, err = r.checkShoal(ctx, workloads); err != nil {
 		return nil, err
 	}
@@ -127,8 +134,8 @@ func (r *run) test(ctx context.Context) (*report, error) {
 	return report, nil
 }
 
-// checkShoal checks each workload through every node. Replicas may still be converging, so a violation counts only if
-// it is still there after convergeWithin.
+// checkShoal checks each workload through every node. Replicas of a merging database may still be converging, so there
+// a violation counts only if it remains after convergeWithin.
 func (r *run) checkShoal(ctx context.Context, workloads []workload) ([]result, error) {
 	if err := r.shoal.recover(ctx); err != nil {
 		return nil, err
@@ -137,11 +144,15 @@ func (r *run) checkShoal(ctx context.Context, workloads []workload) ([]result, e
 	var results []result
 	for _, w := range workloads {
 		result, err := r.shoal.checkEverywhere(ctx, w)
-		for (err != nil || result.violations.count > 0) && time.Now().Before(deadline) && sleep(ctx, time.Second) {
+		for (err != nil || result.violations.count > 0 && !r.Standalone) && time.Now().Before(deadline) &&
+			sleep(ctx, time.Second) {
 			result, err = r.shoal.checkEverywhere(ctx, w)
 		}
 		if err != nil {
 			return nil, err
+		}
+		if r.Standalone {
+			result.forbidAnomalies()
 		}
 		results = append(results, result)
 	}
