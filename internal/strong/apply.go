@@ -29,6 +29,7 @@ func (a *applier) apply(e *pb.Entry) (err error) {
 		}
 		if err != nil {
 			err = fmt.Errorf("entry %d cannot be applied: %w", e.GetIndex(), err)
+			a.damaged = a.damaged || errors.Is(err, causal.ErrUnreadable)
 			a.markLost()
 			return
 		}

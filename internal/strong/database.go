@@ -16,20 +16,24 @@ const (
 	pageBytes = 256 << 10
 )
 
-// keyspace is the types.Keyspace of a replica's applied rows, at a fixed wall-clock time.
+// keyspace is the types.Keyspace of a replica's applied rows, for one operation.
 type keyspace struct {
 	store     Store
 	partition ring.Partition
-	now       int64
+	reads     *rowReads
 }
 
 func (k keyspace) List(from ring.Cursor, limit int) (page types.KeyPage, err error) {
-	next, done, err := k.store.List(k.partition, from, min(limit, pageRows), pageBytes, k.now,
+	unreadable := false
+	k.reads.listed = true
+	next, done, err := k.store.List(k.partition, from, min(limit, pageRows), pageBytes, k.reads.now,
 		func(at ring.Cursor, key []byte, kind causal.Kind) {
+			unreadable = unreadable || kind == causal.KindTombstone
 			page.Keys = append(page.Keys, types.ListedKey{At: at, Name: bytes.Clone(key), Kind: kind})
 		})
-	if err != nil {
-		return page, errors.Join(types.ErrCorruptKeys, err)
+	if err != nil || unreadable {
+		k.reads.err = errors.Join(types.ErrCorruptKeys, err)
+		return page, k.reads.err
 	}
 	if page.Next = next; done {
 		page.Next = ring.CursorEnd
@@ -38,29 +42,31 @@ func (k keyspace) List(from ring.Cursor, limit int) (page types.KeyPage, err err
 }
 
 func (k keyspace) Count(db int) int64 {
-	keys, _, _ := k.store.CountDatabase(k.partition, db, k.now)
+	keys, _, _ := k.size(db)
 	return keys
+}
+
+func (k keyspace) size(db int) (keys, expires, left int64) {
+	k.reads.listed = true
+	return k.store.CountDatabase(k.partition, db, k.reads.now)
 }
 
 // runOnDatabase runs an operation on the whole database. One that reads sees only the applied rows, which have every
 // acknowledged write.
 func (e *evaluator) runOnDatabase(op *wire.Op) wire.Result {
-	db, keys := e.disk.db, keyspace{e.store, e.disk.rows(), e.snapshot(op).Now}
-	if op.Code == wire.OpFlushDatabase {
+	switch keys := (keyspace{e.store, e.disk.rows(), &e.reads}); op.Code {
+	case wire.OpFlushDatabase:
 		return e.clear(op)
-	}
-	e.sweep() // so that no key returns that the answer omits as expired
-	switch e.visited = e.visited || len(e.rows) > 0; op.Code {
 	case wire.OpReadIndex:
 		return wire.Result{Form: types.Int, Int: int64(e.disk.state.index)}
 	case wire.OpCountDatabase:
-		return wire.DatabaseSize(e.store.CountDatabase(keys.partition, db, keys.now))
+		return wire.DatabaseSize(keys.size(e.disk.db))
 	case wire.OpRandomKey:
 		return e.randomKey(keys)
 	case wire.OpListDatabase:
 		if from, limit, ok := op.ListRange(); ok {
-			page, err := keys.List(from, limit)
-			return e.conclude(&rowReads{}, wire.PageResult(page), err)
+			page, _ := keys.List(from, limit) // e.reads has the error
+			return wire.PageResult(page)
 		}
 	}
 	return failure("ERR the leader runs a version of shoal that does not support this operation")
@@ -85,7 +91,7 @@ func (e *evaluator) randomKey(keys keyspace) wire.Result {
 	if db > 0 {
 		from = ring.CursorAt(ring.SlotOfDatabase(db)) | ring.Cursor(from.Hash())
 	}
-	if key := e.store.RandomKey(keys.partition, from, db, keys.now); key != nil {
+	if key := e.store.RandomKey(keys.partition, from, db, keys.reads.now); key != nil {
 		return wire.Result{Form: types.Bulk, Value: bytes.Clone(key)}
 	}
 	for _, start := range []ring.Cursor{from, 0} {

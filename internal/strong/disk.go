@@ -21,6 +21,7 @@ type disk struct {
 	state state
 	log   entryLog
 
+	damaged bool // a row was found unreadable
 	filling bool // the spare partition is receiving a snapshot
 	scratch []byte
 }
@@ -88,10 +89,12 @@ func (d *disk) load() error {
 	if err == nil && !d.intact(d.rows()) {
 		err = errors.New("its rows are missing")
 	}
-	if d.exists = err == nil; d.exists {
-		err = d.loadLog()
+	if err != nil {
+		d.forget()
+		return err
 	}
-	return err
+	d.exists = true
+	return d.loadLog()
 }
 
 // markLost records that the stored replica must not take part in its group again.
@@ -144,13 +147,34 @@ func (d *disk) prepareSpare() bool {
 // replace atomically makes the stored replica one with an empty log. Its rows are those of the spare partition if that
 // is being filled. h needs only the identity and the hard state.
 func (d *disk) replace(h header, s state) {
-	h.secondRows = d.secondRows != d.filling
+	h.secondRows, d.damaged = d.secondRows != d.filling, false
 	h.base, h.baseTerm, h.last, h.commit, h.term = s.index, s.term, s.index, s.index, max(h.term, s.term)
 	d.store.Together(func() {
 		d.deleteEntries(d.base+1, d.last)
 		d.exists, d.filling, d.header, d.state, d.log = true, false, h, s, entryLog{}
 		d.save()
 	})
+}
+
+// dropUnreadable deletes the rows that cannot be read, and returns their number. done is false if it must be repeated.
+func (d *disk) dropUnreadable() (dropped int, done bool) {
+	for from := ring.Cursor(0); !done; {
+		var keys [][]byte
+		next, end, err := d.store.List(d.rows(), from, pageRows, pageBytes, d.wall(),
+			func(_ ring.Cursor, key []byte, kind causal.Kind) {
+				if kind == causal.KindTombstone {
+					keys = append(keys, slices.Clone(key))
+				}
+			})
+		for _, key := range keys {
+			d.store.Collect(d.ref(key), causal.Row{}, nil)
+		}
+		if dropped += len(keys); err == nil && !end && next == from {
+			return dropped, false
+		}
+		from, done = next, end || err != nil
+	}
+	return dropped, true
 }
 
 // startGeneration makes the stored rows, or an empty spare partition, those of a new generation with one voter.

@@ -37,6 +37,7 @@ type rowReads struct {
 	look    func(key []byte) (causal.Row, error)
 	now     int64
 	expired [][]byte // the keys in which something has expired at now
+	listed  bool     // it has listed or counted keys, without the expired ones
 	err     error
 }
 
@@ -89,8 +90,8 @@ func (e *evaluator) run(op *wire.Op, drained bool) (res wire.Result, why obstacl
 	if res = e.refusal(op); res.Status != wire.OK {
 		return res, noObstacle
 	}
-	if !op.Code.Keyed() {
-		return e.runOnDatabase(op), noObstacle
+	if !op.Code.Keyed() && !op.Code.Write() && e.visited && !drained {
+		return res, needsDrain // an earlier operation of the request has seen more than the store has
 	}
 	if e.uses != nil && (op.NoTouch || op.Code.ReadsUse()) {
 		e.uses.Overlook(true)
@@ -99,9 +100,12 @@ func (e *evaluator) run(op *wire.Op, drained bool) (res wire.Result, why obstacl
 	l := &e.reads
 	*l = rowReads{look: l.look, now: e.snapshot(op).Now, expired: l.expired[:0]}
 	fault := causal.Try(func() {
-		if op.Code.Spans() {
+		switch {
+		case !op.Code.Keyed():
+			res = e.runOnDatabase(op)
+		case op.Code.Spans():
 			res, why = e.runOnSpace(op, drained)
-		} else {
+		default:
 			res = e.runOnKey(op)
 		}
 	})
@@ -117,7 +121,10 @@ func (e *evaluator) conclude(l *rowReads, res wire.Result, fault error) wire.Res
 	for _, key := range l.expired {
 		e.expire(key, l.now)
 	}
-	clear(l.expired)
+	if clear(l.expired); l.listed {
+		e.removeDue(l.now)
+		e.visited = e.visited || len(e.rows) > 0 // an earlier entry may be the one that removes a key
+	}
 	return res
 }
 
@@ -201,7 +208,7 @@ func (e *evaluator) begin(s *types.Space, op *wire.Op) {
 func (e *evaluator) runOnSpace(op *wire.Op, drained bool) (wire.Result, obstacle) {
 	s := &e.space
 	e.begin(s, op)
-	s.Row, s.Keyspace = e.reads.row, keyspace{e.store, e.disk.rows(), e.reads.now}
+	s.Row, s.Keyspace = e.reads.row, keyspace{e.store, e.disk.rows(), &e.reads}
 	s.Current, s.Hurried = drained, true
 	switch ok := contain(e.cfg.Panicked, op.Code, func() { s.Run(op.Code, op.Key, op.Args) }); {
 	case !ok:

@@ -73,14 +73,19 @@ func (e *evaluator) expireSome(key []byte, now int64) (again bool) {
 
 // sweep removes some expired values and old tombstones that no client touches, and reports whether more are due.
 func (e *evaluator) sweep() (more bool) {
-	if e.keepExpired || e.health.ClockSkewed || e.health.DiskFull || e.modes[e.disk.db].Mode.Switching() {
+	return !e.health.ClockSkewed && !e.health.DiskFull && e.removeDue(e.wall())
+}
+
+// removeDue is sweep, whatever the node's health.
+func (e *evaluator) removeDue(now int64) (more bool) {
+	if e.keepExpired || e.modes[e.disk.db].Mode.Switching() {
 		return false
 	}
 	if e.uses != nil {
 		e.uses.Overlook(true)
 		defer e.uses.Overlook(false)
 	}
-	now, limit := e.wall(), sweepRows+2*e.written
+	limit := sweepRows + 2*e.written
 	var due [][]byte
 	examine := func(_ ring.Slot, key []byte, row causal.Row) (_ causal.Dot, again int64) {
 		at := min(expiresAt(row), removableAt(row, now))

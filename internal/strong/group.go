@@ -112,6 +112,8 @@ func (g *group) found() {
 	}
 }
 
+var errStoreBusy = errors.New("the store is busy: try again")
+
 // recover starts a new generation from the stored rows and the whole log, committed or not.
 func (g *group) recover() error {
 	d, replaces := g.disk, g.modes[g.disk.db].Generation
@@ -124,13 +126,22 @@ func (g *group) recover() error {
 		return errors.New("the disk is full: free some space, or recover on another node")
 	}
 	if g.stop(); !d.exists && !d.prepareSpare() {
-		return errors.New("the store is busy: try again")
+		return errStoreBusy
 	}
 	d.markLost() // it is about to apply entries that may never be committed
 	for a := (applier{disk: d, catchingUp: math.MaxUint64}); d.state.index < d.last; {
 		if err := a.apply(d.logged(d.state.index + 1).entry); err != nil {
 			g.warn(d.db, "recovery omits the end of the log: %v", err)
 			break
+		}
+	}
+	if d.damaged {
+		dropped, done := d.dropUnreadable()
+		if dropped > 0 {
+			g.warn(d.db, "recovery deletes %d unreadable keys", dropped)
+		}
+		if !done {
+			return errStoreBusy
 		}
 	}
 	d.startGeneration(replaces)

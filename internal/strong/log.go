@@ -77,6 +77,7 @@ func (d *disk) loadLog() error {
 		case index <= d.state.index:
 			d.log.add(&pb.Entry{}) // it is trimmed below, with all applied entries
 		default:
+			d.deleteEntries(index, d.last)
 			d.last, d.commit = index-1, min(d.commit, index-1)
 			return fmt.Errorf("entry %d of its log is unreadable: %w", index, err)
 		}
@@ -141,6 +142,16 @@ func (d *disk) trim(allHave, catchingUp uint64) {
 		bytes -= d.logged(through + 1).bytes
 	}
 	d.dropThrough(through)
+}
+
+// trimIdle drops what was kept for a replica that has caught up since, although no further entry is applied.
+func (d *disk) trimIdle(catchingUp uint64) {
+	d.store.Together(func() {
+		base := d.base
+		if d.trim(0, catchingUp); d.base != base {
+			d.save()
+		}
+	})
 }
 
 // storage is the raft.Storage of a replica. That of a joining replica is empty, whatever the disk holds.

@@ -95,6 +95,16 @@ func (s *steward) canSpareVoter() bool {
 	return state.confirmed && s.votersInSync()-1 > len(state.conf.Voters)/2
 }
 
+// hasOnlyCopy reports whether no other replica has the rows. If one is unreadable, it is lost, and no snapshot can be
+// sent until a recovery has deleted it.
+func (s *steward) hasOnlyCopy() bool {
+	others := false
+	s.node.WithProgress(func(id uint64, _ raft.ProgressType, p tracker.Progress) {
+		others = others || id != s.links.self && (p.Match > 0 || s.disk.state.votes(id))
+	})
+	return !others
+}
+
 // wanted reports whether a member is on an owner, and is not known to have lost its state.
 func (s *steward) wanted(m member) bool {
 	a := s.advertOf(m.node, s.disk.db)

@@ -1,7 +1,6 @@
 package strong
 
 import (
-	"math"
 	"slices"
 
 	"go.etcd.io/raft/v3"
@@ -75,7 +74,7 @@ func (r *replica) persist(m *pb.Message) {
 	d := r.disk
 	if m.Snapshot != nil {
 		r.abandonProposals()
-		d.replace(header{generation: r.links.generation, replica: r.id}, r.receiver.state)
+		d.replace(header{generation: r.links.generation, replica: r.id, term: r.term, vote: r.vote}, r.receiver.state)
 		r.storage.joining = false
 		r.effects.Unsettled |= ring.OneDatabase(d.db)
 		r.stats.SnapshotsReceived++
@@ -122,9 +121,7 @@ func (r *replica) deliver(m *pb.Message) {
 }
 
 func (r *replica) apply(m *pb.Message) {
-	if r.applier.catchingUp = math.MaxUint64; r.steward != nil {
-		r.applier.catchingUp = r.steward.catchingUp()
-	}
+	r.applier.catchingUp = r.catchingUp()
 	for _, e := range m.Entries {
 		own := r.takeProposal(e)
 		if own != nil {

@@ -34,7 +34,6 @@ type replica struct {
 	senders  []*sender
 	receiver receiver
 
-	damaged bool  // it has an unreadable row
 	failure error // it has lost state, and must stop
 }
 
@@ -138,7 +137,7 @@ func (r *replica) forgetLeader() {
 	r.election.start(r.now + delay)
 }
 
-func (r *replica) fit() bool { return r.health.fit() && !r.damaged }
+func (r *replica) fit() bool { return r.health.fit() && !r.disk.damaged }
 
 // serving reports whether a leader may evaluate requests. Without a responding majority it does not, so that clients
 // get a refusal that they can retry, instead of an uncertain result.
@@ -148,11 +147,22 @@ func (r *replica) serving() bool {
 		r.links.majorityResponds(s.conf.Voters) && r.links.majorityResponds(s.conf.VotersOutgoing)
 }
 
+// catchingUp returns the index after which another replica needs this one's log.
+func (r *replica) catchingUp() uint64 {
+	if r.steward == nil {
+		return math.MaxUint64
+	}
+	return r.steward.catchingUp()
+}
+
 func (r *replica) tick() {
 	r.advance()
 	r.links.tick()
 	r.receiver.tick()
 	r.election.tick(r.now)
+	if r.disk.log.bytes > r.cfg.Limits.Log && !r.storage.joining {
+		r.disk.trimIdle(r.catchingUp())
+	}
 	switch {
 	case r.lead != nil:
 		r.tickLeader()
@@ -171,8 +181,8 @@ func (r *replica) tickLeader() {
 		s.tick()
 	}
 	if r.lead.eval != nil {
-		r.damaged = r.damaged || r.lead.eval.corrupt != nil
-		if r.damaged && r.steward.canSpareVoter() {
+		r.disk.damaged = r.disk.damaged || r.lead.eval.corrupt != nil
+		if r.disk.damaged && (r.steward.canSpareVoter() || r.steward.hasOnlyCopy()) {
 			r.failure = errors.New("it has an unreadable row")
 			return
 		}

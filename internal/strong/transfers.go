@@ -41,7 +41,7 @@ func (r *replica) endTransfers(which func(*sender) bool) {
 		if s.close(); r.lead != nil {
 			r.node.ReportSnapshot(s.to.id, status)
 		}
-		r.damaged = r.damaged || s.err != nil
+		r.disk.damaged = r.disk.damaged || s.err != nil
 		return true
 	})
 }
