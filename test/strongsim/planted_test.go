@@ -1,0 +1,162 @@
+package strongsim
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+var plantFlag = flag.Bool("plant", false, "compile the planted bugs, and check that the seeds find each")
+
+// edit replaces a piece of a file of package strong. In wrong, BUG is true while its bug is selected, and RIGHT stands
+// for the replaced text.
+type edit struct{ file, right, wrong string }
+
+// plantedBugs must each be found by one of the first seeds.
+var plantedBugs = []struct {
+	name  string
+	seeds int
+	edits []edit
+}{
+	{"acknowledge before fsync", 300, []edit{
+		{"ready.go", "r.unsynced[0].fsync <= r.fsyncs.ended", "(BUG || RIGHT)"},
+	}},
+	{"keep the overlay across terms", 300, []edit{
+		{"disk.go", "\tscratch []byte\n", "RIGHT kept map[string]pendingRow\n"},
+		{"overlay.go", "func newOverlay(d *disk) overlay {", `RIGHT
+			if d.kept == nil { d.kept = map[string]pendingRow{} }
+			if BUG { return overlay{disk: d, rows: d.kept, open: &proposal{}} }`},
+	}},
+	{"serve before the first entry of the term", 300, []edit{
+		{"ready.go", "r.stats.Elections++", "RIGHT; if BUG { r.lead.eval = newEvaluator(r.disk) }"},
+	}},
+	{"skip ReadIndex", 300, []edit{
+		{"leader.go", "l.reads = append(l.reads, r)", "if BUG { l.settle(r); return }; RIGHT"},
+	}},
+	{"answer an error early", 300, []edit{
+		{"leader.go", "case r.inDoubt || l.eval.visited:", `
+			case BUG && !r.inDoubt && r.results[r.next-1].Status == wire.Failed: l.settle(r); return
+			RIGHT`},
+	}},
+	{"match replies by index alone", 300, []edit{
+		{"ready.go", "p.term == e.GetTerm()", "(BUG || RIGHT)"},
+	}},
+	{"resend a forwarded write", 300, []edit{
+		{"router.go", "f.request.writes()", "!BUG && RIGHT"},
+	}},
+	{"reuse a Raft ID after a restore", 300, []edit{
+		{"machine.go", "e.store.StateLost()", "!BUG && RIGHT"},
+	}},
+	{"take a snapshot that is not of one moment", 300, []edit{
+		{"transfers.go", "m.Snapshot, _ = r.storage.Snapshot()",
+			"if BUG { rows = &lateRows{r.disk, rows, false} }; RIGHT"},
+	}},
+	{"expire without logging", 300, []edit{
+		{"evaluate.go", "e.expire(key, l.now)", "if !BUG { RIGHT }"},
+	}},
+	{"accept an old generation", 300, []edit{
+		{"group.go", "d.generation == mode.Generation", "(BUG || RIGHT)"},
+	}},
+	{"leave while still a voter", 300, []edit{
+		{"query.go", "g != nil && g.disk.exists", "!BUG && RIGHT"},
+	}},
+}
+
+// plantedSource is a file that the bugs add to package strong.
+const plantedSource = `package strong
+
+import (
+	"os"
+
+	"shoal/internal/causal"
+)
+
+var plantedBug = os.Getenv("PLANTED_BUG")
+
+// lateRows reads the rows as they are when the first one is needed.
+type lateRows struct {
+	disk *disk
+	RowReader
+	begun bool
+}
+
+func (r *lateRows) Next() ([]byte, causal.Row, error) {
+	if !r.begun && r.disk.exists {
+		r.Close()
+		r.RowReader, _ = r.disk.store.Snapshot(r.disk.rows())
+	}
+	r.begun = true
+	return r.RowReader.Next()
+}
+`
+
+// TestPlantedBugsAreFound compiles all bugs into one program, which an environment variable tells which to have.
+func TestPlantedBugsAreFound(t *testing.T) {
+	sources := plantedSources(t)
+	if !*plantFlag {
+		t.Skip("the bugs fit the source; -plant runs them")
+	}
+	program := buildWith(t, sources)
+	for _, bug := range plantedBugs {
+		t.Run(bug.name, func(t *testing.T) {
+			cmd := exec.CommandContext(t.Context(), program, "-test.run=^TestSeeds$", "-test.cpu=1", "-fails=1",
+				"-seeds="+strconv.Itoa(bug.seeds))
+			cmd.Env = append(os.Environ(), "PLANTED_BUG="+bug.name)
+			out, _ := cmd.CombinedOutput()
+			_, said, found := strings.Cut(string(out), ": seed ")
+			if !found {
+				t.Fatalf("%d seeds do not find it:\n%s", bug.seeds, out)
+			}
+			line, _, _ := strings.Cut(said, "\n")
+			t.Logf("seed %.200s", line)
+		})
+	}
+}
+
+// plantedSources returns the files of package strong that have bugs, by path.
+func plantedSources(t *testing.T) map[string]string {
+	dir := must(filepath.Abs("../../internal/strong"))
+	sources := map[string]string{filepath.Join(dir, "planted.go"): plantedSource}
+	for _, bug := range plantedBugs {
+		for _, e := range bug.edits {
+			path := filepath.Join(dir, e.file)
+			if sources[path] == "" {
+				sources[path] = string(must(os.ReadFile(path)))
+			}
+			if n := strings.Count(sources[path], e.right); n != 1 {
+				t.Fatalf("%s has %q %d times: the bug %q must follow the source", e.file, e.right, n, bug.name)
+			}
+			wrong := strings.NewReplacer("BUG", fmt.Sprintf("(plantedBug == %q)", bug.name), "RIGHT", e.right)
+			sources[path] = strings.Replace(sources[path], e.right, wrong.Replace(e.wrong), 1)
+		}
+	}
+	return sources
+}
+
+// buildWith builds this package's tests with other contents of some files, and returns the program.
+func buildWith(t *testing.T, sources map[string]string) string {
+	dir, replace := t.TempDir(), map[string]string{}
+	write := func(name string, content []byte) string {
+		path := filepath.Join(dir, name)
+		if err := os.WriteFile(path, content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return path
+	}
+	for path, source := range sources {
+		replace[path] = write(filepath.Base(path), []byte(source))
+	}
+	overlay := write("overlay.json", must(json.Marshal(map[string]map[string]string{"Replace": replace})))
+	program := filepath.Join(dir, "planted.test")
+	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-overlay", overlay, "-o", program)
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	return program
+}

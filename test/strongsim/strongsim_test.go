@@ -1,0 +1,79 @@
+package strongsim
+
+import (
+	"flag"
+	"maps"
+	"os"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+)
+
+var (
+	seedFlag  = flag.Int64("seed", -1, "run only this seed, and print its trace")
+	fromFlag  = flag.Uint64("from", 0, "the first seed")
+	seedsFlag = flag.Uint64("seeds", 200, "how many seeds to run")
+	failsFlag = flag.Int64("fails", 5, "stop after this many failed seeds")
+)
+
+// reached is what the seeds of every run of TestSeeds must reach.
+var reached = []string{
+	"answered operations", "refused operations", "uncertain operations", "elections", "snapshots", "joint changes",
+	"relays", "lost replicas", "nodes removed", "recoveries", "recovered prefixes checked",
+	"lossless recoveries checked", "expired keys", "expired fields", "long scripts",
+}
+
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(800) // a run allocates much and keeps little
+	os.Exit(m.Run())
+}
+
+func TestSeeds(t *testing.T) {
+	if *seedFlag >= 0 {
+		if r := run(uint64(*seedFlag), os.Stdout); r.err != nil {
+			t.Fatal(r.err)
+		}
+		return
+	}
+	var (
+		next    atomic.Uint64
+		failed  atomic.Int64
+		workers sync.WaitGroup
+		mu      sync.Mutex
+	)
+	total := coverage{}
+	for range runtime.GOMAXPROCS(0) {
+		workers.Go(func() {
+			for i := next.Add(1) - 1; i < *seedsFlag && failed.Load() < *failsFlag; i = next.Add(1) - 1 {
+				r := run(*fromFlag+i, nil)
+				if r.err != nil {
+					failed.Add(1)
+					t.Errorf("seed %d: %v", *fromFlag+i, r.err)
+				}
+				mu.Lock()
+				total.add(r.coverage)
+				mu.Unlock()
+			}
+		})
+	}
+	workers.Wait()
+	for _, name := range slices.Sorted(maps.Keys(total)) {
+		t.Logf("%10d %s", total[name], name)
+	}
+	for _, name := range reached {
+		if total[name] == 0 && !t.Failed() {
+			t.Errorf("the seeds reach no %s", name)
+		}
+	}
+}
+
+func TestASeedReplaysExactly(t *testing.T) {
+	for seed := *fromFlag; seed < *fromFlag+*seedsFlag/10; seed++ {
+		if a, b := run(seed, nil), run(seed, nil); a.digest != b.digest || !maps.Equal(a.coverage, b.coverage) {
+			t.Errorf("seed %d has the digests %x and %x", seed, a.digest, b.digest)
+		}
+	}
+}

@@ -1,0 +1,212 @@
+package strongsim
+
+import (
+	"container/heap"
+	"fmt"
+	"io"
+	"runtime/debug"
+	"slices"
+
+	"shoal/internal/strong"
+	"shoal/ring"
+)
+
+// startTime is the true time at which a run starts, in Unix ms.
+const startTime = 1_800_000_000_000
+
+// config is what a seed decides before its run starts. Times are in ms.
+type config struct {
+	replicas, nodes int // nodes: at the start
+	databases       []int
+	limits          strong.Limits
+	timeout         int64
+
+	latency, fsync, job      int // mean delays
+	lossPerMille, overtaking int
+	mapDelay                 int
+	faults                   []fault // to draw from; none in a calm run
+	faultCount               int
+	clockJitter              bool
+
+	clients  int
+	families []int
+}
+
+func drawConfig(r random) config {
+	c := config{
+		replicas: pick(r, 1, 2, 3, 3, 3, 3, 3, 3, 5), databases: []int{pick(r, 0, r.between(1, 7), r.between(1, 7))},
+		limits: strong.Limits{
+			Log: pick(r, 200, 1000, 20_000), CatchUpLog: pick(r, 20_000, 1<<20), Entry: pick(r, 1, 300, 1<<20),
+			Chunk: pick(r, 50, 300, 4000), LargeFrom: pick(r, 4, 6),
+		},
+		timeout: pick[int64](r, 1000, 2000), latency: pick(r, 1, 1, 3, 8), fsync: pick(r, 1, 3, 15),
+		job: pick(r, 1, 10), mapDelay: pick(r, 5, 50, 300), clients: r.between(2, 5),
+	}
+	if c.nodes = pick(r, 1, c.replicas, c.replicas, c.replicas, c.replicas+1); r.percent(20) {
+		c.databases = append(c.databases, r.between(8, 15))
+	}
+	for range r.between(1, 3) {
+		c.families = append(c.families, r.between(0, len(families)-1))
+	}
+	if r.percent(5) {
+		return c
+	}
+	c.lossPerMille, c.overtaking, c.clockJitter = pick(r, 0, 0, 5, 40), pick(r, 0, 10, 40), r.percent(30)
+	for c.faultCount = r.between(4, 14); len(c.faults) == 0; {
+		for _, f := range faults {
+			if r.percent(55) {
+				c.faults = append(c.faults, slices.Repeat([]fault{f}, r.between(1, f.weight))...)
+			}
+		}
+	}
+	return c
+}
+
+// world is one run: a cluster, its clients, its operator and its faults.
+type world struct {
+	config config
+	random random
+	trace  io.Writer // may be nil
+
+	now       int64 // the true time
+	order     int64 // counts events and moments
+	events    eventQueue
+	faulty    bool  // faults are being injected
+	faultsEnd int64 // when all that were injected have ended
+	corrupted bool  // a row has been made unreadable
+	busy      int64 // clients hurry until then
+
+	maps        []*ring.Map // all that were decided, by epoch from 1
+	nodes       []*node     // all that ever existed; IDs count from 1
+	links       map[[2]*node]*link
+	connections int
+	scratch     []byte
+	skew        skew
+	interpreter *interpreter
+
+	databases  []*database
+	clients    []*client
+	operations []*operation // by ID
+	changes    int          // of leaders and members, as nodes see them
+
+	digest   uint64 // of all messages and replies
+	coverage coverage
+}
+
+// failure is the value of a panic that a check raises.
+type failure string
+
+func require(ok bool, format string, args ...any) {
+	if !ok {
+		panic(failure(fmt.Sprintf(format, args...)))
+	}
+}
+
+// result is the outcome of a run.
+type result struct {
+	digest   uint64
+	coverage coverage
+	err      error
+}
+
+// run simulates the world of a seed. trace may be nil.
+func run(seed uint64, trace io.Writer) (r result) {
+	w := &world{random: newRandom(seed), trace: trace, now: startTime}
+	w.links, w.coverage = map[[2]*node]*link{}, coverage{}
+	w.config, w.interpreter = drawConfig(w.random), interpreters.Get().(*interpreter)
+	defer func() {
+		switch cause := recover().(type) {
+		case nil:
+			interpreters.Put(w.interpreter)
+		case failure:
+			r.err = fmt.Errorf("at %d ms: %s", w.now-startTime, cause)
+		default:
+			r.err = fmt.Errorf("at %d ms: panic: %v\n%s", w.now-startTime, cause, debug.Stack())
+		}
+		r.digest, r.coverage = w.digest, w.coverage
+	}()
+	w.log("%+v", w.config)
+	w.found()
+	if len(w.config.faults) == 0 {
+		w.settle()
+		w.startClients()
+		w.busy = w.now + 300
+		w.runFor(1500)
+	} else {
+		w.faulty = true
+		w.startClients()
+		w.injectFaults()
+		w.endFaults()
+	}
+	w.stopClients()
+	w.settle()
+	w.audit()
+	w.checkAtRest()
+	w.checkHistories()
+	return r
+}
+
+func (w *world) log(format string, args ...any) {
+	if w.trace != nil {
+		fmt.Fprintf(w.trace, "%6d %s\n", w.now-startTime, fmt.Sprintf(format, args...))
+	}
+}
+
+func (w *world) moment() moment {
+	w.order++
+	return moment{w.now, w.order}
+}
+
+type event struct {
+	moment
+	do func()
+}
+
+type eventQueue []*event
+
+func (q eventQueue) Len() int      { return len(q) }
+func (q eventQueue) Swap(i, j int) { q[i], q[j] = q[j], q[i] }
+func (q *eventQueue) Push(x any)   { *q = append(*q, x.(*event)) }
+
+func (q eventQueue) Less(i, j int) bool {
+	return q[i].time < q[j].time || q[i].time == q[j].time && q[i].order < q[j].order
+}
+
+func (q *eventQueue) Pop() any {
+	last := (*q)[len(*q)-1]
+	*q = (*q)[:len(*q)-1]
+	return last
+}
+
+func (w *world) after(ms int64, do func()) {
+	at := w.moment()
+	at.time += ms
+	heap.Push(&w.events, &event{at, do})
+}
+
+func (w *world) every(ms int64, do func()) {
+	w.after(ms, func() {
+		do()
+		w.every(ms, do)
+	})
+}
+
+// runUntil processes events until done returns true, which it asks every step ms, or until limit ms have passed.
+func (w *world) runUntil(limit, step int64, done func() bool) bool {
+	for end := w.now + limit; !done(); w.runFor(step) {
+		if w.now >= end {
+			return false
+		}
+	}
+	return true
+}
+
+func (w *world) runFor(ms int64) {
+	end := w.now + ms
+	for w.events[0].time <= end {
+		e := heap.Pop(&w.events).(*event)
+		w.now = e.time
+		e.do()
+	}
+	w.now = end
+}
