@@ -25,6 +25,7 @@ type rows struct {
 	replica causal.Replica
 	call    types.Call
 	space   types.Space
+	anySlot bool // the databases are strong
 }
 
 func newRows() rows {
@@ -58,7 +59,9 @@ func (s *rows) run(now time.Time, op *wire.Op) wire.Result {
 func (s *rows) runTogether(op *wire.Op, p types.Snapshot, args [][]byte) wire.Result {
 	var keys [][]byte
 	for {
-		s.space.Begin(ring.SlotOf(op.Key), p)
+		if s.space.Begin(ring.SlotOf(op.Key), p); s.anySlot {
+			s.space.Begin(types.AnySlot, p)
+		}
 		for _, key := range keys {
 			s.space.AddRow(key, s.list[string(key)])
 		}

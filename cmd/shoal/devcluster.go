@@ -106,7 +106,7 @@ func (c *devCluster) start(ctx context.Context) error {
 		// The first commands should succeed. A reused cluster may have had more nodes, and then never settles.
 		awaitCondition(ctx, settleTime, func() bool {
 			st := n.Status()
-			return st.Live == st.Members && st.ReplicasInSync == st.Replicas
+			return st.Live == st.Members && st.ReplicasInSync == st.Replicas && n.NotReady() == ""
 		})
 		fmt.Fprintf(c.stdout, "%s ready on %s\n", d.options.Name, n.ClientAddr())
 	}

@@ -32,6 +32,7 @@ var (
 	_ resp.Backend       = (*backend)(nil)
 	_ resp.Starter       = (*backend)(nil)
 	_ resp.Fsyncer       = (*backend)(nil)
+	_ resp.Voters        = (*backend)(nil)
 	_ resp.Waiter        = (*backend)(nil)
 	_ resp.ClusterConfig = (*backend)(nil)
 )

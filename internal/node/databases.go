@@ -1,6 +1,8 @@
 package node
 
 import (
+	"cmp"
+
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -39,6 +41,20 @@ func (b *backend) DBSize(db int) (int64, wire.Result) {
 		keys += out[i].Int - other
 	}
 	return max(0, keys), res // the counts were taken at different times
+}
+
+// FewestVoters implements resp.Voters. A node without a replica does not know the voters, and counts the owners.
+func (b *backend) FewestVoters(dbs ring.DatabaseSet) (n int) {
+	m := b.Ring()
+	n = m.N
+	b.exec.locked(func() {
+		for _, s := range b.exec.member.Strong.Statuses() {
+			if dbs.Has(s.DB) {
+				n = min(n, cmp.Or(len(s.Voters), len(m.OwnersOf(ring.HomeOf(m, s.DB)))))
+			}
+		}
+	})
+	return n
 }
 
 var otherDatabases = func() (list []int) {

@@ -9,7 +9,6 @@ import (
 	"shoal/internal/admin"
 	"shoal/internal/member"
 	"shoal/internal/stats"
-	"shoal/internal/strong"
 	"shoal/resp"
 	"shoal/ring"
 )
@@ -78,7 +77,7 @@ func (r *reporter) notReady() string {
 			_, w := r.config.tunables.quorums()
 			why = cmp.Or(describeBacklog(x.member.Backlog(r.clock.now()), x.book.nameOf),
 				describeMissingQuorum(x.member.Map(), r.self.ID, w, x.member.Connected),
-				describeAbsentVote(x.member, r.self.ID))
+				describeStrongBacklog(x.member.Map(), r.self.ID, x.member.Strong.Statuses(), r.uptime()))
 		}
 	})
 	if why != "" || wasReady {
@@ -89,6 +88,11 @@ func (r *reporter) notReady() string {
 	}
 	r.wasReady.Store(true)
 	return ""
+}
+
+// uptime returns the ms since the node started.
+func (r *reporter) uptime() int64 {
+	return r.exec.server.Now().Sub(r.exec.server.Started()).Milliseconds()
 }
 
 // describeBacklog says what the replicas wait for; "" if nothing.
@@ -102,17 +106,6 @@ func describeBacklog(b member.Backlog, nameOf func(ring.NodeID) string) string {
 			nameOf(b.Awaited))
 	}
 	return why
-}
-
-// describeAbsentVote names a strong database whose majority cannot count on this node yet; "" if there is none.
-func describeAbsentVote(m *member.Member, self ring.NodeID) string {
-	for _, d := range m.Strong.Statuses() {
-		votes := d.Serving || d.Role == strong.Follower && m.Strong.Follows(d.DB)
-		if !votes && m.Map().Position(ring.HomeOf(m.Map(), d.DB), self) >= 0 {
-			return fmt.Sprintf(`the replica of strong database %d does not vote yet: see "shoal strong status"`, d.DB)
-		}
-	}
-	return ""
 }
 
 // describeMissingQuorum says why the node cannot reach a write quorum; "" if it can.

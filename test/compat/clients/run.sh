@@ -9,6 +9,7 @@
 #   SHOAL=      a built shoal to test; default: build ./cmd/shoal
 #   ADDRESS=    host:port of a cluster that runs, instead of one that is started
 #   PLAIN=      not empty: no cluster clients. With ADDRESS the scenario can so be tried on a redis-server
+#   STANDALONE= not empty: the cluster has --standalone. There are no cluster clients, and rueidis must detect that
 
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
@@ -16,7 +17,8 @@ here=$PWD
 PORT=${PORT:-7831}
 SHOAL=${SHOAL:-}
 ADDRESS=${ADDRESS:-}
-PLAIN=${PLAIN:-}
+STANDALONE=${STANDALONE:-}
+PLAIN=${PLAIN:-$STANDALONE}
 dir=$(mktemp -d "${TMPDIR:-/tmp}/shoal-clients.XXXXXX")
 pid=
 
@@ -61,7 +63,7 @@ start() {
 		SHOAL=$dir/shoal
 		(cd ../../.. && go build -o "$SHOAL" ./cmd/shoal)
 	fi
-	"$SHOAL" dev --port "$PORT" --dir "$dir/data" >"$dir/shoal.log" 2>&1 &
+	"$SHOAL" dev ${STANDALONE:+--standalone} --port "$PORT" --dir "$dir/data" >"$dir/shoal.log" 2>&1 &
 	pid=$!
 	local tries
 	for ((tries = 0; tries < 600; tries++)); do
@@ -103,7 +105,8 @@ if [[ -z $ADDRESS ]]; then
 fi
 failed=0
 for name in "${names[@]}"; do
-	for mode in plain cluster; do
+	for mode in plain cluster standalone; do
+		[[ $mode == standalone && (-z $STANDALONE || $name != go-redis && $name != rueidis) ]] && continue
 		[[ $mode == cluster && ($name == hiredis || -n $PLAIN) ]] && continue # hiredis has no cluster client
 		if output=$(client "$mode" "$name" 2>&1); then
 			printf 'ok      %-10s %-8s %s\n' "$name" "$mode" "${output##*$'\n'}"

@@ -13,13 +13,14 @@ import (
 func TestWorldsAreMade(t *testing.T) {
 	made := map[string]bool{}
 	for n := range uint64(400) {
-		for _, p := range newWorld(redis8, 1, n, 3) {
+		for _, p := range newWorld(redis8, 1, n, 3, false) {
 			for _, c := range p.calls {
 				made[c.name()] = true
 			}
 		}
 	}
-	if once, again := fmt.Sprint(newWorld(redis8, 1, 7, 3)), fmt.Sprint(newWorld(redis8, 1, 7, 3)); once != again {
+	once, again := fmt.Sprint(newWorld(redis8, 1, 7, 3, false)), fmt.Sprint(newWorld(redis8, 1, 7, 3, false))
+	if once != again {
 		t.Errorf("once\n%s\nand once\n%s", once, again)
 	}
 	for _, k := range forms {

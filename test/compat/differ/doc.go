@@ -2,6 +2,7 @@
 //
 //	go run ./test/compat/differ --commands 1000000     one node and three, RESP2 and RESP3
 //	go run ./test/compat/differ --seed 7 --worlds 1    repeat the world that a failure names
+//	go run ./test/compat/differ --standalone           the same for strong databases
 //
 // A world is one test case: FLUSHALL, then a few hundred commands on a few keys. The commands run on their own, in
 // MULTI or in a script, in pipelines of random length, each sent to a different node. commands.go defines the commands'

@@ -17,6 +17,7 @@ type options struct {
 	commands, worlds, port, mismatches int
 	seed, from                         uint64
 	nodes                              int
+	standalone                         bool
 	shoal, redis                       string
 	reference                          references // what redis turned out to be
 }
@@ -25,6 +26,7 @@ func main() {
 	var o options
 	flag.IntVar(&o.commands, "commands", 1_000_000, "commands to send, half of them to one node, half to three")
 	flag.IntVar(&o.nodes, "nodes", 0, "only a cluster of so many nodes")
+	flag.BoolVar(&o.standalone, "standalone", false, "start shoal with --standalone, and mix keys of all slots")
 	flag.Uint64Var(&o.seed, "seed", 1, "all that is random follows from this")
 	flag.Uint64Var(&o.from, "from", 0, "the first world")
 	flag.IntVar(&o.worlds, "worlds", 1<<30, "the most worlds")
@@ -87,7 +89,7 @@ func run(ctx context.Context, o options) (err error) {
 
 // against compares redis-server with a cluster of so many nodes, and returns how many replies differ.
 func (o options) against(ctx context.Context, dir string, nodes, commands int) (found int, err error) {
-	shoal, err := server.Shoal(ctx, dir, o.shoal, o.port+1, nodes)
+	shoal, err := server.Shoal(ctx, dir, o.shoal, o.port+1, nodes, server.Mode(o.standalone)...)
 	if err != nil {
 		return 0, err
 	}
@@ -101,7 +103,7 @@ func (o options) against(ctx context.Context, dir string, nodes, commands int) (
 	for ; sent < commands && n < o.from+uint64(o.worlds) && found < o.mismatches && ctx.Err() == nil; n++ {
 		m := matches[n%2]
 		before := m.commands
-		world := newWorld(o.reference, o.seed, n, nodes)
+		world := newWorld(o.reference, o.seed, n, nodes, o.standalone)
 		if err := m.choose(databaseOf(n)); err != nil {
 			return found, err
 		}

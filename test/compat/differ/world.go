@@ -32,10 +32,10 @@ func databaseOf(n uint64) int {
 }
 
 // newWorld makes the pipelines of world number n.
-func newWorld(reference references, seed, n uint64, nodes int) (list []pipeline) {
+func newWorld(reference references, seed, n uint64, nodes int, standalone bool) (list []pipeline) {
 	r := rand.New(rand.NewPCG(seed, n))
 	w := &words{tags: []string{"{" + strconv.Itoa(r.IntN(1000)) + "}"}}
-	together := databaseOf(n) != 0
+	together := databaseOf(n) != 0 || standalone
 	spread := nodes > 1 && r.IntN(3) == 0 && !together
 	for (spread || together) && len(w.tags) < 4 {
 		w.tags = append(w.tags, "{"+strconv.Itoa(r.IntN(1000))+"}")

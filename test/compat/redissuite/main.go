@@ -19,7 +19,7 @@ import (
 
 type options struct {
 	page, shoal, logs   string
-	redis               bool
+	redis, standalone   bool
 	port, attempts      int
 	replyTime, testTime time.Duration
 }
@@ -29,6 +29,7 @@ func main() {
 	flag.StringVar(&o.page, "page", "docs/reference/redis-suite.md", "the expected results")
 	flag.StringVar(&o.shoal, "shoal", "", "a built shoal (default: build ./cmd/shoal)")
 	flag.BoolVar(&o.redis, "redis", false, "test the redis-server in PATH instead, to check the runner and the totals")
+	flag.BoolVar(&o.standalone, "standalone", false, "test a cluster that was started with --standalone")
 	flag.StringVar(&o.logs, "logs", "", "directory in which to keep the output of each unit")
 	flag.IntVar(&o.port, "port", 7951, "the first of 140 ports to use")
 	flag.IntVar(&o.attempts, "attempts", 1, "runs of a unit that is worse than expected; some tests depend on timing")
@@ -95,7 +96,9 @@ func (o options) newRunner(ctx context.Context, sources, dir string) (*runner, e
 			return nil, err
 		}
 	}
-	r.start = func(ctx context.Context) (*server.Server, error) { return startCluster(ctx, dir, o.shoal, o.port) }
+	r.start = func(ctx context.Context) (*server.Server, error) {
+		return startCluster(ctx, dir, o.shoal, o.port, server.Mode(o.standalone))
+	}
 	return r, s.useShoal(o.shoal)
 }
 

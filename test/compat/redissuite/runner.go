@@ -114,8 +114,8 @@ func (r *runner) runTests(ctx context.Context, name string, args []string) (res 
 }
 
 // startCluster starts three nodes, and allows DEBUG as the suite's own configuration does.
-func startCluster(ctx context.Context, dir, shoal string, port int) (*server.Server, error) {
-	s, err := server.Shoal(ctx, dir, shoal, port, 3)
+func startCluster(ctx context.Context, dir, shoal string, port int, flags []string) (*server.Server, error) {
+	s, err := server.Shoal(ctx, dir, shoal, port, 3, flags...)
 	if err != nil {
 		return nil, err
 	}

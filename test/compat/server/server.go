@@ -52,18 +52,26 @@ func RedisProgram(ctx context.Context, dir, program string, port int, args ...st
 // patience is the nodes' deadline: replies are compared here, not how soon they come, and the machine may be busy.
 const patience = "30s"
 
+// Mode returns the flags of shoal dev for a standalone or a default cluster.
+func Mode(standalone bool) (flags []string) {
+	if standalone {
+		return []string{"--standalone"}
+	}
+	return nil
+}
+
 // Shoal starts a cluster in one process, whose nodes listen on ports from port on. Some connection of the machine may
-// have one of their other ports for a while, so it tries again.
-func Shoal(ctx context.Context, dir, program string, port, nodes int) (s *Server, err error) {
+// have one of their other ports for a while, so it tries again. flags are further flags of shoal dev.
+func Shoal(ctx context.Context, dir, program string, port, nodes int, flags ...string) (s *Server, err error) {
 	for range 3 {
-		if s, err = shoal(ctx, dir, program, port, nodes); err == nil {
+		if s, err = shoal(ctx, dir, program, port, nodes, flags); err == nil {
 			return s, nil
 		}
 	}
 	return nil, err
 }
 
-func shoal(ctx context.Context, dir, program string, port, nodes int) (*Server, error) {
+func shoal(ctx context.Context, dir, program string, port, nodes int, flags []string) (*Server, error) {
 	data, err := os.MkdirTemp(dir, "data-*")
 	if err != nil {
 		return nil, err
@@ -72,8 +80,8 @@ func shoal(ctx context.Context, dir, program string, port, nodes int) (*Server, 
 	for i := range nodes {
 		ports = append(ports, port+i)
 	}
-	return start(ctx, dir, ports, program, "dev", "--dir", data, "--nodes", strconv.Itoa(nodes),
-		"--port", strconv.Itoa(port), "--deadline", patience)
+	return start(ctx, dir, ports, program, append([]string{"dev", "--dir", data, "--nodes", strconv.Itoa(nodes),
+		"--port", strconv.Itoa(port), "--deadline", patience}, flags...)...)
 }
 
 // start runs a program with its output in a log, and waits until it takes commands on all ports.

@@ -10,8 +10,8 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-func goRedis(ctx context.Context, address string, cluster bool, p string) error {
-	c := redis.NewUniversalClient(&redis.UniversalOptions{Addrs: []string{address}, IsClusterMode: cluster})
+func goRedis(ctx context.Context, address, mode, p string) error {
+	c := redis.NewUniversalClient(&redis.UniversalOptions{Addrs: []string{address}, IsClusterMode: mode == "cluster"})
 	defer func() { _ = c.Close() }()
 	var is checks
 	ok, err := c.SetNX(ctx, p+"lock", "a", 100*time.Second).Result()

@@ -9,8 +9,12 @@ import (
 	"github.com/redis/rueidis"
 )
 
-func rueidisClient(ctx context.Context, address string, cluster bool, p string) error {
-	c, err := rueidis.NewClient(rueidis.ClientOption{InitAddress: []string{address}, ForceSingleClient: !cluster})
+func rueidisClient(ctx context.Context, address, mode, p string) error {
+	options := rueidis.ClientOption{InitAddress: []string{address}, ForceSingleClient: mode == "plain"}
+	if mode == "standalone" { // it must detect the mode by itself
+		options.SelectDB = 2
+	}
+	c, err := rueidis.NewClient(options)
 	if err != nil {
 		return err
 	}
