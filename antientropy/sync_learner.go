@@ -173,8 +173,8 @@ func (m *Syncer) allDrained(p ring.Partition) bool {
 }
 
 // NearlyCaughtUp reports whether a learner has nearly caught up: on the current connections, its last sync completed
-// with the first answer, either from the owner that it replaces or from enough other owners. It reports false while
-// another owner is still syncing or awaiting promotion.
+// with the first answer, either from the owner that it replaces or from enough other owners, or from all that are
+// not lost. It reports false while another owner is still syncing or awaiting promotion.
 func (m *Syncer) NearlyCaughtUp(p ring.Partition, from ring.NodeID) bool {
 	if m.learnerState(p) < causal.LearnerReady || !m.ring.IsLearner(p, m.cfg.Self) {
 		return false
@@ -194,11 +194,13 @@ func (m *Syncer) NearlyCaughtUp(p ring.Partition, from ring.NodeID) bool {
 		}
 	}
 	owners := m.ring.OwnersOf(p)
-	if !slices.ContainsFunc(owners, func(id ring.NodeID) bool { return !m.ring.Lost(id) }) { // all owners are lost
-		return true
+	n, surviving := len(owners), 0
+	for _, id := range owners {
+		if !m.ring.Lost(id) {
+			surviving++
+		}
 	}
-	n := len(owners)
-	return handing || current >= n-min(m.cfg.W, m.cfg.R, n)+1
+	return handing || current >= min(n-min(m.cfg.W, m.cfg.R, n)+1, surviving)
 }
 
 // Awaited returns a current or former owner that a learner still has to sync from, or 0. It prefers an unreachable one.
