@@ -25,6 +25,10 @@ func ringCommands() []*Command {
 
 func runRing(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	text, err := c.backend.RingCommand(asStrings(args[1:]))
+	writeOperatorReply(w, text, err)
+}
+
+func writeOperatorReply(w *Writer, text string, err error) {
 	switch {
 	case err != nil:
 		w.Error("ERR " + err.Error())

@@ -24,6 +24,7 @@ func Commands() *Table {
 		ringCommands(),
 		snapshotCommands(),
 		importCommands(),
+		strongCommands(),
 		topKeysCommands(),
 	)
 	addTo(commands, "memory", memoryCommands())
@@ -62,7 +63,9 @@ func describe(c *Command) {
 			Complexity: constant, ACL: helpCategories[c.parent.Name],
 		}
 	} else if c.Data == nil {
-		for _, some := range []map[string]types.Help{docs, operatorDocs, importDocs, conflictDocs, topKeysDocs} {
+		for _, some := range []map[string]types.Help{
+			docs, operatorDocs, importDocs, conflictDocs, topKeysDocs, strongDocs,
+		} {
 			if help, ok := some[c.FullName()]; ok {
 				c.Help = help
 			}

@@ -124,7 +124,7 @@ func shoal() *cobra.Command {
 	})
 	root.AddCommand(devCommand(), serveCommand(), initCommand(), ringCommand(), configCommand(), pingCommand(),
 		importCommand(), backupCommand(), restoreCommand(), exportCommand(), verifyCommand(), versionCommand(),
-		conflictsCommand(), referenceCommand())
+		conflictsCommand(), strongCommand(), referenceCommand())
 	return root
 }
 

@@ -58,14 +58,14 @@ func runAgainst(c *cobra.Command, addr, args string) (string, error) {
 func TestRingWaitAndJSON(t *testing.T) {
 	t.Setenv("SHOAL_TIMEOUT", "300") // the idle timeout of shoal serve
 	t.Setenv("SHOAL_NODES", "9")
+	const status = `{"nodes":[{"address":"127.0.0.1:1"},{"address":"127.0.0.1:3"}]}` + "\n"
 	addr := scriptedNode(t, map[string]string{
-		"CLUSTER NODES":    bulkReply("a 127.0.0.1:1@2 myself\nb 127.0.0.1:3@4 master\n"),
 		"RING STATUS":      bulkReply("table\n"),
-		"RING STATUS JSON": bulkReply("{}\n"),
+		"RING STATUS JSON": bulkReply(status),
 		"RING PROGRESS":    bulkReply("settled:1\n"),
 	})
 	for args, want := range map[string]string{
-		"status": "table\n", "status --json": "{}\n", "status --wait --nodes 2 --timeout 1m --json": "{}\n",
+		"status": "table\n", "status --json": status, "status --wait --nodes 2 --timeout 1m --json": status,
 		"status --wait --nodes 2": "table\nsettled after ",
 	} {
 		if out, err := runAgainst(ringCommand(), addr, args); err != nil || !strings.HasPrefix(out, want) {
@@ -105,5 +105,17 @@ func TestConfigGetNamesSilentNodes(t *testing.T) {
 	}
 	if _, err := runAgainst(configCommand(), addr, "set w"); !errors.As(err, new(usageError)) {
 		t.Errorf("set without a value: %v", err)
+	}
+}
+
+func TestRingWaitFindsTheMembersOfAnEarlierRelease(t *testing.T) {
+	addr := scriptedNode(t, map[string]string{
+		"CLUSTER NODES":    bulkReply("a 127.0.0.1:1@2 myself\nb 127.0.0.1:3@4 master\n"),
+		"RING STATUS":      bulkReply("table\n"),
+		"RING STATUS JSON": "-ERR wrong number of arguments for 'ring|status' command\r\n",
+		"RING PROGRESS":    bulkReply("settled:1\n"),
+	})
+	if out, err := runAgainst(ringCommand(), addr, "status --wait --nodes 2"); !strings.Contains(out, "settled") {
+		t.Errorf("it prints %q, and fails with %v", out, err)
 	}
 }

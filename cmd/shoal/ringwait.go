@@ -3,10 +3,12 @@ package main
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -54,27 +56,45 @@ func (w *ringWaiter) begin(ctx context.Context) error {
 func (w *ringWaiter) worthRetrying(err error, tries int) bool {
 	var refusal redis.Error
 	if errors.As(err, &refusal) {
-		return redis.HasErrorPrefix(refusal, "LOADING")
+		return redis.HasErrorPrefix(refusal, "LOADING") || strings.HasSuffix(refusal.Error(), "no ring map yet")
 	}
 	return errors.As(err, new(nodeError)) && (w.timeout > 0 || tries < progressTries)
 }
 
 // refresh reads the list of members.
 func (w *ringWaiter) refresh(ctx context.Context) error {
-	text, err := w.ask.do(ctx, "CLUSTER", "NODES")
-	if err != nil {
-		return err
+	addresses, err := w.memberAddresses(ctx)
+	if err == nil {
+		w.members = len(addresses)
+		w.nodes = slices.DeleteFunc(addresses, func(at string) bool { return at == w.ask.at })
 	}
-	w.nodes, w.members = nil, 0
-	for line := range strings.Lines(text) {
-		if words := strings.Fields(line); len(words) > 1 {
-			w.members++
-			if at, _, _ := strings.Cut(words[1], "@"); at != w.ask.at {
-				w.nodes = append(w.nodes, at)
+	return err
+}
+
+func (w *ringWaiter) memberAddresses(ctx context.Context) (addresses []string, _ error) {
+	text, err := w.ask.do(ctx, "RING", "STATUS", "JSON")
+	if err != nil && strings.HasPrefix(err.Error(), "wrong number of arguments") { // a release before 0.3.0
+		text, err = w.ask.do(ctx, "CLUSTER", "NODES")
+		for line := range strings.Lines(text) {
+			if words := strings.Fields(line); len(words) > 1 {
+				at, _, _ := strings.Cut(words[1], "@")
+				addresses = append(addresses, at)
 			}
 		}
+		return addresses, err
 	}
-	return nil
+	var status struct {
+		Nodes []struct {
+			Address string `json:"address"`
+		} `json:"nodes"`
+	}
+	if err == nil {
+		err = json.Unmarshal([]byte(text), &status)
+	}
+	for _, node := range status.Nodes {
+		addresses = append(addresses, node.Address)
+	}
+	return addresses, err
 }
 
 // progress asks how far the moves are. It counts the members first, so that the answer covers all that were counted.
@@ -88,7 +108,7 @@ func (w *ringWaiter) progress(ctx context.Context) (map[string]int64, error) {
 	return fieldsOf(text), err
 }
 
-// settled returns when the ring has enough nodes, no partition moves, and no retired replica is left.
+// settled returns when the ring has enough nodes and has settled.
 func (w *ringWaiter) settled(ctx context.Context) error {
 	began, tries := time.Now(), 0
 	for turn := 0; ; turn++ {
@@ -186,6 +206,8 @@ func (w *ringWaiter) line(now map[string]int64, early bool) string {
 		return "a link between nodes is broken: see shoal ring status"
 	case now["behind"] > 0:
 		return "nodes are catching up"
+	case now["databases"] > 0:
+		return "strong databases have not settled: see shoal strong status"
 	}
 	if now["leaving"] == 1 {
 		return "1 node awaits removal"

@@ -245,8 +245,6 @@ func (o *Operator) checkDead(x ring.Member) error {
 
 // apply gets the members to agree on a change, and retries if another change wins.
 func (o *Operator) apply(ctx context.Context, s change) error {
-	err := errors.New("a majority of the members has not agreed to the change yet, but still may: see RING STATUS. " +
-		"If a majority is permanently lost, see RING FORCE")
 	for end := time.Now().Add(agreeTimeout); time.Now().Before(end) && ctx.Err() == nil; {
 		m := o.Membership.Map()
 		if perr := o.Membership.Propose(m, s.plan); perr != nil {
@@ -267,8 +265,11 @@ func (o *Operator) apply(ctx context.Context, s change) error {
 			pause(ctx)
 		}
 	}
-	return err
+	return errNoAgreement
 }
+
+var errNoAgreement = errors.New("a majority of the members has not agreed to the change yet, but still may: see " +
+	"RING STATUS. If a majority is permanently lost, see RING FORCE")
 
 // plain strips the package prefix from an error.
 func plain(err error) error { return errors.New(strings.TrimPrefix(err.Error(), "ring: ")) }

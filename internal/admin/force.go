@@ -24,6 +24,10 @@ func (o *Operator) force(m *ring.Map, lost []string, planOnly bool) (string, err
 	none, few := m.Losses(gone, w)
 	text := fmt.Sprintf("remaining nodes: %s\npartitions that start empty because no replica is left: %d of %d\n"+
 		"partitions that may lack recent writes: %d\n", Names(next.Members), none, m.Q, few)
+	if dbs := o.survey(m).withoutMajority().List(); dbs != nil {
+		text += fmt.Sprintf("strong databases that have lost their majority, and need shoal strong recover: %s\n",
+			joinNumbers(dbs, ", "))
+	}
 	if planOnly {
 		return text, nil
 	}

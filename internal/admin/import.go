@@ -44,12 +44,17 @@ func (o *Operator) EndImport(ctx context.Context, dbs ring.DatabaseSet) error {
 func (o *Operator) changeImports(ctx context.Context, edit func(ring.DatabaseSet) ring.DatabaseSet) error {
 	done := func(m *ring.Map) bool { return edit(ring.ImportsOf(m)) == ring.ImportsOf(m) }
 	err := o.apply(ctx, change{done: done, plan: func(m *ring.Map, _ func(ring.NodeID) bool) (*ring.Map, error) {
+		for _, db := range (edit(ring.ImportsOf(m)) &^ ring.ImportsOf(m)).List() {
+			if ring.ModesOf(m)[db].Mode.Switching() {
+				return nil, member.Refusal(fmt.Sprintf("database %d is switching modes: see STRONG STATUS", db))
+			}
+		}
 		return ring.WithImports(m, edit(ring.ImportsOf(m))), nil
 	}})
-	if err != nil {
+	if errors.Is(err, errNoAgreement) {
 		return fmt.Errorf("%w %w", ErrTimeout, err)
 	}
-	return nil
+	return err
 }
 
 // awaitMap waits until the needed members have this node's ring map, and returns those that do not have it in time.
@@ -87,6 +92,10 @@ type SettleRequest struct {
 	Epoch  uint64     `json:"Epoch"`  // of the ring map that the member must have
 	WaitMs int64      `json:"WaitMs"` // how long it may take
 	Fence  Fence      `json:"Fence"`  // with SettleClients
+
+	// These are for SettleSyncs.
+	Databases ring.DatabaseSet `json:"Databases,omitempty"` // only their partitions are synced; 0: all
+	Fsync     bool             `json:"Fsync,omitempty"`     // afterwards the member fsyncs its log
 }
 
 // Fence names an importer's connection that replaces the others of its name.
@@ -113,7 +122,7 @@ type Settler struct {
 func (s Settler) Settle(ctx context.Context, timeout time.Duration, fence Fence, wanted func() bool) error {
 	end := time.Now().Add(timeout)
 	for {
-		waitsFor, err := s.attempt(end, fence)
+		waitsFor, err := s.attempt(end, SettleRequest{Fence: fence})
 		if waitsFor == "" {
 			return err
 		}
@@ -127,13 +136,23 @@ func (s Settler) Settle(ctx context.Context, timeout time.Duration, fence Fence,
 	}
 }
 
-// attempt takes each step once, and returns what it would have to wait for, or "".
-func (s Settler) attempt(end time.Time, fence Fence) (waitsFor string, _ error) {
+// settleDatabase is one attempt for the replicas of one database.
+func (s Settler) settleDatabase(db int, fsync bool) (waitsFor string) {
+	q := SettleRequest{Databases: ring.OneDatabase(db), Fsync: fsync}
+	waitsFor, err := s.attempt(time.Now().Add(MaxSettleWait), q)
+	if err != nil {
+		return err.Error()
+	}
+	return waitsFor
+}
+
+// attempt takes each step once, with the options of q, and returns what it would have to wait for, or "".
+func (s Settler) attempt(end time.Time, q SettleRequest) (waitsFor string, _ error) {
 	m := s.Map()
 	members := slices.DeleteFunc(byName(m.Members), func(x ring.Member) bool { return x.State == ring.Lost })
 	for _, step := range settleSteps {
-		wait := min(time.Until(end), MaxSettleWait).Milliseconds()
-		answers, known := s.Ask(members, SettleRequest{Step: step, Epoch: m.Epoch, WaitMs: wait, Fence: fence})
+		q.Step, q.Epoch, q.WaitMs = step, m.Epoch, min(time.Until(end), MaxSettleWait).Milliseconds()
+		answers, known := s.Ask(members, q)
 		if !known {
 			return "", errors.New("a member runs a release without IMPORT SETTLE: upgrade every member first")
 		}

@@ -34,6 +34,8 @@ type Peers interface {
 	ReportsWithVitals(m *ring.Map, timeout time.Duration) map[ring.NodeID]*Report
 	// SendForced sends a forced map to its other members, and fails if one refuses it.
 	SendForced(next *ring.Map) error
+	// Recover has a member, which may be this node, start a new generation of a strong database from its replica.
+	Recover(at ring.Member, q RecoverRequest) error
 	// CheckJoinable fails unless a member of some cluster answers at a peer address.
 	CheckJoinable(addr string) error
 }
@@ -46,14 +48,16 @@ type Restarter interface {
 	ResetAndJoin(addr string) error
 }
 
-// Operator runs RING commands. Each runs in its client's goroutine and may block.
+// Operator runs RING and STRONG commands. Each runs in its client's goroutine and may block.
 type Operator struct {
 	Self       ring.Member
 	Membership Membership
 	Peers      Peers
 	Restarter  Restarter
+	Settler    Settler
 	Quorums    func() (r, w int)
 	Now        func() int64 // unix ms
+	Random     func() uint64
 
 	recent recentSurvey
 }
@@ -66,10 +70,12 @@ const (
 	pollEvery    = 10 * time.Millisecond
 )
 
-func pause(ctx context.Context) {
+func pause(ctx context.Context) { sleep(ctx, pollEvery) }
+
+func sleep(ctx context.Context, d time.Duration) {
 	select {
 	case <-ctx.Done():
-	case <-time.After(pollEvery):
+	case <-time.After(d):
 	}
 }
 

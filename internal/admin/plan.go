@@ -29,6 +29,8 @@ type preview struct {
 	Zones            int             `json:"zones"`
 	SharingZone      int             `json:"sharing_zone"` // partitions with two replicas in one zone
 	SharingZoneAfter int             `json:"sharing_zone_after"`
+	StrongMoving     []int           `json:"strong_databases_moving,omitempty"`
+	StrongFragile    []int           `json:"strong_databases_without_spare,omitempty"` // left with 1 or 2 replicas
 }
 
 type memberPreview struct {
@@ -105,6 +107,13 @@ func (s *survey) preview(next *ring.Map) *preview {
 		})
 	}
 	v.BytesMoving = bytes(v.KeysMoving)
+	for _, db := range ring.StrongOf(next).List() {
+		if owners := next.NextOf(ring.HomeOf(next, db)); owners != nil {
+			if v.StrongMoving = append(v.StrongMoving, db); len(owners) < 3 {
+				v.StrongFragile = append(v.StrongFragile, db)
+			}
+		}
+	}
 	return v
 }
 
@@ -123,6 +132,13 @@ func (v *preview) text() string {
 		fmt.Fprintf(&b, ", in %s or more", formatSeconds(v.Seconds))
 	}
 	b.WriteByte('\n')
+	if v.StrongMoving != nil {
+		fmt.Fprintf(&b, "strong databases whose replicas change: %s\n", joinNumbers(v.StrongMoving, ", "))
+	}
+	if v.StrongFragile != nil {
+		fmt.Fprintf(&b, "warning: strong databases that will be unavailable while any of their nodes is down: %s\n",
+			joinNumbers(v.StrongFragile, ", "))
+	}
 	if v.Zones > 1 {
 		fmt.Fprintf(&b, "partitions with two replicas in one zone: %d, after: %d\n", v.SharingZone, v.SharingZoneAfter)
 	}

@@ -69,6 +69,11 @@ func (l *problemList) addOfData(v *overview) {
 	if hours := (v.Time - v.LastBackup) / 3_600_000; v.LastBackup > 0 && hours >= oldBackupHours {
 		l.add(severityWarning, "", fmt.Sprintf("The last backup is %d hours old", hours))
 	}
+	for _, d := range v.Databases {
+		if s, text := d.problem(); text != "" {
+			l.add(s, "", fmt.Sprintf("Database %d %s", d.DB, text))
+		}
+	}
 	for _, db := range v.Imports {
 		l.add(severityWarning, "", fmt.Sprintf("Database %d is being imported, and is read-only for other clients", db))
 	}

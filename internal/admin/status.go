@@ -24,6 +24,7 @@ type ringStatus struct {
 	Differences []stats.SettingDifference `json:"settings_differ"`
 	BrokenLinks [][2]string               `json:"broken_links,omitempty"` // pairs of node names
 	Imports     []int                     `json:"importing_databases,omitempty"`
+	Databases   []DatabaseStatus          `json:"strong_databases,omitempty"`
 
 	zoned bool // the members are in several zones
 }
@@ -58,6 +59,7 @@ func (s *survey) status(reachable func(ring.NodeID) bool) *ringStatus {
 	st := &ringStatus{
 		Epoch: s.ring.Epoch, Settled: now.done(), Summary: now.String(), Waiting: []string{}, zoned: zones(s.ring) > 1,
 		Partitions: s.ring.Q, Lost: s.lost(), BrokenLinks: s.brokenLinks(), Imports: ring.ImportsOf(s.ring).List(),
+		Databases: s.databases(),
 	}
 	settings := map[string]stats.SharedSettings{}
 	for _, x := range byName(s.ring.Members) {
@@ -128,6 +130,7 @@ func (st *ringStatus) text() string {
 	for _, db := range st.Imports {
 		fmt.Fprintf(&b, "database %d is being imported, and is read-only for other clients\n", db)
 	}
+	b.WriteString(summarizeDatabases(st.Databases))
 	for _, line := range st.Waiting {
 		fmt.Fprintln(&b, line)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"shoal/handoff"
 	"shoal/internal/stats"
+	"shoal/internal/strong"
 	"shoal/ring"
 )
 
@@ -29,6 +30,11 @@ type Report struct {
 	Lost      []ring.Partition       `json:"Lost,omitempty"` // every copy of these was lost in the last 24 hours
 
 	BrokenLinks []ring.NodeID `json:"BrokenLinks,omitempty"` // members that it reaches only through another member
+
+	Strong     []strong.Status        `json:"Strong,omitempty"`
+	StrongKeys map[int]int64          `json:"StrongKeys,omitempty"` // in its replicas, by database
+	Switches   map[int]SwitchProgress `json:"Switches,omitempty"`   // by database
+	Conflicts  map[int]int64          `json:"Conflicts,omitempty"`  // keys with conflicts, by database from 1 on
 
 	Vitals *Vitals `json:"Vitals,omitempty"` // only on request
 }
@@ -71,10 +77,16 @@ type progress struct {
 	behind     int   // members that are catching up after a restart or a new map
 	lost       int   // partitions that lost every replica in the last 24 hours; they need no more work
 	links      int   // pairs of members that reach each other only through a third
+	databases  int   // strong databases that are switching, have no leader, or whose replicas move or catch up
 }
 
 func (s *survey) progress() progress {
 	x := progress{partitions: s.ring.Moving(), lost: len(s.lost()), links: len(s.brokenLinks())}
+	for _, db := range ring.StrongOf(s.ring).List() {
+		if !s.group(db).settled() {
+			x.databases++
+		}
+	}
 	for _, m := range s.ring.Members {
 		if m.State != ring.Staying {
 			x.leaving++
@@ -135,7 +147,7 @@ func (s *survey) brokenLinks() (pairs [][2]string) {
 
 // done reports whether the cluster has settled. A rolling restart waits for that between nodes.
 func (x progress) done() bool {
-	return x.partitions+x.fullSyncs+x.retired+x.leaving+x.silent+x.behind+x.links == 0
+	return x.partitions+x.fullSyncs+x.retired+x.leaving+x.silent+x.behind+x.links+x.databases == 0
 }
 
 // secondsLeft estimates the remaining time for copying; -1: unknown.

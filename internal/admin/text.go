@@ -94,6 +94,7 @@ func (x progress) String() string {
 	say(int64(x.silent), "1 node does not answer", "%d nodes do not answer")
 	say(int64(x.links), "1 link is broken", "%d links are broken")
 	say(int64(x.behind), "1 node is catching up", "%d nodes are catching up")
+	say(int64(x.databases), "1 strong database has not settled", "%d strong databases have not settled")
 	if words == nil && x.lost > 0 {
 		return "settled, but data was lost"
 	}
@@ -106,9 +107,22 @@ func (x progress) String() string {
 // lines is the output of RING PROGRESS, which `shoal ring --wait` parses.
 func (x progress) lines() string {
 	return fmt.Sprintf("settled:%d\npartitions:%d\nkeys:%d\nkeys_per_second:%d\nseconds:%d\nfills:%d\nformer:%d\n"+
-		"leaving:%d\nsilent:%d\nbehind:%d\nlost:%d\nbroken_links:%d\n",
+		"leaving:%d\nsilent:%d\nbehind:%d\nlost:%d\nbroken_links:%d\ndatabases:%d\n",
 		map[bool]int{true: 1}[x.done()], x.partitions, x.keys, x.rate, x.secondsLeft(), x.fullSyncs, x.retired,
-		x.leaving, x.silent, x.behind, x.lost, x.links)
+		x.leaving, x.silent, x.behind, x.lost, x.links, x.databases)
+}
+
+// plural returns a number with its noun.
+func plural[N int | int64](n N, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
+
+// joinNumbers separates numbers by sep.
+func joinNumbers(numbers []int, sep string) string {
+	return strings.ReplaceAll(strings.Trim(fmt.Sprint(numbers), "[]"), " ", sep)
 }
 
 func formatBytes(n float64) string {

@@ -49,12 +49,12 @@ func AwaitWrites(m *Member, then int64) Obstacle {
 // maxSettleFetches bounds the syncs that one AwaitSyncs keeps open.
 const maxSettleFetches = 256
 
-// AwaitSyncs is satisfied when each replica has everything that the other owners had by then. It requests what is
-// missing.
-func AwaitSyncs(m *Member, now, then int64) (first Obstacle) {
+// AwaitSyncs is satisfied when each replica that may hold keys of some databases has everything that the other owners
+// had by then. It requests what is missing.
+func AwaitSyncs(m *Member, dbs ring.DatabaseSet, now, then int64) (first Obstacle) {
 	r, fetches := m.Map(), 0
 	for p := range ring.Partition(r.Q) {
-		if r.Position(p, m.cfg.Self) < 0 {
+		if r.Position(p, m.cfg.Self) < 0 || ring.DatabasesIn(r, p)&dbs == 0 {
 			continue
 		}
 		rep := m.store.Replica(p)

@@ -22,6 +22,7 @@ type addressBook struct {
 	store     metaStore
 	transport *tcp.Transport
 	changed   func()                   // called when redial has work; must not block
+	installed func(*ring.Map)          // is given each agreed map, and must not block
 	recheck   chan struct{}            // holds a token when an address has changed or a connection has broken
 	current   atomic.Pointer[ring.Map] // the ring map with current addresses, as clients and peers are shown it
 
@@ -46,6 +47,7 @@ func (b *addressBook) install(m *ring.Map) {
 	defer b.mu.Unlock()
 	b.agreed = m
 	b.publish()
+	b.installed(m)
 }
 
 // onAlive records an address from gossip.

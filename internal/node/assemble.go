@@ -67,6 +67,7 @@ func (n *Node) assemble() (requester, error) {
 		env: n.env, exec: n.exec, config: n.config, resolver: n.resolver, waitsFor: n.bootstrapper.waitingFor,
 	}
 	*peers = cluster{env: n.env, courier: post, book: n.book, own: n.reporter.holdings}
+	peers.recoverOwn = func(q admin.RecoverRequest) error { return recoverDatabase(n.exec, q) }
 	settle := &settler{env: n.env, exec: n.exec, peers: peers, server: n.server}
 	*handler = peerHandler{
 		env: n.env, exec: n.exec, book: n.book, members: members, bootstrapper: n.bootstrapper, prober: n.prober,
@@ -75,12 +76,14 @@ func (n *Node) assemble() (requester, error) {
 	}
 	*back = backend{
 		env: n.env, exec: n.exec, book: n.book, transport: n.transport, config: n.config, reporter: n.reporter,
-		settler: settle,
 		operator: &admin.Operator{
 			Self: n.self, Membership: members, Peers: peers, Restarter: restart, Quorums: n.config.tunables.quorums,
-			Now: n.clock.wall,
+			Settler: admin.Settler{Map: n.book.current.Load, Ask: settle.ask},
+			Now:     n.clock.wall, Random: n.world.Random,
 		},
 	}
+	n.reporter.switcher = newSwitcher(n.env, n.exec, back.operator)
+	n.book.installed = n.reporter.switcher.Install
 	return ask, nil
 }
 

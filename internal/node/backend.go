@@ -25,7 +25,6 @@ type backend struct {
 	config    *configuration
 	reporter  *reporter
 	operator  *admin.Operator
-	settler   *settler
 }
 
 var (

@@ -20,6 +20,8 @@ type cluster struct {
 	courier courier
 	book    *addressBook
 	own     func(withVitals bool) *admin.Report
+
+	recoverOwn func(admin.RecoverRequest) error
 }
 
 var (

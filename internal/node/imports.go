@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -22,7 +23,7 @@ func (b *backend) EndImport(dbs ring.DatabaseSet) error {
 }
 
 func (b *backend) Settle(timeout time.Duration, name string, client int64, wanted func() bool) error {
-	return admin.Settler{Map: b.Ring, Ask: b.settler.ask}.Settle(
+	return b.operator.Settler.Settle(
 		b.tasks.ctx, timeout, admin.Fence{Name: name, Node: b.self.ID, Client: client}, wanted)
 }
 
@@ -83,7 +84,9 @@ func (s *settler) followsStrongWrites() bool {
 func (s *settler) take(q admin.SettleRequest) (x member.Obstacle) {
 	began := s.clock.now()
 	end := began + min(q.WaitMs, admin.MaxSettleWait.Milliseconds())
-	check := func(now int64) member.Obstacle { return member.AwaitSyncs(s.exec.member, now, began) }
+	check := func(now int64) member.Obstacle {
+		return member.AwaitSyncs(s.exec.member, cmp.Or(q.Databases, ring.AllDatabases), now, began)
+	}
 	switch q.Step {
 	case admin.SettleClients:
 		if q.Fence.Node != s.self.ID {
@@ -109,6 +112,9 @@ func (s *settler) take(q admin.SettleRequest) (x member.Obstacle) {
 				x = check(now)
 			}
 		})
+		if x.Why == member.NoObstacle && q.Step == admin.SettleSyncs && q.Fsync && s.exec.store.Sync() != nil {
+			x.Why = member.NotSynced
+		}
 		if x.Why == member.NoObstacle || x.Why == member.OtherMap || s.clock.now() >= end || s.tasks.stopping() {
 			return x
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"shoal/engine"
+	"shoal/internal/admin"
 	"shoal/internal/catalog"
 	"shoal/internal/console"
 	"shoal/internal/member"
@@ -208,6 +209,9 @@ func (n *Node) NotReady() string { return n.reporter.notReady() }
 
 // Status returns a snapshot of the node.
 func (n *Node) Status() stats.Status { return n.reporter.status() }
+
+// Switches describes the switches of databases that this node carries out, without asking other nodes.
+func (n *Node) Switches() map[int]admin.SwitchProgress { return n.reporter.switcher.Progress() }
 
 // Entrance admits clients that are in this process.
 func (n *Node) Entrance() resp.Entrance { return resp.NewEntrance(n.server) }

@@ -103,6 +103,11 @@ func (h *peerHandler) answer(from tcp.Identity, q request) reply {
 		return reply{Node: h.self.ID, ConflictLog: h.exec.relay.conflicts.answer(*q.ConflictLog)}
 	case q.TopKeys != nil:
 		return reply{TopKeys: new(h.topKeys.Answer(h.tasks.ctx, *q.TopKeys))}
+	case q.Recover != nil:
+		if err := recoverDatabase(h.exec, *q.Recover); err != nil {
+			return reply{Refused: err.Error()}
+		}
+		return reply{Node: h.self.ID}
 	case q.Init:
 		return h.bootstrapper.bootstrapNow()
 	}

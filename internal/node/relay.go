@@ -69,6 +69,9 @@ func (r *relay) publishEvents() {
 			continue
 		}
 		db, key := ring.DatabaseOf(e.Key)
+		if e.Name == "restore" && ring.ModesOf(r.member.Map())[db].Mode.Switching() { // the key has only been copied
+			continue
+		}
 		if r.events&types.ByKey != 0 {
 			publish("__keyspace@"+strconv.Itoa(db)+"__:"+string(key), []byte(e.Name))
 		}

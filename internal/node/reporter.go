@@ -19,6 +19,7 @@ type reporter struct {
 	exec     *executor
 	config   *configuration
 	resolver *resolver
+	switcher *admin.Switcher
 	waitsFor func() string // why the node has no ring map yet
 
 	wasReady atomic.Bool                    // see notReady
@@ -154,7 +155,8 @@ func (r *reporter) holdings(withVitals bool) *admin.Report {
 	if !r.exec.fillHoldings(h, r.notReady() == "") {
 		return &admin.Report{}
 	}
-	if withVitals {
+	h.Switches = r.switcher.Progress()
+	if reportDatabases(r.exec, h); withVitals {
 		h.Vitals = r.vitals()
 	}
 	return h

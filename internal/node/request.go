@@ -34,8 +34,9 @@ type request struct {
 	Snapshot  *online.Request        `json:"Snapshot,omitempty"` // a member reads a snapshot of a partition
 	Settle    *admin.SettleRequest   `json:"Settle,omitempty"`   // a step of IMPORT SETTLE
 
-	ConflictLog *conflictLogRequest `json:"ConflictLog,omitempty"`
-	TopKeys     *topkeys.Request    `json:"TopKeys,omitempty"`
+	ConflictLog *conflictLogRequest   `json:"ConflictLog,omitempty"`
+	TopKeys     *topkeys.Request      `json:"TopKeys,omitempty"`
+	Recover     *admin.RecoverRequest `json:"Recover,omitempty"`
 
 	Vitals  bool        `json:"Vitals,omitempty"`  // with Holdings: include the vitals
 	Forward *forwarding `json:"Forward,omitempty"` // the request is meant for another member

@@ -37,7 +37,10 @@ var (
 // SaveRow appends the saved form of a row at the time now (Unix ms). It appends nothing if the key does not exist. A
 // paged row needs causal.Try.
 func SaveRow(b []byte, row causal.Row, now int64) ([]byte, error) {
-	versions := savedVersions(row, now)
+	return appendSaved(b, savedVersions(row, now))
+}
+
+func appendSaved(b []byte, versions []causal.Version) ([]byte, error) {
 	if len(versions) == 0 {
 		return b, nil
 	}

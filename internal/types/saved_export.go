@@ -23,15 +23,41 @@ func ExportRow(saved []byte) (Exported, error) {
 	if v := &versions[0]; len(versions) == 1 && v.Kind == causal.KindString {
 		return Exported{Value: rdb.Value{Kind: rdb.String, Items: [][]byte{v.Payload}}, Expiry: v.Expiry}, nil
 	}
+	c := callOnSaved(versions)
+	shown := *c.shown()
+	return Exported{dumpedValue(c, &shown), shown.Expiry, hiddenVersions(versions, shown.Kind)}, nil
+}
+
+// CollapseSaved returns a saved row that has only what reads show, and reports whether conflicting values were left
+// out. The result may alias saved.
+func CollapseSaved(saved []byte) (row []byte, collapsed bool, err error) {
+	versions, err := loadRow(saved)
+	if err != nil || len(versions) == 1 {
+		return saved, false, err
+	}
+	c := callOnSaved(versions)
+	shown := *c.shown()
+	if collapsed = hiddenVersions(versions, shown.Kind) > 0; !collapsed && shown.Kind.Element() {
+		return saved, false, nil
+	}
+	value := dumpedValue(c, &shown)
+	versions, _ = c.restored(&value) // no element occurs twice in it
+	for i := range versions {
+		versions[i].Expiry = shown.Expiry
+	}
+	row, err = appendSaved(nil, versions)
+	return row, collapsed, err
+}
+
+// callOnSaved returns a call on the versions of a saved row. Its time is 0, when every version is live: whoever loads
+// the result drops what has expired.
+func callOnSaved(versions []causal.Version) *Call {
 	last := causal.Dot{Actor: 1}
 	for i := range versions {
 		last.Seq++
 		versions[i].Dot, versions[i].HLC = last, last.Seq
 	}
-	// At time 0 every version is live. The server that loads the file drops what has expired.
-	c := Call{Rules: &Rules{}, Snapshot: Snapshot{Row: causal.Row{Versions: versions, Vector: causal.Vector{last}}}}
-	shown := *c.shown()
-	return Exported{dumpedValue(&c, &shown), shown.Expiry, hiddenVersions(versions, shown.Kind)}, nil
+	return &Call{Rules: &Rules{}, Snapshot: Snapshot{Row: causal.Row{Versions: versions, Vector: causal.Vector{last}}}}
 }
 
 // hiddenVersions counts the values that reads do not show, where the key's type is that of the kind shown. A collection

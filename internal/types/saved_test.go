@@ -223,3 +223,24 @@ func FuzzSavedRow(f *testing.F) {
 		}
 	})
 }
+
+func TestACollapsedRowHasOnlyWhatReadsShow(t *testing.T) {
+	for _, x := range savedCases {
+		t.Run(x.name, func(t *testing.T) {
+			_, saved := x.saved(t, false)
+			row, collapsed, err := CollapseSaved(saved)
+			if err != nil || collapsed != (x.hidden > 0) {
+				t.Fatalf("collapsed is %v, and the error %v", collapsed, err)
+			}
+			if exported, err := ExportRow(row); err != nil || exported.Siblings != 0 {
+				t.Errorf("%d siblings are left, and the error is %v", exported.Siblings, err)
+			}
+			s := newStore(t)
+			s.do("vrestore", "k", string(row))
+			s.onKey(strings.NewReplacer("siblings => 2", "siblings => 1", "a => 2;", "a => 1;").Replace(x.reads))
+			if x.name == "list" {
+				s.onKey("rpush last; lpush first; lrange 0 -1 => [first z y b c last]")
+			}
+		})
+	}
+}

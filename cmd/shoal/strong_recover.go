@@ -1,0 +1,76 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+
+	"shoal/internal/admin"
+)
+
+// recover is shoal strong recover. It removes only the nodes that it has named to the operator.
+func (r *strongRun) recover(ctx context.Context, dbs []string) error {
+	if r.all {
+		dbs = []string{"ALL"}
+	}
+	plan, err := decode[admin.Recovery](ctx, r, append([]string{"RECOVER"}, dbs...)...)
+	if err != nil {
+		return err
+	}
+	if fmt.Fprint(r.out, plan.Text); !r.yes {
+		return errors.New("nothing was changed: to proceed, repeat the command with --yes")
+	}
+	if plan.Force != nil {
+		if err := r.force(ctx, plan.Force); err != nil {
+			return err
+		}
+	}
+	for _, name := range plan.Forget {
+		if _, err := r.ask.do(ctx, "RING", "FORGET", name); err != nil {
+			return err
+		}
+	}
+	for _, db := range plan.Databases {
+		if err := r.recoverDatabase(ctx, db); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// force runs RING FORCE, and waits until all remaining nodes have restarted: any of them may have the best replica.
+func (r *strongRun) force(ctx context.Context, lost []string) error {
+	before, err := decode[admin.StrongStatus](ctx, r, "STATUS")
+	if err == nil {
+		_, err = r.ask.do(ctx, command("RING", append([]string{"FORCE"}, lost...)...)...)
+	}
+	if err != nil {
+		return err
+	}
+	fmt.Fprintln(r.out, "waiting for the remaining nodes to restart")
+	return r.await(ctx, func(st admin.StrongStatus) (string, error) {
+		if st.Epoch <= before.Epoch || len(st.Silent) > 0 {
+			return "not all nodes have restarted: repeat the command when they have", nil
+		}
+		return "", nil
+	})
+}
+
+// recoverDatabase starts a new generation, unless the nodes have done so, and waits until it has a leader that serves.
+func (r *strongRun) recoverDatabase(ctx context.Context, db int) error {
+	started := false
+	return r.await(ctx, func(st admin.StrongStatus) (string, error) {
+		switch d := databaseIn(st, db); {
+		case d.Available:
+			fmt.Fprintf(r.out, "database %d serves clients again, with %d keys\n", db, d.Keys)
+			return "", nil
+		case !d.HasMajority && !started:
+			started = true
+			if _, err := r.do(ctx, "RECOVER", strconv.Itoa(db), "YES"); err != nil {
+				return "", err
+			}
+		}
+		return fmt.Sprintf("database %d does not serve clients yet: see shoal strong status", db), nil
+	})
+}

@@ -1,0 +1,194 @@
+package admin
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"shoal/ring"
+)
+
+// RecoverRequest asks a member to start a new generation of a strong database. Its JSON is a wire format.
+type RecoverRequest struct {
+	DB         int    `json:"DB"`
+	Generation uint64 `json:"Generation"` // that has lost its majority; the member refuses if its map has another
+}
+
+// Recovery is what STRONG RECOVER would do. Its JSON form is public: keys may be added, but not changed.
+type Recovery struct {
+	Databases []int `json:"databases"`
+	// A new generation needs a ring map that can change, and a majority of its owners. These nodes must go first.
+	Force  []string `json:"force,omitempty"`  // by one RING FORCE
+	Forget []string `json:"forget,omitempty"` // each by RING FORGET
+	Text   string   `json:"text"`             // for the operator
+}
+
+// recover is STRONG RECOVER db [db ...] | ALL [JSON | YES]. Without YES it changes nothing.
+func (o *Operator) recover(ctx context.Context, m *ring.Map, args []string) (string, error) {
+	args, confirmed := cutOption(args, "yes")
+	args, asJSON := cutOption(args, "json")
+	s := o.survey(m)
+	dbs, err := s.toRecover(args)
+	if err != nil {
+		return "", err
+	}
+	r, err := o.planRecovery(s, dbs)
+	switch {
+	case err != nil:
+		return "", err
+	case asJSON && confirmed:
+		return "", errors.New("STRONG RECOVER takes JSON or YES, not both")
+	case asJSON:
+		raw, err := json.MarshalIndent(r, "", "  ")
+		return string(raw) + "\n", err
+	case !confirmed:
+		return r.Text + "Nothing was changed. To proceed, " + r.removals() + "repeat this command with YES.\n", nil
+	case r.removals() != "":
+		return "", errors.New("the lost nodes must be removed first: " + r.removals() + "repeat this command")
+	}
+	for _, db := range r.Databases {
+		if err := o.startGeneration(ctx, s, db); err != nil {
+			return "", fmt.Errorf("database %d: %w", db, err)
+		}
+	}
+	return "OK", nil
+}
+
+// toRecover resolves the arguments of STRONG RECOVER.
+func (s *survey) toRecover(args []string) (dbs ring.DatabaseSet, _ error) {
+	if len(args) == 0 {
+		return 0, errors.New("STRONG RECOVER needs the numbers of databases, or ALL")
+	}
+	if len(args) == 1 && strings.EqualFold(args[0], "all") {
+		if dbs = s.withoutMajority(); dbs == 0 {
+			return 0, errors.New("no strong database has lost its majority")
+		}
+		return dbs, nil
+	}
+	for _, arg := range args {
+		db, err := parseDatabase(arg)
+		switch g := s.group(db); {
+		case err != nil:
+			return 0, err
+		case g.Mode == ring.Merging:
+			return 0, fmt.Errorf("database %d is merging, and needs no recovery", db)
+		case g.leader().node.ID != 0:
+			return 0, fmt.Errorf("database %d needs no recovery: %s is its leader", db, g.leader().node.Name)
+		case g.hasMajority():
+			return 0, fmt.Errorf("database %d needs no recovery: it can elect a leader, once its voters reach "+
+				"each other", db)
+		}
+		dbs |= ring.OneDatabase(db)
+	}
+	return dbs, nil
+}
+
+// survivor returns the replica that a new generation starts from. Its Generation is 0 if no node has one.
+func (s *survey) survivor(db int) replica {
+	if g := s.group(db); len(g.replicas) > 0 {
+		return g.replicas[0]
+	}
+	for _, id := range s.ring.OwnersOf(ring.HomeOf(s.ring, db)) {
+		if owner, _ := s.ring.Member(id); s.of[id] != nil {
+			return replica{node: owner}
+		}
+	}
+	answers := func(x ring.Member) bool { return s.of[x.ID] != nil }
+	return replica{node: s.ring.Members[slices.IndexFunc(s.ring.Members, answers)]} // this node does
+}
+
+func (o *Operator) planRecovery(s *survey, dbs ring.DatabaseSet) (*Recovery, error) {
+	r := &Recovery{Databases: dbs.List()}
+	for _, db := range r.Databases {
+		r.Text += s.describeLoss(db)
+	}
+	var silent, blocking, mayReturn []string
+	for _, x := range s.silent() {
+		switch silent = append(silent, x.Name); {
+		case x.State == ring.Lost:
+		case slices.ContainsFunc(r.Databases, func(db int) bool { return s.blocksGeneration(x.ID, db) }):
+			blocking = append(blocking, x.Name)
+		default:
+			mayReturn = append(mayReturn, x.Name)
+		}
+	}
+	if 2*len(silent) >= len(s.ring.Members) {
+		cost, err := o.force(s.ring, silent, true)
+		if err != nil {
+			return nil, err
+		}
+		r.Force, mayReturn = silent, nil
+		r.Text += fmt.Sprintf("The ring has lost its majority too, so RING FORCE %s comes first. It restarts the "+
+			"other nodes, and affects merging databases as well:\n  %s\n",
+			strings.Join(silent, " "), strings.ReplaceAll(strings.TrimSpace(cost), "\n", "\n  "))
+	} else if r.Forget = blocking; blocking != nil {
+		r.Text += fmt.Sprintf("RING FORGET removes %s first, because a database needs a majority of its owners. "+
+			"Writes to merging databases that no other node has are lost too.\n", strings.Join(blocking, ", "))
+	}
+	if removed := slices.Concat(r.Force, r.Forget); removed != nil {
+		r.Text += fmt.Sprintf("Must stay stopped, and may return only with an empty data directory: %s. Otherwise "+
+			"such nodes could go on serving clients, whose writes would be lost.\n", strings.Join(removed, ", "))
+	}
+	if mayReturn != nil {
+		r.Text += fmt.Sprintf("May return unchanged, and will then discard the old replicas of these databases: %s.\n",
+			strings.Join(mayReturn, ", "))
+	}
+	return r, nil
+}
+
+// blocksGeneration reports whether a silent member is an owner of a database of whose owners no majority answers.
+func (s *survey) blocksGeneration(id ring.NodeID, db int) bool {
+	owners := s.ring.OwnersOf(ring.HomeOf(s.ring, db))
+	silent := slices.DeleteFunc(slices.Clone(owners), func(id ring.NodeID) bool { return s.of[id] != nil })
+	return slices.Contains(silent, id) && 2*len(silent) >= len(owners)
+}
+
+// describeLoss says what a database continues with, and what it may lose.
+func (s *survey) describeLoss(db int) string {
+	g, from := s.group(db), s.survivor(db)
+	if from.Generation == 0 {
+		return fmt.Sprintf("Database %d: no node that answers has a replica. ALL its keys are lost, and it starts "+
+			"empty on %s.\n", db, from.node.Name)
+	}
+	loss := "Acknowledged writes that had not reached " + from.node.Name + " are lost"
+	switch {
+	case from.Generation != g.Generation:
+		loss = "That replica is older than the last recovery, and ALL writes since then are lost"
+	case from.Lost:
+		loss = "That replica was restored or damaged, and all acknowledged writes that it lacks are lost"
+	}
+	return fmt.Sprintf("Database %d: %d of %d voters are reachable and intact. It continues from the replica on %s "+
+		"(%s, term %d, log index %d). %s, and unacknowledged writes in its log take effect.\n",
+		db, g.intactVoters(), len(from.Voters), from.node.Name, plural(s.of[from.node.ID].StrongKeys[db], "key"),
+		from.LastTerm, from.LastIndex, loss)
+}
+
+// removals returns the steps that must come first, as the beginning of a sentence; "" if there are none.
+func (r *Recovery) removals() (text string) {
+	if r.Force != nil {
+		return "run RING FORCE " + strings.Join(r.Force, " ") + ", wait until the nodes have restarted, then "
+	}
+	for _, name := range r.Forget {
+		text += "run RING FORGET " + name + ", then "
+	}
+	return text
+}
+
+// startGeneration recovers a database, and waits until the ring map has its new generation.
+func (o *Operator) startGeneration(ctx context.Context, s *survey, db int) error {
+	old, from := ring.ModesOf(s.ring)[db].Generation, s.survivor(db).node
+	if err := o.Peers.Recover(from, RecoverRequest{DB: db, Generation: old}); err != nil {
+		return fmt.Errorf("%s cannot start a new generation: %w", from.Name, err)
+	}
+	for end := time.Now().Add(agreeTimeout); time.Now().Before(end) && ctx.Err() == nil; pause(ctx) {
+		if ring.ModesOf(o.Membership.Map())[db].Generation != old {
+			return nil
+		}
+	}
+	return errors.New("a majority of the members has not agreed to the new generation yet, but still may: see " +
+		"STRONG STATUS")
+}

@@ -1,0 +1,269 @@
+package admin
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"shoal/internal/stats"
+	"shoal/internal/strong"
+	"shoal/ring"
+)
+
+// StrongStatus is the reply of STRONG STATUS. Its JSON form is public: keys may be added, but not changed.
+type StrongStatus struct {
+	Epoch     uint64           `json:"epoch"`
+	Databases []DatabaseStatus `json:"databases"` // those that are not merging
+	Silent    []string         `json:"silent_nodes,omitempty"`
+	// Ended holds the last switch of other databases, until the node that carried it out restarts.
+	Ended map[int]SwitchProgress `json:"ended_switches,omitempty"`
+}
+
+// DatabaseStatus describes a database that is strong or switching.
+type DatabaseStatus struct {
+	DB          int             `json:"db"`
+	Mode        string          `json:"mode"`
+	Available   bool            `json:"available"` // it serves clients
+	Settled     bool            `json:"settled"`   // all owners vote and have caught up, and no switch is unfinished
+	HasMajority bool            `json:"has_majority"`
+	Leader      string          `json:"leader"` // "": none
+	Voters      []string        `json:"voters"`
+	Learners    []string        `json:"learners"`
+	InSync      int             `json:"in_sync"` // voters
+	Lag         uint64          `json:"lag"`     // log entries by which the slowest replica is behind
+	Keys        int64           `json:"keys"`
+	Switch      *SwitchProgress `json:"switch,omitempty"` // the current or last one
+}
+
+// replica is a member's stored replica of a strong database.
+type replica struct {
+	node ring.Member
+	strong.Status
+}
+
+// group is what the members that answer know about a strong database.
+type group struct {
+	ring.DatabaseMode
+	replicas []replica // of the current generation first, and then by their last log entries, from the newest
+}
+
+func (s *survey) group(db int) group {
+	g := group{DatabaseMode: ring.ModesOf(s.ring)[db]}
+	for _, x := range byName(s.ring.Members) {
+		for _, st := range cmp.Or(s.of[x.ID], &Report{}).Strong {
+			if st.DB == db && st.Generation != 0 {
+				g.replicas = append(g.replicas, replica{x, st})
+			}
+		}
+	}
+	rank := func(r replica) []uint64 {
+		return []uint64{map[bool]uint64{true: 1}[r.Generation == g.Generation], r.LastTerm, r.LastIndex}
+	}
+	slices.SortStableFunc(g.replicas, func(a, b replica) int { return slices.Compare(rank(b), rank(a)) })
+	return g
+}
+
+// leader returns the leader of the highest term, or the zero replica.
+func (g group) leader() (leader replica) {
+	for _, r := range g.replicas {
+		if r.Role == strong.Leader && r.Generation == g.Generation && r.Term > leader.Term {
+			leader = r
+		}
+	}
+	return leader
+}
+
+// newest returns the replica that knows the membership best, or the zero replica.
+func (g group) newest() replica {
+	if leader := g.leader(); leader.Role == strong.Leader || len(g.replicas) == 0 {
+		return leader
+	}
+	return g.replicas[0]
+}
+
+// intactVoters counts the voters that answer and still have all that they acknowledged.
+func (g group) intactVoters() (n int) {
+	voters := g.newest().Voters
+	for _, r := range g.replicas {
+		if r.Generation == g.Generation && !r.Lost && r.Role != strong.Retired && slices.Contains(voters, r.node.ID) {
+			n++
+		}
+	}
+	return n
+}
+
+// hasMajority reports whether the group has a leader, can elect one, or has yet to start.
+func (g group) hasMajority() bool {
+	return g.Generation == 0 || g.leader().Role == strong.Leader || 2*g.intactVoters() > len(g.newest().Voters)
+}
+
+func (g group) serving() bool { return g.leader().Serving }
+
+func (g group) settled() bool {
+	leader := g.leader()
+	return !unfinished(g.DatabaseMode) && leader.Serving && leader.Settled && leader.InSync == len(leader.Voters)
+}
+
+// silent returns the members that do not answer.
+func (s *survey) silent() []ring.Member {
+	return slices.DeleteFunc(byName(s.ring.Members), func(x ring.Member) bool {
+		return s.of[x.ID] != nil && s.of[x.ID].Epoch != 0 // a node that is starting reports nothing
+	})
+}
+
+func (s *survey) withoutMajority() (dbs ring.DatabaseSet) {
+	for _, db := range ring.StrongOf(s.ring).List() {
+		if !s.group(db).hasMajority() {
+			dbs |= ring.OneDatabase(db)
+		}
+	}
+	return dbs
+}
+
+func (s *survey) databases() (list []DatabaseStatus) {
+	for _, db := range ring.StrongOf(s.ring).List() {
+		g := s.group(db)
+		leader, newest := g.leader(), g.newest()
+		list = append(list, DatabaseStatus{
+			DB: db, Mode: g.Mode.String(), Available: g.Mode == ring.Strong && g.serving(), Settled: g.settled(),
+			HasMajority: g.hasMajority(), Leader: leader.node.Name, InSync: leader.InSync, Lag: leader.Lag,
+			Voters: s.sortedNames(newest.Voters), Learners: s.sortedNames(newest.Learners),
+			Keys: cmp.Or(s.of[newest.node.ID], &Report{}).StrongKeys[db], Switch: s.switchOf(db),
+		})
+	}
+	return list
+}
+
+func (s *survey) sortedNames(ids []ring.NodeID) []string {
+	names := s.namesExcept(ids, nil)
+	slices.SortFunc(names, stats.CompareNames)
+	return names
+}
+
+// switchOf returns the current or last switch of a database, or nil.
+func (s *survey) switchOf(db int) *SwitchProgress {
+	id, mode := switcherOf(s.ring, db), ring.ModesOf(s.ring)[db]
+	h := s.of[id]
+	if h == nil && unfinished(mode) {
+		return &SwitchProgress{Step: StepWaiting, Problem: s.nameOf(id) + " cannot be reached"}
+	}
+	switch p, ok := cmp.Or(h, &Report{}).Switches[db]; {
+	case ok && (p.Step != StepDone || !unfinished(mode) || h.Epoch > s.ring.Epoch):
+		return &p
+	case unfinished(mode): // the node does not have the map yet
+		return &SwitchProgress{Step: StepWaiting}
+	}
+	return nil
+}
+
+// strongStatus is STRONG STATUS [JSON].
+func (o *Operator) strongStatus(m *ring.Map, args []string) (string, error) {
+	args, asJSON := cutOption(args, "json")
+	if len(args) > 0 {
+		return "", errors.New("STRONG STATUS takes JSON or no argument")
+	}
+	s := o.survey(m)
+	st := StrongStatus{Epoch: m.Epoch, Databases: []DatabaseStatus{}, Ended: map[int]SwitchProgress{}}
+	st.Databases = append(st.Databases, s.databases()...)
+	for _, x := range s.silent() {
+		st.Silent = append(st.Silent, x.Name)
+	}
+	for _, db := range (ring.AllDatabases &^ ring.StrongOf(m)).List() {
+		if p := s.switchOf(db); p != nil {
+			st.Ended[db] = *p
+		}
+	}
+	if !asJSON {
+		return st.text(), nil
+	}
+	raw, err := json.MarshalIndent(st, "", "  ")
+	return string(raw) + "\n", err
+}
+
+func (st StrongStatus) text() string {
+	var b strings.Builder
+	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	if len(st.Databases) == 0 {
+		fmt.Fprintln(t, "all databases are merging")
+	} else {
+		fmt.Fprintln(t, "db\tmode\tavailable\tleader\tvoters\tlearners\tin sync\tlag\tkeys")
+	}
+	list := func(names ...string) string { return cmp.Or(strings.Join(names, ","), "-") }
+	for _, d := range st.Databases {
+		fmt.Fprintf(t, "%d\t%s\t%s\t%s\t%s\t%s\t%d\t%d\t%d\n", d.DB, d.Mode,
+			map[bool]string{true: "yes", false: "no"}[d.Available], list(d.Leader), list(d.Voters...),
+			list(d.Learners...), d.InSync, d.Lag, d.Keys)
+	}
+	_ = t.Flush() // a strings.Builder does not fail
+	b.WriteString(describeProblems(st.Databases))
+	for db := range ring.Databases {
+		if p := st.Ended[db]; p.Step == StepFailed {
+			fmt.Fprintf(&b, "database %d %s\n", db, p.Describe())
+		}
+	}
+	return b.String()
+}
+
+// summarizeDatabases returns the lines of RING STATUS about strong databases.
+func summarizeDatabases(list []DatabaseStatus) string {
+	if len(list) == 0 {
+		return ""
+	}
+	var numbers []int
+	for _, d := range list {
+		numbers = append(numbers, d.DB)
+	}
+	return "strong databases: " + joinNumbers(numbers, ", ") + "\n" + describeProblems(list)
+}
+
+func describeProblems(list []DatabaseStatus) (lines string) {
+	for _, d := range list {
+		if _, text := d.problem(); text != "" {
+			lines += fmt.Sprintf("database %d %s\n", d.DB, text)
+		}
+	}
+	return lines
+}
+
+// problem says what is most wrong with a database, as the predicate of a sentence; "" if nothing.
+func (d DatabaseStatus) problem() (severity, string) {
+	switch strongNow := d.Mode == ring.Strong.String(); {
+	case !d.HasMajority:
+		return severityError, fmt.Sprintf("is unavailable, because a majority of its voters is down or has lost "+
+			"data: start those nodes, or run shoal strong recover %d if they cannot return", d.DB)
+	case !strongNow:
+		return severityWarning, "refuses clients while it " + d.Switch.Describe()
+	case d.Leader == "":
+		return severityError, "is unavailable until it has elected a leader"
+	case !d.Available:
+		return severityError, "is unavailable until a majority of its owners has caught up with " + d.Leader
+	case d.InSync < len(d.Voters):
+		return severityWarning, fmt.Sprintf("has only %d of %d voters in sync", d.InSync, len(d.Voters))
+	case d.Switch != nil && d.Switch.Step != StepDone:
+		return severityWarning, d.Switch.Describe()
+	case !d.Settled:
+		return severityWarning, "is changing its replicas"
+	}
+	return "", ""
+}
+
+// Describe returns the predicate of a sentence about the database.
+func (p SwitchProgress) Describe() string {
+	text := map[SwitchStep]string{
+		StepWaiting:  "waits for its replicas",
+		StepClearing: "clears the target of its switch",
+		StepCopying:  fmt.Sprintf("is being copied (%d of %d keys)", p.Copied, p.Keys),
+		StepSyncing:  "syncs its new copy to all replicas",
+		StepDeleting: "deletes the merging copy of its keys",
+		StepDone:     "finishes its switch",
+		StepFailed:   "could not be switched",
+	}[p.Step]
+	if p.Problem != "" {
+		text += ": " + p.Problem
+	}
+	return text
+}

@@ -1,0 +1,141 @@
+package admin
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+
+	"shoal/internal/causal"
+	"shoal/internal/strong"
+	"shoal/internal/types"
+	"shoal/internal/wire"
+	"shoal/resp/plan"
+	"shoal/ring"
+)
+
+// RowStore is a Switcher's access to the keys.
+type RowStore interface {
+	// Exec executes operations as for a client, but whatever maxmemory says: the keys briefly exist twice.
+	Exec(ops []wire.Op) []wire.Result
+	// Merging takes a snapshot of this node's replica of the partition that holds a database.
+	Merging(db int) (Snapshot, error)
+	// Strong takes a snapshot of this node's replica of a strong database, once it has applied a log index.
+	Strong(db int, index uint64) (Snapshot, error)
+}
+
+// Snapshot is a replica as it was at one moment.
+type Snapshot struct {
+	strong.RowReader
+	At   int64 // unix ms
+	Keys int64 // of the database
+}
+
+// The limits of a batch of operations. A larger key is sent alone.
+const (
+	batchOps   = 512
+	batchBytes = 1 << 20
+)
+
+// copyKeys writes the database's keys in a snapshot to one side, and closes the snapshot.
+func (a *attempt) copyKeys(source Snapshot, to wire.Side) error {
+	a.note(a.db, func(p *SwitchProgress) { *p = SwitchProgress{Step: StepCopying, Keys: source.Keys} })
+	return a.forEachRow(source, to, func(key []byte, row causal.Row) (op wire.Op, err error) {
+		saved, err := types.SaveRow(nil, row, source.At)
+		if err != nil || len(saved) == 0 {
+			return op, err
+		}
+		saved, collapsed, err := types.CollapseSaved(saved)
+		if err != nil {
+			return op, err
+		}
+		a.note(a.db, func(p *SwitchProgress) {
+			if p.Copied++; collapsed {
+				p.Collapsed++
+			}
+		})
+		return restoreOp(key, saved), nil
+	})
+}
+
+// restoreOp returns VRESTORE with REPLACE.
+func restoreOp(storedKey, saved []byte) wire.Op {
+	db, key := ring.DatabaseOf(storedKey)
+	call := [][]byte{[]byte("vrestore"), key, saved, []byte("replace")}
+	p, _ := types.Named("vrestore").Command().Plan(call, nil) // the call is well-formed
+	return plan.Session{DB: db}.Op(&p, 0)
+}
+
+// dropMergingKeys deletes the database's merging keys. That includes expired ones, which are live by a slower clock.
+func (a *attempt) dropMergingKeys() error {
+	rows, err := a.Rows.Merging(a.db)
+	if err != nil {
+		return err
+	}
+	return a.forEachRow(rows, wire.MergingSide, func(key []byte, row causal.Row) (op wire.Op, _ error) {
+		if row.Visible(types.BeforeAllDeadlines) != nil {
+			op = wire.Op{Code: types.Drop, Key: key}
+		}
+		return op, nil
+	})
+}
+
+// forEachRow executes the operation that opFor returns for each of the database's rows, unless it is the zero Op. It
+// closes the snapshot.
+func (a *attempt) forEachRow(rows Snapshot, side wire.Side, opFor func([]byte, causal.Row) (wire.Op, error)) error {
+	defer rows.Close()
+	var ops []wire.Op
+	for size := 0; ; {
+		key, row, err := rows.Next()
+		if err == io.EOF {
+			_, err = a.exec(side, ops)
+			return err
+		}
+		if err != nil {
+			return err
+		}
+		db, name := ring.DatabaseOf(key)
+		if db != a.db {
+			continue
+		}
+		var op wire.Op
+		unreadable := causal.Try(func() { op, err = opFor(bytes.Clone(key), row) })
+		if err = cmp.Or(unreadable, err); err != nil {
+			return fmt.Errorf("key %q: %w", name, err)
+		}
+		if op.Code == wire.OpInvalid {
+			continue
+		}
+		if size += op.Size(); len(ops) == batchOps || size > batchBytes {
+			if _, err := a.exec(side, ops); err != nil {
+				return err
+			}
+			ops, size = nil, op.Size()
+		}
+		ops = append(ops, op)
+	}
+}
+
+// exec executes operations on one side, and fails unless all succeed.
+func (a *attempt) exec(side wire.Side, ops []wire.Op) ([]wire.Result, error) {
+	for i := range ops {
+		ops[i].Side, ops[i].Attempt = side, a.mode.Attempt
+	}
+	results := a.Rows.Exec(ops)
+	for i, r := range results {
+		if r.Status == wire.OK {
+			continue
+		}
+		if !a.holds(ring.ModesOf(a.Operator.Membership.Map())[a.db]) {
+			return nil, errSuperseded
+		}
+		err := errors.New(cmp.Or(r.Err, "too few replicas have answered"))
+		if r.Status == wire.Failed && ops[i].Key != nil {
+			_, name := ring.DatabaseOf(ops[i].Key)
+			err = fmt.Errorf("key %q: %w", name, err)
+		}
+		return nil, err
+	}
+	return results, nil
+}
