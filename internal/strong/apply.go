@@ -62,6 +62,10 @@ func (a *applier) applyRecords(data []byte) (allHave uint64, err error) {
 		case recordClocks:
 			a.see(r.number())
 			s.hlc, allHave = r.number(), r.number()
+		case recordResults:
+			if f, results := a.forwarded.find(r.number()), r.sized(); f != nil {
+				f.logged = results
+			}
 		case recordConfirm:
 			confIndex, open := r.number(), r.flag()
 			s.confirmed, s.open = s.confirmed || confIndex == s.confIndex, s.open || open

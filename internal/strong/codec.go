@@ -20,6 +20,16 @@ func appendList(b []byte, numbers []uint64) []byte {
 
 func appendBytes(b, x []byte) []byte { return append(appendNumbers(b, uint64(len(x))), x...) }
 
+const sizeBytes = 4
+
+// appendSized appends the output of encode, after its length.
+func appendSized(b []byte, encode func([]byte) []byte) []byte {
+	at := len(b) + sizeBytes
+	b = encode(append(b, make([]byte, sizeBytes)...))
+	binary.BigEndian.PutUint32(b[at-sizeBytes:], uint32(len(b)-at))
+	return b
+}
+
 func bit(set bool) uint64 {
 	if set {
 		return 1
@@ -77,3 +87,10 @@ func (r *reader) take(n int) []byte {
 }
 
 func (r *reader) bytes() []byte { return r.take(r.count()) }
+
+func (r *reader) sized() []byte {
+	if size := r.take(sizeBytes); r.err == nil {
+		return r.take(int(binary.BigEndian.Uint32(size)))
+	}
+	return nil
+}

@@ -31,9 +31,10 @@ type env struct {
 	touched ring.DatabaseSet // those that the next Flush must look at
 	writer  int64            // see Machine.Writer
 
-	waiting [ring.Databases][]*request // for a leader
-	effects Effects
-	out     []wire.Out
+	waiting   [ring.Databases][]*request // for a leader
+	forwarded forwards
+	effects   Effects
+	out       []wire.Out
 }
 
 func (e *env) wall() int64 { return e.now + e.drift }

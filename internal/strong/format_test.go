@@ -83,6 +83,7 @@ func someEntry() []byte {
 	put("collected", 5)
 	o.remove(recordExpire, []byte("expired"))
 	o.remove(recordCollect, []byte("collected"))
+	o.open.data = appendOutcome(o.record(recordResults), &request{token: 8, next: 1, results: []wire.Result{{}}})
 	o.open.data = appendNumbers(o.record(recordConfirm), 17, 1)
 	return appendNumbers(o.record(recordClocks), 5, 1234, 19)
 }

@@ -125,6 +125,9 @@ func (l *leadership) hold(r *request, evaluate func()) {
 	default:
 		l.reads = append(l.reads, r)
 	}
+	if r.inDoubt && r.from != 0 {
+		open.data = appendOutcome(l.eval.record(recordResults), r)
+	}
 	l.extend(r, r.deadline+l.cfg.Travel.Time(len(open.data)-bytes+valueBytes(r.results[r.done:r.next])))
 }
 

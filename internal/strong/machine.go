@@ -46,7 +46,7 @@ func New(cfg Config, store Store, jobs *wire.Jobs) *Machine {
 	m := &Machine{}
 	m.env = &env{cfg: cfg, store: store, jobs: jobs, stats: &m.Stats}
 	m.env.rules = types.Rules{Arena: new(causal.Arena), Scripts: cfg.Scripts, LargeString: cfg.PatchFrom}
-	m.router.env = m.env
+	m.router = router{env: m.env, lastID: m.env.newID()}
 	return m
 }
 
@@ -142,11 +142,9 @@ func (m *Machine) flush(db int) {
 	}
 	m.publish(db)
 	r := g.live()
-	if r == nil || r.lead == nil {
-		m.router.dispatch(db, nil)
+	if m.router.dispatch(db, r); r == nil || r.lead == nil {
 		return
 	}
-	m.router.dispatch(db, r.lead)
 	if r.serve(); r.lead == nil || r.failure != nil {
 		m.env.touch(db)
 	}

@@ -28,8 +28,11 @@ func (d *disk) prefetch(entries []*pb.Entry) {
 		for r := (reader{b: e.Data}); e.GetType() == pb.EntryNormal && r.more(); {
 			switch recordKind(r.number()) {
 			case recordPut:
-				key, _ := readEncodedRow(&r)
-				d.loader.Prefetch(d.ref(key))
+				d.loader.Prefetch(d.ref(r.bytes()))
+				r.sized()
+			case recordResults:
+				r.number()
+				r.sized()
 			case recordExpire, recordCollect:
 				d.loader.Prefetch(d.ref(r.bytes()))
 			default: // no key follows

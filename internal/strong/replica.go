@@ -72,7 +72,9 @@ func (r *replica) stop() {
 	r.receiver.abort()
 }
 
+// abandonProposals gives up on learning outcomes from the log, because this replica will not apply all its entries.
 func (r *replica) abandonProposals() {
+	r.forwarded.unwatch(r.disk.db)
 	for _, p := range r.proposals {
 		for _, x := range p.requests {
 			r.abandon(x)

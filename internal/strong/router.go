@@ -2,7 +2,6 @@ package strong
 
 import (
 	"bytes"
-	"cmp"
 	"slices"
 
 	"shoal/internal/wire"
@@ -19,16 +18,9 @@ type route struct {
 // router takes requests to the leaders, and ends those that are late.
 type router struct {
 	*env
-	routes    [ring.Databases]route
-	requests  []*request  // all in progress, and some that have ended
-	forwarded []forwarded // by ID
-	lastID    uint64
-}
-
-type forwarded struct {
-	id      uint64
-	to      ring.NodeID
-	request *request // nil once it is answered
+	routes   [ring.Databases]route
+	requests []*request // all in progress, and some that have ended
+	lastID   uint64
 }
 
 // retryAfter is the pause, in ms, before a request that a peer has returned is forwarded again.
@@ -73,10 +65,10 @@ func (r *router) add(x *request) {
 	}
 }
 
-// dispatch passes the waiting requests of a database to the local leadership, which may be nil, or to a peer. A peer's
+// dispatch passes the waiting requests of a database to the local replica, which may be nil, or to a peer. A peer's
 // request is passed on only to the leader itself, and only in the term that its sender meant. Otherwise a delayed write
 // could take effect after later ones of the same client.
-func (r *router) dispatch(db int, local *leadership) {
+func (r *router) dispatch(db int, local *replica) {
 	to, waiting := r.routes[db], r.waiting[db]
 	left := waiting[:0]
 	for _, x := range waiting {
@@ -87,11 +79,11 @@ func (r *router) dispatch(db int, local *leadership) {
 		case r.modes[db].Mode == ring.Merging:
 			r.fail(x, wire.Result{Status: wire.TryAgain, Err: "the mode of the database has just changed"})
 		case to.leader == r.cfg.Self:
-			local.enqueue(x)
+			local.lead.enqueue(x)
 		case to.leader == 0 || r.now < x.retryAt || x.deadline-r.now <= r.transit():
 			left = append(left, x)
 		default:
-			r.forward(x, to)
+			r.forward(x, to, local)
 		}
 	}
 	clear(waiting[len(left):])
@@ -101,9 +93,13 @@ func (r *router) dispatch(db int, local *leadership) {
 // transit is by how much the receiver's deadline is earlier than the sender's, so that its refusal arrives in time.
 func (r *router) transit() int64 { return r.cfg.Timeout / 10 }
 
-func (r *router) forward(x *request, to route) {
+func (r *router) forward(x *request, to route, local *replica) {
 	r.lastID++
-	r.forwarded = append(r.forwarded, forwarded{r.lastID, to.via, x})
+	f := forwarded{id: r.lastID, to: to.via, request: x, term: to.term}
+	if local != nil && to.via == to.leader { // or else the log has the relay's ID
+		f.log = &local.disk.state
+	}
+	r.forwarded = append(r.forwarded, f)
 	x.next, x.inDoubt = len(x.ops), true
 	size := 0
 	for i := x.done; i < len(x.ops); i++ {
@@ -138,29 +134,14 @@ func (r *router) onRequest(from ring.NodeID, db int, generation uint64, body *re
 	r.add(x)
 }
 
-// find returns the entry of a request that a peer has yet to answer, or nil.
-func (r *router) find(from ring.NodeID, id uint64) *forwarded {
-	i, ok := slices.BinarySearchFunc(r.forwarded, id, func(f forwarded, id uint64) int { return cmp.Compare(f.id, id) })
-	if !ok || r.forwarded[i].to != from || r.forwarded[i].request == nil || r.forwarded[i].request.ended {
-		return nil
-	}
-	return &r.forwarded[i]
-}
-
 func (r *router) onResults(from ring.NodeID, body *reader) {
-	f := r.find(from, body.number())
-	results, err := wire.DecodeResults(bytes.Clone(body.b))
-	if f == nil || err != nil {
-		return
+	if f := r.forwarded.find(body.number()); f != nil && f.to == from && body.more() {
+		r.answer(f, bytes.Clone(body.b))
 	}
-	x := f.request
-	f.request = nil
-	x.next, x.retryAt = x.done+copy(x.results[x.done:], results), r.now+retryAfter
-	r.settle(x)
 }
 
 func (r *router) onWait(from ring.NodeID, body *reader) {
-	if f := r.find(from, body.number()); f != nil {
+	if f := r.forwarded.find(body.number()); f != nil && f.to == from {
 		r.extend(f.request, r.now+int64(min(body.number(), maxBudget))+r.transit())
 	}
 }
@@ -174,25 +155,29 @@ func (r *router) down(peer ring.NodeID) {
 	}
 	for i := range r.forwarded {
 		switch f := &r.forwarded[i]; {
-		case f.to != peer || f.request == nil || f.request.ended:
-		case f.request.writes():
-			r.abandon(f.request)
+		case f.to != peer || f.ended():
+		case !f.request.writes():
+			r.answer(f, nil)
+		case f.log != nil:
+			f.to = 0
 		default:
-			r.giveBack(f.request)
-			f.request = nil
+			r.abandon(f.request)
 		}
 	}
 }
 
-// tick ends the requests that have reached their deadline.
+// tick ends the requests whose outcome is in the log, and those that have reached their deadline.
 func (r *router) tick() {
+	for i := range r.forwarded {
+		r.answerFromLog(&r.forwarded[i])
+	}
 	for _, x := range r.requests {
 		if r.now >= x.deadline && !x.running {
 			r.abandon(x)
 		}
 	}
 	r.requests = slices.DeleteFunc(r.requests, hasEnded)
-	r.forwarded = slices.DeleteFunc(r.forwarded, func(f forwarded) bool { return f.request == nil || f.request.ended })
+	r.forwarded = slices.DeleteFunc(r.forwarded, func(f forwarded) bool { return f.ended() })
 	for db := range r.waiting {
 		if len(r.waiting[db]) > 0 {
 			r.touch(db)

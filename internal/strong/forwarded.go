@@ -1,0 +1,103 @@
+package strong
+
+import (
+	"cmp"
+	"slices"
+
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// A leader logs the results of a peer's request with its writes. If the leader then fails, a peer that has a replica
+// finds the outcome in its own log: a request runs only in one term, so once an entry of a later term is applied, what
+// the log has not shown never happened. Without this, a failover would leave every write in progress uncertain, and a
+// job that BRPOP had taken would reach no worker.
+
+// forwarded is a request that a peer has yet to answer.
+type forwarded struct {
+	id      uint64      // unique among all nodes and boots, because each counts from a random number
+	to      ring.NodeID // 0: the connection has closed
+	request *request    // nil once it is answered
+
+	term   uint64
+	log    *state // of the replica that has applied every entry since the request was sent; nil: there is none
+	logged []byte // its results, as far as that replica has applied them
+}
+
+func (f *forwarded) ended() bool { return f.request == nil || f.request.ended }
+
+// forwards holds the forwarded requests, by ID.
+type forwards []forwarded
+
+// find returns nil for a request that has ended.
+func (list forwards) find(id uint64) *forwarded {
+	i, ok := slices.BinarySearchFunc(list, id, func(f forwarded, id uint64) int { return cmp.Compare(f.id, id) })
+	if !ok || list[i].ended() {
+		return nil
+	}
+	return &list[i]
+}
+
+// unwatch reports that a database's replica has stopped, or skips entries.
+func (list forwards) unwatch(db int) {
+	for i := range list {
+		if f := &list[i]; !f.ended() && f.request.db == db {
+			f.log = nil
+		}
+	}
+}
+
+// Bytes of values that are logged for one request. A read that is left out can be repeated by its client.
+const (
+	loggedReadBytes  = 4 << 10
+	loggedWriteBytes = 1 << 20
+)
+
+// appendOutcome appends the fields of a recordResults: a peer's ID of its request, and the results so far.
+func appendOutcome(b []byte, r *request) []byte {
+	results := r.results[:r.next]
+	if valueBytes(results) > loggedReadBytes {
+		results = slices.Clone(results)
+		reads, writes := 0, 0
+		for i := range results {
+			size := len(results[i].Value)
+			switch write := r.ops[i].Code.Write(); {
+			case write && writes+size <= loggedWriteBytes:
+				writes += size
+			case write:
+				results[i] = wire.Result{Status: wire.Uncertain, Err: errUnconfirmed}
+			case reads+size <= loggedReadBytes:
+				reads += size
+			default:
+				results[i] = wire.Result{Status: wire.ClusterDown, Err: "the database's leader failed before it replied"}
+			}
+		}
+	}
+	return appendSized(appendNumbers(b, r.token), func(b []byte) []byte { return wire.AppendResults(b, results) })
+}
+
+// answer gives a forwarded request the results of its first operations. The others were not applied.
+func (e *env) answer(f *forwarded, encoded []byte) {
+	var results []wire.Result
+	if len(encoded) > 0 {
+		var err error
+		if results, err = wire.DecodeResults(encoded); err != nil {
+			return
+		}
+	}
+	x := f.request
+	f.request = nil
+	x.next, x.retryAt = x.done+copy(x.results[x.done:], results), e.now+retryAfter
+	e.settle(x)
+}
+
+// answerFromLog answers a request whose leader cannot, if the log shows the outcome.
+func (e *env) answerFromLog(f *forwarded) {
+	if f.ended() || f.log == nil {
+		return
+	}
+	count := (&reader{b: f.logged}).number()
+	if f.log.term > f.term || f.to == 0 && int(count) == len(f.request.ops)-f.request.done {
+		e.answer(f, f.logged)
+	}
+}
