@@ -48,7 +48,13 @@ var plantedBugs = []struct {
 		{"ready.go", "p.term == e.GetTerm()", "(BUG || RIGHT)"},
 	}},
 	{"resend a forwarded write", 300, []edit{
-		{"router.go", "f.request.writes()", "!BUG && RIGHT"},
+		{"router.go", "!f.request.writes()", "BUG || RIGHT"},
+	}},
+	{"take a write for unapplied before the next term", 300, []edit{
+		{"forwarded.go", "f.log.term > f.term", "BUG && f.to == 0 || RIGHT"},
+	}},
+	{"trust a log that has skipped entries", 300, []edit{
+		{"replica.go", "r.forwarded.unwatch(r.disk.db)", "if !BUG { RIGHT }"},
 	}},
 	{"reuse a Raft ID after a restore", 300, []edit{
 		{"machine.go", "e.store.StateLost()", "!BUG && RIGHT"},
