@@ -45,6 +45,15 @@ func (w *world) wake(c *client, delay int64) {
 	})
 }
 
+// probe has a new client send one operation to a node.
+func (w *world) probe(n *node) {
+	if w.faulty {
+		c := &client{db: pick(w.random, w.databases...), stopped: true}
+		w.clients = append(w.clients, c)
+		w.submit(c, n, w.drawBatch(c)[:1])
+	}
+}
+
 // hurry makes the clients send requests without pause for a while. They save their effort for such moments.
 func (w *world) hurry(ms int64) {
 	w.busy = max(w.busy, w.now+ms)
@@ -108,7 +117,7 @@ func (w *world) drawBatch(c *client) (ops []*operation) {
 
 // submit sends a batch to a node, unless the node does not run or does not know the database as strong.
 func (w *world) submit(c *client, n *node, ops []*operation) {
-	if n.machine == nil {
+	if n.machine == nil || w.now < n.avoidedUntil && !c.stopped {
 		w.wake(c, 5)
 		return
 	}

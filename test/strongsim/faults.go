@@ -52,7 +52,9 @@ func (w *world) injectFaults() {
 		} else {
 			w.runFor(w.random.ms(0, pick(w.random, 50, 1200)))
 		}
-		w.hurry(w.random.ms(20, 60))
+		if w.random.percent(75) {
+			w.hurry(w.random.ms(20, 60))
+		}
 		w.runFor(w.random.ms(0, 25))
 		running := w.running()
 		if len(running) == 0 {
@@ -82,8 +84,9 @@ func (w *world) endFaults() {
 }
 
 // duration draws how long a fault lasts.
-func (w *world) duration() int64 {
-	ms := w.random.ms(5, pick(w.random, 100, 900, 2500))
+func (w *world) duration() int64 { return w.lasting(w.random.ms(5, pick(w.random, 100, 900, 2500))) }
+
+func (w *world) lasting(ms int64) int64 {
 	w.faultsEnd = max(w.faultsEnd, w.now+ms)
 	return ms
 }
@@ -132,13 +135,18 @@ func (w *world) isolate(n *node) {
 }
 
 // resetUnnoticed ends a node's connections, which only its peers notice. A leader is then deposed before it knows.
+// Clients avoid it meanwhile, because a write that it cannot commit would hold back its stale reads.
 func (w *world) resetUnnoticed(n *node) {
-	duration := max(w.duration(), w.duration())
+	duration := w.lasting(w.random.ms(300, 900))
 	w.eachLink(n, 100, func(l *link) {
 		l.cutUntil = max(l.cutUntil, w.now+duration)
 		w.disconnect(l, func(x *node) int { return map[bool]int{true: 1000, false: 5}[x == n] })
 	})
-	w.after(w.random.ms(50, 200), func() { w.hurry(150) })
+	w.after(w.random.ms(50, 150), func() { w.hurry(100) })
+	n.avoidedUntil = w.now + 400
+	for range 6 {
+		w.after(w.random.ms(150, 390), func() { w.probe(n) })
+	}
 }
 
 func (w *world) cutLink(n *node) {

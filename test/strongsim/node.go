@@ -19,6 +19,7 @@ type node struct {
 	disk, backup *disk
 	clock        int64 // by how much its wall clock is ahead
 	slowUntil    int64 // its fsyncs are slow
+	avoidedUntil int64 // only probes are sent to it
 	removed      bool  // it has left the cluster, or is lost for good
 	process
 }

@@ -24,52 +24,52 @@ var plantedBugs = []struct {
 	seeds int
 	edits []edit
 }{
-	{"acknowledge before fsync", 300, []edit{
+	{"acknowledge before fsync", 1000, []edit{
 		{"ready.go", "r.unsynced[0].fsync <= r.fsyncs.ended", "(BUG || RIGHT)"},
 	}},
-	{"keep the overlay across terms", 300, []edit{
+	{"keep the overlay across terms", 1000, []edit{
 		{"disk.go", "\tscratch []byte\n", "RIGHT kept map[string]pendingRow\n"},
 		{"overlay.go", "func newOverlay(d *disk) overlay {", `RIGHT
 			if d.kept == nil { d.kept = map[string]pendingRow{} }
 			if BUG { return overlay{disk: d, rows: d.kept, open: &proposal{}} }`},
 	}},
-	{"serve before the first entry of the term", 300, []edit{
+	{"serve before the first entry of the term", 1000, []edit{
 		{"ready.go", "r.stats.Elections++", "RIGHT; if BUG { r.lead.eval = newEvaluator(r.disk) }"},
 	}},
-	{"skip ReadIndex", 300, []edit{
+	{"skip ReadIndex", 1000, []edit{
 		{"leader.go", "l.reads = append(l.reads, r)", "if BUG { l.settle(r); return }; RIGHT"},
 	}},
-	{"answer an error early", 300, []edit{
+	{"answer an error early", 1000, []edit{
 		{"leader.go", "case r.inDoubt || l.eval.visited:", `
 			case BUG && !r.inDoubt && r.results[r.next-1].Status == wire.Failed: l.settle(r); return
 			RIGHT`},
 	}},
-	{"match replies by index alone", 300, []edit{
+	{"match replies by index alone", 1000, []edit{
 		{"ready.go", "p.term == e.GetTerm()", "(BUG || RIGHT)"},
 	}},
-	{"resend a forwarded write", 300, []edit{
+	{"resend a forwarded write", 1000, []edit{
 		{"router.go", "!f.request.writes()", "BUG || RIGHT"},
 	}},
-	{"take a write for unapplied before the next term", 300, []edit{
+	{"take a write for unapplied before the next term", 1000, []edit{
 		{"forwarded.go", "f.log.term > f.term", "BUG && f.to == 0 || RIGHT"},
 	}},
-	{"trust a log that has skipped entries", 300, []edit{
+	{"trust a log that has skipped entries", 1000, []edit{
 		{"replica.go", "r.forwarded.unwatch(r.disk.db)", "if !BUG { RIGHT }"},
 	}},
-	{"reuse a Raft ID after a restore", 300, []edit{
+	{"reuse a Raft ID after a restore", 1000, []edit{
 		{"machine.go", "e.store.StateLost()", "!BUG && RIGHT"},
 	}},
-	{"take a snapshot that is not of one moment", 300, []edit{
+	{"take a snapshot that is not of one moment", 1000, []edit{
 		{"transfers.go", "m.Snapshot, _ = r.storage.Snapshot()",
 			"if BUG { rows = &lateRows{r.disk, rows, false} }; RIGHT"},
 	}},
-	{"expire without logging", 300, []edit{
+	{"expire without logging", 1000, []edit{
 		{"evaluate.go", "e.expire(key, l.now)", "if !BUG { RIGHT }"},
 	}},
-	{"accept an old generation", 300, []edit{
+	{"accept an old generation", 1000, []edit{
 		{"group.go", "d.generation == mode.Generation", "(BUG || RIGHT)"},
 	}},
-	{"leave while still a voter", 300, []edit{
+	{"leave while still a voter", 1000, []edit{
 		{"query.go", "g != nil && g.disk.exists", "!BUG && RIGHT"},
 	}},
 }

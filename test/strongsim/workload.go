@@ -92,7 +92,7 @@ func (d drawing) strings() [][]string {
 	return pick(d.random,
 		one([]string{"set", key, d.value}), one([]string{"set", key, d.value, "nx"}), one([]string{"del", key}),
 		one([]string{"get", key}), [][]string{{"set", "s0", d.value}, {"set", "s1", d.value}},
-		[][]string{{"get", "s0"}, {"get", "s1"}})
+		commands("get s0", "get s1"), commands("rename s0 s1"), commands("rename s1 s0"), commands("incrby s1 1"))
 }
 
 func (d drawing) counter() [][]string {
