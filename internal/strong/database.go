@@ -51,8 +51,8 @@ func (k keyspace) size(db int) (keys, expires, left int64) {
 	return k.store.CountDatabase(k.partition, db, k.reads.now)
 }
 
-// runOnDatabase runs an operation on the whole database. One that reads sees only the applied rows, which have every
-// acknowledged write.
+// runOnDatabase runs an operation on the whole database. One that reads sees only the applied rows, so all earlier
+// writes must be applied.
 func (e *evaluator) runOnDatabase(op *wire.Op) wire.Result {
 	switch keys := (keyspace{e.store, e.disk.rows(), &e.reads}); op.Code {
 	case wire.OpFlushDatabase:

@@ -90,8 +90,8 @@ func (e *evaluator) run(op *wire.Op, drained bool) (res wire.Result, why obstacl
 	if res = e.refusal(op); res.Status != wire.OK {
 		return res, noObstacle
 	}
-	if !op.Code.Keyed() && !op.Code.Write() && e.visited && !drained {
-		return res, needsDrain // an earlier operation of the request has seen more than the store has
+	if !op.Code.Keyed() && !op.Code.Write() && !drained {
+		return res, needsDrain
 	}
 	if e.uses != nil && (op.NoTouch || op.Code.ReadsUse()) {
 		e.uses.Overlook(true)
@@ -123,7 +123,6 @@ func (e *evaluator) conclude(l *rowReads, res wire.Result, fault error) wire.Res
 	}
 	if clear(l.expired); l.listed {
 		e.removeDue(l.now)
-		e.visited = e.visited || len(e.rows) > 0 // an earlier entry may be the one that removes a key
 	}
 	return res
 }

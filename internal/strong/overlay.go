@@ -34,7 +34,7 @@ type overlay struct {
 	disk    *disk
 	rows    map[string]pendingRow
 	open    *proposal // takes the changes
-	visited bool      // a pending row was read or written since the caller cleared this
+	visited bool      // a lookup has found a pending row since the caller cleared this
 	sizes   int       // of the last entry, as a guess for the next
 }
 
@@ -69,7 +69,7 @@ func (o *overlay) look(ref wire.Ref) (causal.Row, error) {
 
 func (o *overlay) set(key []byte, x pendingRow) {
 	name := string(key)
-	x.by, o.visited = o.open, true
+	x.by = o.open
 	o.rows[name], o.open.keys = x, append(o.open.keys, name)
 }
 

@@ -196,6 +196,7 @@ func (n *node) adopt(now int64, m *ring.Map) {
 	case m.Epoch <= n.disk.ring.Epoch:
 	case m.Knows(n.id):
 		n.w.log("node %d installs map %d", n.id, m.Epoch)
+		n.w.observe(n) // a generation that it has just started is judged by the old map
 		n.disk.ring = m
 		n.machine.Install(now, m)
 		n.w.observe(n)

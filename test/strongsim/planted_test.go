@@ -72,6 +72,15 @@ var plantedBugs = []struct {
 	{"leave while still a voter", 1000, []edit{
 		{"query.go", "g != nil && g.disk.exists", "!BUG && RIGHT"},
 	}},
+	{"list keys before the earlier writes are applied", 1000, []edit{
+		{"evaluate.go", "!op.Code.Write() && !drained", "!BUG && RIGHT"},
+	}},
+	{"omit an expired key from a listing without logging", 5000, []edit{
+		{"evaluate.go", "e.removeDue(l.now)", "if !BUG { RIGHT }"},
+	}},
+	{"recover without deleting unreadable rows", 1000, []edit{
+		{"group.go", "if d.damaged {", "if d.damaged && !BUG {"},
+	}},
 }
 
 // plantedSource is a file that the bugs add to package strong.
