@@ -123,7 +123,7 @@ func (w *world) record(b *batch, epoch uint64) {
 		}
 		for _, id := range ids {
 			g := db.generations[id]
-			g.calls = append(g.calls, call{operation: op, uncertain: !certain, elsewhere: len(ids) > 1})
+			g.calls = append(g.calls, call{operation: op, uncertain: !certain})
 		}
 		w.coverage[map[bool]string{true: "answered operations", false: "uncertain operations"}[certain]]++
 	}
@@ -218,7 +218,7 @@ func (w *world) checkHistories() {
 			for _, s := range g.survivors {
 				w.checkSurvivor(g, s)
 			}
-			err := g.check(w.skew)
+			err := g.check(id, w.skew)
 			require(err == nil, "database %d, generation %d: %v", db.number, id, err)
 		}
 	}

@@ -77,11 +77,15 @@ func (w *world) newOperation() *operation {
 }
 
 // stored notes the order in which the values of operations first reach a store.
-func (w *world) stored(row causal.Row) {
+func (n *node) stored(row causal.Row) {
+	w := n.w
 	for _, v := range row.Flat().Versions {
 		valuesIn(v.Payload, func(id int) {
 			if id >= 0 && id < len(w.operations) && w.operations[id].stored == 0 {
-				w.operations[id].stored = w.moment().order
+				op := w.operations[id]
+				if op.stored = w.moment().order; !n.recovering {
+					op.storedIn = n.statuses[op.db].Generation
+				}
 			}
 		})
 	}
@@ -123,7 +127,7 @@ func (w *world) submit(c *client, n *node, ops []*operation) {
 	}
 	b, token := &batch{client: c, operations: ops, pending: len(ops)}, uint64(ops[0].id)
 	for _, op := range ops {
-		op.batch, op.began = ops[0].id, w.moment()
+		op.db, op.batch, op.began = c.db.number, ops[0].id, w.moment()
 	}
 	c.batch, n.batches[token] = b, b
 	n.post(func(now int64) {

@@ -20,7 +20,6 @@ type history struct {
 type call struct {
 	*operation
 	uncertain bool // it takes effect once or never, at any time after it began
-	elsewhere bool // it may belong to another generation instead
 	rank      int  // if not 0, it takes effect, and after the call of the previous rank
 
 	// The checker sets the rest.
@@ -52,23 +51,23 @@ type checker struct {
 
 // check returns an error unless the history is linearizable. Uncertain writes make the search exponential, so it first
 // tries only the orders that agree with the stores. That can find no linearization that the full search would not.
-func (h *history) check(clocks skew) error {
-	err := search(asStored(h.calls), h.initial, clocks)
+func (h *history) check(generation uint64, clocks skew) error {
+	err := search(asStored(h.calls, generation), h.initial, clocks)
 	if err != nil && search(h.calls, h.initial, clocks) == nil {
 		return nil
 	}
 	return err
 }
 
-// asStored restricts the calls that write a value of their own. Those whose value has reached a store take effect, in
-// the order in which it did, and the other uncertain ones do not.
-func asStored(calls []call) []call {
+// asStored restricts the calls that write a value of their own. Those whose value the generation has stored take
+// effect, in that order, and the other uncertain ones do not.
+func asStored(calls []call, generation uint64) []call {
 	calls = slices.DeleteFunc(slices.Clone(calls), func(x call) bool {
-		return x.uncertain && x.stored == 0 && x.hasValue()
+		return x.uncertain && x.hasValue() && (x.stored == 0 || x.storedIn != 0 && x.storedIn != generation)
 	})
 	var ranked []*call
 	for i := range calls {
-		if calls[i].stored != 0 && !calls[i].elsewhere {
+		if calls[i].storedIn == generation {
 			ranked = append(ranked, &calls[i])
 		}
 	}

@@ -32,6 +32,7 @@ type process struct {
 	pausedUntil  int64
 	stopping     bool
 	proposing    bool
+	recovering   bool // it is in Machine.Recover
 
 	inbox   []func(now int64)
 	batches map[uint64]*batch

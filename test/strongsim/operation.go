@@ -14,13 +14,14 @@ import (
 
 // operation is what a client wants done atomically: one command, or a group of them.
 type operation struct {
-	id, batch int
-	commands  [][]string
-	watches   bool   // it begins with WATCH of watchedKey
-	watched   *watch // it does nothing if watchedKey has changed since then
+	id, batch, db int
+	commands      [][]string
+	watches       bool   // it begins with WATCH of watchedKey
+	watched       *watch // it does nothing if watchedKey has changed since then
 
 	began, ended moment
-	stored       int64 // the order of the moment at which its value first reached a store; 0: never
+	stored       int64  // the order of the moment at which its value first reached a store; 0: never
+	storedIn     uint64 // the generation that applied it then; 0: a recovery did
 	status       wire.Status
 	reply        string // as the model writes it
 	mark         []byte // the reply to WATCH

@@ -51,10 +51,10 @@ func (w *world) nextMember() ring.Member { return memberOf(ring.NodeID(len(w.nod
 
 func (w *world) addNode() {
 	n := &node{w: w, id: ring.NodeID(len(w.nodes) + 1), disk: &disk{
-		random: w.random, largeFrom: w.config.limits.LargeFrom, onPut: w.stored, ring: w.ring(),
+		random: w.random, largeFrom: w.config.limits.LargeFrom, ring: w.ring(),
 		partitions: map[ring.Partition]*partition{},
 	}}
-	w.nodes = append(w.nodes, n)
+	w.nodes, n.disk.onPut = append(w.nodes, n), n.stored
 	n.start()
 }
 
@@ -216,7 +216,9 @@ func (w *world) recoverOn(n *node, db *database) {
 		w.observe(n)
 		from, intact := n.statuses[db.number], !n.disk.hasCorruptRow()
 		w.damage(n) // if the recovery is interrupted, the replica is lost
+		n.recovering = true
 		err := n.machine.Recover(now, db.number)
+		n.recovering = false
 		w.log("node %d recovers database %d: %v", n.id, db.number, err)
 		for _, s := range n.machine.Statuses() {
 			if s.DB == db.number && s.Generation != from.Generation {

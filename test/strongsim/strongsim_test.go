@@ -15,11 +15,11 @@ import (
 var (
 	seedFlag  = flag.Int64("seed", -1, "run only this seed, and print its trace")
 	fromFlag  = flag.Uint64("from", 0, "the first seed")
-	seedsFlag = flag.Uint64("seeds", 200, "how many seeds to run")
+	seedsFlag = flag.Uint64("seeds", 300, "how many seeds to run")
 	failsFlag = flag.Int64("fails", 5, "stop after this many failed seeds")
 )
 
-// reached is what the seeds of every run of TestSeeds must reach.
+// reached is what any 300 seeds must reach.
 var reached = []string{
 	"answered operations", "refused operations", "uncertain operations", "elections", "snapshots", "joint changes",
 	"relays", "lost replicas", "nodes removed", "recoveries", "recovered prefixes checked",
@@ -64,7 +64,7 @@ func TestSeeds(t *testing.T) {
 		t.Logf("%10d %s", total[name], name)
 	}
 	for _, name := range reached {
-		if total[name] == 0 && !t.Failed() {
+		if total[name] == 0 && *seedsFlag >= 300 && !t.Failed() {
 			t.Errorf("the seeds reach no %s", name)
 		}
 	}
