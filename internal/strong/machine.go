@@ -65,10 +65,16 @@ func (m *Machine) Install(now int64, r *ring.Map) {
 			m.active |= ring.OneDatabase(db)
 		}
 	}
+	m.forgetStateLost()
 	m.each(func(g *group) {
 		g.review()
 		m.release(g)
 	})
+}
+
+// forgetStateLost precedes the start of any replica, because a restart would otherwise retire that one too.
+func (m *Machine) forgetStateLost() {
+	m.stateLost = m.stateLost && m.env.store.ForgetStateLost() != nil
 }
 
 // each calls f for every group, and has the next Flush look at it.
@@ -249,10 +255,8 @@ func stepGroup(g *group, from ring.NodeID, k kind, body *reader) {
 
 // Tick advances time.
 func (m *Machine) Tick(now int64) {
-	e := m.env
-	if e.now = now; m.stateLost && e.store.ForgetStateLost() == nil {
-		m.stateLost = false
-	}
+	m.env.now = now
+	m.forgetStateLost()
 	m.router.tick()
 	m.announce = m.announce || m.active != 0 && now >= m.refreshAt
 	m.each(func(g *group) {
