@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # What a node of an idle cluster takes and says each second, and how long it takes until all know of a change.
 #
-# Usage: test/bench/idle.sh [NODES]      (9; needs Linux, go, redis-cli, and 100 MB of memory and of disk for each node)
+# Usage: test/bench/idle.sh [NODES [FLAG...]]   (9 nodes; the flags, such as --standalone, are for shoal serve)
+# It needs Linux, go, redis-cli, and 100 MB of memory and of disk for each node.
 # Settings, from the environment: PORT=7700 first client port     SHOAL= a built shoal; default: build ./cmd/shoal
 
 set -euo pipefail
@@ -33,7 +34,7 @@ used() {
 join=$(seq -s, -f '127.0.0.1:%g' $((port + 10000)) $((port + 10000 + nodes - 1)))
 for ((i = 0; i < nodes; i++)); do
 	"$SHOAL" serve --name "n$i" --listen "127.0.0.1:$((port + i))" --dir "$dir/n$i" --memory 64mb \
-		--join "$join" --expect "$nodes" </dev/null >"$dir/n$i.log" 2>&1 &
+		--join "$join" --expect "$nodes" "${@:2}" </dev/null >"$dir/n$i.log" 2>&1 &
 	pids+=($!)
 	disown
 done
@@ -43,8 +44,9 @@ before=$(used)
 sleep $span
 awk -v n=$((nodes * span)) '{printf "each node and second: %.1f ms of CPU, %.0f writes, %.0f bytes\n",
 	($4 - $1) / n / 1e6, ($5 - $2) / n, ($6 - $3) / n}' <<<"$before $(used)"
+epoch=$(($(redis-cli -p "$port" INFO ring | sed -n 's/^ring_epoch:\([0-9]*\).*/\1/p') + 1))
 began=$(date +%s%3N)
 redis-cli -e -p "$port" RING WEIGHT n0 2 >/dev/null
-all_say 'ring_epoch:([2-9]|1[0-9])'
-last=$(sed -n 's/^time=\([^ ]*\) .*msg="ring map changed".* epoch=2 .*/\1/p' "$dir"/*.log | sort | tail -n 1)
+all_say "ring_epoch:($(seq -s '|' "$epoch" $((epoch + 20))))\\b"
+last=$(sed -n 's/^time=\([^ ]*\) .*msg="ring map changed".* epoch='"$epoch"' .*/\1/p' "$dir"/*.log | sort | tail -n 1)
 echo "all know of a change after $(($(date -d "${last:?}" +%s%3N) - began)) ms"

@@ -81,11 +81,11 @@ def produce(node, numbers, stop):
 
 
 def main():
-    nodes = range(len(CONFIG["urls"]))
+    nodes = list(range(len(CONFIG["urls"]))) * CONFIG["clients"]
     for node in nodes:
         multiprocessing.Process(target=work, args=(node, os.getpid())).start()
     numbers, stop = itertools.count(1), threading.Event()
-    producers = [threading.Thread(target=produce, args=(node, numbers, stop)) for node in [*nodes] * CONFIG["clients"]]
+    producers = [threading.Thread(target=produce, args=(node, numbers, stop)) for node in nodes]
     for producer in producers:
         producer.start()
     sys.stdin.read()
