@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -21,11 +22,10 @@ var tallyScript = redis.NewScript(`local n = redis.call('incr', 'total')
 
 // slowScript computes for ARGV[1] rounds between reading the total and writing it back. Unless it is atomic, it erases
 // increments of tallyScript.
-var slowScript = redis.NewScript(`local before = redis.call('get', 'total')
+var slowScript = redis.NewScript(`local before = redis.call('get', 'total') or 0
 	local x = 0
 	for i = 1, tonumber(ARGV[1]) do x = x + i % 7 end
-	redis.call('set', 'total', before)
-	return redis.call('incr', 'slow')`)
+	return redis.call('set', 'total', before)`)
 
 // standaloneWithoutFaults keeps a --standalone cluster fully loaded with a contended script, while long scripts run and
 // while a fourth node replaces the leader. No client may get an error.
@@ -38,41 +38,44 @@ func standaloneWithoutFaults(ctx context.Context, h *house) error {
 	if err := cluster(ctx, founders...); err != nil {
 		return err
 	}
-	leader, err := awaitSettledLeader(ctx, founders)
-	if err != nil {
+	if _, err := awaitSettledLeader(ctx, founders); err != nil {
 		return err
 	}
 	s, err := stock(ctx, h.some(100_000), founders...)
 	if err != nil {
 		return err
 	}
-	staying := slices.Delete(slices.Clone(founders), leader, leader+1)
-	load := startScriptLoad(ctx, h, staying) // a node that leaves closes its connections
-	defer load.stop()
+	load := &scriptLoad{house: h}
+	joiner.Args = append(joiner.Args, "--join", founders[0].peer)
 	err = errors.Join(
-		load.during("alone", func() error { sleep(ctx, h.round); return nil }),
-		load.during("beside long scripts", func() error { return runSlowScripts(ctx, h, staying[0]) }),
-		load.during("while a fourth node joins", func() error {
-			joiner.Args = append(joiner.Args, "--join", staying[0].peer)
+		load.during(ctx, "alone", founders, func() error { sleep(ctx, h.round); return nil }),
+		load.during(ctx, "beside long scripts", founders, func() error { return runSlowScripts(ctx, h, founders[0]) }),
+		load.during(ctx, "while a fourth node joins", founders, func() error {
 			if err := joiner.Start(); err != nil {
 				return err
 			}
-			_, err := live(ctx, len(nodes), 5*time.Minute, nodes...)
-			return errors.Join(err, h.operate(ctx, staying[0], nil, "status", "--wait", "--nodes", "4"))
-		}),
-		load.during("while the leader leaves", func() error {
-			if err := h.operate(ctx, staying[0], nil, "leave", founders[leader].Name, "--wait"); err != nil {
-				return err
-			}
-			_, err := awaitSettledLeader(ctx, append(staying, joiner))
-			return err
+			return h.operate(ctx, founders[0], nil, "status", "--wait", "--nodes", strconv.Itoa(len(nodes)))
 		}))
-	load.stop()
-	for _, bad := range s.readAll(ctx, joiner) {
-		h.fault("through %s: %s", joiner.Name, bad)
+	if err != nil {
+		return err
 	}
-	if total, err := joiner.client.Get(ctx, "total").Int64(); err != nil || total != load.acknowledged.Load() {
-		h.fault("the total is %d (%v) after %d acknowledged scripts", total, err, load.acknowledged.Load())
+	leader, err := awaitSettledLeader(ctx, nodes)
+	if err != nil {
+		return err
+	}
+	staying := slices.Delete(slices.Clone(nodes), leader, leader+1) // a node that leaves closes its connections
+	err = load.during(ctx, "while the leader leaves", staying, func() error {
+		if err := h.operate(ctx, staying[0], nil, "leave", nodes[leader].Name, "--wait"); err != nil {
+			return err
+		}
+		_, err := awaitSettledLeader(ctx, staying)
+		return err
+	})
+	for _, bad := range s.readAll(ctx, staying[0]) {
+		h.fault("through %s: %s", staying[0].Name, bad)
+	}
+	if total, err := staying[0].client.Get(ctx, "total").Int(); err != nil || total != load.acknowledged {
+		h.fault("the total is %d (%v) after %d acknowledged scripts", total, err, load.acknowledged)
 	}
 	return err
 }
@@ -80,10 +83,10 @@ func standaloneWithoutFaults(ctx context.Context, h *house) error {
 // runSlowScripts runs ever longer scripts, until three have taken 200 ms.
 func runSlowScripts(ctx context.Context, h *house, at *node) error {
 	const long = 200 * time.Millisecond
-	for rounds, runs, longRuns := 100_000, 1, 0; longRuns < 3; runs++ {
+	for rounds, longRuns := 100_000, 0; longRuns < 3; {
 		from := time.Now()
-		if n, err := slowScript.Run(ctx, at.client, nil, rounds).Int(); err != nil || n != runs {
-			return fmt.Errorf("long script %d returned %d: %w", runs, n, err)
+		if err := slowScript.Run(ctx, at.client, nil, rounds).Err(); err != nil {
+			return err
 		}
 		if took := time.Since(from); took < long {
 			rounds *= 2
@@ -98,58 +101,46 @@ func runSlowScripts(ctx context.Context, h *house, at *node) error {
 // scriptLoad is clients that run tallyScript as fast as they can.
 type scriptLoad struct {
 	*house
-	stop         func()
-	acknowledged atomic.Int64
-
-	mu      sync.Mutex
-	errors  map[string]int // of the current phase, by text
-	slowest time.Duration
+	acknowledged int
 }
 
-func startScriptLoad(ctx context.Context, h *house, nodes []*node) *scriptLoad {
-	t := &scriptLoad{house: h, errors: map[string]int{}}
-	var stopped atomic.Bool
-	var all sync.WaitGroup
+// during keeps the clients running at some nodes until work has returned, and reports what they saw.
+func (l *scriptLoad) during(ctx context.Context, phase string, nodes []*node, work func() error) error {
+	var (
+		clients  sync.WaitGroup
+		over     atomic.Bool
+		mu       sync.Mutex
+		times    []time.Duration // of the acknowledged scripts
+		failures = map[string]int{}
+	)
+	from := time.Now()
 	for i := range scriptClients {
-		all.Go(func() {
-			for !stopped.Load() && ctx.Err() == nil {
-				from := time.Now()
+		clients.Go(func() {
+			for !over.Load() {
+				sent := time.Now()
 				err := tallyScript.Run(ctx, nodes[i%len(nodes)].client, nil).Err()
-				t.note(time.Since(from), err)
+				mu.Lock()
+				if err != nil {
+					failures[err.Error()]++
+				} else {
+					times = append(times, time.Since(sent))
+				}
+				mu.Unlock()
 			}
 		})
 	}
-	t.stop = func() {
-		stopped.Store(true)
-		all.Wait()
-	}
-	return t
-}
-
-func (t *scriptLoad) note(took time.Duration, err error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.slowest = max(t.slowest, took); err != nil {
-		t.errors[err.Error()]++
-	} else {
-		t.acknowledged.Add(1)
-	}
-}
-
-// during runs work, and reports what the clients saw meanwhile.
-func (t *scriptLoad) during(phase string, work func() error) error {
-	from, before := time.Now(), t.acknowledged.Load()
-	if err := work(); err != nil {
+	err := work()
+	over.Store(true)
+	clients.Wait()
+	if err != nil {
 		return fmt.Errorf("%s: %w", phase, err)
 	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.say("%d clients %s: %d scripts in %.1f s, the slowest took %s", scriptClients, phase,
-		t.acknowledged.Load()-before, time.Since(from).Seconds(), ms(t.slowest))
-	for text, n := range t.errors {
-		t.fault("%s, %d times: %s", phase, n, text)
+	s := summary(times)
+	l.acknowledged += s.Count
+	l.say("%d clients %s: %d scripts in %.1f s; p99 %s, the slowest %s", scriptClients, phase, s.Count,
+		time.Since(from).Seconds(), ms(s.P99), ms(s.Worst))
+	for text, n := range failures {
+		l.fault("%s, %d times: %s", phase, n, text)
 	}
-	clear(t.errors)
-	t.slowest = 0
 	return nil
 }

@@ -87,6 +87,8 @@ func errorCounts(calls []call) string {
 	for _, c := range calls {
 		if c.err != nil {
 			counts[errorPrefix(c.err)]++
+		} else if c.op == opAbandon {
+			counts["abandoned"]++
 		}
 	}
 	var parts []string
