@@ -14,6 +14,7 @@ type leaderFault struct {
 const (
 	leaderKilled = "kill -9 the leader"
 	leaderPaused = "pause the leader"
+	allKilled    = "kill -9 all nodes"
 )
 
 // outageTargets is how soon after a fault every remaining node should acknowledge writes again.
@@ -27,7 +28,7 @@ var leaderFaults = []leaderFault{
 	{leaderPaused, pauseLeader},
 	{"kill -9 a follower", func(f *fleet, _, follower int) appFault { return f.killOf(follower) }},
 	{"pause a follower", func(f *fleet, _, follower int) appFault { return f.pauseOf(follower) }},
-	{"kill -9 all nodes", func(f *fleet, _, _ int) appFault { return f.killOf(f.up()...) }},
+	{allKilled, func(f *fleet, _, _ int) appFault { return f.killOf(f.up()...) }},
 	{"isolate the leader", func(f *fleet, leader, _ int) appFault { return f.isolationOf(leader, true) }},
 	{"isolate a follower", func(f *fleet, _, follower int) appFault { return f.isolationOf(follower, true) }},
 	{"drop what the leader is sent", func(f *fleet, leader, _ int) appFault { return f.isolationOf(leader, false) }},

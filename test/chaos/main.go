@@ -26,7 +26,7 @@ const usage = `usage:
   chaos apps     --shoal BIN [--port N] [--dir DIR] [--fault link|restart|kill|isolate|split] [--count 20] [--hold 3s]
                  [--apps LIST] [--rate 100] [--only TEXT] [--limit 20m]
   chaos standalone --shoal BIN [--port N] [--dir DIR] [--for 60s] [--hold 3s] [--seed N] [--apps LIST] [--rate 100]
-                 [--only TEXT] [--merging] [--limit 5m]
+                 [--only TEXT] [--spare | --merging] [--limit 5m]
   chaos accept NAME --shoal BIN [--port N] [--dir DIR] [--keys N] [--away 60s] [--from BIN] [--pause 6ms] [--limit 20m]
                  NAME: %[1]s`
 
@@ -57,6 +57,7 @@ type options struct {
 	appFault   string // the kind of fault that they run under
 	faultCount int
 	merging    bool // standalone runs on a merging database
+	spare      bool // its clients use one node, at which no fault is aimed
 	rate       int  // jobs or transfers a second, in each application
 }
 
@@ -113,6 +114,8 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 	flags.IntVar(&o.rate, "rate", 100, "jobs or transfers a second, in each application")
 	flags.BoolVar(&o.merging, "merging", false,
 		"run standalone on database 1 of a default cluster, and fail unless its checks find anomalies")
+	flags.BoolVar(&o.spare, "spare", false,
+		"connect all clients of standalone to one node that has no faults, and fail if a job is held or dropped")
 	commands := map[string]func(context.Context, *house) error{"hostile": hostile, "failover": failover,
 		"repair": repair,
 		"reads":  reads, "ring": ringUnderLoad, "apps": appsUnderFaults, "standalone": standaloneUnderFaults}

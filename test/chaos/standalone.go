@@ -23,6 +23,7 @@ type standaloneRun struct {
 	balancer *balancer
 	probes   []*redis.Client // by node; they measure when writes resume
 	database int
+	spared   int // the node of all clients under --spare, or -1
 	random   *rand.Rand
 
 	faults      []apps.Fault
@@ -33,10 +34,11 @@ type standaloneRun struct {
 
 // standaloneUnderFaults runs applications that were written for a single Redis on a --standalone cluster.
 func standaloneUnderFaults(ctx context.Context, h *house) error {
-	if h.rate < 1 {
-		return errors.New("--rate must be at least 1")
+	if h.rate < 1 || h.spare && h.merging {
+		return errors.New("--rate must be at least 1, and --spare excludes --merging")
 	}
-	r := &standaloneRun{random: rand.New(rand.NewPCG(h.seed, 0)), outages: map[string][]time.Duration{}}
+	r := &standaloneRun{random: rand.New(rand.NewPCG(h.seed, 0)), outages: map[string][]time.Duration{},
+		spared: -1}
 	flags := []string{"--standalone"}
 	if h.merging {
 		flags, r.database = nil, apps.TargetDatabase
@@ -46,7 +48,8 @@ func standaloneUnderFaults(ctx context.Context, h *house) error {
 		return err
 	}
 	defer r.close() //nolint:errcheck // it returns none that matters here
-	if _, err := r.awaitLeader(ctx); err != nil {
+	leader, err := r.awaitLeader(ctx)
+	if err != nil {
 		return err
 	}
 	config := apps.Config{Apps: h.chosenApps(apps.PlainNames), Rate: h.rate, Dir: h.dir, Plain: true,
@@ -59,6 +62,10 @@ func standaloneUnderFaults(ctx context.Context, h *house) error {
 		defer probe.Close()
 		targets, r.probes = append(targets, n.addr), append(r.probes, probe)
 		config.Nodes = append(config.Nodes, apps.Node{Name: "the balancer", Addr: addr})
+	}
+	if h.spare {
+		r.spared = (leader + 1) % len(r.nodes)
+		targets = targets[r.spared:][:1]
 	}
 	if r.balancer, err = newBalancer(ctx, addr, targets); err != nil {
 		return err
@@ -81,6 +88,13 @@ func standaloneUnderFaults(ctx context.Context, h *house) error {
 	case !h.merging && report.Anomalies() > 0:
 		h.fault("%d anomalies that no error explains", report.Anomalies())
 	}
+	stranded := report.Stranded()
+	for _, cause := range slices.Sorted(maps.Keys(stranded)) {
+		h.say("%s: %d jobs were held or dropped", cause, stranded[cause])
+	}
+	if h.spare && len(stranded) > 0 {
+		h.fault("jobs were held or dropped although their clients' node had no fault")
+	}
 	r.tellOutages()
 	return errors.Join(err, report.Table(h.out))
 }
@@ -88,7 +102,7 @@ func standaloneUnderFaults(ctx context.Context, h *house) error {
 // injectFaults injects faults for --for, each after the cluster has recovered from the one before.
 func (r *standaloneRun) injectFaults(ctx context.Context) error {
 	kinds := slices.DeleteFunc(slices.Clone(leaderFaults), func(f leaderFault) bool {
-		return !strings.Contains(f.name, r.only)
+		return !strings.Contains(f.name, r.only) || r.spare && f.name == allKilled
 	})
 	if len(kinds) == 0 {
 		return fmt.Errorf("no fault has %q in its name", r.only)
@@ -113,6 +127,9 @@ func (r *standaloneRun) inject(ctx context.Context, kind leaderFault) error {
 		return err
 	}
 	follower := (leader + 1 + r.random.IntN(len(r.nodes)-1)) % len(r.nodes)
+	for follower == r.spared || follower == leader {
+		follower = (follower + 1) % len(r.nodes)
+	}
 	next := kind.aim(r.fleet, leader, follower)
 	r.connections, r.loads = append(r.connections, r.balancer.open.Load()), append(r.loads, loadAverage())
 	for _, probe := range r.probes {
@@ -165,6 +182,9 @@ func (r *standaloneRun) awaitLeader(ctx context.Context) (leader int, err error)
 	_, err = r.until(ctx, time.Minute, func() string {
 		if leader = settledLeader(ctx, r.nodes); leader < 0 {
 			return errNoLeader.Error()
+		}
+		if leader == r.spared {
+			return "the clients' node has not handed the leadership back"
 		}
 		return ""
 	})

@@ -48,6 +48,18 @@ func (r *Report) Anomalies() (n int) {
 	return n
 }
 
+// Stranded returns how many jobs were held or dropped, by application and by the name of the fault.
+func (r *Report) Stranded() map[string]int {
+	counts := map[string]int{}
+	for _, row := range r.rows {
+		for _, c := range row.verdict.stranded {
+			// The job may have been added shortly before the fault began.
+			counts[row.app+", "+r.faults[r.faultBefore(c.to.Add(time.Second))].Name]++
+		}
+	}
+	return counts
+}
+
 // Table prints a line for each application.
 func (r *Report) Table(out io.Writer) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)

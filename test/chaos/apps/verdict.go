@@ -20,6 +20,7 @@ type verdict struct {
 	dropped      int // jobs that an uncertain claim removed from a queue that has no processing list
 	repeated     int // jobs that ran again because of an error of their own
 	findings     []finding
+	stranded     []call // the last one of each held or dropped job
 }
 
 // anomaly is a kind of result that no error excuses.
@@ -120,7 +121,7 @@ func (q queueOutcome) judgeJob(v *verdict, job int, calls []call, left int, clai
 	case runs > allowed:
 		v.report(duplicated, calls, "job %d ran %d times, and its calls explain %d", job, runs, allowed)
 	case neverRan && q.pops && claims.take(job, calls[0].from):
-		v.dropped++
+		v.dropped, v.stranded = v.dropped+1, append(v.stranded, calls[len(calls)-1])
 	case neverRan && left == 0:
 		v.report(lost, calls, "job %d was acknowledged, never ran and is not stored", job)
 	case !neverRan && runs+left <= allowed:
@@ -128,7 +129,7 @@ func (q queueOutcome) judgeJob(v *verdict, job int, calls []call, left int, clai
 			v.repeated++
 		}
 	case abandoned || claims.take(job, calls[0].from):
-		v.held++
+		v.held, v.stranded = v.held+1, append(v.stranded, calls[len(calls)-1])
 	case neverRan:
 		v.report(lost, calls, "job %d is stored but was never delivered, and no uncertain claim explains it", job)
 	default:
