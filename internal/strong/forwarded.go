@@ -47,7 +47,7 @@ func (list forwards) unwatch(db int) {
 	}
 }
 
-// Bytes of values that are logged for one request. A read that is left out can be repeated by its client.
+// Bytes of values that are logged for one request. The results that are left out are uncertain after a failover.
 const (
 	loggedReadBytes  = 4 << 10
 	loggedWriteBytes = 1 << 20
@@ -64,12 +64,10 @@ func appendOutcome(b []byte, r *request) []byte {
 			switch write := r.ops[i].Code.Write(); {
 			case write && writes+size <= loggedWriteBytes:
 				writes += size
-			case write:
-				results[i] = wire.Result{Status: wire.Uncertain, Err: errUnconfirmed}
-			case reads+size <= loggedReadBytes:
+			case !write && reads+size <= loggedReadBytes:
 				reads += size
 			default:
-				results[i] = wire.Result{Status: wire.ClusterDown, Err: "the database's leader failed before it replied"}
+				results[i] = uncertain
 			}
 		}
 	}

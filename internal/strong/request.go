@@ -31,7 +31,7 @@ type request struct {
 
 const (
 	errNoMajority  = "the strong database has no leader that reaches a majority of its replicas"
-	errUnconfirmed = "UNCERTAIN the database's leader did not confirm the write; it may or may not be applied"
+	errUnconfirmed = "UNCERTAIN the database's leader did not confirm the command; a write may have been applied"
 )
 
 // settle makes the pending results final.
@@ -57,14 +57,19 @@ func (e *env) giveBack(r *request) {
 	}
 }
 
-// fail ends a request with a refusal, except for the writes that may take effect.
+// uncertain is the result of a write that may take effect, and of the reads that were sent with it: some clients repeat
+// a whole pipeline if its first command is refused.
+var uncertain = wire.Result{Status: wire.Uncertain, Err: errUnconfirmed}
+
+// fail ends a request with a refusal, except for the operations that are uncertain.
 func (e *env) fail(r *request, refusal wire.Result) {
 	if r.ended {
 		return
 	}
+	inDoubt := r.inDoubt && r.writes()
 	for i := r.done; i < len(r.ops); i++ {
-		if r.results[i] = refusal; r.inDoubt && i < r.next && r.ops[i].Code.Write() {
-			r.results[i] = wire.Result{Status: wire.Uncertain, Err: errUnconfirmed}
+		if r.results[i] = refusal; inDoubt && i < r.next {
+			r.results[i] = uncertain
 		}
 	}
 	r.done = len(r.ops)
