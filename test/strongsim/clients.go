@@ -17,7 +17,7 @@ type client struct {
 	dueAt   int64  // when it sends the next one
 	watch   *watch // its next operation is a transaction
 	unsure  bool   // it has had an uncertain result, and reads until it knows more
-	stopped bool
+	stopped bool   // it sends nothing by itself
 }
 
 // batch is one call of Machine.Exec.
@@ -29,10 +29,17 @@ type batch struct {
 	epoch      uint64 // of its node's ring map, when it began
 }
 
+// probers is the number of clients that send only when a fault asks for it. More concurrent operations would make the
+// search for a linearization too long.
+const probers = 2
+
 func (w *world) startClients() {
 	for i := range w.config.clients {
 		w.clients = append(w.clients, &client{db: w.databases[i%len(w.databases)]})
 		w.wake(w.clients[i], w.random.ms(0, 100))
+	}
+	for range probers {
+		w.clients = append(w.clients, &client{db: pick(w.random, w.databases...), stopped: true})
 	}
 }
 
@@ -45,12 +52,11 @@ func (w *world) wake(c *client, delay int64) {
 	})
 }
 
-// probe has a new client send one operation to a node.
+// probe has an idle prober send one operation to a node.
 func (w *world) probe(n *node) {
-	if w.faulty {
-		c := &client{db: pick(w.random, w.databases...), stopped: true}
-		w.clients = append(w.clients, c)
-		w.submit(c, n, w.drawBatch(c)[:1])
+	i := slices.IndexFunc(w.clients, func(c *client) bool { return c.stopped && c.batch == nil })
+	if w.faulty && i >= 0 {
+		w.submit(w.clients[i], n, w.drawBatch(w.clients[i])[:1])
 	}
 }
 

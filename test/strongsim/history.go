@@ -41,7 +41,7 @@ type state struct {
 }
 
 // maxSteps bounds the search for a linearization. A count, unlike a timeout, gives the same verdict on every machine.
-const maxSteps = 1_000_000
+const maxSteps = 2_000_000
 
 // checker searches for a linearization of a history.
 type checker struct {
