@@ -66,6 +66,9 @@ func (w *world) observe(n *node) {
 				w.coverage["joint changes"]++
 			}
 		}
+		if s.Lost && !was.Lost && n.disk.hasCorruptRow() {
+			w.damage(n) // the row may have been corrupt for long
+		}
 		if s.Generation != 0 && db.generations[s.Generation] == nil {
 			w.started(n, db, s)
 		}

@@ -13,7 +13,7 @@ import (
 // by spaces. An error is its prefix, after a minus.
 
 // keyNames are all keys that clients use, in alphabetical order.
-var keyNames = [...]string{"a0", "a1", "a2", "e0", "e1", "h", "l", "m", "n", "s0", "s1", "t", "w", "x", "z"}
+var keyNames = [...]string{"a0", "a1", "a2", "e0", "e1", "h", "l", "m", "n", "r", "s0", "s1", "t", "w", "x", "z"}
 
 const null, wrongType = "nil", "-WRONGTYPE"
 
@@ -176,6 +176,7 @@ func (k *keyspace) runScript(text, key string, args []string) string {
 		if k[keyIndex(key)] != nil && number(k.run("get", key)) < -20 {
 			return "overdrawn"
 		}
+		k.run("set", "r", args[2])
 		return k.run("incrby", key, "-"+args[1]) + " " + k.run("incrby", "a"+args[0], args[1])
 	case listScript:
 		names := k.run("scan")

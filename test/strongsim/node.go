@@ -56,6 +56,9 @@ func (n *node) start() {
 		return
 	}
 	w.log("node %d starts", n.id)
+	if n.disk.hasCorruptRow() {
+		w.damage(n) // it may be a part of the Raft state, which only a start reads
+	}
 	n.disk.sync(n.disk.written()) // as the engine does with what it has recovered
 	n.process = process{jobs: &wire.Jobs{}, clockAtStart: n.clock, batches: map[uint64]*batch{}, observedAt: -1}
 	n.machine = strong.New(strong.Config{

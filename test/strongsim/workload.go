@@ -6,9 +6,10 @@ import (
 	"strings"
 )
 
-// The scripts. A transfer computes its second key.
+// The scripts. A transfer computes its second key, and leaves a receipt.
 const (
 	transferScript = `if tonumber(redis.call('get', KEYS[1]) or 0) < -20 then return 'overdrawn' end ` +
+		`redis.call('set', 'r', ARGV[3]) ` +
 		`return {redis.call('incrby', KEYS[1], '-' .. ARGV[2]), redis.call('incrby', 'a' .. ARGV[1], ARGV[2])}`
 	longTransferScript = `for i = 1, 3000 do end ` + transferScript
 	listScript         = `local names = redis.call('keys', '*') table.sort(names) ` +
@@ -29,7 +30,7 @@ type family struct {
 var families = []family{
 	{drawing.strings, commands("get s0", "get s1")},
 	{drawing.counter, commands("get n")},
-	{drawing.accounts, commands("get a0", "get a1", "get a2", "get w")},
+	{drawing.accounts, commands("get a0", "get a1", "get a2", "get r", "get w")},
 	{drawing.expiring, commands("get e0", "get e1", "pexpiretime e0", "pexpiretime e1")},
 	{func(d drawing) [][]string { return one(d.text("t")) }, commands("get t")},
 	{func(d drawing) [][]string { return one(d.list("l")) }, one(readList("l"))},
@@ -107,7 +108,7 @@ func (d drawing) accounts() [][]string {
 		return commands("get a0", "get a1", "get a2")
 	}
 	text := pick(d.random, transferScript, transferScript, transferScript, longTransferScript)
-	return one([]string{"eval", text, "1", "a" + d.number(0, 2), d.number(0, 2), d.number(1, 9)})
+	return one([]string{"eval", text, "1", "a" + d.number(0, 2), d.number(0, 2), d.number(1, 9), d.value})
 }
 
 // transaction draws the commands that follow WATCH.
