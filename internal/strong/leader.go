@@ -171,6 +171,15 @@ func (l *leadership) confirmReads() {
 	}
 }
 
+// cancelRounds has the unconfirmed reads wait for a new round. Raft completes a round only when a follower answers,
+// which none does after a change that leaves one voter.
+func (l *leadership) cancelRounds() {
+	for _, round := range l.rounds {
+		l.reads = append(l.reads, round.requests...)
+	}
+	l.rounds = nil
+}
+
 // confirmed releases the reads of a round, and of those before it.
 func (l *leadership) confirmed(context []byte) {
 	if len(context) != 16 || binary.BigEndian.Uint64(context) != l.term {
@@ -210,10 +219,8 @@ func (l *leadership) resign() {
 			l.giveBack(r)
 		}
 	}
+	l.cancelRounds()
 	unconfirmed := l.reads
-	for _, round := range l.rounds {
-		unconfirmed = append(unconfirmed, round.requests...)
-	}
 	if l.eval != nil {
 		unconfirmed = append(unconfirmed, l.eval.open.requests...)
 	}

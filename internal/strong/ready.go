@@ -128,7 +128,9 @@ func (r *replica) apply(m *pb.Message) {
 			r.applier.writers = own.writers
 		}
 		if e.GetType() == pb.EntryConfChangeV2 {
-			r.failure = applyChange(r.node, &r.disk.state, e)
+			if r.failure = applyChange(r.node, &r.disk.state, e); r.lead != nil {
+				r.lead.cancelRounds()
+			}
 		}
 		if r.failure == nil {
 			r.failure = r.applier.apply(e)
