@@ -114,6 +114,9 @@ type lockedReplica struct {
 }
 
 func (r lockedReplica) CatchUp(since int64) (quorum, done bool) {
+	if ring.DatabasesIn(r.Map(), r.partition)&^online.KeptStrong(r.Map()) == 0 { // it has no merging keys to wait for
+		return true, true
+	}
 	c := antientropy.CatchUpSince(r.exec.member.Syncer, r.now, r.partition, since)
 	return c.Quorum, c.Done
 }

@@ -56,6 +56,9 @@ func writeSavedData(t testing.TB, s *instance, megabytes int) savedData {
 		{"XGROUP", "CREATE", "stream", "g", 0},
 		{"XREADGROUP", "GROUP", "g", "c", "COUNT", 1, "STREAMS", "stream", ">"}, {"FUNCTION", "LOAD", savedLibrary},
 	}
+	if *standalone {
+		writes = append(writes[2:], []any{"SET", "conflict", "new", "PXAT", savedExpiry})
+	}
 	heavy := []any{"RPUSH", "heavy"}
 	for i := range 5000 {
 		heavy = append(heavy, i)
@@ -99,9 +102,13 @@ func wantSaved(t testing.TB, s *instance, db int, want string, args ...any) {
 	}
 }
 
-// checkSiblings compares what only shoal can hold.
+// checkSiblings compares what only a merging database can hold.
 func checkSiblings(t testing.TB, s *instance) {
 	t.Helper()
+	if *standalone {
+		wantSaved(t, s, 0, "new", "GET", "conflict")
+		return
+	}
 	var values []any
 	for _, version := range s.do(0, "VGET", "conflict").([]any)[1].([]any) {
 		values = append(values, version.([]any)[0])

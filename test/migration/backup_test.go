@@ -197,7 +197,11 @@ func TestExportsLoadInOtherServers(t *testing.T) {
 	c := startCluster(t, 1+2*min(*backupMegabytes, 1))
 	data := writeSavedData(t, c.instance, *backupMegabytes)
 	exported, synced := filepath.Join(t.TempDir(), "dump.rdb"), filepath.Join(t.TempDir(), "dump.rdb")
-	wantOutput(t, runShoal(t, 0, "export", exported, "--at", c.addr), "1 library. Left out 1 sibling.")
+	siblings := "1 sibling."
+	if *standalone {
+		siblings = "0 siblings."
+	}
+	wantOutput(t, runShoal(t, 0, "export", exported, "--at", c.addr), "1 library. Left out "+siblings)
 
 	host, port, _ := strings.Cut(c.addr, ":")
 	cli := filepath.Join(filepath.Dir(redis70.path(t)), "redis-cli")

@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"flag"
 	"fmt"
 	"net"
 	"strconv"
@@ -111,6 +112,8 @@ type cluster struct {
 	nodes []*node
 }
 
+var standalone = flag.Bool("standalone", false, "found every cluster with --standalone")
+
 // startCluster starts n nodes with any further arguments of shoal serve, and waits until they have settled.
 func startCluster(t testing.TB, n int, args ...string) *cluster {
 	t.Helper()
@@ -121,6 +124,9 @@ func startCluster(t testing.TB, n int, args ...string) *cluster {
 	}
 	if n > 1 {
 		args = append([]string{"--expect", strconv.Itoa(n), "--join", strings.Join(peers, ",")}, args...)
+	}
+	if *standalone {
+		args = append(args, "--standalone")
 	}
 	for _, peer := range peers {
 		c.startNode(t, peer, args)
