@@ -9,12 +9,9 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"shoal/internal/node"
 	"shoal/internal/strong"
 	"shoal/ring"
 )
-
-func foundedStandalone(o *node.Options) { o.Standalone = true }
 
 // awaitStrongLeader waits until a strong database has settled on as many voters as it should, and returns its leader.
 func (w *world) awaitStrongLeader(db, voters int, all ...*machine) (leader *machine) {
@@ -36,7 +33,7 @@ func (w *world) awaitStrongLeader(db, voters int, all ...*machine) (leader *mach
 // threeStandalone founds a standalone cluster, and waits for all its databases.
 func (w *world) threeStandalone(changes ...change) []*machine {
 	w.t.Helper()
-	n1, n2, n3 := w.three(append(changes, foundedStandalone)...)
+	n1, n2, n3 := w.three(append(changes, standalone)...)
 	for db := range ring.Databases {
 		w.awaitStrongLeader(db, 3, n1, n2, n3)
 	}
@@ -116,7 +113,7 @@ func TestANodeWithoutAReplicaReportsAStrongDatabase(t *testing.T) {
 		names := []string{"n1", "n2", "n3", "n4", "n5"}
 		var all []*machine
 		for _, name := range names {
-			m := w.machine(name, foundedStandalone, founding(names...))
+			m := w.machine(name, standalone, founding(names...))
 			if err := m.start(); err != nil {
 				t.Fatal(err)
 			}
