@@ -24,6 +24,26 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The p99 {{ $labels.class }} latency of {{ $labels.instance }} is {{ $value | humanizeDuration }}"
+      - alert: ShoalStrongNoLeader
+        expr: max by (job, database) (shoal_strong_serving) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Strong database {{ $labels.database }} of {{ $labels.job }} has no leader: it refuses clients"
+          description: "A majority of its replicas must be up and connected. `shoal strong status` names them."
+      - alert: ShoalStrongElections
+        expr: max by (job, database) (delta(shoal_strong_term[15m])) > 10
+        labels: {severity: warning}
+        annotations:
+          summary: "Strong database {{ $labels.database }} of {{ $labels.job }} had {{ $value | humanize }} elections in 15 minutes"
+          description: "Clients wait during each one. Look for packet loss, a lack of CPU, or a node that keeps restarting."
+      - alert: ShoalStrongSwitchStuck
+        expr: max by (job, database) (shoal_strong_switching) == 1
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: "Database {{ $labels.database }} of {{ $labels.job }} has been changing its mode for 15 minutes: it refuses clients"
+          description: "`shoal strong status` shows how far the copy is, and what it waits for."
 
       # Data is lost.
       - alert: ShoalPartitionsLost
@@ -52,6 +72,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has replicas that are not in sync"
+      - alert: ShoalStrongNoRedundancy
+        expr: max by (job, database) (shoal_strong_failures_tolerated and on (job, instance) (shoal_ring_members > 2 and shoal_ring_n > 2)) == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Strong database {{ $labels.database }} of {{ $labels.job }} stops if one more replica fails"
+          description: "Start or replace the node that is away. `shoal strong status` names the replicas."
       - alert: ShoalHintsStay
         expr: shoal_repair_hints_waiting > 0 and shoal_ring_live == shoal_ring_members
         for: 15m

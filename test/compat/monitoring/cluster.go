@@ -33,7 +33,8 @@ type node struct {
 	process            *exec.Cmd
 }
 
-// start builds shoal, if it must, and starts the nodes. It returns when all of them may answer reads.
+// start builds shoal, if it must, and starts the nodes. It returns when all of them may answer reads, and
+// database 1 is strong.
 func start(dir string, port int) (*cluster, error) {
 	binary := os.Getenv("SHOAL")
 	if binary == "" {
@@ -75,6 +76,9 @@ func start(dir string, port int) (*cluster, error) {
 		if err := n.await(time.Minute); err != nil {
 			return c, fmt.Errorf("%s: %w", n.name, err)
 		}
+	}
+	if out, err := exec.Command(binary, "strong", "on", "1", "--at", c.nodes[0].client).CombinedOutput(); err != nil {
+		return c, fmt.Errorf("shoal strong on: %w: %s", err, out)
 	}
 	return c, nil
 }
