@@ -36,6 +36,7 @@ func TestConsoleInABrowser(t *testing.T) {
 	v.lookUpKeys()
 	v.setAPolicy()
 	v.keepAFieldAndADeletion()
+	v.seeAStrongDatabase()
 	v.checkForeignSitesAreRefused()
 
 	for _, complaint := range v.complaints {
@@ -247,6 +248,19 @@ func (v *consoleVisit) keepAFieldAndADeletion() {
 	v.click(".rival button", "Keep the deletion")
 	v.see("h3", "No conflict")
 	v.expect(int64(0), "EXISTS", "doomed")
+}
+
+// seeAStrongDatabase first starts the node that is stopped, because a switch needs all members.
+func (v *consoleVisit) seeAStrongDatabase() {
+	v.goTo("Playground")
+	v.click("button", "Start n3")
+	v.dev.await("it began the switch", func() bool {
+		_, refused := v.redis("STRONG", "ON", "7").(error)
+		return !refused
+	})
+	v.goTo("Cluster")
+	v.see(`[aria-label="Strong databases"] .badge`, "healthy")
+	v.see(`[aria-label="Strong databases"] td`, "3 of 3")
 }
 
 func (v *consoleVisit) checkForeignSitesAreRefused() {

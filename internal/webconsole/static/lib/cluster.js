@@ -1,6 +1,6 @@
 // The state of the cluster, polled once a second for all pages, and its recent history for the charts.
 
-import { command } from './api.js';
+import { command, databases } from './api.js';
 import { useLoad } from './requests.js';
 
 export const historyMs = 5 * 60_000;
@@ -33,6 +33,9 @@ function extended(history, overview) {
 }
 
 export const total = (overview, vital) => overview.nodes.reduce((sum, node) => sum + (node.vitals?.[vital] ?? 0), 0);
+
+export const allStrong = (overview) => overview?.strong_databases?.length === databases;
+export const isStrong = (overview, db) => overview?.strong_databases?.some((x) => x.db === db) ?? false;
 
 // colorVariable names the CSS variable with the color of the node at an index of overview.nodes.
 export const colorVariable = (index) => `--series-${index % 10}`;

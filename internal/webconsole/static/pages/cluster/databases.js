@@ -1,6 +1,6 @@
 // The table of the databases that are strong or switching.
 
-import { databases } from '../../lib/api.js';
+import { allStrong } from '../../lib/cluster.js';
 import { count } from '../../lib/format.js';
 import { html } from '../../lib/preact.js';
 import { Card, Table } from '../../ui/layout.js';
@@ -38,8 +38,6 @@ const columns = [
   { title: 'In sync', style: 'right', cell: (d) => (d.leader ? `${d.in_sync} of ${d.voters.length}` : '–') },
   { title: 'Lag in entries', style: 'right', cell: ({ leader, lag }) => (leader ? count(lag) : '–') },
 ];
-
-export const allStrong = (overview) => overview.strong_databases?.length === databases;
 
 export const Databases = ({ overview }) => overview.strong_databases && html`
   <${Card} title="Strong databases" note=${!allStrong(overview) && 'All other databases are merging.'} flush>

@@ -1,13 +1,13 @@
 // The cluster at a glance: its problems, main numbers, ring, charts, connections, nodes and strong databases.
 
-import { total } from '../../lib/cluster.js';
+import { allStrong, total } from '../../lib/cluster.js';
 import { compact, count, duration, latency, plural, size } from '../../lib/format.js';
 import { html } from '../../lib/preact.js';
 import { Chart } from '../../ui/chart.js';
 import { Figures, Page } from '../../ui/layout.js';
 import { Badge, Notice, WithOverview } from '../../ui/status.js';
 import { Connections } from './connections.js';
-import { allStrong, Databases } from './databases.js';
+import { Databases } from './databases.js';
 import { Nodes } from './nodes.js';
 import { Ring } from './ring.js';
 

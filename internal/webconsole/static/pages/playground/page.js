@@ -1,6 +1,7 @@
 // The playground of shoal dev: break the network, write on both sides, heal it, and resolve the conflict.
 
 import { playground } from '../../lib/api.js';
+import { isStrong } from '../../lib/cluster.js';
 import { get } from '../../lib/conflicts.js';
 import { html, useState } from '../../lib/preact.js';
 import { useAction, useChange, useLoad } from '../../lib/requests.js';
@@ -13,7 +14,7 @@ import { Network } from './network.js';
 
 const pollMs = 1000;
 
-export function PlaygroundPage() {
+export function PlaygroundPage({ cluster }) {
   const state = useLoad(async () => {
     const { cuts, ...rest } = await playground('state');
     return { ...rest, cuts: cuts ?? [] };
@@ -26,7 +27,7 @@ export function PlaygroundPage() {
       <${Loaded} result=${state}>${(network) => html`
         <div class="split">
           <${Network} network=${network} busy=${busy} act=${act} />
-          <${Experiment} network=${network} busy=${busy} act=${act} />
+          <${Experiment} network=${network} busy=${busy} act=${act} strong=${isStrong(cluster.overview, 0)} />
         </div>`}
       <//>
     <//>`;
@@ -34,7 +35,7 @@ export function PlaygroundPage() {
 
 const Step = ({ number, children }) => html`<span class="step">${number}</span>${children}`;
 
-function Experiment({ network, busy, act }) {
+function Experiment({ network, busy, act, strong }) {
   const [key, setKey] = useState('cart');
   const { sides, cuts, nodes } = network;
   const split = sides.length > 1;
@@ -49,7 +50,7 @@ function Experiment({ network, busy, act }) {
           <p class="muted" role="status">${split
             ? `These sides cannot reach each other: ${sides.map((side) => side.join(', ')).join(' | ')}.`
             : 'All running nodes reach each other. One cut link is not enough, because nodes relay around it.'}</p>
-          ${network.quorum_lowered && html`
+          ${network.quorum_lowered && !strong && html`
             <${Notice} tone="info">
               R and W are lowered to 1 until you heal the network, so that the smaller side accepts writes too.
             <//>`}
@@ -64,13 +65,18 @@ function Experiment({ network, busy, act }) {
           </div>
         </div>
       <//>
-      <${Card} title=${title(3, 'Heal the network, and choose')} actions=${html`
+      <${Card} title=${title(3, strong ? 'Heal the network' : 'Heal the network, and choose')} actions=${html`
         <${Button} class=${split ? 'primary' : null} busy=${busy}
           disabled=${whole} onClick=${() => act('heal-all')}>Heal all links<//>`}>
-        <${Outcome} key=${key} name=${key} split=${split} />
+        ${strong ? html`<${NoConflicts} />` : html`<${Outcome} key=${key} name=${key} split=${split} />`}
       <//>
     </div>`;
 }
+
+const NoConflicts = () => html`
+  <${Empty} icon="good" tone="good" title="This database is strong">
+    Only the side with a majority of its replicas answers, so no conflict arises.
+  <//>`;
 
 // Outcome watches the key, and offers its conflict once there is one.
 function Outcome({ name, split }) {
