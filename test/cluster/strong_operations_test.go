@@ -9,6 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"shoal/internal/admin"
 	"shoal/internal/strong"
 	"shoal/ring"
 )
@@ -89,6 +90,37 @@ func TestASnapshotHasAStrongDatabaseAtOneMoment(t *testing.T) {
 		}
 		if entries, err := snapshotOf(t, all[0], "", "PARTIAL"); len(entries) != accounts+1 {
 			t.Errorf("a partial snapshot has %d keys (%v)", len(entries), err)
+		}
+	})
+}
+
+func TestASnapshotHasAllKeysDuringASwitch(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, _, _ := w.three()
+		all, c := w.ownersOf(1, n1), n1.client(usingDB(1))
+		keys := fillDatabase(t, c)
+		for _, x := range []struct {
+			command, mode string
+			step          admin.SwitchStep
+		}{
+			{"ON", "strong", admin.StepCopying}, {"OFF", "merging", admin.StepCopying},
+			{"ON", "strong", admin.StepDeleting},
+		} {
+			want(t, n1.client(), "OK", "STRONG", x.command, 1)
+			w.awaitStep(x.step, all[0])
+			w.eventually(10*time.Second, "a snapshot", func() string {
+				entries, err := snapshotOf(t, all[1], string(ring.InDatabase(1, nil)))
+				if err != nil {
+					return err.Error()
+				}
+				if len(entries) != keys {
+					t.Errorf("%v: the snapshot has %d keys of %d", x, len(entries), keys)
+				}
+				return ""
+			})
+			w.awaitMode(1, x.mode, all...)
+			keys--
+			want(t, c, 1, "DEL", fmt.Sprint("k", keys))
 		}
 	})
 }

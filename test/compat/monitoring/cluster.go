@@ -77,10 +77,36 @@ func start(dir string, port int) (*cluster, error) {
 			return c, fmt.Errorf("%s: %w", n.name, err)
 		}
 	}
-	if out, err := exec.Command(binary, "strong", "on", "1", "--at", c.nodes[0].client).CombinedOutput(); err != nil {
-		return c, fmt.Errorf("shoal strong on: %w: %s", err, out)
+	return c, c.makeStrong()
+}
+
+// makeStrong makes database 1 strong, and waits until its three replicas are in sync.
+func (c *cluster) makeStrong() error {
+	if _, err := c.nodes[0].do("STRONG", "ON", 1); err != nil {
+		return fmt.Errorf("STRONG ON: %w", err)
 	}
-	return c, nil
+	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+		switched, inSync := 0, false
+		for _, n := range c.nodes {
+			info, _ := n.do("INFO", "strong")
+			switched += strings.Count(info, "mode=strong,")
+			inSync = inSync || strings.Contains(info, "voters_in_sync=3")
+		}
+		if switched == len(c.nodes) && inSync {
+			return nil
+		}
+	}
+	return errors.New("database 1 has not become strong in time")
+}
+
+// do runs a command on a connection of its own.
+func (n *node) do(command string, args ...any) (string, error) {
+	c, err := redis.Dial("tcp", n.client)
+	if err != nil {
+		return "", err
+	}
+	defer c.Close()
+	return redis.String(c.Do(command, args...))
 }
 
 // certificate makes one for the nodes, which lasts three months.
@@ -109,12 +135,7 @@ func certificate(dir string) (cert, key string, err error) {
 func (n *node) await(atMost time.Duration) error {
 	info := ""
 	for end := time.Now().Add(atMost); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
-		c, err := redis.Dial("tcp", n.client)
-		if err != nil {
-			continue
-		}
-		info, _ = redis.String(c.Do("INFO", "ring"))
-		c.Close()
+		info, _ = n.do("INFO", "ring")
 		if strings.Contains(info, "ring_live:3\r\n") && strings.Contains(info, "ring_replicas_whole:256\r\n") {
 			return nil
 		}

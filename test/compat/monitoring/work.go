@@ -51,7 +51,8 @@ func (w *work) more(c *cluster) error {
 		}
 		w.lasting, w.sessions, w.ended = w.lasting+21, w.sessions+20, w.ended+5
 		w.hits, w.misses, w.sets, w.gets, w.wrongTypes = w.hits+40, w.misses+20, w.sets+45, w.gets+60, w.wrongTypes+1
-		do("SELECT", i+1) // a database that one node coordinates
+		do("STRONG", "ON", 1) // it is already, but the exporter's panels divide by each command's recent calls
+		do("SELECT", i+1)     // a database that one node coordinates
 		for k := range 7 {
 			do("SET", name("elsewhere", k), "some value")
 		}
