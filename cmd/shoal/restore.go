@@ -130,9 +130,9 @@ func printRestored(out io.Writer, r backup.Report, took time.Duration) {
 		fmt.Fprintf(out, "A retry found %s in place. If they existed before the restore, they have not changed.\n",
 			counted(r.Found, "key", "keys"))
 	}
-	if r.Siblings > 0 {
-		fmt.Fprintf(out, "Left out %s, because a strong database keeps only the value that reads show.\n",
-			counted(r.Siblings, "sibling", "siblings"))
+	if r.Collapsed > 0 {
+		fmt.Fprintf(out, "Left out the siblings of %s: a strong database keeps only the value that reads show.\n",
+			counted(r.Collapsed, "key", "keys"))
 	}
 	for _, err := range r.Skipped {
 		fmt.Fprintf(out, "Left out: %v.\n", err)

@@ -27,29 +27,17 @@ type batch struct {
 
 // written says what became of a batch's keys.
 type written struct {
-	restored int64
-	found    int64    // see Report.Found
-	siblings int64    // see Report.Siblings
-	kept     [][]byte // the keys that existed
+	restored  int64
+	found     int64    // see Report.Found
+	collapsed int64    // see Report.Collapsed
+	kept      [][]byte // the keys that existed
 }
 
 // pendingEntry is an entry that has no final reply yet.
 type pendingEntry struct {
 	snapshot.Entry
-	uncertain bool           // an earlier attempt may have written it
-	shown     types.Exported // if it has Siblings, it is written in place of the row
-}
-
-// command returns the command that writes the entry.
-func (e *pendingEntry) command(replace bool) []any {
-	args := []any{"VRESTORE", e.Key, e.Row}
-	if e.shown.Siblings > 0 {
-		args = []any{"RESTORE", e.Key, e.shown.Expiry, e.shown.Value.Append(nil), "ABSTTL"}
-	}
-	if replace {
-		args = append(args, "REPLACE")
-	}
-	return args
+	uncertain bool // an earlier attempt may have written it
+	collapsed bool // its row has lost its siblings
 }
 
 // pendingEntries returns a batch's entries. A strong database has no siblings, so it gets the values that reads show.
@@ -57,8 +45,8 @@ func pendingEntries(b batch, strong bool) []pendingEntry {
 	pending := make([]pendingEntry, len(b.entries))
 	for i, e := range b.entries {
 		if pending[i].Entry = e; strong {
-			if row, err := types.ExportRow(e.Row); err == nil && row.Siblings > 0 { // VRESTORE reports a bad row
-				pending[i].shown = row
+			if row, collapsed, err := types.CollapseSaved(e.Row); err == nil { // VRESTORE reports a bad row
+				pending[i].Row, pending[i].collapsed = row, collapsed
 			}
 		}
 	}
@@ -87,9 +75,13 @@ func (c *Cluster) write(ctx context.Context, b batch, replace bool) (done writte
 		for i, e := range sent {
 			switch err := replies[i]; {
 			case err == nil:
-				done.restored, done.siblings = done.restored+1, done.siblings+int64(e.shown.Siblings)
+				if done.restored++; e.collapsed {
+					done.collapsed++
+				}
 			case hasCode(err, "BUSYKEY") && e.uncertain:
-				done.found, done.siblings = done.found+1, done.siblings+int64(e.shown.Siblings)
+				if done.found++; e.collapsed {
+					done.collapsed++
+				}
 			case hasCode(err, "BUSYKEY"):
 				done.kept = append(done.kept, e.Key)
 			default:
@@ -107,11 +99,15 @@ func (c *Cluster) write(ctx context.Context, b batch, replace bool) (done writte
 	return done, err
 }
 
-// send writes the entries in one pipeline, and returns the error of each.
+// send runs VRESTORE for each entry in one pipeline, and returns the error of each.
 func send(ctx context.Context, client *redis.Client, entries []pendingEntry, replace bool) []error {
 	pipeline, commands := client.Pipeline(), make([]*redis.StatusCmd, len(entries))
 	for i, e := range entries {
-		commands[i] = redis.NewStatusCmd(ctx, e.command(replace)...)
+		args := []any{"VRESTORE", e.Key, e.Row, "REPLACE"}
+		if !replace {
+			args = args[:3]
+		}
+		commands[i] = redis.NewStatusCmd(ctx, args...)
 		_ = pipeline.Process(ctx, commands[i]) // it only queues the command
 	}
 	_, failure := pipeline.Exec(ctx)

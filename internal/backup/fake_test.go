@@ -109,7 +109,7 @@ func (f *fakeCluster) serve(c redcon.Conn, command redcon.Command) {
 		c.WriteString("OK")
 	case name == "VRESTORE" && f.keys[key] && len(command.Args) == 3:
 		c.WriteError("BUSYKEY Target key name already exists.")
-	case name == "VRESTORE", name == "RESTORE":
+	case name == "VRESTORE":
 		f.keys[key] = true
 		c.WriteString("OK")
 	case name == "SNAPSHOT":

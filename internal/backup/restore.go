@@ -97,9 +97,9 @@ type Report struct {
 	Keys, Libraries, Policies, Users Count
 	// Found counts the keys that existed when their write was repeated after a failure. The first attempt may have
 	// written them, or they were there before. They count as restored.
-	Found    int64
-	Siblings int64   // conflicting values that were left out, because their keys went to a strong database
-	Skipped  []error // the corrupt files and the policies that were left out
+	Found     int64
+	Collapsed int64   // keys that went to a strong database without their siblings
+	Skipped   []error // the corrupt files and the policies that were left out
 }
 
 // Restore writes a backup into a cluster. It writes nothing before it has checked the checksums of all files that it
@@ -267,7 +267,7 @@ func (r *restorer) count(done written) {
 	defer r.mu.Unlock()
 	r.report.Keys.Restored += done.restored + done.found
 	r.report.Found += done.found
-	r.report.Siblings += done.siblings
+	r.report.Collapsed += done.collapsed
 	for _, key := range done.kept {
 		r.report.Keys.keep(key)
 	}

@@ -76,7 +76,7 @@ func TestRestoreIntoAStrongDatabase(t *testing.T) {
 	f.strong = []int{0}
 	f.plan(map[string][]string{"VRESTORE c": {"UNCERTAIN"}})
 	report, err := f.restore(b, RestoreOptions{})
-	if calls := f.called("RESTORE", "IMPORT"); err != nil || calls != "RESTORE d" || report.Siblings != 1 {
+	if calls := f.called("IMPORT"); err != nil || calls != "" || report.Collapsed != 1 {
 		t.Errorf("the calls are %q, and the result is %+v, %v", calls, report, err)
 	}
 	for want, databases := range map[string]map[int]int{"[3]": nil, "[5]": {3: 5}, "[]": {3: 0, 0: 1}} {
