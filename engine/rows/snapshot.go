@@ -5,17 +5,33 @@ import "shoal/internal/causal"
 // Snapshot is a fixed view of a partition's rows in memory. Records are immutable, so it does not copy them. It pins
 // their memory while it is referenced.
 type Snapshot struct {
-	m     *Memory
-	frame slabs
-	table table
-	at    int
+	m      *Memory
+	frame  slabs
+	table  table
+	at     int
+	stride uint64 // of NextUnlocked
 }
 
 // Snapshot takes a snapshot of a partition.
 func (m *Memory) Snapshot(r *Part) *Snapshot {
 	x := &Snapshot{m: m, table: table{cells: append([]Cell(nil), r.cells...), n: r.n}}
 	x.frame.all, x.frame.large = append(x.frame.all, m.slabs.all...), m.slabs.large.still()
+	x.stride = strideOver(len(r.cells))
 	return x
+}
+
+// strideOver returns a step that reaches each of size cells once, and spreads any number of steps evenly: the golden
+// section of size, or the next number that has no divisor in common with it.
+func strideOver(size int) uint64 {
+	for stride := uint64(size)*618_034/1_000_000 + 1; ; stride++ {
+		a, b := stride, uint64(size)
+		for b != 0 {
+			a, b = b, a%b
+		}
+		if a == 1 {
+			return stride
+		}
+	}
 }
 
 // Next returns the next record and its location, or a nil record at the end.
@@ -37,9 +53,12 @@ func (x *Snapshot) Next() (rec Record, at Cell) {
 }
 
 // NextUnlocked is Next for a goroutine that runs beside the Memory's owner. It must not read the record's flags.
+//
+// It jumps through the table, because the caller may write the rows to another partition. In the order of their hashes
+// they would crowd into one end of that partition's growing table, and take quadratic time.
 func (x *Snapshot) NextUnlocked() Record {
-	for x.at < len(x.table.cells) {
-		c := x.table.cells[x.at]
+	for size := len(x.table.cells); x.at < size; {
+		c := x.table.cells[uint64(x.at)*x.stride%uint64(size)]
 		if x.at++; c.slab == 0 {
 			continue
 		}
