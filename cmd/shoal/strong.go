@@ -114,6 +114,9 @@ func (r *strongRun) do(ctx context.Context, args ...string) (string, error) {
 	if err != nil && strings.HasPrefix(err.Error(), "unknown command") {
 		return "", fmt.Errorf("the node at %s runs a release without strong databases: upgrade every member", r.ask.at)
 	}
+	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return "", fmt.Errorf("timed out after %v: the node did not answer", r.timeout)
+	}
 	return text, err
 }
 
@@ -140,14 +143,14 @@ func databaseIn(st admin.StrongStatus, db int) admin.DatabaseStatus {
 }
 
 const (
-	strongPollEvery = 100 * time.Millisecond
-	silentNodeWait  = 30 * time.Second // for which the node that is asked may be down
+	strongPollEvery = 100 * time.Millisecond // at first; each poll asks every member
+	silentNodeWait  = 30 * time.Second       // for which the node that is asked may be down
 )
 
 // await polls the status until check names nothing to wait for, or fails.
 func (r *strongRun) await(ctx context.Context, check func(admin.StrongStatus) (waitsFor string, _ error)) error {
 	waitsFor := "the node did not answer"
-	for answered := time.Now(); ; {
+	for began, answered := time.Now(), time.Now(); ; {
 		st, err := decode[admin.StrongStatus](ctx, r, "STATUS")
 		if err == nil {
 			answered = time.Now()
@@ -158,7 +161,7 @@ func (r *strongRun) await(ctx context.Context, check func(admin.StrongStatus) (w
 			return fmt.Errorf("%w: repeat the command with another node in --at", err)
 		}
 		select {
-		case <-time.After(strongPollEvery):
+		case <-time.After(min(max(time.Since(began)/10, strongPollEvery), time.Second)):
 		case <-ctx.Done():
 			return fmt.Errorf("stopped waiting, but the nodes continue: %s", waitsFor)
 		}
@@ -226,10 +229,12 @@ func (w *switchWatch) observe(d admin.DatabaseStatus) (waitsFor string, _ error)
 		return "", fmt.Errorf("the switch has failed, and database %d remains %s: %s", d.DB, d.Mode, p.Problem)
 	case !switching && d.Mode != w.to:
 		return "", fmt.Errorf("another command has cancelled the switch: database %d is %s", d.DB, d.Mode)
-	case p.Step == admin.StepCopying && w.meter == nil:
-		w.meter = progress.New(w.out, "Copying", p.Keys, "keys")
+	case p.Step == admin.StepCopying:
+		if w.meter == nil {
+			w.meter = progress.New(w.out, "Copying", p.Keys, "keys")
+		}
+		w.meter.Set(p.Copied)
 	}
-	w.meter.Set(p.Copied)
 	waitsFor = "database " + strconv.Itoa(d.DB) + " " + p.Describe()
 	if p.Problem != "" && p.Problem != w.last.Problem && p.Step != admin.StepFailed {
 		w.meter.Clear()

@@ -156,7 +156,7 @@ func (o *Operator) checkSwitch(ctx context.Context, m *ring.Map, db int, confirm
 
 // obstacleToSwitch returns what a switch would wait for, or "".
 func (o *Operator) obstacleToSwitch(m *ring.Map, db int) string {
-	s := newSurvey(m, o.Peers.ReportsWithVitals(m, overviewTimeout))
+	s := newSurvey(m, o.Peers.ReportsWithVitals(m, agreeTimeout))
 	home := ring.HomeOf(m, db)
 	for _, x := range byName(m.Members) {
 		switch h := s.of[x.ID]; {

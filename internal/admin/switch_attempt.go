@@ -5,7 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -62,14 +61,14 @@ func (a *attempt) toStrong(ctx context.Context) error {
 	// A recovery after this point may lose copied keys.
 	generation := ring.ModesOf(a.Operator.Membership.Map())[a.db].Generation
 	a.noteStep(StepClearing)
-	if _, err := a.exec(wire.StrongSide, a.onDatabase(wire.OpFlushDatabase)); err != nil {
+	if err := a.write(ctx, wire.StrongSide, a.onDatabase(wire.OpFlushDatabase)); err != nil {
 		return err
 	}
 	source, err := a.Rows.Merging(a.db)
 	if err != nil {
 		return err
 	}
-	if err := a.copyKeys(source, wire.StrongSide); err != nil { // a majority has fsynced each write
+	if err := a.copyKeys(ctx, source, wire.StrongSide); err != nil { // a majority has fsynced each write
 		return err
 	}
 	err = a.advance(ctx, func(x ring.DatabaseMode) (ring.DatabaseMode, error) {
@@ -86,14 +85,14 @@ func (a *attempt) toStrong(ctx context.Context) error {
 
 func (a *attempt) toMerging(ctx context.Context) error {
 	a.noteStep(StepClearing)
-	if err := a.dropMergingKeys(); err != nil {
+	if err := a.dropMergingKeys(ctx); err != nil {
 		return err
 	}
 	source, err := a.strongRows(ctx)
 	if err != nil {
 		return err
 	}
-	if err := a.copyKeys(source, wire.MergingSide); err != nil {
+	if err := a.copyKeys(ctx, source, wire.MergingSide); err != nil {
 		return err
 	}
 	a.noteStep(StepSyncing)
@@ -106,7 +105,7 @@ func (a *attempt) toMerging(ctx context.Context) error {
 // deleteMerging is the last step for a database that is strong.
 func (a *attempt) deleteMerging(ctx context.Context) error {
 	a.noteStep(StepDeleting)
-	if err := a.dropMergingKeys(); err != nil {
+	if err := a.dropMergingKeys(ctx); err != nil {
 		return err
 	}
 	if err := a.settle(ctx, true); err != nil {
@@ -119,7 +118,7 @@ func (a *attempt) deleteMerging(ctx context.Context) error {
 }
 
 func (a *attempt) groupIsServing() (waitsFor string) {
-	if _, err := a.exec(wire.StrongSide, a.onDatabase(wire.OpReadIndex)); err != nil {
+	if _, err := a.readIndex(); err != nil {
 		return err.Error()
 	}
 	if ring.ModesOf(a.Operator.Membership.Map())[a.db].Generation == 0 {
@@ -135,9 +134,9 @@ func (a *attempt) strongRows(ctx context.Context) (rows Snapshot, err error) {
 		return rows, err
 	}
 	err = a.await(ctx, func() string {
-		index, err := a.exec(wire.StrongSide, a.onDatabase(wire.OpReadIndex))
+		index, err := a.readIndex()
 		if err == nil {
-			rows, err = a.Rows.Strong(a.db, uint64(index[0].Int))
+			rows, err = a.Rows.Strong(a.db, index)
 		}
 		if err != nil {
 			return err.Error()
@@ -145,10 +144,6 @@ func (a *attempt) strongRows(ctx context.Context) (rows Snapshot, err error) {
 		return ""
 	})
 	return rows, err
-}
-
-func (a *attempt) onDatabase(code types.Code) []wire.Op {
-	return []wire.Op{{Code: code, Slot: ring.SlotOfDatabase(a.db)}}
 }
 
 func (a *attempt) settle(ctx context.Context, fsync bool) error {
@@ -159,8 +154,7 @@ func (a *attempt) settle(ctx context.Context, fsync bool) error {
 func (a *attempt) await(ctx context.Context, check func() (waitsFor string)) error {
 	began := time.Now()
 	for ctx.Err() == nil {
-		m := a.Operator.Membership.Map()
-		if !a.holds(ring.ModesOf(m)[a.db]) || switcherOf(m, a.db) != a.Operator.Self.ID {
+		if a.superseded() {
 			return errSuperseded
 		}
 		waitsFor := check()
@@ -175,6 +169,11 @@ func (a *attempt) await(ctx context.Context, check func() (waitsFor string)) err
 		sleep(ctx, min(max(waited/4, pollEvery), time.Second))
 	}
 	return ctx.Err()
+}
+
+func (a *attempt) superseded() bool {
+	m := a.Operator.Membership.Map()
+	return !a.holds(ring.ModesOf(m)[a.db]) || switcherOf(m, a.db) != a.Operator.Self.ID
 }
 
 func (a *attempt) holds(x ring.DatabaseMode) bool {

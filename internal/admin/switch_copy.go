@@ -3,6 +3,7 @@ package admin
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -39,9 +40,9 @@ const (
 )
 
 // copyKeys writes the database's keys in a snapshot to one side, and closes the snapshot.
-func (a *attempt) copyKeys(source Snapshot, to wire.Side) error {
+func (a *attempt) copyKeys(ctx context.Context, source Snapshot, to wire.Side) error {
 	a.note(a.db, func(p *SwitchProgress) { *p = SwitchProgress{Step: StepCopying, Keys: source.Keys} })
-	return a.forEachRow(source, to, func(key []byte, row causal.Row) (op wire.Op, err error) {
+	return a.forEachRow(ctx, source, to, func(key []byte, row causal.Row) (op wire.Op, err error) {
 		saved, err := types.SaveRow(nil, row, source.At)
 		if err != nil || len(saved) == 0 {
 			return op, err
@@ -68,12 +69,12 @@ func restoreOp(storedKey, saved []byte) wire.Op {
 }
 
 // dropMergingKeys deletes the database's merging keys. That includes expired ones, which are live by a slower clock.
-func (a *attempt) dropMergingKeys() error {
+func (a *attempt) dropMergingKeys(ctx context.Context) error {
 	rows, err := a.Rows.Merging(a.db)
 	if err != nil {
 		return err
 	}
-	return a.forEachRow(rows, wire.MergingSide, func(key []byte, row causal.Row) (op wire.Op, _ error) {
+	return a.forEachRow(ctx, rows, wire.MergingSide, func(key []byte, row causal.Row) (op wire.Op, _ error) {
 		if row.Visible(types.BeforeAllDeadlines) != nil {
 			op = wire.Op{Code: types.Drop, Key: key}
 		}
@@ -83,14 +84,15 @@ func (a *attempt) dropMergingKeys() error {
 
 // forEachRow executes the operation that opFor returns for each of the database's rows, unless it is the zero Op. It
 // closes the snapshot.
-func (a *attempt) forEachRow(rows Snapshot, side wire.Side, opFor func([]byte, causal.Row) (wire.Op, error)) error {
+func (a *attempt) forEachRow(ctx context.Context, rows Snapshot, side wire.Side,
+	opFor func([]byte, causal.Row) (wire.Op, error),
+) error {
 	defer rows.Close()
 	var ops []wire.Op
 	for size := 0; ; {
 		key, row, err := rows.Next()
 		if err == io.EOF {
-			_, err = a.exec(side, ops)
-			return err
+			return a.write(ctx, side, ops)
 		}
 		if err != nil {
 			return err
@@ -108,7 +110,7 @@ func (a *attempt) forEachRow(rows Snapshot, side wire.Side, opFor func([]byte, c
 			continue
 		}
 		if size += op.Size(); len(ops) == batchOps || size > batchBytes {
-			if _, err := a.exec(side, ops); err != nil {
+			if err := a.write(ctx, side, ops); err != nil {
 				return err
 			}
 			ops, size = nil, op.Size()
@@ -117,25 +119,54 @@ func (a *attempt) forEachRow(rows Snapshot, side wire.Side, opFor func([]byte, c
 	}
 }
 
-// exec executes operations on one side, and fails unless all succeed.
-func (a *attempt) exec(side wire.Side, ops []wire.Op) ([]wire.Result, error) {
+// maxRepeats bounds how often a write is sent again, so that an election does not make a long copy start over.
+const maxRepeats = 10
+
+// write executes writes on one side, and fails unless all succeed. It repeats those that were not applied. Of those
+// that may still be applied, it repeats only copies of keys into a Raft group, where a second one changes nothing.
+func (a *attempt) write(ctx context.Context, side wire.Side, ops []wire.Op) error {
+	for repeats := 0; len(ops) > 0; repeats++ {
+		var again []wire.Op
+		for i, r := range a.exec(side, ops) {
+			harmless := r.Refused() || r.Status == wire.Uncertain && side == wire.StrongSide && ops[i].Code.Keyed()
+			switch {
+			case r.Status == wire.OK:
+			case a.superseded():
+				return errSuperseded
+			case harmless && repeats < maxRepeats && ctx.Err() == nil:
+				again = append(again, ops[i])
+			case r.Status == wire.Failed && ops[i].Code.Keyed():
+				_, name := ring.DatabaseOf(ops[i].Key)
+				return fmt.Errorf("key %q: %s", name, r.Err)
+			default:
+				return failure(r)
+			}
+		}
+		if ops = again; len(ops) > 0 {
+			sleep(ctx, retryEvery)
+		}
+	}
+	return nil
+}
+
+// readIndex returns a log index that covers every acknowledged write of the Raft group.
+func (a *attempt) readIndex() (uint64, error) {
+	r := a.exec(wire.StrongSide, a.onDatabase(wire.OpReadIndex))[0]
+	if r.Status != wire.OK {
+		return 0, failure(r)
+	}
+	return uint64(r.Int), nil
+}
+
+func (a *attempt) onDatabase(code types.Code) []wire.Op {
+	return []wire.Op{{Code: code, Slot: ring.SlotOfDatabase(a.db)}}
+}
+
+func (a *attempt) exec(side wire.Side, ops []wire.Op) []wire.Result {
 	for i := range ops {
 		ops[i].Side, ops[i].Attempt = side, a.mode.Attempt
 	}
-	results := a.Rows.Exec(ops)
-	for i, r := range results {
-		if r.Status == wire.OK {
-			continue
-		}
-		if !a.holds(ring.ModesOf(a.Operator.Membership.Map())[a.db]) {
-			return nil, errSuperseded
-		}
-		err := errors.New(cmp.Or(r.Err, "too few replicas have answered"))
-		if r.Status == wire.Failed && ops[i].Key != nil {
-			_, name := ring.DatabaseOf(ops[i].Key)
-			err = fmt.Errorf("key %q: %w", name, err)
-		}
-		return nil, err
-	}
-	return results, nil
+	return a.Rows.Exec(ops)
 }
+
+func failure(r wire.Result) error { return errors.New(cmp.Or(r.Err, "too few replicas have answered")) }

@@ -11,6 +11,7 @@ import (
 	"shoal/internal/member"
 	"shoal/internal/snapshot"
 	"shoal/internal/snapshot/online"
+	"shoal/internal/strong"
 	"shoal/internal/topkeys"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -55,6 +56,19 @@ func TestPeerRequestsAndMetaFilesKeepTheirJSON(t *testing.T) {
 		Step: admin.SettleSyncs, Epoch: 4, WaitMs: 500, Fence: admin.Fence{Name: "shard", Node: 7, Client: 3},
 	}})
 	pinJSON(t, corpus, "settle reply", reply{Node: 7, Settled: &member.Obstacle{Why: member.NotSynced, Peer: 8}})
+	pinJSON(t, corpus, "settle request of a switch", request{Settle: &admin.SettleRequest{Databases: 2, Fsync: true}})
+	pinJSON(t, corpus, "recover request", request{Recover: &admin.RecoverRequest{DB: 1, Generation: 9}})
+	pinJSON(t, corpus, "report of strong databases", admin.Report{
+		Strong: []strong.Status{{
+			DB: 1, Role: strong.Leader, Leader: 7, Generation: 9, Lost: true, Rows: 20, Term: 2, Applied: 5,
+			LastTerm: 2, LastIndex: 6, LogBytes: 80, Voters: []ring.NodeID{7}, Learners: []ring.NodeID{8},
+			Serving: true, InSync: 1, Settled: true, Lag: 3,
+		}},
+		StrongKeys: map[int]int64{1: 5}, Conflicts: map[int]int64{2: 3},
+		Switches: map[int]admin.SwitchProgress{
+			1: {Step: admin.StepCopying, Copied: 2, Keys: 5, Collapsed: 1, Problem: "p"},
+		},
+	})
 	pinJSON(t, corpus, "snapshot request", request{Snapshot: &online.Request{
 		Open: &online.Opening{Partition: 3, Partial: true}, Read: "9-1", Close: "9-2",
 	}})

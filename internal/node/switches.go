@@ -34,9 +34,6 @@ type switchRows struct{ exec *executor }
 var errStopping = errors.New("the node is stopping")
 
 func (s switchRows) Exec(ops []wire.Op) []wire.Result {
-	if len(ops) == 0 {
-		return nil
-	}
 	x, v := s.exec, &batch{out: make([]wire.Result, len(ops)), left: len(ops), done: make(chan struct{}, 1)}
 	later := false
 	x.tick(func(now int64) {
@@ -62,18 +59,13 @@ func (s switchRows) Merging(db int) (admin.Snapshot, error) {
 	})
 }
 
-func (s switchRows) Strong(db int, index uint64) (rows admin.Snapshot, err error) {
-	applied := func() (ring.Partition, error) {
-		if p, ok := s.exec.member.Strong.Rows(db); ok {
-			for _, st := range s.exec.member.Strong.Statuses() {
-				if st.DB == db && st.Applied >= index {
-					return p, nil
-				}
-			}
+func (s switchRows) Strong(db int, index uint64) (admin.Snapshot, error) {
+	return s.snapshot(db, func() (ring.Partition, error) {
+		if p, ok := s.exec.member.Strong.Rows(db); ok && strongStatus(s.exec.member, db).Applied >= index {
+			return p, nil
 		}
 		return 0, errors.New(s.exec.self.Name + " has not caught up with the leader")
-	}
-	return s.snapshot(db, applied)
+	})
 }
 
 // snapshot takes a snapshot of the partition that choose returns. choose runs under the lock.
