@@ -57,7 +57,7 @@ func TestAStrongDatabaseFollowsGrowthLeaveAndReplace(t *testing.T) {
 		all := []*machine{w.machine("n1").up()}
 		w.makeStrong(1, all...)
 		load := startTickets(t, 1, all...)
-		for _, names := range [][]string{{"n2", "n3"}, {"n4", "n5"}} {
+		for _, names := range variants([][]string{{"n2", "n3"}}, []string{"n4", "n5"}) {
 			for _, name := range names {
 				all = append(all, w.machine(name, joining("n1")).up())
 			}
@@ -65,7 +65,7 @@ func TestAStrongDatabaseFollowsGrowthLeaveAndReplace(t *testing.T) {
 			w.wantOwnersToVote(all[0])
 			load.through(all...)
 		}
-		for _, command := range []string{"LEAVE", "REPLACE"} {
+		for _, command := range variants([]string{"REPLACE"}, "LEAVE") {
 			first := w.ownersOf(1, all[0])[0]
 			args, rest := []any{command, first.name}, without(all, first)
 			if all = rest; command == "REPLACE" {
@@ -130,6 +130,9 @@ func TestAStrongReplicaIsRebuiltAfterItsDiskIsWipedOrRestored(t *testing.T) {
 }
 
 func TestALeaderWithAFullDiskHandsOver(t *testing.T) {
+	if !*long {
+		t.Skip("filling a disk is expensive: run with -long")
+	}
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three(smallLog)
 		leader := w.machines[w.makeStrong(1, n1, n2, n3).Leader]
