@@ -72,6 +72,9 @@ func (w *world) observe(n *node) {
 		if s.Generation != 0 && db.generations[s.Generation] == nil {
 			w.started(n, db, s)
 		}
+		if g := db.generations[s.Generation]; s.Lost && !was.Lost {
+			g.applied = max(g.applied, min(s.Applied+1, s.LastIndex)) // it may have answered for the entry that failed
+		}
 		if s.Generation == 0 || s.Lost || s.Applied == was.Applied && s.Generation == was.Generation {
 			continue
 		}
