@@ -50,7 +50,7 @@ type checker struct {
 }
 
 // check returns an error unless the history is linearizable. Uncertain writes make the search exponential, so it first
-// tries only the orders that agree with the stores. That can find no linearization that the full search would not.
+// tries only the orders that agree with the stores. Any of those is a linearization of the whole history.
 func (h *history) check(generation uint64, clocks skew) error {
 	err := search(asStored(h.calls, generation), h.initial, clocks)
 	if err != nil && search(h.calls, h.initial, clocks) == nil {

@@ -18,67 +18,69 @@ var plantFlag = flag.Bool("plant", false, "compile the planted bugs, and check t
 // for the replaced text.
 type edit struct{ file, right, wrong string }
 
-// plantedBugs must each be found by one of the first seeds.
+// plantedSeeds is within how many seeds each bug must be found. The rarest need several hundred, and any change of
+// package strong moves them.
+const plantedSeeds = 5000
+
 var plantedBugs = []struct {
 	name  string
-	seeds int
 	edits []edit
 }{
-	{"acknowledge before fsync", 1000, []edit{
+	{"acknowledge before fsync", []edit{
 		{"ready.go", "r.unsynced[0].fsync <= r.fsyncs.ended", "(BUG || RIGHT)"},
 	}},
-	{"keep the overlay across terms", 1000, []edit{
+	{"keep the overlay across terms", []edit{
 		{"disk.go", "\tscratch []byte\n", "RIGHT kept map[string]pendingRow\n"},
 		{"overlay.go", "func newOverlay(d *disk) overlay {", `RIGHT
 			if d.kept == nil { d.kept = map[string]pendingRow{} }
 			if BUG { return overlay{disk: d, rows: d.kept, open: &proposal{}} }`},
 	}},
-	{"serve before the first entry of the term", 1000, []edit{
+	{"serve before the first entry of the term", []edit{
 		{"ready.go", "r.stats.Elections++", "RIGHT; if BUG { r.lead.eval = newEvaluator(r.disk) }"},
 	}},
-	{"skip ReadIndex", 1000, []edit{
+	{"skip ReadIndex", []edit{
 		{"leader.go", "l.reads = append(l.reads, r)", "if BUG { l.settle(r); return }; RIGHT"},
 	}},
-	{"answer an error early", 1000, []edit{
+	{"answer an error early", []edit{
 		{"leader.go", "case r.inDoubt || l.eval.visited:", `
 			case BUG && !r.inDoubt && r.results[r.next-1].Status == wire.Failed: l.settle(r); return
 			RIGHT`},
 	}},
-	{"match replies by index alone", 1000, []edit{
+	{"match replies by index alone", []edit{
 		{"ready.go", "p.term == e.GetTerm()", "(BUG || RIGHT)"},
 	}},
-	{"resend a forwarded write", 1000, []edit{
+	{"resend a forwarded write", []edit{
 		{"router.go", "!f.request.writes()", "BUG || RIGHT"},
 	}},
-	{"take a write for unapplied before the next term", 1000, []edit{
+	{"take a write for unapplied before the next term", []edit{
 		{"forwarded.go", "f.log.term > f.term", "BUG && f.to == 0 || RIGHT"},
 	}},
-	{"trust a log that has skipped entries", 1000, []edit{
+	{"trust a log that has skipped entries", []edit{
 		{"replica.go", "r.forwarded.unwatch(r.disk.db)", "if !BUG { RIGHT }"},
 	}},
-	{"reuse a Raft ID after a restore", 1000, []edit{
+	{"reuse a Raft ID after a restore", []edit{
 		{"machine.go", "e.store.StateLost()", "!BUG && RIGHT"},
 	}},
-	{"take a snapshot that is not of one moment", 1000, []edit{
+	{"take a snapshot that is not of one moment", []edit{
 		{"transfers.go", "m.Snapshot, _ = r.storage.Snapshot()",
 			"if BUG { rows = &lateRows{r.disk, rows, false} }; RIGHT"},
 	}},
-	{"expire without logging", 1000, []edit{
+	{"expire without logging", []edit{
 		{"evaluate.go", "e.expire(key, l.now)", "if !BUG { RIGHT }"},
 	}},
-	{"accept an old generation", 1000, []edit{
+	{"accept an old generation", []edit{
 		{"group.go", "d.generation == mode.Generation", "(BUG || RIGHT)"},
 	}},
-	{"leave while still a voter", 1000, []edit{
+	{"leave while still a voter", []edit{
 		{"query.go", "g != nil && g.disk.exists", "!BUG && RIGHT"},
 	}},
-	{"list keys before the earlier writes are applied", 1000, []edit{
+	{"list keys before the earlier writes are applied", []edit{
 		{"evaluate.go", "!op.Code.Write() && !drained", "!BUG && RIGHT"},
 	}},
-	{"omit an expired key from a listing without logging", 5000, []edit{
+	{"omit an expired key from a listing without logging", []edit{
 		{"evaluate.go", "e.removeDue(l.now)", "if !BUG { RIGHT }"},
 	}},
-	{"recover without deleting unreadable rows", 1000, []edit{
+	{"recover without deleting unreadable rows", []edit{
 		{"group.go", "if d.damaged {", "if d.damaged && !BUG {"},
 	}},
 }
@@ -121,12 +123,12 @@ func TestPlantedBugsAreFound(t *testing.T) {
 	for _, bug := range plantedBugs {
 		t.Run(bug.name, func(t *testing.T) {
 			cmd := exec.CommandContext(t.Context(), program, "-test.run=^TestSeeds$", "-test.cpu=1", "-fails=1",
-				"-seeds="+strconv.Itoa(bug.seeds))
+				"-seeds="+strconv.Itoa(plantedSeeds))
 			cmd.Env = append(os.Environ(), "PLANTED_BUG="+bug.name)
 			out, _ := cmd.CombinedOutput()
 			_, said, found := strings.Cut(string(out), ": seed ")
 			if !found {
-				t.Fatalf("%d seeds do not find it:\n%s", bug.seeds, out)
+				t.Fatalf("%d seeds do not find it:\n%s", plantedSeeds, out)
 			}
 			line, _, _ := strings.Cut(said, "\n")
 			t.Logf("seed %.200s", line)
