@@ -21,6 +21,7 @@ type Writer = proto.Writer
 // connection's own goroutine.
 type Conn struct {
 	id            int64
+	writerID      int64 // for wire.Op.ClientID: see Options.WriterBase
 	created       time.Time
 	remote, local string // host:port
 	tls           bool
@@ -188,7 +189,7 @@ var touchCode = types.Named("touch")
 func (c *Conn) send(ops []wire.Op, res []wire.Result) {
 	if t := c.tracker.Load(); t != nil && t.noLoop {
 		for i := range ops {
-			ops[i].ClientID = c.id
+			ops[i].ClientID = c.writerID
 		}
 	}
 	if c.noTouch.Load() {

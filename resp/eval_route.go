@@ -15,6 +15,9 @@ import (
 //
 // A command that lists all slots fails in the dry run, as it would in an atomic script. A script that catches that
 // error and goes on to use a key, other than to delete it, does not depend on the list and stays atomic.
+//
+// In a strong database 0, a script that declares no keys makes the dry run too, up to its first use of the database. If
+// it loops before that, it then keeps only its client's node busy, and not the whole database.
 
 // errListsCluster is the error for a script that runOnCluster must run, where that is not possible.
 const errListsCluster = "ERR a script that lists the keys of database 0 is not atomic, so it cannot be part of a " +
@@ -25,7 +28,7 @@ var dryRunLimits = script.Limits{Steps: 50_000, Bytes: 4 << 20}
 
 // needsDryRun reports whether a script must be routed by routeScript.
 func (e *evaluation) needsDryRun(session plan.Session) bool {
-	return !session.DatabaseIsUnit() && (len(e.run.Keys) == 0 || e.mayList())
+	return session.DB == 0 && len(e.run.Keys) == 0 || !session.DatabaseIsUnit() && e.mayList()
 }
 
 func (e *evaluation) mayList() bool { return e.run.Program != nil && e.run.Program.MayList() }
@@ -67,6 +70,7 @@ func routeScript(s *Server, c *Conn, e *evaluation, command [][]byte) (key []byt
 type dryRun struct {
 	commands script.Commands
 	mayList  bool
+	strong   bool // the database is
 
 	key          []byte // the first one that the script has declared or used
 	listsCluster bool
@@ -75,7 +79,7 @@ type dryRun struct {
 }
 
 func newDryRun(s *Server, c *Conn, e *evaluation, server script.Server) *dryRun {
-	d := &dryRun{mayList: e.mayList(), commands: localCommands(s, c, e)}
+	d := &dryRun{mayList: e.mayList(), strong: c.inStrongDB(), commands: localCommands(s, c, e)}
 	d.commands.Keys, d.commands.Server = &types.Space{Rules: new(types.Rules)}, server
 	if forbids := d.commands.Forbids; forbids != nil { // the real run logs what is denied
 		d.commands.Forbids = func(command [][]byte, _ bool) string { return forbids(command, true) }
@@ -112,7 +116,7 @@ func (d *dryRun) Call(command [][]byte) types.Reply {
 		return types.Reply{}
 	}
 	if lists, slot, oneSlot := d.commands.Listing(command); lists {
-		if d.commands.Elsewhere() || oneSlot && d.key != nil && slot == ring.SlotOf(d.key) {
+		if d.strong || d.commands.Elsewhere() || oneSlot && d.key != nil && slot == ring.SlotOf(d.key) {
 			d.decided = true
 			return types.Reply{}
 		}
@@ -129,6 +133,6 @@ func (d *dryRun) Call(command [][]byte) types.Reply {
 	}
 	deletes := d.commands.Deletes(command)
 	d.listsCluster = d.listsCluster && deletes
-	d.decided = !deletes || !d.mayList && !d.listsCluster
+	d.decided = d.strong || !deletes || !d.mayList && !d.listsCluster
 	return types.Reply{Form: types.Int}
 }

@@ -133,6 +133,7 @@ func (s *Server) newConn(nc net.Conn) *Conn {
 		backend: s.opts.Backend, settings: s.opts.Settings,
 		memory: memoryAccount{budgets: &s.budgets}, reads: newReadWindow(&s.largestValue),
 	}
+	c.writerID = s.opts.WriterBase + c.id
 	_, c.tls = nc.(*secure.Conn)
 	c.tx.memory = &c.memory
 	c.socket = newSocket(nc, s.opts.Loop, &s.sockets, c, &c.memory)

@@ -49,6 +49,10 @@ type Options struct {
 
 	HideCluster bool // present a single Redis to clients, even if the cluster is not standalone
 
+	// WriterBase is added to a client's ID where it names the writer of a key. A random one tells the clients of
+	// different nodes apart.
+	WriterBase int64
+
 	ResetStats func() // called by CONFIG RESETSTAT, unless nil
 
 	Now        func() time.Time         // nil: time.Now. What commands see; deadlines are in real time

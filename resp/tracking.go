@@ -197,7 +197,7 @@ func (x *trackingTable) invalidateChanges(changes []Change) {
 			for _, change := range changes {
 				_, name := ring.DatabaseOf(change.Key)
 				listed := slices.ContainsFunc(keys, func(key []byte) bool { return bytes.Equal(key, change.Key) })
-				if strings.HasPrefix(string(name), prefix) && !(t.noLoop && change.By == id) && !listed {
+				if strings.HasPrefix(string(name), prefix) && !(t.noLoop && change.By == c.writerID) && !listed {
 					keys = append(keys, change.Key)
 				}
 			}
@@ -241,7 +241,7 @@ func (x *trackingTable) invalidateReaders(change Change) {
 	x.items -= len(ids)
 	for _, id := range ids {
 		if c := x.clients[id]; c != nil {
-			if t := c.tracker.Load(); !t.broadcast && !(t.noLoop && change.By == id) {
+			if t := c.tracker.Load(); !t.broadcast && !(t.noLoop && change.By == c.writerID) {
 				x.send(c, [][]byte{change.Key})
 			}
 		}

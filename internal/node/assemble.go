@@ -148,6 +148,7 @@ func (n *Node) serverOptions(b *backend, peers *cluster, commands *resp.Table, s
 		IsLoopback:  n.world.IsLoopback,
 		ConfigFile:  n.opts.ConfigFile,
 		Rewrite:     n.opts.Rewrite,
+		WriterBase:  int64(n.self.ID >> 2),
 		HideCluster: n.opts.HideCluster || n.opts.Standalone,
 
 		ScriptControl: n.catalog,

@@ -14,7 +14,6 @@ import (
 type applier struct {
 	*disk
 	arena      causal.Arena
-	writers    []int64 // of the next entry's puts, if this node has proposed it: see Machine.Writer
 	catchingUp uint64  // see disk.trim
 }
 
@@ -38,7 +37,7 @@ func (a *applier) apply(e *pb.Entry) (err error) {
 		a.save()
 	})
 	a.arena.Reset()
-	a.writers, a.writer = nil, 0
+	a.writer = 0
 	a.stats.Applied++
 	return err
 }
@@ -51,8 +50,13 @@ func (a *applier) applyRecords(data []byte) (allHave uint64, err error) {
 			if key, row := readRow(&r, &a.arena); r.err == nil {
 				err = a.put(key, row)
 			}
+		case recordWriter:
+			a.writer = int64(r.number())
 		case recordExpire:
+			writer := a.writer
+			a.writer = 0 // every client is told of an expiry
 			a.store.Expire(a.ref(r.bytes()), causal.Row{})
+			a.writer = writer
 		case recordCollect:
 			a.store.Collect(a.ref(r.bytes()), causal.Row{}, nil)
 		case recordClear:
@@ -93,11 +97,6 @@ func (a *applier) put(key []byte, row causal.Row) error {
 		if row, follows = causal.Replay(before, row); !follows {
 			return fmt.Errorf("the stored row of key %.64q lacks an earlier write", key)
 		}
-	}
-	if len(a.writers) > 0 {
-		a.writer, a.writers = a.writers[0], a.writers[1:]
-	} else {
-		a.writer = 0
 	}
 	a.store.Put(ref, row, nil)
 	return nil

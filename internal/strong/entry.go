@@ -14,6 +14,7 @@ const (
 	recordClocks                        // the last sequence number, the HLC, and the index that all replicas have
 	recordConfirm                       // see state: confIndex, open
 	recordResults                       // see appendOutcome
+	recordWriter                        // the Op.ClientID of the entry's later puts, until then 0: see Machine.Writer
 )
 
 // appendRow appends a key and a flat row or a delta. The row's encoding is the end of the result, from rowAt on.

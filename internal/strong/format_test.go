@@ -74,7 +74,7 @@ func someEntry() []byte {
 		o.put([]types.Change{{Key: []byte(key), After: causal.Row{
 			Versions: []causal.Version{{Dot: dot, Kind: causal.KindString, Payload: []byte("v")}},
 			Vector:   causal.Vector{dot},
-		}}}, 0)
+		}}}, int64(seq%2))
 	}
 	put("cleared", 1)
 	o.open.data = appendNumbers(o.record(recordClear), 2)

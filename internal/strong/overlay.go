@@ -13,8 +13,7 @@ type proposal struct {
 	index, term uint64
 	data        []byte   // only ever appended to, because the overlay and results point into it
 	keys        []string // that it has put into the overlay
-	puts        int
-	writers     []int64 // by put, up to the last that has one: see Machine.Writer
+	writer      int64    // of its last put: see recordWriter
 	events      []types.KeyEvent
 	uses        []keyUse
 	requests    []*request
@@ -86,6 +85,9 @@ func (o *overlay) record(k recordKind) []byte {
 func (o *overlay) put(changes []types.Change, writer int64) (fits bool) {
 	var few [2]pendingRow
 	p, rows, data := o.open, few[:0], o.record(recordPut)
+	if writer != p.writer {
+		data = appendNumbers(o.record(recordWriter), uint64(writer), uint64(recordPut))
+	}
 	for i := range changes {
 		if i > 0 {
 			data = appendNumbers(data, uint64(recordPut))
@@ -102,13 +104,9 @@ func (o *overlay) put(changes []types.Change, writer int64) (fits bool) {
 			return false
 		}
 	}
-	p.data = data
+	p.data, p.writer = data, writer
 	for i := range changes {
 		o.set(changes[i].Key, rows[i])
-		if writer != 0 {
-			p.writers = append(append(p.writers, make([]int64, p.puts-len(p.writers))...), writer)
-		}
-		p.puts++
 	}
 	return true
 }

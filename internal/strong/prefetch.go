@@ -30,6 +30,8 @@ func (d *disk) prefetch(entries []*pb.Entry) {
 			case recordPut:
 				d.loader.Prefetch(d.ref(r.bytes()))
 				r.sized()
+			case recordWriter:
+				r.number()
 			case recordResults:
 				r.number()
 				r.sized()

@@ -124,9 +124,6 @@ func (r *replica) apply(m *pb.Message) {
 	r.applier.catchingUp = r.catchingUp()
 	for _, e := range m.Entries {
 		own := r.takeProposal(e)
-		if own != nil {
-			r.applier.writers = own.writers
-		}
 		if e.GetType() == pb.EntryConfChangeV2 {
 			if r.failure = applyChange(r.node, &r.disk.state, e); r.lead != nil {
 				r.lead.cancelRounds()

@@ -31,7 +31,7 @@ type Op struct {
 	Attempt   uint32 // with a Side: see ring.DatabaseMode.Attempt
 	Key       []byte
 	Args      [][]byte // the arguments after the key
-	ClientID  int64    // the requesting client, if it wants no notice of its own writes; not encoded
+	ClientID  int64    // the requesting client, if it wants no notice of its own writes; see AppendOps
 	Lock      uint64   // the token of the transaction whose locks the operation may pass; 0: none. See OpLock
 }
 

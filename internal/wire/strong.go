@@ -78,11 +78,11 @@ func (x *Result) Page() (page types.KeyPage, ok bool) {
 	return page, r.err == nil
 }
 
-// AppendOps encodes operations.
+// AppendOps encodes operations, with their ClientID.
 func AppendOps(b []byte, ops []Op) []byte {
 	b = binary.AppendUvarint(b, uint64(len(ops)))
 	for i := range ops {
-		b = ops[i].append(b)
+		b = binary.AppendUvarint(ops[i].append(b), uint64(ops[i].ClientID))
 	}
 	return b
 }
@@ -93,6 +93,7 @@ func DecodeOps(b []byte) ([]Op, error) {
 	ops := make([]Op, r.count(minOpBytes))
 	for i := range ops {
 		r.op(&ops[i])
+		ops[i].ClientID = int64(r.uvarint())
 	}
 	return ops, r.err
 }

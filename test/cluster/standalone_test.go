@@ -143,7 +143,14 @@ func TestStandaloneWakesAndNotifiesClientsOfAnyNode(t *testing.T) {
 				t.Fatalf("the expiry is announced as %v, %v", event, err)
 			}
 
-			cache := m.cacher("")
+			cache := m.cacher("NOLOOP")
+			cache.get("own")
+			cache.ask("SET own 1")
+			time.Sleep(200 * time.Millisecond)
+			if cache.ask("PING"); cache.told > 0 {
+				t.Fatalf("in spite of NOLOOP, a client of %s is told of its own write", m.name)
+			}
+			clear(cache.kept)
 			for _, write := range [][]any{{"MSET", "k", 1, "l", 1}, {"RENAME", "k", "l"}, {"INCR", "k"}, {"FLUSHDB"}} {
 				cache.get("k")
 				if len(cache.kept) == 0 {
