@@ -80,8 +80,11 @@ func parameters(srv *Server) parameterList {
 			list[i].value = f.Value
 		}
 	}
-	clusterEnabled := Parameter{Name: "cluster-enabled", Get: func() string { return yesNo(!hidesCluster(srv)) }}
-	for _, p := range append([]Parameter{clusterEnabled}, srv.Settings().NodeParameters...) {
+	presentation := []Parameter{
+		{Name: "cluster-enabled", Get: func() string { return yesNo(!hidesCluster(srv)) }},
+		{Name: "hide-cluster", Get: func() string { return yesNo(hidesCluster(srv)) }},
+	}
+	for _, p := range append(presentation, srv.Settings().NodeParameters...) {
 		list = slices.DeleteFunc(list, func(x parameter) bool { return x.name == p.Name })
 		list = append(list, parameter{name: p.Name, value: p.Get()})
 	}

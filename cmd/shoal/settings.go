@@ -33,7 +33,7 @@ type settings struct {
 	fsync, level             string
 	passwordFile, secretFile string
 	acceptSecretFile         string
-	pprof, clusterEnabled    bool
+	pprof                    bool
 	console                  string
 	consoleHosts             []string
 	aclFile                  string
@@ -77,8 +77,8 @@ func newSettings() *settings {
 	s.IntVar(&o.Expect, "expect", 0, "`number` of new nodes that bootstrap the cluster together")
 	s.BoolVar(&o.Standalone, "standalone", false,
 		"bootstrap a cluster that acts as a single Redis: all databases are strongly consistent")
-	s.BoolVar(&s.clusterEnabled, "cluster-enabled", true,
-		"present the node to clients as part of a Redis Cluster; with no or --standalone, as a single Redis")
+	s.BoolVar(&o.HideCluster, "hide-cluster", false,
+		"present the node to clients as a single Redis, as --standalone does, but change no guarantee")
 	s.BoolVar(&o.Staged, "staged", false,
 		"join a cluster, but take no partitions until shoal ring commit or shoal ring replace")
 	s.StringVar(&o.Announce, "announce", "",
@@ -234,7 +234,7 @@ func (s *settings) finish() (err error) {
 	if err = checkConsoleAddress(s.console); err != nil {
 		return err
 	}
-	o.NoPprof, o.HideCluster = !s.pprof, !s.clusterEnabled
+	o.NoPprof = !s.pprof
 	o.ZoneGiven, o.WeightGiven = o.Zone != "", s.Changed("weight")
 	renames := slices.Concat(s.renames[:]...)
 	for _, r := range renames {
