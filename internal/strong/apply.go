@@ -14,7 +14,7 @@ import (
 type applier struct {
 	*disk
 	arena      causal.Arena
-	catchingUp uint64  // see disk.trim
+	catchingUp uint64 // see disk.trim
 }
 
 // apply stores an entry's rows together with the applied index. After an error the replica is lost.

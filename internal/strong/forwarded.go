@@ -19,6 +19,7 @@ type forwarded struct {
 	to      ring.NodeID // 0: the connection has closed
 	request *request    // nil once it is answered
 
+	cutAt  int64 // when the connection closed
 	term   uint64
 	log    *state // of the replica that has applied every entry since the request was sent; nil: there is none
 	logged []byte // its results, as far as that replica has applied them
@@ -89,13 +90,13 @@ func (e *env) answer(f *forwarded, encoded []byte) {
 	e.settle(x)
 }
 
-// answerFromLog answers a request whose leader cannot, if the log shows the outcome.
-func (e *env) answerFromLog(f *forwarded) {
-	if f.ended() || f.log == nil {
-		return
-	}
+// answerFromLog answers a request whose leader cannot, if the log shows the outcome. It gives up if that leader is
+// still there by the current route, because then only the link has failed, and the log will show nothing soon.
+func (e *env) answerFromLog(f *forwarded, current route) {
 	count := (&reader{b: f.logged}).number()
 	if f.log.term > f.term || f.to == 0 && int(count) == len(f.request.ops)-f.request.done {
 		e.answer(f, f.logged)
+	} else if f.to == 0 && e.now-f.cutAt > silence+heartbeatEvery && current.leader != 0 && current.term == f.term {
+		e.abandon(f.request)
 	}
 }

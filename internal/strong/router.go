@@ -159,7 +159,7 @@ func (r *router) down(peer ring.NodeID) {
 		case !f.request.writes():
 			r.answer(f, nil)
 		case f.log != nil:
-			f.to = 0
+			f.to, f.cutAt = 0, r.now
 		default:
 			r.abandon(f.request)
 		}
@@ -169,7 +169,9 @@ func (r *router) down(peer ring.NodeID) {
 // tick ends the requests whose outcome is in the log, and those that have reached their deadline.
 func (r *router) tick() {
 	for i := range r.forwarded {
-		r.answerFromLog(&r.forwarded[i])
+		if f := &r.forwarded[i]; !f.ended() && f.log != nil {
+			r.answerFromLog(f, r.routes[f.request.db])
+		}
 	}
 	for _, x := range r.requests {
 		if r.now >= x.deadline && !x.running {

@@ -1,0 +1,70 @@
+package cluster
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+)
+
+// strongLeader returns the leader of a database, and the other machines.
+func (w *world) strongLeader(db int, all ...*machine) (leader *machine, others []*machine) {
+	leader = w.machines[w.awaitMode(db, "strong", all...).Leader]
+	return leader, slices.DeleteFunc(slices.Clone(all), func(m *machine) bool { return m == leader })
+}
+
+// The leader's messages stop reaching one follower, so that it commits that follower's writes but cannot answer them.
+func TestAFailoverLosesNoPoppedJobAndFailsNoCommand(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, n3 := w.three()
+		w.makeStrong(1, n1, n2, n3)
+		leader, followers := w.strongLeader(1, n1, n2, n3)
+		c := followers[0].client(database(1))
+		want(t, c, 3, "RPUSH", "jobs", "first", "second", "third")
+
+		var commands sync.WaitGroup
+		w.net.Cut(leader.ip, followers[0].ip)
+		commands.Go(func() { want(t, c, "[jobs first]", "BLPOP", "jobs", 0) })
+		time.Sleep(100 * time.Millisecond)
+		want(t, followers[1].client(database(1)), "[second third]", "LRANGE", "jobs", 0, -1)
+		w.net.CutBoth(leader.ip, followers[0].ip)
+		commands.Go(func() { want(t, c, 1, "INCR", "never reaches the old leader") })
+		time.Sleep(50 * time.Millisecond)
+		leader.kill()
+		commands.Wait()
+		want(t, c, "[second third]", "LRANGE", "jobs", 0, -1)
+	})
+}
+
+func TestTheSmallerSideOfAStrongDatabaseRefusesAndBlockedClientsStay(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, n3 := w.three(writeAlone)
+		w.makeStrong(1, n1, n2, n3)
+		leader, followers := w.strongLeader(1, n1, n2, n3)
+		var blocked sync.WaitGroup
+		blocked.Go(func() { want(t, followers[0].client(database(1)), "[jobs new]", "BLPOP", "jobs", 20) })
+		time.Sleep(100 * time.Millisecond)
+		for _, m := range followers {
+			w.net.CutBoth(leader.ip, m.ip)
+		}
+		time.Sleep(500 * time.Millisecond)
+
+		alone := leader.client(database(1), func(o *redis.Options) { o.MaxRetries = -1 })
+		for _, command := range [][]any{{"SET", "refused", 1}, {"GET", "refused"}} {
+			if err := alone.Do(context.Background(), command...).Err(); err == nil ||
+				!strings.HasPrefix(err.Error(), "CLUSTERDOWN") {
+				t.Errorf("%v: %v", command, err)
+			}
+		}
+		want(t, leader.client(), "OK", "SET", "merging", 1)
+		want(t, followers[1].client(database(1)), 1, "RPUSH", "jobs", "new")
+		blocked.Wait()
+		w.net.HealAll()
+		w.together(15*time.Second, n1, n2, n3)
+		want(t, alone, 0, "EXISTS", "refused", "jobs")
+	})
+}
