@@ -89,15 +89,41 @@ func (r *Record) End() int { return r.at + HeaderSize + len(r.Body) }
 // prove that the missing records once existed. After a clean stop any record proves it, because all were fsynced.
 func durableBehind(b []byte, from int, num uint32, seq uint64, afterStop bool) bool {
 	for at := from; len(b)-at > HeaderSize; at++ {
-		// Nearly every offset fails here: a sequence is a small number at a fixed place.
-		if d := binary.LittleEndian.Uint64(b[at+8:]) - seq; d > 1<<40 {
+		if !mayProve(b, at, seq, afterStop) {
 			continue
 		}
-		if r, ok := RecordAt(b, at, num); ok && (afterStop || r.durable >= seq) {
+		if _, ok := RecordAt(b, at, num); ok {
 			return true
 		}
 	}
 	return false
+}
+
+// mayProve reports whether an offset has what could be the header of such a record. It must reject nearly all
+// leftovers, because each offset that it accepts costs a checksum of up to a whole segment.
+func mayProve(b []byte, at int, seq uint64, afterStop bool) bool {
+	// No log holds 2^32 records, and a record is not durable before it is written.
+	own, durable := binary.LittleEndian.Uint64(b[at+8:]), binary.LittleEndian.Uint64(b[at+16:])
+	if own-seq > 1<<32 || durable >= own || durable < seq && !afterStop {
+		return false
+	}
+	// The header of a leftover, read a few bytes early, has a multiple of its sequence and of its length.
+	for early := 1; early <= 4; early++ {
+		if isLeftover(b, at+early, seq) {
+			return false
+		}
+	}
+	return true
+}
+
+// isLeftover reports whether an offset has the header of a record before sequence seq, followed by its successor.
+func isLeftover(b []byte, at int, seq uint64) bool {
+	if len(b)-at < 2*HeaderSize {
+		return false
+	}
+	n, own := binary.LittleEndian.Uint32(b[at+4:]), binary.LittleEndian.Uint64(b[at+8:])
+	return own < seq && n > 0 && uint64(n) <= uint64(len(b)-at-2*HeaderSize) &&
+		binary.LittleEndian.Uint64(b[at+HeaderSize+int(n)+8:]) == own+1
 }
 
 // ReadFile reads a whole segment.
