@@ -19,6 +19,7 @@
 //   - standalone runs applications for a single Redis, among them BullMQ, RQ and Sidekiq, on a --standalone cluster
 //     behind one address. It kills, pauses and cuts off mostly the leader, permits no anomaly, and measures how soon
 //     writes resume. With --merging it runs on a merging database instead, where the checks must find anomalies.
+//     With --spare all clients use a node that has no faults, and no job may be held or dropped.
 //   - accept NAME runs and measures one scenario: a node that was down, wiped or corrupted; a network partition, with
 //     carts and queues on both sides; catch-up traffic; the cost of an idle node; what deletes leave behind; growth
 //     with and without clients; weights and zones; a rolling upgrade; a rollout with empty data directories; a

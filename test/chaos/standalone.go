@@ -17,6 +17,9 @@ import (
 	"shoal/test/chaos/apps"
 )
 
+// leadershipSettles is the time within which a database's first owner takes over from another leader.
+const leadershipSettles = 8 * time.Second
+
 // standaloneRun is a cluster behind one address, with faults that are aimed at the leader of one database.
 type standaloneRun struct {
 	*fleet
@@ -48,6 +51,9 @@ func standaloneUnderFaults(ctx context.Context, h *house) error {
 		return err
 	}
 	defer r.close() //nolint:errcheck // it returns none that matters here
+	if h.spare {
+		sleep(ctx, leadershipSettles) // the spared node must not be the one that prefers to lead
+	}
 	leader, err := r.awaitLeader(ctx)
 	if err != nil {
 		return err
@@ -77,8 +83,10 @@ func standaloneUnderFaults(ctx context.Context, h *house) error {
 	}
 	defer running.Close()
 	h.say("seed %d: %s use database %d at %s", h.seed, strings.Join(config.Apps, ", "), r.database, addr)
-	if err := r.injectFaults(ctx); err != nil {
-		return err
+	// If a node does not recover, the others may still allow a verdict on what has happened so far.
+	aborted := r.injectFaults(ctx)
+	if len(r.faults) == 0 || ctx.Err() != nil {
+		return aborted
 	}
 	report, err := running.Finish(ctx, r.faults)
 	report.Explain(h.out)
@@ -96,7 +104,7 @@ func standaloneUnderFaults(ctx context.Context, h *house) error {
 		h.fault("jobs were held or dropped although their clients' node had no fault")
 	}
 	r.tellOutages()
-	return errors.Join(err, report.Table(h.out))
+	return errors.Join(aborted, err, report.Table(h.out))
 }
 
 // injectFaults injects faults for --for, each after the cluster has recovered from the one before.
