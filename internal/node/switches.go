@@ -133,11 +133,12 @@ func (c *cluster) Recover(at ring.Member, q admin.RecoverRequest) error {
 	if at.ID == c.self.ID {
 		return c.recoverOwn(q)
 	}
-	for _, r := range c.sendTo([]ring.Member{at}, recoverTimeout, request{Recover: &q}) {
-		if r.Refused != "" {
-			return errors.New(r.Refused)
-		}
-		return nil
+	replies := c.sendTo([]ring.Member{at}, recoverTimeout, request{Recover: &q})
+	switch {
+	case len(replies) == 0:
+		return errors.New("it does not answer")
+	case replies[0].Refused != "":
+		return errors.New(replies[0].Refused)
 	}
-	return errors.New("it does not answer")
+	return nil
 }
