@@ -25,6 +25,7 @@ type env struct {
 	modes       ring.Modes
 	health      Health
 	keepExpired bool
+	caching     bool    // see Machine.SetCaching
 	peers       []*peer // connected ones, by ID
 
 	fsyncs  fsyncs
@@ -33,6 +34,7 @@ type env struct {
 
 	waiting   [ring.Databases][]*request // for a leader
 	forwarded forwards
+	held      [ring.Databases][]heldReply
 	effects   Effects
 	out       []wire.Out
 }

@@ -12,6 +12,8 @@ import (
 // finds the outcome in its own log: a request runs only in one term, so once an entry of a later term is applied, what
 // the log has not shown never happened. Without this, a failover would leave every write in progress uncertain, and a
 // job that BRPOP had taken would reach no worker.
+//
+// If only the connection fails, the peer asks the leader to hand over, and so learns the outcomes in the same way.
 
 // forwarded is a request that a peer has yet to answer.
 type forwarded struct {
@@ -19,7 +21,6 @@ type forwarded struct {
 	to      ring.NodeID // 0: the connection has closed
 	request *request    // nil once it is answered
 
-	cutAt  int64 // when the connection closed
 	term   uint64
 	log    *state // of the replica that has applied every entry since the request was sent; nil: there is none
 	logged []byte // its results, as far as that replica has applied them
@@ -30,9 +31,18 @@ func (f *forwarded) ended() bool { return f.request == nil || f.request.ended }
 // forwards holds the forwarded requests, by ID.
 type forwards []forwarded
 
+func (list forwards) search(id uint64) (at int, found bool) {
+	return slices.BinarySearchFunc(list, id, func(f forwarded, id uint64) int { return cmp.Compare(f.id, id) })
+}
+
+func (list *forwards) add(f forwarded) {
+	at, _ := list.search(f.id)
+	*list = slices.Insert(*list, at, f)
+}
+
 // find returns nil for a request that has ended.
 func (list forwards) find(id uint64) *forwarded {
-	i, ok := slices.BinarySearchFunc(list, id, func(f forwarded, id uint64) int { return cmp.Compare(f.id, id) })
+	i, ok := list.search(id)
 	if !ok || list[i].ended() {
 		return nil
 	}
@@ -90,13 +100,24 @@ func (e *env) answer(f *forwarded, encoded []byte) {
 	e.settle(x)
 }
 
-// answerFromLog answers a request whose leader cannot, if the log shows the outcome. It gives up if that leader is
-// still there by the current route, because then only the link has failed, and the log will show nothing soon.
-func (e *env) answerFromLog(f *forwarded, current route) {
+// answerFromLog answers a request whose leader cannot, if the log shows the outcome.
+func (e *env) answerFromLog(f *forwarded) {
 	count := (&reader{b: f.logged}).number()
 	if f.log.term > f.term || f.to == 0 && int(count) == len(f.request.ops)-f.request.done {
 		e.answer(f, f.logged)
-	} else if f.to == 0 && e.now-f.cutAt > silence+heartbeatEvery && current.leader != 0 && current.term == f.term {
-		e.abandon(f.request)
 	}
+}
+
+// stranded reports whether a write has lost the connection to its leader, although by the current route that still
+// leads. Only a new term can then show what became of it.
+func (f *forwarded) stranded(current route) bool {
+	return !f.ended() && f.log != nil && current.leader != 0 && current.term == f.term && current.via != f.to &&
+		f.request.writes()
+}
+
+// askEvery is the time, in ms, between two requests for a new term.
+const askEvery = 100
+
+func (e *env) askForNewTerm(to ring.NodeID, db int, term uint64, relayed bool) {
+	e.send(to, appendNumbers(newMessage(msgNewTerm, db, e.modes[db].Generation, 0), term, bit(relayed)))
 }

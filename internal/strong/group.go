@@ -170,7 +170,7 @@ func (g *group) live() *replica {
 }
 
 func (g *group) advert() advert {
-	a := advert{generation: g.modes[g.disk.db].Generation, stores: g.disk.exists}
+	a := advert{generation: g.modes[g.disk.db].Generation, stores: g.disk.exists, caching: g.caching}
 	if r := g.replica; r != nil {
 		a.replica, a.fit = r.id, r.fit()
 	}

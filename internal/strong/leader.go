@@ -187,7 +187,7 @@ func (l *leadership) confirmed(context []byte) {
 	}
 	for len(l.rounds) > 0 && l.rounds[0].number <= binary.BigEndian.Uint64(context[8:]) {
 		for _, r := range l.rounds[0].requests {
-			l.settle(r)
+			l.release(r, l.disk.state.index)
 		}
 		l.rounds = slices.Delete(l.rounds, 0, 1)
 	}

@@ -101,7 +101,16 @@ func (l *links) dropNotice(to uint64) {
 // tick sends what has waited long enough.
 func (l *links) tick() {
 	l.endPacing(func(p *pacer) bool { return l.now >= p.until })
-	for len(l.notices) > 0 {
-		l.transmit(l.notices[0])
+	l.sendNotices(func(ring.NodeID) bool { return true })
+}
+
+// sendNotices sends the postponed appends for some nodes.
+func (l *links) sendNotices(wanted func(ring.NodeID) bool) {
+	for i := 0; i < len(l.notices); {
+		if m := l.notices[i]; wanted(l.nodeOf(m.GetTo())) {
+			l.transmit(m) // it leaves the list
+		} else {
+			i++
+		}
 	}
 }

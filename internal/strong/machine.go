@@ -148,12 +148,14 @@ func (m *Machine) flush(db int) {
 	}
 	m.publish(db)
 	r := g.live()
+	m.env.releaseReplies(db, r)
 	if m.router.dispatch(db, r); r == nil || r.lead == nil {
 		return
 	}
 	if r.serve(); r.lead == nil || r.failure != nil {
 		m.env.touch(db)
 	}
+	r.links.sendNotices(func(to ring.NodeID) bool { return m.env.caches(to, db) })
 }
 
 // publish updates this node's advert of a database, and its route to the leader.
@@ -222,6 +224,8 @@ func (m *Machine) step(from *peer, k kind, db int, generation uint64, body *read
 		m.router.onRequest(from.id, db, generation, body)
 	case msgResults:
 		m.router.onResults(from.id, body)
+	case msgApplied:
+		m.router.onApplied(from.id, body)
 	case msgWait:
 		m.router.onWait(from.id, body)
 	default:
@@ -237,6 +241,8 @@ func stepGroup(g *group, from ring.NodeID, k kind, body *reader) {
 	case k == msgDismiss:
 		g.onDismiss(body.number())
 	case r == nil:
+	case k == msgNewTerm:
+		r.onNewTerm(from, body.number(), body.flag())
 	case k == msgRaft:
 		if m := new(pb.Message); proto.Unmarshal(body.b, m) == nil && m.GetType() != pb.MsgSnap {
 			r.step(from, m)

@@ -23,20 +23,12 @@ type steward struct {
 
 	changing  uint64 // the index of the last change that it has proposed
 	dismissAt int64
-
-	successor  uint64 // the replica that is to lead; 0: none
-	asked      bool   // Raft is transferring the leadership
-	handOverBy int64  // when the attempt ends; the next waits for handOverAt
-	handOverAt int64
+	handover  handover
 }
 
 const (
-	caughtUpWithin = 8 // entries
-
-	// Times in ms.
-	dismissEvery   = 200
-	handOverWithin = 500
-	preferAfter    = 5000 // of a leadership and a connection, before a fit leader yields to an earlier owner
+	caughtUpWithin = 8   // entries
+	dismissEvery   = 200 // ms
 )
 
 // applyChange applies an entry that changes the configuration. The context of one that adds a learner is its node.
@@ -128,10 +120,8 @@ func (s *steward) settled() bool {
 
 // tick takes the next step. busy says that a long script is running.
 func (s *steward) tick(fit, busy bool) {
-	if s.successor != 0 {
-		if s.now >= s.handOverBy && s.node.BasicStatus().LeadTransferee == 0 {
-			s.successor, s.asked = 0, false
-		}
+	if s.handingOver() {
+		s.endLateHandover()
 		return
 	}
 	state := &s.disk.state
@@ -144,11 +134,12 @@ func (s *steward) tick(fit, busy bool) {
 		s.change(&pb.ConfChangeV2{})
 	case opens:
 		s.confirm(true)
-	case !fit && s.chooseSuccessor(false):
+	case !fit && s.beginHandover(s.owners(s.disk.db)):
+	case !busy && s.grantNewTerm():
 	case !s.settled() && (s.dropLearner() || s.addLearner() || s.changeVoters()):
 	case !state.confirmed:
 		s.confirm(false)
-	case !busy && s.chooseSuccessor(true):
+	case !busy && s.yieldToEarlierOwner():
 	default:
 		s.dismiss()
 	}
@@ -243,45 +234,5 @@ func (s *steward) dismiss() {
 		if a != nil && a.stores && state.nodeOf(a.replica) == 0 && !slices.Contains(s.owners(db), p.id) {
 			s.send(p.id, appendNumbers(newMessage(msgDismiss, db, a.generation, 0), state.index))
 		}
-	}
-}
-
-// chooseSuccessor begins a handover to the first owner that can lead. A fit leader yields only to an earlier owner, and
-// only when both have been there for a while.
-func (s *steward) chooseSuccessor(fit bool) bool {
-	db, state := s.disk.db, &s.disk.state
-	owners := s.owners(db)
-	optional := fit && slices.Contains(owners, s.cfg.Self)
-	if s.now < s.handOverAt || optional && (owners[0] == s.cfg.Self || s.now < s.since+preferAfter) {
-		return false
-	}
-	inSync := s.inSync()
-	for _, owner := range owners {
-		if optional && owner == s.cfg.Self {
-			break
-		}
-		a := s.advertOf(owner, db)
-		if a == nil || !a.fit || !state.votes(a.replica) || !slices.Contains(inSync, a.replica) {
-			continue
-		}
-		if i, _ := s.findPeer(owner); optional && s.now < s.peers[i].since+preferAfter {
-			continue
-		}
-		s.successor, s.handOverBy = a.replica, s.now+handOverWithin
-		if s.handOverAt = s.handOverBy + handOverWithin; optional {
-			s.handOverAt += preferAfter
-		}
-		return true
-	}
-	return false
-}
-
-func (s *steward) handingOver() bool { return s.successor != 0 }
-
-// handOver transfers the leadership, if a successor is chosen. All writes must be applied.
-func (s *steward) handOver() {
-	if s.successor != 0 && !s.asked {
-		s.asked = true
-		s.node.TransferLeader(s.successor)
 	}
 }

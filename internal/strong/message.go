@@ -17,6 +17,8 @@ const (
 	msgChunk                   // of a snapshot; see chunk
 	msgChunked                 // its answer: the transfer's ID, the next chunk that the receiver wants
 	msgDismiss                 // the receiver may delete its replica: the sender's applied index
+	msgApplied                 // precedes msgResults for a node whose clients cache keys: ID, the leader's applied index
+	msgNewTerm                 // asks the leader of a term to hand over: the term, whether it was relayed
 )
 
 func newMessage(k kind, db int, generation uint64, bodyBytes int) []byte {
@@ -39,14 +41,17 @@ type advert struct {
 	leader     ring.NodeID // the node itself, or one that it hears; 0: none
 	fit        bool        // to lead
 	stores     bool        // it has rows of the database, possibly without a live replica
+	caching    bool        // its clients cache keys
 }
 
 func appendAdverts(b []byte, adverts *[ring.Databases]advert) []byte {
 	for db := range adverts {
 		if a := &adverts[db]; a.generation != 0 {
-			b = appendNumbers(b, uint64(db))
-			b = appendBytes(b, appendNumbers(nil,
-				a.generation, a.replica, a.term, uint64(a.leader), bit(a.fit), bit(a.stores)))
+			fields := appendNumbers(nil, a.generation, a.replica, a.term, uint64(a.leader), bit(a.fit), bit(a.stores))
+			if a.caching {
+				fields = appendNumbers(fields, 1)
+			}
+			b = appendBytes(appendNumbers(b, uint64(db)), fields)
 		}
 	}
 	return b
@@ -55,7 +60,7 @@ func appendAdverts(b []byte, adverts *[ring.Databases]advert) []byte {
 func readAdverts(r *reader) (adverts [ring.Databases]advert) {
 	for r.more() {
 		db, x := r.number(), reader{b: r.bytes()}
-		a := advert{x.number(), x.number(), x.number(), ring.NodeID(x.number()), x.flag(), x.flag()}
+		a := advert{x.number(), x.number(), x.number(), ring.NodeID(x.number()), x.flag(), x.flag(), x.more() && x.flag()}
 		if db >= ring.Databases || x.err != nil {
 			r.fail()
 			break

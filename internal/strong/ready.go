@@ -177,6 +177,6 @@ func (r *replica) committed(p *proposal) {
 	}
 	r.effects.Events = append(r.effects.Events, p.events...)
 	for _, x := range p.requests {
-		r.settle(x)
+		r.release(x, p.index)
 	}
 }

@@ -108,6 +108,19 @@ func (r *replica) step(from ring.NodeID, m *pb.Message) {
 	_ = r.node.Step(m) // an error means that the sender is no member
 }
 
+// onNewTerm handles a msgNewTerm, as the leader or as the sender's relay.
+func (r *replica) onNewTerm(from ring.NodeID, term uint64, relayed bool) {
+	switch {
+	case term != r.term || r.leader == 0:
+	case r.lead != nil && relayed:
+		r.steward.wantNewTerm(from)
+	case r.lead != nil:
+		r.steward.wantNewTerm(0)
+	case !relayed:
+		r.askForNewTerm(r.links.nodeOf(r.leader), r.disk.db, term, true)
+	}
+}
+
 func (r *replica) down(node ring.NodeID) {
 	if r.leader != 0 && r.links.nodeOf(r.leader) == node {
 		r.forgetLeader()

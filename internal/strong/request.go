@@ -16,8 +16,10 @@ type request struct {
 	done     int  // the results before this are final
 	next     int  // ops[done:next] are evaluated or forwarded, and wait for their outcome
 	inDoubt  bool // they may take effect
+	arrived  int64
 	deadline int64
-	retryAt  int64 // it is not forwarded again before then
+	retryAt  int64  // it is not forwarded again before then
+	applied  uint64 // the index that the results depend on, if the leader has said: see msgApplied
 
 	token uint64      // of Machine.Exec, or the peer's ID of the request
 	first int         // the index of ops[0] in that call
@@ -82,21 +84,32 @@ func (e *env) abandon(r *request) {
 
 // end delivers the final results.
 func (e *env) end(r *request) {
-	results := r.results[:r.done]
-	r.ended, r.ops, r.results = true, nil, nil
-	if r.from != 0 {
+	r.ended, r.ops, r.results = true, nil, r.results[:r.done]
+	switch {
+	case r.from != 0:
 		size := 0
-		for i := range results {
-			size += len(results[i].Value) + len(results[i].Err) + 8
+		for i := range r.results {
+			size += len(r.results[i].Value) + len(r.results[i].Err) + 8
 		}
-		e.send(r.from, wire.AppendResults(appendNumbers(newMessage(msgResults, r.db, 0, size), r.token), results))
-		return
+		e.send(r.from, wire.AppendResults(appendNumbers(newMessage(msgResults, r.db, 0, size), r.token), r.results))
+		r.results = nil
+	case r.applied != 0:
+		e.held[r.db] = append(e.held[r.db], heldReply{r, e.now + holdAtMost})
+		e.touch(r.db)
+	default:
+		e.reply(r)
 	}
-	for i := range results {
-		e.effects.Done = append(e.effects.Done, Done{r.token, r.first + i, results[i]})
-		e.stats.Refused += bit(results[i].Refused())
-		e.stats.Uncertain += bit(results[i].Status == wire.Uncertain)
+}
+
+// reply gives a local client its results.
+func (e *env) reply(r *request) {
+	for i := range r.results {
+		result := &r.results[i]
+		e.effects.Done = append(e.effects.Done, Done{r.token, r.first + i, *result})
+		e.stats.Refused += bit(result.Refused())
+		e.stats.Uncertain += bit(result.Status == wire.Uncertain)
 	}
+	r.results = nil
 }
 
 // extend moves a request's deadline, also at the node that has forwarded it.

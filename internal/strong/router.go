@@ -21,6 +21,8 @@ type router struct {
 	routes   [ring.Databases]route
 	requests []*request // all in progress, and some that have ended
 	lastID   uint64
+	askAt    [ring.Databases]int64 // for a new term, at the earliest
+	tickedAt int64
 }
 
 // retryAfter is the pause, in ms, before a request that a peer has returned is forwarded again.
@@ -47,7 +49,7 @@ func (r *router) findRoute(db int, own *advert, silent uint64) (best route) {
 
 // add takes a new request.
 func (r *router) add(x *request) {
-	x.results = make([]wire.Result, len(x.ops))
+	x.results, x.arrived = make([]wire.Result, len(x.ops)), r.now
 	if len(r.requests) >= r.cfg.MaxPending {
 		r.requests = slices.DeleteFunc(r.requests, hasEnded)
 	}
@@ -94,19 +96,22 @@ func (r *router) dispatch(db int, local *replica) {
 func (r *router) transit() int64 { return r.cfg.Timeout / 10 }
 
 func (r *router) forward(x *request, to route, local *replica) {
-	r.lastID++
-	f := forwarded{id: r.lastID, to: to.via, request: x, term: to.term}
-	if local != nil && to.via == to.leader { // or else the log has the relay's ID
+	f := forwarded{id: x.token, to: to.via, request: x, term: to.term} // a relay keeps the ID, for the log
+	if x.from == 0 {
+		r.lastID++
+		f.id = r.lastID
+	}
+	if local != nil {
 		f.log = &local.disk.state
 	}
-	r.forwarded = append(r.forwarded, f)
+	r.forwarded.add(f)
 	x.next, x.inDoubt = len(x.ops), true
 	size := 0
 	for i := x.done; i < len(x.ops); i++ {
 		size += x.ops[i].Size() + 12 + 2*len(x.ops[i].Args)
 	}
 	b := newMessage(msgRequest, x.db, r.modes[x.db].Generation, size)
-	b = appendNumbers(b, r.lastID, to.term, uint64(x.deadline-r.now-r.transit()))
+	b = appendNumbers(b, f.id, to.term, uint64(x.deadline-r.now-r.transit()))
 	r.send(to.via, wire.AppendOps(b, x.ops[x.done:]))
 	r.stats.Forwarded++
 	r.stats.Relayed += bit(x.from != 0)
@@ -159,7 +164,7 @@ func (r *router) down(peer ring.NodeID) {
 		case !f.request.writes():
 			r.answer(f, nil)
 		case f.log != nil:
-			f.to, f.cutAt = 0, r.now
+			f.to = 0
 		default:
 			r.abandon(f.request)
 		}
@@ -169,11 +174,14 @@ func (r *router) down(peer ring.NodeID) {
 // tick ends the requests whose outcome is in the log, and those that have reached their deadline.
 func (r *router) tick() {
 	for i := range r.forwarded {
-		if f := &r.forwarded[i]; !f.ended() && f.log != nil {
-			r.answerFromLog(f, r.routes[f.request.db])
-		}
+		r.pursue(&r.forwarded[i])
 	}
+	stalled := r.now-r.tickedAt > silence
+	r.tickedAt = r.now
 	for _, x := range r.requests {
+		if x.deadline-r.now < r.cfg.Timeout/2 && r.deservesTime(x, stalled) {
+			r.extend(x, r.now+r.cfg.Timeout)
+		}
 		if r.now >= x.deadline && !x.running {
 			r.abandon(x)
 		}
@@ -185,4 +193,37 @@ func (r *router) tick() {
 			r.touch(db)
 		}
 	}
+}
+
+// pursue tries to learn the outcome of a forwarded request by other means than its answer.
+func (r *router) pursue(f *forwarded) {
+	if f.ended() {
+		return
+	}
+	db := f.request.db
+	if f.log != nil {
+		r.answerFromLog(f)
+	} else if f.to == 0 {
+		r.abandon(f.request)
+	}
+	if to := r.routes[db]; r.now >= r.askAt[db] && f.stranded(to) {
+		r.askAt[db] = r.now + askEvery
+		r.askForNewTerm(to.via, db, to.term, false)
+	}
+}
+
+// patience bounds, in ms, for how long deservesTime keeps a request.
+const patience = 30_000
+
+// deservesTime reports whether a request may outlast its deadline. After this node has stalled, the answer may be
+// waiting to be read. A blocking pop waits for its outcome, because its client expects to wait, and -UNCERTAIN could
+// drop the element that it has taken.
+func (r *router) deservesTime(x *request, stalled bool) bool {
+	return !x.ended && r.now-x.arrived < patience && !r.health.Stopping &&
+		(stalled && x.from == 0 || x.inDoubt && slices.ContainsFunc(x.ops[x.done:x.next], blockingWrite))
+}
+
+func blockingWrite(op wire.Op) bool {
+	command := op.Code.Command()
+	return op.Code.Write() && command != nil && command.Wait != nil
 }

@@ -166,6 +166,23 @@ func TestStandaloneWakesAndNotifiesClientsOfAnyNode(t *testing.T) {
 	})
 }
 
+func TestStandaloneInvalidatesANodesCachesBeforeItAcknowledgesAWrite(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		for _, m := range standaloneCluster(w) {
+			c, cache := m.client(), m.cacher("")
+			for i := range 20 {
+				want(t, c, "OK", "SET", "k", i)
+				if cache.ask("PING"); cache.get("k") != fmt.Sprint(i) {
+					t.Fatalf("after SET k %d, a client of %s caches %v", i, m.name, cache.kept)
+				}
+				if cache.get("other"); i > 0 && cache.told != i {
+					t.Fatalf("%d writes have caused %d invalidations at %s", i, cache.told, m.name)
+				}
+			}
+		}
+	})
+}
+
 func TestStandaloneRunsALongScriptBesideWriters(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		all, total := clients(standaloneCluster(w)...), 0

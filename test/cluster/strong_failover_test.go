@@ -40,6 +40,59 @@ func TestAFailoverLosesNoPoppedJobAndFailsNoCommand(t *testing.T) {
 	})
 }
 
+func noRetries(o *redis.Options) { o.MaxRetries, o.ReadTimeout = -1, time.Minute }
+
+// The leader runs one write whose answer is lost, and never gets the other.
+func TestABrokenLinkToTheLeaderFailsNoCommand(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, n3 := w.three()
+		w.makeStrong(1, n1, n2, n3)
+		leader, followers := w.strongLeader(1, n1, n2, n3)
+		c := followers[0].client(database(1), noRetries)
+		want(t, c, 1, "INCR", "n")
+
+		var commands sync.WaitGroup
+		w.net.Cut(leader.ip, followers[0].ip)
+		commands.Go(func() { want(t, c, 2, "INCR", "n") })
+		time.Sleep(100 * time.Millisecond)
+		w.net.CutBoth(leader.ip, followers[0].ip)
+		commands.Go(func() { want(t, c, 3, "INCR", "n") })
+		commands.Wait()
+		for i := range 100 { // the leadership returns to the first owner meanwhile
+			time.Sleep(100 * time.Millisecond)
+			want(t, c, 4+i, "INCR", "n")
+		}
+	})
+}
+
+// The worker's node is cut off after it has sent the pop, for longer than any deadline.
+func TestABlockingPopWaitsOutANetworkPartitionForItsJob(t *testing.T) {
+	for _, worker := range []string{"leader", "follower"} {
+		t.Run(worker, func(t *testing.T) {
+			inBubble(t, func(t *testing.T, w *world) {
+				n1, n2, n3 := w.three()
+				w.makeStrong(1, n1, n2, n3)
+				alone, others := w.strongLeader(1, n1, n2, n3)
+				if worker == "follower" {
+					alone, others[0] = others[0], alone
+				}
+				c := alone.client(database(1), noRetries)
+				want(t, c, 2, "RPUSH", "jobs", "first", "second")
+
+				for _, m := range others {
+					w.net.Cut(m.ip, alone.ip)
+				}
+				var pop sync.WaitGroup
+				pop.Go(func() { want(t, c, "[jobs first]", "BLPOP", "jobs", 2) })
+				time.Sleep(10 * time.Second)
+				want(t, others[0].client(database(1)), "[second]", "LRANGE", "jobs", 0, -1)
+				w.net.HealAll()
+				pop.Wait()
+			})
+		})
+	}
+}
+
 func TestTheSmallerSideOfAStrongDatabaseRefusesAndBlockedClientsStay(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three(writeAlone)
@@ -53,7 +106,7 @@ func TestTheSmallerSideOfAStrongDatabaseRefusesAndBlockedClientsStay(t *testing.
 		}
 		time.Sleep(500 * time.Millisecond)
 
-		alone := leader.client(database(1), func(o *redis.Options) { o.MaxRetries = -1 })
+		alone := leader.client(database(1), noRetries)
 		for _, command := range [][]any{{"SET", "refused", 1}, {"GET", "refused"}} {
 			if err := alone.Do(context.Background(), command...).Err(); err == nil ||
 				!strings.HasPrefix(err.Error(), "CLUSTERDOWN") {

@@ -166,6 +166,7 @@ func (w *world) answer(n *node, token uint64, index int, r wire.Result) {
 	w.log("node %d answers %v", n.id, op)
 	w.digest = mix(w.digest, xxhash.Sum64String(op.reply)+uint64(op.status))
 	require(op.answered() || len(w.config.faults) > 0, "without faults, %v", op)
+	w.checkCertainty(b, op)
 	if c.unsure = op.status == wire.Uncertain || c.unsure && !op.answered(); op.watches && op.status == wire.OK {
 		c.watch = &watch{op.mark, op.reply}
 	}

@@ -24,5 +24,6 @@
 //   - Recovery keeps a prefix of the log, and loses nothing if the survivor has all committed entries.
 //   - After the faults, the voters of each database are its owners, and it answers through every node. No request,
 //     snapshot, spare partition or long log is left.
-//   - In a run without faults, no operation is refused or uncertain.
+//   - In a run without faults, no operation is refused or uncertain. With one fault at a time, few are uncertain
+//     (singlefaults.go).
 package strongsim

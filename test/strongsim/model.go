@@ -199,6 +199,7 @@ var typedCommands = map[string]struct {
 	"setrange":   {"string", true, "", func(v *value, a []string) string { return v.write(count(a[0]), a[1]) }},
 	"rpush":      {"list", true, "", (*value).push},
 	"lpop":       {"list", true, null, (*value).pop},
+	"blpop":      {"list", true, null, func(v *value, _ []string) string { return v.pop([]string{"1"}) }},
 	"lrange":     {"list", false, "", (*value).list},
 	"hset":       {"hash", true, "", (*value).setFields},
 	"hdel":       {"hash", true, "", (*value).deleteFields},

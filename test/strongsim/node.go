@@ -32,6 +32,7 @@ type process struct {
 	pausedUntil  int64
 	stopping     bool
 	proposing    bool
+	caching      bool // its clients cache keys
 	recovering   bool // it is in Machine.Recover
 
 	inbox   []func(now int64)
@@ -61,11 +62,13 @@ func (n *node) start() {
 	}
 	n.disk.sync(n.disk.written()) // as the engine does with what it has recovered
 	n.process = process{jobs: &wire.Jobs{}, clockAtStart: n.clock, batches: map[uint64]*batch{}, observedAt: -1}
+	n.caching = w.random.percent(30)
 	n.machine = strong.New(strong.Config{
 		Self: n.id, Timeout: w.config.timeout, Random: w.random.Uint64, Limits: w.config.limits, MaxPending: 100,
 		PatchFrom: 32, Scripts: w.newScripts(true),
 		Notify: func(x strong.Notice) { w.log("node %d, database %d: %s (%d)", n.id, x.DB, x.Text, x.Node) },
 	}, n.disk, n.jobs)
+	n.machine.SetCaching(n.caching)
 	n.reportHealth()
 	n.post(func(now int64) {
 		n.machine.Install(now, n.disk.ring)

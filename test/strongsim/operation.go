@@ -139,6 +139,8 @@ func replyText(command []string, r wire.Result) string {
 			words = append(words, string(name))
 		}
 		slices.Sort(words)
+	case "blpop": // without the key
+		words = words[len(words)-1:]
 	case "xadd", "xrange":
 		words = slices.DeleteFunc(words, func(word string) bool { return strings.Contains(word, "-") })
 	case "hpexpireat": // 2 means that the deadline has passed, which the model decides later

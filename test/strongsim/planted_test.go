@@ -58,6 +58,18 @@ var plantedBugs = []struct {
 	{"trust a log that has skipped entries", []edit{
 		{"replica.go", "r.forwarded.unwatch(r.disk.db)", "if !BUG { RIGHT }"},
 	}},
+	{"relay a request under a new ID", []edit{
+		{"router.go", "if x.from == 0 {", "if x.from == 0 || BUG {"},
+	}},
+	{"ask for no new term when a link fails", []edit{
+		{"router.go", "f.stranded(to)", "!BUG && RIGHT"},
+	}},
+	{"give up on a blocking pop at its deadline", []edit{
+		{"router.go", "command.Wait != nil", "!BUG && RIGHT"},
+	}},
+	{"count a node's own stall against its clients", []edit{
+		{"router.go", "stalled && x.from == 0", "!BUG && RIGHT"},
+	}},
 	{"reuse a Raft ID after a restore", []edit{
 		{"machine.go", "e.store.StateLost()", "!BUG && RIGHT"},
 	}},

@@ -43,8 +43,11 @@ var families = []family{
 	{drawing.database, commands("get s0", "get e0", "get e1")},
 }
 
-// accountsFamily is the index of the family whose clients also use WATCH.
-const accountsFamily = 2
+// Indexes of families.
+const (
+	accountsFamily = 2 // its clients also use WATCH
+	listFamily     = 5
+)
 
 func one(words []string) [][]string { return [][]string{words} }
 
@@ -144,7 +147,7 @@ func (d drawing) list(key string) []string {
 	for i := range d.between(1, 5) {
 		push = append(push, d.value+strconv.Itoa(i))
 	}
-	return pick(d.random, push, []string{"lpop", key, d.number(1, 5)}, readList(key))
+	return pick(d.random, push, []string{"lpop", key, d.number(1, 5)}, []string{"blpop", key, "0"}, readList(key))
 }
 
 func (d drawing) hash(key string) []string {

@@ -27,6 +27,7 @@ type config struct {
 	faults                   []fault // to draw from; none in a calm run
 	faultCount               int
 	clockJitter              bool
+	oneAtATime               bool // see injectSingleFaults
 
 	clients  int
 	families []int
@@ -51,6 +52,11 @@ func drawConfig(r random) config {
 	if r.percent(5) {
 		return c
 	}
+	if r.percent(8) {
+		c.replicas, c.nodes, c.limits.Log, c.timeout, c.families[0] = 3, 3, 1<<20, 2000, listFamily
+		c.oneAtATime, c.faults, c.faultCount = true, singleFaults, r.between(2, 5)
+		return c
+	}
 	c.lossPerMille, c.overtaking, c.clockJitter = pick(r, 0, 0, 5, 40), pick(r, 0, 10, 40), r.percent(30)
 	for c.faultCount = r.between(4, 14); len(c.faults) == 0; {
 		for _, f := range faults {
@@ -73,6 +79,7 @@ type world struct {
 	events    eventQueue
 	faulty    bool  // faults are being injected
 	faultsEnd int64 // when all that were injected have ended
+	isolating bool  // the last of the single faults has left a node without a majority
 	corrupted bool  // a row has been made unreadable
 	busy      int64 // clients hurry until then
 
@@ -127,12 +134,17 @@ func run(seed uint64, trace io.Writer) (r result) {
 	}()
 	w.log("%+v", w.config)
 	w.found()
-	if len(w.config.faults) == 0 {
+	switch {
+	case len(w.config.faults) == 0:
 		w.settle()
 		w.startClients()
 		w.busy = w.now + 300
 		w.runFor(1500)
-	} else {
+	case w.config.oneAtATime:
+		w.settle()
+		w.startClients()
+		w.injectSingleFaults()
+	default:
 		w.faulty = true
 		w.startClients()
 		w.injectFaults()

@@ -1,0 +1,61 @@
+package strong
+
+import (
+	"slices"
+
+	"shoal/ring"
+)
+
+// A replica invalidates the keys that its node's clients cache when it applies an entry. A follower does that after the
+// leader has answered, so a client could write a key and then read the old value from its cache. While a node's clients
+// cache keys, the leader therefore tells it of each commit at once, and its replies wait for its own replica.
+
+// heldReply is a local client's request that has ended, and waits for the local replica to apply request.applied.
+type heldReply struct {
+	request *request
+	until   int64
+}
+
+// holdAtMost is the time, in ms, after which all cached keys are invalidated instead.
+const holdAtMost = 200
+
+// SetCaching sets whether any client of this node caches keys.
+func (m *Machine) SetCaching(caching bool) {
+	if e := m.env; caching != e.caching {
+		e.caching, e.touched = caching, e.touched|m.active
+	}
+}
+
+// caches reports whether a peer's clients cache keys of a database.
+func (e *env) caches(peer ring.NodeID, db int) bool {
+	a := e.advertOf(peer, db)
+	return a != nil && a.caching
+}
+
+// release settles a request as the leader, whose replica has applied all that the results depend on.
+func (e *env) release(r *request, applied uint64) {
+	if r.from != 0 && !r.ended && e.caches(r.from, r.db) {
+		e.send(r.from, appendNumbers(newMessage(msgApplied, r.db, 0, 0), r.token, applied))
+	}
+	e.settle(r)
+}
+
+func (r *router) onApplied(from ring.NodeID, body *reader) {
+	if f := r.forwarded.find(body.number()); f != nil && f.to == from {
+		f.request.applied = body.number()
+	}
+}
+
+// releaseReplies delivers the held replies of a database, as far as the local replica allows. It may be nil.
+func (e *env) releaseReplies(db int, local *replica) {
+	e.held[db] = slices.DeleteFunc(e.held[db], func(h heldReply) bool {
+		if needed := h.request.applied; local != nil && local.disk.state.index < needed {
+			if needed <= local.disk.last && e.now < h.until {
+				return false
+			}
+			e.effects.Unsettled |= ring.OneDatabase(db)
+		}
+		e.reply(h.request)
+		return true
+	})
+}
