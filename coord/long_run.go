@@ -6,7 +6,6 @@ import (
 	"shoal/internal/causal"
 	"shoal/internal/types"
 	"shoal/internal/wire"
-	"shoal/ring"
 )
 
 // LongRun is one execution of a long-running script, or of a transaction that contains one. The Machine emits it in
@@ -75,7 +74,7 @@ func (r *LongRun) Execute(scripts types.Scripts, host LongRunHost) {
 		return row, ok
 	}
 	if keys := r.space.Keyspace; keys != nil {
-		r.space.Keyspace = sharedKeys{keys, r, host}
+		r.space.Keyspace = r.sharedKeys(keys, host)
 	}
 	err := causal.Try(func() {
 		r.space.Run(r.Op.Code, r.Op.Key, r.Op.Args)
@@ -87,39 +86,16 @@ func (r *LongRun) Execute(scripts types.Scripts, host LongRunHost) {
 	}
 }
 
-// sharedKeys is the types.Keyspace of a LongRun. Keys that repair adds meanwhile may be missed, like those of any
+// sharedKeys returns the types.Keyspace of a LongRun. Keys that repair adds meanwhile may be missed, like those of any
 // concurrent write.
-type sharedKeys struct {
-	keys types.Keyspace
-	run  *LongRun
-	host LongRunHost
-}
-
-// List waits while the replica sorts its keys.
-func (s sharedKeys) List(from ring.Cursor, limit int) (page types.KeyPage, err error) {
-	for {
-		page = types.KeyPage{Next: ring.CursorEnd}
-		s.host.Exclusive(func() {
-			if s.run.mayRead() {
-				page, err = s.keys.List(from, limit)
+func (r *LongRun) sharedKeys(keys types.Keyspace, host LongRunHost) types.Keyspace {
+	return types.SharedKeyspace{Keys: keys, Pause: host.Pause, Read: func(f func()) {
+		host.Exclusive(func() {
+			if r.mayRead() {
+				f()
 			}
 		})
-		if err != nil || page.Next != from {
-			return page, err
-		}
-		if err := s.host.Pause(); err != nil {
-			return page, err
-		}
-	}
-}
-
-func (s sharedKeys) Count(db int) (n int64) {
-	s.host.Exclusive(func() {
-		if s.run.mayRead() {
-			n = s.keys.Count(db)
-		}
-	})
-	return n
+	}}
 }
 
 // Void reports whether the run's result will be discarded, so that the driver may stop the script. It must be called

@@ -20,14 +20,11 @@ func (x strongStore) Keep(ref wire.Ref, row causal.Row)        { x.s.Store.Put(r
 func (x strongStore) StateLost() bool                          { return engine.StateLost(x.s.Store) }
 func (x strongStore) ForgetStateLost() error                   { return engine.ForgetStateLost(x.s.Store) }
 
-func (x strongStore) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) { x.s.Put(ref, row, dots) }
+func (x strongStore) Put(ref wire.Ref, row causal.Row) { x.s.Put(ref, row, nil) }
+func (x strongStore) Delete(ref wire.Ref)              { x.s.Collect(ref, causal.Row{}, nil) }
 
-func (x strongStore) Collect(ref wire.Ref, left causal.Row, over causal.Vector) {
-	x.s.Collect(ref, left, over)
-}
-
-func (x strongStore) Expire(ref wire.Ref, left causal.Row) {
-	x.s.Collect(ref, left, nil)
+func (x strongStore) Expire(ref wire.Ref) {
+	x.Delete(ref)
 	x.s.changed(ref.Key)
 }
 

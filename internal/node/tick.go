@@ -128,7 +128,7 @@ func (x *executor) commit() {
 	}
 	now := x.clock.now()
 	x.evictor.evict(now)
-	x.member.Strong.SetCaching(x.server.Tracks())
+	x.member.Strong.SetCaching(now, x.server.Tracks())
 	x.member.Strong.Flush(now)
 	if err := x.store.EndTick(); err != nil {
 		if !errors.Is(err, engine.ErrFull) {

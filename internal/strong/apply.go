@@ -8,6 +8,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"shoal/internal/causal"
+	"shoal/ring"
 )
 
 // applier applies committed entries to a disk.
@@ -55,14 +56,16 @@ func (a *applier) applyRecords(data []byte) (allHave uint64, err error) {
 		case recordExpire:
 			writer := a.writer
 			a.writer = 0 // every client is told of an expiry
-			a.store.Expire(a.ref(r.bytes()), causal.Row{})
+			a.store.Expire(a.ref(r.bytes()))
 			a.writer = writer
 		case recordCollect:
-			a.store.Collect(a.ref(r.bytes()), causal.Row{}, nil)
+			a.store.Delete(a.ref(r.bytes()))
 		case recordClear:
 			dot := causal.Dot{Actor: s.actor, Seq: r.number()}
 			a.see(dot.Seq - 1)
 			a.store.Clear(a.rows(), dot, slices.Clone(s.seen))
+		case recordFlushed: // caches get one invalidation, as from Redis
+			a.effects.Unsettled |= ring.OneDatabase(a.db)
 		case recordClocks:
 			a.see(r.number())
 			s.hlc, allHave = r.number(), r.number()
@@ -98,6 +101,6 @@ func (a *applier) put(key []byte, row causal.Row) error {
 			return fmt.Errorf("the stored row of key %.64q lacks an earlier write", key)
 		}
 	}
-	a.store.Put(ref, row, nil)
+	a.store.Put(ref, row)
 	return nil
 }

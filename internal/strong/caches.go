@@ -16,13 +16,19 @@ type heldReply struct {
 	until   int64
 }
 
-// holdAtMost is the time, in ms, after which all cached keys are invalidated instead.
-const holdAtMost = 200
+// Times in ms.
+const (
+	holdAtMost     = 200    // after which all cached keys are invalidated instead
+	cachingLingers = 10_000 // so that a client that reconnects gets no invalidations for its earlier writes
+)
 
-// SetCaching sets whether any client of this node caches keys.
-func (m *Machine) SetCaching(caching bool) {
-	if e := m.env; caching != e.caching {
-		e.caching, e.touched = caching, e.touched|m.active
+// SetCaching sets whether any client of this node caches keys. The driver calls it in every tick.
+func (m *Machine) SetCaching(now int64, caching bool) {
+	if caching {
+		m.cachingUntil = now + cachingLingers
+	}
+	if e := m.env; e.caching != (now < m.cachingUntil) {
+		e.caching, e.touched = !e.caching, e.touched|m.active
 	}
 }
 

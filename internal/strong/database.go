@@ -2,18 +2,13 @@ package strong
 
 import (
 	"bytes"
-	"errors"
+	"cmp"
+	"slices"
 
 	"shoal/internal/causal"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
-)
-
-// Limits of one page of keys. Reading it blocks the node.
-const (
-	pageRows  = 1024
-	pageBytes = 256 << 10
 )
 
 // keyspace is the types.Keyspace of a replica's applied rows, for one operation.
@@ -23,22 +18,13 @@ type keyspace struct {
 	reads     *rowReads
 }
 
-func (k keyspace) List(from ring.Cursor, limit int) (page types.KeyPage, err error) {
-	unreadable := false
-	k.reads.listed = true
-	next, done, err := k.store.List(k.partition, from, min(limit, pageRows), pageBytes, k.reads.now,
-		func(at ring.Cursor, key []byte, kind causal.Kind) {
-			unreadable = unreadable || kind == causal.KindTombstone
-			page.Keys = append(page.Keys, types.ListedKey{At: at, Name: bytes.Clone(key), Kind: kind})
-		})
-	if err != nil || unreadable {
-		k.reads.err = errors.Join(types.ErrCorruptKeys, err)
-		return page, k.reads.err
+func (k keyspace) List(from ring.Cursor, limit int) (types.KeyPage, error) {
+	page, err := types.ListPartition(k.store, k.partition, from, limit, k.reads.now)
+	if slices.ContainsFunc(page.Keys, func(k types.ListedKey) bool { return k.Kind == causal.KindTombstone }) {
+		err = types.ErrCorruptKeys
 	}
-	if page.Next = next; done {
-		page.Next = ring.CursorEnd
-	}
-	return page, nil
+	k.reads.listed, k.reads.err = true, cmp.Or(k.reads.err, err)
+	return page, err
 }
 
 func (k keyspace) Count(db int) int64 {
@@ -95,7 +81,7 @@ func (e *evaluator) randomKey(keys keyspace) wire.Result {
 		return wire.Result{Form: types.Bulk, Value: bytes.Clone(key)}
 	}
 	for _, start := range []ring.Cursor{from, 0} {
-		if page, _ := keys.List(start, pageRows); len(page.Keys) > 0 {
+		if page, _ := keys.List(start, types.MaxPageRows); len(page.Keys) > 0 {
 			return wire.Result{Form: types.Bulk, Value: page.Keys[e.jitter(int64(len(page.Keys)))].Name}
 		}
 	}

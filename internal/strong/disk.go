@@ -7,6 +7,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"shoal/internal/causal"
+	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -160,14 +161,14 @@ func (d *disk) replace(h header, s state) {
 func (d *disk) dropUnreadable() (dropped int, done bool) {
 	for from := ring.Cursor(0); !done; {
 		var keys [][]byte
-		next, end, err := d.store.List(d.rows(), from, pageRows, pageBytes, d.wall(),
+		next, end, err := d.store.List(d.rows(), from, types.MaxPageRows, types.MaxPageBytes, d.wall(),
 			func(_ ring.Cursor, key []byte, kind causal.Kind) {
 				if kind == causal.KindTombstone {
 					keys = append(keys, slices.Clone(key))
 				}
 			})
 		for _, key := range keys {
-			d.store.Collect(d.ref(key), causal.Row{}, nil)
+			d.store.Delete(d.ref(key))
 		}
 		if dropped += len(keys); err == nil && !end && next == from {
 			return dropped, false

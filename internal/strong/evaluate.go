@@ -226,6 +226,9 @@ func (e *evaluator) commitSpace(op *wire.Op, s *types.Space) wire.Result {
 	if text := e.commit(op, s.Changes(), s.Stamp()); text != "" {
 		return failure(text)
 	}
+	if s.Flushed {
+		e.open.data = e.record(recordFlushed)
+	}
 	for _, event := range s.Events {
 		e.emit(event.Key, event.Event)
 	}

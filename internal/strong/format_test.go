@@ -42,15 +42,9 @@ type rowStore struct {
 }
 
 func (s *rowStore) Look(ref wire.Ref) (causal.Row, error) { return s.rows[string(ref.Key)], nil }
-func (s *rowStore) Expire(ref wire.Ref, _ causal.Row)     { delete(s.rows, string(ref.Key)) }
-
-func (s *rowStore) Put(ref wire.Ref, row causal.Row, _ []causal.Dot) {
-	s.rows[string(ref.Key)] = causal.Keep(row)
-}
-
-func (s *rowStore) Collect(ref wire.Ref, _ causal.Row, _ causal.Vector) {
-	delete(s.rows, string(ref.Key))
-}
+func (s *rowStore) Put(ref wire.Ref, row causal.Row)      { s.rows[string(ref.Key)] = causal.Keep(row) }
+func (s *rowStore) Delete(ref wire.Ref)                   { delete(s.rows, string(ref.Key)) }
+func (s *rowStore) Expire(ref wire.Ref)                   { s.Delete(ref) }
 
 func (s *rowStore) Clear(_ ring.Partition, _ causal.Dot, upTo causal.Vector) {
 	clear(s.rows)
@@ -84,6 +78,7 @@ func someEntry() []byte {
 	o.remove(recordExpire, []byte("expired"))
 	o.remove(recordCollect, []byte("collected"))
 	o.open.data = appendOutcome(o.record(recordResults), &request{token: 8, next: 1, results: []wire.Result{{}}})
+	o.open.data = o.record(recordFlushed)
 	o.open.data = appendNumbers(o.record(recordConfirm), 17, 1)
 	return appendNumbers(o.record(recordClocks), 5, 1234, 19)
 }

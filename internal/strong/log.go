@@ -8,7 +8,6 @@ import (
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"shoal/internal/causal"
 	"shoal/internal/wire"
 )
 
@@ -94,7 +93,7 @@ func (d *disk) loadLog() error {
 
 func (d *disk) deleteEntries(from, through uint64) {
 	for index := from; index <= through; index++ {
-		d.store.Collect(wire.Ref{Partition: d.logPartition(), Key: entryKey(index)}, causal.Row{}, nil)
+		d.store.Delete(wire.Ref{Partition: d.logPartition(), Key: entryKey(index)})
 	}
 }
 

@@ -49,9 +49,22 @@ func (r *LongRun) Void() bool { return r.void }
 // Execute runs the operation with the given interpreter, and stores nothing. It may be called while the Machine is in
 // use.
 func (r *LongRun) Execute(scripts types.Scripts, host LongRunHost) {
-	shared := sharedRows{r.keys, &r.void, host}
-	r.rules.Scripts, r.reads.look = scripts, shared.look
-	r.space.Row, r.space.Keyspace, r.space.Current = r.reads.row, shared, true
+	read := func(f func()) { // a void run sees no rows, because they may be gone
+		host.Exclusive(func() {
+			if !r.void {
+				f()
+			}
+		})
+	}
+	r.reads.look = func(key []byte) (row causal.Row, err error) {
+		read(func() {
+			row, err = r.keys.store.Look(wire.Ref{Partition: r.keys.partition, Slot: ring.SlotOf(key), Key: key})
+			row = detach(row)
+		})
+		return row, err
+	}
+	r.rules.Scripts, r.space.Row, r.space.Current = scripts, r.reads.row, true
+	r.space.Keyspace = types.SharedKeyspace{Keys: r.keys, Read: read, Pause: host.Pause}
 	panicked := r.panicked
 	if panicked != nil {
 		panicked = func(code types.Code, cause any) { host.Exclusive(func() { r.panicked(code, cause) }) }
@@ -70,44 +83,4 @@ func (e *evaluator) adopt(r *LongRun) wire.Result {
 		fault = causal.Try(func() { res = e.commitSpace(r.Op, &r.space) })
 	}
 	return e.conclude(&r.reads, res, fault)
-}
-
-// sharedRows reads the applied rows from outside the tick. A void run sees none, because they may be gone.
-type sharedRows struct {
-	keys keyspace
-	void *bool
-	host LongRunHost
-}
-
-func (s sharedRows) read(f func()) {
-	s.host.Exclusive(func() {
-		if !*s.void {
-			f()
-		}
-	})
-}
-
-func (s sharedRows) look(key []byte) (row causal.Row, err error) {
-	s.read(func() {
-		row, err = s.keys.store.Look(wire.Ref{Partition: s.keys.partition, Slot: ring.SlotOf(key), Key: key})
-		row = detach(row)
-	})
-	return row, err
-}
-
-// List waits while the store sorts its keys.
-func (s sharedRows) List(from ring.Cursor, limit int) (page types.KeyPage, err error) {
-	for err == nil {
-		page = types.KeyPage{Next: ring.CursorEnd}
-		if s.read(func() { page, err = s.keys.List(from, limit) }); err != nil || page.Next != from {
-			break
-		}
-		err = s.host.Pause()
-	}
-	return page, err
-}
-
-func (s sharedRows) Count(db int) (n int64) {
-	s.read(func() { n = s.keys.Count(db) })
-	return n
 }

@@ -22,11 +22,12 @@ type Machine struct {
 	groups [ring.Databases]*group // nil: the database is merging, and nothing of it is stored
 	active ring.DatabaseSet       // those with a group
 
-	adverts   [ring.Databases]advert // as last sent
-	announce  bool
-	refreshAt int64
-	proposeAt int64
-	stateLost bool // see Store.StateLost; the replicas are marked, but the store has yet to forget it
+	adverts      [ring.Databases]advert // as last sent
+	announce     bool
+	refreshAt    int64
+	proposeAt    int64
+	cachingUntil int64
+	stateLost    bool // see Store.StateLost; the replicas are marked, but the store has yet to forget it
 }
 
 // Times in ms.

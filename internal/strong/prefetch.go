@@ -30,6 +30,7 @@ func (d *disk) prefetch(entries []*pb.Entry) {
 			case recordPut:
 				d.loader.Prefetch(d.ref(r.bytes()))
 				r.sized()
+			case recordFlushed:
 			case recordWriter:
 				r.number()
 			case recordResults:

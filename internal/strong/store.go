@@ -2,6 +2,7 @@ package strong
 
 import (
 	"shoal/internal/causal"
+	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -17,20 +18,19 @@ type Store interface {
 
 	// Look, Put, Expire and Clear are for the keys of clients, who may be blocked on them or cache them.
 	Look(ref wire.Ref) (causal.Row, error)
-	Put(ref wire.Ref, row causal.Row, dots []causal.Dot)
-	// Expire is Collect for a row that loses a value.
-	Expire(ref wire.Ref, left causal.Row)
+	Put(ref wire.Ref, row causal.Row)
+	// Expire is Delete for a row that has a value.
+	Expire(ref wire.Ref)
 	// Clear drops the versions that upTo covers, which are all of the partition. dot is a new one.
 	Clear(p ring.Partition, dot causal.Dot, upTo causal.Vector)
 
-	// Keep stores a row that no client sees yet, or ever. Collect replaces a row, or deletes it if left is empty.
+	// Keep stores a row that no client sees yet, or ever. Delete removes one without a tombstone.
 	Keep(ref wire.Ref, row causal.Row)
-	Collect(ref wire.Ref, left causal.Row, over causal.Vector)
+	Delete(ref wire.Ref)
 
 	Dead(p ring.Partition, expired int64, stable causal.Vector, limit int,
 		fn func(slot ring.Slot, key []byte, row causal.Row) (waitsFor causal.Dot, until int64)) (more bool)
-	List(p ring.Partition, from ring.Cursor, limit, maxBytes int, now int64,
-		fn func(at ring.Cursor, key []byte, kind causal.Kind)) (next ring.Cursor, done bool, err error)
+	types.PartitionLister
 	CountDatabase(p ring.Partition, db int, now int64) (keys, expires, left int64)
 	RandomKey(p ring.Partition, from ring.Cursor, db int, now int64) []byte
 	Snapshot(p ring.Partition) (RowReader, error)

@@ -175,7 +175,7 @@ func (l *KeyLister) flushDB(command [][]byte) Reply {
 		return failure(errText)
 	}
 	reply := Reply{Form: OK}
-	l.Flushed = true
+	l.Flushed, l.Space.Flushed = true, true
 	if errText := l.eachPage(0, MaxScanCount, func(keys []ListedKey) bool {
 		for i := 0; i < len(keys) && reply.Form == OK; i++ {
 			reply = l.Space.Drop(keys[i].Name)

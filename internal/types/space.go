@@ -25,6 +25,7 @@ type Space struct {
 	Conditional bool  // a conditional write: only one concurrent client may succeed
 	Compares    bool  // the effect depends on watched keys being unchanged
 	Swaps       bool  // see Call.Swaps
+	Flushed     bool  // FLUSHDB has run
 
 	Events []KeyEvent // keyspace events, in order; see Call.Events
 

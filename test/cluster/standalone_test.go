@@ -179,6 +179,10 @@ func TestStandaloneInvalidatesANodesCachesBeforeItAcknowledgesAWrite(t *testing.
 					t.Fatalf("%d writes have caused %d invalidations at %s", i, cache.told, m.name)
 				}
 			}
+			converse(t, c.Conn(), "MULTI => OK\nFLUSHDB => QUEUED\nEXEC => [OK]")
+			if cache.ask("PING"); len(cache.kept) > 0 || cache.told != 19 {
+				t.Fatalf("a flush has sent %d single keys, and left %v", cache.told-19, cache.kept)
+			}
 		}
 	})
 }

@@ -207,12 +207,12 @@ func (d *disk) Look(ref wire.Ref) (causal.Row, error) {
 	}
 }
 
-func (d *disk) Put(ref wire.Ref, row causal.Row, _ []causal.Dot) {
+func (d *disk) Put(ref wire.Ref, row causal.Row) {
 	d.onPut(row)
 	d.Keep(ref, row)
 }
 
-func (d *disk) Expire(ref wire.Ref, left causal.Row) { d.Collect(ref, left, nil) }
+func (d *disk) Expire(ref wire.Ref) { d.Delete(ref) }
 
 func (d *disk) Keep(ref wire.Ref, row causal.Row) {
 	require(row.Delta == nil, "a delta is stored as %q", ref.Key)
@@ -223,13 +223,7 @@ func (d *disk) Keep(ref wire.Ref, row causal.Row) {
 	d.store(ref.Partition, string(ref.Key), &storedRow{row: row, garbageAt: row.GarbageAt()})
 }
 
-func (d *disk) Collect(ref wire.Ref, left causal.Row, _ causal.Vector) {
-	if left.Empty() {
-		d.store(ref.Partition, string(ref.Key), nil)
-	} else {
-		d.Keep(ref, left)
-	}
-}
+func (d *disk) Delete(ref wire.Ref) { d.store(ref.Partition, string(ref.Key), nil) }
 
 func (d *disk) Clear(p ring.Partition, _ causal.Dot, upTo causal.Vector) {
 	x := d.partitions[p]

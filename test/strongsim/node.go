@@ -68,7 +68,6 @@ func (n *node) start() {
 		PatchFrom: 32, Scripts: w.newScripts(true),
 		Notify: func(x strong.Notice) { w.log("node %d, database %d: %s (%d)", n.id, x.DB, x.Text, x.Node) },
 	}, n.disk, n.jobs)
-	n.machine.SetCaching(n.caching)
 	n.reportHealth()
 	n.post(func(now int64) {
 		n.machine.Install(now, n.disk.ring)
@@ -148,6 +147,7 @@ func (n *node) tick() {
 			return
 		}
 	}
+	m.SetCaching(now, n.caching)
 	m.Flush(now)
 	if m.BeginSync() {
 		n.fsync()
