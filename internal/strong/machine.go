@@ -46,7 +46,7 @@ func New(cfg Config, store Store, jobs *wire.Jobs) *Machine {
 	}
 	m := &Machine{}
 	m.env = &env{cfg: cfg, store: store, jobs: jobs, stats: &m.Stats}
-	m.env.rules = types.Rules{Arena: new(causal.Arena), Scripts: cfg.Scripts, LargeString: cfg.PatchFrom}
+	m.env.rules = types.Rules{Arena: new(causal.Arena), Scripts: cfg.Scripts, LargeString: cfg.PatchFrom, Strong: true}
 	m.router = router{env: m.env, lastID: m.env.newID()}
 	return m
 }
@@ -149,7 +149,7 @@ func (m *Machine) flush(db int) {
 	}
 	m.publish(db)
 	r := g.live()
-	m.env.releaseReplies(db, r)
+	m.router.releaseReplies(db, r)
 	if m.router.dispatch(db, r); r == nil || r.lead == nil {
 		return
 	}

@@ -31,6 +31,7 @@ type Rules struct {
 	Arena    *causal.Arena // allocates the rows that commands build; may be nil. Do not reset it while one is in use
 	Events   Events        // the event classes to report
 	Level    ring.Level    // of the ring map; commands write no stored form of a higher level
+	Strong   bool          // the keys are those of a strong database, and must get no siblings
 	// Imports is the databases under import, to which only the importer writes.
 	Imports ring.DatabaseSet
 	// LargeString is the length from which strings are changed in place; 0: causal.LargeString.

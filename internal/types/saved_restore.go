@@ -21,7 +21,11 @@ var heavyRestoreCommand = &Command{
 	Name: "vrestore", Code: 461 | Writes, Arity: -3, Flags: Grows, Keys: oneKey, Across: restoreHeavy,
 }
 
-const errRestoreLevel = "ERR VRESTORE needs feature level 3: finish upgrading all nodes first"
+const (
+	errRestoreLevel    = "ERR VRESTORE needs feature level 3: finish upgrading all nodes first"
+	errRestoreSiblings = "ERR the row has siblings, which a strong database cannot hold: use shoal restore, which " +
+		"keeps the value that reads show"
+)
 
 func heavyRestoreVariant(call [][]byte) *Command {
 	if len(call) < 3 || len(call[2]) == 0 || call[2][0] != savedFormat {
@@ -64,6 +68,10 @@ func restoreSaved(c *Call) {
 		c.fail("ERR " + err.Error())
 		return
 	}
+	if c.Rules.Strong && hasSiblings(values) {
+		c.fail(errRestoreSiblings)
+		return
+	}
 	values = slices.DeleteFunc(values, func(v causal.Version) bool {
 		if v.HasFieldTTL() && v.OwnFieldDeadline() <= c.Now {
 			return true
@@ -71,4 +79,10 @@ func restoreSaved(c *Call) {
 		return !v.Live(c.Now)
 	})
 	storeRestored(c, values, replace)
+}
+
+// hasSiblings reports whether CollapseSaved would change the versions of a saved row.
+func hasSiblings(versions []causal.Version) bool {
+	kind := versions[len(versions)-1].Kind
+	return len(versions) > 1 && (!kind.Element() || hiddenVersions(versions, kind) > 0)
 }

@@ -167,6 +167,20 @@ func TestVRestoreRefusals(t *testing.T) {
 	}
 }
 
+func TestAStrongDatabaseRestoresOnlyCollapsedRows(t *testing.T) {
+	for _, x := range savedCases {
+		s, row := x.saved(t, false)
+		s.call.Rules.Strong = true
+		if got := s.do("vrestore", "k", string(row), "replace"); x.hidden > 0 && got != errRestoreSiblings {
+			t.Errorf("%s: got %s", x.name, got)
+		}
+		row, _, _ = CollapseSaved(row)
+		if got := s.do("vrestore", "k", string(row), "replace"); got != "OK" {
+			t.Errorf("%s, collapsed: got %s", x.name, got)
+		}
+	}
+}
+
 func TestAHeavyRowIsRestoredOutsideTheTick(t *testing.T) {
 	s, members := newStore(t), make([]string, causal.DefaultHeavyFrom)
 	for i := range members {
