@@ -49,7 +49,7 @@ func run(ctx context.Context, o options, args []string) (err error) {
 	if len(args) == 0 {
 		return errors.New("usage: redissuite [flags] DIR [UNIT ...], where DIR holds the sources of Redis 7.4")
 	}
-	expected, err := readPage(o.page)
+	expected, err := readPage(o.page, o.standalone)
 	if err != nil {
 		return err
 	}

@@ -20,14 +20,35 @@ var (
 	failing = regexp.MustCompile("^- `(.+?)`: \\S")
 )
 
+// standaloneSection begins the page's last section, which has the units whose results differ under --standalone.
+const standaloneSection = "\n## Standalone\n"
+
 // readPage reads the expected results by unit name. Every test that fails must be listed with a reason.
-func readPage(path string) (map[string]unit, error) {
+func readPage(path string, standalone bool) (map[string]unit, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
+	usual, differences, _ := strings.Cut(string(text), standaloneSection)
+	units := readUnits(usual)
+	for name, u := range units {
+		if u.of != u.passed+len(u.failed) {
+			return nil, fmt.Errorf("%s: %s has %d tests of which %d pass, but %d failures are listed",
+				path, name, u.of, u.passed, len(u.failed))
+		}
+	}
+	if standalone {
+		for name, u := range readUnits(differences) { // it lists only the additional failures
+			u.failed = append(u.failed, units[name].failed...)
+			units[name] = u
+		}
+	}
+	return units, nil
+}
+
+func readUnits(text string) map[string]unit {
 	units, current := map[string]unit{}, ""
-	for line := range strings.Lines(string(text)) {
+	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(line)
 		if m := heading.FindStringSubmatch(line); m != nil {
 			var u unit
@@ -40,11 +61,5 @@ func readPage(path string) (map[string]unit, error) {
 			units[current] = u
 		}
 	}
-	for name, u := range units {
-		if u.of != u.passed+len(u.failed) {
-			return nil, fmt.Errorf("%s: %s has %d tests of which %d pass, but %d failures are listed",
-				path, name, u.of, u.passed, len(u.failed))
-		}
-	}
-	return units, nil
+	return units
 }

@@ -59,7 +59,7 @@ func TestRegressions(t *testing.T) {
 }
 
 func TestThePageExplainsEveryFailure(t *testing.T) {
-	units, err := readPage("../../../docs/reference/redis-suite.md")
+	units, err := readPage("../../../docs/reference/redis-suite.md", false)
 	if err != nil || len(units) < 10 {
 		t.Fatalf("%d units: %v", len(units), err)
 	}
@@ -67,8 +67,21 @@ func TestThePageExplainsEveryFailure(t *testing.T) {
 	if err := os.WriteFile(short, []byte("### unit/scan: 2 of 4, 1 skipped\n\n- `SCAN`: why\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := readPage(short); err == nil {
+	if _, err := readPage(short, false); err == nil {
 		t.Error("a page that omits a failure is accepted")
+	}
+}
+
+func TestStandaloneResultsReplaceTheUsualOnes(t *testing.T) {
+	page := filepath.Join(t.TempDir(), "page.md")
+	text := "### unit/scan: 3 of 4\n- `a`: why\n" + standaloneSection + "### unit/scan: 2 of 4\n- `b`: why\n"
+	if err := os.WriteFile(page, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for standalone, want := range map[bool]unit{false: {3, 4, []string{"a"}}, true: {2, 4, []string{"b", "a"}}} {
+		if units, err := readPage(page, standalone); err != nil || !reflect.DeepEqual(units["unit/scan"], want) {
+			t.Errorf("standalone %v: got %v, %v", standalone, units, err)
+		}
 	}
 }
 
