@@ -14,7 +14,7 @@
 // computes its keys, and these take the place of crossslot:
 //
 //	counter    INCR and GET of one key
-//	rq         unchanged RQ
+//	rq         unchanged RQ 2
 //	sidekiq    unchanged Sidekiq
 //
 // A call is uncertain if its connection broke, or if its error does not promise that nothing was written. An error
@@ -26,9 +26,10 @@
 //     returns it to the queue.
 //   - A job may remain in the processing list if an uncertain claim was made while it was waiting. One claim
 //     accounts for one job. Such a job is held, not lost: an application recovers it from there.
-//   - RQ and Sidekiq pop a job without a processing list, so such a claim takes it out of the queue, as it would on a
-//     single Redis. In RQ the job itself must still be stored, and it counts as held, as it does if a worker fails
-//     between popping and running it. Sidekiq keeps no copy: the job counts as dropped.
+//   - An RQ job is also held if its worker fails between claiming and running it. It must be in the intermediate
+//     queue, or in the registry of started or failed jobs.
+//   - Sidekiq pops a job without a processing list, so an uncertain claim may take its only copy, as it would on a
+//     single Redis. The job counts as dropped.
 //
 // Nothing else excuses an acknowledged job that has vanished. Nothing excuses a refused write that took effect, a
 // number that was given twice, a lost increment, a stale read of the counter, or a wrong total.

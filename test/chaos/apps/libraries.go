@@ -6,7 +6,9 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 	"strconv"
+	"strings"
 
 	"shoal/test/compat/queues/jobs"
 )
@@ -42,31 +44,28 @@ func (b *bullMQ) finish(ctx context.Context) (verdict, error) {
 type rq struct{ driver }
 
 func newRQ(e *env) *rq {
-	return &rq{driver{env: e, library: jobs.RQ, file: "rq_driver.py", command: []string{"/usr/bin/python3"}}}
+	return &rq{driver{env: e, library: jobs.RQ2, file: "rq_driver.py", command: []string{jobs.RQ2Python()}}}
 }
 
-// finish looks for the jobs that never ran. RQ pops only the ID of a job, so the job itself must still be stored.
+// finish looks for the jobs that never ran where RQ's own maintenance finds them, and reports them as failed.
 func (q *rq) finish(ctx context.Context) (verdict, error) {
 	if err := q.stop(ctx, "rq:queue:jobs"); err != nil {
 		return verdict{}, err
 	}
-	outcome, ran := queueOutcome{calls: q.sorted()}, map[int]bool{noJob: true}
-	for _, c := range outcome.calls {
+	jobOf := func(element string) (int, error) {
+		job, _, _ := strings.Cut(element, ":") // the ID of an execution follows that of a started job
+		return strconv.Atoi(job)
+	}
+	c, calls := q.clients[0], q.sorted()
+	left, err := storedJobs(jobOf, c.LRange(ctx, "rq:queue:jobs:intermediate", 0, -1),
+		c.ZRange(ctx, "rq:wip:jobs", 0, -1), c.ZRange(ctx, "rq:failed:jobs", 0, -1))
+	ran := map[int]bool{}
+	for _, c := range calls {
 		ran[c.job] = ran[c.job] || c.op == opClaim && c.err == nil
 	}
-	for job, hasRun := range ran {
-		if hasRun {
-			continue
-		}
-		stored, err := q.clients[0].HExists(ctx, "rq:job:"+strconv.Itoa(job), "data").Result()
-		if err != nil {
-			return verdict{}, err
-		}
-		if stored {
-			outcome.left = append(outcome.left, job)
-		}
-	}
-	return outcome.judge(), nil
+	slices.Sort(left)
+	left = slices.DeleteFunc(slices.Compact(left), func(job int) bool { return ran[job] })
+	return queueOutcome{calls: calls, left: left}.judge(), err
 }
 
 type sidekiq struct{ driver }

@@ -32,27 +32,27 @@ def record_failure(op, began, error, **call):
 
 
 def perform(job, node):
-    WorkerConnection.popped = None
+    WorkerConnection.claimed = None
     record("claim", now(), job=job, node=node)
 
 
 class WorkerConnection(Redis):
-    """Records the pops that fail, and the jobs that a worker pops but does not run."""
+    """Records the claims that fail, and the jobs that a worker claims but does not run."""
 
     node = 0
-    popped = None  # the job that the worker has popped and not yet run
+    claimed = None  # the job that the worker has claimed and not yet run
 
-    def blpop(self, keys, timeout=0):
+    def blmove(self, *args, **options):
         began = now()
-        if self.popped:
-            record("abandon", began, job=self.popped, node=self.node)
-            WorkerConnection.popped = None
+        if self.claimed:
+            record("abandon", began, job=self.claimed, node=self.node)
+            WorkerConnection.claimed = None
         try:
-            reply = super().blpop(keys, timeout)
+            reply = super().blmove(*args, **options)
         except RedisError as error:
             record_failure("claim", began, error, node=self.node)
             raise
-        WorkerConnection.popped = reply and int(reply[1])
+        WorkerConnection.claimed = reply and int(reply)
         return reply
 
 

@@ -33,6 +33,8 @@ var (
 		produce: []string{"/usr/bin/python3", "rq_driver.py", "produce"},
 		work:    []string{"/usr/bin/python3", "rq_driver.py", "work"},
 	}
+	// RQ2 has no driver here. Unlike Debian's RQ 1.13, it keeps a claimed job in an intermediate queue.
+	RQ2     = &Library{Name: "rq", Prepare: installRQ2}
 	Sidekiq = &Library{
 		Name: "sidekiq", Prepare: requires("ruby-sidekiq", "sidekiq", "--version"),
 		produce: []string{"ruby", "sidekiq_driver.rb"},
@@ -70,4 +72,26 @@ func InstallBullMQ(ctx context.Context) ([]string, error) {
 		return nil, fmt.Errorf("installing BullMQ with npm: %w\n%s", err, out)
 	}
 	return env, os.WriteFile(marker, nil, 0o644)
+}
+
+const rq2Version = "2.4.1"
+
+func rq2Dir() string {
+	cache, _ := os.UserCacheDir() // without one, the directory is relative
+	return filepath.Join(cache, "shoal", "rq-"+rq2Version)
+}
+
+// RQ2Python returns the program that can import RQ once RQ2 is prepared.
+func RQ2Python() string { return filepath.Join(rq2Dir(), "bin", "python") }
+
+func installRQ2(ctx context.Context) ([]string, error) {
+	if exec.CommandContext(ctx, RQ2Python(), "-c", "import rq").Run() == nil {
+		return nil, nil
+	}
+	out, err := exec.CommandContext(ctx, "micromamba", "create", "-y", "-q", "-p", rq2Dir(), "-c", "conda-forge",
+		"rq="+rq2Version, "python=3.12").CombinedOutput()
+	if err != nil {
+		return nil, fmt.Errorf("installing RQ with micromamba: %w\n%s", err, out)
+	}
+	return nil, nil
 }
