@@ -53,15 +53,15 @@ func (r *router) onApplied(from ring.NodeID, body *reader) {
 }
 
 // releaseReplies delivers the held replies of a database, as far as the local replica allows. It may be nil.
-func (e *env) releaseReplies(db int, local *replica) {
-	e.held[db] = slices.DeleteFunc(e.held[db], func(h heldReply) bool {
+func (r *router) releaseReplies(db int, local *replica) {
+	r.held[db] = slices.DeleteFunc(r.held[db], func(h heldReply) bool {
 		if needed := h.request.applied; local != nil && local.disk.state.index < needed {
-			if needed <= local.disk.last && e.now < h.until {
+			if needed <= local.disk.last && r.now < h.until {
 				return false
 			}
-			e.effects.Unsettled |= ring.OneDatabase(db)
+			r.effects.Unsettled |= ring.OneDatabase(db)
 		}
-		e.reply(h.request)
+		h.request.reply(&r.effects, r.stats)
 		return true
 	})
 }

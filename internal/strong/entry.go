@@ -15,7 +15,7 @@ const (
 	recordConfirm                       // see state: confIndex, open
 	recordResults                       // see appendOutcome
 	recordWriter                        // the Op.ClientID of the entry's later puts, until then 0: see Machine.Writer
-	recordFlushed                       // no fields; the puts before it are those of a FLUSHDB in a transaction or script
+	recordFlushed                       // no fields; a transaction or script has run FLUSHDB, key by key
 )
 
 // appendRow appends a key and a flat row or a delta. The row's encoding is the end of the result, from rowAt on.

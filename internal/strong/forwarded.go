@@ -86,7 +86,7 @@ func appendOutcome(b []byte, r *request) []byte {
 }
 
 // answer gives a forwarded request the results of its first operations. The others were not applied.
-func (e *env) answer(f *forwarded, encoded []byte) {
+func (r *router) answer(f *forwarded, encoded []byte) {
 	var results []wire.Result
 	if len(encoded) > 0 {
 		var err error
@@ -96,28 +96,47 @@ func (e *env) answer(f *forwarded, encoded []byte) {
 	}
 	x := f.request
 	f.request = nil
-	x.next, x.retryAt = x.done+copy(x.results[x.done:], results), e.now+retryAfter
-	e.settle(x)
+	x.next, x.retryAt = x.done+copy(x.results[x.done:], results), r.now+retryAfter
+	r.settle(x)
 }
 
 // answerFromLog answers a request whose leader cannot, if the log shows the outcome.
-func (e *env) answerFromLog(f *forwarded) {
+func (r *router) answerFromLog(f *forwarded) {
 	count := (&reader{b: f.logged}).number()
 	if f.log.term > f.term || f.to == 0 && int(count) == len(f.request.ops)-f.request.done {
-		e.answer(f, f.logged)
+		r.answer(f, f.logged)
 	}
 }
 
-// stranded reports whether a write has lost the connection to its leader, although by the current route that still
-// leads. Only a new term can then show what became of it.
+// stranded reports whether a request has lost its way to the leader, although by the current route that still leads.
 func (f *forwarded) stranded(current route) bool {
-	return !f.ended() && f.log != nil && current.leader != 0 && current.term == f.term && current.via != f.to &&
-		f.request.writes()
+	return !f.ended() && current.leader != 0 && current.term == f.term && current.via != f.to
 }
 
 // askEvery is the time, in ms, between two requests for a new term.
 const askEvery = 100
 
-func (e *env) askForNewTerm(to ring.NodeID, db int, term uint64, relayed bool) {
-	e.send(to, appendNumbers(newMessage(msgNewTerm, db, e.modes[db].Generation, 0), term, bit(relayed)))
+func newTermRequest(db int, generation, term uint64, relayed bool) []byte {
+	return appendNumbers(newMessage(msgNewTerm, db, generation, 0), term, bit(relayed))
+}
+
+// pursue tries to learn the outcome of a forwarded request by other means than its answer.
+func (r *router) pursue(f *forwarded) {
+	if f.ended() {
+		return
+	}
+	db := f.request.db
+	if f.log != nil {
+		r.answerFromLog(f)
+	} else if f.to == 0 {
+		r.abandon(f.request)
+	}
+	switch to := r.routes[db]; {
+	case !f.stranded(to):
+	case !f.request.writes():
+		r.answer(f, nil)
+	case f.log != nil && r.now >= r.askAt[db]:
+		r.askAt[db] = r.now + askEvery
+		r.send(to.via, newTermRequest(db, r.modes[db].Generation, to.term, false))
+	}
 }

@@ -17,7 +17,7 @@ const (
 	msgChunk                   // of a snapshot; see chunk
 	msgChunked                 // its answer: the transfer's ID, the next chunk that the receiver wants
 	msgDismiss                 // the receiver may delete its replica: the sender's applied index
-	msgApplied                 // precedes msgResults for a node whose clients cache keys: ID, the leader's applied index
+	msgApplied                 // ID, the leader's applied index; precedes msgResults if the receiver is caching
 	msgNewTerm                 // asks the leader of a term to hand over: the term, whether it was relayed
 )
 
@@ -60,7 +60,8 @@ func appendAdverts(b []byte, adverts *[ring.Databases]advert) []byte {
 func readAdverts(r *reader) (adverts [ring.Databases]advert) {
 	for r.more() {
 		db, x := r.number(), reader{b: r.bytes()}
-		a := advert{x.number(), x.number(), x.number(), ring.NodeID(x.number()), x.flag(), x.flag(), x.more() && x.flag()}
+		a := advert{x.number(), x.number(), x.number(), ring.NodeID(x.number()), x.flag(), x.flag(), false}
+		a.caching = x.more() && x.flag()
 		if db >= ring.Databases || x.err != nil {
 			r.fail()
 			break

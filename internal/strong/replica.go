@@ -117,7 +117,7 @@ func (r *replica) onNewTerm(from ring.NodeID, term uint64, relayed bool) {
 	case r.lead != nil:
 		r.steward.wantNewTerm(0)
 	case !relayed:
-		r.askForNewTerm(r.links.nodeOf(r.leader), r.disk.db, term, true)
+		r.send(r.links.nodeOf(r.leader), newTermRequest(r.disk.db, r.links.generation, term, true))
 	}
 }
 

@@ -97,17 +97,17 @@ func (e *env) end(r *request) {
 		e.held[r.db] = append(e.held[r.db], heldReply{r, e.now + holdAtMost})
 		e.touch(r.db)
 	default:
-		e.reply(r)
+		r.reply(&e.effects, e.stats)
 	}
 }
 
 // reply gives a local client its results.
-func (e *env) reply(r *request) {
+func (r *request) reply(effects *Effects, stats *Stats) {
 	for i := range r.results {
 		result := &r.results[i]
-		e.effects.Done = append(e.effects.Done, Done{r.token, r.first + i, *result})
-		e.stats.Refused += bit(result.Refused())
-		e.stats.Uncertain += bit(result.Status == wire.Uncertain)
+		effects.Done = append(effects.Done, Done{r.token, r.first + i, *result})
+		stats.Refused += bit(result.Refused())
+		stats.Uncertain += bit(result.Status == wire.Uncertain)
 	}
 	r.results = nil
 }

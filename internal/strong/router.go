@@ -195,23 +195,6 @@ func (r *router) tick() {
 	}
 }
 
-// pursue tries to learn the outcome of a forwarded request by other means than its answer.
-func (r *router) pursue(f *forwarded) {
-	if f.ended() {
-		return
-	}
-	db := f.request.db
-	if f.log != nil {
-		r.answerFromLog(f)
-	} else if f.to == 0 {
-		r.abandon(f.request)
-	}
-	if to := r.routes[db]; r.now >= r.askAt[db] && f.stranded(to) {
-		r.askAt[db] = r.now + askEvery
-		r.askForNewTerm(to.via, db, to.term, false)
-	}
-}
-
 // patience bounds, in ms, for how long deservesTime keeps a request.
 const patience = 30_000
 

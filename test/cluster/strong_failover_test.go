@@ -65,6 +65,21 @@ func TestABrokenLinkToTheLeaderFailsNoCommand(t *testing.T) {
 	})
 }
 
+func TestAReadGoesAroundASilentLinkToTheLeader(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, n3 := w.three()
+		w.makeStrong(1, n1, n2, n3)
+		leader, followers := w.strongLeader(1, n1, n2, n3)
+		c := followers[0].client(database(1), noRetries)
+		want(t, c, "OK", "SET", "k", "v")
+		w.net.CutBoth(leader.ip, followers[0].ip)
+		began := time.Now()
+		if want(t, c, "v", "GET", "k"); time.Since(began) > 600*time.Millisecond { // of virtual time
+			t.Errorf("the read took %v, so it has waited for the connection to close", time.Since(began))
+		}
+	})
+}
+
 // The worker's node is cut off after it has sent the pop, for longer than any deadline.
 func TestABlockingPopWaitsOutANetworkPartitionForItsJob(t *testing.T) {
 	for _, worker := range []string{"leader", "follower"} {

@@ -62,7 +62,7 @@ var plantedBugs = []struct {
 		{"router.go", "if x.from == 0 {", "if x.from == 0 || BUG {"},
 	}},
 	{"ask for no new term when a link fails", []edit{
-		{"router.go", "f.stranded(to)", "!BUG && RIGHT"},
+		{"forwarded.go", "r.now >= r.askAt[db]", "!BUG && RIGHT"},
 	}},
 	{"give up on a blocking pop at its deadline", []edit{
 		{"router.go", "command.Wait != nil", "!BUG && RIGHT"},
