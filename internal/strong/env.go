@@ -28,9 +28,10 @@ type env struct {
 	caching     bool    // see Machine.SetCaching
 	peers       []*peer // connected ones, by ID
 
-	fsyncs  fsyncs
-	touched ring.DatabaseSet // those that the next Flush must look at
-	writer  int64            // see Machine.Writer
+	fsyncs    fsyncs
+	touched   ring.DatabaseSet // those that the next Flush must look at
+	slowUntil int64            // a large entry may hold up this node and its peers until then
+	writer    int64            // see Machine.Writer
 
 	waiting   [ring.Databases][]*request // for a leader
 	forwarded forwards

@@ -75,10 +75,7 @@ func marshal(b []byte, m proto.Message) []byte {
 }
 
 func (l *links) transmit(m *pb.Message) {
-	size := 0
-	for _, e := range m.Entries {
-		size += len(e.Data) + entryOverhead
-	}
+	size := entryBytes(m.Entries)
 	if m.GetType() == pb.MsgApp {
 		if l.dropNotice(m.GetTo()); !l.pace(m, size) {
 			return

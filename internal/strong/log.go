@@ -26,6 +26,13 @@ type logged struct {
 // entryOverhead is what an entry counts for besides its data, so that a limit in bytes also bounds their number.
 const entryOverhead = 64
 
+func entryBytes(entries []*pb.Entry) (n int) {
+	for _, e := range entries {
+		n += len(e.Data) + entryOverhead
+	}
+	return n
+}
+
 func (l *entryLog) add(e *pb.Entry) {
 	x := logged{e.GetTerm(), len(e.Data) + entryOverhead, e}
 	l.entries, l.bytes = append(l.entries, x), l.bytes+x.bytes

@@ -17,6 +17,7 @@ type proposal struct {
 	events      []types.KeyEvent
 	uses        []keyUse
 	requests    []*request
+	reclaimed   int  // expired hash fields that it removes
 	clears      bool // it removes all keys
 }
 

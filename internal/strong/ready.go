@@ -83,6 +83,9 @@ func (r *replica) persist(m *pb.Message) {
 		d.term, d.vote, d.commit = r.term, r.vote, max(d.commit, m.GetCommit())
 		d.append(m.Entries)
 		d.prefetch(m.Entries)
+		if size := entryBytes(m.Entries); size > 2*r.cfg.Limits.Entry {
+			r.slowUntil = max(r.slowUntil, r.now+r.cfg.Timeout+r.cfg.Travel.Time(size))
+		}
 		r.unsynced = append(r.unsynced, heldResponses{r.fsyncs.request(), m.Responses})
 		return
 	}

@@ -198,12 +198,18 @@ func (r *router) tick() {
 // patience bounds, in ms, for how long deservesTime keeps a request.
 const patience = 30_000
 
-// deservesTime reports whether a request may outlast its deadline. After this node has stalled, the answer may be
-// waiting to be read. A blocking pop waits for its outcome, because its client expects to wait, and -UNCERTAIN could
-// drop the element that it has taken.
+// deservesTime reports whether a request may outlast its deadline.
 func (r *router) deservesTime(x *request, stalled bool) bool {
-	return !x.ended && r.now-x.arrived < patience && !r.health.Stopping &&
-		(stalled && x.from == 0 || x.inDoubt && slices.ContainsFunc(x.ops[x.done:x.next], blockingWrite))
+	switch {
+	case x.ended || r.now-x.arrived >= patience || r.health.Stopping:
+		return false
+	case stalled && x.from == 0: // the answer may be waiting to be read
+		return true
+	case r.now < r.slowUntil:
+		return true
+	}
+	// The client of a blocking pop expects to wait, and -UNCERTAIN could drop the element that it has taken.
+	return x.inDoubt && slices.ContainsFunc(x.ops[x.done:x.next], blockingWrite)
 }
 
 func blockingWrite(op wire.Op) bool {

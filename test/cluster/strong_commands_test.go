@@ -3,6 +3,7 @@ package cluster
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"shoal/ring"
 )
@@ -50,5 +51,33 @@ func TestCommandsReachAcrossMergingAndStrongDatabases(t *testing.T) {
 		converse(t, queuer, "MULTI => OK\nMSET a 1 b 2 => QUEUED\nDBSIZE => QUEUED")
 		w.makeMerging(1, n1, n2, n3)
 		converse(t, queuer, "EXEC => [OK 2]")
+	})
+}
+
+func TestManyHashFieldsThatExpireTogetherAreRemovedInSteps(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, n3 := w.three()
+		w.makeStrong(1, n1, n2, n3)
+		leader, _ := w.strongLeader(1, n1, n2, n3)
+		c := leader.client(database(1))
+		const fields = 6000
+		set := []any{"HSETEX", "h", "PX", 1000, "FIELDS", fields}
+		for i := range fields {
+			set = append(set, i, "v")
+		}
+		want(t, c, 1, "HSET", "h", "stays", "v")
+		do(t, c, set...)
+		before := leader.status().StrongStats
+		time.Sleep(time.Second + time.Millisecond)
+		want(t, c, "map[stays:v]", "HGETALL", "h")
+		w.eventually(time.Minute, "all expired fields are removed", func() string {
+			if n := leader.status().StrongStats.ExpiredFields; n != fields {
+				return fmt.Sprint(n, " are")
+			}
+			return ""
+		})
+		if entries := leader.status().StrongStats.Proposed - before.Proposed; entries < 3 {
+			t.Errorf("%d entries have removed them all", entries)
+		}
 	})
 }

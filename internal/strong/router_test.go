@@ -1,0 +1,43 @@
+package strong
+
+import (
+	"testing"
+
+	"shoal/internal/types"
+	"shoal/internal/wire"
+)
+
+func TestWhenAnUnansweredWriteEnds(t *testing.T) {
+	const start, timeout, step = 1_000_000, 2000, 50
+	for name, x := range map[string]struct {
+		command     string
+		slowFor     int64
+		stopping    bool
+		least, most int64
+	}{
+		"an ordinary write":       {command: "lpop", least: timeout, most: timeout},
+		"behind a large entry":    {command: "lpop", slowFor: 9000, least: 9000, most: 9000 + timeout},
+		"a blocking pop":          {command: "blpop", least: patience, most: patience + timeout},
+		"one on a stopping node":  {command: "blpop", stopping: true, least: timeout, most: timeout},
+		"behind endless slowness": {command: "lpop", slowFor: 1 << 40, least: patience, most: patience + timeout},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := &env{cfg: Config{Timeout: timeout, MaxPending: 1}, stats: &Stats{}, now: start}
+			e.slowUntil, e.health.Stopping = start+x.slowFor, x.stopping
+			r := router{env: e, tickedAt: start}
+			write := &request{ops: []wire.Op{{Code: types.Named(x.command)}}, deadline: start + timeout}
+			r.add(write)
+			r.forward(write, route{leader: 2, via: 2, term: 1}, nil)
+			for !write.ended && e.now-start <= x.most {
+				e.now += step
+				r.tick()
+			}
+			if took := e.now - start; took < x.least || took > x.most {
+				t.Fatalf("it ends after %d ms, want %d to %d", took, x.least, x.most)
+			}
+			if got := e.effects.Done[0].Result; got.Status != wire.Uncertain {
+				t.Errorf("got %+v", got)
+			}
+		})
+	}
+}
