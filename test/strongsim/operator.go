@@ -182,6 +182,9 @@ func (w *world) damage(n *node) {
 		}
 		db.damagedAt = w.now
 		leader, s := w.leader(db)
+		own := n.statuses[db.number]
+		founds := own.Role == strong.Retired && !own.Lost && own.Generation != s.Generation && len(own.Voters) == 1
+		db.atRisk = db.atRisk || founds // it is the only voter of a generation that the map may name next
 		db.atRisk = db.atRisk || leader == nil || !s.Settled || 2*len(db.damaged) >= len(s.Voters)
 	}
 }
