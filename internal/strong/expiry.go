@@ -20,7 +20,7 @@ const (
 	tombstoneAge = 2000 // ms for which a deletion stays, so that WATCH notices a key that has come and gone
 	sweepAgain   = 1000 // ms after which a row is swept again, in case its entry is lost
 	sweepRows    = 256  // per sweep, and two more for each row written since the last
-	entryFields  = 2048 // expired hash fields from which an entry removes no more, because every replica stalls for them
+	entryFields  = 2048 // expired hash fields after which an entry removes no more, because they stall every replica
 )
 
 // expiresAt returns when the row's value or its first field expires.
@@ -66,7 +66,7 @@ func (e *evaluator) expireSome(key []byte, now int64) (again bool) {
 		e.stats.Expired++
 		return false
 	}
-	if e.open.reclaimed >= entryFields {
+	if e.keepExpired || e.open.reclaimed >= entryFields {
 		return false
 	}
 	before := e.last
