@@ -11,9 +11,11 @@ import time
 import traceback
 
 from redis import ConnectionError, Redis, RedisError, ResponseError, TimeoutError
+from redis.exceptions import ClusterDownError, TryAgainError
 from rq import Queue, SimpleWorker
 
 CONFIG = json.loads(os.environ["CONFIG"])
+PREFIXES = {ClusterDownError: "CLUSTERDOWN ", TryAgainError: "TRYAGAIN "}  # that redis-py removes
 
 
 def now():
@@ -26,7 +28,8 @@ def record(op, began, **call):
 
 def record_failure(op, began, error, **call):
     if isinstance(error, ResponseError):
-        record(op, began, error=str(error).rpartition("of pipeline caused error: ")[2], **call)
+        text = str(error).rpartition("of pipeline caused error: ")[2]
+        record(op, began, error=PREFIXES.get(type(error), "") + text, **call)
     elif not (isinstance(error, (ConnectionError, TimeoutError)) and "connecting to" in str(error)):
         record(op, began, broken=True, **call)
 
