@@ -31,7 +31,7 @@ func (m *Machine) Notify(wanted types.Events) { m.env.rules.Events = wanted }
 func (m *Machine) TrackUses(u Uses) { m.env.uses = u }
 
 // KeepExpired sets whether expired keys stay until a client touches them, for DEBUG SET-ACTIVE-EXPIRE. Expired hash
-// fields then stay even so, as in a merging database, and a leader with a slower clock would show them again.
+// fields then stay even when touched, as in a merging database, so a leader with a slower clock could show them again.
 func (m *Machine) KeepExpired(keep bool) { m.env.keepExpired = keep }
 
 // Writer is the client, by Op.ClientID, whose write is being stored, or 0 if it is unknown. The Store may call it

@@ -56,9 +56,7 @@ func TestCommandsReachAcrossMergingAndStrongDatabases(t *testing.T) {
 
 func TestManyHashFieldsThatExpireTogetherAreRemovedInSteps(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
-		n1, n2, n3 := w.three()
-		w.makeStrong(1, n1, n2, n3)
-		leader, _ := w.strongLeader(1, n1, n2, n3)
+		leader, _ := w.threeWithAStrongDatabase()
 		c := leader.client(database(1))
 		const fields = 6000
 		set := []any{"HSETEX", "h", "PX", 1000, "FIELDS", fields}

@@ -17,12 +17,17 @@ func (w *world) strongLeader(db int, all ...*machine) (leader *machine, others [
 	return leader, slices.DeleteFunc(slices.Clone(all), func(m *machine) bool { return m == leader })
 }
 
+// threeWithAStrongDatabase starts three nodes, and makes database 1 strong.
+func (w *world) threeWithAStrongDatabase() (leader *machine, followers []*machine) {
+	n1, n2, n3 := w.three()
+	w.makeStrong(1, n1, n2, n3)
+	return w.strongLeader(1, n1, n2, n3)
+}
+
 // The leader's messages stop reaching one follower, so that it commits that follower's writes but cannot answer them.
 func TestAFailoverLosesNoPoppedJobAndFailsNoCommand(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
-		n1, n2, n3 := w.three()
-		w.makeStrong(1, n1, n2, n3)
-		leader, followers := w.strongLeader(1, n1, n2, n3)
+		leader, followers := w.threeWithAStrongDatabase()
 		c := followers[0].client(database(1))
 		want(t, c, 3, "RPUSH", "jobs", "first", "second", "third")
 
@@ -45,9 +50,7 @@ func noRetries(o *redis.Options) { o.MaxRetries, o.ReadTimeout = -1, time.Minute
 // The leader runs one write whose answer is lost, and never gets the other.
 func TestABrokenLinkToTheLeaderFailsNoCommand(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
-		n1, n2, n3 := w.three()
-		w.makeStrong(1, n1, n2, n3)
-		leader, followers := w.strongLeader(1, n1, n2, n3)
+		leader, followers := w.threeWithAStrongDatabase()
 		c := followers[0].client(database(1), noRetries)
 		want(t, c, 1, "INCR", "n")
 
@@ -67,9 +70,7 @@ func TestABrokenLinkToTheLeaderFailsNoCommand(t *testing.T) {
 
 func TestAReadGoesAroundASilentLinkToTheLeader(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
-		n1, n2, n3 := w.three()
-		w.makeStrong(1, n1, n2, n3)
-		leader, followers := w.strongLeader(1, n1, n2, n3)
+		leader, followers := w.threeWithAStrongDatabase()
 		c := followers[0].client(database(1), noRetries)
 		want(t, c, "OK", "SET", "k", "v")
 		w.net.CutBoth(leader.ip, followers[0].ip)
@@ -85,9 +86,7 @@ func TestABlockingPopWaitsOutANetworkPartitionForItsJob(t *testing.T) {
 	for _, worker := range []string{"leader", "follower"} {
 		t.Run(worker, func(t *testing.T) {
 			inBubble(t, func(t *testing.T, w *world) {
-				n1, n2, n3 := w.three()
-				w.makeStrong(1, n1, n2, n3)
-				alone, others := w.strongLeader(1, n1, n2, n3)
+				alone, others := w.threeWithAStrongDatabase()
 				if worker == "follower" {
 					alone, others[0] = others[0], alone
 				}

@@ -47,7 +47,7 @@ func newRQ(e *env) *rq {
 	return &rq{driver{env: e, library: jobs.RQ2, file: "rq_driver.py", command: []string{jobs.RQ2Python()}}}
 }
 
-// finish looks for the jobs that never ran where RQ's own maintenance finds them, and reports them as failed.
+// finish requires each job that never ran to be among RQ's failed jobs, or where RQ's maintenance will find it.
 func (q *rq) finish(ctx context.Context) (verdict, error) {
 	if err := q.stop(ctx, "rq:queue:jobs"); err != nil {
 		return verdict{}, err
