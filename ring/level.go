@@ -18,8 +18,10 @@ const (
 	// Level3 adds the row forms with which TTL changes merge, patches of large strings, and the messages that cross a
 	// broken link.
 	Level3
+	// Level4 adds the stored forms and messages of release 0.4.0.
+	Level4
 
-	LatestLevel = Level3 // the highest that this release supports
+	LatestLevel = Level4 // the highest that this release supports
 )
 
 // levelTag is the tag of the section whose one byte is the map's level. A map at Level2 has no such section.
