@@ -109,7 +109,7 @@ func newSettings() *settings {
 	s.BoolVar(&o.Isolated, "isolated", false,
 		"open a copy of a data directory as a cluster of its own that never contacts the original's members")
 	s.Uint8Var((*uint8)(&o.FeatureLevel), "feature-level", uint8(ring.LatestLevel), "highest feature `level` that "+
-		"the cluster may reach; 2 keeps the way back to older releases open after an upgrade")
+		"the cluster may reach; after an upgrade, 3 keeps the way back to 0.3.0 open, and 2 to 0.2.0")
 	s.BoolVar(&o.NoLoop, "no-loop", false, "use a goroutine per connection instead of one event loop: "+
 		"more CPU per operation, but it can use several cores")
 	s.DurationVar(&o.Timeout, "deadline", node.DefaultTimeout,

@@ -221,11 +221,11 @@ func (b *bootstrapper) firstMap(founders []ring.Member, level ring.Level) *ring.
 		}
 	}
 	b.log.Info("bootstrapping a new cluster", "members", admin.Names(founders), "n", b.opts.initialN())
-	m := ring.NewMap(id, key, b.opts.initialN(), b.opts.partitions(), founders...)
+	m := ring.AtLevel(ring.NewMap(id, key, b.opts.initialN(), b.opts.partitions(), founders...), level)
 	if b.opts.Standalone {
 		return ring.AllStrong(m)
 	}
-	return ring.AtLevel(m, level)
+	return m
 }
 
 // answer replies to a node without a ring map.

@@ -12,6 +12,8 @@ import (
 
 func atLevel2(o *node.Options) { o.FeatureLevel = ring.Level2 }
 
+func atLevel3(o *node.Options) { o.FeatureLevel = ring.Level3 }
+
 func wantLevel(t *testing.T, level ring.Level, machines ...*machine) {
 	t.Helper()
 	for _, m := range machines {
@@ -30,9 +32,19 @@ func (w *world) awaitLevel(level ring.Level, m *machine) {
 	})
 }
 
+// inBothModes runs a test on a merging and on a standalone cluster.
+func inBothModes(t *testing.T, test func(t *testing.T, w *world, mode func(*node.Options))) {
+	t.Run("merging", func(t *testing.T) {
+		inBubble(t, func(t *testing.T, w *world) { test(t, w, func(*node.Options) {}) })
+	})
+	t.Run("standalone", func(t *testing.T) {
+		inBubble(t, func(t *testing.T, w *world) { test(t, w, standalone) })
+	})
+}
+
 func TestANewClusterHasTheLatestLevelEvenWhileMembersAreDown(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
-		n1, n2, n3 := w.three()
+	inBothModes(t, func(t *testing.T, w *world, mode func(*node.Options)) {
+		n1, n2, n3 := w.three(mode)
 		if epoch := n1.status().Epoch; epoch != 1 {
 			t.Fatalf("the cluster is at epoch %d", epoch)
 		}
@@ -40,7 +52,7 @@ func TestANewClusterHasTheLatestLevelEvenWhileMembersAreDown(t *testing.T) {
 		n2.stop()
 		n3.stop()
 		n1.kill()
-		atLevel2(&n1.opts)
+		atLevel3(&n1.opts)
 		wantLevel(t, ring.LatestLevel, n1.up())
 		w.together(10*time.Second, n1, n2.up(), n3.up())
 	})
@@ -65,15 +77,46 @@ func TestTheLevelIsRaisedWhenAllMembersAreUpgradedAndConnected(t *testing.T) {
 	})
 }
 
-func TestANodeBelowTheClustersLevelCannotJoin(t *testing.T) {
+func TestOneMemberHoldsTheClusterAtLevel3(t *testing.T) {
+	inBothModes(t, func(t *testing.T, w *world, mode func(*node.Options)) {
+		n1, n2, n3 := w.three(mode, func(o *node.Options) {
+			if o.Name == "n3" {
+				atLevel3(o)
+			}
+		})
+		w.awaitReadiness(n1, n2, n3)
+		want(t, n1.client(), "OK", "SET", "k", "v")
+		time.Sleep(3 * time.Second)
+		wantLevel(t, ring.Level3, n1, n2, n3)
+		n3.stop()
+		n3.opts.FeatureLevel = ring.LatestLevel
+		for _, m := range []*machine{n3.up(), n1, n2} {
+			w.awaitLevel(ring.LatestLevel, m)
+		}
+		w.awaitReadiness(n1, n2, n3)
+		want(t, n3.client(), "v", "GET", "k")
+	})
+}
+
+func TestTheLevelRisesFrom2ToTheLatest(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
-		n1, n2 := w.machine("n1").up(), w.machine("n2", joining("n1"), atLevel2)
+		n1 := w.machine("n1", atLevel2).up()
+		wantLevel(t, ring.Level2, n1)
+		n1.stop()
+		n1.opts.FeatureLevel = ring.LatestLevel
+		w.awaitLevel(ring.LatestLevel, n1.up())
+	})
+}
+
+func TestANodeBelowTheClustersLevelCannotJoin(t *testing.T) {
+	inBothModes(t, func(t *testing.T, w *world, mode func(*node.Options)) {
+		n1, n2 := w.machine("n1", mode).up(), w.machine("n2", joining("n1"), atLevel3)
 		if err := n2.start(); err != nil {
 			t.Fatal(err)
 		}
 		select {
 		case err := <-n2.life.node.Failed():
-			if !strings.Contains(err.Error(), "cannot join: the cluster stores data at feature level 3") {
+			if !strings.Contains(err.Error(), "cannot join: the cluster stores data at feature level 4") {
 				t.Fatal(err)
 			}
 		case <-time.After(10 * time.Second):

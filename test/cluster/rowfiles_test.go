@@ -75,7 +75,7 @@ func TestWholeCollectionsAreWrittenOutsideTheTick(t *testing.T) {
 				m.wrapDisk = func(disk vfs.FS) vfs.FS { return meteredLogDisk{disk, &largest} }
 			}
 			w.restartAll()
-			w.awaitLevel(ring.Level3, w.all[0])
+			w.awaitLevel(ring.LatestLevel, w.all[0])
 			c, n3 := w.all[0].client(), w.all[2]
 			for i := range fields {
 				do(t, c, "HSET", "{a}1", fmt.Sprint("f", i), value)

@@ -14,7 +14,7 @@ func TestTheLevelIsRaisedOnlyAfterTheLastUpgrade(t *testing.T) {
 	}
 	h.upgrade(h.nodes[0])
 	for _, n := range h.nodes {
-		h.until("the node has level 3", func() bool { return ring.LevelOf(n.disk.ring) == ring.Level3 })
+		h.until("the node has the latest level", func() bool { return ring.LevelOf(n.disk.ring) == ring.LatestLevel })
 	}
 	h.holds()
 }

@@ -25,7 +25,7 @@ func (w *world) found() {
 		members = append(members, memberOf(ring.NodeID(i+1)))
 	}
 	w.maps = append(w.maps, ring.AtLevel(ring.NewMap(ring.ClusterID{1}, [32]byte{}, w.config.replicas, 4, members...),
-		ring.Level3))
+		ring.LatestLevel))
 	for range members {
 		w.addNode()
 	}

@@ -67,8 +67,8 @@ func upgradeRolling(c cluster, data *dataset, old, next string) error {
 func verifyNoWayBack(p *process, old string) error {
 	if err := eventually("the feature level is raised", func() error {
 		info, err := p.client.Info(context.Background(), "ring").Result()
-		if err == nil && !strings.Contains(info, "\nfeature_level:3") {
-			err = errors.New("INFO does not show level 3")
+		if err == nil && !strings.Contains(info, "\nfeature_level:4") {
+			err = errors.New("INFO does not show level 4")
 		}
 		return err
 	}); err != nil {
@@ -80,8 +80,8 @@ func verifyNoWayBack(p *process, old string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
 	out, _ := exec.CommandContext(ctx, old, p.args...).CombinedOutput()
-	if !bytes.Contains(out, []byte("has format 3")) {
-		return fmt.Errorf("the release does not refuse a directory of format 3: %s", out)
+	if !bytes.Contains(out, []byte("has format 4")) {
+		return fmt.Errorf("the release does not refuse a directory of format 4: %s", out)
 	}
 	return nil
 }
