@@ -35,10 +35,19 @@ func wasRestored(dir string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if strings.TrimSpace(string(text)) == self {
-		return false, nil
+	return !sameFile(string(text), self), nil
+}
+
+// sameFile compares two results of fileIdentity. The device number does not count, because a volume gets a new one when
+// it is attached again. Neither does a creation time that the kernel or the file system has reported only once.
+func sameFile(recorded, current string) bool {
+	const inode, created, fields = 1, 2, 3
+	a, b := strings.Fields(recorded), strings.Fields(current)
+	if len(a) != fields || len(b) != fields || a[inode] != b[inode] {
+		return false
 	}
-	return true, nil
+	const unknown = "0.000000000"
+	return a[created] == b[created] || a[created] == unknown || b[created] == unknown
 }
 
 // markOrigin recreates the origin file.
@@ -66,7 +75,7 @@ func markOrigin(dir, path string) error {
 	return err
 }
 
-// birth returns an identifier of a file that no copy of it shares.
+// fileIdentity returns the device, the inode number and the creation time of a file. Older releases compare all three.
 func fileIdentity(path string) (string, error) {
 	var st unix.Statx_t
 	if err := unix.Statx(unix.AT_FDCWD, path, 0, unix.STATX_INO|unix.STATX_BTIME, &st); err != nil {

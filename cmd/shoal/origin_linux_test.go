@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -41,5 +42,40 @@ func TestCopiedDataDirectoryIsDetected(t *testing.T) {
 	}
 	if names, _ := filepath.Glob(filepath.Join(dir, originFile+"?*")); len(names) > 0 {
 		t.Fatalf("left behind by what failed: %v", names)
+	}
+}
+
+func TestAVolumeThatIsAttachedAgainIsNoCopy(t *testing.T) {
+	dir := t.TempDir()
+	path := filepath.Join(dir, originFile)
+	if err := markOrigin(dir, path); err != nil {
+		t.Fatal(err)
+	}
+	recorded, err := fileIdentity(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, rest, _ := strings.Cut(recorded, " ")
+	if err := os.WriteFile(path, []byte("259:77 "+rest+"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if copied, err := wasRestored(dir); err != nil || copied {
+		t.Fatalf("under a new device number: copied: %v, %v", copied, err)
+	}
+}
+
+func TestOnlyTheInodeAndAKnownCreationTimeIdentifyAFile(t *testing.T) {
+	for recorded, same := range map[string]bool{
+		"8:1 12 100.000000005\n": true,
+		"8:1 12 0.000000000\n":   true,
+		"8:1 13 100.000000005\n": false,
+		"8:1 13 0.000000000\n":   false,
+		"8:1 12 100.000000006\n": false,
+		"8:1 12":                 false,
+		"":                       false,
+	} {
+		if sameFile(recorded, "8:1 12 100.000000005") != same {
+			t.Errorf("%q: want %v", recorded, same)
+		}
 	}
 }

@@ -33,11 +33,14 @@ type Limits struct {
 	CatchUpLog int // the same, for a replica that is catching up or receives a snapshot
 	Entry      int // no further request joins an entry of this size
 	Chunk      int // of a snapshot; the transport keeps messages up to this size in order
+	Results    int // of values in the results for a peer, after which its request's next write begins a new request
 	LargeFrom  int // elements from which the Store keeps a collection in the large form
 }
 
 // DefaultLimits are those of a real node.
-var DefaultLimits = Limits{Log: 64 << 20, CatchUpLog: 1 << 30, Entry: 1 << 20, Chunk: 192 << 10, LargeFrom: 24}
+var DefaultLimits = Limits{
+	Log: 64 << 20, CatchUpLog: 1 << 30, Entry: 1 << 20, Chunk: 192 << 10, Results: 1 << 20, LargeFrom: 24,
+}
 
 // Notice is an event of a strong database.
 type Notice struct {
@@ -49,7 +52,7 @@ type Notice struct {
 
 // Health is what a node knows about itself. An unfit node hands its databases to other leaders.
 type Health struct {
-	ClockSkewed, DiskFull, Stopping bool
+	ClockSkewed, DiskFull, DiskStalled, Stopping bool
 }
 
 func (h Health) fit() bool { return h == Health{} }

@@ -59,6 +59,11 @@ func newApplier() (*applier, *rowStore) {
 	}}, s
 }
 
+// someWrite is a peer's request that has run.
+func someWrite() *request {
+	return &request{token: 8, next: 1, ops: []wire.Op{{Code: types.Named("set")}}, results: []wire.Result{{}}}
+}
+
 // someEntry has every kind of record, and leaves only the key "stays".
 func someEntry() []byte {
 	a, _ := newApplier()
@@ -77,7 +82,7 @@ func someEntry() []byte {
 	put("collected", 5)
 	o.remove(recordExpire, []byte("expired"))
 	o.remove(recordCollect, []byte("collected"))
-	o.open.data = appendOutcome(o.record(recordResults), &request{token: 8, next: 1, results: []wire.Result{{}}})
+	o.open.data = appendOutcome(o.record(recordResults), someWrite(), 0)
 	o.open.data = o.record(recordFlushed)
 	o.open.data = appendNumbers(o.record(recordConfirm), 17, 1)
 	return appendNumbers(o.record(recordClocks), 5, 1234, 19)

@@ -58,27 +58,22 @@ func (list forwards) unwatch(db int) {
 	}
 }
 
-// Bytes of values that are logged for one request. The results that are left out are uncertain after a failover.
-const (
-	loggedReadBytes  = 4 << 10
-	loggedWriteBytes = 1 << 20
-)
-
-// appendOutcome appends the fields of a recordResults: a peer's ID of its request, and the results so far.
-func appendOutcome(b []byte, r *request) []byte {
-	results := r.results[:r.next]
-	if valueBytes(results) > loggedReadBytes {
+// appendOutcome appends the fields of a recordResults: a peer's ID of its request, and the results up to its last write.
+// The peer repeats the reads that follow, but could not repeat one that a write has followed. Values that do not fit
+// into room bytes would make the entry larger than a frame, so their results are logged as uncertain.
+func appendOutcome(b []byte, r *request, room int) []byte {
+	end := r.next
+	for end > 0 && !writes(r.ops[end-1]) {
+		end--
+	}
+	results := r.results[:end]
+	if valueBytes(results) > room {
 		results = slices.Clone(results)
-		reads, writes := 0, 0
 		for i := range results {
-			size := len(results[i].Value)
-			switch write := r.ops[i].Code.Write(); {
-			case write && writes+size <= loggedWriteBytes:
-				writes += size
-			case !write && reads+size <= loggedReadBytes:
-				reads += size
-			default:
+			if size := len(results[i].Value); size > max(room, 0) {
 				results[i] = uncertain
+			} else {
+				room -= size
 			}
 		}
 	}
@@ -102,10 +97,14 @@ func (r *router) answer(f *forwarded, encoded []byte) {
 
 // answerFromLog answers a request whose leader cannot, if the log shows the outcome.
 func (r *router) answerFromLog(f *forwarded) {
-	count := (&reader{b: f.logged}).number()
-	if f.log.term > f.term || f.to == 0 && int(count) == len(f.request.ops)-f.request.done {
+	if f.log.term > f.term || f.to == 0 && f.allWritesLogged() {
 		r.answer(f, f.logged)
 	}
+}
+
+func (f *forwarded) allWritesLogged() bool {
+	sent, count := f.request.ops[f.request.done:], (&reader{b: f.logged}).number()
+	return count <= uint64(len(sent)) && !slices.ContainsFunc(sent[count:], writes)
 }
 
 // stranded reports whether a request has lost its way to the leader, although by the current route that still leads.

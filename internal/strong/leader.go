@@ -78,16 +78,15 @@ func (l *leadership) evaluate(r *request) {
 		return
 	}
 	l.hold(r, func() {
-		open, replies := l.eval.open, 0
+		open, replies := l.eval.open, valueBytes(r.results[:r.next])
 		for r.next < len(r.ops) && !open.clears && len(open.data) < splitBytes {
 			drained := l.proposed == 0 && len(open.data) == 0
 			if r.results[r.next], l.blocked = l.eval.run(&r.ops[r.next], drained); l.blocked != noObstacle {
 				break
 			}
 			replies += len(r.results[r.next].Value)
-			if r.next++; replies > splitBytes && r.from != 0 {
-				r.ops = r.ops[:r.next] // the peer sends the others again
-			}
+			r.next++
+			l.split(r, replies)
 		}
 	})
 	if l.blocked == needsLongRun && r.done == r.next && l.drained() {
@@ -98,6 +97,17 @@ func (l *leadership) evaluate(r *request) {
 // splitBytes splits a request whose effects or results are much larger than its arguments, so that they fit a frame.
 const splitBytes = 8 << 20
 
+// split ends a peer's request before its next operation, if the results so far are too large for a frame, or to be
+// logged with another write. The peer sends the other operations again.
+func (l *leadership) split(r *request, replies int) {
+	if r.from == 0 || r.next == len(r.ops) {
+		return
+	}
+	if replies > splitBytes || replies > l.cfg.Limits.Results && writes(r.ops[r.next]) {
+		r.ops = r.ops[:r.next]
+	}
+}
+
 func (l *leadership) adopt() {
 	run, r := l.run, l.run.request
 	if l.run, l.blocked, r.running = nil, noObstacle, false; r.ended {
@@ -106,6 +116,7 @@ func (l *leadership) adopt() {
 	l.hold(r, func() {
 		r.results[r.next] = l.eval.adopt(run)
 		r.next++
+		l.split(r, valueBytes(r.results[:r.next]))
 	})
 }
 
@@ -126,7 +137,8 @@ func (l *leadership) hold(r *request, evaluate func()) {
 		l.reads = append(l.reads, r)
 	}
 	if r.inDoubt && r.from != 0 {
-		open.data = appendOutcome(l.eval.record(recordResults), r)
+		room := wire.MaxRow - len(open.data)
+		open.data = appendOutcome(l.eval.record(recordResults), r, room)
 	}
 	l.extend(r, r.deadline+l.cfg.Travel.Time(len(open.data)-bytes+valueBytes(r.results[r.done:r.next])))
 }

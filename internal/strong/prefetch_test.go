@@ -25,7 +25,7 @@ func TestEveryKeyOfAnEntryIsPrefetched(t *testing.T) {
 	a.loader = loader
 	data, _ := appendRow(appendNumbers(nil, uint64(recordPut)), []byte("put"), causal.Row{})
 	data = appendNumbers(data, uint64(recordFlushed), uint64(recordWriter), 7, uint64(recordResults))
-	data = appendOutcome(data, &request{token: 8, next: 1, results: []wire.Result{{}}})
+	data = appendOutcome(data, someWrite(), 0)
 	data = appendBytes(appendNumbers(data, uint64(recordExpire)), []byte("expired"))
 	data = appendBytes(appendNumbers(data, uint64(recordCollect)), []byte("collected"))
 	a.prefetch([]*pb.Entry{{Data: data}, {Type: pb.EntryConfChangeV2.Enum(), Data: data}})

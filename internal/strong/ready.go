@@ -17,6 +17,18 @@ type heldResponses struct {
 	messages []*pb.Message
 }
 
+// maxHeld bounds the responses that wait for one fsync, however long it stalls.
+const maxHeld = 1024
+
+// add holds a response. At the limit it drops the oldest, which Raft takes for a lost message. An acknowledgement
+// covers the earlier ones.
+func (h *heldResponses) add(m *pb.Message) {
+	if len(h.messages) == maxHeld {
+		h.messages = h.messages[1:]
+	}
+	h.messages = append(h.messages, m)
+}
+
 // advance carries out what Raft has decided, and reports whether there was anything.
 func (r *replica) advance() (advanced bool) {
 	r.endTransfers(func(s *sender) bool { return s.ended })
@@ -69,7 +81,9 @@ func (r *replica) observe(ready *raft.Ready) {
 	}
 }
 
-// persist stores a snapshot, entries and the hard state, and holds back the responses that depend on them.
+// persist stores a snapshot, entries and the hard state, and holds back the votes and acknowledgements that depend on
+// them. Raft learns at once that the entries are stored, so committed ones are applied without waiting for this node's
+// own fsync. A majority has them on disk, and the store's log keeps their rows behind them.
 func (r *replica) persist(m *pb.Message) {
 	d := r.disk
 	if m.Snapshot != nil {
@@ -79,25 +93,26 @@ func (r *replica) persist(m *pb.Message) {
 		r.effects.Unsettled |= ring.OneDatabase(d.db)
 		r.stats.SnapshotsReceived++
 	}
+	if !r.storage.joining {
+		d.commit = max(d.commit, m.GetCommit()) // it is saved with the next write
+	}
 	if !r.storage.joining && (m.Snapshot != nil || len(m.Entries) > 0 || d.term != r.term || d.vote != r.vote) {
-		d.term, d.vote, d.commit = r.term, r.vote, max(d.commit, m.GetCommit())
+		d.term, d.vote = r.term, r.vote
 		d.append(m.Entries)
 		d.prefetch(m.Entries)
 		if size := entryBytes(m.Entries); size > 2*r.cfg.Limits.Entry {
 			r.slowUntil = max(r.slowUntil, r.now+r.cfg.Timeout+r.cfg.Travel.Time(size))
 		}
-		r.unsynced = append(r.unsynced, heldResponses{r.fsyncs.request(), m.Responses})
-		return
-	}
-	if !r.storage.joining {
-		d.commit = max(d.commit, m.GetCommit()) // it is saved with the next write
-	}
-	if n := len(r.unsynced); n > 0 {
-		r.unsynced[n-1].messages = append(r.unsynced[n-1].messages, m.Responses...)
-		return
+		if fsync, n := r.fsyncs.request(), len(r.unsynced); n == 0 || r.unsynced[n-1].fsync != fsync {
+			r.unsynced = append(r.unsynced, heldResponses{fsync: fsync})
+		}
 	}
 	for _, response := range m.Responses {
-		r.deliver(response)
+		if n := len(r.unsynced); n == 0 || response.GetType() == pb.MsgStorageAppendResp {
+			r.deliver(response)
+		} else {
+			r.unsynced[n-1].add(response)
+		}
 	}
 }
 

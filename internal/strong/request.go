@@ -32,7 +32,7 @@ type request struct {
 }
 
 const (
-	errNoMajority  = "the strong database has no leader that reaches a majority of its replicas"
+	errNoMajority  = "this node reaches no leader of the strong database that has a majority: see STRONG STATUS"
 	errUnconfirmed = "UNCERTAIN the database's leader did not confirm the command; a write may have been applied"
 )
 
@@ -122,8 +122,8 @@ func (e *env) extend(r *request, deadline int64) {
 	}
 }
 
-func (r *request) writes() bool {
-	return slices.ContainsFunc(r.ops[r.done:], func(op wire.Op) bool { return op.Code.Write() })
-}
+func (r *request) writes() bool { return slices.ContainsFunc(r.ops[r.done:], writes) }
+
+func writes(op wire.Op) bool { return op.Code.Write() }
 
 func hasEnded(r *request) bool { return r.ended }

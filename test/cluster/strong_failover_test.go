@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -134,4 +135,38 @@ func TestTheSmallerSideOfAStrongDatabaseRefusesAndBlockedClientsStay(t *testing.
 		w.together(15*time.Second, n1, n2, n3)
 		want(t, alone, 0, "EXISTS", "refused", "jobs")
 	})
+}
+
+// The leader commits the writes of a pipeline, and fails before it can answer. Each read must see exactly the writes
+// before it, whatever the size of its reply.
+func TestAPipelineWithLargeRepliesCompletesInAFailover(t *testing.T) {
+	for _, size := range []int{10 << 10, 1200 << 10} {
+		t.Run(fmt.Sprint(size), func(t *testing.T) {
+			inBubble(t, func(t *testing.T, w *world) {
+				leader, followers := w.threeWithAStrongDatabase()
+				c, large := followers[0].client(database(1), noRetries), strings.Repeat("x", size)
+				want(t, c, "OK", "MSET", "read", large, "taken", large)
+				time.Sleep(time.Second)
+
+				w.net.Cut(leader.ip, followers[0].ip)
+				p := c.Pipeline()
+				taken, before := p.GetDel(background, "taken"), p.Get(background, "read")
+				p.Append(background, "read", "y")
+				after := p.Get(background, "read")
+				var commands sync.WaitGroup
+				commands.Go(func() {
+					if _, err := p.Exec(background); err != nil {
+						t.Error(err)
+					}
+				})
+				time.Sleep(100 * time.Millisecond)
+				leader.kill()
+				commands.Wait()
+				if taken.Val() != large || before.Val() != large || after.Val() != large+"y" {
+					t.Errorf("the replies have %d, %d and %d bytes", len(taken.Val()), len(before.Val()),
+						len(after.Val()))
+				}
+			})
+		})
+	}
 }

@@ -29,6 +29,7 @@ var faults = []fault{
 	{"cut link", 3, (*world).cutLink},
 	{"network partition", 2, (*world).split},
 	{"slow fsyncs", 2, func(w *world, n *node) { n.slowUntil = w.now + w.duration() }},
+	{"stalled disk", 2, func(w *world, n *node) { w.stallDisk(n, w.lasting(w.random.ms(300, 5000))) }},
 	{"full disk", 1, (*world).fillDisk},
 	{"clock jump", 2, (*world).jumpClock},
 	{"corrupt row", 1, (*world).corruptRow},
@@ -165,6 +166,11 @@ func (w *world) split(n *node) {
 			}
 		}
 	}
+}
+
+// stallDisk lets no fsync of a node end for some time.
+func (w *world) stallDisk(n *node, duration int64) {
+	n.stalledUntil = max(n.stalledUntil, w.now+duration)
 }
 
 func (w *world) fillDisk(n *node) {

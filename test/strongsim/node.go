@@ -19,6 +19,7 @@ type node struct {
 	disk, backup *disk
 	clock        int64 // by how much its wall clock is ahead
 	slowUntil    int64 // its fsyncs are slow
+	stalledUntil int64 // none of its fsyncs ends
 	avoidedUntil int64 // only probes are sent to it
 	removed      bool  // it has left the cluster, or is lost for good
 	process
@@ -31,6 +32,7 @@ type process struct {
 	clockAtStart int64 // its monotonic time starts at its wall clock
 	pausedUntil  int64
 	stopping     bool
+	stalled      bool // it has noticed that an fsync takes too long
 	proposing    bool
 	caching      bool // its clients cache keys
 	recovering   bool // it is in Machine.Recover
@@ -185,15 +187,32 @@ func (n *node) fsync() {
 	if w.now < n.slowUntil {
 		delay += w.random.ms(20, 600)
 	}
+	if delay = max(delay, n.stalledUntil-w.now); delay > stallNoticedAfter {
+		w.coverage["stalled fsyncs"]++
+		n.later(stallNoticedAfter, func() { n.setStalled(true) })
+	}
 	n.later(delay, func() {
 		n.disk.sync(records)
 		n.post(n.machine.Synced)
+		n.setStalled(false)
 	})
+}
+
+// stallNoticedAfter is the time, in ms, after which a node reports a running fsync as a stall.
+const stallNoticedAfter = 1000
+
+func (n *node) setStalled(stalled bool) {
+	if n.stalled != stalled {
+		n.stalled = stalled
+		n.reportHealth()
+	}
 }
 
 func (n *node) reportHealth() {
 	n.post(func(now int64) {
-		n.machine.SetHealth(now, strong.Health{ClockSkewed: n.skewed(), DiskFull: n.disk.full, Stopping: n.stopping})
+		n.machine.SetHealth(now, strong.Health{
+			ClockSkewed: n.skewed(), DiskFull: n.disk.full, DiskStalled: n.stalled, Stopping: n.stopping,
+		})
 	})
 }
 

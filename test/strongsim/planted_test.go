@@ -29,6 +29,21 @@ var plantedBugs = []struct {
 	{"acknowledge before fsync", []edit{
 		{"ready.go", "r.unsynced[0].fsync <= r.fsyncs.ended", "(BUG || RIGHT)"},
 	}},
+	{"apply only what this node has fsynced", []edit{
+		{"ready.go", "response.GetType() == pb.MsgStorageAppendResp", "!BUG && RIGHT"},
+	}},
+	{"keep leading with a stalled disk", []edit{
+		{"query.go", "if e := m.env; h != e.health {", "h.DiskStalled = h.DiskStalled && !BUG; RIGHT"},
+	}},
+	{"log no large result of a read", []edit{
+		{"forwarded.go", "results := r.results[:end]", `RIGHT
+			if BUG && end > 0 && len(results[0].Value) > 30 && !writes(r.ops[0]) {
+				results = append([]wire.Result{uncertain}, results[1:]...)
+			}`},
+	}},
+	{"repeat a write whose result is not logged yet", []edit{
+		{"forwarded.go", "!slices.ContainsFunc(sent[count:], writes)", "(BUG || RIGHT)"},
+	}},
 	{"keep the overlay across terms", []edit{
 		{"disk.go", "\tscratch []byte\n", "RIGHT kept map[string]pendingRow\n"},
 		{"overlay.go", "func newOverlay(d *disk) overlay {", `RIGHT

@@ -20,6 +20,26 @@ var singleFaults = []fault{
 		w.isolating = true
 		w.isolate(n)
 	}},
+	{name: "stalled disk", inject: (*world).stallOneDisk},
+}
+
+// handoverTime bounds, in ms, how long a node with a stalled disk keeps a database that another node can lead.
+const handoverTime = 2500
+
+// stallOneDisk stalls a disk for longer than any deadline, and checks that its node hands over.
+func (w *world) stallOneDisk(n *node) {
+	w.settle()
+	w.stalling = true
+	w.stallDisk(n, w.lasting(5000))
+	w.hurry(60)
+	if !w.runUntil(2000, 10, func() bool { return n.stalled }) {
+		return // no client has written
+	}
+	w.runFor(handoverTime)
+	for _, db := range w.databases {
+		leader, _ := w.leader(db)
+		require(leader != n, "node %d leads database %d with a stalled disk", n.id, db.number)
+	}
 }
 
 // injectSingleFaults lets the cluster recover from each fault before the next.
@@ -31,13 +51,14 @@ func (w *world) injectSingleFaults() {
 		w.log("FAULT at node %d: %s", n.id, f.name)
 		f.inject(w, n)
 		w.runFor(max(0, w.faultsEnd-w.now) + w.config.timeout)
-		w.isolating = false
+		w.isolating, w.stalling = false, false
 	}
 }
 
 // checkCertainty requires that a single fault leaves no blocking pop uncertain, and other writes only if it isolates a
-// node.
+// node. A stalled disk fails no operation at all.
 func (w *world) checkCertainty(b *batch, op *operation) {
 	pops := slices.ContainsFunc(b.operations, func(x *operation) bool { return x.commands[0][0] == "blpop" })
 	require(!w.config.oneAtATime || op.status != wire.Uncertain || w.isolating && !pops, "after one fault, %v", op)
+	require(!w.stalling || op.answered(), "with one stalled disk, %v", op)
 }

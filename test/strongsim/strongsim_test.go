@@ -23,7 +23,7 @@ var (
 var reached = []string{
 	"answered operations", "refused operations", "uncertain operations", "elections", "snapshots", "joint changes",
 	"relays", "lost replicas", "nodes removed", "recoveries", "recovered prefixes checked",
-	"lossless recoveries checked", "expired keys", "expired fields", "long scripts",
+	"lossless recoveries checked", "expired keys", "expired fields", "long scripts", "stalled fsyncs",
 }
 
 func TestMain(m *testing.M) {

@@ -38,7 +38,7 @@ func drawConfig(r random) config {
 		replicas: pick(r, 1, 2, 3, 3, 3, 3, 3, 3, 5), databases: []int{pick(r, 0, r.between(1, 7), r.between(1, 7))},
 		limits: strong.Limits{
 			Log: pick(r, 200, 1000, 20_000), CatchUpLog: pick(r, 20_000, 1<<20), Entry: pick(r, 1, 300, 1<<20),
-			Chunk: pick(r, 50, 300, 4000), LargeFrom: pick(r, 4, 6),
+			Chunk: pick(r, 50, 300, 4000), Results: pick(r, 0, 30, 1<<20), LargeFrom: pick(r, 4, 6),
 		},
 		timeout: pick[int64](r, 1000, 2000), latency: pick(r, 1, 1, 3, 8), fsync: pick(r, 1, 3, 15),
 		job: pick(r, 1, 10), mapDelay: pick(r, 5, 50, 300), clients: r.between(2, 5),
@@ -80,6 +80,7 @@ type world struct {
 	faulty    bool  // faults are being injected
 	faultsEnd int64 // when all that were injected have ended
 	isolating bool  // the last of the single faults has left a node without a majority
+	stalling  bool  // the last of the single faults is a stalled disk
 	corrupted bool  // a row has been made unreadable
 	busy      int64 // clients hurry until then
 
