@@ -3,10 +3,12 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -91,10 +93,13 @@ func newCluster(r release, s scenario, dir string, firstPort int) cluster {
 			"serve", "--name", p.name, "--listen", p.address.client, "--http", p.http, "--dir", p.dir,
 			"--n", strconv.Itoa(s.copies), "--memory", "16mb",
 		}
+		if s.standalone {
+			p.args = append(p.args, "--standalone")
+		}
 		switch {
-		case r.rolling && s.nodes > 1:
+		case r.rolling() && s.nodes > 1:
 			p.args = append(p.args, "--join", strings.Join(peers, ","), "--expect", strconv.Itoa(s.nodes))
-		case !r.rolling:
+		case !r.rolling():
 			p.args = append(p.args, "--timeout", "5s")
 			if i > 0 {
 				p.args = append(p.args, "--join", peers[0])
@@ -145,11 +150,21 @@ func (c cluster) bootstrap(program string, s scenario, data *dataset) error {
 	if err := c.start(program); err != nil {
 		return err
 	}
-	if err := awaitSettled(s.copies, c.clients()...); err != nil {
+	if s.switched {
+		if err := eventually("the switch begins", func() error {
+			return writeAll(c[0].client, []command{words("STRONG ON %d", switchedDB)})
+		}); err != nil {
+			return err
+		}
+	}
+	if err := awaitSettled(s, c.clients()...); err != nil {
 		return err
 	}
 	if err := writeAll(c[0].client, data.early); err != nil {
 		return err
+	}
+	if !data.siblings {
+		return nil
 	}
 	return saveContext(c[0].client)
 }
@@ -169,6 +184,9 @@ func (c cluster) fillAndStop(program string, s scenario, data *dataset) error {
 	if err := writeAll(c[0].client, data.late); err != nil {
 		return err
 	}
+	if data.rowFile && !running.hasRowFile() {
+		return errors.New("the release wrote no row file")
+	}
 	hints, err := infoSum("repair_hints_waiting", running.clients()...)
 	if err != nil || s.leavesHints() && hints == 0 {
 		return fmt.Errorf("the release kept no hint (error: %v)", err)
@@ -177,6 +195,13 @@ func (c cluster) fillAndStop(program string, s scenario, data *dataset) error {
 		return err
 	}
 	return c[0].restamp(filepath.Join(filepath.Dir(program), "shoal-a190762"))
+}
+
+func (c cluster) hasRowFile() bool {
+	return slices.ContainsFunc(c, func(p *process) bool {
+		files, _ := fs.Glob(os.DirFS(p.dir), "log/*.row") // the pattern is valid
+		return len(files) > 0
+	})
 }
 
 // restamp adds the marker file to a directory of the first release and lets a190762 fail on it.

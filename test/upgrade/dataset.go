@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/redis/go-redis/v9"
+
+	"shoal/ring"
 )
 
 // command is the arguments of a command, as go-redis takes them.
@@ -35,10 +37,24 @@ type dataset struct {
 	early  []command
 	late   []command // written while the last of three nodes is down
 	checks []check
+	// changes are writes of the current version to what the release wrote, and reads of their results.
+	changes []check
+
+	siblings bool // database 0 has a key with siblings
+	paged    bool // a checkpoint has stored collections in pages
+	rowFile  bool // the log refers to a row file
 }
 
 func (d *dataset) write(format string, args ...any) {
 	d.early = append(d.early, words(format, args...))
+}
+
+func (d *dataset) writeLate(format string, args ...any) {
+	d.late = append(d.late, words(format, args...))
+}
+
+func (d *dataset) change(want any, format string, args ...any) {
+	d.changes = append(d.changes, check{words(format, args...), fmt.Sprint(want)})
 }
 
 func (d *dataset) expect(want any, format string, args ...any) {
@@ -49,13 +65,21 @@ func (d *dataset) expect(want any, format string, args ...any) {
 const expiry = 4102444800
 
 // newDataset has about three times so many keys, whose values are padded to about valueBytes.
-func newDataset(r release, keys, valueBytes int) *dataset {
+func newDataset(r release, s scenario, keys, valueBytes int) *dataset {
 	d := &dataset{}
 	d.addStrings(keys, strings.Repeat("x", valueBytes))
-	if r.rolling {
-		d.addCollections(5)
-		d.addCollections(min(5*keys, 2000))
+	if !s.standalone {
+		d.addSiblings()
+	}
+	if r.rolling() {
+		for _, n := range []int{5, min(5*keys, 2000)} {
+			d.addCollections(n)
+			d.addCopy(n)
+		}
 		d.addCatalog()
+	}
+	if r.level >= ring.Level3 {
+		d.addLevel3(s)
 	}
 	return d
 }
@@ -77,10 +101,10 @@ func (d *dataset) addStrings(keys int, padding string) {
 			d.write("DEL changed:%d", i)
 			d.expect(missing, "GET changed:%d", i)
 		case 1:
-			d.late = append(d.late, words("DEL changed:%d", i))
+			d.writeLate("DEL changed:%d", i)
 			d.expect(missing, "GET changed:%d", i)
 		case 2:
-			d.late = append(d.late, words("SET changed:%d new", i))
+			d.writeLate("SET changed:%d new", i)
 			d.expect("new", "GET changed:%d", i)
 		case 3:
 			d.write("PEXPIRE changed:%d 1", i)
@@ -94,10 +118,28 @@ func (d *dataset) addStrings(keys int, padding string) {
 	d.write("SET persisted v EX 1000")
 	d.write("PERSIST persisted")
 	d.expect(-1, "TTL persisted")
+
+	d.change("OK", "SET plain:0 new")
+	d.change("new", "GET plain:0")
+	d.change(1, "DEL plain:1")
+	d.change(missing, "GET plain:1")
+	d.change(3, "INCR {tag}:2")
+	d.change(3, "GET {tag}:2")
+	d.change(expiry, "EXPIRETIME {tag}:2")
+	d.change(1, "DEL plain:2")
+	d.change(2, "SADD plain:2 a b")
+	d.change(2, "SCARD plain:2")
+	d.change("OK", "SET changed:0 again")
+	d.change("again", "GET changed:0")
+}
+
+func (d *dataset) addSiblings() {
+	d.siblings = true
 	for _, value := range siblingValues {
 		d.early = append(d.early, command{"VSET", siblingKey, "", value})
 	}
 	d.expect(len(siblingValues), "SIBLINGS %s", siblingKey)
+	d.change(1, "SIBLINGS plain:0")
 }
 
 func (d *dataset) addCollections(n int) {
@@ -122,7 +164,6 @@ func (d *dataset) addCollections(n int) {
 	d.write("SETBIT bitmap:%d %d 1", n, n)
 	d.write("PFADD hyperloglog:%d a b c", n)
 	d.write("GEOADD geo:%d 13.4 52.5 berlin 2.35 48.85 paris", n)
-	d.write("COPY set:%d copied:%d DB 1", n, n)
 	d.late = append(d.late, words("HDEL hash:%d field0", n), words("SREM set:%d member0", n),
 		words("ZREM zset:%d member0", n), words("LPOP list:%d", n), words("INCR counter:%d", n))
 	for _, read := range []string{"HLEN hash", "SCARD set", "ZCARD zset", "LLEN list"} {
@@ -134,6 +175,11 @@ func (d *dataset) addCollections(n int) {
 	d.expect(n, "BITPOS bitmap:%d 1", n)
 	d.expect(3, "PFCOUNT hyperloglog:%d", n)
 	d.expect("[paris]", "GEOSEARCH geo:%d FROMLONLAT 2 49 BYRADIUS 100 km", n)
+}
+
+// addCopy copies a set of addCollections from database 0 to database 1.
+func (d *dataset) addCopy(n int) {
+	d.write("COPY set:%d copied:%d DB 1", n, n)
 	d.expect("OK", "SELECT 1")
 	d.expect(n, "SCARD copied:%d", n)
 	d.expect("OK", "SELECT 0")
@@ -242,7 +288,10 @@ func saveContext(c *redis.Client) error {
 
 // verifyWrites checks that writes of the current version supersede those of the release, also with a context that the
 // release issued. It changes the dataset, so it comes last.
-func verifyWrites(c *redis.Client) error {
+func (d *dataset) verifyWrites(c *redis.Client) error {
+	if err := checkAll(c, d.changes); err != nil || !d.siblings {
+		return err
+	}
 	if _, values, err := readSiblings(c); err != nil || !slices.Equal(values, siblingValues) {
 		return fmt.Errorf("the siblings are %q (error: %v), want %q", values, err, siblingValues)
 	}
@@ -250,17 +299,8 @@ func verifyWrites(c *redis.Client) error {
 	if err != nil {
 		return fmt.Errorf("the saved context: %w", err)
 	}
-	err = writeAll(c, []command{
-		{"VSET", siblingKey, causalContext, "resolved"}, words("SET plain:0 new"), words("DEL plain:1"),
-		words("INCR {tag}:2"), words("DEL plain:2"), words("SADD plain:2 a b"), words("SET changed:0 again"),
-	})
-	if err != nil {
+	if err := writeAll(c, []command{{"VSET", siblingKey, causalContext, "resolved"}}); err != nil {
 		return err
 	}
-	return checkAll(c, []check{
-		{words("SIBLINGS %s", siblingKey), "1"}, {words("GET %s", siblingKey), "resolved"},
-		{words("SIBLINGS plain:0"), "1"}, {words("GET plain:0"), "new"}, {words("GET plain:1"), missing},
-		{words("GET {tag}:2"), "3"}, {words("EXPIRETIME {tag}:2"), fmt.Sprint(expiry)},
-		{words("SCARD plain:2"), "2"}, {words("GET changed:0"), "again"},
-	})
+	return checkAll(c, []check{{words("SIBLINGS %s", siblingKey), "1"}, {words("GET %s", siblingKey), "resolved"}})
 }

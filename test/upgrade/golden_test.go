@@ -35,10 +35,14 @@ func TestGoldenDirectories(t *testing.T) {
 					defer time.Sleep(2 * time.Minute) // goroutines of memberlist wait for their last timers
 					clients, stop := startInProcess(t, s, disk, recorded.Add(time.Minute))
 					defer stop()
-					if err := verifyUpgraded(s, goldenDataset(r), clients); err != nil {
+					data := goldenDataset(r, s)
+					if err := verifyUpgraded(s, data, clients); err != nil {
 						t.Fatal(err)
 					}
-					if err := verifyWrites(clients[len(clients)-1]); err != nil {
+					if reads, err := infoSum("page_reads", clients...); data.paged && reads == 0 {
+						t.Fatalf("no collection was stored in pages (error: %v)", err)
+					}
+					if err := data.verifyWrites(clients[len(clients)-1]); err != nil {
 						t.Fatal(err)
 					}
 				})

@@ -19,11 +19,12 @@ const (
 
 // load is clients that write and read back while nodes are replaced.
 type load struct {
-	writers []*writer
-	done    sync.WaitGroup
-	stopped atomic.Bool
-	rounds  atomic.Int64 // acknowledged
-	retries atomic.Int64
+	writers  []*writer
+	contests []*contest
+	done     sync.WaitGroup
+	stopped  atomic.Bool
+	rounds   atomic.Int64 // acknowledged
+	retries  atomic.Int64
 }
 
 // writer is one connection, which moves to the next node after an error.
@@ -33,15 +34,30 @@ type writer struct {
 	err          error
 }
 
-// startLoad starts the connections. Loads with different pass numbers write different keys.
-func startLoad(c cluster, pass int) *load {
+// startLoad starts the connections. Loads with different pass numbers write different keys. In each of the
+// contended databases, clients of all nodes also compete for counters and a lock.
+func startLoad(c cluster, pass int, contended []int) (*load, error) {
 	l := &load{}
+	for _, db := range contended {
+		for _, g := range newGames(pass) {
+			x, err := newContest(c, db, g)
+			if err != nil {
+				return nil, err
+			}
+			l.contests = append(l.contests, x)
+		}
+	}
+	for _, x := range l.contests {
+		for node := range c {
+			l.done.Go(func() { x.compete(node, &l.stopped) })
+		}
+	}
 	for id := range loadConnections {
 		w := &writer{id: pass*loadConnections + id}
 		l.writers = append(l.writers, w)
 		l.done.Go(func() { w.err = l.run(w, c) })
 	}
-	return l
+	return l, nil
 }
 
 // round is the writes of one round, which may be repeated, and the reads that show them.
@@ -98,9 +114,15 @@ func (w *writer) step(c *redis.Client, rng *rand.Rand) error {
 	return nil
 }
 
-// awaitProgress waits until the cluster has acknowledged about 20 more rounds for each connection.
+// awaitProgress waits until the cluster has acknowledged about 20 more rounds for each connection, and
+// the contests have advanced through every node that runs.
 func (l *load) awaitProgress() error {
 	goal := l.rounds.Load() + 20*loadConnections
+	for _, x := range l.contests {
+		if err := x.awaitProgress(); err != nil {
+			return fmt.Errorf("%s: %w", x.name, err)
+		}
+	}
 	return eventually("the load makes progress", func() error {
 		if left := goal - l.rounds.Load(); left > 0 {
 			return fmt.Errorf("%d rounds are missing", left)

@@ -56,15 +56,15 @@ func (o options) program(r release) string { return filepath.Join(o.releases, "s
 
 func (o options) rehearsals() (cases []testCase) {
 	for _, r := range releases {
-		data := func() *dataset { return newDataset(r, o.keys, 8<<10) }
+		data := func(s scenario) *dataset { return newDataset(r, s, o.keys, 8<<10) }
 		for _, s := range r.scenarios() {
 			cases = append(cases, testCase{r, s, func(c cluster) error {
-				return upgradeStopped(c, s, data(), o.program(r), o.next)
+				return upgradeStopped(c, s, data(s), o.program(r), o.next)
 			}})
 		}
-		if r.rolling {
-			cases = append(cases, testCase{r, rollingScenario, func(c cluster) error {
-				return upgradeRolling(c, data(), o.program(r), o.next)
+		for _, s := range r.rollingScenarios() {
+			cases = append(cases, testCase{r, s, func(c cluster) error {
+				return rollingUpgrade{c, r, s, data(s)}.run(o.program(r), o.next)
 			}})
 		}
 	}
@@ -75,7 +75,7 @@ func (o options) recordings() (cases []testCase) {
 	for _, r := range releases {
 		for _, s := range r.scenarios() {
 			cases = append(cases, testCase{r, s, func(c cluster) error {
-				if err := c.fillAndStop(o.program(r), s, goldenDataset(r)); err != nil {
+				if err := c.fillAndStop(o.program(r), s, goldenDataset(r, s)); err != nil {
 					return err
 				}
 				return archive(c, filepath.Join(o.out, goldenName(r, s)))

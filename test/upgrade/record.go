@@ -10,7 +10,7 @@ import (
 )
 
 // goldenDataset is what the golden data directories hold.
-func goldenDataset(r release) *dataset { return newDataset(r, 24, 8) }
+func goldenDataset(r release, s scenario) *dataset { return newDataset(r, s, 24, 8) }
 
 func goldenName(r release, s scenario) string { return r.commit + "-" + s.name + ".zip" }
 

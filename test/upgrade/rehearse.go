@@ -7,8 +7,9 @@ import (
 	"fmt"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"time"
+
+	"shoal/ring"
 )
 
 // upgradeStopped fills a cluster with a release, stops all nodes, and starts the new program on their directories.
@@ -22,101 +23,153 @@ func upgradeStopped(c cluster, s scenario, data *dataset, old, next string) erro
 	if err := verifyUpgraded(s, data, c.clients()); err != nil {
 		return err
 	}
-	if err := errors.Join(c.stop(true), c.start(next), awaitSettled(s.copies, c.clients()...)); err != nil {
+	if err := errors.Join(c.stop(true), c.start(next), awaitSettled(s, c.clients()...)); err != nil {
 		return fmt.Errorf("after kill -9 of the new version: %w", err)
 	}
-	return errors.Join(data.verify(c[len(c)-1].client), verifyWrites(c[0].client))
+	return errors.Join(data.verify(c[len(c)-1].client), data.verifyWrites(c[0].client))
 }
 
-// rollingScenario is the cluster that is upgraded one node at a time.
-var rollingScenario = scenario{name: "three-rolling", nodes: 3, copies: 3}
-
-// upgradeRolling fills a cluster with a release. Under load and one node at a time, it upgrades the cluster with the
-// feature level held back, rolls it back, and upgrades it for good.
-func upgradeRolling(c cluster, data *dataset, old, next string) error {
-	if err := c.bootstrap(old, rollingScenario, data); err != nil {
-		return err
-	}
-	if err := writeAll(c[0].client, data.late); err != nil {
-		return err
-	}
-	for pass, program := range []string{next, old, next} {
-		for _, p := range c {
-			if p.extra = nil; pass == 0 {
-				p.extra = []string{"--feature-level", "2"}
-			}
-		}
-		l := startLoad(c, pass)
-		err := roll(c, l, program, program == old, pass, data)
-		written, loadErr := l.stop()
-		if err = errors.Join(err, loadErr); err != nil {
-			return fmt.Errorf("on the way to %s: %w", program, err)
-		}
-		data.checks = append(data.checks, written...)
-		if err := verifyUpgraded(rollingScenario, data, c.clients()); err != nil {
-			return fmt.Errorf("with %s: %w", program, err)
-		}
-		fmt.Printf("    to %s: %d acknowledged writes, %d reconnects\n",
-			filepath.Base(program), len(written), l.retries.Load())
-	}
-	return errors.Join(verifyWrites(c[0].client), verifyNoWayBack(c[0], old))
+// rollingUpgrade is a cluster that is upgraded one node at a time, under load.
+type rollingUpgrade struct {
+	nodes    cluster
+	release  release
+	scenario scenario
+	data     *dataset
 }
 
-// verifyNoWayBack waits until the cluster has raised its feature level, and checks that a release then refuses the
-// node's data directory.
-func verifyNoWayBack(p *process, old string) error {
-	if err := eventually("the feature level is raised", func() error {
-		info, err := p.client.Info(context.Background(), "ring").Result()
-		if err == nil && !strings.Contains(info, "\nfeature_level:4") {
-			err = errors.New("INFO does not show level 4")
+// pass replaces the program of all nodes.
+type pass struct {
+	number  int
+	program string
+	flags   []string
+	level   ring.Level // of the cluster afterwards
+	// earlyReady: the program's /readyz does not wait for the node's replicas.
+	earlyReady bool
+}
+
+// run fills the cluster with the release, upgrades it with the feature level held back, rolls it back, and upgrades it
+// for good.
+func (u rollingUpgrade) run(old, next string) error {
+	first, held := u.nodes[0].client, u.release.level
+	if err := u.nodes.bootstrap(old, u.scenario, u.data); err != nil {
+		return err
+	}
+	if err := writeAll(first, u.data.late); err != nil {
+		return err
+	}
+	for _, p := range []pass{
+		{number: 0, program: next, level: held, flags: []string{"--feature-level", fmt.Sprint(held)}},
+		{number: 1, program: old, level: held, earlyReady: held < ring.Level3},
+		{number: 2, program: next, level: ring.LatestLevel},
+	} {
+		if err := u.passUnderLoad(p); err != nil {
+			return fmt.Errorf("pass %d, to %s: %w", p.number+1, p.program, err)
 		}
-		return err
-	}); err != nil {
+	}
+	if err := u.data.verifyWrites(first); err != nil {
 		return err
 	}
-	if err := p.stop(false); err != nil {
+	return verifyNoWayBack(u.nodes, old)
+}
+
+func (u rollingUpgrade) passUnderLoad(p pass) error {
+	var contended []int
+	if u.release.level >= ring.Level3 { // with an earlier release, a restart can give a key two coordinators
+		contended = u.scenario.databases()
+	}
+	l, err := startLoad(u.nodes, p.number, contended)
+	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-	defer cancel()
-	out, _ := exec.CommandContext(ctx, old, p.args...).CombinedOutput()
-	if !bytes.Contains(out, []byte("has format 4")) {
-		return fmt.Errorf("the release does not refuse a directory of format 4: %s", out)
+	err = u.roll(p, l)
+	written, loadErr := l.stop()
+	if err = errors.Join(err, loadErr); err != nil {
+		return err
+	}
+	u.data.checks = append(u.data.checks, written...)
+	if err := verifyUpgraded(u.scenario, u.data, u.nodes.clients()); err != nil {
+		return err
+	}
+	fmt.Printf("    to %s: %d acknowledged writes, %d reconnects\n",
+		filepath.Base(p.program), len(written), l.retries.Load())
+	for _, x := range l.contests {
+		if err := x.verify(); err != nil {
+			return fmt.Errorf("%s: %w", x.name, err)
+		}
+		fmt.Printf("      %s: %s\n", x.name, x.summary())
 	}
 	return nil
 }
 
-// roll replaces the program of one node after the other. While versions are mixed, it adds a user and a function
-// through every node, and adds the checks for them to the dataset.
-func roll(c cluster, l *load, program string, isRelease bool, pass int, data *dataset) error {
-	for i, p := range c {
+// roll replaces the program of one node after the other, and lets the load run before and after every step.
+func (u rollingUpgrade) roll(p pass, l *load) error {
+	for step, node := range u.nodes {
 		if err := l.awaitProgress(); err != nil {
 			return err
 		}
-		if err := p.stop(false); err != nil {
+		if err := node.stop(false); err != nil {
 			return err
 		}
-		if err := errors.Join(l.awaitProgress(), p.start(program)); err != nil {
+		node.extra = p.flags
+		if err := errors.Join(l.awaitProgress(), node.start(p.program)); err != nil {
 			return err
 		}
-		if err := p.awaitReady(); err != nil {
+		if err := node.awaitReady(); err != nil {
 			return err
 		}
-		if isRelease { // its /readyz does not wait for the node's replicas
-			if err := awaitSettled(rollingScenario.copies, c.clients()...); err != nil {
+		if p.earlyReady {
+			if err := awaitSettled(u.scenario, u.nodes.clients()...); err != nil {
 				return err
 			}
 		}
-		for _, through := range c {
-			name := fmt.Sprintf("pass%d_step%d_%s", pass, i, through.name)
-			library := fmt.Sprintf("#!lua name=%s\nredis.register_function('%[1]s', function() return 1 end)", name)
-			additions := []command{words("ACL SETUSER %s on +ping", name), {"FUNCTION", "LOAD", library}}
-			if err := writeAll(through.client, additions); err != nil {
-				return err
-			}
-			data.expect("OK", "ACL DRYRUN %s PING", name)
-			data.expect(1, "FCALL %s 0", name)
+		if err := u.extendCatalog(fmt.Sprintf("pass%d_step%d", p.number, step)); err != nil {
+			return err
+		}
+	}
+	if p.level >= ring.Level3 { // below that, the program may lack the field
+		if err := awaitInfo("feature_level", len(u.nodes)*int(p.level), u.nodes.clients()...); err != nil {
+			return err
 		}
 	}
 	return l.awaitProgress()
+}
+
+// extendCatalog adds a user and a function through every node, and adds the checks for them to the dataset.
+func (u rollingUpgrade) extendCatalog(prefix string) error {
+	for _, through := range u.nodes {
+		name := prefix + "_" + through.name
+		library := fmt.Sprintf("#!lua name=%s\nredis.register_function('%[1]s', function() return 1 end)", name)
+		additions := []command{words("ACL SETUSER %s on +ping", name), {"FUNCTION", "LOAD", library}}
+		if err := writeAll(through.client, additions); err != nil {
+			return err
+		}
+		u.data.expect("OK", "ACL DRYRUN %s PING", name)
+		u.data.expect(1, "FCALL %s 0", name)
+	}
+	return nil
+}
+
+// verifyNoWayBack checks that a release can neither open a data directory of an upgraded cluster, nor join it.
+func verifyNoWayBack(c cluster, old string) error {
+	p := c[0]
+	if err := p.stop(false); err != nil {
+		return err
+	}
+	join := []string{
+		"serve", "--name", "newcomer", "--listen", p.address.client, "--dir", p.dir + "-newcomer", "--join", c[1].peer,
+	}
+	return errors.Join(
+		wantRefusal(old, p.args, fmt.Sprint("has format ", ring.LatestLevel)),
+		wantRefusal(old, join, fmt.Sprint("the cluster stores data at feature level ", ring.LatestLevel)))
+}
+
+// wantRefusal runs a program, which must exit with a message.
+func wantRefusal(program string, args []string, message string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	defer cancel()
+	out, err := exec.CommandContext(ctx, program, args...).CombinedOutput()
+	if err == nil || ctx.Err() != nil || !bytes.Contains(out, []byte(message)) {
+		return fmt.Errorf("the release does not exit with %q: %s", message, out)
+	}
+	return nil
 }

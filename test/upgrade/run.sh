@@ -12,7 +12,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-for commit in d751565 a190762; do
+for commit in d751565 a190762 1f4fdb19; do
 	git cat-file -e "$commit^{commit}" 2>/dev/null || {
 		echo "commit $commit is not in this clone: run git fetch --unshallow" >&2
 		exit 1

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -53,10 +54,11 @@ func awaitInfo(field string, want int, nodes ...*redis.Client) error {
 }
 
 // awaitSettled waits until the nodes see each other, all their replicas are in sync, and no hint is left.
-func awaitSettled(copies int, nodes ...*redis.Client) error {
+func awaitSettled(s scenario, nodes ...*redis.Client) error {
 	const partitions = 256
 	n := len(nodes)
-	replicas := partitions * min(copies, n)
+	copies := min(s.copies, n)
+	replicas := partitions * copies
 	for _, x := range []struct {
 		field string
 		want  int
@@ -68,12 +70,39 @@ func awaitSettled(copies int, nodes ...*redis.Client) error {
 			return err
 		}
 	}
-	return nil
+	return awaitVoters(s.strongDatabases(), copies, nodes)
+}
+
+// awaitVoters waits until so many strong databases have a leader that serves, and so many voters that are in sync.
+func awaitVoters(databases, voters int, nodes []*redis.Client) error {
+	if databases == 0 {
+		return nil
+	}
+	wanted := []string{"switching=0", "serving=1", "settled=1", fmt.Sprint("voters_in_sync=", voters)}
+	return eventually("the strong databases are settled", func() error {
+		settled := 0
+		for _, c := range nodes {
+			info, err := c.Info(context.Background(), "strong").Result()
+			if err != nil {
+				return err
+			}
+			for line := range strings.FieldsSeq(info) {
+				fields := strings.Split(line, ",")
+				if !slices.ContainsFunc(wanted, func(field string) bool { return !slices.Contains(fields, field) }) {
+					settled++
+				}
+			}
+		}
+		if settled != databases {
+			return fmt.Errorf("%d of %d are", settled, databases)
+		}
+		return nil
+	})
 }
 
 // verifyUpgraded checks a cluster of the current version that was started on the data directories of a scenario.
 func verifyUpgraded(s scenario, data *dataset, nodes []*redis.Client) error {
-	if err := awaitSettled(s.copies, nodes...); err != nil {
+	if err := awaitSettled(s, nodes...); err != nil {
 		return err
 	}
 	if replayed, err := infoSum("repair_hints_replayed", nodes...); err != nil || s.leavesHints() && replayed == 0 {
