@@ -73,8 +73,13 @@ func (v *Version) ttl() ttl {
 }
 
 // over reports whether x wins over y. The newer wins, and on a tie the one that expires later.
+//
+// ReachOlder loses against any other reach, whatever the timestamps. It needs the elements' own expiry, which the other
+// version may have overwritten on some replicas. The two are concurrent: a write that has seen another reach uses it.
 func (x ttl) over(y ttl) bool {
 	switch {
+	case (x.reach == ReachOlder) != (y.reach == ReachOlder):
+		return y.reach == ReachOlder
 	case x.hlc != y.hlc:
 		return x.hlc > y.hlc
 	case x.at != y.at:

@@ -10,10 +10,19 @@ import (
 // hasTTLRegisters reports whether all members understand TTLs that cover concurrent writes.
 func (r *Rules) hasTTLRegisters() bool { return r.Level >= ring.Level3 }
 
+// opensTTL reports whether a collection's TTL may cover concurrent writes. The row can show that before the ring map.
+func opensTTL(c *Call) bool {
+	if c.Rules.hasTTLRegisters() {
+		return true
+	}
+	v := causal.NewestTTL(c.Row.Versions)
+	return v != nil && v.Reach() != causal.ReachOlder
+}
+
 // collectionTTLVersion returns a TTL version for a collection; an expiry of 0 means never.
 func (c *Call) collectionTTLVersion(expiry int64) causal.Version {
 	v, reach := c.version(causal.KindTombstone), causal.ReachOlder
-	if c.Rules.hasTTLRegisters() {
+	if opensTTL(c) {
 		reach = causal.ReachOpen
 	}
 	v.AsTTL(expiry, reach)

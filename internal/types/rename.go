@@ -191,7 +191,7 @@ func (c *Call) overwrite(values []causal.Version) {
 		fresh = append(fresh, v)
 	}
 	expiry := carriedTTL(values)
-	if expiry == 0 || !c.Rules.hasTTLRegisters() {
+	if expiry == 0 || !opensTTL(c) {
 		c.compose(nil, fresh)
 	} else {
 		for i := range fresh { // the timestamps of another key may be ahead

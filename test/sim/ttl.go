@@ -82,14 +82,21 @@ func (o *oracle) endElements(f *fact, v *causal.Version) {
 	if f.isTTL, f.reach = true, v.Reach(); f.expiry == causal.Never {
 		f.expiry = 0
 	}
-	if by := o.endings[f.key]; by != nil &&
-		(by.hlc > f.hlc || by.hlc == f.hlc && f.expiry != 0 && (by.expiry == 0 || by.expiry > f.expiry)) {
+	if by := o.endings[f.key]; by != nil && ttlWins(by, f) {
 		return
 	}
 	o.endings[f.key] = f
 	for _, x := range o.facts {
 		o.endElement(x, f)
 	}
+}
+
+// ttlWins reports whether the TTL version x wins over y. One of feature level 2 loses against one of a later level.
+func ttlWins(x, y *fact) bool {
+	if (x.reach == causal.ReachOlder) != (y.reach == causal.ReachOlder) {
+		return y.reach == causal.ReachOlder
+	}
+	return x.hlc > y.hlc || x.hlc == y.hlc && y.expiry != 0 && (x.expiry == 0 || x.expiry > y.expiry)
 }
 
 func (o *oracle) endElement(x, by *fact) {
