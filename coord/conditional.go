@@ -95,7 +95,7 @@ func (p *operation) writtenOf(rows rowSet) rowSet {
 func unrivaled(rows, proposed rowSet, actor causal.Actor) bool {
 	for i := range rows.len() {
 		row, was := rows.at(i), proposed.at(i)
-		if !unchanged(*row, *was, actor) || rows.multi && len(row.Versions) != len(was.Versions) {
+		if !unchanged(*row, *was, actor) || rows.multi && len(row.Versions) != len(was.Flat().Versions) {
 			return false
 		}
 	}

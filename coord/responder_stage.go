@@ -75,7 +75,7 @@ func (r *responder) stageVote(rep *causal.Replica, ref wire.Ref, actor causal.Ac
 		r.stageMerge(rep, ref, row, in)
 		return true
 	}
-	a, ok := rep.FastForward(row, in)
+	a, ok := rep.FastForward(row, in, r.expiredForAll(ref.Key))
 	if ok {
 		r.stage(ref, &a)
 	}

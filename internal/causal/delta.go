@@ -38,15 +38,34 @@ func (c Row) ToDeltaOrNothing() (_ Row, ok bool) {
 
 // FastForward admits in only if it has seen everything in row and the result equals in; otherwise ok is false. If in is
 // a delta, the result must equal the full row that the delta was made from.
-func (r *Replica) FastForward(row, in Row) (a Admitted, ok bool) {
+//
+// The result may lack garbage that this replica has collected and the writer has not: tombstones, and versions that had
+// expired by the given time (Unix ms). The writer would have made the same write without them.
+func (r *Replica) FastForward(row, in Row, expired int64) (a Admitted, ok bool) {
 	if !in.Vector.CoversAll(row.Vector) {
 		return a, false
 	}
-	if a = r.Admit(row, in); in.Delta != nil {
-		return a, !a.Lacks && in.Delta.FullDigest != 0 && a.Row.Digest() == in.Delta.FullDigest
+	a = r.Admit(row, in)
+	if in.Delta == nil && Same(a.Row, in) {
+		return a, true
 	}
-	return a, Same(a.Row, in)
+	if a.Lacks {
+		return a, false
+	}
+	digest := a.Row.Digest()
+	for i := range in.Versions {
+		if v := &in.Versions[i]; r.mayHaveCollected(v) && !in.Live(v, expired) && !a.Row.holds(v) {
+			digest += mix(v.Dot)
+		}
+	}
+	if in.Delta != nil {
+		return a, in.Delta.FullDigest != 0 && digest == in.Delta.FullDigest
+	}
+	return a, digest == in.Digest()
 }
+
+// mayHaveCollected reports whether garbage collection could have removed a version, provided that it is dead.
+func (r *Replica) mayHaveCollected(v *Version) bool { return v.Mortal || r.Watermark.Covers(v.Dot) }
 
 // DeltaTo returns the delta that Replay turns row into c with. ok is false if only the full state will do.
 func (c Row) DeltaTo(row Row) (_ Row, ok bool) {

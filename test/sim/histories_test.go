@@ -17,7 +17,10 @@ type history struct {
 }
 
 // newHistory makes a world without the election, so that cutting one link is enough to get two coordinators.
-func newHistory(t testing.TB, change func(*Config)) *history {
+func newHistory(t testing.TB, change func(*Config)) *history { return newHistoryOfSeed(t, 1, change) }
+
+// newHistoryOfSeed is newHistory with the nodes of the workload that a seed selects.
+func newHistoryOfSeed(t testing.TB, seed uint64, change func(*Config)) *history {
 	cfg := Config{
 		n: 3, r: 2, w: 2, q: 1, members: 3, keys: 1, strict: true, faults: true, contexts: true, latency: 1,
 		entries: 1000,
@@ -27,7 +30,7 @@ func newHistory(t testing.TB, change func(*Config)) *history {
 	if change != nil {
 		change(&cfg)
 	}
-	h := &history{build(1, newRandom(1), cfg, nil), t}
+	h := &history{build(seed, newRandom(1), cfg, nil), t}
 	h.verbose = func(line string) { t.Log(line) }
 	h.advance(400) // connected, and pulled once
 	return h

@@ -1,0 +1,82 @@
+package sim
+
+import (
+	"fmt"
+	"testing"
+
+	"shoal/internal/causal"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// Owners garbage-collect a deletion at different moments. In these histories the test decides who has done so.
+
+// newHistoryWithTwoKeys makes a world in which {k}from is a hash, and {k}to does not exist.
+func newHistoryWithTwoKeys(t *testing.T, large bool) *history {
+	h := newHistoryOfSeed(t, seedBase("commands"), func(c *Config) { // only a workload has long runs
+		c.contexts, c.grown, c.every = false, large, 100
+		if large {
+			c.heavy = 1
+		}
+	})
+	h.keys = []string{"{k}from", "{k}to"}
+	h.finish(h.owner(0), h.newCommand("hset", "{k}from", "f", "1", "g", "2"))
+	return h
+}
+
+// collect waits until all owners have a deletion on disk, and then garbage-collects it on some of them.
+func (h *history) collect(key string, nodes ...int) {
+	h.advance(h.now + 2000)
+	h.syncAll()
+	for _, i := range nodes {
+		d := h.nodes[i].disk
+		ref := wire.Ref{Slot: ring.SlotOf([]byte(key)), Key: []byte(key)}
+		d.Collect(ref, causal.Row{}, d.live[0].rows[key].Vector)
+	}
+}
+
+// A write carries the key's TTL version along, even a closed one. Owners that have collected it must still vote for
+// that write, and for later ones.
+func TestOwnersVoteForAWriteThatCarriesWhatTheyHaveCollected(t *testing.T) {
+	for _, first := range [][]string{
+		{"renamenx", "{k}from", "{k}to"}, {"copy", "{k}from", "{k}to"}, {"hsetnx", "{k}to", "f", "1"},
+	} {
+		for _, large := range []bool{false, true} {
+			t.Run(fmt.Sprint(first[0], ", large ", large), func(t *testing.T) {
+				h := newHistoryWithTwoKeys(t, large)
+				h.finish(h.owner(0), h.newCommand("hset", "{k}to", "f", "1"))
+				h.finish(h.owner(0), h.newCommand("pexpire", "{k}to", "600000"))
+				h.finish(h.owner(0), h.newCommand("del", "{k}to"))
+				h.collect("{k}to", h.owner(1), h.owner(2))
+				for _, call := range [][]string{first, {"hsetnx", "{k}to", "x", "1"}, {"hsetnx", "{k}to", "y", "1"}} {
+					if got := h.finish(h.owner(0), h.newCommand(call[0], call[1:]...)).result.Int; got != 1 {
+						t.Fatalf("%v answers %d", call, got)
+					}
+				}
+				if lost := h.nodes[h.owner(0)].Coord.Stats.LostVotes; lost > 0 {
+					t.Errorf("%d votes were lost without a rival", lost)
+				}
+			})
+		}
+	}
+}
+
+// The reverse: the coordinator has collected a deletion that the other owners still hold, so its first vote fails. The
+// second must count, whatever the form of the rows.
+func TestAGroupVotesAgainOnLargeCollections(t *testing.T) {
+	for _, large := range []bool{false, true} {
+		h := newHistoryWithTwoKeys(t, large)
+		a, b := h.owner(0), h.owner(1)
+		h.part(a, b, 1000)
+		h.advance(h.now + 600)
+		h.finish(b, h.newCommand("set", "{k}to", "v"))
+		h.finish(b, h.newCommand("del", "{k}to"))
+		h.collect("{k}to", a)
+		if got := h.finish(a, h.newCommand("renamenx", "{k}from", "{k}to")).result.Int; got != 1 {
+			t.Errorf("RENAMENX answers %d", got)
+		}
+		if h.nodes[a].Coord.Stats.LostVotes == 0 {
+			t.Error("the first vote has not failed")
+		}
+	}
+}
