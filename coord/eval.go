@@ -24,6 +24,9 @@ type Evaluator struct {
 	disk   Disk        // set during DiskWaiter.evaluate
 	writer int64       // see Writer
 
+	absences types.Absences
+	ticket   func(key []byte) uint64 // absences.Ticket, bound once
+
 	expiryReported func(ring.Partition) int64 // see Notify; nil until then
 	soleFirst      func(ring.Partition) bool  // see FirstLaneIf; nil until then
 }
@@ -51,7 +54,7 @@ func (e *Evaluator) run(now int64, op *wire.Op, row causal.Row) *types.Call {
 func (e *Evaluator) snapshot(now int64, op *wire.Op) types.Snapshot {
 	rep := e.store.Replica(op.Partition)
 	s := types.Snapshot{Now: now, HLC: e.hlc, Last: causal.Dot{Actor: rep.ActorID, Seq: rep.Seq}, Clock: &rep.Clock}
-	s.Lane = e.lane(op.Partition)
+	s.Lane, s.Ticket = e.lane(op.Partition), e.ticket
 	if e.expiryReported != nil {
 		s.ExpiryReported = e.expiryReported(op.Partition)
 	}

@@ -147,6 +147,7 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 	m.Election = Election{local: l, view: view, out: out, work: &m.gate}
 	election, mail := &m.Election, &lockMail{view: view, out: out}
 	m.Eval = Evaluator{local: l, events: &out.Events, call: types.Call{Rules: rules}, space: types.Space{Rules: rules}}
+	m.Eval.ticket = m.Eval.absences.Ticket
 	m.Grants = Grants{
 		local: l, view: view, out: out, to: map[ring.NodeID]grant{}, quiet: map[ring.Partition]quietPeriod{},
 	}
@@ -201,6 +202,9 @@ func SetQuorums(m *Machine, r, w int) {
 // Stored must be called for everything that the store is given, from any source, before any of it is revealed. A nil
 // key means a flush.
 func (m *Machine) Stored(p ring.Partition, key []byte, dots []causal.Dot) {
+	if len(dots) > 0 {
+		m.Eval.absences.Written(key)
+	}
 	switch {
 	case m.cfg.Lease == 0 || m.ring == nil || int(p) >= m.ring.Q:
 	case m.ring.OwnersOf(p)[0] == m.cfg.Self:

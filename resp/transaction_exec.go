@@ -7,6 +7,7 @@ import (
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/resp/plan"
+	"shoal/ring"
 )
 
 // runTransaction executes the queued commands and writes the reply to EXEC. It runs all of them even if the client has
@@ -131,6 +132,9 @@ func (e *execution) finishSegment(s *Server, c *Conn) bool {
 			return false
 		}
 		c.w.Array(len(c.tx.queue))
+	}
+	if len(c.tx.watched) > 0 {
+		e.plan.Checked(next, c.tx.watched, ring.LevelOf(c.backend.Ring()))
 	}
 	e.plan.Order(next)
 	for next < len(e.plan.Units) {

@@ -38,6 +38,9 @@ func MergedIn(e *Elements, name []byte) Merged {
 	return merged(e.kind, e.read(b), e.siblingsOf(name))
 }
 
+// Dot returns the dot of the version whose value is shown.
+func (m *Merged) Dot() Dot { return m.shown.dot }
+
 // Value returns the visible value.
 func (m *Merged) Value() []byte { return m.shown.value }
 

@@ -34,7 +34,7 @@ type evictor struct {
 }
 
 func newEvictor(e env, s *store, b *batches, settings *resp.Settings) evictor {
-	view := &policyView{store: s, settings: settings, watch: types.Call{Code: types.Watch, Rules: &types.Rules{}}}
+	view := &policyView{store: s, settings: settings, marker: types.Call{Rules: &types.Rules{}}}
 	return evictor{
 		env: e, store: s, batches: b, settings: settings, peers: map[ring.NodeID]evict.State{},
 		view: view, victims: evict.NewEvictor(view, e.boot),

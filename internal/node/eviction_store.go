@@ -22,7 +22,7 @@ type policyView struct {
 	settings   *resp.Settings
 	strongRows func(db int) (ring.Partition, bool)
 	wall       int64      // the time that decides expiry, which the evictor sets
-	watch      types.Call // reused by Mark
+	marker     types.Call // reused by Mark
 
 	// install sets these.
 	ring                      *ring.Map
@@ -34,6 +34,7 @@ type policyView struct {
 func (v *policyView) install(m *ring.Map) {
 	imports := ring.ImportsOf(m)
 	v.ring, v.firstStrong = m, ring.Partition(m.Q)
+	v.marker.Rules.Level = ring.LevelOf(m)
 	v.keptMerging, v.keptStrongly = imports|ring.StrongOf(m), imports
 	for db, x := range ring.ModesOf(m) {
 		if x.Mode.Switching() {
@@ -128,14 +129,14 @@ func (v *policyView) Mark(ref wire.Ref) (mark []byte, ok bool) {
 	if err != nil || v.settings.MemoryPolicy.Load().Expiring && engine.NeverExpires(row) {
 		return nil, false
 	}
-	v.watch.Snapshot = types.Snapshot{Row: row, Now: v.wall}
+	v.marker.Snapshot = types.Snapshot{Row: row, Now: v.wall}
 	err = causal.Try(func() {
 		if ok = row.Visible(v.wall) != nil; ok {
-			v.watch.Run()
+			mark = types.EvictMark(&v.marker)
 		}
 	})
-	v.watch.Snapshot = types.Snapshot{}
-	return v.watch.Reply.Value, ok && err == nil
+	v.marker.Snapshot = types.Snapshot{}
+	return mark, ok && err == nil
 }
 
 // uses gives the coordinator access to the store's record of key uses.

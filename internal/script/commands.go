@@ -19,6 +19,7 @@ type Commands struct {
 	Seed     uint64   // of RANDOMKEY
 	Args     [][]byte // the script's ARGV
 	ReadOnly bool     // the script may not write, because of its flags or the command that called it
+	Compares bool     // the script may compare strings; see comparesStrings
 	Full     bool     // memory is full: commands that add data are refused, unless the script has already written
 
 	// Stop returns an error if the run must end; see Check. It may be nil.
@@ -31,8 +32,6 @@ type Commands struct {
 	// BuiltinName translates a command name for rename-command, and returns nil for a name that was taken away.
 	// If it is nil, no command is renamed.
 	BuiltinName func(name []byte) []byte
-
-	// Wrote is called for each successful write. It may be nil.
 
 	wrote    bool
 	mustWait bool     // see Check
@@ -256,6 +255,9 @@ func (c *Commands) do(cmd *types.Command, key []byte, args [][]byte) types.Reply
 		code, args = types.Release, c.token
 	}
 	r := c.Keys.Do(code, key, args)
+	if check := c.holderCheck(code, args, &r); check != types.NoHolderCheck {
+		types.NoteHolderCheck(c.Keys, key, check)
+	}
 	if code == getCode && r.Form == types.Bulk {
 		c.noteToken(key, r.Value)
 	} else if code.Write() && (key == nil || bytes.Equal(key, c.lock)) {

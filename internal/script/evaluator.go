@@ -175,7 +175,7 @@ func (e *Evaluator) run(
 	e.runs++
 	e.commands = Commands{
 		Keys: s, Now: types.WallOf(s), ReadOnly: readOnly || flags&NoWrites != 0, Full: full && flags&AllowOOM == 0,
-		Args: r.Args, BuiltinName: e.BuiltinName, Settings: source.Settings,
+		Args: r.Args, Compares: r.compares(), BuiltinName: e.BuiltinName, Settings: source.Settings,
 	}
 	if user := source.User; user != "" && e.Forbids != nil {
 		e.commands.Forbids = func(command [][]byte, asks bool) string { return e.Forbids(user, command, asks) }

@@ -17,6 +17,8 @@ type Library struct {
 	proto *lua.Proto
 	sha   string // of Code
 	size  int    // see Size
+
+	compares bool // see comparesStrings
 }
 
 // Function describes a function of a library.
@@ -38,7 +40,7 @@ func (m *Machine) Library(code []byte) (*Library, error) {
 	if err != nil {
 		return nil, err
 	}
-	lib := &Library{Name: strings.Clone(name), Code: code, sha: SHA(code)}
+	lib := &Library{Name: strings.Clone(name), Code: code, sha: SHA(code), compares: comparesStrings(body)}
 	if lib.proto, err = compile(body, "user_function"); err != nil {
 		return nil, Refuse("Error compiling function: %v", err)
 	}

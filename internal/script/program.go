@@ -23,6 +23,7 @@ type Program struct {
 
 	releaseLine int          // see Releases
 	mayList     bool         // see MayList
+	compares    bool         // see comparesStrings
 	calls       []types.Code // see Calls
 }
 
@@ -49,6 +50,7 @@ func Compile(text []byte) (*Program, error) {
 	return &Program{
 		SHA: SHA(text), Text: text, Flags: flags, proto: proto, size: sizeHeader + cap(text) + proto.Size(),
 		releaseLine: releaseLine(source), mayList: mentionsListing(text), calls: callsOf(source),
+		compares: comparesStrings(source),
 	}, nil
 }
 

@@ -23,11 +23,16 @@ type evaluator struct {
 	call  types.Call
 	space types.Space
 	reads rowReads
+
+	absences types.Absences          // they last for one term, in which every write passes through commit
+	ticket   func(key []byte) uint64 // absences.Ticket, bound once
 }
 
 func newEvaluator(d *disk) *evaluator {
 	e := &evaluator{env: d.env, overlay: newOverlay(d), last: d.state.lastDot(), hlc: d.state.hlc}
 	e.call.Rules, e.space.Rules = &d.rules, &d.rules
+	e.absences = types.AbsencesFrom(e.newID())
+	e.ticket = e.absences.Ticket
 	e.reads.look = func(key []byte) (causal.Row, error) { return e.look(d.ref(key)) }
 	return e
 }
@@ -131,7 +136,7 @@ func (e *evaluator) conclude(l *rowReads, res wire.Result, fault error) wire.Res
 var noDots causal.Clock
 
 func (e *evaluator) snapshot(op *wire.Op) types.Snapshot {
-	s := types.Snapshot{Now: e.wall(), HLC: e.hlc, Last: e.last, Clock: &noDots}
+	s := types.Snapshot{Now: e.wall(), HLC: e.hlc, Last: e.last, Clock: &noDots, Ticket: e.ticket}
 	if op.Importer && e.importing() {
 		return s.ForImporter()
 	}
@@ -249,6 +254,9 @@ func (e *evaluator) commit(op *wire.Op, changes []types.Change, hlc uint64) (err
 	}
 	if !e.put(changes, op.ClientID) {
 		return fmt.Sprintf("ERR the command would write more than %d bytes: write less at once", e.cfg.MaxRow)
+	}
+	for i := range changes {
+		e.absences.Written(changes[i].Key)
 	}
 	e.last.Seq, e.hlc, e.written = e.last.Seq+uint64(dots), hlc, e.written+len(changes)
 	return ""

@@ -19,6 +19,8 @@ type Snapshot struct {
 	Lane  Lane          // the stream IDs that it may generate
 	Used  Use           // access statistics, for commands that need them; see Code.ReadsUse
 
+	Ticket func(key []byte) uint64 // Absences.Ticket of the coordinator; only Watch and Group.Unless need it
+
 	ExpiryReported int64 // unix ms; the garbage collector has reported the partition's keys that expired by then
 
 	behind int64 // ms from Now to Wall; 0 for every client but the importer
@@ -100,7 +102,7 @@ func (c *Call) run() {
 		cmd.Run(c)
 		c.eventsBefore(&stored)
 	case c.Code == Watch:
-		c.watch()
+		c.watch(c.Key)
 	case c.Code == Evict && len(c.Args) == 1:
 		c.evict()
 	case c.Code == Reclaim && len(c.Args) == 1:

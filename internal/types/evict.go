@@ -2,8 +2,8 @@ package types
 
 import "shoal/internal/causal"
 
-// Evict is the operation with which a node above maxmemory deletes a key. Its argument is the mark that Watch returned
-// for the chosen row, so a key that was written since, or whose TTL was removed, stays. It replies 1 or 0.
+// Evict is the operation with which a node above maxmemory deletes a key. Its argument is the EvictMark of
+// the chosen row, so a key that was written since, or whose TTL was removed, stays. It replies 1 or 0.
 const Evict = 123 | Writes
 
 // Drop deletes a key without a keyspace event. FLUSHDB uses it on each key when it cannot flush a whole partition.
@@ -17,13 +17,15 @@ func (c *Call) drop() {
 }
 
 func (c *Call) evict() {
-	same := c.unchanged(c.Args[0])
 	c.int(0)
 	v := c.shown()
-	if !same || v == nil {
+	if v == nil {
 		return
 	}
 	lastingString := len(c.Row.Versions) == 1 && v.Kind == causal.KindString && v.Expiry == 0
+	if !stillChosen(c, c.Args[0]) {
+		return
+	}
 	c.remove()
 	c.event(EvictedEvents, "evicted")
 	c.int(1)

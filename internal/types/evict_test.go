@@ -1,11 +1,28 @@
 package types
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+
+	"shoal/ring"
+)
+
+func (s *store) evictMark() []byte { return EvictMark(s.try("exists", "k")) }
 
 // A key is evicted only if it has not changed since it was chosen.
 func TestEvict(t *testing.T) {
+	evictUnlessPersisted(t, ring.Level3, "set v ex 10")
+	evictUnlessPersisted(t, ring.Level4, "set v ex 10")
+	large := "sadd"
+	for i := range 2 * maxListedVersions {
+		large += fmt.Sprint(" ", i)
+	}
+	evictUnlessPersisted(t, ring.Level4, large+"; expire 10")
+}
+
+func evictUnlessPersisted(t *testing.T, level ring.Level, create string) {
 	s := newStore(t)
-	s.call.Rules.Events = AllEvents
+	s.call.Rules.Events, s.call.Rules.Level = AllEvents, level
 	evict := func(mark []byte) int64 {
 		c := s.try("get", "k")
 		c.Code, c.Args = Evict, [][]byte{mark}
@@ -15,16 +32,16 @@ func TestEvict(t *testing.T) {
 		s.keep(c)
 		return c.Reply.Int
 	}
-	s.do("set", "k", "v", "ex", "10")
-	mark := s.mark()
+	s.happen(create)
+	mark := s.evictMark()
 	s.do("persist", "k")
-	if evict(mark) != 0 || s.do("get", "k") != `"v"` {
+	if evict(mark) != 0 || s.do("exists", "k") != "1" {
 		t.Error("evicted, and it had become lasting")
 	}
-	if evict(s.mark()) != 1 || s.do("exists", "k") != "0" {
+	if evict(s.evictMark()) != 1 || s.do("exists", "k") != "0" {
 		t.Error("not evicted")
 	}
-	if evict(s.mark()) != 0 {
+	if evict(s.evictMark()) != 0 {
 		t.Error("evicted twice")
 	}
 }
@@ -41,7 +58,7 @@ func TestEvictionThatNeedsNoQuorumRead(t *testing.T) {
 	} {
 		s := newStore(t)
 		s.do(x.write[0], x.write[1], x.write[2:]...)
-		mark := s.mark()
+		mark := s.evictMark()
 		c := s.try("exists", "k")
 		c.Code, c.Args = Evict, [][]byte{mark}
 		if c.Run(); c.Reply.Int != 1 || c.ReadsState != x.reads || !x.reads && c.Replaces {

@@ -7,14 +7,16 @@ import (
 	"shoal/internal/causal"
 )
 
+const flagsExpire = Fast | InPlace | Retimes
+
 var expiryCommands = []*Command{
-	{Name: "expire", Code: 48 | Writes, Arity: -3, Flags: Fast | InPlace, Keys: oneKey, Run: expire(seconds, false),
+	{Name: "expire", Code: 48 | Writes, Arity: -3, Flags: flagsExpire, Keys: oneKey, Run: expire(seconds, false),
 		Help: helpExpire("Sets a key's TTL in seconds", "1.0.0", argSeconds)},
-	{Name: "pexpire", Code: 49 | Writes, Arity: -3, Flags: Fast | InPlace, Keys: oneKey, Run: expire(millis, false),
+	{Name: "pexpire", Code: 49 | Writes, Arity: -3, Flags: flagsExpire, Keys: oneKey, Run: expire(millis, false),
 		Help: helpExpire("Sets a key's TTL in milliseconds", "2.6.0", argMillis)},
-	{Name: "expireat", Code: 50 | Writes, Arity: -3, Flags: Fast | InPlace, Keys: oneKey, Run: expire(seconds, true),
+	{Name: "expireat", Code: 50 | Writes, Arity: -3, Flags: flagsExpire, Keys: oneKey, Run: expire(seconds, true),
 		Help: helpExpire("Sets a key to expire at a Unix time in seconds", "1.2.0", argUnix)},
-	{Name: "pexpireat", Code: 51 | Writes, Arity: -3, Flags: Fast | InPlace, Keys: oneKey, Run: expire(millis, true),
+	{Name: "pexpireat", Code: 51 | Writes, Arity: -3, Flags: flagsExpire, Keys: oneKey, Run: expire(millis, true),
 		Help: helpExpire("Sets a key to expire at a Unix time in milliseconds", "2.6.0", argUnixMs)},
 	{Name: "ttl", Code: 52, Arity: 2, Flags: Fast | InPlace, Keys: oneKey, Run: expires(seconds, false),
 		Help: helpTTL("Returns a key's TTL in seconds", "1.0.0", tipsVaries)},
@@ -24,10 +26,10 @@ var expiryCommands = []*Command{
 		Help: helpTTL("Returns the Unix time in seconds at which a key expires", "7.0.0", nil)},
 	{Name: "pexpiretime", Code: 55, Arity: 2, Flags: Fast | InPlace, Keys: oneKey, Run: expires(millis, true),
 		Help: helpTTL("Returns the Unix time in milliseconds at which a key expires", "7.0.0", nil)},
-	{Name: "persist", Code: 56 | Writes, Arity: 2, Flags: Fast | InPlace, Keys: oneKey, Run: persist, Help: Help{
+	{Name: "persist", Code: 56 | Writes, Arity: 2, Flags: flagsExpire, Keys: oneKey, Run: persist, Help: Help{
 		Summary: "Removes a key's TTL", Since: "2.2.0", Group: groupGeneric, Complexity: constant,
 		ACL: aclKeyspace, KeyFlags: keyUpdate, Args: []Argument{argKey}}},
-	{Name: "getex", Code: 57 | Writes, Arity: -2, Flags: Fast | InPlace, Keys: oneKey, Run: getExpiring, Help: Help{
+	{Name: "getex", Code: 57 | Writes, Arity: -2, Flags: flagsExpire, Keys: oneKey, Run: getExpiring, Help: Help{
 		Summary: "Returns the value of a key and changes its TTL", Since: "6.2.0", Group: groupString,
 		Complexity: constant,
 		ACL:        aclString, KeyFlags: keyExchange,

@@ -1,6 +1,10 @@
 package types
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+
+	"shoal/ring"
+)
 
 // groupCode is the operation of a Group.
 const groupCode Code = 122
@@ -34,15 +38,18 @@ func (c Code) Spans() bool {
 // Run runs an operation whose code Spans and leaves the reply in s.Reply. For a Group, that is the concatenated replies
 // of its commands; see DecodeReply.
 func (s *Space) Run(code Code, key []byte, args [][]byte) {
-	if code, args = unwrap(code, args); code&^Writes == groupCode {
+	code, args = unwrap(code, args)
+	switch {
+	case code&^Writes == groupCode:
 		s.runGroup(args)
-		return
-	}
-	if code == Fetch || code == Place && len(args) > 0 {
+	case code == Fetch || code == Place && len(args) > 0:
 		s.Reply = carryHeavy(s, code, s.Enter(key), args)
-		return
+	default:
+		s.Reply = s.Do(code, s.Enter(key), args)
 	}
-	s.Reply = s.Do(code, s.Enter(key), args)
+	if renewsLock(s) {
+		s.Conditional, s.Swaps = true, true
+	}
 }
 
 // runGroup first requests all keys that the commands name, even if the first condition would end the group. Reading
@@ -99,8 +106,13 @@ func (s *Space) Abandon(errText string) {
 	s.Reply = Reply{Form: Error, Err: errText}
 }
 
+// unchanged reports whether nothing has happened to a key since Watch returned the mark. The mark of a release before
+// 0.4.0 cannot show that.
 func (s *Space) unchanged(key, mark []byte) (is bool) {
-	s.Compares = true
-	s.on(key, true, func(c *Call) { is = c.unchanged(mark) })
-	return is
+	was, ok := DecodeMark(mark)
+	checked := was.Flags == markChecked
+	s.Compares = s.Compares || !checked
+	s.on(key, true, func(c *Call) { is = checked || was.stillIs(markOf(c, ring.InDatabase(s.database, key))) })
+	NoteHolderCheck(s, key, HolderRead)
+	return is && ok
 }

@@ -21,11 +21,13 @@ var hashTTLCommands = []*Command{
 		Help: helpHashTTL("Returns the Unix time in seconds at which hash fields expire", nil)},
 	{Name: "hpexpiretime", Code: 407, Arity: -5, Flags: Fast, Keys: oneKey, Run: hashTTL(millis, true),
 		Help: helpHashTTL("Returns the Unix time in milliseconds at which hash fields expire", nil)},
-	{Name: "hpersist", Code: 408 | Writes, Arity: -5, Flags: Fast, Keys: oneKey, Run: withFieldTTLs(hashPersist),
+	{Name: "hpersist", Code: 408 | Writes, Arity: -5, Flags: Fast | Retimes, Keys: oneKey,
+		Run: withFieldTTLs(hashPersist),
 		Help: Help{
 			Summary: "Removes the TTL of hash fields", Since: "7.4.0", Group: groupHash, Complexity: perElement,
 			ACL: aclHash, KeyFlags: keyUpdate, Args: []Argument{argKey, argFieldList}}},
-	{Name: "hgetex", Code: 409 | Writes, Arity: -5, Flags: Fast, Keys: oneKey, Run: withFieldTTLs(hashGetExpiring),
+	{Name: "hgetex", Code: 409 | Writes, Arity: -5, Flags: Fast | Retimes, Keys: oneKey,
+		Run: withFieldTTLs(hashGetExpiring),
 		Help: Help{
 			Summary: "Returns the values of hash fields and changes their TTL", Since: "8.0.0", Group: groupHash,
 			Complexity: perElement, ACL: aclHash, KeyFlags: keyExchange,
@@ -49,7 +51,7 @@ var hashTTLCommands = []*Command{
 			ACL: aclHash, KeyFlags: keyPop, Args: []Argument{argKey, argFieldList}}},
 }
 
-const flagsHashExpire = Fast | Grows | Combines
+const flagsHashExpire = Fast | Grows | Combines | Retimes
 
 var (
 	argNumFields = integer("numfields")

@@ -21,6 +21,8 @@ type store struct {
 	hlc  uint64
 	call Call
 
+	absences Absences
+
 	large bool // store every collection in the large representation
 }
 
@@ -48,6 +50,7 @@ func (s *store) try(name, key string, args ...string) *Call {
 	c.Code = cmd.For(append([][]byte{[]byte(name), c.Key}, c.Args...)).Code
 	c.Snapshot = Snapshot{
 		Row: s.rows[key], Now: s.now, HLC: s.hlc, Last: causal.Dot{Actor: s.r.ActorID, Seq: s.r.Seq}, Clock: &s.r.Clock,
+		Ticket: s.absences.Ticket,
 	}
 	c.Run()
 	return c
@@ -74,6 +77,7 @@ func (s *store) keep(c *Call) {
 		}
 	}
 	s.r.Mark(c.Dots)
+	s.absences.Written(c.Key)
 	row := c.After
 	if s.large {
 		row = row.Settled().ToLarge(1)

@@ -75,6 +75,7 @@ type place struct {
 	key      []byte
 	row      causal.Row // current state; dots after Space.last are provisional, see Changes
 	draft    stringDraft
+	renewal  renewal
 	index    int  // in Space.places
 	savedIn  int  // the last attempt that saved it
 	missing  bool // the row was not given
@@ -187,7 +188,7 @@ func (s *Space) Do(code Code, key []byte, args [][]byte) Reply {
 	cmd := s.Rules.command(code)
 	switch {
 	case code == Watch:
-		return s.on(key, true, (*Call).watch)
+		return s.on(key, true, func(c *Call) { c.watch(ring.InDatabase(s.database, key)) })
 	case cmd == nil:
 		return Reply{Form: Error, Err: errNotHere}
 	case refusesWriteIn(s, code):
@@ -241,6 +242,7 @@ func (s *Space) on(key []byte, inPlace bool, run func(*Call)) Reply {
 		c.keepTTLVersion()
 		s.grown += c.After.Bytes() - x.row.Bytes()
 		s.save(x)
+		x.renewal.noteWrite(c)
 		x.row, x.written, x.replaced = c.After, true, x.replaced || c.Replaces
 		s.overlay.noteWrite(x.key)
 		s.picture.Last, s.picture.HLC = c.Dots[len(c.Dots)-1], c.Stamp

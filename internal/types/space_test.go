@@ -18,6 +18,7 @@ func (s *store) together(f func(*Space)) *Space {
 	for range 10 {
 		space.Begin(ring.SlotOf([]byte("{k}")), Snapshot{
 			Now: s.now, HLC: s.hlc, Last: causal.Dot{Actor: s.r.ActorID, Seq: s.r.Seq}, Clock: &s.r.Clock,
+			Ticket: s.absences.Ticket,
 		})
 		for _, key := range keys {
 			space.AddRow(key, s.rows[string(key)])
@@ -41,6 +42,7 @@ func (s *store) store(space *Space) {
 			}
 		}
 		s.r.Mark(change.Dots)
+		s.absences.Written(change.Key)
 		row := change.After
 		if s.large {
 			row = row.Settled().ToLarge(1)

@@ -81,7 +81,7 @@ func groupCreate(c *Call) {
 	}
 	g.begin(id, read)
 	g.keep()
-	s.keep()
+	g.closeStream()
 	c.event(StreamEvents, "xgroup-create")
 	c.Reply.Form = OK
 }
@@ -134,6 +134,15 @@ func wholeID(arg []byte) (id streamID, errText string) {
 	return streamBound(arg, 0)
 }
 
+// closeStream closes the stream of a group that was created or destroyed. The stream needs a head to exist without the
+// group. An existing head is left alone, because WATCH takes a new one for a write.
+func (g *group) closeStream() {
+	if len(g.s.heads) == 0 {
+		g.s.keepHead()
+	}
+	g.s.close()
+}
+
 // groupDestroy is XGROUP DESTROY key group.
 func groupDestroy(c *Call) {
 	s, ok := c.stream(true)
@@ -157,7 +166,7 @@ func groupDestroy(c *Call) {
 			s.drop(name)
 		}
 	}
-	s.keep()
+	g.closeStream()
 	c.event(StreamEvents, "xgroup-destroy")
 	c.int(1)
 }

@@ -1,85 +1,159 @@
 package types
 
 import (
-	"bytes"
 	"encoding/binary"
-	"slices"
 
 	"shoal/internal/causal"
+	"shoal/ring"
 )
 
-// Watch is the operation of WATCH, also within a group. It replies with a mark of the key, for Group.Unless. Although
-// it writes nothing, it is routed as a write, so that it runs on the node that would coordinate one: owners collect
-// tombstones at different times.
+// Watch is the operation of WATCH, also within a group. It replies with an encoded Mark of the key, for Group.Unless.
+// Although it writes nothing, it is routed as a write, so that it runs on the node that would coordinate one: only that
+// node has the ticket of a missing key.
 const Watch = 120 | Writes
 
 // unless is the code of a condition in a group. It is routed as a write for the same reason.
 const unless = 121 | Writes
 
-// For each version of the row, a mark holds a byte that says whether it was live, and its dot. For a row of more than
-// markVersions, the mark is a hash of the live versions, which misses an element that was added and removed in between.
+// Mark identifies a moment in the history of a key. Any later write, expiry or flush of the key is told from it, even
+// if the value is the same again:
+//   - A write to a key that exists raises the row's vector, and the vector lasts as long as the key. Expiry and flushes
+//     change the live versions.
+//   - A stream is an exception, because the work of its consumer groups must not count. Every other write to a stream
+//     writes its head or its TTL version, or lowers its length.
+//   - A missing key may be created and removed, and its row collected, so that no trace is left; see Absences.
+type Mark struct {
+	Flags  MarkFlags
+	State  uint64        // a hash of what the key shows, or of its ticket
+	Vector causal.Vector // of the row; nil for a stream
+}
+
+// MarkFlags describe the key of a Mark.
+type MarkFlags uint8
+
+// The flags. They are part of the peer protocol.
 const (
-	markSize     = 1 + 8 + 8
-	markVersions = 64
+	MarkExists  MarkFlags = 1 << iota
+	markExpires           // the key or one of its fields has a TTL
+	markStream
+	markChecked // see CheckedMark
+
+	// markEncoded is set in the first byte of every encoded Mark. Releases before 0.4.0 find such a mark changed.
+	markEncoded MarkFlags = 1 << 7
 )
 
-func (c *Call) watch() {
-	c.ReadsState = true
-	if c.Row.Large() && c.Row.Elements.Versions() <= markVersions {
-		c.flat()
+// Sizes in an encoded Mark.
+const (
+	markHead = 1 + 8
+	markDot  = 8 + 8
+)
+
+// markOf returns the Mark of a call's key, which is stored under the given name.
+func markOf(c *Call, stored []byte) Mark {
+	shown := c.shown()
+	if shown == nil {
+		return Mark{State: absenceOf(&c.Snapshot, stored), Vector: c.Row.Vector}
 	}
-	if len(c.Row.Versions) > markVersions || c.Row.Large() {
-		c.bulk(c.liveHash())
-		return
+	flags := MarkExists
+	if mayExpire(c.Row) {
+		flags |= markExpires
 	}
-	b := make([]byte, 0, markSize*len(c.Row.Versions))
-	for i := range c.Row.Versions {
-		b = c.mark(b, &c.Row.Versions[i])
+	if shown.Kind == causal.KindStream {
+		return Mark{Flags: flags | markStream, State: streamState(c)}
 	}
-	c.bulk(b)
+	state := combine(c.Row.LiveDigest(c.Now), uint64(expiredFields(c.Row, c.Now)))
+	return Mark{Flags: flags, State: state, Vector: c.Row.Vector}
 }
 
-func (c *Call) liveHash() []byte {
-	return binary.BigEndian.AppendUint64(nil, c.Row.LiveDigest(c.Now))
+// mayExpire reports whether a key or one of its fields has a TTL.
+func mayExpire(row causal.Row) bool {
+	return row.ExpiresAt() != 0 || causal.DeadlinesOf(row).First != 0
 }
 
-func (c *Call) mark(b []byte, v *causal.Version) []byte {
-	live := byte(0)
-	if c.Row.Live(v, c.Now) {
-		live = 1
+// expiredFields counts the fields of a hash that have expired and are still stored.
+func expiredFields(row causal.Row, now int64) int {
+	switch {
+	case !causal.DeadlinesOf(row).AnyBy(now):
+		return 0
+	case row.Large():
+		return causal.FieldsOf(row.Elements).CountExpired(now)
 	}
-	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(append(b, live), uint64(v.Dot.Actor)), v.Dot.Seq)
+	_, fields := causal.ExpiredFields(row.Versions, now)
+	return fields
 }
 
-// unchanged reports whether the key is as it was when it was marked: every version existed then and its liveness has
-// not changed, and every version that was live still exists. Tombstones may have been collected.
-func (c *Call) unchanged(mark []byte) bool {
-	c.ReadsState = true
-	if len(mark) > 0 && len(mark) < markSize {
-		return bytes.Equal(mark, c.liveHash())
-	}
-	if c.Row.Large() {
-		c.flat()
-	}
-	live := 0
-	for was := range slices.Chunk(mark, markSize) {
-		live += int(was[0])
-	}
-	for i := range c.Row.Versions {
-		is := c.mark(nil, &c.Row.Versions[i])
-		if !contains(mark, is) {
-			return false
+// streamState returns a hash of a stream without its consumer groups.
+func streamState(c *Call) uint64 {
+	s, _ := c.stream(true)
+	var dots uint64
+	for _, name := range s.heads {
+		var head causal.Merged
+		if s.large {
+			head = causal.MergedIn(s.big.Elements, name)
+		} else {
+			head = storedElement(s.elements, name)
 		}
-		live -= int(is[0])
+		dots += hashDot(head.Dot())
 	}
-	return live == 0
-}
-
-func contains(mark, one []byte) bool {
-	for was := range slices.Chunk(mark, markSize) {
-		if bytes.Equal(was, one) {
-			return true
+	for i := range c.Row.Versions {
+		if v := &c.Row.Versions[i]; v.IsTTL() || v.Kind != causal.KindStream && c.Row.Live(v, c.Now) {
+			dots += hashDot(v.Dot)
 		}
 	}
-	return false
+	return combine(dots, uint64(s.length()))
+}
+
+// Append appends the encoded mark.
+func (m Mark) Append(b []byte) []byte {
+	b = binary.BigEndian.AppendUint64(append(b, byte(m.Flags|markEncoded)), m.State)
+	for _, d := range m.Vector {
+		b = binary.BigEndian.AppendUint64(b, uint64(d.Actor))
+		b = binary.BigEndian.AppendUint64(b, d.Seq)
+	}
+	return b
+}
+
+func (m Mark) encode() []byte { return m.Append(make([]byte, 0, markHead+markDot*len(m.Vector))) }
+
+// DecodeMark reads a reply of Watch. ok is false for anything else, such as the reply of a release before 0.4.0.
+func DecodeMark(b []byte) (m Mark, ok bool) {
+	if len(b) < markHead || MarkFlags(b[0])&markEncoded == 0 || (len(b)-markHead)%markDot != 0 {
+		return Mark{}, false
+	}
+	m = Mark{Flags: MarkFlags(b[0]) &^ markEncoded, State: binary.BigEndian.Uint64(b[1:])}
+	for b = b[markHead:]; len(b) > 0; b = b[markDot:] {
+		actor, seq := binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:])
+		m.Vector = m.Vector.With(causal.Dot{Actor: causal.Actor(actor), Seq: seq})
+	}
+	return m, true
+}
+
+// stillIs reports whether nothing has happened to a key between the mark and a later one. Garbage collection may have
+// removed the row of a missing key, and its vector with it.
+func (m Mark) stillIs(later Mark) bool {
+	return m.Flags == later.Flags && m.State == later.State && m.Vector.CoversAll(later.Vector)
+}
+
+// CheckedMark returns the mark for a transaction that compares its watched keys in one operation and writes in a later
+// one. It passes every comparison, and tells the coordinator that the key is watched, because a write may then renew a
+// lock. ok is false if the key is no lock, or the cluster's level lacks such marks.
+func CheckedMark(mark []byte, level ring.Level) (checked []byte, ok bool) {
+	m, ok := DecodeMark(mark)
+	if !ok || m.Flags&markExpires == 0 || level < ring.Level4 {
+		return nil, false
+	}
+	return Mark{Flags: markChecked}.encode(), true
+}
+
+// watch is Watch of a key that is stored under the given name.
+func (c *Call) watch(stored []byte) { c.bulk(markOf(c, stored).encode()) }
+
+func hashDot(d causal.Dot) uint64 { return combine(combine(0, uint64(d.Actor)), d.Seq) }
+
+// combine returns a hash of two numbers, with the finalizer of SplitMix64.
+func combine(a, b uint64) uint64 {
+	x := a*0x9e3779b97f4a7c15 + b + 1
+	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
+	x = (x ^ x>>27) * 0x94d049bb133111eb
+	return x ^ x>>31
 }

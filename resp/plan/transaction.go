@@ -65,6 +65,23 @@ func (t *Transaction) Watch(keys []WatchedKey) {
 	}
 }
 
+// Checked tells the units from index from on that keys are watched and have been compared already, so that a unit which
+// renews a lock is voted on. Call it after the last Add.
+func (t *Transaction) Checked(from int, keys []WatchedKey, level ring.Level) {
+	for _, k := range keys {
+		mark, mayBeLock := types.CheckedMark(k.Version, level)
+		if !mayBeLock || t.Strong.HasKey(k.Key) {
+			continue
+		}
+		slot := t.slotOf(k.Key)
+		for i := from; i < len(t.Units); i++ {
+			if u := &t.Units[i]; u.slot == slot && u.Writes && !u.alone {
+				u.Watched = append(u.Watched, WatchedKey{Key: k.Key, Version: mark})
+			}
+		}
+	}
+}
+
 // Add appends an operation to the last unit of its slot if it can, and otherwise starts a unit.
 func (t *Transaction) Add(op wire.Op) {
 	slot := t.slotOf(op.Key)

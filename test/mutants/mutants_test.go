@@ -294,6 +294,31 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestOfTwoGroupsThatCompareTwoKeysAndWriteOneEachNotBothAreDone",
 	},
 	{
+		"the renewal of a lock is not voted on", "internal/types/group.go",
+		"if renewsLock(s) {", "if false {",
+		"./test/sim", "TestSeedsOfWorkloads -workload=renewals -seeds=200",
+	},
+	{
+		"a write leaves the ticket of a missing key", "coord/machine.go",
+		"m.Eval.absences.Written(key)", "_ = key",
+		"./test/sim", "TestSeedsOfWorkloads -workload=absences -seeds=200",
+	},
+	{
+		"a write to a strong database leaves the ticket of a missing key", "internal/strong/evaluate.go",
+		"e.absences.Written(changes[i].Key)", "_ = i",
+		"./test/cluster", "TestWatchNoticesAKeyThatCameAndWent",
+	},
+	{
+		"WATCH of a missing key trusts other coordinators", "internal/types/absences.go",
+		"if s.Clock == nil {", "if true {",
+		"./internal/types", "TestWatchOfAMissingKeyDistrustsOtherCoordinators",
+	},
+	{
+		"WATCH compares only the live versions", "internal/types/watch.go",
+		" && m.Vector.CoversAll(later.Vector)", "",
+		"./test/cluster", "TestWorkersThatWatchALargeQueueClaimEachJobOnce",
+	},
+	{
 		"a SET that was incremented is written again", "coord/retry.go",
 		", builtOn(row, first, last):", ":",
 		"./coord", "TestWhatWasBuiltOnIsNotWrittenAgain",

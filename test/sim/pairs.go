@@ -2,7 +2,7 @@ package sim
 
 import (
 	"slices"
-	"strings"
+	"strconv"
 
 	"shoal/internal/causal"
 	"shoal/internal/types"
@@ -75,7 +75,7 @@ func (q *pairs) draw(c *client) []*operation {
 	case len(marks) == 2 && x < 60: // EXEC
 		g.Unless([]byte(pairA), marks[pairA])
 		g.Unless([]byte(pairB), marks[pairB])
-		op.token = string(marks[pairA]) + "|" + string(marks[pairB])
+		op.token = shownBy(marks[pairA]) + "|" + shownBy(marks[pairB])
 		q.sight[c.index] = map[string][]byte{}
 		both(opSet, op.value)
 	case x < 25:
@@ -124,14 +124,22 @@ func (q *pairs) ended(op *operation) {
 // compared: nothing is known of two who had seen no value, since that may have been so twice. Where W is no majority,
 // each side of a cut may write.
 func (q *pairs) compared(op *operation) {
-	if live := strings.HasPrefix(op.token, "\x01") || strings.Contains(op.token, "|\x01"); !live ||
-		2*q.w.cfg.w <= q.w.cfg.n {
+	if op.token == "|" || 2*q.w.cfg.w <= q.w.cfg.n {
 		return
 	}
 	if was := q.wrote[op.token]; was != nil {
 		q.w.fail("both had seen the same: op %d and op %d were told that they wrote", was.id, op.id)
 	}
 	q.wrote[op.token] = op
+}
+
+// shownBy names the live versions of a key from its mark. It is empty for a missing key.
+func shownBy(mark []byte) string {
+	m, _ := types.DecodeMark(mark)
+	if m.Flags&types.MarkExists == 0 {
+		return ""
+	}
+	return strconv.FormatUint(m.State, 16)
 }
 
 // follows proves that who sees a value sees nothing under the other key that is older than what was written there

@@ -1,10 +1,8 @@
 package sim
 
 import (
-	"encoding/binary"
 	"slices"
 
-	"shoal/internal/causal"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 )
@@ -69,12 +67,14 @@ func (t *transactions) draw(c *client) []*operation {
 	return []*operation{op}
 }
 
-// seenBy returns the writes that a client has seen by WATCH. A mark has a flag byte and a dot for each version.
+// seenBy returns the writes that a client has seen by WATCH: those that the vectors of its marks cover.
 func (t *transactions) seenBy(marks [2][]byte) (seen set) {
-	for _, mark := range marks {
-		for version := range slices.Chunk(mark, 1+8+8) {
-			actor, seq := binary.BigEndian.Uint64(version[1:]), binary.BigEndian.Uint64(version[9:])
-			t.w.oracle.closure(t.w.oracle.byDot[causal.Dot{Actor: causal.Actor(actor), Seq: seq}], &seen)
+	for i, mark := range marks {
+		m, _ := types.DecodeMark(mark)
+		for _, f := range t.w.oracle.facts {
+			if f.key == watchedKeys[i] && m.Vector.Covers(f.dot) {
+				t.w.oracle.closure(f, &seen)
+			}
 		}
 	}
 	return seen

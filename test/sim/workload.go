@@ -48,6 +48,8 @@ var workloadKinds = []workloadKind{
 	{"scriptlock", shapeScripts, startScriptLock},
 	{"swaps", shapeSwaps, startSwaps},
 	{"fields", shapeFields, startFields},
+	{"renewals", shapeRenewals, startRenewals},
+	{"absences", shapeAbsences, startAbsences},
 }
 
 // workloadSeeds is the size of a range of seeds. The first range belongs to the default clients, and each workload has

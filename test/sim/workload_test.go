@@ -36,6 +36,8 @@ func TestSeedsOfWorkloads(t *testing.T) {
 		"swaps":       func(s *Stats) int { return s.commits },
 		"scriptlock":  func(s *Stats) int { return s.locks },
 		"fields":      func(s *Stats) int { return s.reclaimed },
+		"renewals":    func(s *Stats) int { return s.locks },
+		"absences":    func(s *Stats) int { return s.commits },
 	}
 	if *onlyWorkload != "" && exercised[*onlyWorkload] == nil {
 		t.Fatalf("-workload %s: no such workload", *onlyWorkload)

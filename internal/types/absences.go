@@ -1,0 +1,84 @@
+package types
+
+import "github.com/cespare/xxhash/v2"
+
+// Absences lets WATCH notice a key that was missing, and has been created and removed since. Its row may be gone by
+// then, so the coordinator remembers the key in memory: WATCH gives it a ticket, and any write takes the ticket away.
+//
+// A ticket is never issued twice. One that is forgotten, because another node coordinates or too many keys are watched,
+// therefore aborts a transaction needlessly, but hides no write. The same holds for two keys with the same hash.
+//
+// The zero value is ready for use.
+type Absences struct {
+	last          uint64
+	recent, older map[uint64]uint64 // tickets by the hash of their key
+}
+
+// maxRecentAbsences is the number of other missing keys that can be watched before a ticket may be forgotten. Nobody
+// returns a ticket, so twice as many are kept, in about 5 MB.
+const maxRecentAbsences = 1 << 16
+
+// AbsencesFrom returns Absences whose tickets follow last. It is for a coordinator that shares its actor ID with its
+// predecessors, and must not repeat their tickets.
+func AbsencesFrom(last uint64) Absences { return Absences{last: last} }
+
+// Ticket returns a number that stays the same until the key is written.
+func (a *Absences) Ticket(key []byte) uint64 {
+	hash := xxhash.Sum64(key)
+	ticket, ok := a.recent[hash]
+	if ok {
+		return ticket
+	}
+	ticket, ok = a.older[hash]
+	if !ok {
+		a.last++
+		ticket = a.last
+	}
+	if a.recent == nil || len(a.recent) >= maxRecentAbsences {
+		a.recent, a.older = map[uint64]uint64{}, a.recent
+	}
+	a.recent[hash] = ticket
+	return ticket
+}
+
+// Written must be called for every write that the coordinator stores.
+func (a *Absences) Written(key []byte) {
+	if len(a.recent)+len(a.older) == 0 {
+		return
+	}
+	hash := xxhash.Sum64(key)
+	delete(a.recent, hash)
+	delete(a.older, hash)
+}
+
+// ShareTickets makes a Space that runs on another goroutine get its tickets within calls of exclusive.
+func ShareTickets(s *Space, exclusive func(f func())) {
+	get := s.picture.Ticket
+	s.picture.Ticket = func(key []byte) (ticket uint64) {
+		exclusive(func() { ticket = get(key) })
+		return ticket
+	}
+}
+
+// absenceOf returns the state of a missing key, for its Mark. The ticket covers the writes of the coordinator's own
+// actor. Another actor's write may have been collected before its row got here, and then shows only in the clock. So
+// any new dot of another actor counts as a write to the key; there is none while the partition has one coordinator.
+func absenceOf(s *Snapshot, stored []byte) uint64 {
+	state := uint64(s.Last.Actor)
+	if s.Ticket != nil {
+		state = combine(state, s.Ticket(stored))
+	}
+	if s.Clock == nil {
+		return state
+	}
+	for _, e := range s.Clock.Entries() {
+		if e.Actor == s.Last.Actor {
+			continue
+		}
+		state = combine(combine(state, uint64(e.Actor)), e.Base)
+		for _, above := range e.Above {
+			state = combine(combine(state, above.From), above.To)
+		}
+	}
+	return state
+}

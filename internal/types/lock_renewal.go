@@ -1,0 +1,84 @@
+package types
+
+import (
+	"bytes"
+	"slices"
+
+	"shoal/internal/causal"
+)
+
+// A client that renews a lock takes the reply as proof that it holds the lock until the new deadline. That is true only
+// if a majority of the owners has the deadline; otherwise the other side of a network partition lets the lock expire,
+// and gives it to another client. So an operation that checks who holds a key, and then changes the key's TTL, is a
+// compare-and-swap.
+//
+// Rate limiters also read a key and set its TTL, and must work without a majority. They look for no holder, and they
+// count: their keys are counters, or change in the same operation.
+
+// HolderCheck says how certain it is that an operation has checked who holds a key.
+type HolderCheck uint8
+
+const (
+	NoHolderCheck HolderCheck = iota
+	// HolderRead: the key is watched, or a script may have compared its value. The operation renews a lock if it
+	// changes only the TTL.
+	HolderRead
+	// HolderFound: a script has found its caller's token in the key. It renews a lock even if it changes the value too,
+	// as a reentrant lock does.
+	HolderFound
+)
+
+// renewal is what an operation has done to a key since it checked the holder.
+type renewal struct {
+	check   HolderCheck
+	retimed bool // it has set or removed a TTL
+	edited  bool // it has changed the value
+}
+
+// NoteHolderCheck records that the running operation has checked who holds a key, with its latest command.
+func NoteHolderCheck(s *Space, key []byte, check HolderCheck) {
+	x, _ := s.find(key)
+	if x == nil || !x.was || check <= x.renewal.check || !mayExpire(x.row) || isCounter(x.row) {
+		return
+	}
+	x.renewal.check = check
+	if c := &s.call; len(c.Dots) > 0 && bytes.Equal(c.Key, key) { // as with GETEX
+		x.renewal.noteWrite(c)
+	}
+}
+
+func isCounter(row causal.Row) bool {
+	return slices.ContainsFunc(row.Versions, func(v causal.Version) bool { return v.Kind == causal.KindCount })
+}
+
+// noteWrite takes a call that has written the key.
+func (r *renewal) noteWrite(c *Call) {
+	if r.check == NoHolderCheck {
+		return
+	}
+	cmd := c.Code.Command()
+	onlyTTL := cmd != nil && cmd.Flags&Retimes != 0 || keepsString(c)
+	r.edited = r.edited || !onlyTTL
+	r.retimed = r.retimed || onlyTTL || c.After.ExpiresAt() != c.Row.ExpiresAt() ||
+		causal.DeadlinesOf(c.After) != causal.DeadlinesOf(c.Row)
+}
+
+// keepsString reports whether a call has replaced a string with an equal one, as lock libraries do that renew with SET.
+func keepsString(c *Call) bool {
+	before, after := c.Row.Visible(c.Now), c.After.Visible(c.Now)
+	return c.Replaces && before != nil && after != nil && c.Row.Text == nil && c.After.Text == nil &&
+		before.Kind == causal.KindString && after.Kind == causal.KindString &&
+		bytes.Equal(before.Payload, after.Payload)
+}
+
+// renewsLock reports whether the operation that has run on a Space has renewed a lock.
+func renewsLock(s *Space) bool {
+	for i := range s.places {
+		x := &s.places[i]
+		r := x.renewal
+		if x.written && r.retimed && (r.check == HolderFound || !r.edited) && x.row.LiveCount(s.picture.Now) > 0 {
+			return true
+		}
+	}
+	return false
+}
