@@ -66,7 +66,7 @@ func (o *oracle) replacedFacts(before, after causal.Row) (gone []*fact) {
 // noteLineage fills in the lineage of the new version v.
 func (o *oracle) noteLineage(d *disk, f *fact, v *causal.Version, before, after causal.Row) {
 	gone := o.replacedFacts(before, after)
-	gated := o.w.cfg.level != levelOn
+	gated := o.w.cfg.foundingLevel() < ring.Level3
 	changesTTL := !gated && isString(f.kind) && (f.op.code == opExpire || f.op.code == opPersist)
 	for _, x := range gone {
 		if x.value == f.value && (v.Origin == nil && changesTTL || v.Origin != nil && v.Origin.Dot == x.source().dot) {

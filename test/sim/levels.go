@@ -6,32 +6,50 @@ import "shoal/ring"
 type levelPlan uint8
 
 const (
-	levelOn     levelPlan = iota // founded at the latest level
-	levelOff                     // node 0 is never upgraded, so the cluster stays at level 2
-	levelRaised                  // founded at level 2; nodes are upgraded while clients run, and then raise it
+	levelOn          levelPlan = iota // founded at the latest level
+	levelOff                          // node 0 is never upgraded, so the cluster stays at level 2
+	levelRaised                       // founded at level 2; nodes are upgraded while clients run, and then raise it
+	levelStaysAt3                     // as levelOff, at level 3
+	levelRaisedFrom3                  // as levelRaised, from level 3
 )
 
 // shapeLevel draws the plan. An upgrade is a restart, so it needs a world in which nodes may be killed at any time.
 func (c *Config) shapeLevel(r *random) {
+	restarts := c.faults && c.kills && !c.sequence
 	switch x := r.below(100); {
 	case x < 15:
 		c.level = levelOff
-	case x < 45 && c.faults && c.kills && !c.sequence:
+	case x < 30 && restarts:
 		c.level = levelRaised
+	case x < 45 && restarts:
+		c.level = levelRaisedFrom3
+	case x >= 88:
+		c.level = levelStaysAt3
 	}
+}
+
+// foundingLevel returns the level of the first ring map. A check may rely on what that level adds.
+func (c *Config) foundingLevel() ring.Level {
+	switch c.level {
+	case levelOff, levelRaised:
+		return ring.Level2
+	case levelStaysAt3, levelRaisedFrom3:
+		return ring.Level3
+	}
+	return ring.LatestLevel
 }
 
 // firstLevel returns the level that a node supports at first. In an older cluster, every third node is not upgraded.
 func (c *Config) firstLevel(node int) ring.Level {
-	if c.level != levelOn && node%3 == 0 {
-		return ring.Level2
+	if node%3 == 0 {
+		return c.foundingLevel()
 	}
 	return ring.LatestLevel
 }
 
 // upgradeOne restarts a node with the latest level, if the plan asks for it, and reports whether it did.
 func (w *World) upgradeOne() bool {
-	if w.cfg.level != levelRaised || w.loadEnds == 0 {
+	if w.cfg.level != levelRaised && w.cfg.level != levelRaisedFrom3 || w.loadEnds == 0 {
 		return false
 	}
 	for _, n := range w.nodes {

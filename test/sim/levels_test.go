@@ -7,14 +7,28 @@ import (
 )
 
 func TestTheLevelIsRaisedOnlyAfterTheLastUpgrade(t *testing.T) {
-	h := newHistory(t, func(c *Config) { c.level = levelRaised })
-	h.advance(h.now + 2000)
-	if level := ring.LevelOf(h.newest()); level != ring.Level2 {
-		t.Fatalf("level %d before the upgrade", level)
+	for plan, before := range map[levelPlan]ring.Level{levelRaised: ring.Level2, levelRaisedFrom3: ring.Level3} {
+		h := newHistory(t, func(c *Config) { c.level = plan })
+		h.advance(h.now + 2000)
+		if level := ring.LevelOf(h.newest()); level != before {
+			t.Fatalf("level %d before the upgrade, want %d", level, before)
+		}
+		h.upgrade(h.nodes[0])
+		for _, n := range h.nodes {
+			h.until("the node has the latest level", func() bool { return ring.LevelOf(n.disk.ring) == ring.LatestLevel })
+		}
+		h.holds()
 	}
-	h.upgrade(h.nodes[0])
-	for _, n := range h.nodes {
-		h.until("the node has the latest level", func() bool { return ring.LevelOf(n.disk.ring) == ring.LatestLevel })
+}
+
+func TestSeedsDrawEveryLevelPlan(t *testing.T) {
+	drawn := map[levelPlan]int{}
+	for seed := range uint64(200) {
+		drawn[configureSeed(seed, newRandom(seed)).level]++
 	}
-	h.holds()
+	for _, plan := range []levelPlan{levelOn, levelOff, levelRaised, levelStaysAt3, levelRaisedFrom3} {
+		if drawn[plan] < 5 {
+			t.Errorf("%d of 200 seeds have plan %d", drawn[plan], plan)
+		}
+	}
 }
