@@ -42,14 +42,16 @@ const (
 func runConflictPolicy(s *Server, c *Conn, args [][]byte, w *Writer) {
 	switch verb, rest := args[2], args[3:]; {
 	case types.Is(verb, "set") && len(rest) >= 2:
-		setMergePolicy(s, c, rest[0], rest[1:], w)
+		if len(rest[0]) > maxPolicyPattern {
+			w.Error(fmt.Sprintf("ERR the pattern of a merge policy can have at most %d bytes", maxPolicyPattern))
+		} else if permitsPolicy(s, c, args, rest[0], w) {
+			setMergePolicy(s, c, rest[0], rest[1:], w)
+		}
 	case types.Is(verb, "del") && len(rest) == 1:
-		if changed, err := changeMergePolicy(s, c, policy.Policy{Pattern: string(rest[0])}); err != nil {
-			w.Error(changeErrorText(err))
-		} else if changed {
-			w.Int(1)
-		} else {
+		if len(rest[0]) > maxPolicyPattern {
 			w.Int(0)
+		} else if permitsPolicy(s, c, args, rest[0], w) {
+			deleteMergePolicy(s, c, rest[0], w)
 		}
 	case types.Is(verb, "list") && len(rest) == 0:
 		listMergePolicies(s.opts.Policies.Current().All(), w)
@@ -58,20 +60,32 @@ func runConflictPolicy(s *Server, c *Conn, args [][]byte, w *Writer) {
 	}
 }
 
+func deleteMergePolicy(s *Server, c *Conn, pattern []byte, w *Writer) {
+	switch changed, err := changeMergePolicy(s, c, policy.Policy{Pattern: string(pattern)}); {
+	case err != nil:
+		w.Error(changeErrorText(err))
+	case changed:
+		w.Int(1)
+	default:
+		w.Int(0)
+	}
+}
+
 func setMergePolicy(s *Server, c *Conn, pattern []byte, action [][]byte, w *Writer) {
 	to := policy.Policy{Pattern: string(pattern)}
 	switch {
-	case len(pattern) > maxPolicyPattern:
-		w.Error(fmt.Sprintf("ERR the pattern of a merge policy can have at most %d bytes", maxPolicyPattern))
-		return
 	case len(action) == 1 && types.Is(action[0], "keep"):
 		to.Action = policy.Keep
 	case len(action) == 1 && types.Is(action[0], "newest"):
 		to.Action = policy.Newest
 	case len(action) == 2 && types.Is(action[0], "function"):
-		_, f, ok := s.opts.Libraries.function(action[1])
-		if !ok {
+		lib, f, rights := s.opts.Libraries.mergeFunction(action[1])
+		if lib == nil {
 			w.Error("ERR Function not found: load its library with FUNCTION LOAD first")
+			return
+		}
+		if !rights.AllowsAll(pattern) {
+			w.Error("ERR " + errForeignLibrary(lib, "all keys of the pattern").Error())
 			return
 		}
 		to.Action, to.Function = policy.Function, f.Name
@@ -134,9 +148,12 @@ var errMergeTime = errors.New("the function exceeded script-time-limit")
 func NewMerger(s *Server, cancel func() error) policy.Merger {
 	return &policy.Lua{
 		Limits: longLimits,
-		Find: func(name string) (*script.Library, string) {
-			lib, f, _ := s.opts.Libraries.function([]byte(name))
-			return lib, f.Name
+		Find: func(name string, key []byte) (*script.Library, string, error) {
+			lib, f, rights := s.opts.Libraries.mergeFunction([]byte(name))
+			if !rights.Allows(key) {
+				return nil, "", errForeignLibrary(lib, "the key")
+			}
+			return lib, f.Name, nil
 		},
 		Stop: func() func() error {
 			began, limit := time.Now(), time.Duration(s.Settings().ScriptTime.Load())*time.Millisecond

@@ -1,6 +1,8 @@
 package resp
 
 import (
+	"errors"
+
 	"shoal/internal/script"
 	"shoal/internal/types"
 )
@@ -27,7 +29,10 @@ func publishLibraries(s *Server, c *Conn, w *Writer, entries []byte, err error) 
 	if entries != nil {
 		c.outsideLoop(func() { err = s.opts.Libraries.Publish.publish(entries, err) })
 	}
-	if err != nil {
+	var denied policyDenial
+	if errors.As(err, &denied) {
+		writeDenial(s, c, denied, w)
+	} else if err != nil {
 		w.Error(changeErrorText(err))
 	}
 	return err == nil
@@ -46,7 +51,7 @@ func runFunctionLoad(s *Server, c *Conn, args [][]byte, w *Writer) {
 		w.Error("ERR Function code is missing")
 		return
 	}
-	name, news, err := s.opts.Libraries.load(args[len(args)-1], replace, s.opts.Now().UnixMilli())
+	name, news, err := s.opts.Libraries.load(authorOf(s, c, args), args[len(args)-1], replace, s.opts.Now().UnixMilli())
 	if publishLibraries(s, c, w, news, err) {
 		w.BulkString(name)
 	}
@@ -57,7 +62,7 @@ func runFunctionDelete(s *Server, c *Conn, args [][]byte, w *Writer) {
 		w.Error("ERR Library not found")
 		return
 	}
-	news, err := s.opts.Libraries.remove(string(args[2]), s.opts.Now().UnixMilli())
+	news, err := s.opts.Libraries.remove(authorOf(s, c, args), string(args[2]), s.opts.Now().UnixMilli())
 	if news == nil && err == nil {
 		w.Error("ERR Library not found")
 	} else if publishLibraries(s, c, w, news, err) {
@@ -74,7 +79,7 @@ func runFunctionFlush(s *Server, c *Conn, args [][]byte, w *Writer) {
 		w.Error("ERR FUNCTION FLUSH only supports SYNC|ASYNC option")
 		return
 	}
-	news, err := s.opts.Libraries.remove("", s.opts.Now().UnixMilli())
+	news, err := s.opts.Libraries.remove(authorOf(s, c, args), "", s.opts.Now().UnixMilli())
 	if publishLibraries(s, c, w, news, err) {
 		w.OK()
 	}

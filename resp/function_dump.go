@@ -31,7 +31,7 @@ func runFunctionRestore(s *Server, c *Conn, args [][]byte, w *Writer) {
 	codes, err := rdb.DecodeFunctions(args[2])
 	var news []byte
 	if err == nil {
-		news, err = s.opts.Libraries.restore(codes, flush, replace, s.opts.Now().UnixMilli())
+		news, err = s.opts.Libraries.restore(authorOf(s, c, args), codes, flush, replace, s.opts.Now().UnixMilli())
 	}
 	if publishLibraries(s, c, w, news, err) {
 		w.OK()

@@ -68,11 +68,11 @@ func TestFunctionsAreRestored(t *testing.T) {
 // Whoever hears of something newer takes it, in any order.
 func TestLibrariesMerge(t *testing.T) {
 	a, b := NewLibraries(), NewLibraries()
-	_, first, err := a.load([]byte(library), false, 5)
+	_, first, err := a.load(author{}, []byte(library), false, 5)
 	if err != nil {
 		t.Fatal(err)
 	}
-	second, err := a.remove("lib", 5)
+	second, err := a.remove(author{}, "lib", 5)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +84,7 @@ func TestLibrariesMerge(t *testing.T) {
 			t.Fatal("a library is back")
 		}
 	}
-	if _, _, err := b.load([]byte(library), false, 1); err != nil {
+	if _, _, err := b.load(author{}, []byte(library), false, 1); err != nil {
 		t.Fatal(err)
 	}
 	if err := a.Merge(b.All()); err != nil || len(a.list()) != 1 {

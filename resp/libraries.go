@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 
+	"shoal/internal/acl"
 	"shoal/internal/script"
 )
 
@@ -37,6 +38,8 @@ type libraryEntry struct {
 	Name string `json:"Name"`
 	Code []byte `json:"Code"` // nil: the library was removed
 	At   int64  `json:"At"`   // unix ms, or one more than the entry it replaces
+	// Rights are those of the user who loaded the library, at that time. Earlier releases ignore them.
+	Rights *acl.KeyRights `json:"Rights,omitempty"`
 }
 
 func (e libraryEntry) revision() revision { return revision{e.Name, e.At, e.Code} }
@@ -179,7 +182,7 @@ func (l *Libraries) save() error {
 }
 
 // load adds a library, and returns its name and the entries to send to the other nodes.
-func (l *Libraries) load(code []byte, replace bool, now int64) (name string, news []byte, err error) {
+func (l *Libraries) load(by author, code []byte, replace bool, now int64) (name string, news []byte, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	lib, err := l.compile(bytes.Clone(code))
@@ -189,12 +192,12 @@ func (l *Libraries) load(code []byte, replace bool, now int64) (name string, new
 	if l.loaded[lib.Name] != nil && !replace {
 		return "", nil, script.Refuse("Library '%s' already exists", lib.Name)
 	}
-	news, err = l.write(now, nil, []*script.Library{lib})
+	news, err = l.write(by, now, nil, []*script.Library{lib})
 	return lib.Name, news, err
 }
 
 // restore adds all of the libraries or none. With flush it first removes the existing ones.
-func (l *Libraries) restore(codes [][]byte, flush, replace bool, now int64) (news []byte, err error) {
+func (l *Libraries) restore(by author, codes [][]byte, flush, replace bool, now int64) (news []byte, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var libs []*script.Library
@@ -212,11 +215,11 @@ func (l *Libraries) restore(codes [][]byte, flush, replace bool, now int64) (new
 	if flush {
 		gone = slices.Sorted(maps.Keys(l.loaded))
 	}
-	return l.write(now, gone, libs)
+	return l.write(by, now, gone, libs)
 }
 
 // remove removes a library, or all if name is "". It returns nil if there is no such library.
-func (l *Libraries) remove(name string, now int64) (news []byte, err error) {
+func (l *Libraries) remove(by author, name string, now int64) (news []byte, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	gone := []string{name}
@@ -225,12 +228,15 @@ func (l *Libraries) remove(name string, now int64) (news []byte, err error) {
 	} else if l.loaded[name] == nil {
 		return nil, nil
 	}
-	return l.write(now, gone, nil)
+	return l.write(by, now, gone, nil)
 }
 
 // write removes libraries and adds others, unless two would define the same function, and returns the changed entries.
 // If it returns entries with an error, they are in force but not on disk.
-func (l *Libraries) write(now int64, gone []string, libs []*script.Library) (news []byte, err error) {
+func (l *Libraries) write(by author, now int64, gone []string, libs []*script.Library) (news []byte, err error) {
+	if err := l.permits(by, gone, libs); err != nil {
+		return nil, err
+	}
 	var names []string
 	count, size, memory := len(libs), 0, 0
 	for name, e := range l.entries {
@@ -262,13 +268,31 @@ func (l *Libraries) write(now int64, gone []string, libs []*script.Library) (new
 		names = append(names, name)
 	}
 	for _, lib := range libs {
-		l.put(libraryEntry{Name: lib.Name, Code: lib.Code, At: max(now, l.entries[lib.Name].At+1)}, lib)
+		at := max(now, l.entries[lib.Name].At+1)
+		l.put(libraryEntry{Name: lib.Name, Code: lib.Code, At: at, Rights: by.rights}, lib)
 		if !slices.Contains(names, lib.Name) {
 			names = append(names, lib.Name)
 		}
 	}
 	news = encoded(l.named(names))
 	return news, l.changed(names)
+}
+
+// permits returns an error if an author may not change one of the libraries that a write removes, replaces or adds.
+func (l *Libraries) permits(by author, gone []string, libs []*script.Library) error {
+	var touched []*script.Library
+	for _, name := range gone {
+		touched = append(touched, l.loaded[name])
+	}
+	for _, lib := range libs {
+		touched = append(touched, l.loaded[lib.Name], lib)
+	}
+	for _, lib := range touched {
+		if err := by.mayChange(lib); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // list is all libraries by name.
@@ -284,6 +308,22 @@ func (l *Libraries) list() []*script.Library {
 func (l *Libraries) function(name []byte) (lib *script.Library, f script.Function, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	return l.find(name)
+}
+
+// mergeFunction finds a function for a merge policy, with the rights of the user who loaded it. lib is nil if there is
+// no such function.
+func (l *Libraries) mergeFunction(name []byte) (lib *script.Library, f script.Function, rights *acl.KeyRights) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	lib, f, ok := l.find(name)
+	if !ok {
+		return nil, f, nil
+	}
+	return lib, f, l.entries[lib.Name].Rights
+}
+
+func (l *Libraries) find(name []byte) (lib *script.Library, f script.Function, ok bool) {
 	lib = l.byFunction[strings.ToLower(string(name))]
 	if lib == nil {
 		return nil, f, false

@@ -24,6 +24,8 @@ type Conflict struct {
 	// Rivals begins with the one that reads show. The Payload of a string or an element is its value, with any
 	// increments of that element. A collection or a counter is one version of its kind, without a Payload.
 	Rivals []Version
+
+	versions []element // of the element, newest first
 }
 
 // Conflicts yields the conflicts of a row at now (Unix ms): that of the whole key first, then those of the visible
@@ -180,9 +182,10 @@ func IsNumber(text []byte) bool {
 }
 
 func mergeAsStrings(a, b []byte) bool {
-	hyperLogLog := []byte("HYLL")
-	return bytes.Equal(a, b) || bytes.HasPrefix(a, hyperLogLog) && bytes.HasPrefix(b, hyperLogLog)
+	return bytes.Equal(a, b) || isHyperLogLog(a) && isHyperLogLog(b)
 }
+
+func isHyperLogLog(text []byte) bool { return bytes.HasPrefix(text, []byte("HYLL")) }
 
 // collectionRivals returns one version for each type of live collection in a row, newest first.
 func collectionRivals(row Row, shown *Version, now int64) (rivals []Version) {

@@ -37,7 +37,7 @@ func elementConflict(k Kind, name []byte, versions []element, now int64) (c Conf
 		return c, false
 	}
 	c.Kind, _ = k.conflictKind()
-	c.Element = name
+	c.Element, c.versions = name, versions
 	for _, x := range values {
 		v := Version{Dot: x.dot, Kind: k, HLC: x.hlc, Expiry: cmp.Or(deadline, x.expiry), Payload: x.value}
 		c.Rivals = append(c.Rivals, v)
@@ -55,8 +55,7 @@ func distinctValues(k Kind, versions []element) (values []element) {
 		return 1
 	})
 	for i, x := range versions {
-		addsTo := func(y element) bool { return y.sum() != nil && baseOf(y.sum()) == baseOf(x.sum()) }
-		if x.isChange() || x.sum() != nil && slices.ContainsFunc(versions[:i], addsTo) {
+		if x.isChange() || slices.ContainsFunc(versions[:i], func(y element) bool { return x.addsTo(&y) }) {
 			continue
 		}
 		x.value = together(k, x, versions[i+1:]).value

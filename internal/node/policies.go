@@ -140,6 +140,12 @@ func (r *resolver) sweep() (at int64) {
 func (r *resolver) resolveQueued(set *policy.Set, merger policy.Merger) bool {
 	var keys [][]byte
 	r.withBacklog(func(b *policy.Backlog) { keys = b.Take(resolveWidth) })
+	if len(keys) == 0 {
+		return false
+	}
+	// The backlog must know the roles that decide here, so that it sweeps again when one of them rises.
+	m, roles := r.data.Ring(), r.data.policyRoles()
+	r.withBacklog(func(b *policy.Backlog) { b.SetRoles(roles) })
 	type step struct {
 		*policy.Resolution
 		ops int // in the last batch
@@ -147,7 +153,9 @@ func (r *resolver) resolveQueued(set *policy.Set, merger policy.Merger) bool {
 	var open []step
 	for _, key := range keys {
 		if p, resolves := set.For(key); resolves {
-			open = append(open, step{Resolution: &policy.Resolution{Key: key, Policy: p}})
+			complete := roles[m.PartitionOfSlot(ring.SlotOf(key))] == policy.LeadsAll
+			resolution := &policy.Resolution{Key: key, Policy: p, Level: ring.LevelOf(m), Complete: complete}
+			open = append(open, step{Resolution: resolution})
 		}
 	}
 	var results []wire.Result
@@ -164,7 +172,7 @@ func (r *resolver) resolveQueued(set *policy.Set, merger policy.Merger) bool {
 			r.data.Exec(batch, results)
 		}
 	}
-	return len(keys) > 0
+	return true
 }
 
 // finish counts and logs the outcome of a resolution, and arranges a retry if it needs one.
@@ -190,10 +198,13 @@ func (r *resolver) finish(done *policy.Resolution) {
 func (b *backend) policyRoles() []policy.Role {
 	roles := make([]policy.Role, b.Ring().Q)
 	b.exec.locked(func() {
+		syncer := b.exec.member.Syncer
 		for p := range ring.Partition(len(roles)) {
 			switch {
 			case b.exec.service.closed || !b.exec.relay.conflicts.leads(p):
-			case b.exec.member.Syncer.InSync(p):
+			case syncer.InSync(p) && syncer.Current(p) && syncer.PeerClocks().AllConnected(p):
+				roles[p] = policy.LeadsAll
+			case syncer.InSync(p):
 				roles[p] = policy.Leads
 			default:
 				roles[p] = policy.LeadsWhileSyncing

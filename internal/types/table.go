@@ -182,7 +182,7 @@ var byNumber []*Command
 
 func init() {
 	internal := slices.Concat(rankVariants, moveCommands, keyListerCommands, strongVariants,
-		[]*Command{releaseCommand, setIfCommand, heavyRestoreCommand, conflictKindsCommand})
+		[]*Command{releaseCommand, setIfCommand, heavyRestoreCommand, conflictKindsCommand, keepNewestCommand})
 	for _, cmd := range slices.Concat(internal, Commands) {
 		n := int(cmd.Code &^ Writes)
 		byNumber = append(byNumber, make([]*Command, max(0, n+1-len(byNumber)))...)

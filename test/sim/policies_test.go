@@ -8,9 +8,11 @@ import (
 	"strings"
 	"testing"
 
+	"shoal/internal/causal"
 	"shoal/internal/conflict/policy"
 	"shoal/internal/types"
 	"shoal/internal/wire"
+	"shoal/ring"
 )
 
 // unionMerger merges lists of items that are separated by commas.
@@ -102,5 +104,74 @@ func TestAUnionPolicyConvergesAndStopsWriting(t *testing.T) {
 	}
 	if !bothWrote {
 		t.Error("the owners never resolved the conflict at once")
+	}
+}
+
+func (n *node) seesAllOwners() bool {
+	return n.Syncer.InSync(0) && n.Syncer.Current(0) && n.Syncer.PeerClocks().AllConnected(0)
+}
+
+// keepNewest applies the policy NEWEST to the only key on one node, and returns the number of conflicts that it ended.
+func (h *history) keepNewest(at int) int {
+	n := h.nodes[at]
+	r := &policy.Resolution{
+		Key: []byte(h.keys[0]), Policy: policy.Policy{Action: policy.Newest},
+		Level: ring.LevelOf(n.disk.ring), Complete: n.seesAllOwners(),
+	}
+	for next := r.Next(nil, nil); len(next) > 0; {
+		op := h.newOp(next[0].Code, h.keys[0])
+		op.any, op.args = true, next[0].Args
+		next = r.Next([]wire.Result{h.finish(at, op).result}, nil)
+	}
+	return r.Resolved
+}
+
+// Each of three owners writes alone. Two of them reconnect and apply the policy before the third returns.
+func TestNewestKeepsTheNewestWriteWhenSidesReconnectInStages(t *testing.T) {
+	for _, x := range []struct {
+		writes     [3]string
+		read, want string
+	}{
+		{[3]string{"set a", "set b", "set c"}, "get", "c"},
+		{[3]string{"hset f a", "hset f b", "hset f c"}, "hget f", "c"},
+		{[3]string{"hincrby f 1", "hset f 7", "hincrby f 2"}, "hget f", "3"},
+		{[3]string{"hset f a", "set b", "hset g c"}, "hget f", "a"},
+	} {
+		for late := range 3 {
+			for _, large := range []bool{false, true} {
+				t.Run(fmt.Sprint(x.writes, late, large), func(t *testing.T) {
+					h := newHistory(t, func(c *Config) {
+						c.strict, c.r, c.w, c.contexts, c.grown, c.every = false, 1, 1, false, large, 100
+					})
+					run := func(owner int, command string) *operation {
+						words := slices.Insert(strings.Fields(command), 1, h.keys[0])
+						return h.finish(h.owner(owner), h.newCommand(words[0], words[1:]...))
+					}
+					one, two := h.owner((late+1)%3), h.owner((late+2)%3)
+					h.part(one, two, 2000)
+					h.part(one, h.owner(late), 6000)
+					h.part(two, h.owner(late), 6000)
+					h.advance(h.now + 800)
+					for i, write := range x.writes {
+						run(i, write)
+					}
+					h.advance(h.now + 3500)
+					if early := h.keepNewest(one); x.want == "c" && early != 1 {
+						t.Errorf("the policy has ended %d conflicts between the first two sides", early)
+					}
+					h.until("all owners are connected", h.nodes[one].seesAllOwners)
+					h.keepNewest(one)
+					h.advance(h.now + 1000)
+					for i := range 3 {
+						if got := run(i, x.read).result.Value; string(got) != x.want {
+							t.Errorf("owner %d has %q, want %q", i, got, x.want)
+						}
+						if row := h.nodes[i].disk.live[0].rows[h.keys[0]]; causal.MayHaveConflict(&row) {
+							t.Errorf("owner %d still has a conflict: %s", i, h.oracle.names(row))
+						}
+					}
+				})
+			}
+		}
 	}
 }

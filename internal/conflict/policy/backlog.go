@@ -24,6 +24,7 @@ const (
 	Follows Role = iota
 	LeadsWhileSyncing
 	Leads
+	LeadsAll // it is also connected to all other owners, and has synced from them: see Resolution.Complete
 )
 
 // Position is how far the sweep of a partition has come. It lists one database after another.

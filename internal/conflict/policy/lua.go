@@ -23,8 +23,9 @@ var (
 // Lua is the Merger that runs the functions of libraries. They cannot call commands, and see neither a clock nor a
 // varying random seed, so every node gets the same result.
 type Lua struct {
-	// Find returns the library that defines a function and the name that it has there, or nil.
-	Find   func(function string) (*script.Library, string)
+	// Find returns the library that defines a function and the name that it has there, or nil. It fails if that library
+	// may not merge the key.
+	Find   func(function string, key []byte) (*script.Library, string, error)
 	Limits script.Limits
 	Stop   func() func() error // returns the script.Run.Stop of a call that begins; may be nil
 
@@ -33,10 +34,14 @@ type Lua struct {
 
 // Merge implements Merger.
 func (l *Lua) Merge(function string, keys, values [][]byte) ([]byte, error) {
-	run := script.Run{Keys: keys, Args: values, Space: noData{}, Limits: l.Limits}
-	if run.Library, run.Function = l.Find(function); run.Library == nil {
+	lib, name, err := l.Find(function, keys[0])
+	if err != nil {
+		return nil, err
+	}
+	if lib == nil {
 		return nil, errNoFunction
 	}
+	run := script.Run{Library: lib, Function: name, Keys: keys, Args: values, Space: noData{}, Limits: l.Limits}
 	if l.Stop != nil {
 		run.Stop = l.Stop()
 	}

@@ -60,6 +60,8 @@ func TestAPartitionIsSweptOnceForEachCause(t *testing.T) {
 	expect("no change")
 	b.SetRoles([]Role{Follows, Leads, Leads})
 	expect("a new leader or the end of a sync", 1, 2)
+	b.SetRoles([]Role{Follows, LeadsAll, Leads})
+	expect("the return of the last owner", 1)
 	b.SweepAll()
 	expect("a new policy", 1, 2)
 	b.Missed(0)
@@ -106,7 +108,7 @@ func luaWith(t *testing.T, body string) *Lua {
 		t.Fatal(err)
 	}
 	return &Lua{
-		Find:   func(name string) (*script.Library, string) { return lib, name },
+		Find:   func(name string, _ []byte) (*script.Library, string, error) { return lib, name, nil },
 		Limits: script.Limits{Steps: 100_000, Bytes: 1 << 20},
 	}
 }
@@ -117,7 +119,8 @@ func TestAFunctionMustReturnAStringWithinItsLimits(t *testing.T) {
 		"while true do end": "instruction limit", "return redis.call('PING')": "cannot call commands",
 		"return string.rep('x', 2^21)": "limit",
 	} {
-		if _, err := luaWith(t, body).Merge("f", nil, nil); err == nil || !strings.Contains(err.Error(), want) {
+		_, err := luaWith(t, body).Merge("f", [][]byte{[]byte("k")}, nil)
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q fails with %v", body, err)
 		}
 	}
@@ -152,7 +155,7 @@ func TestWhatEachActionWrites(t *testing.T) {
 			want = nil
 		}
 		for _, action := range []Action{Newest, Function} {
-			r := Resolution{Key: ring.InDatabase(3, []byte("k")), Policy: Policy{"*", action, "f"}}
+			r := Resolution{Key: ring.InDatabase(3, []byte("k")), Policy: Policy{"*", action, "f"}, Complete: true}
 			r.Next(nil, merger)
 			got := ""
 			for _, op := range r.Next(conflictsReply(conflict.Conflict{Kind: kind, Element: []byte("e")}), merger) {
@@ -182,12 +185,28 @@ func TestOnlyAFailureThatMayPassIsRetried(t *testing.T) {
 		{Status: wire.NoReplicas}, {Status: wire.Uncertain}, {Status: wire.Failed, Err: "OOM full"},
 		{Status: wire.Failed, Err: "ERR too large"},
 	} {
-		r := Resolution{Key: []byte("k"), Policy: Policy{"*", Newest, ""}}
+		r := Resolution{Key: []byte("k"), Policy: Policy{"*", Newest, ""}, Complete: true}
 		r.Next(nil, nil)
 		r.Next(conflictsReply(field("f")), nil)
 		ops, lasting := r.Next([]wire.Result{result}, nil), result.Err == "ERR too large"
 		if ops != nil || r.Retry == lasting || (r.Failures == 1) != lasting {
 			t.Errorf("after %+v the resolution is %+v", result, r)
 		}
+	}
+}
+
+func TestNewestNeverRewritesAValueWhileAnOwnerIsAway(t *testing.T) {
+	r := Resolution{Key: []byte("k"), Policy: Policy{"*", Newest, ""}, Level: ring.Level3}
+	if ops := r.Next(nil, nil); ops != nil {
+		t.Errorf("at feature level 3, the resolution begins with %v", ops)
+	}
+	r.Level = ring.Level4
+	for _, results := range [][]wire.Result{nil, {{Int: 1000}}, {{Int: 3}}} {
+		if ops := r.Next(results, nil); len(ops) != 1 || ops[0].Code != types.KeepNewest {
+			t.Fatalf("after %v, it continues with %v", results, ops)
+		}
+	}
+	if ops := r.Next([]wire.Result{{}}, nil); ops != nil || r.Resolved != 1003 || r.Retry {
+		t.Errorf("the resolution ends as %+v with %v", r, ops)
 	}
 }

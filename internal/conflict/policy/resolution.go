@@ -21,6 +21,10 @@ var opGet, opKeep = types.Named("conflicts|get"), types.Named("conflicts|keep")
 type Resolution struct {
 	Key    []byte // the stored name
 	Policy Policy
+	Level  ring.Level // of the ring map
+	// Complete says that no network partition hides a write to the key. Until then, Newest leaves the conflicts whose
+	// outcome such a write could change.
+	Complete bool
 
 	Resolved int   // conflicts
 	Failures int   // conflicts that another attempt would not resolve either
@@ -36,6 +40,12 @@ type Resolution struct {
 // Next takes the results of the operations that it returned last, and returns the next ones. The first call gets no
 // results. The resolution has ended when there are no operations.
 func (r *Resolution) Next(results []wire.Result, merger Merger) []wire.Op {
+	if r.Policy.Action == Newest && r.Level >= ring.Level4 {
+		return r.keepNewest(results)
+	}
+	if r.Policy.Action == Newest && !r.Complete { // CONFLICTS KEEP would make the winner newer than a hidden write
+		return nil
+	}
 	if r.reading {
 		r.reading = false
 		if !r.succeeded(results[0]) {
@@ -48,15 +58,34 @@ func (r *Resolution) Next(results []wire.Result, merger Merger) []wire.Op {
 			r.Resolved += int(result.Int)
 		}
 	}
-	if r.stopped {
-		return nil
-	}
-	if r.rounds++; r.rounds > maxRounds {
-		r.Retry = true
+	if r.stopped || !r.beginRound() {
 		return nil
 	}
 	r.reading = true
 	return []wire.Op{{Code: opGet, Key: r.Key, NoTouch: true}}
+}
+
+// keepNewest is Next for the action Newest. It repeats one operation until that finds nothing to do.
+func (r *Resolution) keepNewest(results []wire.Result) []wire.Op {
+	if len(results) > 0 {
+		if !r.succeeded(results[0]) || results[0].Int == 0 {
+			return nil
+		}
+		r.Resolved += int(results[0].Int)
+	}
+	if !r.beginRound() {
+		return nil
+	}
+	return []wire.Op{{Code: types.KeepNewest, Key: r.Key, Args: types.KeepNewestArgs(r.Complete), NoTouch: true}}
+}
+
+// beginRound reports whether another round may begin. If not, the rest is left to a retry.
+func (r *Resolution) beginRound() bool {
+	r.rounds++
+	if r.rounds > maxRounds {
+		r.Retry = true
+	}
+	return r.rounds <= maxRounds
 }
 
 // succeeded reports whether an operation has succeeded, and otherwise stops the resolution. Errors that pass, such as
