@@ -14,6 +14,8 @@ type words struct {
 	tags     []string // hash tags of the world's keys
 	tag      int      // that of the call's keys; -1: each key has any
 	compared int      // ends so far: see setApart
+	letters  []string // the types that a KEY may have; nil: all
+	careful  bool     // no argument is junk, and no two relative TTLs are close
 }
 
 // types are the letters that keys of one type begin with, by the argument that asks for one. All members of a LEXICON
@@ -82,6 +84,9 @@ var makers = map[string]func(r *rand.Rand) string{
 	"WEIGHT": func(r *rand.Rand) string { return one(r, "1", "2", "-1", "0.5", "0", "inf") },
 }
 
+// perSecond gives the unit of the arguments that are relative TTLs.
+var perSecond = map[string]int{"TTL": 1, "MILLIS": 1000}
+
 // phrases make several arguments at once, and never junk.
 var phrases = map[string]func(r *rand.Rand) []string{
 	"MANYFIELDS": func(r *rand.Rand) (pairs []string) { // enough for a tree in shoal, and some for a table in Redis
@@ -100,7 +105,7 @@ var phrases = map[string]func(r *rand.Rand) []string{
 
 // spoiled returns a count, or once in a while something else.
 func (w *words) spoiled(r *rand.Rand, count string) string {
-	if r.IntN(30) == 0 {
+	if !w.careful && r.IntN(30) == 0 {
 		return one(r, "0", "-1", "1", "2", "9", "abc", "", "9223372036854775807")
 	}
 	return count
@@ -110,6 +115,9 @@ func one[T any](r *rand.Rand, of ...T) T { return of[r.IntN(len(of))] }
 
 // pick makes an argument of a kind. One of 60 is not what it should be.
 func (w *words) pick(r *rand.Rand, kind string) string {
+	if kind == "KEY" && w.letters != nil {
+		return w.key(r, one(r, w.letters...))
+	}
 	if kind == "KEY" {
 		return w.key(r, one(r, "s", "h", "t", "z", "l", "x", "b", "p"))
 	}
@@ -119,7 +127,12 @@ func (w *words) pick(r *rand.Rand, kind string) string {
 		}
 		return w.key(r, letter)
 	}
-	if r.IntN(60) == 0 {
+	if unit := perSecond[kind]; w.careful && unit > 0 && r.IntN(8) != 0 {
+		return strconv.Itoa(unit * 1000 * (1 + r.IntN(1_000_000)))
+	} else if w.careful && unit > 0 {
+		return one(r, "0", "-1")
+	}
+	if !w.careful && r.IntN(60) == 0 {
 		if s := one(r, junk...); kind != "ID" && kind != "NEARID" || s != "*" { // which is the moment
 			return s
 		}

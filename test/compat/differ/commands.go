@@ -11,6 +11,7 @@ const (
 	unsorted = "unsorted" // an array in any order
 	pairs    = "pairs"    // an array of pairs in any order
 	near     = "near"     // numbers that time has gone by for
+	distant  = "distant"  // the same, if a fault may have delayed one of the servers
 	aged     = "aged"     // descriptions of consumers, with times that have gone by
 	size     = "size"     // chosen at random: the type and the number of items
 	cursor   = "cursor"   // [cursor, items in any order], of a scan that takes one call
@@ -23,6 +24,7 @@ type kind struct {
 	compare    string
 	across     bool // keys may be of several slots
 	form       form
+	text       string     // of the form
 	group      string     // the paragraph of forms that it is in, by its first command
 	references references // those that have it
 }
@@ -295,7 +297,7 @@ func kinds(text string) (list []kind) {
 		}
 		k.name, _, _ = strings.Cut(line, " ")
 		group = cmp.Or(group, k.name)
-		k.form, k.group = parse(line), group
+		k.form, k.text, k.group = parse(line), line, group
 		list = append(list, k)
 	}
 	return list

@@ -5,12 +5,16 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"shoal/test/compat/server"
 )
 
 // lag is how far apart two servers may be with a time to live, in its unit: milliseconds, when it is large, or seconds.
-func lag(n int) int {
+func lag(compare string, n int) int {
+	if compare == distant {
+		return 60000
+	}
 	if n > 50000 {
 		return 3000
 	}
@@ -39,14 +43,16 @@ func same(compare string, theirs, ours server.Reply) bool {
 		}
 	case aged:
 		return age.ReplaceAllString(theirs.String(), "$1") == age.ReplaceAllString(ours.String(), "$1")
-	case near:
+	case near, distant:
 		if len(theirs.Items) > 0 {
-			return slices.EqualFunc(theirs.Items, ours.Items, func(a, b server.Reply) bool { return same(near, a, b) })
+			return slices.EqualFunc(theirs.Items, ours.Items, func(a, b server.Reply) bool {
+				return same(compare, a, b)
+			})
 		}
 		a, err := strconv.Atoi(theirs.Text)
 		b, err2 := strconv.Atoi(ours.Text)
 		if err == nil && err2 == nil && a > 0 && b > 0 {
-			return theirs.Kind == ours.Kind && max(a, b)-min(a, b) <= lag(a)
+			return theirs.Kind == ours.Kind && max(a, b)-min(a, b) <= lag(compare, a)
 		}
 	case size:
 		if theirs.Kind != '-' {
@@ -65,7 +71,7 @@ type difference struct {
 	references            references                // those that differ in this way
 	equal                 func(reply string) string // if set, the replies must be equal after it
 	last                  bool                      // nothing can be compared afterwards
-	seen                  int
+	seen                  atomic.Int64
 }
 
 func (d *difference) ends() *difference {

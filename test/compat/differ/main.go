@@ -23,6 +23,21 @@ type options struct {
 }
 
 func main() {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	var err error
+	if len(os.Args) > 1 && os.Args[1] == "product" {
+		err = productCommand(ctx, os.Args[2:])
+	} else {
+		err = worldsCommand(ctx)
+	}
+	stop()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "differ:", err)
+		os.Exit(1)
+	}
+}
+
+func worldsCommand(ctx context.Context) error {
 	var o options
 	flag.IntVar(&o.commands, "commands", 1_000_000, "commands to send, half of them to one node, half to three")
 	flag.IntVar(&o.nodes, "nodes", 0, "only a cluster of so many nodes")
@@ -36,13 +51,7 @@ func main() {
 	flag.StringVar(&o.shoal, "shoal", "", "a built shoal (default: build ./cmd/shoal)")
 	flag.StringVar(&o.redis, "redis", "redis-server", "the reference: a redis-server or valkey-server program")
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := run(ctx, o)
-	stop()
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "differ:", err)
-		os.Exit(1)
-	}
+	return run(ctx, o)
 }
 
 func run(ctx context.Context, o options) (err error) {
@@ -61,7 +70,7 @@ func run(ctx context.Context, o options) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, redis.Stop()) }()
-	if o.reference, err = identify(ctx, o.port); err != nil {
+	if o.reference, err = identify(ctx, server.Address(o.port)); err != nil {
 		return err
 	}
 	sizes := []int{1, 3}
@@ -78,7 +87,7 @@ func run(ctx context.Context, o options) (err error) {
 	}
 	for _, d := range differences {
 		if d.references&o.reference != 0 {
-			fmt.Printf("%8d  %s\n", d.seen, d.why)
+			fmt.Printf("%8d  %s\n", d.seen.Load(), d.why)
 		}
 	}
 	if found > 0 {

@@ -79,7 +79,7 @@ func (m *match) send(p pipeline) (*mismatch, error) {
 		if same(c.compare, theirs[i], ours[i]) {
 			continue
 		}
-		switch d := m.explanation(c, theirs[i].String(), ours[i].String()); {
+		switch d := explanation(m.reference, c, theirs[i].String(), ours[i].String()); {
 		case d == nil:
 			return &mismatch{c, theirs[i].String(), ours[i].String()}, nil
 		case d.last:
@@ -89,10 +89,11 @@ func (m *match) send(p pipeline) (*mismatch, error) {
 	return nil, nil
 }
 
-func (m *match) explanation(c call, theirs, ours string) *difference {
+// explanation returns the intended difference that two replies show, or nil.
+func explanation(reference references, c call, theirs, ours string) *difference {
 	for _, d := range differences {
-		if d.references&m.reference != 0 && d.explains(c, theirs, ours) {
-			d.seen++
+		if d.references&reference != 0 && d.explains(c, theirs, ours) {
+			d.seen.Add(1)
 			return d
 		}
 	}

@@ -28,9 +28,9 @@ var versionLine = regexp.MustCompile(`(?m)^(redis|valkey)_version:(\d+)\.(\d+)`)
 var errOldReference = errors.New("the reference must be Redis 7.4, Redis 8.4 or later, or Valkey 9.1 or later: " +
 	"name one with --redis (conda-forge has redis-server and valkey-server)")
 
-// identify asks the server on a port which reference it is.
-func identify(ctx context.Context, port int) (references, error) {
-	c, err := server.Dial(ctx, server.Address(port), 2)
+// identify asks the server at an address which reference it is.
+func identify(ctx context.Context, address string) (references, error) {
+	c, err := server.Dial(ctx, address, 2)
 	if err != nil {
 		return 0, err
 	}

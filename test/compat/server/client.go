@@ -12,8 +12,18 @@ import (
 
 // Client is a connection to a server.
 type Client struct {
-	conn net.Conn
-	r    *bufio.Reader
+	conn   net.Conn
+	r      *bufio.Reader
+	pushes []Reply
+}
+
+// Connect opens a connection, and sends nothing.
+func Connect(ctx context.Context, addr string) (*Client, error) {
+	conn, err := (&net.Dialer{Timeout: Patience}).DialContext(ctx, "tcp", addr)
+	if err != nil {
+		return nil, err
+	}
+	return &Client{conn: conn, r: bufio.NewReader(conn)}, nil
 }
 
 // Dial connects to a server once it takes commands on keys, and chooses protocol 2 or 3. All keys are deleted.
@@ -21,9 +31,8 @@ func Dial(ctx context.Context, addr string, protocol int) (*Client, error) {
 	ctx, cancel := context.WithTimeout(ctx, Patience)
 	defer cancel()
 	for {
-		conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", addr)
+		c, err := Connect(ctx, addr)
 		if err == nil {
-			c := &Client{conn: conn, r: bufio.NewReader(conn)}
 			var replies []Reply
 			if replies, err = c.Do([][]string{{"hello", strconv.Itoa(protocol)}, {"flushall"}}); err == nil &&
 				!replies[0].Failed() && !replies[1].Failed() {
@@ -42,8 +51,24 @@ func Dial(ctx context.Context, addr string, protocol int) (*Client, error) {
 // Close drops the connection.
 func (c *Client) Close() { _ = c.conn.Close() } // what was under way is not waited for
 
-// Do sends commands as one pipeline and reads their replies.
+// Do sends commands as one pipeline and reads their replies. After an error, it returns those that arrived.
 func (c *Client) Do(commands [][]string) ([]Reply, error) {
+	if err := c.Send(commands); err != nil {
+		return nil, err
+	}
+	replies := make([]Reply, 0, len(commands))
+	for i := range commands {
+		reply, err := c.Receive()
+		if err != nil {
+			return replies, fmt.Errorf("reply %d of %d: %w", i+1, len(commands), err)
+		}
+		replies = append(replies, reply)
+	}
+	return replies, nil
+}
+
+// Send sends commands as one pipeline, and does not wait for their replies.
+func (c *Client) Send(commands [][]string) error {
 	var out []byte
 	for _, args := range commands {
 		out = fmt.Appendf(out, "*%d\r\n", len(args))
@@ -51,18 +76,39 @@ func (c *Client) Do(commands [][]string) ([]Reply, error) {
 			out = fmt.Appendf(out, "$%d\r\n%s\r\n", len(arg), arg)
 		}
 	}
-	if err := c.conn.SetDeadline(time.Now().Add(Patience)); err != nil {
-		return nil, err
+	if err := c.conn.SetWriteDeadline(time.Now().Add(Patience)); err != nil {
+		return err
 	}
-	if _, err := c.conn.Write(out); err != nil {
-		return nil, err
+	_, err := c.conn.Write(out)
+	return err
+}
+
+// Receive reads the next reply. It sets aside the push messages that precede it.
+func (c *Client) Receive() (Reply, error) {
+	if err := c.conn.SetReadDeadline(time.Now().Add(Patience)); err != nil {
+		return Reply{}, err
 	}
-	replies := make([]Reply, len(commands))
-	for i := range replies {
-		var err error
-		if replies[i], err = Read(c.r); err != nil {
-			return nil, fmt.Errorf("reply %d of %d: %w", i+1, len(commands), err)
+	for {
+		reply, err := Read(c.r)
+		if err != nil || reply.Kind != '>' {
+			return reply, err
 		}
+		c.pushes = append(c.pushes, reply)
 	}
-	return replies, nil
+}
+
+// TakePushes returns the push messages that were set aside since the last call.
+func (c *Client) TakePushes() []Reply {
+	pushes := c.pushes
+	c.pushes = nil
+	return pushes
+}
+
+// HasInput reports whether the server has sent something that was not read yet. It waits for at most a millisecond.
+func (c *Client) HasInput() bool {
+	if err := c.conn.SetReadDeadline(time.Now().Add(time.Millisecond)); err != nil {
+		return false
+	}
+	_, err := c.r.Peek(1)
+	return err == nil
 }

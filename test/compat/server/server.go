@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 )
@@ -22,11 +23,11 @@ type Server struct {
 	log string
 }
 
-// Build compiles shoal into a folder, from the module that the working directory is in.
-func Build(ctx context.Context, dir string) (program string, err error) {
+// Build compiles shoal into a folder, from the module that the working directory is in, with any build tags.
+func Build(ctx context.Context, dir string, tags ...string) (program string, err error) {
 	program = filepath.Join(dir, "shoal")
-	if out, err := exec.CommandContext(ctx, "go", "build", "-o", program, "shoal/cmd/shoal").CombinedOutput(); err !=
-		nil {
+	build := exec.CommandContext(ctx, "go", "build", "-tags", strings.Join(tags, ","), "-o", program, "shoal/cmd/shoal")
+	if out, err := build.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("building shoal: %w\n%s", err, out)
 	}
 	return program, nil

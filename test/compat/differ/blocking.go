@@ -1,0 +1,182 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"shoal/test/compat/server"
+)
+
+// blockingForms are indexed by the first letter of the keys that they wait for. None has a timeout.
+var blockingForms = map[string][]kind{
+	"l": kinds(`
+blpop LIST+ 0
+brpop LIST 0
+blmove LIST LIST (left | right) (left | right) 0
+brpoplpush LIST LIST 0
+blmpop 0 2 LIST LIST (left | right) [count 2]`),
+	"z": kinds(`
+bzpopmin ZSET+ 0
+bzpopmax ZSET 0
+bzmpop 0 2 ZSET ZSET (min | max) [count 2]`),
+	"x": kinds(`
+xread count 3 block 0 streams STREAM NEARID
+xreadgroup group GROUP CONSUMER block 0 streams STREAM >`),
+}
+
+// blockingCommand is an episode in which a client waits for a key, usually an empty one, and others use it.
+func blockingCommand(g *generator) {
+	client := g.client()
+	g.useSlotOf("")
+	c := g.write(one(g.Rand, blockingForms[g.words.letters[0]]...))
+	keys := c.keys()
+	if g.IntN(4) != 0 {
+		g.add(single(client, append([]string{"del"}, keys...)...))
+	}
+	if c.name() == "xreadgroup" {
+		g.add(single(client, "xgroup", "create", keys[0], c.args[2], "0", "mkstream"))
+	}
+	g.add(block{client: client, call: c})
+	g.disturb(client, keys[0])
+	g.disturb(client, one(g.Rand, keys...))
+}
+
+// block is a step that sends a blocking command. The client waits until it is served, or until it has its next step.
+// Only one client waits at a time, because two nodes cannot tell exactly which has waited longer.
+type block struct {
+	client int
+	call   call
+}
+
+func (b block) unit() unit { return unit{calls: []call{b.call}} }
+
+func (b block) run(t *trial) error {
+	if err := t.unblock(); err != nil {
+		return err
+	}
+	c, err := t.ready(b.client)
+	if err != nil || t.mayRefuseGrowth() && !t.removesOnly(b.call) {
+		return err
+	}
+	t.logf(b.call.keys(), "%s: %s", c, b.call)
+	// Redis has run both commands by the time that it answers the first.
+	if err := c.redis.Send([][]string{{"ping"}, b.call.args}); err != nil {
+		return err
+	}
+	if _, err := c.redis.Receive(); err != nil {
+		return err
+	}
+	t.blocked = &b
+	if err := c.shoal.Send([][]string{b.call.args}); err != nil {
+		return t.lostConnection(c, err)
+	}
+	if err := t.checkOthers(); err != nil || t.blocked == nil {
+		return err
+	}
+	t.counts["blocked clients"]++
+	return t.awaitBlocked(c)
+}
+
+// awaitBlocked waits until the client's node reports it as blocked.
+func (t *trial) awaitBlocked(c *client) error {
+	for end := time.Now().Add(t.patience); time.Now().Before(end); t.pause(time.Millisecond) {
+		control, err := c.node.control(t.database)
+		blocked := false
+		if err == nil {
+			blocked, err = isBlocked(control, c.shoalID)
+		}
+		if err != nil {
+			return t.lostConnection(c, err)
+		}
+		if blocked {
+			return nil
+		}
+	}
+	return t.unblock() // which shows what the client got instead
+}
+
+func isBlocked(c *server.Client, id string) (bool, error) {
+	list, err := ask(c, "client", "list", "id", id)
+	_, rest, _ := strings.Cut(list.Text, " flags=")
+	flags, _, _ := strings.Cut(rest, " ")
+	return strings.Contains(flags, "b"), err
+}
+
+// checkBlocked expects shoal to serve the blocked client if Redis has.
+func (t *trial) checkBlocked() error {
+	if t.blocked == nil {
+		return nil
+	}
+	blocked, err := isBlocked(t.oracle, t.clients[t.blocked.client].redisID)
+	if blocked || err != nil {
+		return err
+	}
+	return t.compareBlocked()
+}
+
+// unblock ends the wait of the blocked client, if there is one.
+func (t *trial) unblock() error {
+	if t.blocked == nil {
+		return nil
+	}
+	c := t.clients[t.blocked.client]
+	if _, err := ask(t.oracle, "client", "unblock", c.redisID); err != nil {
+		return err
+	}
+	t.unblockShoal(c)
+	return t.compareBlocked()
+}
+
+// unblockShoal repeats CLIENT UNBLOCK for a moment, because the command may be between two waits. If the client was
+// served or its node has failed, its reply shows that.
+func (t *trial) unblockShoal(c *client) {
+	for end := time.Now().Add(t.patience); time.Now().Before(end); t.pause(time.Millisecond) {
+		reply, err := c.node.ask(t.database, "client", "unblock", c.shoalID)
+		if err != nil || reply.Text == "1" || c.shoal.HasInput() {
+			return
+		}
+	}
+}
+
+// compareBlocked reads the replies to the blocking command.
+func (t *trial) compareBlocked() error {
+	c, u := t.clients[t.blocked.client], t.blocked.unit()
+	theirs, err := c.redis.Receive()
+	if err != nil {
+		return fmt.Errorf("redis-server: %w", err)
+	}
+	ours, err := c.shoal.Receive()
+	t.blocked = nil
+	t.logf(u.keys(), "%s: the reply to %s is %s", c, u, abbreviated(ours.String(), 200))
+	prefix := errorPrefix(ours)
+	if err != nil {
+		prefix = brokenConnection
+	}
+	if prefix != "" && t.permits(prefix, u.calls) {
+		return t.discard(u.keys()) // Redis cannot take back what it has served
+	}
+	if err != nil {
+		return failf("blocked client", u.keys(), "Redis answered %s with %s, and shoal did not: %v", u, theirs, err)
+	}
+	a := answer{unit: u, replies: []server.Reply{ours}}
+	t.noteReads(c, a)
+	return t.compare(a, []server.Reply{theirs})
+}
+
+// abandonBlocked ends the wait before Redis has caught up. It returns the blocking command in a form that does not wait.
+func (t *trial) abandonBlocked() *answer {
+	if t.blocked == nil {
+		return nil
+	}
+	c, b := t.clients[t.blocked.client], t.blocked
+	t.unblockShoal(c)
+	ours, err := c.shoal.Receive()
+	t.blocked = nil
+	a := &answer{unit: unit{wrapper: inMulti, calls: []call{b.call}}, outcome: unknown}
+	if err == nil && isNull(ours) {
+		a.outcome = refused
+	}
+	_, _ = ask(t.oracle, "client", "unblock", c.redisID) // the next command reports a failure of Redis
+	return a
+}

@@ -1,0 +1,325 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"shoal/internal/harness"
+	"shoal/test/compat/server"
+	"shoal/test/smalldisk"
+)
+
+const (
+	maxNodes       = 4
+	diskBytes      = 1 << 30
+	peerPortOffset = 10000
+	// nodeDeadline is generous, because replies are compared here, not how soon they come.
+	nodeDeadline = "5s"
+)
+
+// site is where one worker runs its servers. Each has a loopback address of its own, and all have the same port.
+type site struct {
+	dir     string
+	network string // the first three bytes of the addresses
+	port    int
+}
+
+func (s site) host(n int) string { return s.network + "." + strconv.Itoa(n) }
+
+// process is a server that the test has started.
+type process struct {
+	harness.Process
+	address string
+}
+
+// connect opens a connection, and makes sure that it leads to this process.
+func (p *process) connect(ctx context.Context) (*server.Client, error) {
+	c, err := server.Connect(ctx, p.address)
+	if err != nil {
+		return nil, err
+	}
+	info, err := ask(c, "info", "server")
+	if err == nil && infoField(info, "process_id") != strconv.Itoa(p.Cmd.Process.Pid) {
+		err = fmt.Errorf("another program listens at %s: choose another --port", p.address)
+	}
+	if err != nil {
+		c.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
+// awaitPing waits until the process answers PING.
+func (p *process) awaitPing(ctx context.Context) error {
+	var exited error
+	err := poll(ctx, server.Patience, func() error {
+		if !p.Running() {
+			exited = failf("exit", nil, "%s has exited: %s %s", p.Name, p.ExitMessage(), p.PanicLine())
+			return nil
+		}
+		c, err := p.connect(ctx)
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		_, err = ask(c, "ping")
+		return err
+	})
+	return errors.Join(exited, err)
+}
+
+func infoField(info server.Reply, name string) string {
+	_, rest, _ := strings.Cut(info.Text, "\n"+name+":")
+	value, _, _ := strings.Cut(rest, "\r")
+	return value
+}
+
+// poll repeats a check until it passes, and returns its last error if it does not in time.
+func poll(ctx context.Context, limit time.Duration, check func() error) error {
+	end := time.Now().Add(limit)
+	for pause := time.Millisecond; ; pause = min(2*pause, retryPause) {
+		err := check()
+		if err == nil || time.Now().After(end) || ctx.Err() != nil {
+			return err
+		}
+		time.Sleep(pause)
+	}
+}
+
+const retryPause = 100 * time.Millisecond
+
+// node is a process of shoal.
+type node struct {
+	process
+	ctx  context.Context
+	disk string // the file system that holds its data directory
+	// open says that clients may use the node. A change that runs beside the steps sets it.
+	open atomic.Bool
+
+	conn *server.Client // for the test's own commands; only the steps use it
+}
+
+// control returns the test's own connection to the node, with a database selected.
+func (n *node) control(database int) (_ *server.Client, err error) {
+	if n.conn == nil {
+		if n.conn, err = n.connect(n.ctx); err != nil {
+			return nil, err
+		}
+	}
+	if _, err = ask(n.conn, selectDB(database)...); err != nil {
+		n.disconnect()
+	}
+	return n.conn, err
+}
+
+func (n *node) disconnect() {
+	if n.conn != nil {
+		n.conn.Close()
+		n.conn = nil
+	}
+}
+
+func (n *node) ask(database int, args ...string) (server.Reply, error) {
+	c, err := n.control(database)
+	if err != nil {
+		return server.Reply{}, fmt.Errorf("%s: %w", n.Name, err)
+	}
+	reply, err := ask(c, args...)
+	if err != nil {
+		n.disconnect()
+		return reply, fmt.Errorf("%s: %w", n.Name, err)
+	}
+	return reply, nil
+}
+
+// launch starts the process, and opens the node to clients once it answers.
+func (n *node) launch() error {
+	if err := n.Start(); err != nil {
+		return err
+	}
+	if err := n.awaitPing(n.ctx); err != nil {
+		return err
+	}
+	n.open.Store(true)
+	return nil
+}
+
+// cluster is the nodes that one worker runs its seeds on.
+type cluster struct {
+	site
+	ctx      context.Context
+	program  string
+	flags    []string
+	nodes    [maxNodes]*node // nil where there is no member
+	founders int
+	created  int // nodes so far
+}
+
+func startCluster(ctx context.Context, at site, program string, s *scenario) (c *cluster, err error) {
+	c = &cluster{site: at, ctx: ctx, program: program, flags: s.nodeFlags(), founders: s.nodes}
+	if c.dir, err = os.MkdirTemp(at.dir, "cluster-"); err != nil {
+		return c, err
+	}
+	for range s.nodes {
+		n, err := c.addNode("--expect", strconv.Itoa(s.nodes))
+		if err != nil {
+			return c, err
+		}
+		if err := n.Start(); err != nil {
+			return c, err
+		}
+	}
+	for _, n := range c.members() {
+		if err := n.awaitPing(ctx); err != nil {
+			return c, err
+		}
+		n.open.Store(true)
+	}
+	return c, poll(ctx, server.Patience, c.settled)
+}
+
+// addNode prepares a node with an empty data directory, at the first free address.
+func (c *cluster) addNode(flags ...string) (*node, error) {
+	c.created++
+	i, name := slices.Index(c.nodes[:], nil), "n"+strconv.Itoa(c.created)
+	n := &node{ctx: c.ctx, disk: filepath.Join(c.dir, name)}
+	if err := os.Mkdir(n.disk, 0o755); err != nil {
+		return nil, err
+	}
+	if smalldisk.Inside() {
+		if err := smalldisk.Mount(n.disk, diskBytes); err != nil {
+			return nil, err
+		}
+	}
+	var peers []string
+	for j := range max(c.founders, i+1) {
+		peers = append(peers, c.host(j+1)+":"+strconv.Itoa(c.port+peerPortOffset))
+	}
+	n.address = c.host(i+1) + ":" + strconv.Itoa(c.port)
+	n.Process = harness.Process{Name: name, Program: c.program, Log: n.disk + ".log"}
+	n.Args = slices.Concat([]string{"serve", "--name", name, "--dir", filepath.Join(n.disk, "data"), "--listen",
+		n.address, "--join", strings.Join(peers, ","), "--deadline", nodeDeadline}, c.flags, flags)
+	c.nodes[i] = n
+	return n, nil
+}
+
+// remove kills a node and deletes its data, but not its log.
+func (c *cluster) remove(n *node) {
+	n.open.Store(false)
+	n.disconnect()
+	n.Kill()
+	if smalldisk.Inside() {
+		_ = smalldisk.Unmount(n.disk) // at the latest, it ends with the program
+	}
+	_ = os.RemoveAll(n.disk) // the same
+	c.nodes[slices.Index(c.nodes[:], n)] = nil
+}
+
+func (c *cluster) stop() {
+	for _, n := range c.members() {
+		c.remove(n)
+	}
+}
+
+func (c *cluster) members() []*node {
+	return slices.DeleteFunc(slices.Clone(c.nodes[:]), func(n *node) bool { return n == nil })
+}
+
+// serving returns the nodes that clients may use.
+func (c *cluster) serving() []*node {
+	return slices.DeleteFunc(c.members(), func(n *node) bool { return !n.open.Load() })
+}
+
+// suits reports whether a scenario can run on the cluster as it is.
+func (c *cluster) suits(s *scenario) bool {
+	return len(c.members()) == s.nodes && slices.Equal(c.flags, s.nodeFlags())
+}
+
+func (c *cluster) askEach(args ...string) error {
+	for _, n := range c.serving() {
+		if _, err := n.ask(0, args...); err != nil {
+			return failf("administration", nil, "%v", err)
+		}
+	}
+	return nil
+}
+
+// settled fails unless the ring consists of the serving nodes, all are in sync, and nothing moves.
+func (c *cluster) settled() error {
+	nodes := c.serving()
+	reply, err := nodes[0].ask(0, "ring", "status", "json")
+	if err != nil {
+		return err
+	}
+	var status struct {
+		Settled bool
+		Summary string
+		Waiting []string
+		Nodes   []struct{}
+	}
+	if err := json.Unmarshal([]byte(reply.Text), &status); err != nil {
+		return err
+	}
+	if !status.Settled || len(status.Nodes) != len(nodes) {
+		return fmt.Errorf("the ring has %d members: %s %s", len(status.Nodes), status.Summary,
+			abbreviated(strings.Join(status.Waiting, "; "), 300))
+	}
+	return nil
+}
+
+// converged fails unless all owners of each partition hold the same rows.
+func (c *cluster) converged() error {
+	digests := map[string]string{}
+	for _, n := range c.serving() {
+		reply, err := n.ask(0, "cluster", "digest")
+		if err != nil {
+			return err
+		}
+		for _, row := range reply.Items {
+			partition := row.Items[0].Text
+			if other, seen := digests[partition]; seen && other != row.String() {
+				return fmt.Errorf("%s has the digest %s, and another owner %s", n.Name, row, other)
+			}
+			digests[partition] = row.String()
+		}
+	}
+	return nil
+}
+
+// healthy fails if a node has exited, has panicked, or has raised an alarm.
+func (c *cluster) healthy() error {
+	for _, n := range c.members() {
+		if line := n.PanicLine(); line != "" {
+			return failf("panic", nil, "%s: %s", n.Name, abbreviated(line, 400))
+		}
+		if n.open.Load() && !n.Running() {
+			return failf("exit", nil, "%s has exited: %s", n.Name, n.ExitMessage())
+		}
+	}
+	return nil
+}
+
+// sum adds up an INFO field over the serving nodes.
+func (c *cluster) sum(field string) (total int, _ error) {
+	for _, n := range c.serving() {
+		info, err := n.ask(0, "info")
+		if err != nil {
+			return 0, err
+		}
+		value, err := strconv.Atoi(infoField(info, field))
+		if err != nil {
+			return 0, fmt.Errorf("INFO field %s: %w", field, err)
+		}
+		total += value
+	}
+	return total, nil
+}

@@ -1,0 +1,213 @@
+package main
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strconv"
+
+	"shoal/test/smalldisk"
+)
+
+// Filler is data that only takes space. It is in databases that no scenario uses, which between them reach every node.
+var fillerDatabases = []int{8, 9, 10, 11}
+
+const (
+	fillerBytes = 128 << 10 // of a value
+	// nearlyFull is a little more free space than a node needs.
+	nearlyFull = 66 << 20
+)
+
+// fillerValue cannot be compressed.
+var fillerValue = func() string {
+	b := make([]byte, fillerBytes)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(b) // never fails
+	return string(b)
+}()
+
+// writeFiller writes a number of bytes. name gives the key of each value.
+func (t *trial) writeFiller(size int, name func() string) error {
+	nodes := t.cluster.serving()
+	for i := range size / fillerBytes {
+		database := fillerDatabases[i%len(fillerDatabases)]
+		if _, err := nodes[0].ask(database, "set", name(), fillerValue); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkpoint is a step that overwrites a few keys until all earlier writes have moved from the log to the sorted store.
+type checkpoint struct{}
+
+func (checkpoint) run(t *trial) error {
+	if t.change != nil || t.memoryLimited {
+		return nil
+	}
+	t.logf(nil, "a checkpoint moves everything to disk")
+	if err := t.writeFiller(t.logBytes, func() string { return "filler" }); err != nil {
+		return failf("filler", nil, "%v", err)
+	}
+	return nil
+}
+
+// awaitWrites waits until every node's writes succeed again, or fail only because the disks are full.
+func (t *trial) awaitWrites() error {
+	return t.eventually("writes resume", func() error {
+		for _, n := range t.cluster.serving() {
+			for _, database := range fillerDatabases {
+				_, err := n.ask(database, "set", "probe", "1")
+				refusal, _ := errors.AsType[replyError](err)
+				full := t.change != nil && t.change.refusesData && errorPrefix(refusal.reply) == "MISCONF"
+				if err != nil && !full {
+					return err
+				}
+			}
+		}
+		return nil
+	})
+}
+
+// awaitFullDisks waits until a number of nodes report a full disk.
+func (t *trial) awaitFullDisks(want int) error {
+	return t.eventually("nodes report the state of their disks", func() error {
+		full, err := t.cluster.sum("disk_full")
+		if err == nil && full != want {
+			err = fmt.Errorf("%d disks are full, want %d", full, want)
+		}
+		return err
+	})
+}
+
+// oneDiskFull lets something else take the space of one node's disk.
+func oneDiskFull(t *trial, victim *node, _ *rand.Rand) (*change, error) {
+	t.logf(nil, "the disk of %s is full", victim.Name)
+	c := &change{errors: inFlight, end: func() error {
+		if err := smalldisk.LeaveFree(victim.disk, diskBytes); err != nil {
+			return err
+		}
+		return t.awaitFullDisks(0)
+	}}
+	if err := smalldisk.LeaveFree(victim.disk, nearlyFull/2); err != nil {
+		return nil, err
+	}
+	_ = t.writeFiller(t.logBytes/4, func() string { return "filler" }) // the next log segment finds no space
+	return c, t.awaitFullDisks(1)
+}
+
+// allDisksFull fills the disks with the cluster's own data. It ends when deleting that data has let writes resume.
+func allDisksFull(t *trial, _ *node, r *rand.Rand) (*change, error) {
+	if err := t.unblock(); err != nil {
+		return nil, err
+	}
+	t.logf(nil, "filler is written until the disks are full")
+	var keys []string
+	name := func() string {
+		keys = append(keys, "filler"+strconv.Itoa(len(keys)))
+		return keys[len(keys)-1]
+	}
+	if err := t.writeFiller(t.logBytes+8<<20, name); err != nil {
+		return nil, failf("filler", nil, "%v", err)
+	}
+	if err := t.resizeDisks(nearlyFull); err != nil {
+		return nil, err
+	}
+	if t.writeFiller(nearlyFull, name) == nil {
+		return nil, failf("filler", nil, "the disks take more than their size")
+	}
+	removal := []string{"flushdb"}
+	if r.IntN(2) == 0 {
+		removal = append([]string{"del"}, keys...)
+	}
+	c := &change{errors: inFlight, refusesData: true}
+	c.end = func() error {
+		t.logf(nil, "the filler is removed with %s", removal[0])
+		for _, database := range fillerDatabases {
+			if _, err := t.cluster.serving()[0].ask(database, removal...); err != nil {
+				return failf("full disks", nil, "the filler cannot be removed: %v", err)
+			}
+		}
+		c.refusesData = false
+		if err := t.awaitFullDisks(0); err != nil {
+			return err
+		}
+		if err := t.awaitWrites(); err != nil {
+			return err
+		}
+		return t.resizeDisks(diskBytes)
+	}
+	return c, nil
+}
+
+func (t *trial) resizeDisks(free int64) error {
+	for _, n := range t.cluster.members() {
+		if err := smalldisk.LeaveFree(n.disk, free); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// corruptFile flips bits in the tables of a stopped node. After a repair, the cluster must do without any other node.
+func corruptFile(t *trial, victim *node, r *rand.Rand) (*change, error) {
+	if err := (checkpoint{}).run(t); err != nil {
+		return nil, err
+	}
+	if err := t.kill(victim); err != nil {
+		return nil, err
+	}
+	t.spoiled = true
+	tables, _ := filepath.Glob(filepath.Join(victim.disk, "data", "*", "*.sst")) // the pattern is valid
+	for _, table := range tables {
+		if err := t.flipBit(table, r); err != nil {
+			return nil, err
+		}
+	}
+	others := t.cluster.serving()
+	return &change{errors: append([]string{brokenConnection}, inFlight...), verify: func() error {
+		t.logf(nil, "%s verifies its rows", victim.Name)
+		err := t.eventually("the corruption is repaired", func() error {
+			if _, err := victim.ask(0, "cluster", "repair"); err != nil {
+				return err
+			}
+			return poll(t.ctx, t.patience/4, t.cluster.converged)
+		})
+		if err != nil {
+			return err
+		}
+		other := one(r, others...)
+		if err := t.kill(other); err != nil {
+			return err
+		}
+		if err := t.compareContents(t.cluster.serving()...); err != nil {
+			return err
+		}
+		if err := other.launch(); err != nil {
+			return err
+		}
+		return t.eventually("the ring settles", t.cluster.settled)
+	}}, victim.launch()
+}
+
+// flipBit flips one bit of a table that holds keys of this seed: next to one of them, or anywhere.
+func (t *trial) flipBit(table string, r *rand.Rand) error {
+	data, err := os.ReadFile(table)
+	if err != nil {
+		return err
+	}
+	tag := []byte("{" + tagStem(t.seed))
+	if !bytes.Contains(data, tag) {
+		return nil
+	}
+	at := r.IntN(len(data) * 9 / 10)
+	if next := bytes.Index(data[at:], tag); next >= 0 && r.IntN(2) == 0 {
+		at += next
+	}
+	data[at] ^= 1 << r.IntN(8)
+	t.logf(nil, "a bit of %s is flipped, in byte %d of %d", filepath.Base(table), at, len(data))
+	t.counts["flipped bits"]++
+	return os.WriteFile(table, data, 0o644)
+}

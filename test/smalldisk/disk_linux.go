@@ -1,0 +1,44 @@
+package smalldisk
+
+import (
+	"fmt"
+	"os"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// inNamespace starts a process in a mount namespace of its own. With asUser, it is also root of a new user namespace.
+func inNamespace(asUser bool) (*syscall.SysProcAttr, error) {
+	a := &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Cloneflags: unix.CLONE_NEWNS}
+	if asUser {
+		a.Cloneflags |= unix.CLONE_NEWUSER
+		a.UidMappings = []syscall.SysProcIDMap{{HostID: os.Geteuid(), Size: 1}}
+		a.GidMappings = []syscall.SysProcIDMap{{HostID: os.Getegid(), Size: 1}}
+	}
+	return a, nil
+}
+
+// Mount mounts a file system of a size in bytes, which no process outside the namespace sees.
+func Mount(at string, size int64) error {
+	if !Inside() {
+		return ErrUnavailable
+	}
+	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
+		return err
+	}
+	return unix.Mount("tmpfs", at, "tmpfs", 0, fmt.Sprintf("size=%d", size))
+}
+
+// Unmount removes a file system with all its files.
+func Unmount(at string) error { return unix.Unmount(at, unix.MNT_DETACH) }
+
+// LeaveFree resizes a file system, so that it has the given number of free bytes.
+func LeaveFree(at string, free int64) error {
+	var disk unix.Statfs_t
+	if err := unix.Statfs(at, &disk); err != nil {
+		return err
+	}
+	used := int64(disk.Blocks-disk.Bfree) * disk.Bsize
+	return unix.Mount("tmpfs", at, "tmpfs", unix.MS_REMOUNT, fmt.Sprintf("size=%d", used+free))
+}
