@@ -12,6 +12,7 @@ import (
 )
 
 func (o *Options) defaults() {
+	o.lowerThresholds()
 	if o.FS == nil {
 		o.FS = vfs.Default
 	}

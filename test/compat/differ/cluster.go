@@ -156,12 +156,13 @@ func (n *node) launch() error {
 // cluster is the nodes that one worker runs its seeds on.
 type cluster struct {
 	site
-	ctx      context.Context
-	program  string
-	flags    []string
-	nodes    [maxNodes]*node // nil where there is no member
-	founders int
-	created  int // nodes so far
+	ctx       context.Context
+	program   string
+	flags     []string
+	nodes     [maxNodes]*node // nil where there is no member
+	founders  int
+	changedAt time.Time // when it last settled after a change
+	created   int       // nodes so far
 }
 
 func startCluster(ctx context.Context, at site, program string, s *scenario) (c *cluster, err error) {
@@ -184,7 +185,9 @@ func startCluster(ctx context.Context, at site, program string, s *scenario) (c 
 		}
 		n.open.Store(true)
 	}
-	return c, poll(ctx, server.Patience, c.settled)
+	err = poll(ctx, server.Patience, c.settled)
+	c.changedAt = time.Now()
+	return c, err
 }
 
 // addNode prepares a node with an empty data directory, at the first free address.

@@ -156,8 +156,8 @@ func (t *trial) contentsAt(n *node) (all contents, err error) {
 			return all, nil
 		}
 		n.disconnect()
-		refusal, _ := errors.AsType[replyError](err)
-		if !t.permits(errorPrefix(refusal.reply), []call{refusal.call}) {
+		refusal, ok := errors.AsType[replyError](err)
+		if !ok || !t.permits(errorPrefix(refusal.reply), []call{refusal.call}) {
 			break
 		}
 		t.pause(retryPause)

@@ -16,7 +16,7 @@ import (
 var fillerDatabases = []int{8, 9, 10, 11}
 
 const (
-	fillerBytes = 128 << 10 // of a value
+	fillerBytes = 64 << 10 // of a value
 	// nearlyFull is a little more free space than a node needs.
 	nearlyFull = 66 << 20
 )

@@ -11,4 +11,17 @@
 //
 // It starts both servers itself. --redis names the reference: Redis 7.4, whose replies shoal follows, or Redis 8 or
 // Valkey 9 for the newer commands. It leaves out the commands that the reference lacks.
+//
+// # The product test
+//
+//	go run ./test/compat/differ product --seeds 2000
+//	go run ./test/compat/differ product --only mode=strong,state=all-full --shrink 1m
+//
+// Here a seed draws a scenario from the table in dimensions.go: a mode, a form of values, features, and a state of the
+// cluster. generator.go turns it into steps, with the same forms of commands. A trial plays the steps, one at a time,
+// with four clients on different nodes, each of which has a twin connection to Redis.
+//
+// shoal gets each request first, and Redis then gets what shoal has applied (request.go). states.go says which errors a
+// state permits, and uncertain.go finds out what a request with an unknown outcome did. watch.go, blocking.go and
+// tracking.go check what one client's steps do to the others. At the end, all keys are compared through every node.
 package main

@@ -34,6 +34,9 @@ func (e expiring) run(t *trial) error {
 	if err := e.request.run(t); err != nil {
 		return err
 	}
+	if e.probe[0] == "hexists" {
+		t.expiredIn = append(t.expiredIn, e.probe[1])
+	}
 	t.pause(2 * shortTTL)
 	if _, err := t.oracle.Do([][]string{e.probe}); err != nil {
 		return fmt.Errorf("redis-server: %w", err)

@@ -61,6 +61,11 @@ func (r request) run(t *trial) error {
 		}
 		return nil
 	}
+	if u := r.units[0]; u.wrapper == inMulti && !u.atomicIn(t.scenario) { // the client could be served in its middle
+		if err := t.unblock(); err != nil {
+			return err
+		}
+	}
 	answers, err := t.askShoal(c, r.units)
 	if err != nil {
 		return err
@@ -171,7 +176,7 @@ func (t *trial) follow(c *client, a answer) error {
 		return fmt.Errorf("redis-server: %w", err)
 	}
 	t.noteReads(c, a)
-	t.noteIdleWrites(a.unit)
+	t.noteExceptions(a.unit)
 	err = t.compare(a, theirs)
 	if err == errParted {
 		return t.discard(a.keys())

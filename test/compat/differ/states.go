@@ -41,9 +41,6 @@ func (b beginState) run(t *trial) error {
 	if err := (liftMemoryLimit{}).run(t); err != nil {
 		return err
 	}
-	for _, c := range t.clients {
-		c.watch.disturbed = c.watch.keys != nil
-	}
 	members := t.cluster.members()
 	c, err := t.state(t, members[b.victim%len(members)], randomFor(b.random, "state"))
 	if err != nil {
@@ -84,7 +81,7 @@ func (endState) run(t *trial) error {
 			return err
 		}
 	}
-	t.change = nil
+	t.change, t.cluster.changedAt = nil, time.Now()
 	return nil
 }
 

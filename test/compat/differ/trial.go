@@ -28,6 +28,7 @@ type trial struct {
 	memoryLimited bool
 	blocked       *block   // nil unless a client waits
 	flushed       []string // the keys that the last flush removed
+	expiredIn     []string // the hashes in which a field has expired
 	userVersion   int      // changes of the restricted user so far
 	spoiled       bool     // the cluster must not be used again
 

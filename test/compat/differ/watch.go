@@ -3,6 +3,8 @@ package main
 import (
 	"fmt"
 	"slices"
+	"strconv"
+	"time"
 )
 
 // watchedTransaction is an episode in which a client watches keys, others use them, and the client commits.
@@ -27,22 +29,52 @@ func watchedTransaction(g *generator) {
 type watching struct {
 	keys      []string
 	idleWrite bool // a command of idleWrites has named one of the keys
-	disturbed bool // the manual permits a needless abort
+	missing   bool // one of the keys did not exist
+	excused   bool // the manual permits a needless abort, whatever the cluster's state
+	began     time.Time
+}
+
+// handoverTime is how long after a change of the cluster its coordinators may still change.
+const handoverTime = 3 * time.Second
+
+// mayAbort reports whether the manual permits EXEC to return nil without a write.
+func (t *trial) mayAbort(w watching) bool {
+	disturbed := t.change != nil || w.began.Before(t.cluster.changedAt.Add(handoverTime))
+	return w.excused || w.missing && disturbed
+}
+
+// beginWatch records a WATCH.
+func (t *trial) beginWatch(c *client, a answer) error {
+	keys := a.keys()
+	existing, err := ask(t.oracle, append([]string{"exists"}, keys...)...)
+	if err != nil {
+		return fmt.Errorf("redis-server: %w", err)
+	}
+	if c.watch.keys == nil {
+		c.watch.began = time.Now()
+	}
+	c.watch.keys = append(c.watch.keys, keys...)
+	c.watch.missing = c.watch.missing || existing.Text != strconv.Itoa(len(keys))
+	hasExpiredField := slices.ContainsFunc(keys, func(key string) bool { return slices.Contains(t.expiredIn, key) })
+	c.watch.excused = c.watch.excused || a.outcome != applied || hasExpiredField
+	return nil
 }
 
 // idleWrites are the commands that abort a WATCH in Redis, and invalidate caches, even if they change nothing.
 var idleWrites = []string{"pfcount"}
 
-// noteIdleWrites records the keys for which Redis may have reported a write that changed nothing.
-func (t *trial) noteIdleWrites(u unit) {
+// noteExceptions records the commands that only one of the two sides takes for a write.
+func (t *trial) noteExceptions(u unit) {
 	for _, call := range u.calls {
-		if !slices.Contains(idleWrites, call.name()) {
-			continue
-		}
+		idle := slices.Contains(idleWrites, call.name())
 		for _, c := range t.clients {
 			for _, key := range call.keys() {
-				c.watch.idleWrite = c.watch.idleWrite || slices.Contains(c.watch.keys, key)
-				c.cache.invalidated[key] = true
+				watched := slices.Contains(c.watch.keys, key)
+				c.watch.idleWrite = c.watch.idleWrite || watched && idle
+				c.watch.excused = c.watch.excused || watched && call.name() == "xsetid"
+				if idle {
+					c.cache.invalidated[key] = true
+				}
 			}
 		}
 	}
@@ -51,8 +83,7 @@ func (t *trial) noteIdleWrites(u unit) {
 // followWatch ends the WATCH in Redis when shoal has ended a transaction, and compares the two verdicts.
 func (t *trial) followWatch(c *client, a answer) error {
 	if a.has("watch") {
-		c.watch.keys = append(c.watch.keys, a.keys()...)
-		c.watch.disturbed = c.watch.disturbed || t.change != nil || a.outcome != applied
+		return t.beginWatch(c, a)
 	}
 	if a.wrapper != inMulti {
 		return nil
@@ -73,7 +104,7 @@ func (t *trial) followWatch(c *client, a answer) error {
 		return failf("missed write", watch.keys, "EXEC succeeded, although Redis saw a write to %v", watch.keys)
 	case written:
 		t.counts["watches of a written key"]++
-	case a.outcome == aborted && !watch.disturbed:
+	case a.outcome == aborted && !t.mayAbort(watch):
 		return failf("needless abort", watch.keys, "EXEC was aborted, although Redis saw no write to %v", watch.keys)
 	case a.outcome == aborted:
 		t.counts[needlessAborts]++
