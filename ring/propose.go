@@ -10,6 +10,9 @@ const (
 	agreeResend     = 200  // delay before an unanswered request is repeated
 	agreeBackoff    = 50   // maximum backoff after the first refusal; doubles with each further one
 	agreeBackoffMax = 3200 // upper limit of the backoff
+	// agreeRecovery is the time after which a proposal that replaces a Raft group is withdrawn. Otherwise one that a
+	// network partition holds up would discard the group whenever that heals.
+	agreeRecovery = 3000
 )
 
 // attempt is the state of a proposer. It keeps its ballot, and repeats unanswered requests, until another proposer's
@@ -26,10 +29,12 @@ type attempt struct {
 	defeats   int
 	restartAt int64 // when to take a higher ballot; 0 when not defeated
 	resendAt  int64
+	endAt     int64 // when it is withdrawn; 0: never
 }
 
-// Propose starts proposing the next map. Tick continues until some map is decided, which may be another node's.
-// Proposing the same map again has no effect. The error is ErrBusy or ErrNotMember, or wraps ErrBadSuccessor.
+// Propose starts proposing the next map. Tick continues until some map is decided, which may be another node's,
+// unless it replaces a Raft group: see agreeRecovery. Proposing the same map again has no effect. The error is ErrBusy
+// or ErrNotMember, or wraps ErrBadSuccessor.
 func (a *Agreement) Propose(now int64, next *Map) (AgreeEffects, error) {
 	if !a.isAcceptor() {
 		return AgreeEffects{}, ErrNotMember
@@ -45,8 +50,21 @@ func (a *Agreement) Propose(now int64, next *Map) (AgreeEffects, error) {
 		return AgreeEffects{}, ErrBusy
 	}
 	a.attempt = &attempt{proposal: proposal}
+	if replacesGeneration(a.current, next) {
+		a.attempt.endAt = now + agreeRecovery
+	}
 	a.begin(now)
 	return a.take(), nil
+}
+
+func replacesGeneration(m, next *Map) bool {
+	after := ModesOf(next)
+	for db, x := range ModesOf(m) {
+		if x.Generation != 0 && after[db].Generation != 0 && after[db].Generation != x.Generation {
+			return true
+		}
+	}
+	return false
 }
 
 // Tick repeats requests and restarts defeated attempts. Call it every few tens of milliseconds while Proposing.
@@ -54,6 +72,8 @@ func (a *Agreement) Tick(now int64) AgreeEffects {
 	t := a.attempt
 	switch {
 	case t == nil:
+	case t.endAt != 0 && now >= t.endAt:
+		a.attempt = nil
 	case t.restartAt != 0 && now >= t.restartAt:
 		a.begin(now)
 	case t.restartAt == 0 && now >= t.resendAt:

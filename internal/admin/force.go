@@ -25,9 +25,10 @@ func (o *Operator) force(m *ring.Map, lost []string, planOnly bool) (string, err
 	text := fmt.Sprintf("remaining nodes: %s\npartitions that start empty because no replica is left: %d of %d\n"+
 		"partitions that may lack recent writes: %d\n", Names(next.Members), none, m.Q, few)
 	if dbs := o.survey(m).withoutMajority().List(); dbs != nil {
-		text += fmt.Sprintf("strong databases that have lost their majority, and need shoal strong recover: %s\n",
+		text += fmt.Sprintf("strong databases without a majority there, which need shoal strong recover: %s\n",
 			joinNumbers(dbs, ", "))
 	}
+	text += "if the removed nodes are only unreachable, they continue as a second cluster\n"
 	if planOnly {
 		return text, nil
 	}

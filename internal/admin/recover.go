@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"shoal/ring"
@@ -102,9 +103,16 @@ func (s *survey) survivor(db int) replica {
 }
 
 func (o *Operator) planRecovery(s *survey, dbs ring.DatabaseSet) (*Recovery, error) {
+	if err := o.checkStopped(s, dbs); err != nil {
+		return nil, err
+	}
 	r := &Recovery{Databases: dbs.List()}
 	for _, db := range r.Databases {
 		r.Text += s.describeLoss(db)
+	}
+	if slices.ContainsFunc(r.Databases, s.unconfirmed) {
+		r.Text += "This node was restored from a copy of a one-node cluster. Do not recover if nodes have joined " +
+			"since the copy was taken: they have the later writes, and this node stops serving when they reach it.\n"
 	}
 	var silent, blocking, mayReturn []string
 	for _, x := range s.silent() {
@@ -131,13 +139,61 @@ func (o *Operator) planRecovery(s *survey, dbs ring.DatabaseSet) (*Recovery, err
 	}
 	if removed := slices.Concat(r.Force, r.Forget); removed != nil {
 		r.Text += fmt.Sprintf("Must stay stopped, and may return only with an empty data directory: %s. Otherwise "+
-			"such nodes could go on serving clients, whose writes would be lost.\n", strings.Join(removed, ", "))
+			"such nodes could go on serving clients, whose writes would be lost. A firewall can make a running node "+
+			"look stopped, so check on their machines.\n", strings.Join(removed, ", "))
 	}
 	if mayReturn != nil {
 		r.Text += fmt.Sprintf("May return unchanged, and will then discard the old replicas of these databases: %s.\n",
 			strings.Join(mayReturn, ", "))
 	}
 	return r, nil
+}
+
+// checkStopped refuses a recovery while nodes that may be running could have a majority of their own, of the members or
+// of a database's voters. Silence is no evidence that a node has stopped.
+func (o *Operator) checkStopped(s *survey, dbs ring.DatabaseSet) error {
+	unproven := o.withoutGone(s.mayBeRunning())
+	if len(unproven) == 0 {
+		return nil
+	}
+	names := namesOf(unproven)
+	cause := fmt.Sprintf("no answer from %s, but nothing shows that they have stopped. Behind a network partition "+
+		"they may be serving clients, and a recovery would leave two databases that both serve. Reconnect them",
+		strings.Join(names, ", "))
+	if 2*len(s.silent()) >= len(s.ring.Members) {
+		return fmt.Errorf("%s or, if you have checked that their machines are off for good, remove them with "+
+			"RING FORCE first", cause)
+	}
+	for _, db := range dbs.List() {
+		voters, hidden := s.group(db).newest().Voters, 0
+		for _, x := range unproven {
+			if slices.Contains(voters, x.ID) {
+				hidden++
+			}
+		}
+		blocks := func(x ring.Member) bool { return s.blocksGeneration(x.ID, db) }
+		if 2*hidden > len(voters) || slices.ContainsFunc(unproven, blocks) {
+			return fmt.Errorf("%s or, if their machines are off for good, make their addresses reject connections",
+				cause)
+		}
+	}
+	return nil
+}
+
+// withoutGone returns the members that are not known to be gone.
+func (o *Operator) withoutGone(members []ring.Member) (rest []ring.Member) {
+	gone := make([]bool, len(members))
+	var probed sync.WaitGroup
+	for i, x := range members {
+		probed.Go(func() { gone[i] = o.Membership.Gone(x) == nil })
+	}
+	probed.Wait()
+	for i, x := range members {
+		if !gone[i] {
+			rest = append(rest, x)
+		}
+	}
+	return rest
 }
 
 // blocksGeneration reports whether a silent member is an owner of a database of whose owners no majority answers.
@@ -156,7 +212,7 @@ func (s *survey) describeLoss(db int) string {
 	}
 	loss := "Acknowledged writes that had not reached " + from.node.Name + " are lost"
 	switch {
-	case from.Generation != g.Generation:
+	case from.Generation != g.Generation && !g.lapsed(from):
 		loss = "That replica is older than the last recovery, and ALL writes since then are lost"
 	case from.Lost:
 		loss = "That replica was restored or damaged, and all acknowledged writes that it lacks are lost"

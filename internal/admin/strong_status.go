@@ -37,6 +37,10 @@ type DatabaseStatus struct {
 	Lag         uint64          `json:"lag"`     // log entries by which the slowest replica is behind
 	Keys        int64           `json:"keys"`
 	Switch      *SwitchProgress `json:"switch,omitempty"` // the current or last one
+
+	// Without a majority among the nodes that answer, these say why the database may have one elsewhere.
+	Silent      []string `json:"silent_nodes,omitempty"`
+	Unconfirmed bool     `json:"unconfirmed,omitempty"` // its only node was restored, and the cluster may have grown
 }
 
 // replica is a member's stored replica of a strong database.
@@ -61,11 +65,17 @@ func (s *survey) group(db int) group {
 		}
 	}
 	rank := func(r replica) []uint64 {
+		if g.lapsed(r) { // the recovery has begun a term of its own
+			return []uint64{1, r.LastTerm - 1, r.LastIndex}
+		}
 		return []uint64{map[bool]uint64{true: 1}[r.Generation == g.Generation], r.LastTerm, r.LastIndex}
 	}
 	slices.SortStableFunc(g.replicas, func(a, b replica) int { return slices.Compare(rank(b), rank(a)) })
 	return g
 }
+
+// lapsed reports whether a replica has the rows of the current generation, from a recovery that no ring map names.
+func (g group) lapsed(r replica) bool { return r.Replaces != 0 && r.Replaces == g.Generation }
 
 // leader returns the leader of the highest term, or the zero replica.
 func (g group) leader() (leader replica) {
@@ -82,7 +92,7 @@ func (g group) newest() replica {
 	if leader := g.leader(); leader.Role == strong.Leader || len(g.replicas) == 0 {
 		return leader
 	}
-	return g.replicas[0]
+	return g.replicas[max(0, slices.IndexFunc(g.replicas, func(r replica) bool { return !g.lapsed(r) }))]
 }
 
 // intactVoters counts the voters that answer and still have all that they acknowledged.
@@ -128,14 +138,36 @@ func (s *survey) databases() (list []DatabaseStatus) {
 	for _, db := range ring.StrongOf(s.ring).List() {
 		g := s.group(db)
 		leader, newest := g.leader(), g.newest()
-		list = append(list, DatabaseStatus{
+		d := DatabaseStatus{
 			DB: db, Mode: g.Mode.String(), Available: g.Mode == ring.Strong && g.serving(), Settled: g.settled(),
 			HasMajority: g.hasMajority(), Leader: leader.node.Name, InSync: leader.InSync, Lag: leader.Lag,
 			Voters: s.sortedNames(newest.Voters), Learners: s.sortedNames(newest.Learners),
 			Keys: cmp.Or(s.of[newest.node.ID], &Report{}).StrongKeys[db], Switch: s.switchOf(db),
-		})
+		}
+		if !d.HasMajority {
+			d.Silent, d.Unconfirmed = namesOf(s.mayBeRunning()), s.unconfirmed(db)
+		}
+		list = append(list, d)
 	}
 	return list
+}
+
+// mayBeRunning returns the members that do not answer, and were not declared lost.
+func (s *survey) mayBeRunning() []ring.Member {
+	return slices.DeleteFunc(s.silent(), func(x ring.Member) bool { return x.State == ring.Lost })
+}
+
+func namesOf(members []ring.Member) (names []string) {
+	for _, x := range members {
+		names = append(names, x.Name)
+	}
+	return names
+}
+
+// unconfirmed is strong.Status.Unconfirmed of the cluster's only member.
+func (s *survey) unconfirmed(db int) bool {
+	only := cmp.Or(s.of[s.ring.Members[0].ID], &Report{})
+	return slices.ContainsFunc(only.Strong, func(st strong.Status) bool { return st.DB == db && st.Unconfirmed })
 }
 
 func (s *survey) sortedNames(ids []ring.NodeID) []string {
@@ -232,9 +264,17 @@ func describeProblems(list []DatabaseStatus) (lines string) {
 // problem says what is most wrong with a database, as the predicate of a sentence; "" if nothing.
 func (d DatabaseStatus) problem() (severity, string) {
 	switch strongNow := d.Mode == ring.Strong.String(); {
+	case d.Unconfirmed:
+		return severityError, fmt.Sprintf("is unavailable, because this node was restored from a copy of a one-node "+
+			"cluster: if nodes have joined since, let them reach this one; if none has, run shoal strong recover %d",
+			d.DB)
+	case d.Silent != nil:
+		return severityError, fmt.Sprintf("has no majority among the nodes that answer. No answer from %s, which "+
+			"may be stopped, or serving it behind a network partition: start or reconnect them",
+			strings.Join(d.Silent, ", "))
 	case !d.HasMajority:
-		return severityError, fmt.Sprintf("is unavailable, because a majority of its voters is down or has lost "+
-			"data: start those nodes, or run shoal strong recover %d if they cannot return", d.DB)
+		return severityError, fmt.Sprintf("is unavailable, because a majority of its voters has lost data or was "+
+			"removed: run shoal strong recover %d", d.DB)
 	case !strongNow:
 		return severityWarning, "refuses clients while it " + d.Switch.Describe()
 	case d.Leader == "":

@@ -10,6 +10,8 @@
 //	a node without a ring map              it joins the sender's cluster instead of bootstrapping its own
 //	a one-node cluster of the same name    it refuses operations or, if it holds no data, is erased and joins
 //	a member with a newer map              the sender was removed or replaced, and stops
+//	a later map of the sender's one-node   the sender was restored: it restarts with that map or, if it has changed
+//	cluster                                its own since, refuses operations
 //	a member connected to the sender's ID  the sender is a copy of a data directory, and stops
 //	non-members, for half of the members   the sender's ring map can never change; if it holds no data, it is erased
 //

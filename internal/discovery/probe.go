@@ -46,6 +46,7 @@ type Answer struct {
 	Response Response
 	Refusal  string
 	Conflict *Conflict // of the node that answers; nil if there is none
+	Probe    bool      // a round of probing is due at once
 }
 
 // Respond decides about a probe whose sender has been authenticated. m is nil while self has no ring map. duplicate

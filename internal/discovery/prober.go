@@ -19,10 +19,13 @@ type Prober struct {
 	joins bool // the node was started with --join
 
 	rounds     int
-	inFlight   map[ring.NodeID]bool  // at most one probe per member; ID 0 stands for the seed addresses
+	inFlight   map[ring.NodeID]bool  // at most one probe per member; ID 0 stands for the seeds, and its own for ahead
 	informed   map[ring.NodeID]bool  // members that have confirmed this node's address
 	takenSince map[ring.NodeID]int64 // members at whose address only non-members have answered, without a break
 	duplicates member.Duplicates
+
+	restoredAt uint64 // see RestoredAt; 0: no, or the map has had other members since
+	ahead      string // the address of a node with a later map, which the next round probes; see Answer
 }
 
 // NewProber returns the prober of one boot of a member. joins says that the node was told to join other nodes.
@@ -70,6 +73,13 @@ func (p *Prober) Round(now int64, m *ring.Map, seeds []string, connected func(ri
 			taken++
 		}
 	}
+	if len(m.Members) > 1 {
+		p.restoredAt, p.ahead = 0, ""
+	}
+	if p.ahead != "" {
+		send(ring.Member{ID: p.self.ID}, p.ahead)
+		p.ahead = ""
+	}
 	if r.Searching && p.rounds%seedsEvery == 0 {
 		send(ring.Member{}, seeds...)
 	}
@@ -103,6 +113,7 @@ type Reply struct {
 type Local struct {
 	Map       *ring.Map // when the probe was sent
 	Alone     bool      // its current map lists no other member; one may have joined since the probe was sent
+	Epoch     uint64    // of its current map
 	Connected bool      // to at least one member
 	Left      bool      // it has left the cluster by request, and waits until the members know that
 }
@@ -117,7 +128,10 @@ type Findings struct {
 	Refusal   string    // stop: a member has refused this node
 	Duplicate *Address  // stop: the process at this address has the same ID, and precedence
 	Forced    *ring.Map // RING FORCE has replaced the cluster: follow this map if it lists this node, else stop
+	Outgrown  *ring.Map // the data directory went back in time: restart with this map, and trust no replica
 	Conflict  *Conflict
+
+	OutgrownAt uint64 // with Outgrown: the epoch that the node's own map must still have
 }
 
 // sighting is what a reply says about the address of the sought member. The largest of all replies counts.
@@ -179,6 +193,9 @@ func (p *Prober) evaluate(now int64, sent Probe, r *Reply, local Local, f *Findi
 		return nonMember
 	case r.Map.Cluster == sent.Cluster:
 		if _, listed := r.Map.Member(p.self.ID); listed {
+			if p.outgrown(r, local, f) {
+				return decisive
+			}
 			f.Maps = append(f.Maps, r.Map)
 		}
 		if r.Node == sent.For.ID {

@@ -317,6 +317,7 @@ func (w *world) advance(f *flight) bool {
 func (w *world) finish(f *flight) {
 	p := f.from
 	local := Local{Map: f.own, Alone: len(p.dir.ring.Members) == 1, Connected: len(p.links) > 0}
+	local.Epoch = p.dir.ring.Epoch
 	if w.bug.local != nil {
 		w.bug.local(&local)
 	}

@@ -18,6 +18,8 @@ type maps struct {
 	acceptor ring.AcceptorState // as stored on disk
 	asked    map[ring.NodeID]int64
 	raiseAt  int64 // when to propose the next feature level; 0: not planned
+
+	quietUntil int64 // it proposes nothing before then: see Origin.RestoredAlone
 }
 
 func (x *maps) make(cfg *Config) {
@@ -35,11 +37,20 @@ func (m *Member) Map() *ring.Map { return m.maps.ring }
 type Origin struct {
 	WasMember bool // the map was on its disk: it was a member before this start
 	Replaces  bool // it was created to replace a lost member
+	// RestoredAlone says that the map has one member, and comes from a copy. The member is its own majority, so it
+	// gives the nodes that may have joined since a moment to find it, before it decides maps that contradict theirs.
+	RestoredAlone bool
 }
+
+// restoredQuiet is that moment, in ms.
+const restoredQuiet = 2000
 
 // Start gives the member its first ring map, which must already be on disk.
 func (m *Member) Start(now int64, r *ring.Map, origin Origin) error {
 	m.origin = origin
+	if origin.RestoredAlone {
+		m.maps.quietUntil = now + restoredQuiet
+	}
 	return m.install(now, r)
 }
 
@@ -175,6 +186,9 @@ func (m *Member) perform(now int64, e ring.AgreeEffects) {
 
 // Propose starts the agreement on the next ring map.
 func (m *Member) Propose(now int64, next *ring.Map) error {
+	if now < m.maps.quietUntil {
+		return ring.ErrBusy
+	}
 	e, err := m.maps.agree.Propose(now, next)
 	if err == nil {
 		m.perform(now, e)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"shoal/internal/strong"
 	"shoal/ring"
 )
 
@@ -49,12 +50,13 @@ func (o origin) refuseCopy(ctx context.Context, a requester) error {
 
 // isolate makes a copy the only member of a new cluster, for good, and returns that cluster's map. Its ID has nothing
 // in common with the old one, so neither cluster ever takes the other for its successor.
-func (o origin) isolate(store metaStore, id *identity, random func() uint64) (*ring.Map, error) {
+// again says that --isolated was given for what may be a copy of an isolated copy.
+func (o origin) isolate(store metaStore, id *identity, again bool, random func() uint64) (*ring.Map, error) {
 	if o.ring == nil {
 		return nil, fmt.Errorf("--isolated opens a copy of a data directory, but %s holds no member of a cluster: "+
 			"give --dir the copy", o.opts.Dir)
 	}
-	if done, _ := store.Meta(metaIsolated); done != nil {
+	if done, _ := store.Meta(metaIsolated); done != nil && !(again && len(o.ring.Members) == 1) {
 		id.Seeds = nil
 		return o.ring, nil
 	}
@@ -81,8 +83,51 @@ func (o origin) isolate(store metaStore, id *identity, random func() uint64) (*r
 	if err := store.SetMeta(metaMap, alone.Append(nil)); err != nil {
 		return nil, err
 	}
+	record := copyRecord{Generations: generationsOf(alone), Isolated: true}
+	if err := writeJSON(store, metaCopy, &record); err != nil {
+		return nil, err
+	}
 	missing, _ := o.ring.Losses(others, 1)
 	o.opts.Log.Warn("the copy is now a cluster of its own, and never contacts the members of the original",
 		"partitions", o.ring.Q, "missing", missing)
 	return alone, store.SetMeta(metaIsolated, []byte("yes"))
+}
+
+// copyRecord describes the ring map with which a copy was opened, if that had one member. It lasts until the map has
+// others. Its JSON is a disk format.
+type copyRecord struct {
+	Epoch       uint64                 `json:"Epoch"` // 0 for an isolated copy, whose cluster is new
+	Generations [ring.Databases]uint64 `json:"Generations"`
+	Isolated    bool                   `json:"Isolated"`
+}
+
+func generationsOf(m *ring.Map) (generations [ring.Databases]uint64) {
+	for db, x := range ring.ModesOf(m) {
+		generations[db] = x.Generation
+	}
+	return generations
+}
+
+func (r copyRecord) forStrong() strong.Copy {
+	return strong.Copy{Generations: r.Generations, Isolated: r.Isolated}
+}
+
+// loadCopyRecord returns the record for a ring map, which may be nil, or the zero record. restored says that this boot
+// has found the directory to be a copy. A record that cannot be read counts as that too.
+func loadCopyRecord(store metaStore, m *ring.Map, restored bool) (r copyRecord, err error) {
+	if m == nil || len(m.Members) > 1 {
+		return r, dropCopyRecord(store)
+	}
+	if readJSON(store, metaCopy, &r) == nil && !restored {
+		return r, nil
+	}
+	r = copyRecord{Epoch: m.Epoch, Generations: generationsOf(m)}
+	return r, writeJSON(store, metaCopy, &r)
+}
+
+func dropCopyRecord(store metaStore) error {
+	if raw, err := store.Meta(metaCopy); err == nil && len(raw) == 0 {
+		return nil
+	}
+	return store.SetMeta(metaCopy, nil)
 }

@@ -19,6 +19,8 @@ type env struct {
 	clock *clock
 	self  ring.Member // with the addresses of this boot
 	boot  uint64      // the store's incarnation
+
+	copied copyRecord // zero unless the directory was opened as a copy with a ring map of one member
 }
 
 // tasks tracks a node's goroutines and the reason why the node must stop.

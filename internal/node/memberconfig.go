@@ -92,7 +92,9 @@ func memberConfig(e env, incarnation causal.Actor, nameOf func(ring.NodeID) stri
 			Incarnation: incarnation, Every: retireEvery, After: retireAfter, Timeout: retireTimeout,
 			Rows: retireRows, Partitions: retirePartitions, Actors: retireActors,
 		},
-		Strong:     strong.Config{Timeout: strongTimeouts * timeout, Notify: strongLogger(e.log, nameOf)},
+		Strong: strong.Config{
+			Timeout: strongTimeouts * timeout, Copy: e.copied.forStrong(), Notify: strongLogger(e.log, nameOf),
+		},
 		Frames:     member.FramesConfig{Bytes: frameBytes, Headroom: tcp.HeaderSize, Postpone: o.Postpone > 0},
 		Leave:      handoff.LeaveConfig{Every: leaveEvery, Grace: timeout, TickRows: leaveRows},
 		Clock:      member.ClockConfig{Changed: clockLogger(e.log)},

@@ -15,6 +15,7 @@ const (
 	metaLosses       = "lost-partitions" // stored so that a restart does not silence the alert
 	metaConflictLog  = "conflict-log"    // a list of conflict.Entry
 	metaIsolated     = "isolated"        // the directory has been made a cluster of its own
+	metaCopy         = "copy"            // copyRecord
 	metaForced       = "forced"          // the ring map that the next start applies
 	metaReset        = "anew"            // the next start erases the directory
 	metaResetJoin    = "anew-at"         // and joins the node at this address

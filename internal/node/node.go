@@ -78,6 +78,7 @@ func (n *Node) start() error {
 	if err != nil {
 		return err
 	}
+	n.prober.state.RestoredAt(n.copied.Epoch)
 	if err := n.configureServer(); err != nil {
 		return err
 	}
@@ -112,6 +113,7 @@ func (n *Node) openDataDir() (from origin, err error) {
 	if n.store, err = openStore(n.env); err != nil {
 		return from, err
 	}
+	isolateAgain := n.opts.Isolated && n.opts.Restored
 	if mark, _ := n.store.Meta(metaIsolated); mark != nil { // isolation is permanent, with or without the flag
 		n.opts.Isolated = true
 	}
@@ -132,9 +134,17 @@ func (n *Node) openDataDir() (from origin, err error) {
 	n.book = loadAddressBook(n.env, n.store)
 	from = origin{opts: n.opts, self: n.self.ID, ring: m, lastAddress: n.book.lastAddress(m)}
 	if n.opts.Isolated {
-		if from.ring, err = from.isolate(n.store, n.id, n.world.Random); err != nil {
+		if from.ring, err = from.isolate(n.store, n.id, isolateAgain, n.world.Random); err != nil {
 			return from, err
 		}
+	}
+	restored := n.opts.Restored && from.ring == m // and not isolated by this boot
+	if n.copied, err = loadCopyRecord(n.store, from.ring, restored); err != nil {
+		return from, err
+	}
+	if restored && n.copied.Epoch != 0 && ring.StrongOf(m) != 0 {
+		n.log.Warn("the cluster had one node when the copy was taken, and may have grown since: its strong databases " +
+			`wait for the other nodes or, if there are none, for "shoal strong recover --all"`)
 	}
 	n.progress = &progressKeeper{store: n.store, log: n.log, nameOf: n.book.nameOf}
 	return from, n.progress.begin(n.store.Store)
@@ -154,7 +164,8 @@ func (n *Node) enterCluster() {
 // begin starts the node's work as a member of a map that is already on disk. wasMember says that it was a member before
 // this boot.
 func (n *Node) begin(m *ring.Map, wasMember bool) error {
-	if err := n.exec.install(m, member.Origin{WasMember: wasMember, Replaces: n.id.Replaces}); err != nil {
+	from := member.Origin{WasMember: wasMember, Replaces: n.id.Replaces, RestoredAlone: n.copied.Epoch == m.Epoch}
+	if err := n.exec.install(m, from); err != nil {
 		return err
 	}
 	n.book.redial()

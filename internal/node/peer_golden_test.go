@@ -99,5 +99,6 @@ func TestPeerRequestsAndMetaFilesKeepTheirJSON(t *testing.T) {
 	pinJSON(t, corpus, metaAddresses, addresses{7: at})
 	pinJSON(t, corpus, metaPeerProgress, map[ring.NodeID]wire.Progress{7: progress})
 	pinJSON(t, corpus, metaHistory, member.History{Boots: []wire.Progress{progress}, Since: 9, RolledBack: true})
+	pinJSON(t, corpus, metaCopy, copyRecord{Epoch: 3, Generations: [ring.Databases]uint64{1: 9}, Isolated: true})
 	pinJSON(t, corpus, metaLosses, map[ring.Partition]int64{3: 1_700_000_000_000})
 }

@@ -46,6 +46,7 @@ func (p *prober) run(seeds []string) {
 		p.resolve(round.Conflict)
 		p.book.save()
 		p.progress.save(p.book.current.Load())
+		p.forgetCopy()
 		wait := idleProbeEvery
 		if round.Searching {
 			wait = probeEvery
@@ -55,6 +56,16 @@ func (p *prober) run(seeds []string) {
 		case <-time.After(wait):
 		case <-p.book.recheck:
 		}
+	}
+}
+
+// forgetCopy drops the record of a copy once the cluster has other members.
+func (p *prober) forgetCopy() {
+	if p.copied == (copyRecord{}) || len(p.book.current.Load().Members) == 1 {
+		return
+	}
+	if err := dropCopyRecord(p.restart.store); err != nil {
+		p.log.Warn("cannot record that the restored node has other members", "err", err)
 	}
 }
 
@@ -77,7 +88,8 @@ func (p *prober) send(out discovery.Outgoing) discovery.Findings {
 			Duplicate: r.Duplicate,
 		})
 	}
-	local.Alone = len(p.members.Map().Members) == 1
+	current := p.members.Map()
+	local.Alone, local.Epoch = len(current.Members) == 1, current.Epoch
 	local.Left, local.Connected = p.members.hasLeft(), len(p.ask.transport.Links()) > 0
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -102,6 +114,8 @@ func (p *prober) act(sought ring.NodeID, f discovery.Findings) (err error) {
 		err = p.opts.duplicateOf(f.Duplicate.Peer)
 	case f.Forced != nil:
 		err = p.restart.discoveredForced(f.Forced)
+	case f.Outgrown != nil:
+		err = p.restart.catchUp(f.Outgrown, f.OutgrownAt)
 	case f.Conflict != nil:
 		_, err = p.restart.resolve(*f.Conflict)
 	}
@@ -128,7 +142,12 @@ func (p *prober) reconnected(peer ring.NodeID) {
 func (p *prober) answer(from tcp.Identity, probe discovery.Probe) reply {
 	m := p.members.Map()
 	other, connected := p.ask.transport.Remote(from.Node)
-	a := discovery.Respond(p.self, m, probe, connected && other.Incarnation != from.Incarnation)
+	p.mu.Lock()
+	a := p.state.Answer(m, probe, connected && other.Incarnation != from.Incarnation)
+	p.mu.Unlock()
+	if a.Probe {
+		wake(p.book.recheck)
+	}
 	p.resolve(a.Conflict)
 	r := reply{Node: p.self.ID}
 	switch a.Response {

@@ -90,6 +90,26 @@ func (r *restarter) FollowForced(next *ring.Map) error {
 	return nil
 }
 
+// catchUp restarts a node that its cluster has outgrown with the cluster's map, unless its own has changed from the
+// given epoch. The next probe decides in that case.
+func (r *restarter) catchUp(next *ring.Map, epoch uint64) error {
+	x, unchanged := r.exec, false
+	x.tick(func(int64) {
+		if unchanged = x.member.Map().Epoch == epoch; unchanged {
+			x.service.refusal = ErrRolledBack.Error()
+		}
+	})
+	if !unchanged {
+		return nil
+	}
+	r.log.Warn("the data directory went back in time, to before the cluster grew. The node restarts, and syncs with "+
+		"the others before it trusts its replicas", "epoch", next.Epoch, "members", admin.Names(next.Members))
+	if err := x.progress.markRolledBack(); err != nil {
+		return err
+	}
+	return cmp.Or(r.store.SetMeta(metaForced, next.Append(nil)), ErrRolledBack)
+}
+
 // answerForced handles the encoded map of a RING FORCE that ran on another member.
 func (r *restarter) answerForced(raw []byte) reply {
 	next, err := ring.DecodeMap(raw)

@@ -91,6 +91,15 @@ func (k *progressKeeper) Admit(peer ring.NodeID, recorded wire.Progress) error {
 	return nil
 }
 
+// markRolledBack has the next boot treat the data directory as restored.
+func (k *progressKeeper) markRolledBack() error {
+	k.mu.Lock()
+	k.history.RolledBack = true
+	history := k.history
+	k.mu.Unlock()
+	return writeJSON(k.store, metaHistory, &history)
+}
+
 // save keeps what the members of a ring map have reported for the next boot, if that has changed.
 func (k *progressKeeper) save(m *ring.Map) {
 	if m == nil {

@@ -14,6 +14,7 @@ type Config struct {
 	Travel  wire.Travel
 	Random  func() uint64 // for replica IDs and election delays
 	Limits  Limits        // zero: DefaultLimits
+	Copy    Copy          // zero: the data directory is no copy with a ring map of one member
 
 	// These are as in coord.Config.
 	MaxPending int
@@ -25,6 +26,14 @@ type Config struct {
 
 	// Notify is told of the events that an operator should see. It may be nil.
 	Notify func(Notice)
+}
+
+// Copy describes a data directory that was opened as a copy, with this node as the only member of its ring map.
+type Copy struct {
+	Generations [ring.Databases]uint64 // that the map named then
+	// Isolated says that the operator has made it a cluster of its own. Otherwise the cluster may have grown since the
+	// copy was taken, and those generations may be serving on nodes that this one has never heard of.
+	Isolated bool
 }
 
 // Limits bound a replica's log and messages, in bytes unless noted.

@@ -58,9 +58,9 @@ func (list forwards) unwatch(db int) {
 	}
 }
 
-// appendOutcome appends the fields of a recordResults: a peer's ID of its request, and the results up to its last write.
-// The peer repeats the reads that follow, but could not repeat one that a write has followed. Values that do not fit
-// into room bytes would make the entry larger than a frame, so their results are logged as uncertain.
+// appendOutcome appends the fields of a recordResults: a peer's ID of its request, and the results up to its last
+// write. The peer repeats the reads that follow, but could not repeat one that a write has followed. Values that do not
+// fit into room bytes would make the entry larger than a frame, so their results are logged as uncertain.
 func appendOutcome(b []byte, r *request, room int) []byte {
 	end := r.next
 	for end > 0 && !writes(r.ops[end-1]) {

@@ -2,7 +2,6 @@ package strong
 
 import (
 	"errors"
-	"math"
 	"slices"
 
 	"shoal/ring"
@@ -16,6 +15,7 @@ type group struct {
 
 	unfoundedSince int64  // when the map began to lack a generation
 	fsync          uint64 // that makes a new generation's state durable
+	mandate        mandate
 }
 
 // foundStagger is the time, in ms, that each owner leaves to the one before it for starting the first generation.
@@ -59,7 +59,8 @@ func (g *group) discard() {
 // candidate reports whether the disk holds a generation that the map should name next.
 func (g *group) candidate() bool {
 	d, mode := g.disk, g.modes[g.disk.db]
-	return d.exists && d.unnamed && mode.Mode != ring.Merging && d.replaces == mode.Generation
+	return d.exists && d.unnamed && mode.Mode != ring.Merging && d.replaces == mode.Generation &&
+		(d.replaces == 0 || g.mandate.holds(g.now, g.ring))
 }
 
 // review starts or stops the replica, as the disk and the ring map require.
@@ -82,6 +83,8 @@ func (g *group) review() {
 		if mode.Mode != ring.Merging {
 			g.found()
 		}
+	case inherited(g.env, d.db) && g.cfg.Copy.Isolated:
+		_ = g.recover() // it is tried again
 	case d.exists && !d.lost && d.generation == mode.Generation:
 		if d.unnamed {
 			d.unnamed = false
@@ -89,15 +92,10 @@ func (g *group) review() {
 		}
 		g.replica = newReplica(d, false)
 	case g.wasAlone():
-		_ = g.recover() // it is tried again
+		_ = g.recover() // likewise
 	case g.owns(d.db):
 		g.replica = newReplica(d, true)
 	}
-}
-
-// wasAlone reports whether the stored replica was the only one, in a cluster of one node. No other can have more.
-func (g *group) wasAlone() bool {
-	return g.disk.exists && len(g.ring.Members) == 1 && len(g.disk.state.members) == 1
 }
 
 // found starts the first generation, if no earlier owner has in time.
@@ -110,45 +108,6 @@ func (g *group) found() {
 		g.disk.startGeneration(0)
 		g.fsync = g.fsyncs.request()
 	}
-}
-
-var errStoreBusy = errors.New("the store is busy: try again")
-
-// recover starts a new generation from the stored rows and the whole log, committed or not.
-func (g *group) recover() error {
-	d, replaces := g.disk, g.modes[g.disk.db].Generation
-	switch {
-	case replaces == 0:
-		return errors.New("the database has no Raft group")
-	case g.candidate():
-		return nil
-	case g.health.DiskFull:
-		return errors.New("the disk is full: free some space, or recover on another node")
-	}
-	if g.stop(); !d.exists && !d.prepareSpare() {
-		return errStoreBusy
-	}
-	d.markLost() // it is about to apply entries that may never be committed
-	for a := (applier{disk: d, catchingUp: math.MaxUint64}); d.state.index < d.last; {
-		if err := a.apply(d.logged(d.state.index + 1).entry); err != nil {
-			g.warn(d.db, "recovery omits the end of the log: %v", err)
-			break
-		}
-	}
-	if d.damaged {
-		dropped, done := d.dropUnreadable()
-		if dropped > 0 {
-			g.warn(d.db, "recovery deletes %d unreadable keys", dropped)
-		}
-		if !done {
-			return errStoreBusy
-		}
-	}
-	d.startGeneration(replaces)
-	g.fsync = g.fsyncs.request()
-	g.effects.Unsettled |= ring.OneDatabase(d.db)
-	g.warn(d.db, "recovering from this node's rows; acknowledged writes that it lacks are lost")
-	return nil
 }
 
 // onDismiss deletes a replica that the leader no longer needs. A leader that is behind it may not know that it was
@@ -182,7 +141,7 @@ func (g *group) advert() advert {
 
 func (g *group) status() Status {
 	d, r := g.disk, g.replica
-	s := Status{DB: d.db, Role: NoRole}
+	s := Status{DB: d.db, Role: NoRole, Unconfirmed: mayBeOutgrown(g.env, d.db)}
 	switch {
 	case r == nil && d.exists:
 		s.Role = Retired
@@ -202,6 +161,9 @@ func (g *group) status() Status {
 	}
 	s.Generation, s.Lost, s.Rows, s.Term, s.Applied = d.generation, d.lost, d.rows(), d.term, d.state.index
 	s.LastTerm, s.LastIndex, s.LogBytes = d.termOf(d.last), d.last, d.log.bytes
+	if d.unnamed {
+		s.Replaces = d.replaces
+	}
 	for _, m := range d.state.members {
 		if d.state.votes(m.id) {
 			s.Voters = append(s.Voters, m.node)

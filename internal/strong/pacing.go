@@ -10,7 +10,8 @@ import (
 // the replica would reject them. Raft would then send the large one again, and with each heartbeat once more.
 type pacer struct {
 	to      uint64
-	awaited uint64 // the last index of the large append that is in transit
+	after   uint64 // the index before the large append that is in transit
+	awaited uint64 // its last index
 	until   int64  // when it counts as lost
 	behind  []*pb.Message
 }
@@ -20,14 +21,15 @@ const largeAppendWithin = 1000
 
 func lastIndexOf(m *pb.Message) uint64 { return m.GetIndex() + uint64(len(m.Entries)) }
 
-// hold keeps an append for later, unless it has no new entry.
+// hold keeps an append for later, unless it has no new entry. It replaces those that it repeats.
 func (p *pacer) hold(m *pb.Message) {
 	newest := p.awaited
 	if n := len(p.behind); n > 0 {
 		newest = lastIndexOf(p.behind[n-1])
 	}
 	if len(m.Entries) > 0 && lastIndexOf(m) > newest {
-		p.behind = append(p.behind, m)
+		repeated := func(x *pb.Message) bool { return x.GetIndex() >= m.GetIndex() }
+		p.behind = append(slices.DeleteFunc(p.behind, repeated), m)
 	}
 }
 
@@ -39,7 +41,7 @@ func (l *links) pace(m *pb.Message, size int) (send bool) {
 	}
 	if size > l.cfg.Limits.Chunk {
 		until := l.now + largeAppendWithin + l.cfg.Travel.Time(size)
-		l.pacers = append(l.pacers, pacer{to: m.GetTo(), awaited: lastIndexOf(m), until: until})
+		l.pacers = append(l.pacers, pacer{to: m.GetTo(), after: m.GetIndex(), awaited: lastIndexOf(m), until: until})
 	}
 	return true
 }
@@ -59,9 +61,11 @@ func (l *links) endPacing(which func(*pacer) bool) {
 	}
 }
 
-// answered handles the answer to an append. After a rejection, Raft sends the entries again.
+// answered handles the answer to an append. After a rejection, Raft sends the entries again. So it does after an answer
+// from within the large append: a replica ignores an append that begins before its commit index, and names that index.
 func (l *links) answered(m *pb.Message) {
-	if m.GetReject() {
+	ignored := func(p pacer) bool { return p.to == m.GetFrom() && p.after < m.GetIndex() && m.GetIndex() < p.awaited }
+	if m.GetReject() || slices.ContainsFunc(l.pacers, ignored) {
 		l.dropPacer(m.GetFrom())
 	} else {
 		l.endPacing(func(p *pacer) bool { return p.to == m.GetFrom() && m.GetIndex() >= p.awaited })

@@ -32,7 +32,9 @@ type request struct {
 }
 
 const (
-	errNoMajority  = "this node reaches no leader of the strong database that has a majority: see STRONG STATUS"
+	errNoMajority = "this node reaches no leader of the strong database that has a majority: see STRONG STATUS"
+	errRestored   = "this node was restored from a copy, and cannot know whether its cluster has grown since: see " +
+		"STRONG STATUS"
 	errUnconfirmed = "UNCERTAIN the database's leader did not confirm the command; a write may have been applied"
 )
 
@@ -79,7 +81,11 @@ func (e *env) fail(r *request, refusal wire.Result) {
 }
 
 func (e *env) abandon(r *request) {
-	e.fail(r, wire.Result{Status: wire.ClusterDown, Err: errNoMajority})
+	why := errNoMajority
+	if mayBeOutgrown(e, r.db) {
+		why = errRestored
+	}
+	e.fail(r, wire.Result{Status: wire.ClusterDown, Err: why})
 }
 
 // end delivers the final results.

@@ -20,9 +20,12 @@ type Status struct {
 	DB     int         `json:"DB"`
 	Role   Role        `json:"Role"`
 	Leader ring.NodeID `json:"Leader,omitempty"` // 0: none is known
+	// Unconfirmed says that the node was restored as the only member, and cannot know whether the cluster has grown.
+	Unconfirmed bool `json:"Unconfirmed,omitempty"`
 
 	// The rest describes the node's stored replica, if it has one.
 	Generation uint64         `json:"Generation,omitempty"` // 0: there is none
+	Replaces   uint64         `json:"Replaces,omitempty"`   // its generation before a recovery that no map names
 	Lost       bool           `json:"Lost,omitempty"`       // it may lack what it had acknowledged
 	Rows       ring.Partition `json:"Rows,omitempty"`       // where the Store has its keys
 	Term       uint64         `json:"Term,omitempty"`

@@ -200,7 +200,7 @@ func TestRecoveryForcesTheRingIfThatHasNoMajorityEither(t *testing.T) {
 		wantError(t, n1.client(), "ERR the lost nodes must be removed first: run RING FORCE n2 n3,",
 			"STRONG", "RECOVER", 1, "YES")
 		if said := do(t, n1.client(), "RING", "FORCE", "n2", "n3").(string); !strings.Contains(said,
-			"need shoal strong recover: 1\n") {
+			"which need shoal strong recover: 1\n") {
 			t.Error(said)
 		}
 		if err := n1.awaitExit(); !errors.Is(err, node.ErrForced) {

@@ -94,9 +94,33 @@ func (w *world) started(n *node, db *database, s *strong.Status) {
 		require(keys == keyspace{}, "node %d starts database %d with keys", n.id, db.number)
 	} else {
 		require(len(n.disk.ring.Members) == 1, "node %d recovers database %d by itself", n.id, db.number)
+		require(!n.disk.inherits(db), "node %d recovers database %d by itself, from a copy", n.id, db.number)
 		w.coverage["automatic recoveries"]++
 	}
 	db.begin(s.Generation, keys)
+	n.recoveries[db.number] = recovery{w.now, n.disk.ring}
+}
+
+// inherits reports whether the disk's ring map names the generation with which it was restored as the only member.
+func (d *disk) inherits(db *database) bool {
+	return d.copied.Generations[db.number] == ring.ModesOf(d.ring)[db.number].Generation
+}
+
+// checkProposal checks that a node proposes to replace a generation only on fresh grounds: it has started the recovery
+// in this boot, a moment ago, and with all members in view.
+func (w *world) checkProposal(n *node, next *ring.Map) {
+	for _, db := range w.databases {
+		was, proposed := ring.ModesOf(n.disk.ring)[db.number].Generation, ring.ModesOf(next)[db.number].Generation
+		if was == 0 || was == proposed {
+			continue
+		}
+		r := n.recoveries[db.number]
+		fresh := r.ring != nil && w.now < r.at+15_000
+		require(fresh, "node %d proposes an old recovery of database %d", n.id, db.number)
+		for _, x := range next.Members {
+			require(r.ring.Knows(x.ID), "node %d imposes a recovery of database %d on node %d", n.id, db.number, x.ID)
+		}
+	}
 }
 
 // recovered notes a generation that the operator has started.

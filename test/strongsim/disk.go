@@ -25,6 +25,7 @@ type disk struct {
 	ring       *ring.Map // durable at once
 	partitions map[ring.Partition]*partition
 	stateLost  bool
+	copied     strong.Copy
 	full       bool
 
 	synced   int        // log records that are durable
@@ -54,7 +55,7 @@ var errDiskFull = errors.New("the disk is full")
 
 // clone returns a copy with all writes.
 func (d *disk) clone() *disk {
-	c := &disk{random: d.random, largeFrom: d.largeFrom, onPut: d.onPut, ring: d.ring}
+	c := &disk{random: d.random, largeFrom: d.largeFrom, onPut: d.onPut, ring: d.ring, copied: d.copied}
 	c.partitions = map[ring.Partition]*partition{}
 	for p, x := range d.partitions {
 		c.partitions[p] = &partition{x.replica, maps.Clone(x.rows)}

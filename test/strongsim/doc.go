@@ -22,8 +22,10 @@
 //     its order, and an expired key never returns.
 //   - Replicas with the same applied index have the same rows.
 //   - Recovery keeps a prefix of the log, and loses nothing if the survivor has all committed entries.
+//   - A node recovers by itself only as the one member of a cluster, and never from a restored copy. It proposes a
+//     recovery only soon after it has started it, and not to members that have joined since.
 //   - After the faults, the voters of each database are its owners, and it answers through every node. No request,
 //     snapshot, spare partition or long log is left.
-//   - In a run without faults, no operation is refused or uncertain. With one fault at a time, few are uncertain
-//     (singlefaults.go).
+//   - In a run without faults, no operation is refused or uncertain. With one fault at a time, few are uncertain,
+//     and a stalled disk fails none and costs its node the leadership (singlefaults.go).
 package strongsim

@@ -35,6 +35,7 @@ var faults = []fault{
 	{"corrupt row", 1, (*world).corruptRow},
 	{"lost partitions", 1, (*world).losePartitions},
 	{"restored copy", 2, (*world).restoreCopy},
+	{"restored one-node copy", 4, (*world).restoreOutgrownCopy},
 	{"lost node", 1, (*world).loseNode},
 	{"join", 2, (*world).join},
 	{"leave", 2, (*world).leave},
@@ -238,12 +239,55 @@ func (w *world) restoreCopy(n *node) {
 		n.backup = n.disk.clone()
 		w.runFor(w.random.ms(20, 200))
 	}
-	// With the ring map of a cluster of one, the node would decide maps on its own, and be a second cluster.
-	if n.machine != nil && (len(n.backup.ring.Members) > 1 || n.backup.ring.Epoch == w.ring().Epoch) {
-		w.damage(n)
-		w.crash(n, false)
-		n.disk = n.backup.clone()
-		n.disk.stateLost = true
+	if n.machine != nil {
+		w.restore(n, n.backup)
+	}
+}
+
+// restore restarts a node on a copy of its disk. If the copy has the ring map of a cluster of one, the node looks for
+// no other, and may not be found for a while.
+func (w *world) restore(n *node, copied *disk) {
+	m := copied.ring
+	alone, outgrown := len(m.Members) == 1, m.Epoch < w.ring().Epoch
+	if alone && outgrown && w.lacksGeneration(m) {
+		return // it would start the first generation again, and so be a second cluster
+	}
+	w.damage(n)
+	w.crash(n, false)
+	n.disk = copied.clone()
+	n.disk.stateLost = true
+	if !alone {
+		return
+	}
+	for db, x := range ring.ModesOf(m) {
+		n.disk.copied.Generations[db] = x.Generation
+	}
+	if outgrown {
+		n.unfoundUntil = w.lasting(w.faultsEnd-w.now+w.random.ms(0, 1500)) + w.now
+		w.eachLink(n, 100, func(l *link) { l.cutUntil = max(l.cutUntil, n.unfoundUntil) })
+		w.after(n.unfoundUntil-w.now, func() { w.deliverMap(n) })
+		w.coverage["outgrown copies"]++
+	}
+}
+
+func (w *world) lacksGeneration(m *ring.Map) bool {
+	return slices.ContainsFunc(w.databases, func(db *database) bool {
+		x := ring.ModesOf(m)[db.number]
+		return x.Mode != ring.Merging && x.Generation == 0
+	})
+}
+
+// restoreOutgrownCopy copies the only node of a cluster, grows the cluster to three nodes, and puts the copy back.
+func (w *world) restoreOutgrownCopy(n *node) {
+	if len(w.ring().Members) > 1 || !w.ring().Knows(n.id) {
+		return
+	}
+	copied := n.disk.clone()
+	w.join(n)
+	w.join(n)
+	w.runFor(w.random.ms(100, 2500))
+	if n.machine != nil {
+		w.restore(n, copied)
 	}
 }
 

@@ -21,6 +21,7 @@ type node struct {
 	slowUntil    int64 // its fsyncs are slow
 	stalledUntil int64 // none of its fsyncs ends
 	avoidedUntil int64 // only probes are sent to it
+	unfoundUntil int64 // it learns no ring map
 	removed      bool  // it has left the cluster, or is lost for good
 	process
 }
@@ -40,8 +41,16 @@ type process struct {
 	inbox   []func(now int64)
 	batches map[uint64]*batch
 
+	recoveries [ring.Databases]recovery // the last of each database
+
 	statuses   [ring.Databases]strong.Status
 	observedAt int // the disk's records when statuses were read
+}
+
+// recovery is when, and under which ring map, a node was to recover a database.
+type recovery struct {
+	at   int64
+	ring *ring.Map
 }
 
 func (w *world) node(id ring.NodeID) *node { return w.nodes[id-1] }
@@ -67,7 +76,7 @@ func (n *node) start() {
 	n.caching = w.random.percent(30)
 	n.machine = strong.New(strong.Config{
 		Self: n.id, Timeout: w.config.timeout, Random: w.random.Uint64, Limits: w.config.limits, MaxPending: 100,
-		PatchFrom: 32, Scripts: w.newScripts(true),
+		Copy: n.disk.copied, PatchFrom: 32, Scripts: w.newScripts(true),
 		Notify: func(x strong.Notice) { w.log("node %d, database %d: %s (%d)", n.id, x.DB, x.Text, x.Node) },
 	}, n.disk, n.jobs)
 	n.reportHealth()
@@ -219,7 +228,7 @@ func (n *node) reportHealth() {
 // adopt installs a ring map if it is newer. A node that the map does not list stops for good.
 func (n *node) adopt(now int64, m *ring.Map) {
 	switch {
-	case m.Epoch <= n.disk.ring.Epoch:
+	case m.Epoch <= n.disk.ring.Epoch || n.w.now < n.unfoundUntil:
 	case m.Knows(n.id):
 		n.w.log("node %d installs map %d", n.id, m.Epoch)
 		n.w.observe(n) // a generation that it has just started is judged by the old map

@@ -77,6 +77,7 @@ func (w *world) deliverMap(n *node) {
 
 // propose has a node's map decided, unless another comes first or the attempt fails. The node need not survive that.
 func (w *world) propose(n *node, m *ring.Map) {
+	w.checkProposal(n, m)
 	n.proposing = true
 	delay := w.random.delay(10)
 	n.later(delay, func() { n.proposing = false })
@@ -219,7 +220,7 @@ func (w *world) recoverOn(n *node, db *database) {
 		w.observe(n)
 		from, intact := n.statuses[db.number], !n.disk.hasCorruptRow()
 		w.damage(n) // if the recovery is interrupted, the replica is lost
-		n.recovering = true
+		n.recovering, n.recoveries[db.number] = true, recovery{w.now, n.disk.ring}
 		err := n.machine.Recover(now, db.number)
 		n.recovering = false
 		w.log("node %d recovers database %d: %v", n.id, db.number, err)

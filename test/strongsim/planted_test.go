@@ -35,6 +35,9 @@ var plantedBugs = []struct {
 	{"keep leading with a stalled disk", []edit{
 		{"query.go", "if e := m.env; h != e.health {", "h.DiskStalled = h.DiskStalled && !BUG; RIGHT"},
 	}},
+	{"wait for the answer to an append that was ignored", []edit{
+		{"pacing.go", "slices.ContainsFunc(l.pacers, ignored)", "!BUG && RIGHT"},
+	}},
 	{"log no large result of a read", []edit{
 		{"forwarded.go", "results := r.results[:end]", `RIGHT
 			if BUG && end > 0 && len(results[0].Value) > 30 && !writes(r.ops[0]) {
@@ -95,6 +98,15 @@ var plantedBugs = []struct {
 	{"expire without logging", []edit{
 		{"evaluate.go", "e.expire(key, l.now)", "if !BUG { RIGHT }"},
 	}},
+	{"recover a restored one-node copy without the operator", []edit{
+		{"recovery.go", "!mayBeOutgrown(g.env, d.db)", "(BUG || RIGHT)"},
+	}},
+	{"impose a recovery on members that have joined since", []edit{
+		{"recovery.go", "!m.ring.Knows(x.ID)", "!BUG && RIGHT"},
+	}},
+	{"propose a recovery after a restart", []edit{
+		{"group.go", "d.replaces == 0 ||", "BUG || RIGHT"},
+	}},
 	{"accept an old generation", []edit{
 		{"group.go", "d.generation == mode.Generation", "(BUG || RIGHT)"},
 	}},
@@ -108,7 +120,7 @@ var plantedBugs = []struct {
 		{"evaluate.go", "e.removeDue(l.now)", "if !BUG { RIGHT }"},
 	}},
 	{"recover without deleting unreadable rows", []edit{
-		{"group.go", "if d.damaged {", "if d.damaged && !BUG {"},
+		{"recovery.go", "if d.damaged {", "if d.damaged && !BUG {"},
 	}},
 }
 

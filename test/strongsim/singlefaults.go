@@ -23,8 +23,11 @@ var singleFaults = []fault{
 	{name: "stalled disk", inject: (*world).stallOneDisk},
 }
 
-// handoverTime bounds, in ms, how long a node with a stalled disk keeps a database that another node can lead.
-const handoverTime = 2500
+// Times in ms.
+const (
+	handoverTime = 2500 // for which a node with a stalled disk may keep a database that another node can lead
+	catchUpTime  = 3000 // after the stall
+)
 
 // stallOneDisk stalls a disk for longer than any deadline, and checks that its node hands over.
 func (w *world) stallOneDisk(n *node) {
@@ -39,6 +42,18 @@ func (w *world) stallOneDisk(n *node) {
 	for _, db := range w.databases {
 		leader, _ := w.leader(db)
 		require(leader != n, "node %d leads database %d with a stalled disk", n.id, db.number)
+	}
+	w.runFor(max(0, n.stalledUntil-w.now))
+	limit := int64(catchUpTime)
+	if w.config.limits.Entry == 1 { // each round trip carries one entry
+		limit = settleTime
+	}
+	for _, db := range w.databases {
+		caughtUp := func() bool {
+			_, s := w.leader(db)
+			return s.InSync == len(w.nodes)
+		}
+		require(w.runUntil(limit, 10, caughtUp), "node %d does not catch up after a stall", n.id)
 	}
 }
 

@@ -24,6 +24,7 @@ var reached = []string{
 	"answered operations", "refused operations", "uncertain operations", "elections", "snapshots", "joint changes",
 	"relays", "lost replicas", "nodes removed", "recoveries", "recovered prefixes checked",
 	"lossless recoveries checked", "expired keys", "expired fields", "long scripts", "stalled fsyncs",
+	"outgrown copies",
 }
 
 func TestMain(m *testing.M) {

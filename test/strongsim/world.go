@@ -54,6 +54,7 @@ func drawConfig(r random) config {
 	}
 	if r.percent(8) {
 		c.replicas, c.nodes, c.limits.Log, c.timeout, c.families[0] = 3, 3, 1<<20, 2000, listFamily
+		c.limits.CatchUpLog = c.limits.Log // a snapshot would hide outcomes
 		c.oneAtATime, c.faults, c.faultCount = true, singleFaults, r.between(2, 5)
 		return c
 	}

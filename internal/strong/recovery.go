@@ -1,0 +1,83 @@
+package strong
+
+import (
+	"errors"
+	"math"
+	"slices"
+
+	"shoal/ring"
+)
+
+// A recovery replaces a generation, and so discards whatever the other replicas have. A node decides that by itself
+// only if there can be no other replica, and acts on an operator's decision only while its grounds are fresh.
+
+// recoverWithin is the time, in ms, for which a node proposes the generation that a recovery has started.
+const recoverWithin = 10_000
+
+// mandate allows a node to propose a recovered generation. It is not stored, so it ends with the process.
+type mandate struct {
+	until int64
+	ring  *ring.Map // under which it was given; nil: there is none
+}
+
+// holds is false once the old generation may have regained its majority, or the map has members that the operator could
+// not take into account.
+func (m mandate) holds(now int64, current *ring.Map) bool {
+	isNew := func(x ring.Member) bool { return !m.ring.Knows(x.ID) }
+	return m.ring != nil && now < m.until && !slices.ContainsFunc(current.Members, isNew)
+}
+
+// inherited reports whether this node is the only member, and a database still has the generation of a copy.
+func inherited(e *env, db int) bool {
+	generation := e.modes[db].Generation
+	return generation != 0 && generation == e.cfg.Copy.Generations[db] && len(e.ring.Members) == 1
+}
+
+// mayBeOutgrown reports whether a database may be serving on nodes that the ring map does not list.
+func mayBeOutgrown(e *env, db int) bool { return inherited(e, db) && !e.cfg.Copy.Isolated }
+
+// wasAlone reports whether the stored replica was the only one, in a cluster of one node. No other can have more.
+func (g *group) wasAlone() bool {
+	d := g.disk
+	return d.exists && len(g.ring.Members) == 1 && len(d.state.members) == 1 && !mayBeOutgrown(g.env, d.db)
+}
+
+var errStoreBusy = errors.New("the store is busy: try again")
+
+// recover starts a new generation from the stored rows and the whole log, committed or not.
+func (g *group) recover() error {
+	d, replaces := g.disk, g.modes[g.disk.db].Generation
+	switch {
+	case replaces == 0:
+		return errors.New("the database has no Raft group")
+	case g.candidate():
+		g.mandate = mandate{g.now + recoverWithin, g.ring}
+		return nil
+	case g.health.DiskFull:
+		return errors.New("the disk is full: free some space, or recover on another node")
+	}
+	if g.stop(); !d.exists && !d.prepareSpare() {
+		return errStoreBusy
+	}
+	d.markLost() // it is about to apply entries that may never be committed
+	for a := (applier{disk: d, catchingUp: math.MaxUint64}); d.state.index < d.last; {
+		if err := a.apply(d.logged(d.state.index + 1).entry); err != nil {
+			g.warn(d.db, "recovery omits the end of the log: %v", err)
+			break
+		}
+	}
+	if d.damaged {
+		dropped, done := d.dropUnreadable()
+		if dropped > 0 {
+			g.warn(d.db, "recovery deletes %d unreadable keys", dropped)
+		}
+		if !done {
+			return errStoreBusy
+		}
+	}
+	d.startGeneration(replaces)
+	g.fsync, g.mandate = g.fsyncs.request(), mandate{g.now + recoverWithin, g.ring}
+	g.effects.Unsettled |= ring.OneDatabase(d.db)
+	g.warn(d.db, "recovering from this node's rows; acknowledged writes that it lacks are lost")
+	return nil
+}
