@@ -15,7 +15,7 @@ func TestTheLevelIsRaisedOnlyAfterTheLastUpgrade(t *testing.T) {
 		}
 		h.upgrade(h.nodes[0])
 		for _, n := range h.nodes {
-			h.until("the node has the latest level", func() bool { return ring.LevelOf(n.disk.ring) == ring.LatestLevel })
+			h.until("the level is the latest", func() bool { return ring.LevelOf(n.disk.ring) == ring.LatestLevel })
 		}
 		h.holds()
 	}
