@@ -84,3 +84,26 @@ func TestAppendsWaitBehindALargeOne(t *testing.T) {
 		})
 	}
 }
+
+// A replica whose answers were held up is probed again and again from the same index. It ignores those appends once it
+// knows that index to be committed.
+func TestAnIgnoredLargeAppendHoldsUpNoOther(t *testing.T) {
+	l := newPacedLinks(t)
+	probe := func(last uint64) {
+		m := &pb.Message{Type: pb.MsgApp.Enum(), To: new(uint64(2)), Index: new(uint64(4))}
+		for index := uint64(5); index <= last; index++ {
+			m.Entries = append(m.Entries, &pb.Entry{Index: new(index), Data: make([]byte, DefaultLimits.Chunk)})
+		}
+		l.transmit(m)
+	}
+	for last := uint64(7); last < 12; last++ {
+		probe(last)
+	}
+	l.wantSent(2, 7)
+	if held := len(l.pacers[0].behind); held != 1 {
+		t.Errorf("%d appends are held, of which the last repeats the others", held)
+	}
+	l.answered(&pb.Message{From: new(uint64(2)), Index: new(uint64(6))})
+	l.append(2, 7, 1)
+	l.wantSent(2, 7)
+}

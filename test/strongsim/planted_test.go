@@ -35,9 +35,6 @@ var plantedBugs = []struct {
 	{"keep leading with a stalled disk", []edit{
 		{"query.go", "if e := m.env; h != e.health {", "h.DiskStalled = h.DiskStalled && !BUG; RIGHT"},
 	}},
-	{"wait for the answer to an append that was ignored", []edit{
-		{"pacing.go", "slices.ContainsFunc(l.pacers, ignored)", "!BUG && RIGHT"},
-	}},
 	{"log no large result of a read", []edit{
 		{"forwarded.go", "results := r.results[:end]", `RIGHT
 			if BUG && end > 0 && len(results[0].Value) > 30 && !writes(r.ops[0]) {
