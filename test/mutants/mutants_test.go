@@ -17,6 +17,21 @@ var plant = flag.Bool("plant", false, "compile each mutant and run the test that
 // A test's name may be followed by flags.
 var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
+		"a switch ends on a group that was recovered meanwhile", "internal/admin/switch_attempt.go",
+		"x.Generation != generation", "generation == 0",
+		"./internal/admin", "TestASwitchLosesNoKeyWhicheverStepFails",
+	},
+	{
+		"a switch deletes the Raft group before its copy is durable", "internal/admin/switch_attempt.go",
+		"StepSyncing)\n\tif err := a.settle(ctx, true)", "StepSyncing)\nif err := a.settle(ctx, false)",
+		"./internal/admin", "TestASwitchLosesNoKeyWhicheverStepFails",
+	},
+	{
+		"a switch takes an uncertain write for done", "internal/admin/switch_copy.go",
+		"case r.Status == wire.OK:", "case r.Status == wire.OK || r.Status == wire.Uncertain:",
+		"./internal/admin", "TestASwitchLosesNoKeyWhicheverStepFails",
+	},
+	{
 		"expired keys are collected during an import", "antientropy/gc_import.go",
 		"return dot, never, nil", "return m.waits(now, p, t, rep, row, stable, now)",
 		"./antientropy", "TestAnImportKeepsExpiredRowsUntilItEnds",
