@@ -4,4 +4,4 @@ import "shoal/ring"
 
 // AllConnected reports whether every other owner of a partition is connected. If the replica is also in sync and
 // current (Syncer.Current), no network partition hides a write from it.
-func (c *PeerClocks) AllConnected(p ring.Partition) bool { return !c.ownerDown(p) }
+func (m *PeerClocks) AllConnected(p ring.Partition) bool { return !m.ownerDown(p) }
