@@ -69,7 +69,7 @@ func (c *Commands) holderCheck(code types.Code, args [][]byte, reply *types.Repl
 // count does its limit.
 func (c *Commands) tokenCheck(found []byte) types.HolderCheck {
 	switch {
-	case len(found) == 0 || !c.isArgument(found):
+	case len(found) == 0 || !c.isFromArgument(found):
 		return types.NoHolderCheck
 	case isNumber(found):
 		return types.HolderRead
@@ -91,9 +91,20 @@ func (c *Commands) fieldsCheck(reply []byte) types.HolderCheck {
 // in one call.
 const maxHolderArguments = 256
 
-func (c *Commands) isArgument(value []byte) bool {
+// isFromArgument reports whether a text is one of the script's arguments, or one of the two begins with the other.
+// Libraries append metadata, or the number of a permit, to their tokens.
+func (c *Commands) isFromArgument(text []byte) bool {
 	args := c.Args[:min(len(c.Args), maxHolderArguments)]
-	return slices.ContainsFunc(args, func(arg []byte) bool { return bytes.Equal(arg, value) })
+	return slices.ContainsFunc(args, func(arg []byte) bool {
+		return bytes.Equal(arg, text) || beginsWithToken(arg, text) || beginsWithToken(text, arg)
+	})
+}
+
+// minPrefixToken is the length of the shortest token that is recognized at the start of a text, in bytes.
+const minPrefixToken = 4
+
+func beginsWithToken(text, token []byte) bool {
+	return len(token) >= minPrefixToken && bytes.HasPrefix(text, token) && !isNumber(token)
 }
 
 // maxNumberText is the length from which a text counts as a token even if it is a number, in bytes.

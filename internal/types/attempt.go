@@ -34,6 +34,15 @@ func (s *Space) Attempt(run func() (stays bool)) {
 	s.scripted, s.saved = false, s.saved[:0]
 }
 
+// NeedsMajority reports whether the conditional write that has run on a Space must be refused if the owners cannot vote
+// on it. A deletion need not. Neither need a script that leaves only counters, as the first call of a rate limiter
+// does: each side of a network partition may count alone.
+func NeedsMajority(s *Space) bool {
+	uncounted := func(x place) bool { return x.written && !isCounter(x.row) }
+	onlyCounts := s.attempts > 0 && !slices.ContainsFunc(s.places, uncounted)
+	return s.Swaps || !s.Removes() && !onlyCounts
+}
+
 // protect keeps the running attempt, if any, from changing in place what a rollback would restore.
 func (s *Space) protect(x *place) {
 	if s.scripted && x.savedIn != s.attempts {

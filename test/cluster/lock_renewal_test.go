@@ -76,7 +76,8 @@ func TestARenewedLockNeverHasTwoHolders(t *testing.T) {
 			} else if err != nil {
 				t.Errorf("lock %d: %v", i, err)
 			}
-			for _, side := range []*redis.Client{holder, rival} {
+			for s, side := range []*redis.Client{holder, rival} {
+				want(t, side, 0, "EVAL", limiterScript, 1, fmt.Sprint("new", i, "/", s), 1)
 				want(t, side, 1, "EVAL", limiterScript, 1, fmt.Sprint("limit", i), 1)
 			}
 		}
