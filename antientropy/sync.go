@@ -84,6 +84,7 @@ type peerSync struct {
 	wantRows  bool // a delta arrived without its predecessor, so full rows are requested
 	caughtUp  bool // the last sync completed with its first answer
 	taken     taken
+	skim      skimming
 }
 
 // maxIdleShift bounds the backoff of syncs that bring nothing, as a power of two of Every. A connection loses messages
@@ -96,6 +97,9 @@ const maxRetryShift = 4
 
 // Syncer runs incremental sync for one node. It is not safe for concurrent use.
 type Syncer struct {
+	// Exhausted reports whether a full disk lacks room even for removals. If it is nil, that is always so.
+	Exhausted func() bool
+
 	cfg       Config
 	store     Store
 	peers     *PeerClocks
@@ -401,7 +405,7 @@ func (m *Syncer) parkOverdue(now int64) {
 // late answer is as good as a new one.
 func (m *Syncer) ask(now int64, e *peerSync) {
 	rep := m.store.Replica(e.partition)
-	if rep == nil || rep.Partial() || m.inSync[e.partition] && m.store.Full() { // no space for what it lacks
+	if rep == nil || rep.Partial() || m.inSync[e.partition] && skimmerOf(m).exhausted() { // no space for what it lacks
 		return
 	}
 	if e.actor != rep.ActorID {
@@ -410,7 +414,8 @@ func (m *Syncer) ask(now int64, e *peerSync) {
 	if e.id == 0 || e.actor != rep.ActorID {
 		m.close(e)
 		m.nextID++
-		e.id, e.parked, e.actor, e.asked, e.sentAt = m.nextID, true, rep.ActorID, rep.Clock.Clone(), now
+		e.id, e.parked, e.actor, e.sentAt = m.nextID, true, rep.ActorID, now
+		e.asked = e.skim.request(&rep.Clock, m.store.Full())
 	}
 	if e.parked {
 		e.parked = false

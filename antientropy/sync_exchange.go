@@ -81,8 +81,8 @@ func (m *Syncer) onSynced(now int64, from ring.NodeID, msg *wire.Message) {
 		m.fallBehind(now, e, rep, msg.Watermark)
 		return
 	}
-	if m.store.Full() && brings(rep, msg) {
-		e.due = now + m.cfg.Every<<maxIdleShift
+	if s := skimmerOf(m); s.mustSkim(e, rep, msg) {
+		s.skim(now, e, rep, msg)
 		return
 	}
 	left, missing := m.apply(rep, msg)

@@ -268,3 +268,8 @@ func (e *Evaluator) Notify(wanted types.Events, expiryReported func(ring.Partiti
 // Writer is the client, by Op.ClientID, whose write is being stored, or 0 if it is unknown. The Store may call it
 // during Put.
 func (e *Evaluator) Writer() int64 { return e.writer }
+
+// DropRows forgets the rows of the last commands. A large one would keep its disk space after its deletion.
+func (e *Evaluator) DropRows() {
+	e.call, e.space = types.Call{Rules: e.call.Rules}, types.Space{Rules: e.space.Rules}
+}

@@ -10,7 +10,8 @@ import (
 // A node with a full disk keeps serving reads but stores nothing: it coordinates no write and accepts no copy. Its
 // answers count toward R, but it does not count toward W. It catches up by incremental sync when it has space again.
 
-// DiskFull is the error of a write that would reach W owners if their disks had space. Nothing was written.
+// DiskFull is the error of a write that would reach W owners if their disks had room even for deletions. Nothing was
+// written.
 const DiskFull = "MISCONF the disks of this key's owners are full: writes are refused until disk space is freed; " +
 	"reads still work"
 

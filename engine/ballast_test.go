@@ -1,15 +1,13 @@
 package engine
 
 import (
-	"errors"
-	"runtime"
 	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
-	"time"
 
 	"shoal/engine/files"
+	"shoal/internal/wire"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
@@ -94,11 +92,8 @@ func TestBallastKeepsANodeGoingWithoutAByteLeft(t *testing.T) {
 	if s.fs.HasBallast() {
 		t.Fatal("nothing was thrown out: the disk was not full")
 	}
-	// The log has a segment ready, but a tick may be larger than that: no write is taken.
-	for deadline := time.Now().Add(20 * time.Second); !errors.Is(s.Full(), ErrFull); runtime.Gosched() {
-		if time.Now().After(deadline) {
-			t.Fatal("writes are taken without a byte left")
-		}
+	if s.Space() < wire.SpaceScarce { // the log has a segment ready, but a tick may be larger than that
+		t.Fatal("writes are taken without a byte left")
 	}
 	disk.full.Store(false)
 	must(t, s.Close())

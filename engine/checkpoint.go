@@ -39,6 +39,7 @@ type checkpoint struct {
 	hints        []spilledHint
 	rows         rows.Spill
 	needsSalvage bool   // the spiller returned it: a corrupt segment needs salvage
+	lacksSpace   bool   // the spiller returned it: the disk has no room for its rows
 	salvaged     []pair // dots from the parts that the spiller could not read
 
 	dotsOf      []int // number of dots preserved, by partition
@@ -47,12 +48,13 @@ type checkpoint struct {
 
 // fullSegment describes a full log segment as the checkpoint found it.
 type fullSegment struct {
-	num      uint32
-	end      int64 // offset of the end of its records
-	needed   bool  // an owner may still request one of its dots
-	corrupt  bool
-	from     int64 // offset of the first unreadable record
-	salvaged bool
+	num       uint32
+	end       int64 // offset of the end of its records
+	needed    bool  // an owner may still request one of its dots
+	corrupt   bool
+	from      int64 // offset of the first unreadable record
+	salvaged  bool
+	preserved bool // its dots are in Pebble
 }
 
 type pair struct{ name, value []byte }
@@ -62,15 +64,18 @@ type span struct{ from, to []byte }
 
 // beginCheckpoint starts a checkpoint if one is due. No tick may be in progress.
 func (s *checkpoints) beginCheckpoint() {
-	if s.checkpoint != nil || !s.wal.Used(5) {
+	if s.checkpoint != nil || !s.wal.Used(5) && !(s.space.tight && len(s.ends) > 0) {
 		return
 	}
-	if s.dropsWait && !s.wal.Used(7) {
+	if s.dropsWait && !s.wal.Used(7) && !(s.space.tight && s.wal.Full()) {
 		return
 	}
-	through, some := s.unneeded(s.wal.Older())
-	if !some && !s.wal.Used(6) && s.trimsLately() {
-		return
+	through, _ := s.wal.At(0) // if space is tight, one segment at a time, which frees its file for the next
+	if !s.space.tight {
+		var some bool
+		if through, some = s.unneeded(s.wal.Older()); !some && !s.wal.Used(6) && s.trimsLately() {
+			return
+		}
 	}
 	s.dropsWait = false
 	if through, ok := s.endFor(through); ok {
@@ -189,6 +194,12 @@ func (s *checkpoints) advance(limit int) {
 }
 
 func (s *checkpoints) finishOrSalvage() {
+	if r := s.checkpoint; r.lacksSpace {
+		rows.DropReplaced(s.rows, &r.rows, r.through)
+		r.lacksSpace, r.needs = false, s.wal.Seq()
+		s.spiller.in <- r
+		return
+	}
 	if !s.checkpoint.needsSalvage {
 		s.finish()
 		return

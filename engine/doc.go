@@ -64,9 +64,10 @@
 // whenever it is read from the sorted store. A flipped bit, or a row under the wrong key, yields ErrUnreadable and
 // never data. Log records and entries have their own checksums.
 //
-// Full reports a full disk in advance, while the space allocated for the current segment still holds the writes in
-// progress. Reads continue, nothing is lost, and the state clears when space is freed. Small files can be written even
-// without free space (engine/files). A failed fsync, or any other failed write, stops the store.
+// Space reports a full disk while a reserve is still free, within which deletions free space (space.go, reclaimer.go).
+// Full reports that the log cannot grow, while the current segment still holds the writes in progress. Reads continue,
+// nothing is lost, and both states clear when space is freed. Small files can be written even without free space
+// (engine/files). A failed fsync, or any other failed write, stops the store.
 //
 // # Concurrency
 //

@@ -26,6 +26,7 @@ func (s *checkpoints) EndTick() error {
 	}
 	s.tick.pushed, s.tick.durably, s.tick.own = false, false, false
 	s.stats.ticks.Add(1)
+	s.space.watch()
 	s.turn()
 	s.background(s.tick.work)
 	s.tick.work = 0
@@ -42,7 +43,7 @@ func (s *checkpoints) EndDurably() error {
 
 // turn rotates to the next segment if the current one is full, and starts a checkpoint if much of the log is used.
 func (s *checkpoints) turn() {
-	if s.wal.Charge(s.rows.TakeDirtied()); !s.wal.Full() {
+	if s.wal.Charge(s.rows.TakeDirtied()); !s.wal.Full() && !s.space.endsSegment {
 		return
 	}
 	if !s.wal.Rotate() {
@@ -52,7 +53,7 @@ func (s *checkpoints) turn() {
 	s.noteEnd(s.rows.Segment())
 	s.rows.BeginSegment(s.wal.Segment())
 	s.beginCheckpoint()
-	s.spiller.hurry.Store(s.wal.Used(6))
+	s.spiller.hurry.Store(s.wal.Used(6) || s.space.tight)
 }
 
 // background does a slice of pending work, in proportion to the work of the tick.

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 
 	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/test/bubble"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -35,7 +36,7 @@ func largeWriteNearlyFull(t *testing.T) {
 		must(t, s.EndTick())
 		synctest.Wait()
 	}
-	if !errors.Is(s.Full(), ErrFull) {
+	if s.Space() == wire.SpaceAmple {
 		t.Error("more writes would be taken")
 	}
 	must(t, s.SetLearner(causal.LearnerRetired, 0)) // a new ring map does not ask

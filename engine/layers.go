@@ -19,15 +19,16 @@ import (
 
 // base holds what every layer uses: the file system, the tiers, the replicas and the counters.
 type base struct {
-	opt      Options
-	fs       *files.FS
-	log      *slog.Logger
-	wal      *wal.Log
-	rowFiles *rowfiles.Set
-	sorted   *sorted.Store
-	rows     *rows.Memory
-	loader   *Loader               // nil: all reads are synchronous
-	failed   atomic.Pointer[error] // set once; nothing is written afterwards
+	opt       Options
+	fs        *files.FS
+	log       *slog.Logger
+	wal       *wal.Log
+	rowFiles  *rowfiles.Set
+	workspace *files.Workspace
+	sorted    *sorted.Store
+	rows      *rows.Memory
+	loader    *Loader               // nil: all reads are synchronous
+	failed    atomic.Pointer[error] // set once; nothing is written afterwards
 
 	replicas replicas
 	stats    counters
@@ -40,9 +41,10 @@ type journal struct {
 	base
 	tick           tick
 	logged         loggedDots
-	indexed        int      // dots in the indexes of all replicas
-	candidateBytes int64    // of all replicas, as of the last Maintain
-	spiller        *spiller // writes checkpoints, which free log segments
+	indexed        int        // dots in the indexes of all replicas
+	candidateBytes int64      // of all replicas, as of the last Maintain
+	spiller        *spiller   // writes checkpoints, which free log segments
+	reclaimer      *reclaimer // frees disk space while it is tight
 }
 
 // dotLog is the replication log: the dots that a replica has processed, above its GC watermark.
@@ -87,6 +89,7 @@ type checkpoints struct {
 	handed     bool        // the spiller has the checkpoint
 	forgetting []ring.Partition
 	cap        logCap
+	space      space
 }
 
 // lifecycle creates, renews and drops replicas.

@@ -81,7 +81,7 @@ func (w *spiller) compact(r *checkpoint) {
 		if budget -= len(entries); all {
 			c.entries = len(entries)
 		}
-		t, gone := w.sorted.NewTables(w.wal.CheckSpace, w.stop), 0
+		t, gone := w.sorted.NewTables(w.space.room, w.stop), 0
 		var name []byte
 		for _, e := range entries {
 			if e.followed {

@@ -17,6 +17,7 @@ func (s *opening) open() error {
 	if err := s.sorted.Lock(s.opt.Dir); err != nil {
 		return err
 	}
+	s.workspace = files.NewWorkspace(s.opt.FS, in("workspace"), s.opt.ReserveBytes/2)
 	if err := s.beginRun(); err != nil {
 		return err
 	}

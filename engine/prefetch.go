@@ -40,6 +40,8 @@ func (l *Loader) prefetch(w *Wait, r *replica, name []byte) bool {
 	allFilters := sorted.FiltersFit(l.rowCount.Load(), l.cacheBytes)
 	read := &diskRead{
 		run: func() int {
+			l.sorted.Steady()
+			defer l.sorted.Unsteady()
 			row.value, row.err = l.sorted.Lookup(own, allFilters)
 			return len(row.value)
 		},
@@ -60,7 +62,10 @@ func (l *Loader) readNow(r *replica, name []byte) {
 		return
 	}
 	own := bytes.Clone(name)
-	if value, err := l.sorted.LookupNow(own, sorted.FiltersFit(l.rowCount.Load(), l.cacheBytes)); err == nil {
+	l.sorted.Steady()
+	value, err := l.sorted.LookupNow(own, sorted.FiltersFit(l.rowCount.Load(), l.cacheBytes))
+	l.sorted.Unsteady()
+	if err == nil {
 		l.rowsRead++
 		_ = rows.Install(l.rows, r.rows, own, value, l.rows.Segment())
 	}

@@ -40,9 +40,18 @@ func TakeSnapshot(s *Store, p ring.Partition) (*Snapshot, error) {
 		from: format.AppendSlot(nil, format.SpaceData, p, 0), to: endOf(p),
 	}
 	if !s.rows.Complete() {
-		x.disk = new(s.sorted.Snapshot())
+		x.disk = new(s.sorted.Snapshot(rowSpans(p)...))
 	}
 	return x, nil
+}
+
+// rowSpans returns the names of a partition's rows and pages.
+func rowSpans(p ring.Partition) (spans []sorted.Span) {
+	for _, space := range []byte{format.SpaceData, format.SpacePage} {
+		prefix := format.AppendSpace(nil, space, p)
+		spans = append(spans, sorted.Span{From: prefix, To: format.After(prefix)})
+	}
+	return spans
 }
 
 // Clock returns the replica's clock at the moment of the snapshot.

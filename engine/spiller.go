@@ -2,11 +2,13 @@ package engine
 
 import (
 	"bytes"
+	"errors"
 	"runtime"
 	"slices"
 	"sync/atomic"
 	"time"
 
+	"shoal/engine/files"
 	"shoal/engine/format"
 	"shoal/engine/pages"
 	"shoal/engine/sorted"
@@ -19,6 +21,7 @@ type spiller struct {
 	sorted *sorted.Store
 	pages  *pages.Store
 	wal    *wal.Log
+	space  *reclaimer
 
 	in      chan *checkpoint
 	done    chan struct{}
@@ -36,7 +39,7 @@ const retryEvery = time.Second
 
 func (s *journal) newSpiller() *spiller {
 	return &spiller{
-		sorted: s.sorted, pages: s.rows.Pages, wal: s.wal,
+		sorted: s.sorted, pages: s.rows.Pages, wal: s.wal, space: s.reclaimer,
 		in: make(chan *checkpoint, 1), done: make(chan struct{}, 1), failing: make(chan struct{}, 1),
 		stop: make(chan struct{}), stopped: make(chan struct{}),
 	}
@@ -58,12 +61,15 @@ func (w *spiller) run() {
 	defer close(w.stopped)
 	for {
 		select {
+		case <-w.space.wake:
+			w.reclaim()
 		case r := <-w.in:
 			if !w.persist(r) {
 				return
 			}
-			if !r.needsSalvage {
+			if !r.needsSalvage && !r.lacksSpace {
 				w.compact(r)
+				w.space.noteCheckpoint()
 			}
 			w.done <- struct{}{}
 		case <-w.stop:
@@ -72,12 +78,20 @@ func (w *spiller) run() {
 	}
 }
 
+// reclaim does one step of freeing disk space, and has run return to it unless a checkpoint comes first.
+func (w *spiller) reclaim() {
+	if w.space.work() {
+		w.space.wakeUp()
+	}
+}
+
 func (w *spiller) close() {
 	close(w.stop)
 	<-w.stopped
 }
 
-// persist retries until the checkpoint is in Pebble. It returns false if the store is closing.
+// persist retries until the checkpoint is in Pebble, or must be made smaller. It returns false if the store is
+// closing.
 func (w *spiller) persist(r *checkpoint) bool {
 	for {
 		err := w.spill(r)
@@ -90,8 +104,30 @@ func (w *spiller) persist(r *checkpoint) bool {
 		case w.failing <- struct{}{}:
 		default:
 		}
+		if !w.awaitRetry() {
+			return false
+		}
+		if r.lacksSpace = errors.Is(err, ErrFull) || files.IsDiskFull(err); r.lacksSpace {
+			r.needsSalvage = false // the next attempt finds that again
+			return true
+		}
+	}
+}
+
+// awaitRetry frees disk space until that is finished or the next attempt is due. It returns false if the store is
+// closing.
+func (w *spiller) awaitRetry() bool {
+	due := time.After(retryEvery)
+	for {
 		select {
-		case <-time.After(retryEvery):
+		case <-w.space.wake:
+			freeing := w.space.busy.Load()
+			w.reclaim()
+			if freeing && !w.space.busy.Load() {
+				return true
+			}
+		case <-due:
+			return true
 		case <-w.stop:
 			return false
 		}
@@ -110,19 +146,20 @@ func (w *spiller) spill(r *checkpoint) error {
 	}
 	for i := range r.segments {
 		seg := &r.segments[i]
-		if !seg.needed { // recycled without being read
+		if !seg.needed || seg.preserved { // recycled without being read
 			continue
 		}
 		if err := w.spillDots(r, seg); err != nil {
 			return err
 		}
+		seg.preserved = !seg.corrupt
 		r.needsSalvage = r.needsSalvage || seg.corrupt && !seg.salvaged
 	}
 	if r.needsSalvage {
 		return nil
 	}
 	states := append(slices.Clone(r.states), markRow(wal.Mark{Through: r.through, Seq: r.mark, Needs: r.needs}))
-	t := w.sorted.NewTables(w.wal.CheckSpace, w.stop)
+	t := w.sorted.NewTables(w.space.room, w.stop)
 	counter, err := w.spillPages(r, t)
 	if err != nil {
 		return t.Abandon(err)
@@ -169,7 +206,7 @@ func (w *spiller) spillPages(r *checkpoint, t pages.Tables) (counter pair, err e
 // spillSalvaged writes the dots that salvage recovered. spillDots then overwrites those that it can read after all.
 func (w *spiller) spillSalvaged(r *checkpoint) error {
 	slices.SortFunc(r.salvaged, func(a, b pair) int { return bytes.Compare(a.name, b.name) })
-	t := w.sorted.NewTables(w.wal.CheckSpace, w.stop)
+	t := w.sorted.NewTables(w.space.room, w.stop)
 	for i, d := range r.salvaged {
 		if i == 0 || !bytes.Equal(d.name, r.salvaged[i-1].name) {
 			t.Set(d.name, d.value)
@@ -206,7 +243,7 @@ func (w *spiller) spillDots(r *checkpoint, seg *fullSegment) error {
 		seg.corrupt, seg.from, seg.salvaged = true, upTo, false
 	}
 	slices.SortFunc(dots, func(a, b pair) int { return bytes.Compare(a.name, b.name) })
-	t := w.sorted.NewTables(w.wal.CheckSpace, w.stop)
+	t := w.sorted.NewTables(w.space.room, w.stop)
 	for i, d := range dots {
 		if i+1 < len(dots) && bytes.Equal(d.name, dots[i+1].name) { // logged again
 			continue

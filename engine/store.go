@@ -11,6 +11,7 @@ import (
 	"shoal/engine/rows"
 	"shoal/engine/sorted"
 	"shoal/engine/wal"
+	"shoal/internal/wire"
 )
 
 // Open opens the store in o.Dir, creating it if necessary, and gives every replica a new actor ID. On return, that ID
@@ -40,7 +41,12 @@ func Open(o Options) (*Store, error) {
 		return nil, errors.Join(err, s.release())
 	}
 	s.fs.TakeBallast()
+	s.reclaimer = newReclaimer(&s.opt, s.sorted, s.rows.Pages, s.workspace)
 	s.spiller = s.newSpiller()
+	s.measure()
+	s.space = space{opt: &s.opt, wal: s.wal, rows: s.rows, stats: &s.stats, reclaimer: s.reclaimer}
+	s.space.measure()
+	s.workspace.Hold(!s.space.tight)
 	go s.spiller.run()
 	if last, any := s.wal.LastFull(); any {
 		s.noteEnd(last)
@@ -58,6 +64,7 @@ func (s *Store) Close() error {
 	s.loader.Close()
 	err := s.EndTick()
 	s.spiller.close()
+	s.workspace.Hold(false)
 	err = errors.Join(err, s.Sync())
 	if err == nil {
 		err = s.failure()
@@ -85,6 +92,9 @@ func (s *Store) release() error {
 	return errors.Join(s.sorted.Close(), s.sorted.Unlock())
 }
 
+// lowSweepFactor speeds up the removal of flushed rows while writers wait for their space.
+const lowSweepFactor = 8
+
 // Maintain does a slice of background work in the current tick. It examines up to limit rows of flushed partitions,
 // removes their flushed data, and advances a checkpoint. It reports whether rows remain to be swept, gathered or moved.
 // Checkpoints also advance without it, as long as there are ticks.
@@ -105,6 +115,12 @@ func (s *Store) Maintain(limit int) (more bool, err error) {
 			s.advance(4 * gatherPerWork * max(limit, 0))
 			tidying = true
 		}
+	}
+	if s.tick.Len() == 0 && s.tendSpace() {
+		tidying = true
+	}
+	if s.space.level > wire.SpaceAmple {
+		limit *= lowSweepFactor
 	}
 	s.stats.memory.Store(s.rows.Used())
 	if len(s.sweeps) == 0 || limit <= 0 || s.Full() != nil {

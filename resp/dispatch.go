@@ -257,8 +257,8 @@ func (s *Server) resolve(c *Conn, args [][]byte) (*Command, string) {
 			return cmd, moved
 		}
 	}
-	if s.outOfMemory(c, cmd, args) {
-		return cmd, errOutOfMemory
+	if text := s.lacksRoom(c, cmd, args); text != "" {
+		return cmd, text
 	}
 	if r := s.opts.Scripts.busy.Load(); r != nil && !cmd.Has(FlagAllowBusy) {
 		return cmd, r.busy

@@ -1,6 +1,10 @@
 package resp
 
-import "strings"
+import (
+	"strings"
+
+	"shoal/internal/types"
+)
 
 // Policy is a value of maxmemory-policy.
 type Policy struct {
@@ -77,29 +81,46 @@ func notifyNode(set setter) setter {
 	}
 }
 
-// outOfMemory reports whether a command, or one that EXEC would run, can add data on an owner that is out of memory.
-func (s *Server) outOfMemory(c *Conn, cmd *Command, args [][]byte) bool {
-	set := s.opts.Settings
-	if !set.MemoryShort.Load() {
-		return false
+// lacksRoom returns the error for a command that can add data where memory or disks are full, or "". Commands without
+// keys store next to nothing on the disk.
+func (s *Server) lacksRoom(c *Conn, cmd *Command, args [][]byte) (errText string) {
+	switch set := s.opts.Settings; {
+	case set.MemoryShort.Load() && (cmd.Data == nil && cmd.Has(FlagDenyOOM) || queuedKeyless(c, cmd) ||
+		addsTo(c, cmd, args, set.OutOfMemory)):
+		return errOutOfMemory
+	case set.DiskShort.Load() && addsTo(c, cmd, args, set.OutOfDisk):
+		return types.ErrDiskFull
 	}
-	short := func(cmd *Command, args [][]byte) bool {
-		if !cmd.Has(FlagDenyOOM) || cmd.Data == nil {
-			return cmd.Has(FlagDenyOOM)
-		}
-		for _, key := range cmd.Data.Keys.Of(args) {
-			if set.OutOfMemory(c.storedKey(key)) {
+	return ""
+}
+
+// queuedKeyless reports whether the command is an EXEC that would run a command which adds data without a key.
+func queuedKeyless(c *Conn, cmd *Command) bool {
+	if cmd.Name == "exec" {
+		for queued := range c.tx.commands {
+			if queued.Data == nil && queued.Has(FlagDenyOOM) {
 				return true
 			}
 		}
-		return false
 	}
+	return false
+}
+
+// addsTo reports whether a command, or one that EXEC would run, can add data to a key that is short of room.
+func addsTo(c *Conn, cmd *Command, args [][]byte, short func(storedKey []byte) bool) bool {
 	if cmd.Name == "exec" {
 		for queued, args := range c.tx.commands {
-			if short(queued, args) {
+			if addsTo(c, queued, args, short) {
 				return true
 			}
 		}
 	}
-	return short(cmd, args)
+	if cmd.Has(FlagDenyOOM) && cmd.Data != nil {
+		for _, key := range cmd.Data.Keys.Of(args) {
+			if short(c.storedKey(key)) {
+				return true
+			}
+		}
+	}
+	return false
 }

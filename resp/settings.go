@@ -49,6 +49,10 @@ type Settings struct {
 	OutOfMemory   func(storedKey []byte) bool
 	MemoryChanged func()
 
+	// DiskShort and OutOfDisk are MemoryShort and OutOfMemory for full disks.
+	DiskShort atomic.Bool
+	OutOfDisk func(storedKey []byte) bool
+
 	PubsubBuffer atomic.Pointer[bufferLimit] // client-output-buffer-limit pubsub
 
 	// FitClients returns how many of a number of clients the operating system allows. It is set before the server

@@ -3,6 +3,7 @@
 //   - A failed fsync is reported at once, before its caller sees the error (files.go), because it must never be
 //     retried.
 //   - Small files can be written on a full disk, by releasing reserved space (ballast.go).
+//   - Other programs cannot take the space that deletions need (workspace.go).
 //   - Corrupt blocks of sorted tables are detected before Pebble reads them (blocks.go).
 //   - Replace, SyncDir and MakeDirs are atomic across a power failure.
 //

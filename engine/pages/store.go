@@ -141,6 +141,18 @@ func (s *Store) Release(erased func(ring.Partition) bool) {
 	}
 }
 
+// Frozen returns the sets whose deleted pages may still be read, through Disk.Freeze.
+func (s *Store) Frozen() (sets []format.PageSet) {
+	s.shelf.mu.Lock()
+	defer s.shelf.mu.Unlock()
+	for set, ref := range s.shelf.sources {
+		if src := ref.Value(); src != nil && src.frozen.Load() != nil {
+			sets = append(sets, set)
+		}
+	}
+	return sets
+}
+
 // Check verifies the stored pages of rows, a few at a time, whether or not they are cached. A corrupt page makes its
 // row unreadable. The zero Check has nothing to do.
 type Check struct{ pending []pendingPage }

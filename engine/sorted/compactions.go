@@ -17,6 +17,7 @@ type compactions struct {
 	running int
 	waits   bool // a compaction was refused and may still be waiting
 	over    bool
+	paused  bool
 	again   *time.Timer
 }
 
@@ -65,6 +66,9 @@ func (c *compactions) begin(waits bool) bool {
 	if c.over {
 		return false
 	}
+	if c.paused {
+		return false
+	}
 	if c.running < c.db.GetAllowedWithoutPermission() {
 		c.running++
 		return true
@@ -73,6 +77,16 @@ func (c *compactions) begin(waits bool) bool {
 		c.again.Reset(lookAgain)
 	}
 	return false
+}
+
+// pause stops or resumes the starting of compactions.
+func (c *compactions) pause(on bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.paused && !on && !c.over {
+		c.again.Reset(0)
+	}
+	c.paused = on
 }
 
 // end undoes begin. waits says whether other compactions may be waiting.

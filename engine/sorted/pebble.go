@@ -38,7 +38,8 @@ func (x *Store) options(cacheBytes int64, openTables int) *pebble.Options {
 			},
 		},
 	}
-	o.Experimental.CompactionScheduler = &compactions{}
+	x.compactions = &compactions{}
+	o.Experimental.CompactionScheduler = x.compactions
 	for i := range o.Levels {
 		o.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
 		// End a block before a value that does not fit, however empty the block is. By default it must be almost full,

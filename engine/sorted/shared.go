@@ -18,11 +18,15 @@ type sharing struct {
 	reading sync.RWMutex // held for writing while the store closes
 	mu      sync.Mutex   // guards frozen
 	frozen  []*frozen
+
+	replacing sync.RWMutex // held for writing while a Rewrite replaces a range; see change
+	changes   atomic.Int64 // counts ingestions and snapshots
 }
 
 // frozen is a Pebble snapshot.
 type frozen struct {
 	snapshot  *pebble.Snapshot
+	reads     []Span
 	abandoned atomic.Bool // its read function is unreachable
 }
 
@@ -40,7 +44,7 @@ func (x *Store) read(at *frozen, name []byte, use func(payload []byte)) error {
 	if at != nil {
 		from = at.snapshot
 	}
-	value, closer, err := from.Get(name)
+	value, closer, err := x.get(from, name)
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil
 	}
@@ -55,7 +59,7 @@ func (x *Store) read(at *frozen, name []byte, use func(payload []byte)) error {
 }
 
 // Freeze returns a function that is Read for the store as it is now. Pebble keeps that state until the function is
-// unreachable and Thaw is called.
+// unreachable and Thaw is called. The ranges that it may read must be reported to NewRewrite.
 func (x *Store) Freeze() format.ReadFunc {
 	f := x.Snapshot().at
 	handle := &struct{ *frozen }{f}

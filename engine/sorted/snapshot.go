@@ -17,12 +17,15 @@ type Snapshot struct {
 	at    *frozen
 }
 
-// Snapshot takes a snapshot.
-func (x *Store) Snapshot() Snapshot {
-	f := &frozen{snapshot: x.DB.NewSnapshot()}
-	x.sharing.mu.Lock()
-	defer x.sharing.mu.Unlock()
-	x.sharing.frozen = append(x.sharing.frozen, f)
+// Snapshot takes a snapshot, of which only the given ranges may be read: a Rewrite removes the others from it.
+func (x *Store) Snapshot(reads ...Span) Snapshot {
+	f := &frozen{reads: reads}
+	x.sharing.change(func() {
+		f.snapshot = x.DB.NewSnapshot()
+		x.sharing.mu.Lock()
+		defer x.sharing.mu.Unlock()
+		x.sharing.frozen = append(x.sharing.frozen, f)
+	})
 	return Snapshot{x, f}
 }
 

@@ -40,6 +40,9 @@ type Store struct {
 	ingests    atomic.Int64 // counts the changes, each before Ingest returns
 	chunks     []*Chunk     // oldest first
 	sharing    sharing
+
+	compactions *compactions
+	smallTables atomic.Bool // see SetTight
 }
 
 // New returns an unopened sorted store in dir, which builds its tables in spill. fatal is called with any error after
@@ -119,7 +122,7 @@ func (x *Store) Unlock() error {
 
 // Iter returns an iterator over the names in [from, to). Pass its errors through Unreadable.
 func (x *Store) Iter(from, to []byte) (*pebble.Iterator, error) {
-	it, err := x.DB.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: to})
+	it, err := x.newIter(&pebble.IterOptions{LowerBound: from, UpperBound: to})
 	if err != nil {
 		return nil, Unreadable(err)
 	}
@@ -151,7 +154,7 @@ func (x *Store) Load(name []byte) ([]byte, error) {
 		return rows[0].value, nil
 	}
 	x.blocking.Add(1)
-	v, closer, err := x.DB.Get(name)
+	v, closer, err := x.get(x.DB, name)
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil, nil
 	}

@@ -11,7 +11,13 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-const tableBytes = 8 << 20
+// tableBytes returns the size at which a table ends.
+func (x *Store) tableBytes() int {
+	if x.smallTables.Load() {
+		return 1 << 20
+	}
+	return 8 << 20
+}
 
 var errStopping = errors.New("engine: the store is being closed")
 
@@ -38,7 +44,7 @@ func (t *tables) Any() bool { return t.open != nil }
 // Set adds a key. An empty value deletes it.
 func (t *tables) Set(name, value []byte) {
 	if t.err == nil && t.open == nil {
-		t.begin()
+		t.begin(len(value))
 	}
 	if t.err != nil {
 		return
@@ -48,7 +54,7 @@ func (t *tables) Set(name, value []byte) {
 	} else {
 		t.err = t.open.Set(name, value)
 	}
-	if t.size += len(name) + len(value); t.size >= tableBytes {
+	if t.size += len(name) + len(value); t.size >= t.x.tableBytes() {
 		t.End()
 	}
 }
@@ -56,14 +62,15 @@ func (t *tables) Set(name, value []byte) {
 // Erase deletes a range of existing keys. It does not affect keys set in the same tables.
 func (t *tables) Erase(from, to []byte) {
 	if t.err == nil && t.open == nil {
-		t.begin()
+		t.begin(0)
 	}
 	if t.err == nil {
 		t.err = t.open.DeleteRange(from, to)
 	}
 }
 
-func (t *tables) begin() {
+// begin starts a table whose first value has that many bytes.
+func (t *tables) begin(first int) {
 	x := t.x
 	select {
 	case <-t.stop:
@@ -71,7 +78,7 @@ func (t *tables) begin() {
 		return
 	default:
 	}
-	if t.err = t.room(tableBytes); t.err != nil {
+	if t.err = t.room(int64(x.tableBytes() + first)); t.err != nil {
 		return
 	}
 	x.made++
@@ -105,7 +112,7 @@ func (t *tables) Abandon(cause error) error {
 func (t *tables) Ingest() error {
 	t.End()
 	if t.err == nil && len(t.paths) > 0 {
-		t.err = t.x.DB.Ingest(context.Background(), t.paths)
+		t.x.sharing.change(func() { t.err = t.x.DB.Ingest(context.Background(), t.paths) })
 		t.x.ingests.Add(1)
 	}
 	if t.err != nil {

@@ -223,7 +223,10 @@ func (l *Log) AtLimit() bool { return l.sealed()+l.size > l.limit }
 
 // ExpectRecycle announces that segments are about to be recycled. Until then, no new one is created while the log is at
 // its limit.
-func (l *Log) ExpectRecycle() { l.spilling.Store(true) }
+func (l *Log) ExpectRecycle() {
+	l.spilling.Store(true)
+	l.spares.wake()
+}
 
 // Recycle releases the segments up to through for reuse.
 func (l *Log) Recycle(through uint32) {

@@ -11,9 +11,6 @@ import (
 // Refuses returns an error that wraps files.ErrFull if there is no space beyond the n pending bytes and a few large
 // ticks. spilling is the error that makes checkpoints fail, or nil.
 func (l *Log) Refuses(n int, spilling error) error {
-	if tight := l.spares.tight.Load(); tight != nil {
-		return fmt.Errorf("engine: %w", *tight)
-	}
 	room := l.size * 3 / 4
 	if l.current().scant {
 		if room = -1; !l.spares.ample.Load() { // even before the cause is known

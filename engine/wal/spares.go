@@ -1,6 +1,7 @@
 package wal
 
 import (
+	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -23,7 +24,7 @@ type spares struct {
 	made    bool                  // a segment was created in this run; used only by the goroutine
 	ample   atomic.Bool           // a segment was created with preallocated space
 	lastErr atomic.Pointer[error] // why no segment can be created
-	tight   atomic.Pointer[error] // a segment is ready, but free disk space is below the reserve
+	tight   atomic.Bool           // see SetTight
 
 	next uint32 // number of the next segment; used only by the goroutine
 
@@ -87,7 +88,7 @@ func (l *Log) prepare(next uint32) {
 				case <-p.stop:
 					return
 				}
-			case s == nil: // the log is at its limit
+			case s == nil: // the log is at its limit, or the disk is
 				p.lastErr.Store(nil) // a checkpoint will free space, or report its own error
 				select {
 				case <-p.freed:
@@ -109,27 +110,41 @@ func (l *Log) prepare(next uint32) {
 	}()
 }
 
-// offer waits until the segment is needed, and meanwhile monitors free disk space, because a tick may exceed a
-// segment's allocation. It returns false if the store is closing.
+// offer waits until the segment is needed. It returns false if the store is closing.
 func (l *Log) offer(s *segment) bool {
 	p := &l.spares
 	for {
-		if err := l.CheckSpace(0); err != nil {
-			p.tight.Store(&err)
-		} else {
-			p.tight.Store(nil)
+		if p.tight.Load() {
+			for _, num := range p.takePool() {
+				_ = l.fs.Remove(l.Path(num)) // else removed at the next Open
+			}
 		}
 		select {
 		case p.ready <- s:
 			return true
-		case <-time.After(remakeEvery):
+		case <-p.freed:
 		case <-p.stop:
 			return false
 		}
 	}
 }
 
-// makeSpare returns the next segment, nil when the log is at its limit.
+// SetTight sets whether disk space is tight. The log then keeps no recycled file beyond the next segment.
+func SetTight(l *Log, tight bool) {
+	if l.spares.tight.Swap(tight) != tight {
+		l.spares.wake()
+	}
+}
+
+func (p *spares) takePool() []uint32 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	pool := p.pool
+	p.pool = nil
+	return pool
+}
+
+// makeSpare returns the next segment, or nil if it must wait for a checkpoint.
 func (l *Log) makeSpare() (*segment, error) {
 	p := &l.spares
 	if l.spilling.Load() && l.AtLimit() { // a checkpoint is about to make room
@@ -144,6 +159,9 @@ func (l *Log) makeSpare() (*segment, error) {
 	}
 	p.mu.Unlock()
 	f, scant, err := l.openSpare(num, old)
+	if errors.Is(err, files.ErrFull) && l.spilling.Load() {
+		return nil, nil
+	}
 	if err != nil {
 		return nil, fmt.Errorf("engine: create log segment %d: %w", num, err)
 	}
@@ -161,7 +179,14 @@ func (l *Log) openSpare(num, old uint32) (f vfs.File, scant bool, err error) {
 			f, err = l.fs.OpenReadWrite(l.Path(num), vfs.WriteCategoryUnspecified)
 		}
 	} else {
-		err = l.CheckSpace(l.size)
+		// Deletions free space only through a checkpoint, which needs a second segment. So two may use the reserve.
+		need := l.size
+		l.mu.Lock()
+		if len(l.live) < 2 || !l.spares.made {
+			need = l.SegmentSpace() - int64(l.reserve)*15/16
+		}
+		l.mu.Unlock()
+		err = l.CheckSpace(need)
 		if scant = err != nil && !l.spares.made; err == nil || scant {
 			f, err = l.fs.Create(l.Path(num), vfs.WriteCategoryUnspecified)
 		}
@@ -193,9 +218,9 @@ func (l *Log) CheckSpace(n int64) error {
 	if err != nil { // unknown here; the write will report a full disk
 		return nil
 	}
-	if usage.AvailBytes < l.reserve+uint64(n) {
+	if need := uint64(int64(l.reserve) + n); usage.AvailBytes < need {
 		return fmt.Errorf("%w: the disk has %d bytes free, and %d are reserved",
-			files.ErrFull, usage.AvailBytes, l.reserve+uint64(n))
+			files.ErrFull, usage.AvailBytes, need)
 	}
 	return nil
 }

@@ -23,6 +23,7 @@ type ringStatus struct {
 	Waiting     []string                  `json:"waiting"` // what holds up the moves
 	Differences []stats.SettingDifference `json:"settings_differ"`
 	BrokenLinks [][2]string               `json:"broken_links,omitempty"` // pairs of node names
+	FullDisks   []string                  `json:"full_disks,omitempty"`   // node names
 	Imports     []int                     `json:"importing_databases,omitempty"`
 	Databases   []DatabaseStatus          `json:"strong_databases,omitempty"`
 
@@ -59,7 +60,7 @@ func (s *survey) status(reachable func(ring.NodeID) bool) *ringStatus {
 	st := &ringStatus{
 		Epoch: s.ring.Epoch, Settled: now.done(), Summary: now.String(), Waiting: []string{}, zoned: zones(s.ring) > 1,
 		Partitions: s.ring.Q, Lost: s.lost(), BrokenLinks: s.brokenLinks(), Imports: ring.ImportsOf(s.ring).List(),
-		Databases: s.databases(),
+		Databases: s.databases(), FullDisks: now.full,
 	}
 	settings := map[string]stats.SharedSettings{}
 	for _, x := range byName(s.ring.Members) {
@@ -126,6 +127,10 @@ func (st *ringStatus) text() string {
 	if len(st.Lost) > 0 {
 		fmt.Fprintf(&b, "DATA LOSS: every copy of %d of %d partitions was lost in the last 24 hours; "+
 			"restore their keys from a backup\n", len(st.Lost), st.Partitions)
+	}
+	if len(st.FullDisks) > 0 {
+		b.WriteString("DISK FULL: delete keys, add nodes or free disk space; until then, commands that add data are " +
+			"refused where too few owners have room\n")
 	}
 	for _, db := range st.Imports {
 		fmt.Fprintf(&b, "database %d is being imported, and is read-only for other clients\n", db)

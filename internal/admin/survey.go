@@ -31,6 +31,8 @@ type Report struct {
 
 	BrokenLinks []ring.NodeID `json:"BrokenLinks,omitempty"` // members that it reaches only through another member
 
+	DiskFull bool `json:"DiskFull,omitempty"` // versions before 0.4.0 do not send it
+
 	Strong     []strong.Status        `json:"Strong,omitempty"`
 	StrongKeys map[int]int64          `json:"StrongKeys,omitempty"` // in its replicas, by database
 	Switches   map[int]SwitchProgress `json:"Switches,omitempty"`   // by database
@@ -78,6 +80,8 @@ type progress struct {
 	lost       int   // partitions that lost every replica in the last 24 hours; they need no more work
 	links      int   // pairs of members that reach each other only through a third
 	databases  int   // strong databases that are switching, have no leader, or whose replicas move or catch up
+
+	full []string // members with a full disk; that is no work in progress
 }
 
 func (s *survey) progress() progress {
@@ -115,8 +119,18 @@ func (s *survey) progress() progress {
 		x.keys -= h.Taken
 		x.fullSyncs += max(0, h.Syncing-learners)
 	}
-	x.keys = max(0, x.keys)
+	x.keys, x.full = max(0, x.keys), s.fullDisks()
 	return x
+}
+
+// fullDisks names the members whose disks are full, in sorted order.
+func (s *survey) fullDisks() (names []string) {
+	for _, m := range byName(s.ring.Members) {
+		if h := s.of[m.ID]; h != nil && h.DiskFull {
+			names = append(names, m.Name)
+		}
+	}
+	return names
 }
 
 // lost lists the partitions of which some member has found that every copy was lost.

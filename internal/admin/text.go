@@ -95,11 +95,20 @@ func (x progress) String() string {
 	say(int64(x.links), "1 link is broken", "%d links are broken")
 	say(int64(x.behind), "1 node is catching up", "%d nodes are catching up")
 	say(int64(x.databases), "1 strong database has not settled", "%d strong databases have not settled")
-	if words == nil && x.lost > 0 {
-		return "settled, but data was lost"
+	settled := words == nil
+	if settled && x.lost > 0 {
+		words = append(words, "data was lost")
 	}
-	if words == nil {
+	if len(x.full) == 1 {
+		words = append(words, "the disk of "+x.full[0]+" is full")
+	} else if len(x.full) > 1 {
+		words = append(words, "the disks of "+strings.Join(x.full, ", ")+" are full")
+	}
+	switch {
+	case words == nil:
 		return "settled"
+	case settled:
+		return "settled, but " + strings.Join(words, ", and ")
 	}
 	return strings.Join(words, "; ")
 }

@@ -1,42 +1,152 @@
 package member
 
-// diskSpace tracks whether the disk is full. While it is, the state machines, which check Store.Full, write nothing.
-// The disk's answer can change with every tick, so the state clears only after there has been free space for a while:
-// each time it clears, the member syncs everything that others wrote in the meantime.
-type diskSpace struct {
-	after int64 // Config.SpaceAfter
-	full  bool
-	since int64 // since when the disk has had free space, Unix ms; 0: it has none
+import (
+	"slices"
+
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// Disks knows how much room this member and its peers have, and derives two verdicts from that.
+//
+// Clients may add data only while a quorum of its owners has ample space. So when all disks fill together, they stop at
+// their reserves, where the protocols run as usual and every other command works.
+//
+// A member that fills alone goes on into its reserve. It then abstains: it stores no copy and coordinates no write.
+type Disks struct {
+	self     ring.NodeID
+	after    int64 // Config.SpaceAfter
+	w        int
+	sloppy   bool
+	ringMap  func() *ring.Map
+	isUp     func(ring.NodeID) bool
+	own      wire.DiskSpace
+	since    int64 // since when the disk has had more room than own says, Unix ms; 0: it has not
+	abstains bool
+	judgedAt int64
+	peers    map[ring.NodeID]wire.DiskSpace // connected ones without ample space
 }
 
-// update records the disk's state and reports whether full has changed.
-func (x *diskSpace) update(now int64, full bool) bool {
+// update records the disk's state. That can change with every tick, so an improvement counts only after a while: each
+// time the member stops abstaining, it syncs everything that others wrote in the meantime.
+func (d *Disks) update(now int64, space wire.DiskSpace) {
+	was := d.own
 	switch {
-	case full:
-		x.since = 0
-		was := x.full
-		x.full = true
-		return !was
-	case !x.full:
-		return false
-	case x.since == 0 && x.after > 0:
-		x.since = now
-		return false
-	case now-x.since < x.after:
-		return false
+	case space >= d.own:
+		d.own, d.since = space, 0
+	case d.since == 0 && d.after > 0:
+		d.since = now
+	case now-d.since >= d.after:
+		d.own, d.since = space, 0
 	}
-	x.full = false
+	if d.own != wire.SpaceScarce {
+		d.abstains = d.own > wire.SpaceScarce
+	} else if was != d.own || now != d.judgedAt {
+		d.abstains, d.judgedAt = d.dispensable(), now
+	}
+}
+
+// dispensable reports whether each of this member's partitions has a write quorum and a majority without it.
+func (d *Disks) dispensable() bool {
+	r := d.ringMap()
+	for p := 0; r != nil && p < r.Q; p++ {
+		owners, able := r.OwnersOf(ring.Partition(p)), 0
+		for _, o := range owners {
+			if o != d.self && d.isUp(o) && d.peers[o] < wire.SpaceScarce {
+				able++
+			}
+		}
+		if slices.Contains(owners, d.self) && able < max(min(d.w, len(owners)), len(owners)/2+1) {
+			return false
+		}
+	}
 	return true
 }
 
-// CheckDiskSpace records, at the start of each tick, whether the disk refuses writes. If that changes Full, it notifies
-// the peers and returns true.
-func (m *Member) CheckDiskSpace(now int64, refuses bool) (changed bool) {
-	if changed = m.disk.update(now, refuses); changed {
-		m.announceState(now, m.disk.full)
+func (d *Disks) heard(peer ring.NodeID, space wire.DiskSpace) {
+	if space > wire.SpaceAmple {
+		d.peers[peer] = space
+	} else if len(d.peers) > 0 {
+		delete(d.peers, peer)
+	}
+}
+
+func (d *Disks) stateBits() uint32 {
+	if d.abstains {
+		return d.own.StateBits() | wire.StateDiskFull
+	}
+	return d.own.StateBits()
+}
+
+// Own returns how much room this member has.
+func (d *Disks) Own() wire.DiskSpace { return d.own }
+
+// AnyShort reports whether this member or a connected one lacks ample space.
+func (d *Disks) AnyShort() bool { return d.own > wire.SpaceAmple || len(d.peers) > 0 }
+
+// Shortage returns wire.SpaceAmple if clients may add data to a partition, or to a strong database that it is the home
+// of. Otherwise it returns the room of the owner that would complete a quorum.
+func (d *Disks) Shortage(p ring.Partition, strong bool) wire.DiskSpace {
+	r := d.ringMap()
+	if r == nil || !d.AnyShort() {
+		return wire.SpaceAmple
+	}
+	owners := r.OwnersOf(p)
+	need := min(d.w, len(owners))
+	if strong {
+		need = len(owners)/2 + 1
+	}
+	var buffer [8]wire.DiskSpace
+	levels, short := buffer[:0], 0
+	for _, o := range owners {
+		if space, live := d.spaceOf(o); live {
+			levels = append(levels, space)
+		}
+	}
+	for _, space := range levels {
+		if space > wire.SpaceAmple {
+			short++
+		}
+	}
+	if short == 0 {
+		return wire.SpaceAmple
+	}
+	// Fallbacks stand in for absent owners, but not for a quorum of full ones, which deletions need.
+	for i := 0; i < len(r.Members) && d.sloppy && !strong && short <= len(owners)-need; i++ {
+		id := r.Members[i].ID
+		if space, live := d.spaceOf(id); live && space == wire.SpaceAmple && !slices.Contains(owners, id) {
+			levels = append(levels, space)
+		}
+	}
+	if len(levels) < need {
+		return wire.SpaceAmple // the write fails for lack of nodes, or rests on hints
+	}
+	slices.Sort(levels)
+	return levels[need-1]
+}
+
+func (d *Disks) spaceOf(id ring.NodeID) (space wire.DiskSpace, live bool) {
+	if id == d.self {
+		return d.own, true
+	}
+	return d.peers[id], d.isUp(id)
+}
+
+// CheckDiskSpace records, at the start of each tick, how much room the disk has. If that changes what the member
+// reports, it notifies the peers and returns true.
+func (m *Member) CheckDiskSpace(now int64, space wire.DiskSpace) (changed bool) {
+	d := &m.Disks
+	if space == wire.SpaceAmple && d.own == wire.SpaceAmple {
+		return false
+	}
+	was, abstained := d.own, d.abstains
+	d.update(now, space)
+	if changed = d.own != was || d.abstains != abstained; changed {
+		resumes := abstained && !d.abstains || was >= wire.SpaceScarce && d.own < wire.SpaceScarce
+		m.announceState(now, !resumes)
 	}
 	return changed
 }
 
-// Full reports whether the disk counts as full, so that nothing may be written.
-func (m *Member) Full() bool { return m.disk.full }
+// Full reports whether the member abstains from writes for lack of disk space.
+func (m *Member) Full() bool { return m.Disks.abstains }

@@ -17,9 +17,7 @@ func (m *Member) Header(now int64) wire.Header {
 	if m.Clock.skewed || m.Coord.Election.Resigned() {
 		h.State |= wire.StateNoCoordinate
 	}
-	if m.disk.full {
-		h.State |= wire.StateDiskFull
-	}
+	h.State |= m.Disks.stateBits()
 	return h
 }
 
@@ -33,6 +31,7 @@ func (m *Member) OnHeader(now int64, from ring.NodeID, h wire.Header, quick bool
 	m.Coord.View.Heard(now, from, h.HLC)
 	m.Coord.View.SetSkewed(from, h.State&wire.StateNoCoordinate != 0)
 	m.Coord.View.Full(from, h.State&wire.StateDiskFull != 0)
+	m.Disks.heard(from, wire.DiskSpaceOf(h.State))
 }
 
 // Resign makes a member that is about to stop give up its leases and partitions: see coord.Election.HandedOver.

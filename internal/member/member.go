@@ -86,6 +86,7 @@ type Member struct {
 	Clock  Clock
 	Roster Roster
 	Moves  Moves
+	Disks  Disks
 
 	Jobs     wire.Jobs // the driver runs them
 	Arrivals Arrivals
@@ -98,7 +99,6 @@ type Member struct {
 	driverParts int         // index of the first part added by AddPart
 	tickedAt    int64       // when the background state machines last ticked
 	origin      Origin
-	disk        diskSpace
 	rate        rateLimit
 	fences      fences
 	maps        maps
@@ -114,10 +114,14 @@ func New(cfg Config, store Store) *Member {
 		Roster: newRoster(cfg.Self, cfg.AwayAfter),
 		Moves:  Moves{cfg: cfg.Moves, random: cfg.Random},
 		cfg:    cfg,
-		disk:   diskSpace{after: cfg.SpaceAfter},
 	}
-	m.store = &notifyingStore{Store: store, disk: &m.disk}
-	store = m.store
+	m.Disks = Disks{
+		self: cfg.Self, after: cfg.SpaceAfter, w: cfg.Coord.W, sloppy: !cfg.Coord.Strict,
+		ringMap: m.Map, isUp: m.Connected, peers: map[ring.NodeID]wire.DiskSpace{},
+	}
+	m.store = &notifyingStore{Store: store, disk: &m.Disks}
+	store = backgroundStore{m.store, wire.SpaceScarce}
+	freeing := backgroundStore{m.store, wire.SpaceExhausted}
 	m.Frames.jobs = &m.Jobs
 	m.Frames.prolong = func(now int64, from ring.NodeID, announcement wire.Message) {
 		m.Coord.Step(now, from, []wire.Message{announcement})
@@ -128,14 +132,14 @@ func New(cfg Config, store Store) *Member {
 	}
 	m.maps.make(&cfg)
 	m.Syncer = antientropy.New(cfg.Sync, store)
-	m.store.renewals = m.Syncer
+	m.store.renewals, m.Syncer.Exhausted = m.Syncer, freeing.Full
 	m.Comparer = antientropy.NewComparer(cfg.Compare, store)
 	m.Comparer.Jobs = &m.Jobs
 	m.Comparer.DurableAt = m.Syncer.DurableAt
 	m.Keeper = handoff.NewKeeper(cfg.Handoff, store)
 	m.FullSyncer = handoff.NewFullSyncer(cfg.FullSync, store, m.Syncer)
 	m.FullSyncer.OnCorruptRows = m.fetchCorruptRows
-	m.Collector = antientropy.NewCollector(cfg.GC, store, m.Syncer)
+	m.Collector = antientropy.NewCollector(cfg.GC, freeing, m.Syncer)
 	m.Collector.Leads = func(p ring.Partition) bool { return m.Coord.Election.Leads(p) }
 	m.Retirer = antientropy.NewRetirer(cfg.Retire, store, m.Syncer.PeerClocks(), m.Collector.Blocking, m.Keeper.Held)
 	m.Leaver = handoff.NewLeaver(cfg.Leave, store, m.Syncer.PeerClocks(), m.Comparer.Compared)
@@ -220,6 +224,7 @@ func (m *Member) Up(now int64, peer ring.NodeID, boot causal.Actor, level ring.L
 // Down records that a peer disconnected. No state of this connection may carry over to the next.
 func (m *Member) Down(now int64, peer ring.NodeID) {
 	m.Clock.forget(peer)
+	m.Disks.heard(peer, wire.SpaceAmple)
 	m.checkClock(now)
 	m.Coord.Down(now, peer)
 	for _, part := range m.parts {
@@ -294,6 +299,12 @@ func (m *Member) Tick(now int64) {
 	for i, part := range m.parts {
 		if i >= m.driverParts || !idle {
 			part.Tick(now)
+		}
+	}
+	if !idle && m.Disks.own > wire.SpaceAmple {
+		m.Coord.Eval.DropRows()
+		if m.Strong != nil {
+			m.Strong.DropRows()
 		}
 	}
 	m.fences.tick(now)

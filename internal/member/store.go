@@ -14,7 +14,7 @@ type notifyingStore struct {
 		Stored(p ring.Partition, key []byte, dots []causal.Dot)
 	}
 	renewals interface{ Renewed(p ring.Partition) }
-	disk     *diskSpace
+	disk     *Disks
 	watch    watchedRows
 }
 
@@ -42,4 +42,12 @@ func (s *notifyingStore) Renew(p ring.Partition) error {
 	return err
 }
 
-func (s *notifyingStore) Full() bool { return s.disk.full }
+func (s *notifyingStore) Full() bool { return s.disk.abstains }
+
+// backgroundStore is the store of a background state machine, which finds it full from a given level on.
+type backgroundStore struct {
+	*notifyingStore
+	from wire.DiskSpace
+}
+
+func (s backgroundStore) Full() bool { return s.disk.own >= s.from }

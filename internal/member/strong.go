@@ -18,7 +18,7 @@ func newStrong(cfg *Config, m *Member) *strong.Machine {
 func (m *Member) reportHealth(now int64) {
 	if m.Strong != nil {
 		m.Strong.SetHealth(now, strong.Health{
-			ClockSkewed: m.Clock.skewed, DiskFull: m.disk.full, Stopping: m.Coord.Election.Resigned(),
+			ClockSkewed: m.Clock.skewed, DiskFull: m.Full(), Stopping: m.Coord.Election.Resigned(),
 		})
 	}
 }

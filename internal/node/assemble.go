@@ -44,6 +44,7 @@ func (n *Node) assemble() (requester, error) {
 	n.limiter = memoryLimiter{n.exec}
 	n.config = newConfiguration(n.env, n.exec, n.book, post, n.settings)
 	n.settings.OutOfMemory, n.settings.NodeParameters = n.limiter.outOfMemory, n.config.tunables.parameters()
+	n.settings.OutOfDisk = n.limiter.outOfDisk
 	snapshots, saver := newSnapshots(n.env, n.exec, post)
 	options := n.serverOptions(back, peers, commands, saver)
 	topKeys, ranked := newTopKeys(n.env, n.exec, post, n.catalog.Users)

@@ -25,7 +25,9 @@ var scriptLevels = []slog.Level{
 }
 
 // newEvaluator returns the evaluator with which the coordinator runs scripts.
-func newEvaluator(e env, server *resp.Server, scripts *resp.Scripts, full func(ring.Slot) bool) *script.Evaluator {
+func newEvaluator(
+	e env, server *resp.Server, scripts *resp.Scripts, shortage func(ring.Slot) script.Shortage,
+) *script.Evaluator {
 	var watch resp.Stopwatch // of the running operation
 	stop := func() error {
 		if watch.Ran(time.Now()) > scriptTime {
@@ -45,7 +47,7 @@ func newEvaluator(e env, server *resp.Server, scripts *resp.Scripts, full func(r
 		Log:         func(level int, text string) { e.log.Log(e.tasks.ctx, scriptLevels[level], text) },
 		Forbids:     server.ForbidsScript,
 		BuiltinName: func(name []byte) []byte { return server.Commands().BuiltinName(name) },
-		Full:        full,
+		Shortage:    shortage,
 		Host:        server,
 	}
 }

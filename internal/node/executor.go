@@ -80,7 +80,7 @@ func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.S
 	cfg := memberConfig(x.env, x.store.Incarnation(), x.book.nameOf)
 	cfg.Acceptor, cfg.Installed, cfg.Removed = acceptor, x.onInstalled, x.onRemoved
 	topics := pubsub.NewRelay(x.self.ID, x.boot)
-	evaluator := newEvaluator(x.env, server, scripts, x.evictor.refusesScriptWrite)
+	evaluator := newEvaluator(x.env, server, scripts, x.evictor.scriptShortage)
 	evaluator.Server = server.ForHurriedScripts(topics)
 	cfg.Coord.Scripts, cfg.Coord.Keys = evaluator, x.store
 	cfg.Coord.LongRuns, x.long.evaluator = maxLongRuns(), evaluator

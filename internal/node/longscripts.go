@@ -77,9 +77,9 @@ func (x *executor) startLongRuns() {
 // runLong executes a run and reports its end.
 func (x *executor) runLong(run longRun, evaluator *script.Evaluator) {
 	checked := time.Now()
-	evaluator.Full = func(slot ring.Slot) (full bool) {
-		x.locked(func() { full = x.evictor.refusesScriptWrite(slot) })
-		return full
+	evaluator.Shortage = func(slot ring.Slot) (shortage script.Shortage) {
+		x.locked(func() { shortage = x.evictor.scriptShortage(slot) })
+		return shortage
 	}
 	void := func(now time.Time) (err error) {
 		if now.Sub(checked) >= voidCheckEvery {

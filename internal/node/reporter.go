@@ -9,6 +9,7 @@ import (
 	"shoal/internal/admin"
 	"shoal/internal/member"
 	"shoal/internal/stats"
+	"shoal/internal/wire"
 	"shoal/resp"
 	"shoal/ring"
 )
@@ -155,6 +156,7 @@ func (r *reporter) holdings(withVitals bool) *admin.Report {
 	if !r.exec.fillHoldings(h, r.notReady() == "") {
 		return &admin.Report{}
 	}
+	r.exec.locked(func() { h.DiskFull = r.exec.member.Disks.Own() > wire.SpaceAmple })
 	h.Switches = r.switcher.Progress()
 	if reportDatabases(r.exec, h); withVitals {
 		h.Vitals = r.vitals()

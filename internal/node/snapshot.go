@@ -10,6 +10,7 @@ import (
 	"shoal/internal/pubsub"
 	"shoal/internal/snapshot/online"
 	"shoal/internal/stats"
+	"shoal/internal/wire"
 	"shoal/ring"
 )
 
@@ -19,7 +20,8 @@ func (x *executor) fillStatus(st *stats.Status) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	m, now := x.member, x.clock.now()
-	st.Ready, st.Displaced, st.ClockOff, st.DiskFull = current != nil, x.service.refusal, m.Clock.Skewed(), m.Full()
+	st.Ready, st.Displaced, st.ClockOff = current != nil, x.service.refusal, m.Clock.Skewed()
+	st.DiskFull = m.Disks.Own() > wire.SpaceAmple
 	st.Unsupported, st.FramesSent, st.Combined = m.Unsupported, x.ticks.framesSent, x.batches.combiner.Saved
 	st.Pending, st.PacePercent, st.MindsClients = m.Coord.Pending(), m.RatePercent(), m.Throttled(now)
 	st.Coord, st.Sync, st.Compare = m.Coord.Stats, m.Syncer.Stats, m.Comparer.Stats

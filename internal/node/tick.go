@@ -92,23 +92,6 @@ func (x *executor) readUptime(now int64) {
 	}
 }
 
-// checkDiskSpace tells the member whether the disk is full, and logs each change.
-func (x *executor) checkDiskSpace(now int64) {
-	if x.service.closed {
-		return
-	}
-	why := x.store.Store.Full()
-	if !x.member.CheckDiskSpace(now, why != nil) {
-		return
-	}
-	if x.member.Full() && errors.Is(why, engine.ErrFull) {
-		x.log.Error("the disk is full; other owners take the writes until space is freed, and reads continue",
-			"dir", x.opts.Dir, "err", why)
-	} else if !x.member.Full() {
-		x.log.Info("the disk has free space again; accepting writes", "dir", x.opts.Dir)
-	}
-}
-
 // endTick makes the tick's changes as durable as configured, and only then releases frames and results.
 func (x *executor) endTick() {
 	x.commit()

@@ -20,7 +20,7 @@ type Commands struct {
 	Args     [][]byte // the script's ARGV
 	ReadOnly bool     // the script may not write, because of its flags or the command that called it
 	Compares bool     // the script may compare strings; see comparesStrings
-	Full     bool     // memory is full: commands that add data are refused, unless the script has already written
+	Shortage Shortage // of the slot
 
 	// Stop returns an error if the run must end; see Check. It may be nil.
 	Stop func() error
@@ -39,6 +39,7 @@ type Commands struct {
 	token    [][]byte // that value; nil if there is none, or the key may have changed since
 	cluster  clusterRun
 
+	overfills bool // see OutOfDisk
 	elsewhere bool // SELECT has left the database of Keys
 }
 
@@ -80,7 +81,6 @@ const (
 	errArity     = "ERR Wrong number of args calling Redis command from script"
 	errForbidden = "ERR This Redis command is not allowed from script"
 	errReadOnly  = "ERR Write commands are not allowed from read-only scripts."
-	errFull      = "OOM command not allowed when used memory > 'maxmemory'."
 )
 
 // noScript holds the commands, without subcommands, that Redis does not allow in scripts.
@@ -133,8 +133,9 @@ func (c *Commands) checkData(cmd *types.Command, command [][]byte) (errText stri
 		return errText
 	case cmd.KeyTooLong(command):
 		return types.ErrKeyTooLong
-	case c.Full && !c.wrote && cmd.Flags&types.Grows != 0:
-		return errFull
+	case c.Shortage != NoShortage && cmd.Flags&types.Grows != 0 && (!c.wrote || c.Shortage == OutOfDisk):
+		c.overfills = c.Shortage == OutOfDisk
+		return c.Shortage.commandError()
 	}
 	return ""
 }

@@ -18,9 +18,9 @@ type Evaluator struct {
 	Hurried bool
 	// Stop is called when a run begins, and returns the run's Run.Stop. It may be nil. If Hurried is set, the
 	// scripts of one operation share the result of the first call.
-	Stop func(r *Run) func() error
-	Log  func(level int, text string)
-	Full func(slot ring.Slot) bool // reports whether there is no room for more data in a slot; nil: there always is
+	Stop     func(r *Run) func() error
+	Log      func(level int, text string)
+	Shortage func(slot ring.Slot) Shortage // nil: there is always room for more data
 
 	// says why a script that a user with rules calls may not run a command
 	Forbids func(user string, command [][]byte, asks bool) string
@@ -160,8 +160,11 @@ func (e *Evaluator) run(
 ) (reply types.Reply) {
 	e.current = run
 	r := &e.current
-	full := e.Full != nil && e.Full(s.HomeSlot())
-	why := flags.MayRun(full)
+	shortage := NoShortage
+	if e.Shortage != nil {
+		shortage = e.Shortage(s.HomeSlot())
+	}
+	why := shortage.scriptError(flags)
 	if why != "" {
 		return refuse(why)
 	}
@@ -174,8 +177,9 @@ func (e *Evaluator) run(
 	e.ready()
 	e.runs++
 	e.commands = Commands{
-		Keys: s, Now: types.WallOf(s), ReadOnly: readOnly || flags&NoWrites != 0, Full: full && flags&AllowOOM == 0,
-		Args: r.Args, Compares: r.compares(), BuiltinName: e.BuiltinName, Settings: source.Settings,
+		Keys: s, Now: types.WallOf(s), ReadOnly: readOnly || flags&NoWrites != 0,
+		Shortage: shortage.forFlags(flags),
+		Args:     r.Args, Compares: r.compares(), BuiltinName: e.BuiltinName, Settings: source.Settings,
 	}
 	if user := source.User; user != "" && e.Forbids != nil {
 		e.commands.Forbids = func(command [][]byte, asks bool) string { return e.Forbids(user, command, asks) }
@@ -198,6 +202,9 @@ func (e *Evaluator) run(
 		}
 		if e.guard.err != nil { // even if the script has returned without asking
 			reply, e.Ended, cause = refuse(errText(e.guard.err)), true, e.guard.err
+		}
+		if e.commands.overfills && !e.Ended {
+			reply, e.Ended = refuse(types.ErrDiskFull), true
 		}
 		return !e.Ended
 	})

@@ -17,14 +17,6 @@ const (
 	Compat
 )
 
-// MayRun returns an error text if the flags forbid running when memory is full, and otherwise "".
-func (f Flags) MayRun(full bool) (errText string) {
-	if full && f&(AllowOOM|NoWrites|Compat) == 0 {
-		return "OOM allow-oom flag is not set on the script, can not run it when used memory > 'maxmemory'"
-	}
-	return ""
-}
-
 // FlagNames are the flags' names, in the order of their bits.
 var FlagNames = []string{"no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys"}
 

@@ -95,3 +95,13 @@ func (m *Machine) Statuses() (list []Status) {
 	}
 	return list
 }
+
+// DropRows forgets the rows of the last commands. A large one would keep its disk space after its deletion.
+func (m *Machine) DropRows() {
+	for _, g := range m.groups {
+		if r := g.live(); r != nil && r.lead != nil && r.lead.eval != nil {
+			e := r.lead.eval
+			e.call, e.space = types.Call{Rules: e.call.Rules}, types.Space{Rules: e.space.Rules}
+		}
+	}
+}

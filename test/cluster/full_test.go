@@ -21,7 +21,10 @@ type fullDisk struct {
 func (x fullDisk) Unwrap() vfs.FS { return x.FS }
 
 func (x fullDisk) GetDiskUsage(path string) (vfs.DiskUsage, error) {
-	u := vfs.DiskUsage{TotalBytes: 1 << 40, AvailBytes: 1 << 40}
+	u, err := x.FS.GetDiskUsage(path)
+	if err != nil { // it has no size of its own
+		u = vfs.DiskUsage{TotalBytes: 1 << 40, AvailBytes: 1 << 40}
+	}
 	if x.full.Load() {
 		u.AvailBytes = 0
 	}

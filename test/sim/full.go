@@ -21,8 +21,16 @@ func (d *disk) room(kind changeKind) {
 	}
 }
 
-// Full is what the member is told.
+// Full reports whether the disk has no room at all.
 func (d *disk) Full() bool { return d.full && !bug(FullDiskIgnored) }
+
+// space is what the member is told.
+func (d *disk) space() wire.DiskSpace {
+	if d.Full() {
+		return wire.SpaceExhausted
+	}
+	return d.short
+}
 
 // planFull plans when the next disk fills up. Where no client may notice one is full at a time, and nothing
 // else is wrong.
@@ -38,18 +46,25 @@ func (w *World) fillUp() {
 	}
 	w.planFull()
 	n := w.nodes[w.rand.below(len(w.nodes))]
-	if n.disk.full {
+	if n.disk.lacksSpace() {
 		return
 	}
 	if !w.cfg.faults || w.cfg.sequence && !w.cfg.strict {
 		for _, x := range w.nodes {
-			if x.disk.full || x.Full() || x.recovering() || w.now < x.frozen+settles {
+			if x.disk.lacksSpace() || x.Full() || x.recovering() || w.now < x.frozen+settles {
 				return
 			}
 		}
 	}
 	w.stats.fulls++
-	w.setFull(n, true)
+	switch w.stats.fulls % 4 {
+	case 0:
+		w.setShort(n, wire.SpaceScarce)
+	case 2:
+		w.setShort(n, wire.SpaceForRemovals)
+	default:
+		w.setFull(n, true)
+	}
 	w.push(event{at: w.now + int64(w.rand.between(50, 3000)), kind: evRoom, node: n.index})
 }
 
@@ -63,7 +78,21 @@ func (n *node) recovering() bool {
 	return false
 }
 
+func (d *disk) lacksSpace() bool { return d.full || d.short > wire.SpaceAmple }
+
+// setShort sets the level of a disk that still has its reserve.
+func (w *World) setShort(n *node, level wire.DiskSpace) {
+	if n.disk.short == level {
+		return
+	}
+	w.trace("DISK of node %d has the level %d", n.index, level)
+	if n.disk.short = level; n.up {
+		n.take(input{kind: evWork})
+	}
+}
+
 func (w *World) setFull(n *node, full bool) {
+	w.setShort(n, wire.SpaceAmple)
 	if n.disk.full == full {
 		return
 	}

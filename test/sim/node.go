@@ -143,7 +143,7 @@ func (n *node) boot(lost bool) {
 		n.startFrontend()
 	}
 	n.bootClock()
-	n.CheckDiskSpace(n.now(), d.Full())
+	n.CheckDiskSpace(n.now(), d.space())
 	for p, r := range d.live[:w.cfg.q] {
 		if r != nil {
 			if p == 0 { // the oracle wants dots to differ between partitions
@@ -275,7 +275,7 @@ func (n *node) work(timer bool) {
 	now := n.now()
 	n.fresh = n.fresh[:0]
 	n.Coord.Uptime = n.uptime()
-	n.CheckDiskSpace(now, n.disk.Full())
+	n.CheckDiskSpace(now, n.disk.space())
 	n.neverStill(now)
 	for i := range n.inbox {
 		n.input(now, &n.inbox[i])

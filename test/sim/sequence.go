@@ -275,7 +275,7 @@ func (c *Config) shapeSequence(r *random) {
 func (w *World) dayFault(n *node) {
 	if !w.cfg.strict {
 		if !slices.ContainsFunc(w.nodes, func(x *node) bool {
-			return w.now < x.frozen+settles || x.disk.full || x.Full()
+			return w.now < x.frozen+settles || x.disk.lacksSpace() || x.Full()
 		}) {
 			w.freeze(n, int64(w.rand.between(20, 4000)))
 		}

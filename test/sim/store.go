@@ -191,9 +191,11 @@ type disk struct {
 	acceptor ring.AcceptorState
 	full     bool // no room
 	left     int  // changes that there is still room for
-	suspect  bool // a tail may have been lost and was not pulled back since, or a replica was filled
-	replaces bool // the node was made to replace another one
-	untold   bool // ... of which the member that gave it the map knew nothing
+
+	short    wire.DiskSpace // while there is room
+	suspect  bool           // a tail may have been lost and was not pulled back since, or a replica was filled
+	replaces bool           // the node was made to replace another one
+	untold   bool           // ... of which the member that gave it the map knew nothing
 
 	ranges    int                              // asked for: now and then one is not ready
 	lastClock map[ring.Partition]*causal.Clock // of a fill's last range, for a planted bug

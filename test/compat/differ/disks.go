@@ -17,8 +17,8 @@ var fillerDatabases = []int{8, 9, 10, 11}
 
 const (
 	fillerBytes = 64 << 10 // of a value
-	// nearlyFull is a little more free space than a node needs.
-	nearlyFull = 66 << 20
+	// nearlyFull is a little more free space than a node needs, beside the half of its reserve that it holds as a file.
+	nearlyFull = 34 << 20
 )
 
 // fillerValue cannot be compressed.
@@ -91,7 +91,7 @@ func oneDiskFull(t *trial, victim *node, _ *rand.Rand) (*change, error) {
 		}
 		return t.awaitFullDisks(0)
 	}}
-	if err := smalldisk.LeaveFree(victim.disk, nearlyFull/2); err != nil {
+	if err := smalldisk.LeaveFree(victim.disk, nearlyFull/4); err != nil {
 		return nil, err
 	}
 	_ = t.writeFiller(t.logBytes/4, func() string { return "filler" }) // the next log segment finds no space

@@ -1,0 +1,152 @@
+package engine
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"runtime"
+	"sync/atomic"
+	"time"
+
+	"shoal/engine/files"
+	"shoal/engine/format"
+	"shoal/engine/pages"
+	"shoal/engine/sorted"
+	"shoal/internal/loglimit"
+)
+
+// reclaimer frees disk space while it is tight, on the spiller's goroutine and between checkpoints: it releases the
+// workspace, and rewrites the sorted store when that has enough garbage.
+type reclaimer struct {
+	opt       *Options
+	sorted    *sorted.Store
+	workspace *files.Workspace
+	log       *slog.Logger
+
+	// The store's caller sets the first three, and reads the others.
+	tight, low atomic.Bool
+	garbage    atomic.Int64 // estimated bytes that have died in the sorted store since the last pass began
+	busy       atomic.Bool  // a pass is due or in progress
+	tables     atomic.Int64 // bytes of the sorted store
+	wake       chan struct{}
+
+	rewrite  *sorted.Rewrite
+	resumeAt time.Time // of the postponed ranges
+	backoff  time.Duration
+	errorLog loglimit.Limit
+}
+
+const (
+	maxSublevels = 12 // beyond which a pass is due even without garbage
+	minBackoff   = time.Second
+	maxBackoff   = 16 * time.Second
+)
+
+func newReclaimer(o *Options, store *sorted.Store, paged *pages.Store, workspace *files.Workspace) *reclaimer {
+	r := &reclaimer{opt: o, sorted: store, workspace: workspace, log: o.Log, wake: make(chan struct{}, 1)}
+	r.rewrite = store.NewRewrite(func() (spans []sorted.Span) {
+		for _, set := range paged.Frozen() {
+			prefix := set.AppendPrefix(nil)
+			spans = append(spans, sorted.Span{From: prefix, To: format.After(prefix)})
+		}
+		return spans
+	})
+	r.tables.Store(store.DiskBytes())
+	r.garbage.Store(r.tables.Load()) // what earlier runs left is unknown
+	return r
+}
+
+// available returns the free bytes of the disk, including the workspace. It is safe for concurrent use.
+func (r *reclaimer) available() (n int64, known bool) {
+	held := r.workspace.Held()
+	usage, err := r.opt.FS.GetDiskUsage(r.opt.Dir)
+	return int64(min(usage.AvailBytes, 1<<60)) + held, err == nil
+}
+
+// owe notes garbage in the sorted store.
+func (r *reclaimer) owe(bytes int64) { r.garbage.Add(bytes) }
+
+// set passes on a measurement of the disk.
+func (r *reclaimer) set(tight, low bool) {
+	r.low.Store(low)
+	if was := r.tight.Swap(tight); was || tight {
+		r.wakeUp()
+	}
+}
+
+func (r *reclaimer) wakeUp() {
+	select {
+	case r.wake <- struct{}{}:
+	default:
+	}
+}
+
+// noteCheckpoint counts a share of what a checkpoint has added as garbage, because it may have overwritten rows.
+func (r *reclaimer) noteCheckpoint() {
+	now := r.sorted.DiskBytes()
+	r.owe(max(0, now-r.tables.Swap(now)) / 4)
+}
+
+// work does one step, and reports whether more are due.
+func (r *reclaimer) work() (more bool) {
+	r.workspace.Hold(!r.tight.Load())
+	if more = r.due(); more {
+		r.step()
+	}
+	if r.tight.Load() {
+		r.tables.Store(r.sorted.DiskBytes())
+	}
+	return more
+}
+
+// due reports whether a step is due, and begins a pass if one is.
+func (r *reclaimer) due() (due bool) {
+	defer func() { r.busy.Store(due) }()
+	switch {
+	case !r.tight.Load():
+		return false
+	case r.rewrite.Busy():
+		return true
+	case worthFreeing(r.garbage.Load(), r.tables.Load(), r.low.Load()),
+		r.garbage.Load() > 0 && r.sorted.Sublevels() > maxSublevels:
+		r.garbage.Store(0)
+		r.rewrite.Begin()
+		r.resumeAt, r.backoff = time.Time{}, minBackoff
+		return true
+	case r.rewrite.Postponed() && !time.Now().Before(r.resumeAt):
+		runtime.GC() // only the collector can tell that nobody holds a deleted collection any more
+		r.rewrite.Resume()
+		r.resumeAt, r.backoff = time.Now().Add(r.backoff), min(2*r.backoff, maxBackoff)
+		return true
+	}
+	return false
+}
+
+// leastFree is never taken by tables, so that Pebble can record that it has added or removed one.
+const leastFree = 256 << 10
+
+func (r *reclaimer) step() {
+	avail, _ := r.available()
+	err := r.rewrite.Step(avail-leastFree, reserveOf(r.opt, r.tables.Load())/8)
+	if err == nil || errors.Is(err, ErrFull) || files.IsDiskFull(err) {
+		return
+	}
+	if _, due := r.errorLog.Due(time.Minute); due {
+		r.log.Error("cannot rewrite a part of the sorted store to free disk space", "error", err)
+	}
+}
+
+// room fails unless a checkpoint may write that many bytes. While a pass can free space, it has a quarter of the
+// reserve to itself.
+func (r *reclaimer) room(bytes int64) error {
+	r.workspace.Hold(!r.tight.Load())
+	avail, known := r.available()
+	keep := int64(leastFree)
+	if r.due() {
+		keep = reserveOf(r.opt, r.tables.Load()) / 4
+	}
+	if known && avail-r.workspace.Held() < bytes+keep {
+		return fmt.Errorf("%w: the disk has %d bytes free, and a checkpoint needs %d", ErrFull, avail, bytes+keep)
+	}
+	return nil
+}

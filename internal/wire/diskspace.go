@@ -1,0 +1,51 @@
+package wire
+
+// DiskSpace is how much room a node has. Each level includes the restrictions of those before it.
+type DiskSpace uint8
+
+// Operators see every level from SpaceLow on as a full disk.
+const (
+	SpaceAmple DiskSpace = iota
+	// SpaceLow means that the node has reached its reserve. It stores everything, but asks clients to add no data.
+	SpaceLow
+	// SpaceScarce means that its data has grown into the reserve nevertheless, or that another program has taken the
+	// reserve. It does not catch up, and leaves writes to the other owners if they have a quorum without it.
+	SpaceScarce
+	// SpaceForRemovals means that the rest of the reserve is needed to free space. It stores only the removals that it
+	// finds by incremental sync, and collects garbage.
+	SpaceForRemovals
+	// SpaceExhausted means that the write-ahead log cannot grow. It stores nothing.
+	SpaceExhausted
+)
+
+// StateBits returns the level as bits of Header.State. The levels above SpaceScarce imply StateDiskFull.
+func (s DiskSpace) StateBits() uint32 {
+	switch s {
+	case SpaceAmple:
+		return 0
+	case SpaceLow:
+		return StateDiskLow
+	case SpaceScarce:
+		return StateDiskScarce
+	}
+	return StateDiskFull
+}
+
+// DiskSpaceOf returns the level that Header.State reports, up to SpaceForRemovals.
+func DiskSpaceOf(state uint32) DiskSpace {
+	switch {
+	case state&StateDiskScarce != 0:
+		return SpaceScarce
+	case state&StateDiskFull != 0:
+		return SpaceForRemovals
+	case state&StateDiskLow != 0:
+		return SpaceLow
+	}
+	return SpaceAmple
+}
+
+// StateDiskLow and StateDiskScarce report SpaceLow and SpaceScarce. Earlier releases ignore them.
+const (
+	StateDiskLow    uint32 = 1 << 8
+	StateDiskScarce uint32 = 1 << 9
+)

@@ -1,0 +1,281 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/redis/go-redis/v9"
+
+	"shoal/test/quotafs"
+)
+
+// smallDisks is a cluster of three whose disks count what their files take.
+type smallDisks struct {
+	*world
+	nodes []*machine
+	disks []*quotafs.FS
+	db    int
+	keys  int // written by fill
+	paged bool
+}
+
+const (
+	diskReserve = 65 << 20 // with smallLog
+	fillValue   = 8 << 10
+)
+
+// noise returns a value that cannot be compressed.
+func noise(i int) string {
+	b := make([]byte, fillValue)
+	_, _ = rand.NewChaCha8([32]byte{byte(i), byte(i >> 8)}).Read(b) // never fails
+	return string(b)
+}
+
+// newSmallDisks starts a cluster whose disks are full after about that many MiB each. It uses database 1 if that is
+// strong, and otherwise database 0.
+func newSmallDisks(w *world, strong bool, room ...int64) *smallDisks {
+	x := &smallDisks{world: w}
+	for i := range room {
+		m := w.machine(fmt.Sprint("n", i+1), smallLog, founding("n1", "n2", "n3"))
+		disk := quotafs.New(m.disk, 1<<30)
+		m.wrapDisk = func(vfs.FS) vfs.FS { return disk }
+		x.nodes, x.disks = append(x.nodes, m), append(x.disks, disk)
+	}
+	x.start()
+	if strong {
+		x.db = 1
+		w.makeStrong(1, x.nodes...)
+	}
+	for i, disk := range x.disks {
+		disk.LeaveFree(diskReserve/2 + room[i]<<20) // the workspace is the other half
+	}
+	time.Sleep(2 * time.Second)
+	return x
+}
+
+func (x *smallDisks) start() {
+	for _, m := range x.nodes {
+		if err := m.start(); err != nil {
+			x.t.Fatalf("%s does not start: %v", m.name, err)
+		}
+	}
+	for _, m := range x.nodes {
+		m.ready(20 * time.Second)
+	}
+	x.together(30*time.Second, x.nodes...)
+}
+
+func (x *smallDisks) client(i int) *redis.Client { return x.nodes[i].client(database(x.db)) }
+
+func (x *smallDisks) key(i int) string {
+	if x.paged {
+		return fmt.Sprint("hash", i/40)
+	}
+	return fmt.Sprint("key", i)
+}
+
+func (x *smallDisks) write(c *redis.Client, i int) error {
+	if x.paged {
+		return c.HSet(context.Background(), x.key(i), fmt.Sprint(i), noise(i)).Err()
+	}
+	return c.Set(context.Background(), x.key(i), noise(i), 0).Err()
+}
+
+// fill writes until the cluster keeps refusing, or until enough says so.
+func (x *smallDisks) fill(enough func() bool) {
+	x.t.Helper()
+	c := x.client(1)
+	for refused := 0; refused < 3 && (enough == nil || !enough()); {
+		switch err := x.write(c, x.keys); {
+		case err == nil:
+			refused, x.keys = 0, x.keys+1
+			time.Sleep(time.Millisecond)
+		case strings.HasPrefix(err.Error(), "MISCONF"):
+			refused++
+			time.Sleep(2 * time.Second)
+		default:
+			x.t.Fatalf("write %d: %v", x.keys, err)
+		}
+	}
+}
+
+func (x *smallDisks) eachKey(f func(key string)) {
+	for i := range x.keys {
+		if i == 0 || x.key(i) != x.key(i-1) {
+			f(x.key(i))
+		}
+	}
+}
+
+func (x *smallDisks) used() (bytes []int64) {
+	for _, d := range x.disks {
+		bytes = append(bytes, d.Used())
+	}
+	return bytes
+}
+
+// wantFreed waits until every disk has lost at least that many bytes, and every node accepts writes.
+func (x *smallDisks) wantFreed(before []int64, bytes int) {
+	x.t.Helper()
+	x.eventually(90*time.Second, "the space is free", func() string {
+		for i, m := range x.nodes {
+			if freed := before[i] - x.disks[i].Used(); m.status().DiskFull || freed < int64(bytes) {
+				return fmt.Sprintf("%s has freed %d of %d bytes; full: %v", m.name, freed, bytes, m.status().DiskFull)
+			}
+		}
+		return ""
+	})
+	for i := range x.nodes {
+		want(x.t, x.client(i), "OK", "SET", "resumed", i)
+	}
+}
+
+func mergingAndStrong(t *testing.T, f func(t *testing.T, w *world, strong bool)) {
+	for _, mode := range []string{"merging", "strong"} {
+		t.Run(mode, func(t *testing.T) {
+			inBubble(t, func(t *testing.T, w *world) { f(t, w, mode == "strong") })
+		})
+	}
+}
+
+func TestAFullClusterCanBeEmptied(t *testing.T) {
+	for _, way := range []struct {
+		name  string
+		paged bool
+		empty func(x *smallDisks, c *redis.Client)
+	}{
+		{"DEL", false, func(x *smallDisks, c *redis.Client) {
+			x.eachKey(func(key string) { want(x.t, c, int64(1), "DEL", key) })
+		}},
+		{"expiry", true, func(x *smallDisks, c *redis.Client) {
+			x.eachKey(func(key string) { want(x.t, c, int64(1), "EXPIRE", key, 1) })
+		}},
+		{"HDEL", true, func(x *smallDisks, c *redis.Client) {
+			for i := range x.keys {
+				if i%40 > 3 {
+					want(x.t, c, int64(1), "HDEL", x.key(i), i)
+				}
+			}
+		}},
+		{"FLUSHALL after a restart", true, func(x *smallDisks, _ *redis.Client) {
+			for _, m := range x.nodes {
+				m.stop()
+			}
+			x.start()
+			want(x.t, x.client(0), noise(0), "HGET", x.key(0), 0)
+			want(x.t, x.client(0), "OK", "FLUSHALL")
+		}},
+		{"eviction", false, func(x *smallDisks, c *redis.Client) {
+			do(x.t, c, "CONFIG", "SET", "maxmemory-policy", "allkeys-random", "maxmemory", 256<<10)
+		}},
+	} {
+		t.Run(way.name, func(t *testing.T) {
+			mergingAndStrong(t, func(t *testing.T, w *world, strong bool) {
+				x := newSmallDisks(w, strong, 4, 4, 4)
+				x.paged = way.paged
+				x.fill(nil)
+				before := x.used()
+				way.empty(x, x.client(2))
+				x.wantFreed(before, x.keys*fillValue/2)
+			})
+		})
+	}
+}
+
+// On full disks, the commands work that Redis allows beyond maxmemory.
+func TestWhatAFullClusterServes(t *testing.T) {
+	mergingAndStrong(t, func(t *testing.T, w *world, strong bool) {
+		x := newSmallDisks(w, strong, 3, 3, 3)
+		c := x.client(0)
+		do(t, c, "RPUSH", "list", 1, 2, 3, 4)
+		do(t, c, "SADD", "set", "a", "b")
+		do(t, c, "ZADD", "zset", 1, "a", 2, "b")
+		do(t, c, "XADD", "stream", "1-1", "f", "v")
+		x.fill(nil)
+
+		want(t, c, noise(0), "GET", "key0")
+		wantError(t, c, "MISCONF", "RPUSH", "list", 5)
+		want(t, c, "1", "LPOP", "list")
+		want(t, c, []any{"list", "2"}, "BLPOP", "list", 1)
+		want(t, c, "OK", "LTRIM", "list", 0, 0)
+		want(t, c, int64(1), "SREM", "set", "a")
+		want(t, c, int64(1), "ZREMRANGEBYRANK", "zset", 0, 0)
+		want(t, c, int64(1), "XTRIM", "stream", "MAXLEN", 0)
+		want(t, c, noise(1), "GETDEL", "key1")
+		want(t, c, int64(2), "UNLINK", "key2", "key3")
+
+		want(t, c, int64(1), "EVAL", "return redis.call('DEL', KEYS[1])", 1, "key4")
+		wantError(t, c, "MISCONF", "EVAL", "return redis.call('SET', KEYS[1], 'v')", 1, "key5")
+		wantError(t, c, "MISCONF", "EVAL", "#!lua\nreturn 1", 1, "key5")
+		want(t, c, "OK", "EVAL", "redis.call('DEL', KEYS[1]) return redis.call('SET', KEYS[1], 'v')", 1, "key5")
+
+		ctx := context.Background()
+		if _, err := c.TxPipelined(ctx, func(p redis.Pipeliner) error {
+			p.Del(ctx, "key6")
+			p.Del(ctx, "key7")
+			return nil
+		}); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := c.TxPipelined(ctx, func(p redis.Pipeliner) error {
+			p.Del(ctx, "key8")
+			p.Set(ctx, "key9", "v", 0)
+			return nil
+		}); err == nil {
+			t.Fatal("a transaction has added data")
+		}
+		want(t, c, int64(1), "EXISTS", "key6", "key7", "key8")
+		if status := do(t, c, "RING", "STATUS").(string); !strings.Contains(status, "disks of n") {
+			t.Errorf("the status names no full disk:\n%s", status)
+		}
+	})
+}
+
+// One disk is smaller. Its node has missed writes and has no room for them, and must still get the deletions.
+func TestANodeThatFilledAloneIsEmptied(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		x := newSmallDisks(w, false, 2, 1000, 1000)
+		x.fill(func() bool { return x.keys*fillValue > 22<<20 })
+		if stored := x.nodes[0].status().DataBytes; stored > 21<<20 {
+			t.Fatalf("the full node holds %d bytes", stored)
+		}
+		before, c := x.used(), x.client(0)
+		before[1], before[2] = 1<<40, 1<<40
+		x.eachKey(func(key string) {
+			if key != "key0" {
+				want(t, c, int64(1), "DEL", key)
+			}
+		})
+		x.wantFreed(before, 8<<20)
+		w.together(60*time.Second, x.nodes...)
+		x.nodes[1].stop()
+		w.eventually(10*time.Second, "the node is part of a quorum", func() string {
+			if err := c.Set(context.Background(), "after", "v", 0).Err(); err != nil {
+				return err.Error()
+			}
+			return ""
+		})
+		want(t, c, noise(0), "GET", "key0")
+	})
+}
+
+func TestAddingNodesFreesAFullCluster(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		x := newSmallDisks(w, false, 6, 6, 6)
+		x.fill(nil)
+		before := x.used()
+		for _, name := range []string{"n4", "n5", "n6"} {
+			w.machine(name, smallLog, joining("n1")).up()
+		}
+		x.wantFreed(before, x.keys*fillValue/4)
+		c := x.client(0)
+		for i := range x.keys {
+			want(t, c, noise(i), "GET", x.key(i))
+		}
+	})
+}
