@@ -258,7 +258,24 @@ func (x *CausalBuffer) onLargeSync(from ring.NodeID, bytes int) {
 	for _, b := range x.rows {
 		if b.from == from {
 			x.extend(b)
+			x.extendReader(b)
 		}
+	}
+}
+
+// maxReaderWait bounds the ms for which extendReader keeps a read round waiting.
+const maxReaderWait = 60_000
+
+// extendReader lets a read round wait for a large sync in transit, if it has nothing but the summary of a heavy row.
+func (x *CausalBuffer) extendReader(b *buffered) {
+	if !b.heavy || b.it.Kind != wire.MsgRow && b.it.Kind != wire.MsgRowAll || x.now-b.arrived >= maxReaderWait {
+		return
+	}
+	if p := x.ops.find(b.it.ID); p != nil && p.phase == phaseRead {
+		hedged, hedgeAt := p.timer.hedged, p.timer.hedgeAt // another owner may answer with a row that needs no sync
+		x.out.extend(p, x.large[b.from].bytes)
+		p.timer.hedged, p.timer.hedgeAt = hedged, hedgeAt
+		b.extra = max(b.extra, x.large[b.from].until-b.arrived)
 	}
 }
 

@@ -211,7 +211,7 @@ func (g *lockGate) expire(p *operation) step {
 // prolong keeps an operation from timing out, here and at the node that forwarded it, for as long as it is called on
 // every tick.
 func (s *sender) prolong(p *operation) {
-	if p.origin.deadline-s.now < s.cfg.Timeout*3/4 {
+	if p.origin.deadline-p.origin.untold-s.now < s.cfg.Timeout*3/4 {
 		s.extend(p, s.slowBytes())
 	}
 }

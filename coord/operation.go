@@ -59,7 +59,8 @@ type origin struct {
 	partition ring.Partition
 	arrived   int64 // when it reached this node
 	deadline  int64
-	known     bool // the partition's first owner has what the result reveals, so no lease grant withholds it
+	untold    int64 // how much of the deadline the forwarding peer does not know of; see Machine.Paused
+	known     bool  // the partition's first owner has what the result reveals, so no lease grant withholds it
 }
 
 // timer holds an operation's times, in ms.

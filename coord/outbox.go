@@ -116,8 +116,9 @@ func (s *sender) extend(p *operation, bytes int) bool {
 	if more == 0 {
 		return false
 	}
-	if until := s.now + s.cfg.Timeout + more; until > o.deadline {
-		o.deadline = until
+	if until := s.now + s.cfg.Timeout + more; until > o.deadline-o.untold {
+		o.deadline = max(o.deadline, until)
+		o.untold = o.deadline - until
 		if o.from != 0 && !o.orphan {
 			s.announce(o.from, wire.MsgResult, o.reply, bytes)
 		}

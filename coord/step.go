@@ -263,6 +263,7 @@ func (m *Machine) Paused(ms int64) {
 	m.acquirer.paused(ms)
 	for p := m.ops.oldest; p != nil; p = p.newer {
 		p.origin.deadline += ms
+		p.origin.untold += ms
 		p.timer.hedgeAt += ms
 		p.timer.paused += ms
 	}

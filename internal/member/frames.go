@@ -31,6 +31,7 @@ type Frames struct {
 	released  bool // this tick sends all postponed messages
 	scratch   []byte
 	jobs      *wire.Jobs
+	reminders *reminders
 	prolong   func(now int64, from ring.NodeID, announcement wire.Message) // tells the coordinator
 	encoded   []encodedFrame                                               // see withoutHeavy
 	flattened flatRows                                                     // of the jobs that this tick has added

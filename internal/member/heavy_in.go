@@ -13,12 +13,13 @@ import (
 // of each such row into the local one (causal.Prepared). The state machines then get the message in one tick, as if it
 // had arrived late, and apply their usual rules. Nothing is stored before that, so a crash changes no row.
 type Arrivals struct {
-	heavy    causal.HeavyFrom
-	jobs     *wire.Jobs
-	store    Store
-	watch    *watchedRows
-	prewrite func(wire.Ref, causal.Row) // see coord.Config
-	reply    func(to ring.NodeID, msg wire.Message)
+	heavy     causal.HeavyFrom
+	jobs      *wire.Jobs
+	reminders *reminders
+	store     Store
+	watch     *watchedRows
+	prewrite  func(wire.Ref, causal.Row) // see coord.Config
+	reply     func(to ring.NodeID, msg wire.Message)
 	// subject returns the key of the operation that a reply is for.
 	subject func(id uint64) (wire.Ref, bool)
 }
@@ -37,7 +38,11 @@ func (x *Arrivals) Receive(from ring.NodeID, frame []byte, deliver func(now int6
 	var msgs []wire.Message
 	var err error
 	flat := map[*causal.Elements]causal.Row{}
-	x.jobs.Add(wire.Job{
+	outline := wire.Outline(frame)
+	reminder := x.reminder(from, &outline, len(frame), func(now int64, delay wire.Message) {
+		deliver(now, []wire.Message{delay}, nil)
+	})
+	job := wire.Job{
 		Peer: from,
 		Run: func() {
 			if _, msgs, err = wire.DecodeFrame(frame); err == nil && !isHint(&msgs[0]) { // hints are stored flat
@@ -55,10 +60,26 @@ func (x *Arrivals) Receive(from ring.NodeID, frame []byte, deliver func(now int6
 			} else if msg.ID != 0 {
 				x.reply(from, wire.AnnounceLarge(wire.MsgAck, msg.ID, len(frame)))
 			}
-			x.prepare(from, msg, flat, func(now int64) { deliver(now, msgs, nil) })
+			x.prepareJob(from, msg, flat, reminder, func(now int64) { deliver(now, msgs, nil) })
 			return false
 		},
-	})
+	}
+	x.jobs.Add(x.reminders.during(job, reminder))
+}
+
+// reminder keeps the sender of a copy waiting for its acknowledgement. For an answer it calls local instead, which may
+// be nil.
+func (x *Arrivals) reminder(
+	from ring.NodeID, msg *wire.Message, bytes int, local func(now int64, delay wire.Message),
+) func(now int64) {
+	delay, awaited := msg.Delay(bytes)
+	switch {
+	case awaited && delay.AwaitsAck():
+		return func(int64) { x.reply(from, delay) }
+	case awaited && local != nil:
+		return func(now int64) { local(now, delay) }
+	}
+	return nil
 }
 
 func isHint(msg *wire.Message) bool { return msg.Kind == wire.MsgHint || msg.Kind == wire.MsgHintAll }
@@ -75,9 +96,17 @@ func (x *Arrivals) enlarge(msg *wire.Message, flat map[*causal.Elements]causal.R
 	}
 }
 
-// prepare queues the job that prepares the merges of a message's large rows, and then calls deliver.
+// prepare is prepareJob for a message that has waited in the causal buffer.
 func (x *Arrivals) prepare(
 	from ring.NodeID, msg *wire.Message, flat map[*causal.Elements]causal.Row, deliver func(now int64),
+) {
+	x.prepareJob(from, msg, flat, x.reminder(from, msg, msg.RowSize(), nil), deliver)
+}
+
+// prepareJob queues the job that prepares the merges of a message's large rows, and then calls deliver.
+func (x *Arrivals) prepareJob(
+	from ring.NodeID, msg *wire.Message, flat map[*causal.Elements]causal.Row, reminder func(now int64),
+	deliver func(now int64),
 ) {
 	base := msg.Ref()
 	if k := msg.Kind; k == wire.MsgRow || k == wire.MsgRowAll || k == wire.MsgWritten {
@@ -99,7 +128,7 @@ func (x *Arrivals) prepare(
 	for i := range msg.Rows {
 		add(msg.Rows[i].In(base.Partition), msg.Rows[i].Row)
 	}
-	x.jobs.Add(wire.Job{Peer: from, Begin: a.begin, Run: a.run, Done: a.done})
+	x.jobs.Add(x.reminders.during(wire.Job{Peer: from, Begin: a.begin, Run: a.run, Done: a.done}, reminder))
 }
 
 // forget drops what concerns a peer that disconnected.

@@ -12,7 +12,7 @@ import (
 // encodedFrame is a frame that a job has encoded, and that the next Transmit emits.
 type encodedFrame struct {
 	to           ring.NodeID
-	frame        []byte
+	frame        []byte         // nil: the job is not done, and the announcement is a reminder
 	announcement []wire.Message // precedes it, if it is an awaited answer
 }
 
@@ -85,7 +85,7 @@ func (f *Frames) encodeLater(to ring.NodeID, name string, msg wire.Message) {
 		f.flattened = flatRows{}
 	}
 	out, room, flattened := encodedFrame{to: to}, f.cfg.Headroom, f.flattened
-	f.jobs.Add(wire.Job{
+	job := wire.Job{
 		Peer: to, Name: name,
 		Run: func() {
 			for row := range msg.EachRow {
@@ -105,15 +105,32 @@ func (f *Frames) encodeLater(to ring.NodeID, name string, msg wire.Message) {
 			}
 			return false
 		},
-	})
+	}
+	f.jobs.Add(f.reminders.during(job, f.reminder(to, &msg)))
+}
+
+// reminder keeps the receiver waiting for an answer, or this node's coordinator for the acknowledgement of a copy.
+func (f *Frames) reminder(to ring.NodeID, msg *wire.Message) func(now int64) {
+	delay, awaited := msg.Delay(msg.RowSize())
+	switch {
+	case !awaited:
+		return nil
+	case delay.AwaitsAck():
+		return func(now int64) { f.prolong(now, to, delay) }
+	}
+	return func(int64) {
+		f.encoded = append(f.encoded, encodedFrame{to: to, announcement: []wire.Message{delay}})
+	}
 }
 
 // emitEncoded emits the frames that jobs have finished in this tick.
 func (f *Frames) emitEncoded(h wire.Header) {
 	for _, e := range f.encoded {
 		f.emit(h, e.to, f.of(e.to).take(), e.announcement)
-		h.Stamp(e.frame, f.cfg.Headroom)
-		f.cfg.Emit(e.to, e.frame)
+		if e.frame != nil {
+			h.Stamp(e.frame, f.cfg.Headroom)
+			f.cfg.Emit(e.to, e.frame)
+		}
 	}
 	f.encoded, f.flattened = nil, nil
 }

@@ -94,6 +94,7 @@ type Member struct {
 	Unsupported uint64 // messages from peers that this version does not know
 
 	cfg         Config
+	reminders   reminders
 	store       *notifyingStore
 	parts       []wire.Part // all state machines except the coordinator, in calling order
 	driverParts int         // index of the first part added by AddPart
@@ -122,13 +123,14 @@ func New(cfg Config, store Store) *Member {
 	m.store = &notifyingStore{Store: store, disk: &m.Disks}
 	store = backgroundStore{m.store, wire.SpaceScarce}
 	freeing := backgroundStore{m.store, wire.SpaceExhausted}
-	m.Frames.jobs = &m.Jobs
+	m.Frames.jobs, m.Frames.reminders = &m.Jobs, &m.reminders
 	m.Frames.prolong = func(now int64, from ring.NodeID, announcement wire.Message) {
 		m.Coord.Step(now, from, []wire.Message{announcement})
 	}
 	m.Arrivals = Arrivals{
 		heavy: cfg.Coord.HeavyFrom, jobs: &m.Jobs, store: store, watch: &m.store.watch, reply: m.Send,
-		prewrite: cfg.Coord.Prewrite,
+		reminders: &m.reminders,
+		prewrite:  cfg.Coord.Prewrite,
 	}
 	m.maps.make(&cfg)
 	m.Syncer = antientropy.New(cfg.Sync, store)
@@ -235,6 +237,7 @@ func (m *Member) Down(now int64, peer ring.NodeID) {
 	m.out.forget(peer)
 	m.Frames.forget(peer)
 	m.Jobs.Drop(peer)
+	m.reminders.forget(peer)
 	m.Arrivals.forget(peer)
 }
 
@@ -291,6 +294,7 @@ const repairEvery = 10
 
 // Tick advances the time of the state machines.
 func (m *Member) Tick(now int64) {
+	m.reminders.tick(now, m.cfg.Coord.Timeout)
 	m.Coord.Tick(now)
 	idle := now-m.tickedAt < repairEvery && now >= m.tickedAt && !m.Busy(now)
 	if !idle {
@@ -318,7 +322,7 @@ func (m *Member) Tick(now int64) {
 // Busy reports whether a background state machine has work that does not wait for an answer.
 func (m *Member) Busy(now int64) bool {
 	return m.Comparer.Busy(now) || m.Keeper.Busy(now) || m.FullSyncer.Busy() || m.Retirer.Busy() ||
-		m.Collector.Busy()
+		m.Collector.Busy() || m.reminders.busy()
 }
 
 // CaughtUp reports whether all of this member's replicas are in sync, so that any writes its disk lost no longer

@@ -95,3 +95,10 @@ func HeavyFrame(frame []byte, heavy causal.HeavyFrom) (_ Header, is bool) {
 	h, _, err := d.Decode(frame)
 	return h, is && err == nil
 }
+
+// Outline returns the kind and ID of the message in a frame that HeavyFrame has accepted.
+func Outline(frame []byte) Message {
+	d := Decoder{skipRow: func([]byte) {}}
+	_, msgs, _ := d.Decode(frame)
+	return Message{Kind: msgs[0].Kind, ID: msgs[0].ID}
+}

@@ -52,3 +52,19 @@ func AnnounceLarge(answer Kind, id uint64, bytes int) Message {
 func (msg *Message) Announced() (answer Kind, bytes int) {
 	return Kind(msg.Digest), int(msg.Digest >> 8)
 }
+
+// Delay returns the announcement that makes a node wait longer for a message of the given size, or for its
+// acknowledgement if it is a copy of a write. ok is false if nobody waits.
+func (msg *Message) Delay(bytes int) (_ Message, ok bool) {
+	bytes = max(bytes, UsualTravel.Free+1) // a smaller size would extend no deadline
+	if msg.answers() {
+		return AnnounceLarge(msg.Kind, msg.ID, bytes), true
+	}
+	return AnnounceLarge(MsgAck, msg.ID, bytes), msg.ID != 0
+}
+
+// AwaitsAck reports whether an announcement concerns the acknowledgement of a copy.
+func (msg *Message) AwaitsAck() bool {
+	kind, _ := msg.Announced()
+	return kind == MsgAck
+}
