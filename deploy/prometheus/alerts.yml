@@ -130,6 +130,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The disk of {{ $labels.instance }} is full: it refuses writes"
+      - alert: ShoalDiskStalled
+        expr: shoal_disk_stalled == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} does not finish its fsyncs: its recent writes are not durable"
       - alert: ShoalClockOff
         expr: shoal_ring_clock_off == 1
         for: 1m

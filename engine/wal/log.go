@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"shoal/engine/files"
 
@@ -47,6 +48,8 @@ type Log struct {
 	syncing chan struct{} // semaphore held during an fsync
 	lost    error         // under syncing: a failed fsync, which all later calls also return
 	spares  spares
+
+	Fsync RunningFsync
 }
 
 // New returns the log in dir. Its files take up to most bytes and leave reserve bytes of the disk free. Call Recover
@@ -56,6 +59,7 @@ func New(fs *files.FS, dir string, most, reserve int64, fail func(error)) *Log {
 	l.size = max(most/sizesInLog, leastSegment)
 	l.limit = min(segmentsInLog*l.size, most)
 	l.spares.init()
+	l.Fsync.born = time.Now()
 	return l
 }
 
@@ -163,6 +167,7 @@ func (l *Log) Append(b []byte) (at int64, err error) {
 	l.last++
 	l.mu.Unlock()
 	l.taken.Add(int64(len(b)))
+	l.Fsync.pending.Add(int64(len(b)))
 	return at, nil
 }
 
@@ -173,6 +178,8 @@ func (l *Log) Sync() error {
 	if l.lost != nil {
 		return l.lost
 	}
+	l.Fsync.begin()
+	defer l.Fsync.end()
 	var files []*segment
 	l.mu.Lock()
 	upto := l.last

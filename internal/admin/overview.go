@@ -43,6 +43,7 @@ type Vitals struct {
 
 	OutOfMemory bool   `json:"out_of_memory"` // it refuses writes because of maxmemory
 	DiskFull    bool   `json:"disk_full"`
+	DiskStalled bool   `json:"disk_stalled,omitempty"`
 	ClockOff    bool   `json:"clock_off"`
 	Unreadable  int64  `json:"unreadable"`        // rows and blocks
 	Refusal     string `json:"refusal,omitempty"` // why it refuses all operations

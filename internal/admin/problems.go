@@ -97,6 +97,7 @@ func (l *problemList) addOfMember(m memberStatus) {
 	}
 	say(x.Refusal != "", severityError, "refuses all operations: "+strings.TrimSuffix(x.Refusal, "."))
 	say(x.DiskFull, severityError, "refuses writes because its disk is full")
+	say(x.DiskStalled, severityError, "has a disk that does not finish its fsyncs")
 	say(x.OutOfMemory, severityError, "refuses writes because its data exceeds maxmemory")
 	say(x.ClockOff, severityError, "has a clock that is far from those of the other nodes: check its time service")
 	say(x.Unreadable > 0, severityError, "has found corrupt data on its disk since it started: see its log")

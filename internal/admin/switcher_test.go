@@ -38,8 +38,8 @@ const (
 // keySet holds stored keys. The value of each is its name.
 type keySet map[string]bool
 
-// switchWorld is a cluster as a Switcher sees it: its Membership, RowStore and Settler. It injects one fault, and checks
-// after every change that the side which serves clients, or will again after a cancellation, has all keys and no other.
+// switchWorld is a cluster as a Switcher sees it: its Membership, RowStore and Settler. It injects one fault. After
+// every change, the side that serves clients, or will again after a cancellation, must have all keys and no other.
 type switchWorld struct {
 	Membership // for the methods that a Switcher does not use
 	t          *testing.T

@@ -14,6 +14,8 @@ import (
 //
 // A member that fills alone goes on into its reserve. It then abstains: it stores no copy and coordinates no write.
 type Disks struct {
+	Stall DiskStall // of its own disk
+
 	self     ring.NodeID
 	after    int64 // Config.SpaceAfter
 	w        int

@@ -19,6 +19,7 @@ func (m *Member) reportHealth(now int64) {
 	if m.Strong != nil {
 		m.Strong.SetHealth(now, strong.Health{
 			ClockSkewed: m.Clock.skewed, DiskFull: m.Full(), Stopping: m.Coord.Election.Resigned(),
+			DiskStalled: m.Disks.Stall.Stalled(),
 		})
 	}
 }

@@ -37,6 +37,7 @@ func (n *Node) assemble() (requester, error) {
 	}
 
 	n.exec = newExecutor(n.env, n.store, n.book, n.progress, n.settings)
+	n.exec.timers.stall = &stallWatch{store: n.store.Store, clock: n.clock, log: n.log}
 	n.transport = tcp.New(n.transportConfig(handler))
 	n.book.transport = n.transport
 	ask := requester{n.transport, n.world.Resolve}
@@ -118,6 +119,7 @@ func (n *Node) transportConfig(h *peerHandler) tcp.Config {
 		MaxFrame:   wire.MaxFrame,
 		FrameSize:  wire.FirstMessageEnd,
 		Progress:   n.progress,
+		Stuck:      n.exec.timers.stall.stuck,
 		OnFrame:    n.exec.onFrame,
 		OnUp:       h.onUp,
 		OnDown:     h.onDown,

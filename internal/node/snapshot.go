@@ -22,6 +22,7 @@ func (x *executor) fillStatus(st *stats.Status) {
 	m, now := x.member, x.clock.now()
 	st.Ready, st.Displaced, st.ClockOff = current != nil, x.service.refusal, m.Clock.Skewed()
 	st.DiskFull = m.Disks.Own() > wire.SpaceAmple
+	st.DiskStalled = m.Disks.Stall.Stalled()
 	st.Unsupported, st.FramesSent, st.Combined = m.Unsupported, x.ticks.framesSent, x.batches.combiner.Saved
 	st.Pending, st.PacePercent, st.MindsClients = m.Coord.Pending(), m.RatePercent(), m.Throttled(now)
 	st.Coord, st.Sync, st.Compare = m.Coord.Stats, m.Syncer.Stats, m.Comparer.Stats

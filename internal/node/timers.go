@@ -21,7 +21,8 @@ type timers struct {
 	idle      bool          // the timers fire rarely
 	stirred   bool          // an event needs follow-up work, so the timers must fire often for a while
 	hurry     chan struct{} // holds a token when runTimers has work before due
-	suspended int64         // ms by which World.Uptime is ahead of the monotonic clock
+	stall     *stallWatch
+	suspended int64 // ms by which World.Uptime is ahead of the monotonic clock
 }
 
 // runTimers fires the timers while no event loop does, and redials peers, which must not happen under the lock.
@@ -61,6 +62,7 @@ func (x *executor) endIdle() {
 func (x *executor) fireTimers(now int64) (next time.Duration) {
 	t, m := &x.timers, x.member
 	late := time.Since(t.due)
+	t.stall.check(now, m)
 	m.UpdateRateLimit(now, late.Milliseconds(), x.demand.observe(now, x.server.Stats().Commands.Load()))
 	if late > pausedAfter {
 		m.Coord.Paused(late.Milliseconds())

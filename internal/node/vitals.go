@@ -20,6 +20,7 @@ func (r *reporter) vitals() *admin.Vitals {
 		ConflictsDetected: st.ConflictsDetected,
 		Uptime:            int64(server.Now().Sub(server.Started()).Seconds()), LastBackup: st.LastBackup,
 		DiskFull: st.DiskFull, ClockOff: st.ClockOff, Unreadable: st.Unreadable, Refusal: st.Displaced,
+		DiskStalled: st.DiskStalled,
 	}
 	r.exec.locked(func() { v.OutOfMemory = r.exec.evictor.state.Short })
 	for _, keys := range st.ConflictKeys {

@@ -62,6 +62,7 @@ type Status struct {
 	DataBytes   int64  // keys with their values, in memory or not: what maxmemory limits
 	Evicted     uint64 // keys, since the node's start
 	DiskFull    bool   // writes are refused
+	DiskStalled bool   // an fsync is overdue
 	Unreadable  int64  // rows and blocks that the store found unreadable
 	PageReads   int64  // pages of large values read from the disk
 	Pending     int    // operations that wait for other nodes

@@ -75,6 +75,9 @@ func (t *Transport) receive(conn net.Conn) {
 		// A port scan or a health check, which is not worth logging.
 		<-t.handshakes
 		t.drop(conn)
+	case kind[0] == preamblePeer && t.cfg.Stuck():
+		<-t.handshakes
+		t.drop(conn)
 	case kind[0] == preamblePeer:
 		t.receivePeer(conn)
 	case kind[0] == preambleRequest:

@@ -44,6 +44,9 @@ func (t *Transport) keepBeating() {
 // ping sends a heartbeat to every peer that was sent nothing in the last eighth of the interval. A longer window would
 // leave too long a silence until the next heartbeat.
 func (t *Transport) ping() {
+	if t.cfg.Stuck() {
+		return
+	}
 	for _, p := range *t.table.Load() {
 		if l := p.link.Load(); l != nil {
 			err := t.reportPosition(l)

@@ -89,6 +89,9 @@ type Config struct {
 	Loop      *loop.Loop               // reads the connections that it can adopt; nil: one goroutine each
 
 	Progress ProgressKeeper // nil: log positions are not exchanged
+	// Stuck reports whether the node cannot handle frames. Meanwhile it sends no heartbeats and accepts no peer, so the
+	// others take it for down. It must not block. nil: never.
+	Stuck func() bool
 
 	// OnFrame receives a frame. The slice is valid only during the call, unless it is larger than FragmentSize; then
 	// the callee may keep it. more guarantees that the next call of OnFrame or OnDown, or the end of the loop's cycle,
@@ -131,6 +134,9 @@ func (c Config) withDefaults() Config {
 	}
 	if c.Resolve == nil {
 		c.Resolve = func(_ context.Context, addr string) []string { return []string{addr} }
+	}
+	if c.Stuck == nil {
+		c.Stuck = func() bool { return false }
 	}
 	if c.OnUp == nil {
 		c.OnUp = func(Identity) {}

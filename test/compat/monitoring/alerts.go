@@ -87,6 +87,7 @@ var causes = map[string]struct {
 	"ShoalConflictsStay":      {"shoal_conflicts_keys", is(2)},
 	"ShoalMergePolicyFails":   {"shoal_conflicts_policy_failures_total", is(3)},
 	"ShoalDiskFull":           {"shoal_disk_full", is(1)},
+	"ShoalDiskStalled":        {"shoal_disk_stalled", is(1)},
 	"ShoalClockOff":           {"shoal_ring_clock_off", is(1)},
 	"ShoalCertificateEnds":    {"shoal_tls_certificate_not_after_seconds", is(float64(time.Now().Unix() + 13*86400))},
 	"ShoalMemoryShort":        {"shoal_used_memory_rss_bytes", is(1 << 50)},
