@@ -75,6 +75,8 @@ type pending struct {
 	grouped     int             // if not 0, its only operation is a group of so many steps
 	isScript    bool
 	onlyStores  bool // it is a script that announces nothing
+	// tracked unwraps the result of a script whose reads are tracked, and is nil for any other command.
+	tracked func(*wire.Result) *wire.Result
 }
 
 var batchers = sync.Pool{New: func() any { return new(batcher) }}
@@ -383,6 +385,8 @@ func (v *batcher) writeReply(p *pending, t *joinedReply) {
 		t.write(w)
 	case p.grouped > 0:
 		writeGroupReply(w, p.cmd.Data.Join, v.res[p.first], p.grouped)
+	case p.tracked != nil:
+		writeResult(w, p.tracked(&v.res[p.first]))
 	case p.isScript:
 		writeResult(w, &v.res[p.first])
 	case p.release != nil && v.res[p.first].Status == wire.Failed:

@@ -43,7 +43,11 @@ func (v *batcher) addScript(s *Server, c *Conn, cmd *Command, args [][]byte) {
 		return
 	}
 	v.ops = append(v.ops, op)
-	v.enqueue(pending{cmd: cmd, args: args, isScript: true, onlyStores: e.onlyStores()}, len(v.ops)-1)
+	p := pending{cmd: cmd, args: args, isScript: true, onlyStores: e.onlyStores()}
+	if c.tracker.Load() != nil {
+		p.tracked = func(r *wire.Result) *wire.Result { return s.tracking.scriptResult(c, r) }
+	}
+	v.enqueue(p, len(v.ops)-1)
 }
 
 // slotUses says which slots the open batch uses. It is filled only for a batch that has a script and something else.

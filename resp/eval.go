@@ -8,6 +8,7 @@ import (
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/resp/plan"
+	"shoal/ring"
 )
 
 // A script runs as one operation on the coordinator of its keys (see types.Scripts), which gets its SHA1 or its
@@ -57,6 +58,8 @@ func resolveScript(s *Server, c *Conn, cmd *types.Command, args [][]byte) (e eva
 	if s.access.restrictedUser(c) != nil {
 		source.User = cmp.Or(c.userName(), emptyNameInScripts)
 	}
+	source.Tracked = c.tracker.Load() != nil && ring.LevelOf(c.backend.Ring()) >= ring.Level4 &&
+		s.tracking.beforeScript(c)
 	reference := source.AppendReference(make([]byte, 0, 64), &e.run) // on the stack
 	if e.text[0] = c.scripts.sourceOf(reference); e.text[0] == nil {
 		if e.text[0] = source.Encode(); !isNew {
@@ -153,5 +156,5 @@ func runEval(s *Server, c *Conn, args [][]byte, w *Writer) {
 	}
 	res := make([]wire.Result, 1)
 	c.exec([]wire.Op{op}, res)
-	writeResult(w, &res[0])
+	writeResult(w, s.tracking.scriptResult(c, &res[0]))
 }

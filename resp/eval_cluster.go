@@ -106,6 +106,9 @@ func (x scriptCluster) Do(code types.Code, key []byte, args [][]byte) types.Repl
 	if isReservedKey(key) {
 		return types.Reply{Form: types.Error, Err: types.ErrForeignKey}
 	}
+	if t := x.conn.tracker.Load(); t.tracksNext() && !code.Write() {
+		x.server.tracking.recordKeys(x.conn, t, slices.Clone(key))
+	}
 	r := x.conn.execOne(wire.Op{Code: code, Key: key, Args: args, ReadOne: x.conn.ReadOnly()})
 	if r.Status != wire.OK {
 		return types.Reply{Form: types.Error, Err: errOfResult(&r)}

@@ -23,10 +23,12 @@ type tracker struct {
 
 	redirectBroken atomic.Bool // that client has disconnected
 	mayCache       bool        // the client may have cached values; guarded by trackingTable.mu
+	window         scriptWindow
 
 	// Only the connection's goroutine uses these.
-	caching bool     // CLIENT CACHING applies to the next command
-	read    [][]byte // stored keys that the current pipeline has read
+	caching       bool     // CLIENT CACHING applies to the next command
+	read          [][]byte // stored keys that the current pipeline has read
+	awaitsScripts bool     // the current pipeline has opened the window
 }
 
 // redirectID returns the reply to CLIENT GETREDIR. t is nil while tracking is off.
@@ -40,7 +42,12 @@ func (t *tracker) redirectID() int64 {
 // tracks reports whether the keys of a command must be recorded.
 func (t *tracker) tracks(cmd *Command) bool {
 	mayRead := cmd.Has(FlagReadonly) || cmd.Data != nil && cmd.Data.Help.Group == groupScripting
-	return t != nil && mayRead && (!t.optIn || t.caching) && (!t.optOut || !t.caching)
+	return mayRead && t.tracksNext()
+}
+
+// tracksNext reports whether the client may cache what its current command reads.
+func (t *tracker) tracksNext() bool {
+	return t != nil && (!t.optIn || t.caching) && (!t.optOut || !t.caching)
 }
 
 // commandDone ends CLIENT CACHING, which applies to one command or one transaction.
@@ -117,13 +124,24 @@ func (x *trackingTable) recordReads(c *Conn, cmd *Command, args [][]byte) {
 		return
 	}
 	if c.DB() > 0 {
+		keys = slices.Clone(keys) // they may be a part of args
 		for i, key := range keys {
 			keys[i] = c.storedKey(key)
 		}
 	}
-	t.read = append(t.read, keys...)
+	x.recordKeys(c, t, keys...)
+}
+
+// recordKeys records stored keys that a client is about to read.
+func (x *trackingTable) recordKeys(c *Conn, t *tracker, keys ...[]byte) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
+	x.addReads(c, t, keys)
+}
+
+// addReads is recordKeys with the lock held.
+func (x *trackingTable) addReads(c *Conn, t *tracker, keys [][]byte) {
+	t.read = append(t.read, keys...)
 	if t.mayCache = true; t.broadcast {
 		return
 	}
@@ -171,7 +189,11 @@ func (x *trackingTable) evict() {
 // invalidateUnobserved invalidates the keys that a pipeline has read and whose writes this node may not see.
 func (x *trackingTable) invalidateUnobserved(c *Conn) {
 	t := c.tracker.Load()
-	if t == nil || len(t.read) == 0 {
+	if t == nil {
+		return
+	}
+	x.afterScripts(t)
+	if len(t.read) == 0 {
 		return
 	}
 	if keys := x.relay.Unheard(t.read); len(keys) > 0 {
@@ -192,6 +214,11 @@ func (x *trackingTable) invalidateChanges(changes []Change) {
 	for _, id := range x.sortedIDs() {
 		c := x.clients[id]
 		t := c.tracker.Load()
+		for i := 0; i < len(changes) && t.window.changed != nil; i++ {
+			if !(t.noLoop && changes[i].By == c.writerID) {
+				t.window.note(changes[i].Key)
+			}
+		}
 		for _, prefix := range t.prefixes {
 			var keys [][]byte
 			for _, change := range changes {
@@ -215,7 +242,9 @@ func (x *trackingTable) invalidateAll() {
 	x.items = 0
 	for _, id := range x.sortedIDs() {
 		c := x.clients[id]
-		if t := c.tracker.Load(); t.mayCache || t.broadcast {
+		t := c.tracker.Load()
+		t.window.changed = nil
+		if t.mayCache || t.broadcast {
 			t.mayCache = false
 			x.send(c, nil)
 		}

@@ -294,7 +294,7 @@ func (e *execution) reply(s *Server, c *Conn, call *queuedCall, steps []plan.Ste
 	case call.handler:
 		s.runHandler(c, call.cmd, call.args)
 	case call.cmd.Data == nil || call.cmd.Data.Join == types.Single:
-		writeResult(w, e.plan.Result(steps[0]))
+		writeResult(w, s.tracking.scriptResult(c, e.plan.Result(steps[0])))
 	default:
 		joined := joinedReply{join: call.cmd.Data.Join}
 		for _, step := range steps {

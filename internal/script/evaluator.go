@@ -186,6 +186,11 @@ func (e *Evaluator) run(
 	}
 	e.guard = guard{space: s, maxMemory: s.Memory() + e.Limits.Bytes}
 	r.Space, r.Seed, r.Limits, r.Log = &e.commands, int32(types.WallOf(s)*31+e.runs), e.Limits, e.Log
+	if source.Tracked {
+		recorder := newReadRecorder(&e.commands, r.Keys)
+		r.Space = recorder
+		defer func() { reply = recorder.report(reply) }()
+	}
 	shared := e.Hurried && s.Attempts() > 0
 	if e.Stop != nil && !shared {
 		e.stop = e.Stop(r)

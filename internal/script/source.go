@@ -16,7 +16,11 @@ type Source struct {
 	SHA      []byte          // of the code, in lower-case hexadecimal; set instead of Code in a decoded reference
 	User     string          // ACL user whose rules apply to the script's commands; "" if there are no restrictions
 	Settings *types.Settings // of the node that the client is connected to; nil for the defaults
+	Tracked  bool            // the caller wants to know which keys the script reads; see types.Reads
 }
+
+// trackedMark precedes a source or reference that is Tracked. It needs feature level 4.
+const trackedMark = 2
 
 // settingsComment begins a last line of the code that lists the settings. It is a Lua comment, so a release that does
 // not know it runs the script with the default settings. A negative setting is written in two's complement, because
@@ -29,6 +33,9 @@ func (s Source) Encode() []byte {
 	b := slices.Clip(s.Code)
 	if s.User != "" { // no program begins with a zero byte, and no user name contains one
 		b = append([]byte("\x00"+s.User+"\x00"), b...)
+	}
+	if s.Tracked {
+		b = append([]byte{trackedMark}, b...)
 	}
 	if !s.Settings.IsDefault() {
 		b = append(b, settingsComment...)
@@ -48,6 +55,9 @@ const (
 
 // AppendReference appends what stands for the source of a run where the receiver has the code already; see types.BySHA.
 func (s Source) AppendReference(b []byte, r *Run) []byte {
+	if s.Tracked {
+		b = append(b, trackedMark)
+	}
 	if b = append(b, referenceMark); r.Library != nil {
 		b = append(b, r.Library.sha...)
 	} else {
@@ -86,7 +96,14 @@ func decodeReference(b []byte) (s Source, ok bool) {
 }
 
 // DecodeSource is the inverse of Source.Encode and Source.AppendReference. The code or SHA1 points into b.
-func DecodeSource(b []byte) (s Source) {
+func DecodeSource(b []byte) Source {
+	b, tracked := bytes.CutPrefix(b, []byte{trackedMark})
+	s := decodeUnmarked(b)
+	s.Tracked = tracked
+	return s
+}
+
+func decodeUnmarked(b []byte) (s Source) {
 	if reference, ok := decodeReference(b); ok {
 		return reference
 	}

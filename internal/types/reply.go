@@ -10,14 +10,15 @@ type Form uint8
 
 // The forms, named as in RESP. The zero Reply is null.
 const (
-	Null   Form = iota
-	OK          // +OK
-	Int         // Reply.Int
-	Bulk        // Reply.Value
-	Simple      // Reply.Value
-	Error       // Reply.Err, which begins with its prefix, as in "ERR syntax error"
-	Raw         // Reply.Value is the reply's bytes, the same in RESP2 and RESP3
-	Tree        // Reply.Value is a reply that differs between RESP2 and RESP3: see AppendTree
+	Null      Form = iota
+	OK             // +OK
+	Int            // Reply.Int
+	Bulk           // Reply.Value
+	Simple         // Reply.Value
+	Error          // Reply.Err, which begins with its prefix, as in "ERR syntax error"
+	Raw            // Reply.Value is the reply's bytes, the same in RESP2 and RESP3
+	Tree           // Reply.Value is a reply that differs between RESP2 and RESP3: see AppendTree
+	WithReads      // Reply.Value is a script's reply and the keys that it has read: see Reads
 	forms
 )
 
@@ -37,7 +38,7 @@ func (r *Reply) Append(b []byte) []byte {
 	switch r.Form {
 	case Int:
 		b = binary.AppendVarint(b, r.Int)
-	case Bulk, Simple, Raw, Tree:
+	case Bulk, Simple, Raw, Tree, WithReads:
 		b = append(binary.AppendUvarint(b, uint64(len(r.Value))), r.Value...)
 	case Error:
 		b = append(binary.AppendUvarint(b, uint64(len(r.Err))), r.Err...)
@@ -57,7 +58,7 @@ func DecodeReply(b []byte) (r Reply, rest []byte, ok bool) {
 		if r.Int, n = binary.Varint(b); n <= 0 {
 			return r, nil, false
 		}
-	case Bulk, Simple, Raw, Tree, Error:
+	case Bulk, Simple, Raw, Tree, WithReads, Error:
 		size, at := binary.Uvarint(b)
 		if at <= 0 || size > uint64(len(b)-at) {
 			return r, nil, false
