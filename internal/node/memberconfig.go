@@ -61,7 +61,7 @@ const (
 func memberConfig(e env, incarnation causal.Actor, nameOf func(ring.NodeID) string) member.Config {
 	o := e.opts
 	timeout, compareEvery := o.Timeout.Milliseconds(), max(0, o.CompareEvery.Milliseconds())
-	return member.Config{
+	return withLoweredThresholds(member.Config{
 		Self: e.self.ID, R: o.R, W: o.W, Travel: wire.UsualTravel, Settle: moveStartDelay, Level: o.FeatureLevel,
 		Coord: coord.Config{
 			Strict: o.Strict, Timeout: timeout, Hedge: max(1, timeout/10),
@@ -107,7 +107,7 @@ func memberConfig(e env, incarnation causal.Actor, nameOf func(ring.NodeID) stri
 			e.log.Error("cannot apply the ring map; stopping", "err", err)
 			e.tasks.fail(err)
 		},
-	}
+	})
 }
 
 func clockLogger(log *slog.Logger) func(off bool, far, live int) {

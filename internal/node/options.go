@@ -167,6 +167,7 @@ func (o *Options) Check() error {
 }
 
 func (o *Options) applyDefaults() error {
+	o.lowerThresholds()
 	if o.Name == "" || o.Listen == "" || o.Dir == "" {
 		return errors.New("a node needs a name, a listen address and a data directory")
 	}

@@ -1,50 +1,23 @@
 package main
 
 import (
-	"context"
 	"fmt"
-	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
+
+	"shoal/test/smalldisk"
 )
 
-// Small disks: each node's folder lies in a file system of its own, in memory, which a fault can fill. They are mounted
-// in a mount namespace that this program runs in for that, so they end with it; who is not root gets a user namespace,
-// too. Where the kernel allows neither the program ends with an error, and --faults without full does without them.
+// For the fault full, each node's directory is on a small file system of its own. Where the kernel allows no mounts,
+// the program ends with an error, and --faults without full does without them.
 
-const (
-	smallDisk = 1 << 30
-	// in the environment of the program inside; nodes would warn of one that begins with SHOAL_
-	insideDisks = "CHAOS_HAS_DISKS"
-)
+const smallDisk = 1 << 30
 
-// needsDisks reports whether the program is to run inside, and does not yet.
+// needsDisks reports whether the program must run again in a mount namespace.
 func needsDisks(faults string) bool {
-	return slices.Contains(strings.Split(faults, ","), "full") && os.Getenv(insideDisks) == ""
-}
-
-// inside runs the program again in a mount namespace, and is done when it is.
-func inside(ctx context.Context, out io.Writer) error {
-	self, err := os.Executable()
-	if err != nil {
-		return err
-	}
-	for _, asUser := range []bool{os.Geteuid() != 0, true} { // root in a container may not be allowed to do it as root
-		again := exec.CommandContext(ctx, self, os.Args[1:]...)
-		again.Cancel = func() error { return again.Process.Signal(syscall.SIGTERM) }
-		again.Env = append(os.Environ(), insideDisks+"=1")
-		again.Stdin, again.Stdout, again.Stderr = os.Stdin, out, os.Stderr
-		again.SysProcAttr = inNamespace(asUser)
-		if err = again.Start(); err == nil {
-			return again.Wait()
-		}
-	}
-	return fmt.Errorf("the fault full needs small file systems, and nobody may mount any here: run as root, or leave "+
-		"it out of --faults (%w)", err)
+	return slices.Contains(strings.Split(faults, ","), "full") && !smalldisk.Inside()
 }
 
 // mountDisks makes the small disks.
@@ -55,7 +28,7 @@ func (h *house) mountDisks(names []string) error {
 		if err := os.MkdirAll(at, 0o755); err != nil {
 			return err
 		}
-		if err := mountInMemory(at, smallDisk); err != nil {
+		if err := smalldisk.Mount(at, smallDisk); err != nil {
 			return fmt.Errorf("the small disk of node %s: %w", name, err)
 		}
 	}
@@ -65,7 +38,7 @@ func (h *house) mountDisks(names []string) error {
 func (h *house) unmountDisks() {
 	disks, _ := filepath.Glob(filepath.Join(h.disks, "*"))
 	for _, at := range disks {
-		if err := unmount(at); err != nil {
+		if err := smalldisk.Unmount(at); err != nil {
 			h.say("%s stays mounted as long as this program runs: %v", at, err)
 		}
 	}
@@ -88,7 +61,7 @@ func (f *fleet) fillDisk(i int, left int64) error {
 		return err
 	}
 	defer file.Close()
-	return takeAllBut(file, left)
+	return smalldisk.TakeAllBut(file, left)
 }
 
 func (f *fleet) clearDisk(i int) error { return os.Remove(f.ballast(i)) }

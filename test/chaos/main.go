@@ -13,6 +13,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"shoal/test/smalldisk"
 )
 
 const usage = `usage:
@@ -132,7 +134,7 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 	ctx, stop := context.WithTimeout(ctx, cmp.Or(o.limit, o.span+limit))
 	defer stop()
 	if command != nil && args[0] == "repair" && needsDisks(o.faultList) {
-		return inside(ctx, out)
+		return smalldisk.Reexecute(ctx, out)
 	}
 	h, err := newHouse(o, out)
 	if err != nil {

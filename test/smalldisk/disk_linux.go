@@ -1,6 +1,7 @@
 package smalldisk
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"syscall"
@@ -41,4 +42,26 @@ func LeaveFree(at string, free int64) error {
 	}
 	used := int64(disk.Blocks-disk.Bfree) * disk.Bsize
 	return unix.Mount("tmpfs", at, "tmpfs", unix.MS_REMOUNT, fmt.Sprintf("size=%d", used+free))
+}
+
+// TakeAllBut makes a file so large that its file system has so many bytes left.
+func TakeAllBut(file *os.File, left int64) error {
+	for range 100 { // others write, too
+		var disk unix.Statfs_t
+		if err := unix.Fstatfs(int(file.Fd()), &disk); err != nil {
+			return err
+		}
+		at, err := file.Seek(0, 2)
+		if err != nil {
+			return err
+		}
+		free := int64(disk.Bavail)*disk.Bsize - left
+		if free <= 0 {
+			return nil
+		}
+		if err := unix.Fallocate(int(file.Fd()), 0, at, free); err != nil && !errors.Is(err, unix.ENOSPC) {
+			return err
+		}
+	}
+	return nil
 }

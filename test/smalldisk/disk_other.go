@@ -4,6 +4,7 @@ package smalldisk
 
 import (
 	"errors"
+	"os"
 	"syscall"
 )
 
@@ -17,3 +18,6 @@ func Unmount(string) error { return ErrUnavailable }
 
 // LeaveFree fails on this system.
 func LeaveFree(string, int64) error { return ErrUnavailable }
+
+// TakeAllBut fails on this system.
+func TakeAllBut(*os.File, int64) error { return ErrUnavailable }

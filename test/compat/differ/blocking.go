@@ -56,7 +56,7 @@ func (b block) run(t *trial) error {
 		return err
 	}
 	c, err := t.ready(b.client)
-	if err != nil || t.mayRefuseGrowth() && !t.removesOnly(b.call) {
+	if err != nil || t.mayRefuseGrowth() && t.grows(b.call) {
 		return err
 	}
 	t.logf(b.call.keys(), "%s: %s", c, b.call)
@@ -164,7 +164,7 @@ func (t *trial) compareBlocked() error {
 	return t.compare(a, []server.Reply{theirs})
 }
 
-// abandonBlocked ends the wait before Redis has caught up. It returns the blocking command in a form that does not wait.
+// abandonBlocked ends the wait before Redis has caught up. It returns the command in a form that does not wait.
 func (t *trial) abandonBlocked() *answer {
 	if t.blocked == nil {
 		return nil

@@ -110,10 +110,14 @@ type node struct {
 
 // control returns the test's own connection to the node, with a database selected.
 func (n *node) control(database int) (_ *server.Client, err error) {
-	if n.conn == nil {
-		if n.conn, err = n.connect(n.ctx); err != nil {
-			return nil, err
+	if n.conn != nil {
+		if _, err := ask(n.conn, selectDB(database)...); err == nil {
+			return n.conn, nil
 		}
+		n.disconnect() // the node may have restarted
+	}
+	if n.conn, err = n.connect(n.ctx); err != nil {
+		return nil, err
 	}
 	if _, err = ask(n.conn, selectDB(database)...); err != nil {
 		n.disconnect()

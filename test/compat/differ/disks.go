@@ -109,7 +109,7 @@ func allDisksFull(t *trial, _ *node, r *rand.Rand) (*change, error) {
 		keys = append(keys, "filler"+strconv.Itoa(len(keys)))
 		return keys[len(keys)-1]
 	}
-	if err := t.writeFiller(t.logBytes+8<<20, name); err != nil {
+	if err := t.writeFiller(2*t.logBytes+2<<20, name); err != nil {
 		return nil, failf("filler", nil, "%v", err)
 	}
 	if err := t.resizeDisks(nearlyFull); err != nil {
@@ -167,7 +167,7 @@ func corruptFile(t *trial, victim *node, r *rand.Rand) (*change, error) {
 		}
 	}
 	others := t.cluster.serving()
-	return &change{errors: append([]string{brokenConnection}, inFlight...), verify: func() error {
+	return &change{errors: append([]string{brokenConnection, corruptCopy}, inFlight...), verify: func() error {
 		t.logf(nil, "%s verifies its rows", victim.Name)
 		err := t.eventually("the corruption is repaired", func() error {
 			if _, err := victim.ask(0, "cluster", "repair"); err != nil {

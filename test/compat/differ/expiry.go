@@ -31,6 +31,11 @@ type expiring struct {
 }
 
 func (e expiring) run(t *trial) error {
+	if t.blocked != nil && t.blocked.call.name()[0] == 'x' { // it could wake before or after the expiry
+		if err := t.unblock(); err != nil {
+			return err
+		}
+	}
 	if err := e.request.run(t); err != nil {
 		return err
 	}

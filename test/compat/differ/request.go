@@ -41,11 +41,19 @@ func errorPrefix(r server.Reply) string {
 	if !r.Failed() {
 		return ""
 	}
+	if corruptionError.MatchString(r.Text) {
+		return corruptCopy
+	}
 	return clusterError.FindString(r.Text)
 }
 
-// brokenConnection stands for a missing reply among the prefixes of errors.
-const brokenConnection = "no reply"
+var corruptionError = regexp.MustCompile(`copy of the key is corrupt|cannot read its copy of a key`)
+
+// These stand among the prefixes of errors for a missing reply, and for the errors about a corrupt row.
+const (
+	brokenConnection = "no reply"
+	corruptCopy      = "corrupt copy"
+)
 
 func (r request) run(t *trial) error {
 	c, err := t.ready(r.client)

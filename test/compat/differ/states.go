@@ -96,7 +96,7 @@ func (t *trial) awaitChange() error {
 
 // permits reports whether the cluster's state permits an error for a command, transaction or script, and counts it.
 func (t *trial) permits(prefix string, calls []call) bool {
-	grows := slices.ContainsFunc(calls, func(c call) bool { return !t.removesOnly(c) })
+	grows := slices.ContainsFunc(calls, t.grows)
 	var permitted bool
 	switch {
 	case prefix == "OOM":
@@ -118,15 +118,8 @@ func (t *trial) mayRefuseGrowth() bool {
 	return t.memoryLimited || t.change != nil && t.change.refusesData
 }
 
-// removals are the writes that must work without free space.
-var removals = []string{"del", "unlink", "getdel", "flushdb", "flushall", "hdel", "srem", "spop", "zrem", "zpopmin",
-	"zpopmax", "zmpop", "zremrangebyrank", "zremrangebyscore", "zremrangebylex", "lpop", "rpop", "lmpop", "lrem",
-	"ltrim", "xdel", "xtrim", "blpop", "brpop", "blmpop", "bzpopmin", "bzpopmax", "bzmpop", "watch"}
-
-// removesOnly reports whether a call only reads or removes.
-func (t *trial) removesOnly(c call) bool {
-	return t.commands.has(c.name(), "readonly") || slices.Contains(removals, c.name())
-}
+// grows reports whether a call may add data. All others must work without free space.
+func (t *trial) grows(c call) bool { return c.name() == "eval" || t.commands.has(c, "denyoom") }
 
 // closeNode moves the clients of a node to other nodes.
 func (t *trial) closeNode(n *node) error {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -23,16 +24,24 @@ func cachedRead(g *generator) {
 type cache struct {
 	on          bool
 	invalidated map[string]bool // by each key that the client has read: whether shoal has invalidated it since
+	uncached    []string        // keys that the current request wrote while they were not cached
 }
 
 // noteReads records the keys that a client may now have in its cache.
 func (t *trial) noteReads(c *client, a answer) {
 	for i, reply := range a.results(a.replies) {
-		if reply.Failed() || !t.commands.has(a.calls[i].name(), "readonly") {
-			continue
+		keys := a.calls[i].keys()
+		if strings.HasPrefix(a.calls[i].name(), "flush") {
+			keys = t.flushed
 		}
-		for _, key := range a.calls[i].keys() {
-			c.cache.invalidated[key] = false
+		for _, key := range keys {
+			switch {
+			case reply.Failed():
+			case t.commands.has(a.calls[i], "readonly"):
+				c.cache.invalidated[key] = false
+			case c.cache.invalidated[key]:
+				c.cache.uncached = append(c.cache.uncached, key)
+			}
 		}
 	}
 }
@@ -49,6 +58,8 @@ func (t *trial) checkInvalidations(c *client) error {
 			due = append(due, t.flushed...)
 		}
 	}
+	due = slices.DeleteFunc(due, func(key string) bool { return slices.Contains(c.cache.uncached, key) })
+	c.cache.uncached = nil
 	t.counts["invalidations"] += len(due)
 	for end := time.Now().Add(t.patience); ; t.pause(time.Millisecond) {
 		if _, err := c.shoal.Do([][]string{{"ping"}}); err != nil {

@@ -29,6 +29,7 @@ type trial struct {
 	blocked       *block   // nil unless a client waits
 	flushed       []string // the keys that the last flush removed
 	expiredIn     []string // the hashes in which a field has expired
+	elections     int      // that the cluster had held before the trial
 	userVersion   int      // changes of the restricted user so far
 	spoiled       bool     // the cluster must not be used again
 
@@ -123,6 +124,9 @@ func (t *trial) prepare() (err error) {
 		_, err := t.cluster.serving()[0].ask(0, "flushall")
 		return err
 	})
+	if err == nil && t.strong {
+		t.elections, err = t.cluster.sum(electionsField)
+	}
 	if err != nil || !t.acls {
 		return err
 	}
@@ -261,9 +265,12 @@ func (t *trial) checkOthers() error {
 	return nil
 }
 
+// settleTime is ample for any repair or move of the few keys of a seed.
+const settleTime = time.Minute
+
 // eventually waits for something that the manual promises without a time limit.
 func (t *trial) eventually(promise string, check func() error) error {
-	if err := poll(t.ctx, server.Patience, check); err != nil {
+	if err := poll(t.ctx, settleTime, check); err != nil {
 		return failf("timeout: "+promise, nil, "%v", err)
 	}
 	return nil

@@ -131,8 +131,8 @@ func (t *trial) attempt(c *client, answers []answer, mask int) (sameReplies bool
 	return sameReplies, nil
 }
 
-// keepMatches saves the keys that have shoal's value in this attempt, and removes them from unmatched. The first attempt
-// adds the keys that only Redis has.
+// keepMatches saves the keys that have shoal's value in this attempt, and removes them from unmatched. The first
+// attempt adds the keys that only Redis has.
 func (t *trial) keepMatches(theirs, ours, unmatched contents, first bool) error {
 	for key := range theirs {
 		if first && ours[key] == nil {

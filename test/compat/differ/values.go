@@ -38,7 +38,7 @@ var valueTypes = map[byte]valueType{
 }
 
 // addEntries appends entries to a stream, with IDs that do not depend on the time.
-const addEntries = "for _, e in ipairs(ARGV) do redis.pcall('xadd', KEYS[1], '9-*', 'f', e) end return 1"
+const addEntries = "for _, e in ipairs(ARGV) do redis.call('xadd', KEYS[1], '9-*', 'f', e) end return 1"
 
 // adder builds a command that takes the arguments that expand gives for each element. nil means the element itself.
 func adder(command string, expand func(element string, i int) []string) func(string, []string) []string {

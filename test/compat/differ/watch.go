@@ -37,9 +37,15 @@ type watching struct {
 // handoverTime is how long after a change of the cluster its coordinators may still change.
 const handoverTime = 3 * time.Second
 
+const electionsField = "strong_elections_won"
+
 // mayAbort reports whether the manual permits EXEC to return nil without a write.
 func (t *trial) mayAbort(w watching) bool {
 	disturbed := t.change != nil || w.began.Before(t.cluster.changedAt.Add(handoverTime))
+	if !disturbed && t.strong { // a leader also hands over to spread the load
+		elections, _ := t.cluster.sum(electionsField) // without the number, nothing is excused
+		disturbed = elections > t.elections
+	}
 	return w.excused || w.missing && disturbed
 }
 

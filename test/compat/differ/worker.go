@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"shoal/internal/harness"
+	"shoal/test/compat/server"
 )
 
 // bench is what one worker runs trials on: a Redis, and one cluster at a time.
@@ -29,7 +30,17 @@ type bench struct {
 // commandFlags holds Redis's flags of each command.
 type commandFlags map[string][]string
 
-func (f commandFlags) has(command, flag string) bool { return slices.Contains(f[command], flag) }
+func (f commandFlags) has(c call, flag string) bool {
+	return slices.Contains(f[c.name()], flag) || slices.Contains(f[c.name()+"|"+c.key()], flag)
+}
+
+// add adds the commands of a reply to COMMAND, with their subcommands.
+func (f commandFlags) add(commands server.Reply) {
+	for _, command := range commands.Items {
+		f[command.Items[0].Text] = texts(command.Items[2])
+		f.add(command.Items[9])
+	}
+}
 
 // startRedis starts the oracle, and asks what it is.
 func (b *bench) startRedis(ctx context.Context, program string) error {
@@ -54,13 +65,7 @@ func (b *bench) startRedis(ctx context.Context, program string) error {
 		return err
 	}
 	b.commands = commandFlags{}
-	for _, command := range commands.Items {
-		flags := texts(command.Items[2])
-		if command.Items[0].Text == "xinfo" { // only its subcommands have flags
-			flags = []string{"readonly"}
-		}
-		b.commands[command.Items[0].Text] = flags
-	}
+	b.commands.add(commands)
 	b.reference, err = identify(ctx, b.redis.address)
 	return err
 }
