@@ -60,7 +60,7 @@ func newReclaimer(o *Options, store *sorted.Store, paged *pages.Store, workspace
 func (r *reclaimer) available() (n int64, known bool) {
 	held := r.workspace.Held()
 	usage, err := r.opt.FS.GetDiskUsage(r.opt.Dir)
-	return int64(min(usage.AvailBytes, 1<<60)) + held, err == nil
+	return int64(min(usage.AvailBytes, 1<<60)) + max(held, r.workspace.Held()), err == nil
 }
 
 // owe notes garbage in the sorted store.
@@ -89,8 +89,9 @@ func (r *reclaimer) noteCheckpoint() {
 
 // work does one step, and reports whether more are due.
 func (r *reclaimer) work() (more bool) {
-	r.workspace.Hold(!r.tight.Load())
-	if more = r.due(); more {
+	more = r.due()
+	r.workspace.Hold(!more && !r.low.Load())
+	if more {
 		r.step()
 	}
 	if r.tight.Load() {
@@ -139,13 +140,15 @@ func (r *reclaimer) step() {
 // room fails unless a checkpoint may write that many bytes. While a pass can free space, it has a quarter of the
 // reserve to itself.
 func (r *reclaimer) room(bytes int64) error {
-	r.workspace.Hold(!r.tight.Load())
 	avail, known := r.available()
 	keep := int64(leastFree)
 	if r.due() {
 		keep = reserveOf(r.opt, r.tables.Load()) / 4
 	}
 	if known && avail-r.workspace.Held() < bytes+keep {
+		r.workspace.Hold(false)
+	}
+	if known && avail < bytes+keep {
 		return fmt.Errorf("%w: the disk has %d bytes free, and a checkpoint needs %d", ErrFull, avail, bytes+keep)
 	}
 	return nil

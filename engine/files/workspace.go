@@ -32,9 +32,11 @@ func (w *Workspace) Hold(on bool) {
 	if on == (w.Held() > 0) || w.unsupported {
 		return
 	}
-	if on && w.allocate() == nil {
-		w.held.Store(w.size)
-		return
+	if on {
+		w.held.Store(w.size) // first, or the disk would look fuller while the file is allocated
+		if w.allocate() == nil {
+			return
+		}
 	}
 	_ = w.fs.Remove(w.path) // it need not exist
 	w.held.Store(0)

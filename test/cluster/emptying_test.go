@@ -112,9 +112,12 @@ func (x *smallDisks) eachKey(f func(key string)) {
 	}
 }
 
+// withoutWorkspace returns the bytes of a disk's files, apart from the one that only reserves space.
+func withoutWorkspace(d *quotafs.FS) int64 { return d.Used() - d.UsedBy("workspace") }
+
 func (x *smallDisks) used() (bytes []int64) {
 	for _, d := range x.disks {
-		bytes = append(bytes, d.Used())
+		bytes = append(bytes, withoutWorkspace(d))
 	}
 	return bytes
 }
@@ -124,7 +127,7 @@ func (x *smallDisks) wantFreed(before []int64, bytes int) {
 	x.t.Helper()
 	x.eventually(90*time.Second, "the space is free", func() string {
 		for i, m := range x.nodes {
-			if freed := before[i] - x.disks[i].Used(); m.status().DiskFull || freed < int64(bytes) {
+			if freed := before[i] - withoutWorkspace(x.disks[i]); m.status().DiskFull || freed < int64(bytes) {
 				return fmt.Sprintf("%s has freed %d of %d bytes; full: %v", m.name, freed, bytes, m.status().DiskFull)
 			}
 		}

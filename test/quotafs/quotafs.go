@@ -33,6 +33,18 @@ func (d *FS) Used() int64 {
 	return d.used
 }
 
+// UsedBy returns the bytes of the files with that name, in any directory.
+func (d *FS) UsedBy(name string) (bytes int64) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for path, e := range d.files {
+		if d.PathBase(path) == name {
+			bytes += e.bytes
+		}
+	}
+	return bytes
+}
+
 // LeaveFree resizes the disk so that it has that many free bytes, as if another program had taken or freed the rest.
 func (d *FS) LeaveFree(bytes int64) {
 	d.mu.Lock()
