@@ -65,3 +65,12 @@ func TakeAllBut(file *os.File, left int64) error {
 	}
 	return nil
 }
+
+// Allocated returns the bytes that a file takes on its disk, or 0 if it does not exist.
+func Allocated(path string) int64 {
+	var file unix.Stat_t
+	if err := unix.Stat(path, &file); err != nil {
+		return 0
+	}
+	return file.Blocks * 512
+}

@@ -21,3 +21,6 @@ func LeaveFree(string, int64) error { return ErrUnavailable }
 
 // TakeAllBut fails on this system.
 func TakeAllBut(*os.File, int64) error { return ErrUnavailable }
+
+// Allocated returns 0 on this system.
+func Allocated(string) int64 { return 0 }

@@ -17,8 +17,9 @@ var fillerDatabases = []int{8, 9, 10, 11}
 
 const (
 	fillerBytes = 64 << 10 // of a value
-	// nearlyFull is a little more free space than a node needs, beside the half of its reserve that it holds as a file.
-	nearlyFull = 34 << 20
+	// nearlyFull is a little more free space than a node needs, and quiteFull is clearly less.
+	nearlyFull = 66 << 20
+	quiteFull  = 40 << 20
 )
 
 // fillerValue cannot be compressed.
@@ -86,12 +87,12 @@ func (t *trial) awaitFullDisks(want int) error {
 func oneDiskFull(t *trial, victim *node, _ *rand.Rand) (*change, error) {
 	t.logf(nil, "the disk of %s is full", victim.Name)
 	c := &change{errors: inFlight, end: func() error {
-		if err := smalldisk.LeaveFree(victim.disk, diskBytes); err != nil {
+		if err := victim.leaveFree(diskBytes); err != nil {
 			return err
 		}
 		return t.awaitFullDisks(0)
 	}}
-	if err := smalldisk.LeaveFree(victim.disk, nearlyFull/4); err != nil {
+	if err := victim.leaveFree(quiteFull); err != nil {
 		return nil, err
 	}
 	_ = t.writeFiller(t.logBytes/4, func() string { return "filler" }) // the next log segment finds no space
@@ -144,11 +145,26 @@ func allDisksFull(t *trial, _ *node, r *rand.Rand) (*change, error) {
 
 func (t *trial) resizeDisks(free int64) error {
 	for _, n := range t.cluster.members() {
-		if err := smalldisk.LeaveFree(n.disk, free); err != nil {
+		if err := n.leaveFree(free); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// leaveFree resizes a node's disk. The free space includes the node's workspace, which it creates and removes at will.
+func (n *node) leaveFree(free int64) error {
+	workspace := func() int64 { return smalldisk.Allocated(filepath.Join(n.disk, "data", "workspace")) }
+	return poll(n.ctx, settleTime, func() error {
+		held := workspace()
+		if err := smalldisk.LeaveFree(n.disk, free-held); err != nil {
+			return err
+		}
+		if workspace() != held {
+			return errors.New("the workspace keeps changing")
+		}
+		return nil
+	})
 }
 
 // corruptFile flips bits in the tables of a stopped node. After a repair, the cluster must do without any other node.
