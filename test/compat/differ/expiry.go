@@ -128,7 +128,7 @@ func (e evict) run(t *trial) error {
 	err = t.eventually("shoal evicts the same keys as Redis", func() error {
 		listed, err := t.cluster.serving()[0].ask(t.database, "keys", "*")
 		if ours := texts(listed.Sorted(1)); err == nil && len(ours) != len(left) {
-			err = fmt.Errorf("Redis keeps %v, and shoal %v", left, ours)
+			err = fmt.Errorf("redis-server keeps %v, and shoal %v", left, ours)
 		}
 		return err
 	})
