@@ -150,6 +150,7 @@ type Comparer struct {
 	suspicions []suspicion
 	absences   absences
 	resorted   []string
+	Refills    Refills
 	nextID     uint64
 	out        []Out
 	Stats      CompareStats
@@ -272,8 +273,8 @@ func (m *Comparer) Busy(now int64) bool {
 
 // Due returns the number of comparisons that are due or running, including those with unreachable owners.
 func (m *Comparer) Due(now int64) int {
-	n := len(m.suspicions)
-	if m.active != nil && m.active.of == nil { // an exchange with a pair is counted below
+	n := len(m.suspicions) + len(m.Refills.list)
+	if x := m.active; x != nil && x.of == nil && x.refill == nil { // an exchange with a pair is counted below
 		n++
 	}
 	for i := range m.pairs {
@@ -339,6 +340,7 @@ func (m *Comparer) Tick(now int64) {
 	if x := m.active; x != nil && (now >= x.deadline || x.of != nil && x.of.retired && m.outrun(x.partition, x.peer)) {
 		m.abandon(now)
 	}
+	m.tickRefills(now)
 	if m.active == nil && (len(m.suspicions) > 0 && !m.store.Full() || now >= m.wake) {
 		m.begin(now)
 	}
@@ -360,11 +362,12 @@ func (m *Comparer) Tick(now int64) {
 func (m *Comparer) walk(h *hashing, limit int) (left int) {
 	rep := m.store.Replica(h.partition)
 	if rep == nil {
-		h.done = true
+		h.done, h.intact = true, false
 		return limit
 	}
 	corrupt := len(h.corrupt)
 	left = h.step(rep, limit)
+	h.intact = h.intact && m.Refills.intact(h.partition)
 	m.hashHeavy(h, rep)
 	m.Stats.Rows += uint64(limit - left)
 	m.Stats.Unreadable += uint64(len(h.corrupt) - corrupt)
@@ -411,6 +414,6 @@ func (m *Comparer) hashing(
 	return &hashing{
 		partition: p, walk: m.store.Walk(p, deep), sum: sum, leaves: leaves, at: at, watermark: watermark,
 		salt: uint64(m.cfg.Self), sums: map[ring.Slot]uint64{}, maxKeys: m.cfg.MaxKeys, maxBytes: m.cfg.MaxBytes,
-		peer: peer, heavyFrom: m.cfg.HeavyFrom,
+		peer: peer, heavyFrom: m.cfg.HeavyFrom, intact: m.Refills.intact(p),
 	}
 }

@@ -67,6 +67,7 @@ func (m *Comparer) onHashRequest(from ring.NodeID, msg *wire.Message) {
 	leaves := slices.Clone(msg.Compare.Leaves)
 	slices.SortFunc(leaves, compareLeaves)
 	h := m.hashing(from, msg.Partition, sum, false, leaves, msg.Compare.At, msg.Watermark.Join(rep.Watermark))
+	h.tombstones = msg.Has(wire.FlagTombstones)
 	m.jobs = append(m.jobs, job{from: from, id: msg.ID, hashing: h})
 }
 
@@ -87,6 +88,9 @@ func (m *Comparer) answer(j *job) {
 	}
 	if !j.overflow {
 		msg.Flags = wire.FlagComplete
+	}
+	if j.tombstones && j.intact {
+		msg.Flags |= wire.FlagIntact
 	}
 	m.send(j.from, msg)
 }

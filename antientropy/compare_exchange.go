@@ -13,8 +13,9 @@ import (
 type exchange struct {
 	partition ring.Partition
 	peer      ring.NodeID
-	of        *pair // nil if the exchange only fetches the keys of a suspicion
-	learner   bool  // the suspicion's peer is a learner, which may be partial: see OnCorruptRows
+	of        *pair   // nil for a refill, and if the exchange only fetches the keys of a suspicion
+	refill    *refill // not nil: only the keys that are unreadable here are fetched
+	learner   bool    // the suspicion's peer is a learner, which may be partial: see OnCorruptRows
 	id        uint64
 	deadline  int64
 	at        int64
@@ -32,6 +33,15 @@ type exchange struct {
 	differed   int              // keys whose rows differed
 	incomplete bool             // some keys could not be examined or repaired
 	restarts   int
+	repaired   int  // rows
+	peerIntact bool // no scan of the peer has skipped a row
+}
+
+// newExchange returns an exchange that compares a whole partition. at is the time that decides expiry.
+func newExchange(p ring.Partition, peer ring.NodeID, at int64) *exchange {
+	return &exchange{
+		partition: p, peer: peer, at: at, split: []wire.Leaf{{}}, batch: maxBatch, found: map[string]bool{},
+	}
 }
 
 const (
@@ -69,10 +79,8 @@ func (m *Comparer) begin(now int64) {
 			m.wake = min(m.wake, now+max(1, m.cfg.Retry))
 		default:
 			m.wake, x.unreadable = now, nil
-			m.active = &exchange{
-				partition: x.partition, peer: x.peer, of: x, at: now + m.drift, watermark: x.watermark,
-				split: []wire.Leaf{{}}, batch: maxBatch, found: map[string]bool{},
-			}
+			m.active = newExchange(x.partition, x.peer, now+m.drift)
+			m.active.of, m.active.watermark = x, x.watermark
 			m.ask(now)
 			return
 		}
@@ -119,8 +127,11 @@ func (m *Comparer) ask(now int64) {
 	msg.Watermark = x.watermark
 	leaves := slices.Clone(msg.Compare.Leaves)
 	slices.SortFunc(leaves, compareLeaves)
-	x.own = m.hashing(x.peer, x.partition, msg.Kind == wire.MsgSums, x.of.deep && leaves[0].Depth == 0,
+	x.own = m.hashing(x.peer, x.partition, msg.Kind == wire.MsgSums, x.of != nil && x.of.deep && leaves[0].Depth == 0,
 		leaves, x.at, x.watermark)
+	if x.refill != nil {
+		msg.Flags, x.own.tombstones = wire.FlagTombstones, true
+	}
 	m.send(x.peer, msg)
 }
 
@@ -145,7 +156,7 @@ func (m *Comparer) onHashed(now int64, from ring.NodeID, msg *wire.Message) {
 		c.Compare.Digests[i].Key = slices.Clone(c.Compare.Digests[i].Key)
 	}
 	slices.SortFunc(c.Compare.Digests, compareKeys)
-	x.theirs = &c
+	x.theirs, x.peerIntact = &c, x.peerIntact && msg.Has(wire.FlagIntact)
 	m.progress(now)
 }
 
@@ -160,6 +171,9 @@ func (m *Comparer) progress(now int64) {
 		x.watermark, x.split, x.leaves = h, []wire.Leaf{{}}, nil
 		m.ask(now)
 		return
+	}
+	if x.refill != nil { // the peer's watermark is the only trace of the deletions that it has collected
+		x.watermark = x.watermark.Join(x.theirs.Watermark)
 	}
 	ours, theirs := x.own.digests(), x.theirs.Compare.Digests
 	complete := !x.own.overflow && x.theirs.Has(wire.FlagComplete)
@@ -203,6 +217,11 @@ func (x *exchange) narrow() {
 
 // suspect queues a differing key for fetching.
 func (m *Comparer) suspect(x *exchange, d wire.KeyDigest) {
+	if x.refill != nil {
+		if _, err := m.store.Look(d.In(x.partition)); err == nil {
+			return
+		}
+	}
 	if name := string(d.Key); !x.found[name] {
 		if len(x.found) >= m.cfg.MaxRepairs {
 			x.incomplete = true
@@ -364,10 +383,11 @@ func (m *Comparer) repair(
 		return false
 	}
 	if err != nil {
-		m.adoptWatermark(rep)
+		m.adoptWatermark(m.active, rep)
 	}
 	m.store.Put(r.In(p), out.Row, out.Fresh)
 	m.Stats.Repaired++
+	m.active.repaired++
 	if last {
 		m.Stats.LastResorts++
 		if len(m.resorted) < m.cfg.MaxRepairs {
@@ -384,15 +404,15 @@ func (m *Comparer) repair(
 // adoptWatermark raises the GC watermark to the peer's, as far as the local clock reaches, before the peer's row
 // replaces a corrupt one. The corrupt row may have held a tombstone that the peer has collected. The watermark is then
 // the only evidence of the deletion, and without it a full sync from this replica would leave the deleted value alive.
-func (m *Comparer) adoptWatermark(rep *causal.Replica) {
+func (m *Comparer) adoptWatermark(x *exchange, rep *causal.Replica) {
 	var to causal.Vector
-	for _, d := range m.active.watermark {
+	for _, d := range x.watermark {
 		if d.Seq = min(d.Seq, rep.Clock.Base(d.Actor)); !rep.Watermark.Covers(d) {
 			to = to.With(d)
 		}
 	}
 	if len(to) > 0 {
-		m.store.Trim(m.active.partition, to)
+		m.store.Trim(x.partition, to)
 	}
 }
 
@@ -424,6 +444,9 @@ func (m *Comparer) lastCopyAt(p ring.Partition, peer ring.NodeID) bool {
 func (m *Comparer) finish(now int64) {
 	x := m.active
 	m.active = nil
+	if x.refill != nil {
+		m.endRefill(now, x, true)
+	}
 	if x.of == nil {
 		return
 	}
@@ -442,6 +465,9 @@ func (m *Comparer) finish(now int64) {
 func (m *Comparer) abandon(now int64) {
 	x := m.active
 	m.active = nil
+	if x.refill != nil {
+		m.endRefill(now, x, false)
+	}
 	if x.of != nil {
 		m.reschedule(now, x.of, true)
 	}

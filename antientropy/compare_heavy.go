@@ -20,7 +20,7 @@ func (m *Comparer) hashHeavy(h *hashing, rep *causal.Replica) {
 	row, rep, h.waiting = causal.Keep(row), rep.Snapshot(), true
 	m.Jobs.Add(wire.Job{
 		Peer: h.peer,
-		Run:  func() { d.Digest = Fingerprint(rep, d.Key, row, h.at, h.watermark) },
+		Run:  func() { d.Digest = h.fingerprint(rep, d.Key, row) },
 		Done: func(_ int64, failed error) bool {
 			err := cmp.Or(err, failed)
 			if h.add(d.Slot, d.Key, d.Digest, err); err != nil {

@@ -64,6 +64,9 @@ type hashing struct {
 	watermark causal.Vector
 	salt      uint64 // unique to this node, so that a corrupt row matches nothing on any peer
 
+	tombstones bool // rows without a live version count too
+	intact     bool // the walk has skipped no row
+
 	sums     map[ring.Slot]uint64
 	keys     []wire.KeyDigest
 	bytes    int
@@ -101,7 +104,16 @@ func (h *hashing) row(rep *causal.Replica, slot ring.Slot, key []byte, row causa
 		h.heavy = append(h.heavy, wire.KeyDigest{Slot: slot, Key: slices.Clone(key)})
 		return
 	}
-	h.add(slot, key, Fingerprint(rep, key, row, h.at, h.watermark), err)
+	h.add(slot, key, h.fingerprint(rep, key, row), err)
+}
+
+// fingerprint returns the hash of a row, or 0 if the scan omits it.
+func (h *hashing) fingerprint(rep *causal.Replica, key []byte, row causal.Row) uint64 {
+	digest := Fingerprint(rep, key, row, h.at, h.watermark)
+	if digest == 0 && h.tombstones && !row.Empty() {
+		return max(1, xxhash.Sum64(key))
+	}
+	return digest
 }
 
 // add accounts for a row under one of the leaves, given its fingerprint or its error.

@@ -13,9 +13,13 @@ import (
 // owners.
 
 // OnCorruptRows records that a learner's full sync from this node is blocked, because the rows of these keys are
-// corrupt.
+// corrupt, or without keys, because the partition has holes.
 func (m *Comparer) OnCorruptRows(p ring.Partition, keys []wire.KeyDigest) {
 	if m.replicaOf(p) == nil {
+		return
+	}
+	if len(keys) == 0 {
+		m.Refills.GiveUp(int(p), func(p ring.Partition) bool { return len(m.ring.OwnersOf(p)) == 1 })
 		return
 	}
 	keys = keys[:min(len(keys), m.cfg.MaxRepairs)]

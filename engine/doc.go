@@ -62,7 +62,8 @@
 //
 // Every row carries a format version and a checksum of its name and value, computed when it is put and verified
 // whenever it is read from the sorted store. A flipped bit, or a row under the wrong key, yields ErrUnreadable and
-// never data. Log records and entries have their own checksums.
+// never data. Log records and entries have their own checksums. A corrupt block of the sorted store is removed in the
+// background, and the names that it may have held stay unreadable until they are restored (holes.go).
 //
 // Space reports a full disk while a reserve is still free, within which deletions free space (space.go, reclaimer.go).
 // Full reports that the log cannot grow, while the current segment still holds the writes in progress. Reads continue,

@@ -42,7 +42,11 @@ func (s *dotLog) Log(p ring.Partition, lacks *causal.Clock, limit int, fn func(L
 			return err
 		}
 	}
-	err = s.mergeLog(r, &old, limit, fn)
+	if old.it != nil && s.sorted.Holes.Spans().Overlaps(namesOf(format.SpaceLog, p)) {
+		err = causal.ErrHole
+	} else {
+		err = s.mergeLog(r, &old, limit, fn)
+	}
 	if old.it != nil {
 		s.sorted.CountBlocking(old.it)
 		if cerr := old.it.Close(); err == nil && cerr != nil {

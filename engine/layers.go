@@ -104,12 +104,14 @@ type Store struct {
 	lifecycle
 	rows.Usage // access statistics of rows
 	Prewriter
-	meta *metaFiles
+	Holes Holes
+	meta  *metaFiles
 }
 
 // opening is a store during Open, while it recovers the state of the previous run.
 type opening struct {
 	*Store
+	last      run              // as the previous run left it
 	afterStop bool             // the last run stopped cleanly
 	lacking   map[string]error // rows that cannot be rebuilt from what was read so far, and why
 }

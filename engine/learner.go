@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"shoal/engine/format"
+	"shoal/engine/sorted"
 	"shoal/internal/causal"
 	"shoal/ring"
 )
@@ -105,6 +106,17 @@ func (s *lifecycle) Drop(ps ...ring.Partition) (done bool, err error) {
 func (s *lifecycle) forgetReplica(p ring.Partition) {
 	r := s.replicas.of(p)
 	s.sweeps = slices.DeleteFunc(s.sweeps, func(w sweep) bool { return w.partition == p })
+	uncount(&s.collector, p, r)
+	s.stats.logEntries.Add(-int64(r.logged.n))
+	r.counts = counts{}
+	s.dropRows(r, s.wal.Seq()+1)
+	r.Replica, r.gone, r.erase = causal.Replica{}, true, nil
+	s.tick.b = format.AppendBlocked(s.tick.b, format.EntryDrop, p, nil, appendReplica(nil, r, nil))
+	s.noteLogged(r, 0)
+}
+
+// uncount removes a partition's rows from the counters and from the candidates for garbage collection.
+func uncount(s *collector, p ring.Partition, r *replica) {
 	if s.deadWalk.p == p {
 		s.deadWalk = deadWalk{}
 	}
@@ -112,12 +124,7 @@ func (s *lifecycle) forgetReplica(p ring.Partition) {
 	r.counts.clear(&s.stats)
 	s.stats.rows.Add(-r.counts.rows)
 	s.stats.bytes.Add(-r.counts.bytes)
-	s.stats.logEntries.Add(-int64(r.logged.n))
-	r.counts = counts{}
-	s.dropRows(r, s.wal.Seq()+1)
-	r.Replica, r.gone, r.erase = causal.Replica{}, true, nil
-	s.tick.b = format.AppendBlocked(s.tick.b, format.EntryDrop, p, nil, appendReplica(nil, r, nil))
-	s.noteLogged(r, 0)
+	r.counts.rows, r.counts.bytes = 0, 0
 }
 
 // eraseDropped deletes the data of dropped replicas from Pebble. No checkpoint may be in progress. Afterwards Pebble
@@ -144,6 +151,15 @@ func (s *lifecycle) eraseDropped() error {
 		t.Set(row.name, row.value)
 	}
 	if err := t.Ingest(); err != nil {
+		return err
+	}
+	var erased []sorted.Span
+	for p, r := range s.replicas.all() {
+		if r.drops {
+			erased = append(erased, namesOf(format.SpaceLog, p), namesOf(format.SpaceData, p))
+		}
+	}
+	if err := s.sorted.Holes.Erased(erased); err != nil {
 		return err
 	}
 	for _, r := range s.replicas.all() {

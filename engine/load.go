@@ -66,7 +66,7 @@ func (s *opening) loadRows() error {
 	defer s.sorted.LimitCache()()
 	s.rows.SetComplete(true)
 	for _, p := range s.Partitions() {
-		err := s.loadPartition(p, s.replicas.of(p))
+		err := countPartition(&s.sweeper, p, s.replicas.of(p))
 		if errors.Is(err, ErrUnreadable) {
 			s.rows.SetComplete(false)
 			s.log.Error("data blocks are corrupt; reported key counts are too low", "partition", p, "error", err)
@@ -78,7 +78,8 @@ func (s *opening) loadRows() error {
 	return nil
 }
 
-func (s *opening) loadPartition(p ring.Partition, r *replica) error {
+// countPartition adds the rows of a partition to the counters.
+func countPartition(s *sweeper, p ring.Partition, r *replica) error {
 	sweeping := false
 	count := func(name, value []byte, c causal.Row) {
 		view := r.roughView(c)

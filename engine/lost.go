@@ -25,6 +25,29 @@ import (
 // If a clock claims too much or is unreadable, neither it nor the rows are usable. The replica starts empty and needs a
 // full sync.
 
+// ErrWouldLose is wrapped by the error of an Open with Options.OnlyCopy that would succeed without it.
+var ErrWouldLose = errors.New("it would start without some of its data")
+
+// refuseLoss fails if the only copy of the data has lost durable writes. The next Open then finds the same.
+func refuseLoss(s *opening, r *wal.Recovery) error {
+	what := ""
+	for p, rep := range s.replicas.all() {
+		if rep.lost {
+			what = fmt.Sprint("the metadata of partition ", p)
+		}
+	}
+	if r.Corrupt || r.Unsound() {
+		what = "the write-ahead log"
+	}
+	if !s.opt.OnlyCopy || what == "" {
+		return nil
+	}
+	if err := writeRun(s.fs, s.opt.Dir, s.last); err != nil {
+		return err
+	}
+	return fmt.Errorf("%s is corrupt, so %w", what, ErrWouldLose)
+}
+
 // setAside preserves the segments that hold data after the corruption. It first records the loss durably.
 func (s *opening) setAside(r *wal.Recovery) error {
 	s.log.Error("the write-ahead log is corrupt: this node lost the writes after the last intact record, "+

@@ -31,7 +31,7 @@ func (s *opening) open() error {
 	if err := s.rows.Pages.Open(); err != nil {
 		return err
 	}
-	s.run.allowForms(s.rows.Pages, s.rowFiles)
+	s.run.allowForms(s.rows.Pages, s.rowFiles, s.sorted)
 	return s.recover()
 }
 
@@ -49,7 +49,7 @@ func (s *opening) beginRun() error {
 			last = run{deferred: true, tailLost: true}
 		}
 	}
-	s.afterStop = found && last.clean
+	s.last, s.afterStop = last, found && last.clean
 	s.run = last.next(s.opt.MachineBoot, s.opt.Durability != Always)
 	s.run.tailLost = s.run.tailLost || s.opt.Restored || s.opt.Behind
 	s.run.stateLost = s.run.stateLost || s.opt.Restored
@@ -70,6 +70,9 @@ func (s *opening) recover() error {
 		return err
 	}
 	s.scratch.entry = format.Entry{} // it points into the last segment's bytes
+	if err := refuseLoss(s, r); err != nil {
+		return err
+	}
 	if r.Cut && !r.Corrupt {
 		s.log.Warn("discarded an incomplete record at the end of the write-ahead log", "last", r.Next-1)
 		if err := s.wal.EndTail(r); err != nil { // or an Open after a clean stop would see corruption

@@ -11,6 +11,7 @@ import (
 	"shoal/engine/files"
 	"shoal/engine/pages"
 	"shoal/engine/rowfiles"
+	"shoal/engine/sorted"
 	"shoal/internal/causal"
 	"shoal/ring"
 
@@ -118,8 +119,11 @@ func writeRun(fsys vfs.FS, dir string, r run) error {
 	return files.Replace(fsys, dir, runFile, r.append(nil))
 }
 
-// allowForms enables pages and row files if the format keeps out the releases that cannot read them.
-func (r run) allowForms(paged *pages.Store, filed *rowfiles.Set) {
+// allowForms enables pages, row files and holes if the format keeps out the releases that cannot read them.
+func (r run) allowForms(paged *pages.Store, filed *rowfiles.Set, tables *sorted.Store) {
+	if r.format >= ring.Level4 {
+		tables.EnableMending()
+	}
 	if r.format >= ring.Level3 {
 		paged.Enable()
 		filed.Enable()
@@ -138,7 +142,7 @@ func RaiseFormat(s *Store, level ring.Level) error {
 		return err
 	}
 	s.run = raised
-	s.run.allowForms(s.rows.Pages, s.rowFiles)
+	s.run.allowForms(s.rows.Pages, s.rowFiles, s.sorted)
 	return nil
 }
 

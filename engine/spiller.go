@@ -3,6 +3,7 @@ package engine
 import (
 	"bytes"
 	"errors"
+	"log/slog"
 	"runtime"
 	"slices"
 	"sync/atomic"
@@ -13,15 +14,18 @@ import (
 	"shoal/engine/pages"
 	"shoal/engine/sorted"
 	"shoal/engine/wal"
+	"shoal/internal/causal"
+	"shoal/internal/loglimit"
 )
 
 // spiller writes checkpoints in its own goroutine, as sorted tables that Pebble ingests atomically. Every step is
-// idempotent, and a failed checkpoint is retried until it succeeds.
+// idempotent, and a failed checkpoint is retried until it succeeds. Between checkpoints it mends the sorted store.
 type spiller struct {
 	sorted *sorted.Store
 	pages  *pages.Store
 	wal    *wal.Log
 	space  *reclaimer
+	log    *slog.Logger
 
 	in      chan *checkpoint
 	done    chan struct{}
@@ -31,7 +35,8 @@ type spiller struct {
 	failed  atomic.Pointer[error]
 	hurry   atomic.Bool // the log is filling up: do not pause
 
-	slice time.Time
+	slice   time.Time
+	mendLog loglimit.Limit
 }
 
 // retryEvery is how long a checkpoint waits after an error before it is tried again.
@@ -39,7 +44,7 @@ const retryEvery = time.Second
 
 func (s *journal) newSpiller() *spiller {
 	return &spiller{
-		sorted: s.sorted, pages: s.rows.Pages, wal: s.wal, space: s.reclaimer,
+		sorted: s.sorted, pages: s.rows.Pages, wal: s.wal, space: s.reclaimer, log: s.log,
 		in: make(chan *checkpoint, 1), done: make(chan struct{}, 1), failing: make(chan struct{}, 1),
 		stop: make(chan struct{}), stopped: make(chan struct{}),
 	}
@@ -59,10 +64,17 @@ func (w *spiller) lastError() error {
 // run is the goroutine.
 func (w *spiller) run() {
 	defer close(w.stopped)
+	suspected := sorted.Suspected(w.sorted)
+	var rested <-chan time.Time
 	for {
 		select {
 		case <-w.space.wake:
 			w.reclaim()
+		case <-suspected:
+			w.mend()
+			suspected, rested = nil, time.After(retryEvery)
+		case <-rested:
+			suspected = sorted.Suspected(w.sorted)
 		case r := <-w.in:
 			if !w.persist(r) {
 				return
@@ -85,6 +97,17 @@ func (w *spiller) reclaim() {
 	}
 }
 
+// mend removes the corrupt blocks that were met in the sorted store.
+func (w *spiller) mend() {
+	err := w.sorted.Mend(w.space.room, w.stop)
+	if err == nil {
+		return
+	}
+	if _, due := w.mendLog.Due(time.Minute); due {
+		w.log.Warn("cannot remove a corrupt block yet; will retry", "error", err)
+	}
+}
+
 func (w *spiller) close() {
 	close(w.stop)
 	<-w.stopped
@@ -94,7 +117,10 @@ func (w *spiller) close() {
 // closing.
 func (w *spiller) persist(r *checkpoint) bool {
 	for {
-		err := w.spill(r)
+		var err error
+		if fault := causal.Try(func() { err = w.spill(r) }); fault != nil {
+			err = fault
+		}
 		if err == nil {
 			w.failed.Store(nil)
 			return true

@@ -11,6 +11,7 @@ import (
 	"shoal/engine/rows"
 	"shoal/engine/sorted"
 	"shoal/engine/wal"
+	"shoal/internal/causal"
 	"shoal/internal/wire"
 )
 
@@ -35,9 +36,14 @@ func Open(o Options) (*Store, error) {
 	s.rows = rows.New(s.sorted, o.Now, o.MemoryBytes, o.largeLeast, cmp.Or(o.pagedLeast, pages.MinPaged))
 	s.Usage = s.rows.Usage()
 	s.Prewriter = Prewriter{s.rowFiles, o.Log}
+	s.Holes.s = &s.checkpoints
 	s.tick.reset()
 	s.stats.now = o.Now
-	if err := (&opening{Store: s}).open(); err != nil {
+	var err error
+	if fault := causal.Try(func() { err = (&opening{Store: s}).open() }); fault != nil {
+		err = fault
+	}
+	if err != nil {
 		return nil, errors.Join(err, s.release())
 	}
 	s.fs.TakeBallast()
@@ -122,6 +128,11 @@ func (s *Store) Maintain(limit int) (more bool, err error) {
 	if s.space.level > wire.SpaceAmple {
 		limit *= lowSweepFactor
 	}
+	relogging, err := s.Holes.tend(limit)
+	if err != nil {
+		return len(s.sweeps) > 0, err
+	}
+	tidying = tidying || relogging
 	s.stats.memory.Store(s.rows.Used())
 	if len(s.sweeps) == 0 || limit <= 0 || s.Full() != nil {
 		return len(s.sweeps) > 0 || tidying, s.failure()

@@ -40,6 +40,7 @@ type Options struct {
 	Now         func() int64  // unix ms; nil: time.Now
 	Random      func() uint32 // nil: crypto/rand
 	Restored    bool          // the directory was restored from a backup and may lack acknowledged writes
+	OnlyCopy    bool          // no other node has the data, so Open fails rather than start without some of it
 	Behind      bool          // it may lack acknowledged writes although it has lost none of its own
 	MachineBoot string        // changes with every boot of the machine, as the kernel's boot id; "": unknown
 	MemoryBytes int64         // memory for rows, bytes; 0: 256 MiB

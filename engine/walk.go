@@ -2,6 +2,7 @@ package engine
 
 import (
 	"bytes"
+	"errors"
 
 	"shoal/engine/format"
 	"shoal/engine/pages"
@@ -130,7 +131,7 @@ func (w *Walk) sorted(r *replica, limit int, fn func(Row)) (done bool) {
 			w.show(r, name, value, err, fn)
 			return true
 		})
-	if err != nil {
+	if err != nil && !errors.Is(err, causal.ErrHole) {
 		w.s.log.Error("data blocks are corrupt; the partition scan skips them", "partition", w.p, "error", err)
 	}
 	for _, name := range rewrite {

@@ -216,7 +216,8 @@ func (m *FullSyncer) sweepSome(f *fullSync, s *sweep, limit int) (done, ok bool)
 				list = append(list, changed{name, causal.Keep(left)})
 			}
 		})
-	if err != nil {
+	// A hole has no row to sweep, and takeRow has dealt with the source's rows in it. The Comparer closes it.
+	if err != nil && !errors.Is(err, causal.ErrHole) {
 		m.Stats.Unreadable++
 		return false, false
 	}

@@ -1,6 +1,7 @@
 package handoff
 
 import (
+	"errors"
 	"slices"
 
 	"shoal/antientropy"
@@ -58,7 +59,7 @@ func (m *FullSyncer) buildAnswer(rep *causal.Replica, msg, answer *wire.Message,
 			r.Row, err = m.store.Look(r.In(p))
 		}
 	}
-	if len(corrupt) > 0 && m.OnCorruptRows != nil {
+	if (len(corrupt) > 0 || errors.Is(err, causal.ErrHole)) && m.OnCorruptRows != nil {
 		m.OnCorruptRows(p, corrupt)
 	}
 	if err != nil || len(corrupt) > 0 {

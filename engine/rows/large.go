@@ -148,11 +148,11 @@ func (m form) MayBeLarge(row *causal.Row) bool {
 func (m *Memory) Follow(r *Part, name []byte, row causal.Row) (logged causal.Row, segment uint32) {
 	ok := false
 	if rec, err := m.Find(r, name); err == nil && rec.Present() {
-		_ = causal.Try(func() { logged, ok = m.deltaTo(rec, row) }) // after a failure, fullState meets it again
+		_ = causal.Try(func() { logged, ok = m.deltaTo(rec, row) }) // after a failure, FullState meets it again
 		segment = m.FirstWrite(rec)
 	}
 	if !ok {
-		return fullState(row), m.segment
+		return FullState(row), m.segment
 	}
 	return logged, segment
 }

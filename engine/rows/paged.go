@@ -46,9 +46,9 @@ func (x pageBudget) tend() {
 	}
 }
 
-// fullState returns a row that the log can take in full, without a failure halfway. If a page cannot be read, the row
+// FullState returns a row that the log can take in full, without a failure halfway. If a page cannot be read, the row
 // becomes unreadable, and the result is a delta without a base. A replay then finds the row unreadable too.
-func fullState(row causal.Row) causal.Row {
+func FullState(row causal.Row) causal.Row {
 	if !row.Paged() {
 		return row
 	}

@@ -38,6 +38,9 @@ func (x *Store) Lookup(name []byte, allFilters bool) (value []byte, err error) {
 	if err = errors.Join(err, it.Close()); err != nil {
 		return nil, err
 	}
+	if value == nil {
+		return nil, x.Holes.absent(name)
+	}
 	return value, nil
 }
 

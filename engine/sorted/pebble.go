@@ -32,6 +32,7 @@ func (x *Store) options(cacheBytes int64, openTables int) *pebble.Options {
 			// Without this handler, Pebble exits the process. With it, the read returns ErrUnreadable.
 			DataCorruption: func(info pebble.DataCorruptionInfo) {
 				x.Corruption.Count()
+				x.Suspect(info.Path)
 				if _, due := x.corruptLog.Due(time.Minute); due {
 					x.log.Error("a stored block is corrupt", "path", info.Path, "error", info.Details)
 				}

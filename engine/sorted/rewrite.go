@@ -15,13 +15,6 @@ import (
 	"shoal/engine/files"
 )
 
-// Span is the half-open range of names [From, To).
-type Span struct{ From, To []byte }
-
-func (s Span) overlaps(o Span) bool {
-	return bytes.Compare(s.From, o.To) < 0 && bytes.Compare(o.From, s.To) < 0
-}
-
 // everything holds all names, whose first byte is the number of a keyspace.
 var everything = Span{[]byte{0}, []byte{0xFF}}
 

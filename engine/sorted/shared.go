@@ -15,9 +15,10 @@ import (
 
 // sharing lets goroutines that the store does not know of read it, such as a connection that streams a reply.
 type sharing struct {
-	reading sync.RWMutex // held for writing while the store closes
-	mu      sync.Mutex   // guards frozen
-	frozen  []*frozen
+	reading  sync.RWMutex // held for writing while the store closes
+	mu       sync.Mutex   // guards the fields below
+	frozen   []*frozen
+	excising Span // by a Mend in progress
 
 	replacing sync.RWMutex // held for writing while a Rewrite replaces a range; see change
 	changes   atomic.Int64 // counts ingestions and snapshots
@@ -28,6 +29,36 @@ type frozen struct {
 	snapshot  *pebble.Snapshot
 	reads     []Span
 	abandoned atomic.Bool // its read function is unreachable
+
+	// An excision also removes rows from snapshots. The mutex of sharing guards these fields.
+	excised Spans
+	holes   Spans
+}
+
+// errExcised is the error of a snapshot that lacks rows because of mending. A new snapshot has them.
+var errExcised = errors.New("engine: the snapshot was interrupted by the removal of a corrupt block")
+
+// exclude tells all snapshots of an excision before it happens. The empty Span says that it is over.
+func (s *sharing) exclude(span Span) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, f := range s.frozen {
+		f.excised = f.excised.With(span)
+	}
+	s.excising = span
+}
+
+// excluded returns why a snapshot may lack rows of a span, or nil.
+func (s *sharing) excluded(f *frozen, span Span) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case f.holes.Overlaps(span):
+		return errHole
+	case f.excised.Overlaps(span):
+		return errExcised
+	}
+	return nil
 }
 
 // Read calls use with the verified payload of a name, unless there is none. The payload is valid during the call. Any
@@ -45,6 +76,9 @@ func (x *Store) read(at *frozen, name []byte, use func(payload []byte)) error {
 		from = at.snapshot
 	}
 	value, closer, err := x.get(from, name)
+	if at != nil && errors.Is(err, pebble.ErrNotFound) && x.sharing.excluded(at, spanOf(name)) != nil {
+		value, closer, err = x.get(x.DB, name) // snapshots are read for pages, which never change
+	}
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil
 	}

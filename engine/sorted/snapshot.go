@@ -21,9 +21,9 @@ type Snapshot struct {
 func (x *Store) Snapshot(reads ...Span) Snapshot {
 	f := &frozen{reads: reads}
 	x.sharing.change(func() {
-		f.snapshot = x.DB.NewSnapshot()
 		x.sharing.mu.Lock()
 		defer x.sharing.mu.Unlock()
+		f.snapshot, f.excised, f.holes = x.DB.NewSnapshot(), Spans{}.With(x.sharing.excising), x.Holes.Spans()
 		x.sharing.frozen = append(x.sharing.frozen, f)
 	})
 	return Snapshot{x, f}
@@ -62,6 +62,9 @@ func (s Snapshot) Pairs(from, to []byte, maxBytes int) (pairs []Pair, err error)
 	}
 	if err = errors.Join(err, it.Close()); err != nil {
 		return nil, Unreadable(err)
+	}
+	if err := s.store.sharing.excluded(s.at, Span{from, to}); err != nil {
+		return nil, err
 	}
 	return pairs, nil
 }

@@ -27,13 +27,18 @@ type Store struct {
 	log        *slog.Logger
 	fatal      func(error)
 	Corruption corruption
+	Holes      Holes
+	suspects   suspects
+	files      tableFiles
+	turn       chan struct{}     // semaphore that serializes all changes
+	header     map[string][]byte // see headerNames; guarded by turn
 
 	lock       *pebble.Lock
 	DB         *pebble.DB // nil: closed
 	cache      *pebble.Cache
 	tables     sstable.WriterOptions
-	made       int    // tables, since it was opened
-	value      []byte // scratch
+	made       atomic.Int64 // tables, since it was opened
+	value      []byte       // scratch
 	corruptLog loglimit.Limit
 	blocking   atomic.Int64 // see BlockingReads
 	quick      atomic.Int64 // lookups since the last slow one; see Quick
@@ -48,7 +53,11 @@ type Store struct {
 // New returns an unopened sorted store in dir, which builds its tables in spill. fatal is called with any error after
 // which nothing may be written.
 func New(fs *files.FS, dir, spill string, log *slog.Logger, fatal func(error)) *Store {
-	return &Store{fs: fs, dir: dir, spill: spill, log: log, fatal: fatal}
+	turn := make(chan struct{}, 1)
+	return &Store{
+		fs: fs, dir: dir, spill: spill, log: log, fatal: fatal, turn: turn, Holes: Holes{fs: fs, dir: dir, turn: turn},
+		suspects: suspects{signal: make(chan struct{}, 1), paths: map[string]bool{}},
+	}
 }
 
 // ErrClosed is returned by calls on a closed store.
@@ -72,7 +81,13 @@ func (x *Store) Open(cacheBytes int64, openTables int) error {
 	if err := files.Empty(x.fs, x.spill); err != nil {
 		return err
 	}
-	return x.open(x.options(cacheBytes, openTables))
+	if err := x.Holes.load(); err != nil {
+		return err
+	}
+	if err := x.open(x.options(cacheBytes, openTables)); err != nil {
+		return err
+	}
+	return loadHeader(x)
 }
 
 // OpenReadOnly is Open without any change to the directory. If Pebble never created a database there, the error wraps
@@ -88,11 +103,12 @@ func (x *Store) open(o *pebble.Options) error {
 	x.cache = pebble.NewCache(o.CacheSize)
 	defer x.cache.Unref() // the database has its own reference
 	o.Cache = x.cache
-	db, err := pebble.Open(x.dir, o)
+	db, err := openPebble(x, o)
 	if err != nil {
 		return fmt.Errorf("open %s: %w", x.dir, Unreadable(err))
 	}
 	x.DB, x.tables = db, o.MakeWriterOptions(0, db.TableFormat())
+	x.files = tableFiles{x.fs, o.MakeReaderOptions()}
 	return nil
 }
 
@@ -149,14 +165,14 @@ func (x *Store) Load(name []byte) ([]byte, error) {
 	}
 	if c, rows := x.chunkAt(name); c != nil {
 		if len(rows) == 0 || !bytes.Equal(rows[0].name, name) {
-			return nil, nil
+			return nil, x.Holes.absent(name)
 		}
 		return rows[0].value, nil
 	}
 	x.blocking.Add(1)
 	v, closer, err := x.get(x.DB, name)
 	if errors.Is(err, pebble.ErrNotFound) {
-		return nil, nil
+		return nil, x.Holes.absent(name)
 	}
 	if err != nil {
 		if IsCorrupt(err) {
@@ -178,8 +194,27 @@ func (x *Store) Load(name []byte) ([]byte, error) {
 
 // Scan iterates over the rows of one partition in [from, to); from must begin with a slot. Values are sealed, verified
 // and valid only during the call. After an unreadable block it continues with the next slot, doubling the step while it
-// finds nothing readable, so a corrupt index costs a few attempts instead of one per slot.
+// finds nothing readable, so a corrupt index costs a few attempts instead of one per slot. If it has skipped no
+// block but has passed a hole, the error wraps causal.ErrHole.
 func (x *Store) Scan(from, to []byte, fn func(name, value []byte, err error) bool) error {
+	passed, visit := Span{from, to}, fn
+	if x.Holes.Spans().Overlaps(passed) {
+		visit = func(name, value []byte, err error) bool {
+			more := fn(name, value, err)
+			if !more {
+				passed.To = bytes.Clone(name)
+			}
+			return more
+		}
+	}
+	err := scan(x, from, to, visit)
+	if err == nil && x.Holes.Spans().Overlaps(passed) {
+		return errHole
+	}
+	return err
+}
+
+func scan(x *Store, from, to []byte, fn func(name, value []byte, err error) bool) error {
 	if from = x.scanChunks(from, to, fn); from == nil {
 		return nil
 	}

@@ -1,6 +1,7 @@
 package sorted
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -30,10 +31,12 @@ type tables struct {
 	open  *sstable.Writer
 	size  int
 	err   error
+
+	header []Pair // what it sets of headerNames
 }
 
 // NewTables returns a builder of tables. Before each table it calls room, which must fail if the disk lacks that many
-// bytes. It starts no table once stop is closed. Only one builder may be active at a time.
+// bytes. It starts no table once stop is closed.
 func (x *Store) NewTables(room func(int64) error, stop <-chan struct{}) *tables {
 	return &tables{x: x, room: room, stop: stop}
 }
@@ -48,6 +51,9 @@ func (t *tables) Set(name, value []byte) {
 	}
 	if t.err != nil {
 		return
+	}
+	if headerNames.Has(name) {
+		t.header = append(t.header, Pair{bytes.Clone(name), bytes.Clone(value)})
 	}
 	if len(value) == 0 {
 		t.err = t.open.Delete(name)
@@ -81,8 +87,7 @@ func (t *tables) begin(first int) {
 	if t.err = t.room(int64(x.tableBytes() + first)); t.err != nil {
 		return
 	}
-	x.made++
-	path := x.fs.PathJoin(x.spill, fmt.Sprintf("%010d.sst", x.made))
+	path := x.fs.PathJoin(x.spill, fmt.Sprintf("%010d.sst", x.made.Add(1)))
 	f, err := x.fs.Create(path, vfs.WriteCategoryUnspecified)
 	if err != nil {
 		t.err = err
@@ -112,8 +117,11 @@ func (t *tables) Abandon(cause error) error {
 func (t *tables) Ingest() error {
 	t.End()
 	if t.err == nil && len(t.paths) > 0 {
-		t.x.sharing.change(func() { t.err = t.x.DB.Ingest(context.Background(), t.paths) })
-		t.x.ingests.Add(1)
+		t.err = t.ingest()
+		// To choose their level, Pebble reads the blocks at the edges of the tables.
+		for tries := 0; IsCorrupt(t.err) && tries < maxMendsPerIngest && t.x.Mend(t.room, t.stop) == nil; tries++ {
+			t.err = t.ingest()
+		}
 	}
 	if t.err != nil {
 		for _, p := range t.paths {
@@ -121,4 +129,22 @@ func (t *tables) Ingest() error {
 		}
 	}
 	return t.err
+}
+
+const maxMendsPerIngest = 8
+
+func (t *tables) ingest() error {
+	x := t.x
+	x.turn <- struct{}{}
+	defer func() { <-x.turn }()
+	var err error
+	x.sharing.change(func() { err = x.DB.Ingest(context.Background(), t.paths) })
+	x.ingests.Add(1)
+	if err != nil {
+		return err
+	}
+	for _, p := range t.header {
+		x.header[string(p.Name)] = p.Value
+	}
+	return nil
 }

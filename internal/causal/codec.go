@@ -25,6 +25,10 @@ var ErrMalformed = errors.New("malformed causal encoding")
 // ErrUnreadable is wrapped by a store's errors about corrupt data. Its other errors may be transient.
 var ErrUnreadable = errors.New("unreadable")
 
+// ErrHole is the ErrUnreadable of a read in a range of keys from which the store has removed a corrupt block. The rows
+// that the store returns from that range are valid, but any other key in it may have been lost.
+var ErrHole = fmt.Errorf("%w: it may have been in a corrupt block", ErrUnreadable)
+
 // ErrNewerFormat is wrapped, along with ErrMalformed, for an encoding that only a later version of shoal may know.
 var ErrNewerFormat = errors.New("unknown encoding, probably from a newer version of shoal")
 

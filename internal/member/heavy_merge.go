@@ -69,8 +69,12 @@ func (a *arrival) begin() {
 // take makes the writes so far the input of the next run.
 func (m *merge) take(store Store) {
 	row, err := store.Look(m.ref)
+	var local causal.Row
+	if err == nil {
+		err = causal.Try(func() { local = causal.Keep(row) })
+	}
 	m.lost = m.lost || err != nil || m.prepared != nil && row.Digest() != m.digest // garbage collection is no write
-	m.local, m.digest, m.deltas, m.written = causal.Keep(row), row.Digest(), m.written, nil
+	m.local, m.digest, m.deltas, m.written = local, row.Digest(), m.written, nil
 }
 
 func (a *arrival) run() {

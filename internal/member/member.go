@@ -91,7 +91,8 @@ type Member struct {
 	Jobs     wire.Jobs // the driver runs them
 	Arrivals Arrivals
 
-	Unsupported uint64 // messages from peers that this version does not know
+	Unsupported uint64      // messages from peers that this version does not know
+	Abandoned   func(error) // if not nil, reports a page that has cut background work short
 
 	cfg         Config
 	reminders   reminders
@@ -247,9 +248,7 @@ func (m *Member) Connected(peer ring.NodeID) bool { return m.Roster.connected[pe
 // Step handles the messages of a frame that Admit has accepted.
 func (m *Member) Step(now int64, from ring.NodeID, items []wire.Message) {
 	m.Coord.Step(now, from, items)
-	for _, part := range m.parts {
-		part.Step(now, from, items)
-	}
+	eachPart(m, func(_ int, part wire.Part) { part.Step(now, from, items) })
 	m.fences.add(m.Retirer.Fenced())
 	answered := false
 	for i := range items {
@@ -300,11 +299,11 @@ func (m *Member) Tick(now int64) {
 	if !idle {
 		m.tickedAt = now
 	}
-	for i, part := range m.parts {
+	eachPart(m, func(i int, part wire.Part) {
 		if i >= m.driverParts || !idle {
 			part.Tick(now)
 		}
-	}
+	})
 	if !idle && m.Disks.own > wire.SpaceAmple {
 		m.Coord.Eval.DropRows()
 		if m.Strong != nil {

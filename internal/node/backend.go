@@ -155,7 +155,10 @@ func (b *backend) Divergence() (out []resp.PeerDivergence) {
 }
 
 func (b *backend) Repair(partition int) (started int) {
-	b.exec.tick(func(now int64) { started = b.exec.member.Comparer.Repair(now, partition) })
+	b.exec.tick(func(now int64) {
+		b.exec.member.Comparer.Refills.GiveUp(partition, b.exec.repairs.hasOnlyCopy)
+		started = b.exec.member.Comparer.Repair(now, partition)
+	})
 	return started
 }
 

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 
@@ -36,8 +37,14 @@ func newTasks() *tasks {
 	return &tasks{ctx: ctx, cancel: cancel, failed: make(chan error, 1)}
 }
 
-// spawn starts a goroutine that Node.Close waits for.
-func (t *tasks) spawn(f func()) { t.wg.Go(f) }
+// spawn starts a goroutine that Node.Close waits for. If it ends at a page that cannot be loaded, the node stops.
+func (t *tasks) spawn(f func()) {
+	t.wg.Go(func() {
+		if fault := causal.Try(f); fault != nil {
+			t.fail(unreadablePage(fault))
+		}
+	})
+}
 
 func (t *tasks) stopping() bool { return t.ctx.Err() != nil }
 

@@ -2,9 +2,12 @@ package node
 
 import (
 	"errors"
+	"fmt"
 
 	"shoal/engine"
+	"shoal/internal/strong"
 	"shoal/resp"
+	"shoal/ring"
 )
 
 // openStore opens the data directory, after migrating it or applying what the last boot left to do: a forced ring map
@@ -35,7 +38,15 @@ func openStore(e env) (*store, error) {
 	forced, _ := engine.Peek(o, metaForced) // Open reports a read error again
 	// The replicas cannot be trusted under a forced map: quorums of the old map may not have included this node.
 	o.Behind = len(forced) > 0
+	o.OnlyCopy = !o.Restored && hasOnlyCopy(o)
 	s, err := engine.Open(o)
+	if err == nil && o.OnlyCopy {
+		err = checkStrongState(s)
+	}
+	if errors.Is(err, engine.ErrWouldLose) {
+		return nil, fmt.Errorf("the data directory %s has the only copy of its data, and %w: restore it from a "+
+			"backup, or keep a copy of it and start once with --restored to accept the loss", o.Dir, err)
+	}
 	if err == nil && len(forced) > 0 {
 		err = applyForced(s, forced)
 	}
@@ -67,6 +78,27 @@ func openStore(e env) (*store, error) {
 		s.Expired(p, e.clock.wall()) // discards the count of keys that expired before this boot
 	}
 	return &store{Store: s, log: e.log, tasks: e.tasks, onFatal: e.opts.OnFatal}, nil
+}
+
+// storedMap returns the ring map of a data directory that is not open, or nil.
+func storedMap(o engine.Options) *ring.Map {
+	raw, _ := engine.Peek(o, metaMap) // the start reports an error later
+	m, _ := ring.DecodeMap(raw)
+	return m
+}
+
+// hasOnlyCopy reports whether, according to a data directory's ring map, no other member has replicas of its data.
+func hasOnlyCopy(o engine.Options) bool { return storedMap(o) != nil && !replicatedElsewhere(o) }
+
+// checkStrongState closes the store and fails if a strong database would be deleted because its state is corrupt.
+func checkStrongState(s *engine.Store) error {
+	raw, _ := s.Meta(metaMap) // hasOnlyCopy has read it
+	m, err := ring.DecodeMap(raw)
+	if err != nil || strong.CheckHeaders(s.Look, m.Q) == nil {
+		return nil
+	}
+	_ = s.Close() // the corruption matters more
+	return fmt.Errorf("the state of a strong database is corrupt, so %w", engine.ErrWouldLose)
 }
 
 // applyForced makes a forced map the node's ring map.

@@ -5,6 +5,7 @@ import (
 	"net"
 
 	"shoal/internal/catalog"
+	"shoal/internal/causal"
 	"shoal/internal/member"
 	"shoal/internal/snapshot/online"
 	"shoal/internal/topkeys"
@@ -70,7 +71,11 @@ func (h *peerHandler) onRequest(from tcp.Identity, frame []byte) []byte {
 	if json.Unmarshal(frame, &q) != nil {
 		q = request{}
 	}
-	raw, err := json.Marshal(h.answer(from, q))
+	var a reply
+	if fault := causal.Try(func() { a = h.answer(from, q) }); fault != nil {
+		a = declined(fault)
+	}
+	raw, err := json.Marshal(a)
 	if err != nil {
 		return nil
 	}

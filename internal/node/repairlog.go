@@ -1,8 +1,12 @@
 package node
 
 import (
+	"log/slog"
+	"slices"
+
 	"shoal/handoff"
 	"shoal/internal/member"
+	"shoal/internal/strong"
 	"shoal/ring"
 )
 
@@ -24,11 +28,26 @@ type repairLog struct {
 	losses    losses
 	repaired  map[ring.Partition]int64 // when corruption last triggered a repair
 
+	holed []ring.Partition // those with holes, as last logged
+
 	manySiblings    bool // a key has more values than Options.SiblingWarn
 	siblingsChecked int64
 }
 
 func newRepairLog(e env, m *member.Member, s *store) repairLog {
+	m.Abandoned = func(err error) { e.log.Error("abandoned some background work at an unreadable page", "err", err) }
+	m.Comparer.Refills.Holes = &s.Holes
+	m.Strong.UseHoles(func(p ring.Partition) bool {
+		holed, generation := s.Holes.Open()
+		if !slices.Contains(holed, p) {
+			return true
+		}
+		err := s.Holes.Close(p, generation)
+		if err == nil {
+			logGivenUp(e.log, p)
+		}
+		return err == nil
+	})
 	return repairLog{env: e, member: m, store: s, losses: readLosses(s, e.log), repaired: map[ring.Partition]int64{}}
 }
 
@@ -62,6 +81,7 @@ func (l *repairLog) report(now int64) {
 		l.log.Error("a key was corrupt on its only owner, and now has an older value or none; write it again",
 			"key", key[:min(len(key), keyShown)])
 	}
+	l.reportHoles()
 	counters, progress := l.member.FullSyncer.Stats, l.member.FullSyncer.Progress()
 	syncing := progress.Syncing - progress.Learners // a learner served no reads before its full sync either
 	switch begun, over := l.fullSyncs.observe(now, syncing, counters); {
@@ -72,6 +92,41 @@ func (l *repairLog) report(now int64) {
 		from := l.fullSyncs.start
 		l.log.Info("full sync finished", "replicas", counters.Finished-from.Finished, "rows", counters.Rows-from.Rows)
 	}
+}
+
+// reportHoles logs the partitions in which keys became unreadable with a corrupt block, and how that ended.
+func (l *repairLog) reportHoles() {
+	for _, p := range l.member.Comparer.Refills.TakeGivenUp() {
+		logGivenUp(l.log, p)
+	}
+	open, _ := l.store.Holes.Open()
+	holed := slices.DeleteFunc(slices.Clone(l.holed), l.store.Holes.Intact)
+	if len(holed) == 0 && len(l.holed) > 0 {
+		l.log.Info("no keys are unreadable because of a corrupt block any more")
+	}
+	open = slices.DeleteFunc(open, func(p ring.Partition) bool { return slices.Contains(holed, p) })
+	l.holed = append(holed, open...)
+	switch m := l.member.Map(); {
+	case len(open) == 0 || m == nil:
+	case int(open[0]) < m.Q && l.hasOnlyCopy(open[0]):
+		l.log.Error("a corrupt block has made keys unreadable, and no other owner can restore them. CLUSTER REPAIR "+
+			"gives them up, so that they can be written again", "partitions", open)
+	default:
+		l.log.Warn("a corrupt block has made keys unreadable; repairing them", "partitions", open)
+	}
+}
+
+// hasOnlyCopy reports whether all other owners of a merging partition, if any, are lost or in a full sync.
+func (l *repairLog) hasOnlyCopy(p ring.Partition) bool {
+	m := l.member.Map()
+	return !slices.ContainsFunc(m.OwnersOf(p), func(id ring.NodeID) bool {
+		return id != l.self.ID && !m.Lost(id) && !l.member.FullSyncer.PeerSyncing(p, id)
+	})
+}
+
+func logGivenUp(log *slog.Logger, p ring.Partition) {
+	log.Error("DATA LOSS: the keys of a corrupt block were given up, and now have no value. Restore them from a backup",
+		"partition", p)
 }
 
 // takeLost returns the partitions that have newly lost every replica. An isolated copy starts without the partitions
@@ -98,11 +153,20 @@ func (l *repairLog) reportSiblings(now int64) {
 }
 
 // repairCorrupt starts anti-entropy at once for partitions in which corruption was found. That restores the corrupt
-// rows, and those that a corrupt block hides, from the other owners. A strong database replaces its own replica.
+// rows, and those that a corrupt block hides, from the other owners. A strong database replaces its own rows.
 func (l *repairLog) repairCorrupt() {
 	now := l.clock.now()
+	q := l.member.Map().Q
+	holed, generation := l.store.Holes.Open()
+	for _, p := range holed {
+		l.member.Strong.OnCorrupt(p)
+		if strong.IsLog(q, p) && !l.member.Full() { // the replica has stored again what it needs
+			_ = l.store.Holes.Close(p, generation) // it is tried again
+		}
+	}
 	for _, p := range l.store.TakeCorrupt() {
-		if last, ok := l.repaired[p]; ok && now-last < corruptPause || int(p) >= l.member.Map().Q {
+		l.member.Strong.OnCorrupt(p)
+		if last, ok := l.repaired[p]; ok && now-last < corruptPause || int(p) >= q {
 			continue
 		}
 		l.repaired[p] = now

@@ -25,7 +25,7 @@ type tickState struct {
 // when that tick ends, which may be after tick returns.
 func (x *executor) tick(f func(now int64)) {
 	x.mu.Lock()
-	f(x.beginPart())
+	guard(x, func() { f(x.beginPart()) })
 	x.ticks.group.joins++
 	if x.ticks.ending {
 		x.mu.Unlock()
@@ -38,7 +38,7 @@ func (x *executor) tick(f func(now int64)) {
 		x.mu.Lock()
 		x.ticks.ending = false
 	}
-	x.endTick()
+	guard(x, x.endTick)
 	x.ticks.group.ended()
 	x.kickLoop()
 	x.mu.Unlock()
@@ -48,7 +48,7 @@ func (x *executor) tick(f func(now int64)) {
 func (x *executor) step(f func(now int64)) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	f(x.beginPart())
+	guard(x, func() { f(x.beginPart()) })
 	x.ticks.open = true
 }
 

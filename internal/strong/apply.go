@@ -18,14 +18,20 @@ type applier struct {
 	catchingUp uint64 // see disk.trim
 }
 
-// apply stores an entry's rows together with the applied index. After an error the replica is lost.
+// apply stores an entry's rows together with the applied index. After an error other than errStuck, the replica is
+// lost.
 func (a *applier) apply(e *pb.Entry) (err error) {
 	a.store.Together(func() {
-		allHave := uint64(0)
+		allHave, before := uint64(0), a.state
+		var fault error
 		if e.GetType() == pb.EntryNormal {
-			if fault := causal.Try(func() { allHave, err = a.applyRecords(e.Data) }); fault != nil {
+			if fault = causal.Try(func() { allHave, err = a.applyRecords(e.Data) }); fault != nil {
 				err = fault
 			}
+		}
+		if (fault != nil || errors.Is(err, causal.ErrUnreadable)) && !a.lost && mayRefresh(a.disk) {
+			a.state, a.damaged, a.stuck, err = before, true, true, errStuck
+			return
 		}
 		if err != nil {
 			err = fmt.Errorf("entry %d cannot be applied: %w", e.GetIndex(), err)

@@ -23,6 +23,7 @@ type disk struct {
 	log   entryLog
 
 	damaged bool // a row was found unreadable
+	stuck   bool // the next entry changes such a row, and may be applied in part
 	filling bool // the spare partition is receiving a snapshot
 	scratch []byte
 }
@@ -148,7 +149,7 @@ func (d *disk) prepareSpare() bool {
 // replace atomically makes the stored replica one with an empty log. Its rows are those of the spare partition if that
 // is being filled. h needs only the identity and the hard state.
 func (d *disk) replace(h header, s state) {
-	h.secondRows, d.damaged = d.secondRows != d.filling, false
+	h.secondRows, d.damaged, d.stuck = d.secondRows != d.filling, false, false
 	h.base, h.baseTerm, h.last, h.commit, h.term = s.index, s.term, s.index, s.index, max(h.term, s.term)
 	d.store.Together(func() {
 		d.deleteEntries(d.base+1, d.last)
@@ -159,6 +160,9 @@ func (d *disk) replace(h header, s state) {
 
 // dropUnreadable deletes the rows that cannot be read, and returns their number. done is false if it must be repeated.
 func (d *disk) dropUnreadable() (dropped int, done bool) {
+	if d.closeHoles != nil && !d.closeHoles(d.rows()) {
+		return 0, false
+	}
 	for from := ring.Cursor(0); !done; {
 		var keys [][]byte
 		next, end, err := d.store.List(d.rows(), from, types.MaxPageRows, types.MaxPageBytes, d.wall(),

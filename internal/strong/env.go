@@ -20,6 +20,8 @@ type env struct {
 	uses   Uses   // nil: usage is not tracked
 	loader Loader // may be nil
 
+	closeHoles func(ring.Partition) bool // may be nil
+
 	now, drift  int64
 	ring        *ring.Map
 	modes       ring.Modes

@@ -104,6 +104,10 @@ func (d *disk) deleteEntries(from, through uint64) {
 	}
 }
 
+func appendEntry(b []byte, e *pb.Entry) []byte {
+	return append(appendNumbers(b, e.GetTerm(), uint64(e.GetType())), e.Data...)
+}
+
 // append atomically stores entries, which replace those from their first index on, and the header.
 func (d *disk) append(entries []*pb.Entry) {
 	d.store.Together(func() {
@@ -114,7 +118,7 @@ func (d *disk) append(entries []*pb.Entry) {
 			d.last = last
 		}
 		for _, e := range entries {
-			d.scratch = append(appendNumbers(d.scratch[:0], e.GetTerm(), uint64(e.GetType())), e.Data...)
+			d.scratch = appendEntry(d.scratch[:0], e)
 			d.write(entryKey(e.GetIndex()), d.scratch)
 			d.log.add(e)
 		}

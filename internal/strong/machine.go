@@ -248,6 +248,9 @@ func stepGroup(g *group, from ring.NodeID, k kind, body *reader) {
 		if m := new(pb.Message); proto.Unmarshal(body.b, m) == nil && m.GetType() != pb.MsgSnap {
 			r.step(from, m)
 		}
+	case k == msgWantRows:
+		id, applied := body.number(), body.number()
+		r.onWantRows(member{id, from}, applied)
 	case k == msgChunk:
 		r.onChunk(from, body)
 	case k == msgChunked:

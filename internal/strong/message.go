@@ -9,16 +9,17 @@ import (
 type kind uint64
 
 const (
-	msgRaft    kind = iota + 1 // a raftpb.Message
-	msgAdverts                 // for all databases; see appendAdverts
-	msgRequest                 // ID, the leader's term, ms until the deadline, operations
-	msgResults                 // ID, results; the operations that have none were not applied, and may be sent again
-	msgWait                    // ID, ms until the request's new deadline
-	msgChunk                   // of a snapshot; see chunk
-	msgChunked                 // its answer: the transfer's ID, the next chunk that the receiver wants
-	msgDismiss                 // the receiver may delete its replica: the sender's applied index
-	msgApplied                 // ID, the leader's applied index; precedes msgResults if the receiver is caching
-	msgNewTerm                 // asks the leader of a term to hand over: the term, whether it was relayed
+	msgRaft     kind = iota + 1 // a raftpb.Message
+	msgAdverts                  // for all databases; see appendAdverts
+	msgRequest                  // ID, the leader's term, ms until the deadline, operations
+	msgResults                  // ID, results; the operations that have none were not applied, and may be sent again
+	msgWait                     // ID, ms until the request's new deadline
+	msgChunk                    // of a snapshot; see chunk
+	msgChunked                  // its answer: the transfer's ID, the next chunk that the receiver wants
+	msgDismiss                  // the receiver may delete its replica: the sender's applied index
+	msgApplied                  // ID, the leader's applied index; precedes msgResults if the receiver is caching
+	msgNewTerm                  // asks the leader of a term to hand over: the term, whether it was relayed
+	msgWantRows                 // asks for a refresh, from level 4 on: the sender's replica, its applied index
 )
 
 func newMessage(k kind, db int, generation uint64, bodyBytes int) []byte {

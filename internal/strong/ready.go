@@ -52,6 +52,9 @@ func (r *replica) advance() (advanced bool) {
 			}
 		}
 	}
+	if r.failure == errStuck {
+		r.restart()
+	}
 	return advanced
 }
 
@@ -139,6 +142,9 @@ func (r *replica) deliver(m *pb.Message) {
 }
 
 func (r *replica) apply(m *pb.Message) {
+	if r.stalled {
+		return
+	}
 	r.applier.catchingUp = r.catchingUp()
 	for _, e := range m.Entries {
 		own := r.takeProposal(e)

@@ -34,6 +34,9 @@ type replica struct {
 	senders  []*sender
 	receiver receiver
 
+	stalled   bool // it applies no entries: see refresh.go
+	askRowsAt int64
+
 	failure error // it has lost state, and must stop
 }
 
@@ -68,6 +71,7 @@ func newReplica(d *disk, joining bool) *replica {
 // stop ends a replica's work. What it has proposed may still be committed by the others.
 func (r *replica) stop() {
 	r.resign()
+	r.endTransfers(func(*sender) bool { return true })
 	r.abandonProposals()
 	r.receiver.abort()
 }
@@ -174,6 +178,10 @@ func (r *replica) tick() {
 	r.advance()
 	r.links.tick()
 	r.receiver.tick()
+	r.tickRefresh()
+	for _, s := range r.senders {
+		s.tick()
+	}
 	r.election.tick(r.now)
 	if r.disk.log.bytes > r.cfg.Limits.Log && !r.storage.joining {
 		r.disk.trimIdle(r.catchingUp())
@@ -192,9 +200,6 @@ func (r *replica) tick() {
 
 func (r *replica) tickLeader() {
 	r.lead.tick(r.serving())
-	for _, s := range r.senders {
-		s.tick()
-	}
 	if r.lead.eval != nil {
 		r.disk.damaged = r.disk.damaged || r.lead.eval.corrupt != nil
 		if r.disk.damaged && (r.steward.canSpareVoter() || r.steward.hasOnlyCopy()) {

@@ -1,11 +1,13 @@
 package strong
 
 import (
+	"errors"
 	"slices"
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 
@@ -13,9 +15,18 @@ import (
 
 // startTransfer sends the applied rows in place of Raft's snapshot message.
 func (r *replica) startTransfer(m *pb.Message) {
-	to := member{m.GetTo(), r.links.nodeOf(m.GetTo())}
-	if r.lead == nil || r.lead.term != m.GetTerm() ||
-		slices.ContainsFunc(r.senders, func(s *sender) bool { return s.to == to }) {
+	if r.lead != nil && r.lead.term == m.GetTerm() {
+		r.sendRows(member{m.GetTo(), r.links.nodeOf(m.GetTo())}, m)
+	}
+}
+
+// sendRows starts a transfer of the applied rows, unless one to that replica is running.
+func (r *replica) sendRows(to member, m *pb.Message) {
+	if slices.ContainsFunc(r.senders, func(s *sender) bool { return s.to == to }) {
+		return
+	}
+	if r.disk.stuck {
+		r.node.ReportSnapshot(to.id, raft.SnapshotFailure)
 		return
 	}
 	rows, err := r.store.Snapshot(r.disk.rows())
@@ -41,17 +52,25 @@ func (r *replica) endTransfers(which func(*sender) bool) {
 		if s.close(); r.lead != nil {
 			r.node.ReportSnapshot(s.to.id, status)
 		}
-		r.disk.damaged = r.disk.damaged || s.err != nil
+		r.disk.damaged = r.disk.damaged || errors.Is(s.err, causal.ErrUnreadable)
 		return true
 	})
 }
 
-// onChunk stores a chunk of a snapshot, and passes the snapshot to Raft after the last.
+// onChunk stores a chunk of a snapshot, and uses the snapshot after the last.
 func (r *replica) onChunk(from ring.NodeID, body *reader) {
-	if m := r.receiver.take(from, r.id, body); m != nil {
-		r.advance()
+	m := r.receiver.take(from, r.id, body)
+	if m == nil {
+		return
+	}
+	r.advance()
+	switch {
+	case r.receiver.message != m: // the replica has restarted
+	case m.GetTerm() == 0:
+		r.refresh()
+	default:
 		r.step(from, m)
 		r.advance()
-		r.receiver.abort() // if Raft has not used it
 	}
+	r.receiver.abort() // if it was not used
 }

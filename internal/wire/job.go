@@ -16,8 +16,8 @@ type Job struct {
 	Begin func()
 	// Run is called outside the node's lock. It may use only immutable data and what belongs to the job.
 	Run func()
-	// Done hands over the result in a tick. err is that of a page that Run could not load, which ended it. If Done
-	// returns true, the job begins again before any other.
+	// Done hands over the result in a tick. err is that of a page that Begin or Run could not load, which ended it.
+	// If Done returns true, the job begins again before any other. A page that fails in Done ends the job.
 	Done func(now int64, err error) (again bool)
 }
 
@@ -63,7 +63,9 @@ func (q *Jobs) Start() (run func()) {
 	}
 	q.running = true
 	if begin := q.queue[0].Begin; begin != nil {
-		begin()
+		if q.err = causal.Try(begin); q.err != nil {
+			return func() {}
+		}
 	}
 	job := q.queue[0].Run
 	return func() { q.err = causal.Try(job) }
@@ -71,7 +73,11 @@ func (q *Jobs) Start() (run func()) {
 
 // Finish reports that the function from Start has returned.
 func (q *Jobs) Finish(now int64) {
-	if again := !q.dropped && q.queue[0].Done(now, q.err); !again {
+	again := false
+	if !q.dropped {
+		_ = causal.Try(func() { again = q.queue[0].Done(now, q.err) }) // whoever waits for it times out
+	}
+	if !again {
 		q.queue = slices.Delete(q.queue, 0, 1)
 	}
 	q.running, q.dropped = false, false

@@ -161,6 +161,12 @@ func DatabaseOfList(flags Flags, from ring.Cursor) int {
 	return 0
 }
 
+// FlagTombstones on MsgSums and MsgKeys means that rows without a live version count too. It needs feature level 4.
+const FlagTombstones = FlagShared
+
+// FlagIntact on the MsgHashed that answers FlagTombstones means that the sender's scan has skipped no corrupt block.
+const FlagIntact = FlagInSync
+
 // FlagNoTouch on MsgRead and MsgReadAll means that the read is not a use of the keys. Earlier releases ignore it.
 const FlagNoTouch = FlagComplete
 

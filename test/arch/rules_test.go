@@ -156,6 +156,7 @@ var rules = []rule{
 	{"methods", "a type has at most 50 methods", checkMethods},
 	{"fields", "a struct of coord or node has at most 25 fields", checkFields},
 	{"owners", "a part holds no pointer to its owner", checkOwners},
+	{"faults", "a goroutine that can reach a paged row has a boundary for its faults", checkFaults},
 	{"sleep", "a test does not sleep", checkSleep},
 	{"bubble", "a bubble is started by bubble.Test", checkBubble},
 }

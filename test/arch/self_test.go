@@ -49,6 +49,11 @@ var self = []struct {
 	sources map[string]string
 	breaks  string
 }{
+	{"faults", "a listed goroutine",
+		map[string]string{"internal/node/jobs.go": body("node", "go f()", "shoal/engine")}, ""},
+	{"faults", "a goroutine without rows", map[string]string{"ring/gossip/a.go": body("gossip", "go f()")}, ""},
+	{"faults", "a new goroutine", map[string]string{"internal/node/a.go": body("node", "wg.Go(f)", "shoal/engine")},
+		"internal/node/a.go:5: starts a goroutine"},
 	{"place", "a known package", map[string]string{"internal/causal/a.go": "package causal"}, ""},
 	{"place", "an adapter that is listed", map[string]string{"ring/gossip/a.go": "package gossip"}, ""},
 	{"place", "a new top-level folder", map[string]string{"util/a.go": "package util"}, "util: has no floor"},
