@@ -23,6 +23,8 @@ func (x strongStore) ForgetStateLost() error                   { return engine.F
 func (x strongStore) Put(ref wire.Ref, row causal.Row) { x.s.Put(ref, row, nil) }
 func (x strongStore) Delete(ref wire.Ref)              { x.s.Collect(ref, causal.Row{}, nil) }
 
+func (x strongStore) Bytes(p ring.Partition) int64 { return x.s.Sampler().Bytes(p) }
+
 func (x strongStore) Expire(ref wire.Ref) {
 	x.Delete(ref)
 	x.s.changed(ref.Key)

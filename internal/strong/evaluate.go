@@ -65,6 +65,7 @@ const (
 
 const (
 	errSwitching = "the database is switching between the merging and the strong mode"
+	errNoRoom    = "the disks of the strong database's leader or of too many replicas are full: free disk space"
 	errDots      = "ERR a strong database has no siblings and no causal contexts: use the ordinary commands"
 	errPanicked  = "ERR the command met a defect in shoal and wrote nothing: please report it, with the log of the " +
 		"database's leader"
@@ -84,8 +85,8 @@ func (e *evaluator) refusal(op *wire.Op) wire.Result {
 		return wire.Result{Status: wire.TryAgain, Err: "the database is not switching between modes"}
 	case slices.Contains(siblingCommands, op.Code):
 		return failure(errDots)
-	case op.Code.Write() && e.health.DiskFull:
-		return wire.Result{Status: wire.NoReplicas, Err: "the disk of the strong database's leader is full"}
+	case op.Code.Write() && e.disk.refusesWrites():
+		return wire.Result{Status: wire.NoReplicas, Err: errNoRoom}
 	}
 	return wire.Result{}
 }

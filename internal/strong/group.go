@@ -133,6 +133,9 @@ func (g *group) advert() advert {
 	if r := g.replica; r != nil {
 		a.replica, a.fit = r.id, r.fit()
 	}
+	if a.full = g.health.DiskFull; a.full && g.live() != nil {
+		a.bytes = uint64(max(0, g.store.Bytes(g.disk.rows())))
+	}
 	if r := g.live(); r != nil && r.leader != 0 {
 		a.leader, a.term = r.links.nodeOf(r.leader), r.term
 	}

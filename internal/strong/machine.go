@@ -240,7 +240,11 @@ func (m *Machine) step(from *peer, k kind, db int, generation uint64, body *read
 func stepGroup(g *group, from ring.NodeID, k kind, body *reader) {
 	switch r := g.replica; {
 	case k == msgDismiss:
-		g.onDismiss(body.number())
+		if index := body.number(); body.more() {
+			g.onReplace(index, body.number())
+		} else {
+			g.onDismiss(index)
+		}
 	case r == nil:
 	case k == msgNewTerm:
 		r.onNewTerm(from, body.number(), body.flag())

@@ -229,6 +229,7 @@ func (s *steward) dismiss() {
 		return
 	}
 	s.dismissAt = s.now + dismissEvery
+	s.replaceFullReplica()
 	for _, p := range s.peers {
 		a := s.advertOf(p.id, db)
 		if a != nil && a.stores && state.nodeOf(a.replica) == 0 && !slices.Contains(s.owners(db), p.id) {

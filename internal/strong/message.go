@@ -43,14 +43,19 @@ type advert struct {
 	fit        bool        // to lead
 	stores     bool        // it has rows of the database, possibly without a live replica
 	caching    bool        // its clients cache keys
+	full       bool        // its disk has no room for entries
+	bytes      uint64      // of its rows; only if it is full
 }
 
 func appendAdverts(b []byte, adverts *[ring.Databases]advert) []byte {
 	for db := range adverts {
 		if a := &adverts[db]; a.generation != 0 {
 			fields := appendNumbers(nil, a.generation, a.replica, a.term, uint64(a.leader), bit(a.fit), bit(a.stores))
-			if a.caching {
-				fields = appendNumbers(fields, 1)
+			if a.caching || a.full {
+				fields = appendNumbers(fields, bit(a.caching))
+			}
+			if a.full {
+				fields = appendNumbers(fields, a.bytes)
 			}
 			b = appendBytes(appendNumbers(b, uint64(db)), fields)
 		}
@@ -61,8 +66,11 @@ func appendAdverts(b []byte, adverts *[ring.Databases]advert) []byte {
 func readAdverts(r *reader) (adverts [ring.Databases]advert) {
 	for r.more() {
 		db, x := r.number(), reader{b: r.bytes()}
-		a := advert{x.number(), x.number(), x.number(), ring.NodeID(x.number()), x.flag(), x.flag(), false}
+		a := advert{x.number(), x.number(), x.number(), ring.NodeID(x.number()), x.flag(), x.flag(), false, false, 0}
 		a.caching = x.more() && x.flag()
+		if a.full = x.more(); a.full {
+			a.bytes = x.number()
+		}
 		if db >= ring.Databases || x.err != nil {
 			r.fail()
 			break

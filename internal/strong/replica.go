@@ -27,6 +27,8 @@ type replica struct {
 	beatAt     int64
 	unsynced   []heldResponses
 
+	reserveUsed int // see hasRoomFor
+
 	lead      *leadership // nil unless it leads
 	steward   *steward    // likewise
 	proposals []*proposal // of this term or an earlier one, whose outcome is unknown
@@ -100,7 +102,7 @@ func (r *replica) step(from ring.NodeID, m *pb.Message) {
 		r.failure = errRolledBack
 		return
 	}
-	if len(m.Entries) > 0 && r.health.DiskFull {
+	if len(m.Entries) > 0 && !r.hasRoomFor(m.Entries) {
 		return
 	}
 	if r.links.heard(m.GetFrom(), from); fromLeader && current {

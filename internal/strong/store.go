@@ -31,6 +31,7 @@ type Store interface {
 	Dead(p ring.Partition, expired int64, stable causal.Vector, limit int,
 		fn func(slot ring.Slot, key []byte, row causal.Row) (waitsFor causal.Dot, until int64)) (more bool)
 	types.PartitionLister
+	Bytes(p ring.Partition) int64 // of its rows
 	CountDatabase(p ring.Partition, db int, now int64) (keys, expires, left int64)
 	RandomKey(p ring.Partition, from ring.Cursor, db int, now int64) []byte
 	Snapshot(p ring.Partition) (RowReader, error)

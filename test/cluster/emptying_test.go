@@ -241,8 +241,8 @@ func TestWhatAFullClusterServes(t *testing.T) {
 
 // One disk is smaller. Its node has missed writes and has no room for them, and must still get the deletions.
 func TestANodeThatFilledAloneIsEmptied(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
-		x := newSmallDisks(w, false, 2, 1000, 1000)
+	mergingAndStrong(t, func(t *testing.T, w *world, strong bool) {
+		x := newSmallDisks(w, strong, 2, 1000, 1000)
 		x.fill(func() bool { return x.keys*fillValue > 22<<20 })
 		if stored := x.nodes[0].status().DataBytes; stored > 21<<20 {
 			t.Fatalf("the full node holds %d bytes", stored)

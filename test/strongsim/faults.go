@@ -30,7 +30,7 @@ var faults = []fault{
 	{"network partition", 2, (*world).split},
 	{"slow fsyncs", 2, func(w *world, n *node) { n.slowUntil = w.now + w.duration() }},
 	{"stalled disk", 2, func(w *world, n *node) { w.stallDisk(n, w.lasting(w.random.ms(300, 5000))) }},
-	{"full disk", 1, (*world).fillDisk},
+	{"full disks", 2, func(w *world, n *node) { w.fillDisks(n, w.duration()) }},
 	{"clock jump", 2, (*world).jumpClock},
 	{"corrupt row", 1, (*world).corruptRow},
 	{"lost partitions", 1, (*world).losePartitions},
@@ -172,16 +172,6 @@ func (w *world) split(n *node) {
 // stallDisk lets no fsync of a node end for some time.
 func (w *world) stallDisk(n *node, duration int64) {
 	n.stalledUntil = max(n.stalledUntil, w.now+duration)
-}
-
-func (w *world) fillDisk(n *node) {
-	d := n.disk
-	d.full = true
-	n.reportHealth()
-	w.after(w.duration(), func() {
-		d.full = false
-		n.reportHealth()
-	})
 }
 
 // jumpClock sets a clock wrong for a while. A large error is flagged, a little later.

@@ -77,7 +77,7 @@ func (n *node) start() {
 	n.machine = strong.New(strong.Config{
 		Self: n.id, Timeout: w.config.timeout, Random: w.random.Uint64, Limits: w.config.limits, MaxPending: 100,
 		Copy: n.disk.copied, PatchFrom: 32, Scripts: w.newScripts(true),
-		Notify: func(x strong.Notice) { w.log("node %d, database %d: %s (%d)", n.id, x.DB, x.Text, x.Node) },
+		Notify: n.notice,
 	}, n.disk, n.jobs)
 	n.reportHealth()
 	n.post(func(now int64) {

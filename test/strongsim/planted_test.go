@@ -44,6 +44,9 @@ var plantedBugs = []struct {
 	{"repeat a write whose result is not logged yet", []edit{
 		{"forwarded.go", "!slices.ContainsFunc(sent[count:], writes)", "(BUG || RIGHT)"},
 	}},
+	{"store no entry on a majority of full disks", []edit{
+		{"diskspace.go", "r.storage.joining || !r.disk.lacksRoom()", "BUG || RIGHT"},
+	}},
 	{"keep the overlay across terms", []edit{
 		{"disk.go", "\tscratch []byte\n", "RIGHT kept map[string]pendingRow\n"},
 		{"overlay.go", "func newOverlay(d *disk) overlay {", `RIGHT

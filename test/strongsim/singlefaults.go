@@ -21,6 +21,7 @@ var singleFaults = []fault{
 		w.isolate(n)
 	}},
 	{name: "stalled disk", inject: (*world).stallOneDisk},
+	{name: "full disks", inject: (*world).fillDisksAlone},
 }
 
 // Times in ms.
@@ -76,4 +77,5 @@ func (w *world) checkCertainty(b *batch, op *operation) {
 	pops := slices.ContainsFunc(b.operations, func(x *operation) bool { return x.commands[0][0] == "blpop" })
 	require(!w.config.oneAtATime || op.status != wire.Uncertain || w.isolating && !pops, "after one fault, %v", op)
 	require(!w.stalling || op.answered(), "with one stalled disk, %v", op)
+	w.checkFullDisks(b, op)
 }

@@ -81,6 +81,7 @@ type world struct {
 	faulty    bool  // faults are being injected
 	faultsEnd int64 // when all that were injected have ended
 	isolating bool  // the last of the single faults has left a node without a majority
+	filling   bool  // the last of the single faults is full disks
 	stalling  bool  // the last of the single faults is a stalled disk
 	corrupted bool  // a row has been made unreadable
 	busy      int64 // clients hurry until then
