@@ -16,7 +16,7 @@ const (
 	msgWait                     // ID, ms until the request's new deadline
 	msgChunk                    // of a snapshot; see chunk
 	msgChunked                  // its answer: the transfer's ID, the next chunk that the receiver wants
-	msgDismiss                  // the receiver may delete its replica: the sender's applied index
+	msgDismiss                  // the receiver may delete its replica: the applied index, perhaps the replica
 	msgApplied                  // ID, the leader's applied index; precedes msgResults if the receiver is caching
 	msgNewTerm                  // asks the leader of a term to hand over: the term, whether it was relayed
 	msgWantRows                 // asks for a refresh, from level 4 on: the sender's replica, its applied index
