@@ -107,6 +107,13 @@ func rounded(reply string) string {
 	})
 }
 
+var negativeZero = regexp.MustCompile(`([",])-0(["\] ]|$)`)
+
+// unsignedZeros is rounded, and also turns each score of -0 into 0.
+func unsignedZeros(reply string) string {
+	return negativeZero.ReplaceAllString(rounded(reply), "${1}0$2")
+}
+
 // errorCode returns the first word of an error.
 func errorCode(reply string) string {
 	code, _, _ := strings.Cut(reply, " ")

@@ -118,7 +118,7 @@ func texts(array server.Reply) (list []string) {
 
 func (o observation) equal(other observation) bool {
 	return same(o.call.compare, o.reply, other.reply) ||
-		o.call.name() == "zrange" && rounded(o.reply.String()) == rounded(other.reply.String())
+		o.call.name() == "zrange" && unsignedZeros(o.reply.String()) == unsignedZeros(other.reply.String())
 }
 
 func (o observations) equal(other observations) bool {

@@ -179,12 +179,13 @@ func (t *trial) follow(c *client, a answer) error {
 		}
 		t.flushed = keys
 	}
+	lengths := t.trimmedLengths(a.unit)
 	theirs, err := c.redis.Do(a.commands())
 	if err != nil {
 		return fmt.Errorf("redis-server: %w", err)
 	}
 	t.noteReads(c, a)
-	t.noteExceptions(a.unit)
+	t.noteExceptions(a.unit, lengths)
 	err = t.compare(a, theirs)
 	if err == errParted {
 		return t.discard(a.keys())

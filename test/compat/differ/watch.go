@@ -28,7 +28,7 @@ func watchedTransaction(g *generator) {
 // watching is what the test knows about a client's WATCH.
 type watching struct {
 	keys      []string
-	idleWrite bool // a command of idleWrites has named one of the keys
+	idleWrite bool // Redis may have reported a write that changed nothing
 	missing   bool // one of the keys did not exist
 	excused   bool // the manual permits a needless abort, whatever the cluster's state
 	began     time.Time
@@ -66,13 +66,24 @@ func (t *trial) beginWatch(c *client, a answer) error {
 	return nil
 }
 
-// idleWrites are the commands that abort a WATCH in Redis, and invalidate caches, even if they change nothing.
-var idleWrites = []string{"pfcount"}
+// trimmedLengths returns the lengths in Redis of the lists that a unit trims.
+func (t *trial) trimmedLengths(u unit) map[string]string {
+	lengths := map[string]string{}
+	for _, c := range u.calls {
+		if c.name() == "ltrim" {
+			length, _ := ask(t.oracle, "llen", c.key()) // the key may have another type
+			lengths[c.key()] = length.Text
+		}
+	}
+	return lengths
+}
 
-// noteExceptions records the commands that only one of the two sides takes for a write.
-func (t *trial) noteExceptions(u unit) {
+// noteExceptions records the commands that only one of the two sides takes for a write. Redis does so for PFCOUNT, and
+// for an LTRIM that removes nothing. before holds the trimmedLengths from before the unit.
+func (t *trial) noteExceptions(u unit, before map[string]string) {
+	after := t.trimmedLengths(u)
 	for _, call := range u.calls {
-		idle := slices.Contains(idleWrites, call.name())
+		idle := call.name() == "pfcount" || call.name() == "ltrim" && before[call.key()] == after[call.key()]
 		for _, c := range t.clients {
 			for _, key := range call.keys() {
 				watched := slices.Contains(c.watch.keys, key)
