@@ -40,7 +40,7 @@ func namesOf(space byte, p ring.Partition) sorted.Span {
 
 // Intact reports whether, as far as is known, a walk of a partition skips no row.
 func (h *Holes) Intact(p ring.Partition) bool {
-	return h.s.sorted.Mended() && !h.s.sorted.Holes.Spans().Overlaps(namesOf(format.SpaceData, p))
+	return h.s.sorted.Repaired() && !h.s.sorted.Holes.Spans().Overlaps(namesOf(format.SpaceData, p))
 }
 
 // Open returns the partitions with holes that only other nodes can fill, in order, and the generation of those holes.
@@ -84,7 +84,7 @@ func (h *Holes) keep(spans sorted.Spans, generation uint64) error {
 func (h *Holes) tend(limit int) (more bool, _ error) {
 	s := h.s
 	spans, generation := s.sorted.Holes.Get()
-	if len(spans) == 0 || s.Full() != nil || generation != h.generation && !s.sorted.Mended() {
+	if len(spans) == 0 || s.Full() != nil || generation != h.generation && !s.sorted.Repaired() {
 		return false, nil
 	}
 	if generation != h.generation {

@@ -70,12 +70,12 @@ func readLayered(t *testing.T, s *Store, want map[int]string) (unreadable []int)
 	return unreadable
 }
 
-// mend reads the whole sorted store, removes the corrupt blocks, and makes up for the holes as far as the store can.
-func mend(t *testing.T, s *Store) {
+// repair reads the whole sorted store, removes the corrupt blocks, and makes up for the holes as far as the store can.
+func repair(t *testing.T, s *Store) {
 	t.Helper()
 	for range 4 {
 		_ = s.sorted.DB.Compact(context.Background(), []byte{0}, []byte{0xFF}, false) // it meets one block at a time
-		must(t, s.sorted.Mend(s.wal.CheckSpace, nil))
+		must(t, s.sorted.Repair(s.wal.CheckSpace, nil))
 	}
 	for range 3 {
 		for more := true; more; {
@@ -109,11 +109,11 @@ func TestCorruptBlocksAreRemoved(t *testing.T) {
 			}
 			must(t, err)
 			before := readLayered(t, s, want)
-			mend(t, s)
+			repair(t, s)
 			must(t, s.Close())
 
 			s = mustOpen(t, o)
-			mend(t, s)
+			repair(t, s)
 			lost := readLayered(t, s, want)
 			for _, i := range lost {
 				if _, found := slices.BinarySearch(before, i); !found && want[i] != "" {
@@ -169,7 +169,7 @@ func TestRowsInMemoryReplaceCorruptBlocks(t *testing.T) {
 		must(t, err)
 		flipBit(t, fs, name, []int64{0, rng.Int64N(info.Size()), info.Size() - 1 - rng.Int64N(900)}[seed%3], rng)
 		s.sorted.Suspect(name)
-		mend(t, s)
+		repair(t, s)
 		if spans := s.sorted.Holes.Spans(); len(spans) > 0 {
 			t.Fatalf("seed %d: holes remain: %x", seed, spans)
 		}
@@ -196,7 +196,7 @@ func holed(t *testing.T) *Store {
 // An earlier release would take the rows in a hole for absent.
 func TestCorruptBlocksStayInAnEarlierFormat(t *testing.T) {
 	s := holed(t)
-	must(t, s.sorted.Mend(s.wal.CheckSpace, nil))
+	must(t, s.sorted.Repair(s.wal.CheckSpace, nil))
 	if s.Holes.Intact(0) || len(s.sorted.Holes.Spans()) > 0 {
 		t.Error("the block was removed")
 	}
@@ -209,7 +209,7 @@ func TestHolesAreNotPassedOn(t *testing.T) {
 	early, err := TakeSnapshot(s, 0)
 	must(t, err)
 	must(t, RaiseFormat(s, ring.Level4))
-	mend(t, s)
+	repair(t, s)
 	late, err := TakeSnapshot(s, 0)
 	must(t, err)
 	for _, snapshot := range []*Snapshot{early, late} {

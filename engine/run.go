@@ -122,7 +122,7 @@ func writeRun(fsys vfs.FS, dir string, r run) error {
 // allowForms enables pages, row files and holes if the format keeps out the releases that cannot read them.
 func (r run) allowForms(paged *pages.Store, filed *rowfiles.Set, tables *sorted.Store) {
 	if r.format >= ring.Level4 {
-		tables.EnableMending()
+		tables.EnableRepair()
 	}
 	if r.format >= ring.Level3 {
 		paged.Enable()

@@ -19,7 +19,7 @@ import (
 )
 
 // spiller writes checkpoints in its own goroutine, as sorted tables that Pebble ingests atomically. Every step is
-// idempotent, and a failed checkpoint is retried until it succeeds. Between checkpoints it mends the sorted store.
+// idempotent, and a failed checkpoint is retried until it succeeds. Between checkpoints it repairs the sorted store.
 type spiller struct {
 	sorted *sorted.Store
 	pages  *pages.Store
@@ -35,8 +35,8 @@ type spiller struct {
 	failed  atomic.Pointer[error]
 	hurry   atomic.Bool // the log is filling up: do not pause
 
-	slice   time.Time
-	mendLog loglimit.Limit
+	slice     time.Time
+	repairLog loglimit.Limit
 }
 
 // retryEvery is how long a checkpoint waits after an error before it is tried again.
@@ -71,7 +71,7 @@ func (w *spiller) run() {
 		case <-w.space.wake:
 			w.reclaim()
 		case <-suspected:
-			w.mend()
+			w.repair()
 			suspected, rested = nil, time.After(retryEvery)
 		case <-rested:
 			suspected = sorted.Suspected(w.sorted)
@@ -97,13 +97,13 @@ func (w *spiller) reclaim() {
 	}
 }
 
-// mend removes the corrupt blocks that were met in the sorted store.
-func (w *spiller) mend() {
-	err := w.sorted.Mend(w.space.room, w.stop)
+// repair removes the corrupt blocks that were met in the sorted store.
+func (w *spiller) repair() {
+	err := w.sorted.Repair(w.space.room, w.stop)
 	if err == nil {
 		return
 	}
-	if _, due := w.mendLog.Due(time.Minute); due {
+	if _, due := w.repairLog.Due(time.Minute); due {
 		w.log.Warn("cannot remove a corrupt block yet; will retry", "error", err)
 	}
 }

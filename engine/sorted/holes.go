@@ -14,7 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Holes are the ranges of names in which corrupt blocks were removed (mend.go). A name in a hole that Pebble lacks is
+// Holes are the ranges of names in which corrupt blocks were removed (repair.go). A name in a hole that Pebble lacks is
 // unreadable, not absent, until the store's caller has restored the rows and closes the hole. A name that Pebble has is
 // valid: it was written after the lost block, or the block cannot have held it.
 //

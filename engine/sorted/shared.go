@@ -18,7 +18,7 @@ type sharing struct {
 	reading  sync.RWMutex // held for writing while the store closes
 	mu       sync.Mutex   // guards the fields below
 	frozen   []*frozen
-	excising Span // by a Mend in progress
+	excising Span // by a Repair in progress
 
 	replacing sync.RWMutex // held for writing while a Rewrite replaces a range; see change
 	changes   atomic.Int64 // counts ingestions and snapshots
@@ -35,7 +35,7 @@ type frozen struct {
 	holes   Spans
 }
 
-// errExcised is the error of a snapshot that lacks rows because of mending. A new snapshot has them.
+// errExcised is the error of a snapshot that lacks rows because of Repair. A new snapshot has them.
 var errExcised = errors.New("engine: the snapshot was interrupted by the removal of a corrupt block")
 
 // exclude tells all snapshots of an excision before it happens. The empty Span says that it is over.

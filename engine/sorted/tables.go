@@ -119,7 +119,10 @@ func (t *tables) Ingest() error {
 	if t.err == nil && len(t.paths) > 0 {
 		t.err = t.ingest()
 		// To choose their level, Pebble reads the blocks at the edges of the tables.
-		for tries := 0; IsCorrupt(t.err) && tries < maxMendsPerIngest && t.x.Mend(t.room, t.stop) == nil; tries++ {
+		for tries := 0; IsCorrupt(t.err) && tries < maxRepairsPerIngest; tries++ {
+			if t.x.Repair(t.room, t.stop) != nil {
+				break
+			}
 			t.err = t.ingest()
 		}
 	}
@@ -131,7 +134,7 @@ func (t *tables) Ingest() error {
 	return t.err
 }
 
-const maxMendsPerIngest = 8
+const maxRepairsPerIngest = 8
 
 func (t *tables) ingest() error {
 	x := t.x

@@ -102,6 +102,12 @@ func TestAllStoredAndSentFormsAreRead(t *testing.T) {
 			t.Errorf("got %+v", got)
 		}
 	}
+	full := [ring.Databases]advert{1: {generation: 7, replica: 9, stores: true, full: true, bytes: 1 << 20}}
+	for _, form := range c.Forms("adverts of a full disk", appendAdverts(nil, &full)) {
+		if got := readAdverts(&reader{b: form}); got != full {
+			t.Errorf("got %+v", got)
+		}
+	}
 	for _, form := range c.Forms("entry", someEntry()) {
 		a, store := newApplier()
 		allHave, err := a.applyRecords(form)

@@ -75,3 +75,26 @@ func TestContextsOfAllVersionsAreRead(t *testing.T) {
 		}
 	}
 }
+
+// A mark may be compared by another node than the one that made it, so its hashes are part of the peer protocol.
+func TestMarksOfAllVersionsAreCompared(t *testing.T) {
+	c := golden.Open(t, "testdata/marks")
+	for name, create := range map[string]string{
+		"string": "set v px 5000",
+		"hash":   "hset a 1 b 2",
+		"stream": "xadd 5-1 f v; xgroup|create g 0",
+	} {
+		s := newStore(t)
+		s.happen(create)
+		for _, form := range c.Forms(name, s.mark()) {
+			if space, _ := s.group(map[string][]byte{"k": form}, "exists k"); space.Reply.Form != Raw {
+				t.Errorf("%s: the key counts as changed since the mark %x", name, form)
+			}
+		}
+	}
+	for _, form := range c.Forms("checked", Mark{Flags: markChecked}.encode()) {
+		if !newStore(t).unless(form) {
+			t.Errorf("the checked mark %x does not pass", form)
+		}
+	}
+}

@@ -16,17 +16,17 @@ import (
 )
 
 // Pebble cannot compact a table with a corrupt block, so the block would stay even after all its rows are written
-// again. Mending removes it: it excises the block's names from all levels, and in the same step ingests those that can
+// again. Repair removes it: it excises the block's names from all levels, and in the same step ingests those that can
 // still be read. An older version that the block may have replaced is not readable, so it goes too. What the block may
 // have held becomes a hole.
 
 // suspects holds the files in which Pebble has reported corruption. It is safe for concurrent use.
 type suspects struct {
-	signal chan struct{} // holds a token when Mend should be called
+	signal chan struct{} // holds a token when Repair should be called
 
 	mu      sync.Mutex
 	paths   map[string]bool
-	taken   int // by a Mend in progress
+	taken   int // by a Repair in progress
 	enabled bool
 }
 
@@ -63,33 +63,33 @@ func (s *suspects) finish(left []string) {
 	s.taken = 0
 }
 
-// EnableMending lets Mend work. The data directory must have a format that releases without holes refuse.
-func (x *Store) EnableMending() {
+// EnableRepair lets Repair work. The data directory must have a format that releases without holes refuse.
+func (x *Store) EnableRepair() {
 	x.suspects.mu.Lock()
 	x.suspects.enabled = true
 	x.suspects.mu.Unlock()
 	x.suspects.add()
 }
 
-// Suspect has the next Mend verify a file. It is safe for concurrent use.
+// Suspect has the next Repair verify a file. It is safe for concurrent use.
 func (x *Store) Suspect(path string) { x.suspects.add(path) }
 
-// Suspected returns a channel that has a token when Mend has work.
+// Suspected returns a channel that has a token when Repair has work.
 func Suspected(x *Store) <-chan struct{} { return x.suspects.signal }
 
-// Mended reports whether every corrupt block that was met has been removed. It is safe for concurrent use.
-func (x *Store) Mended() bool {
+// Repaired reports whether every corrupt block that was met has been removed. It is safe for concurrent use.
+func (x *Store) Repaired() bool {
 	x.suspects.mu.Lock()
 	defer x.suspects.mu.Unlock()
 	return len(x.suspects.paths)+x.suspects.taken == 0
 }
 
-// Mend removes the corrupt blocks of the files in which some were met. Any goroutine may call it while the store is
-// open. For room and stop, see NewTables. A file that cannot be mended stays suspect.
-func (x *Store) Mend(room func(int64) error, stop <-chan struct{}) (err error) {
+// Repair removes the corrupt blocks of the files in which some were met. Any goroutine may call it while the store is
+// open. For room and stop, see NewTables. A file that cannot be repaired stays suspect.
+func (x *Store) Repair(room func(int64) error, stop <-chan struct{}) (err error) {
 	x.turn <- struct{}{}
 	defer func() { <-x.turn }()
-	m := mending{x: x, room: room, stop: stop, flaws: map[string][]flaw{}}
+	m := tableRepair{x: x, room: room, stop: stop, flaws: map[string][]flaw{}}
 	var failed []string
 	for _, path := range x.suspects.take() {
 		if cause := m.removeFlaws(path); cause != nil { // it may be a flaw of one of the next files
@@ -100,15 +100,15 @@ func (x *Store) Mend(room func(int64) error, stop <-chan struct{}) (err error) {
 	return err
 }
 
-// mending is one call of Mend.
-type mending struct {
+// tableRepair is one call of Repair.
+type tableRepair struct {
 	x     *Store
 	room  func(int64) error
 	stop  <-chan struct{}
 	flaws map[string][]flaw // of the files that were verified
 }
 
-func (m *mending) removeFlaws(path string) error {
+func (m *tableRepair) removeFlaws(path string) error {
 	for {
 		found, err := m.removeFlaw(path)
 		if !found || err != nil {
@@ -118,7 +118,7 @@ func (m *mending) removeFlaws(path string) error {
 }
 
 // removeFlaw removes the first flaw of a file that Pebble still reads, and reports whether there was one.
-func (m *mending) removeFlaw(path string) (found bool, _ error) {
+func (m *tableRepair) removeFlaw(path string) (found bool, _ error) {
 	pin, err := m.x.DB.NewIter(nil) // keeps compactions from deleting the files
 	if err != nil {
 		return false, err
@@ -158,7 +158,7 @@ func listTables(x *Store) (all []table, _ error) {
 }
 
 // flawsOf returns the flaws of a table's file, as far as they are within its bounds.
-func (m *mending) flawsOf(t table) (within []flaw, err error) {
+func (m *tableRepair) flawsOf(t table) (within []flaw, err error) {
 	flaws, known := m.flaws[t.path]
 	if !known {
 		if flaws, err = m.x.files.flaws(t.path); err != nil {
@@ -176,7 +176,7 @@ func (m *mending) flawsOf(t table) (within []flaw, err error) {
 
 // widen extends a span over all flaws that touch it, because an excision reads the tables at its edges. It also returns
 // the names that those flaws have lost.
-func (m *mending) widen(all []table, span Span) (_ Span, lost Spans, _ error) {
+func (m *tableRepair) widen(all []table, span Span) (_ Span, lost Spans, _ error) {
 	for again := true; again; {
 		again = false
 		for _, t := range all {
@@ -199,7 +199,7 @@ func (m *mending) widen(all []table, span Span) (_ Span, lost Spans, _ error) {
 }
 
 // excise replaces a span, in all levels, with what can be read of it.
-func (m *mending) excise(all []table, span Span, path string) error {
+func (m *tableRepair) excise(all []table, span Span, path string) error {
 	x := m.x
 	span, lost, err := m.widen(all, span)
 	if err != nil {
@@ -245,7 +245,7 @@ func exciseFor(x *Store, span Span, paths []string) error {
 }
 
 // copyReadable copies the rows of a span that Pebble can read, and returns the names that it knows and cannot.
-func (m *mending) copyReadable(all []table, span Span, to *tables) (unreadable Spans, _ error) {
+func (m *tableRepair) copyReadable(all []table, span Span, to *tables) (unreadable Spans, _ error) {
 	probe := probe{x: m.x, span: span}
 	defer probe.close()
 	lastFailed := false
@@ -291,7 +291,7 @@ func (c *nameCursor) advance() (err error) {
 
 // knownNames yields, in order and once each, the names of a span that occur in an intact block of any table. It opens a
 // table only when it reaches it.
-func (m *mending) knownNames(waiting []table, span Span) iter.Seq2[[]byte, error] {
+func (m *tableRepair) knownNames(waiting []table, span Span) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
 		open := []*nameCursor{m.besideFlaws(span)}
 		defer func() {
@@ -327,7 +327,7 @@ func (m *mending) knownNames(waiting []table, span Span) iter.Seq2[[]byte, error
 }
 
 // besideFlaws returns a cursor at the first of the names that intact blocks may have within the extents of flaws.
-func (m *mending) besideFlaws(span Span) *nameCursor {
+func (m *tableRepair) besideFlaws(span Span) *nameCursor {
 	var names [][]byte
 	for _, flaws := range m.flaws {
 		for _, f := range flaws {
@@ -347,7 +347,7 @@ func (m *mending) besideFlaws(span Span) *nameCursor {
 }
 
 // cursorIn returns a cursor before the first name of a table in a span, which widen has returned.
-func (m *mending) cursorIn(t table, span Span) *nameCursor {
+func (m *tableRepair) cursorIn(t table, span Span) *nameCursor {
 	intact := Spans{t.bounds}.Within(span)
 	for _, f := range m.flaws[t.path] {
 		if !f.lost.Empty() {
@@ -406,7 +406,7 @@ func (p *probe) close() {
 }
 
 // headerNames are the store's own metadata and the snapshots of the replicas. No other node can restore them, so the
-// Store keeps a copy in memory for mending.
+// Store keeps a copy in memory for Repair.
 var headerNames = Span{allNames.From, []byte{format.SpaceLog}}
 
 // loadHeader reads the copy of headerNames.
