@@ -9,8 +9,8 @@ type savedPlace struct {
 }
 
 // Attempt calls run, which may execute several commands, and rolls back their writes unless it returns true. If run
-// read existing state and then only created keys or only deleted keys, it becomes a conditional write. The cost depends
-// on the keys that run touches, not on those of the whole Space.
+// read existing state and then only created keys or only deleted keys, it becomes a conditional write. So it does if it
+// took a lock, whatever else it wrote. The cost depends on the keys that run touches, not on those of the whole Space.
 func (s *Space) Attempt(run func() (stays bool)) {
 	events, readState, conditional, compares := len(s.Events), s.ReadsState, s.Conditional, s.Compares
 	swaps := s.Swaps
@@ -20,7 +20,10 @@ func (s *Space) Attempt(run func() (stays bool)) {
 		exists := func(x *place) bool { return x.row.LiveCount(s.picture.Now) > 0 }
 		creates := !slices.ContainsFunc(s.saved, func(x savedPlace) bool { return exists(&x.place) })
 		removes := !slices.ContainsFunc(s.saved, func(x savedPlace) bool { return exists(&s.places[x.index]) })
-		s.Conditional = s.Conditional || s.ReadsState && len(s.saved) > 0 && (creates || removes)
+		locks := slices.ContainsFunc(s.saved, func(x savedPlace) bool {
+			return !exists(&x.place) && s.places[x.index].isNewLock(s.picture.Now)
+		})
+		s.Conditional = s.Conditional || locks || s.ReadsState && len(s.saved) > 0 && (creates || removes)
 		s.ReadsState = s.ReadsState || readState
 	} else {
 		s.overlay = nil
@@ -32,6 +35,12 @@ func (s *Space) Attempt(run func() (stays bool)) {
 	}
 	clear(s.saved)
 	s.scripted, s.saved = false, s.saved[:0]
+}
+
+// isNewLock reports whether a key that the operation has created may be a lock: the operation had found it absent, and
+// has given it a TTL.
+func (x *place) isNewLock(now int64) bool {
+	return x.foundAbsent && x.row.ExpiresAt() > now && !isCounter(x.row)
 }
 
 // NeedsMajority reports whether the conditional write that has run on a Space must be refused if the owners cannot vote

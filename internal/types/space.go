@@ -82,6 +82,8 @@ type place struct {
 	was      bool // the key had a value
 	written  bool
 	replaced bool // nothing of the row that was given is left
+
+	foundAbsent bool // a read has found the key absent, before any write
 }
 
 // KeyEvent is an event of one of several keys.
@@ -237,6 +239,7 @@ func (s *Space) on(key []byte, inPlace bool, run func(*Call)) Reply {
 	s.ReadsState = s.ReadsState || c.ReadsState && !x.replaced
 	s.Conditional = s.Conditional || (c.Conditional || c.Swaps) && !x.replaced
 	s.Swaps = s.Swaps || c.Swaps && !x.replaced
+	x.foundAbsent = x.foundAbsent || !c.Code.Write() && !x.was && !x.written
 	if len(c.Dots) > 0 {
 		flagReplacements(c)
 		c.keepTTLVersion()

@@ -13,6 +13,8 @@ const (
 	lockTTL       = 8 * time.Second
 	renewalScript = `if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('pexpire', KEYS[1], ARGV[2]) ` +
 		`end return 0`
+	fencedScript = `if redis.call('exists', KEYS[1]) == 1 then return 0 end ` +
+		`redis.call('set', KEYS[1], ARGV[1], 'ex', 60) return redis.call('incr', KEYS[2])`
 	limiterScript = `local n = tonumber(redis.call('get', KEYS[1]) or 0) ` +
 		`if n < tonumber(ARGV[1]) then redis.call('incr', KEYS[1]) end redis.call('expire', KEYS[1], 600) return n`
 )
@@ -57,6 +59,7 @@ func TestARenewedLockNeverHasTwoHolders(t *testing.T) {
 		for i := range locks {
 			want(t, holder, "OK", "SET", fmt.Sprint("lock", i), "me", "NX", "PX", lockTTL.Milliseconds())
 			want(t, holder, 0, "EVAL", limiterScript, 1, fmt.Sprint("limit", i), 1)
+			do(t, holder, "INCR", fmt.Sprint("{", i, "}fence"))
 		}
 		time.Sleep(time.Second)
 		for _, left := range all[:2] {
@@ -76,9 +79,16 @@ func TestARenewedLockNeverHasTwoHolders(t *testing.T) {
 			} else if err != nil {
 				t.Errorf("lock %d: %v", i, err)
 			}
+			winners, fenced := 0, []string{fmt.Sprint("{", i, "}lock"), fmt.Sprint("{", i, "}fence")}
 			for s, side := range []*redis.Client{holder, rival} {
 				want(t, side, 0, "EVAL", limiterScript, 1, fmt.Sprint("new", i, "/", s), 1)
 				want(t, side, 1, "EVAL", limiterScript, 1, fmt.Sprint("limit", i), 1)
+				if side.Eval(background, fencedScript, fenced, s).Err() == nil {
+					winners++
+				}
+			}
+			if winners != 1 {
+				t.Errorf("the lock %s with a fencing counter has %d winners", fenced[0], winners)
 			}
 		}
 		time.Sleep(lockTTL)
