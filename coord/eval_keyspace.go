@@ -8,8 +8,7 @@ import (
 
 // replicaKeys is the types.Keyspace of a local replica, at a fixed wall-clock time.
 type replicaKeys struct {
-	store     Store
-	lister    ListStore
+	*local
 	partition ring.Partition
 	now       int64
 }
@@ -20,15 +19,27 @@ func (e *Evaluator) keyspace(now int64, op *wire.Op, mem *replicaKeys) types.Key
 	if e.cfg.Keys == nil {
 		return nil
 	}
-	*mem = replicaKeys{store: e.store, lister: e.cfg.Keys, partition: op.Partition, now: expiryTime(e.local, now, op)}
+	*mem = replicaKeys{local: e.local, partition: op.Partition, now: expiryTime(e.local, now, op)}
 	return mem
 }
 
 func (r replicaKeys) List(from ring.Cursor, limit int) (types.KeyPage, error) {
-	return types.ListPartition(r.lister, r.partition, from, limit, r.now)
+	return types.ListPartition(r.cfg.Keys, r.partition, from, limit, r.now)
 }
 
-func (r replicaKeys) Count(db int) int64 {
+func (r replicaKeys) Count(db int) (int64, error) {
+	if r.cfg.miscounts(r.partition) {
+		return 0, types.ErrCorruptKeys
+	}
 	keys, _, _ := r.store.CountDatabase(r.partition, db, r.now)
-	return keys
+	return keys, nil
 }
+
+func (c *Config) miscounts(p ring.Partition) bool { return c.Miscounts != nil && c.Miscounts(p) }
+
+// isCount reports whether an operation counts the keys of its coordinator's replica.
+func isCount(op *wire.Op) bool {
+	return op.Code == wire.OpCount || op.Code == wire.OpCountSlot || op.Code == wire.OpCountDatabase
+}
+
+const errMiscounted = "some keys cannot be counted until a corrupt block has been repaired; see the log of their owner"

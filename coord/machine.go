@@ -74,6 +74,8 @@ type Config struct {
 	// Prewrite, if set, is told of a heavy collection that will probably be stored, so that Store.Put has less to do.
 	// It is called outside the tick, and changes no outcome.
 	Prewrite func(ref wire.Ref, row causal.Row)
+	// Miscounts, if set, reports whether corruption has made a partition's counts of keys wrong.
+	Miscounts func(p ring.Partition) bool
 	// Proposed, if set, is told of each row that is sent to a vote before it is stored, with its new dots.
 	Proposed func(ref wire.Ref, row causal.Row, dots []causal.Dot)
 }

@@ -81,6 +81,8 @@ func (m *Machine) coordinate(op *wire.Op, o origin) {
 		m.deliver(o, wire.Result{Status: wire.TryAgain, Err: "this owner has no replica of the partition yet"})
 	case !m.View.serves(op, o):
 		m.reroute(op, o, stepYield, 0)
+	case isCount(op) && m.cfg.miscounts(op.Partition):
+		m.deliver(o, wire.Result{Status: wire.TryAgain, Err: errMiscounted})
 	case op.Code == wire.OpCount:
 		m.deliver(o, wire.Result{Form: types.Int, Int: m.store.Count(op.Partition, now)})
 	case op.Code == wire.OpCountSlot:

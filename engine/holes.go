@@ -25,6 +25,7 @@ type Holes struct {
 	relogging  []ring.Partition // whose rows in memory are still to be logged again
 	position   uint64           // in the first of them; see rows.Memory.Slice
 	reviewAt   int64            // unix ms
+	skipped    []ring.Partition // whose count at the start has skipped a corrupt block that is not removed yet
 }
 
 const (
@@ -40,7 +41,17 @@ func namesOf(space byte, p ring.Partition) sorted.Span {
 
 // Intact reports whether, as far as is known, a walk of a partition skips no row.
 func (h *Holes) Intact(p ring.Partition) bool {
-	return h.s.sorted.Repaired() && !h.s.sorted.Holes.Spans().Overlaps(namesOf(format.SpaceData, p))
+	return h.s.sorted.Repaired() && !h.has(p)
+}
+
+// Miscounts reports whether a partition's counts of keys are wrong until its corrupt blocks are made up for.
+func (h *Holes) Miscounts(p ring.Partition) bool {
+	return slices.Contains(h.skipped, p) || h.has(p)
+}
+
+func (h *Holes) has(p ring.Partition) bool {
+	spans := h.s.sorted.Holes.Spans()
+	return len(spans) > 0 && spans.Overlaps(namesOf(format.SpaceData, p))
 }
 
 // Open returns the partitions with holes that only other nodes can fill, in order, and the generation of those holes.
@@ -65,11 +76,36 @@ func (h *Holes) Close(p ring.Partition, generation uint64) error {
 	if err := h.keep(s.sorted.Holes.Spans().Without(namesOf(format.SpaceData, p)), generation); err != nil {
 		return err
 	}
-	if r := s.replicas.of(p); r != nil && r.counts.rows <= maxRecount { // the lost rows may have been counted twice
-		uncount(&s.collector, p, r)
-		return countPartition(&s.sweeper, p, r)
+	return h.recount(p) // the lost rows may have been counted twice
+}
+
+// recount counts the rows of a partition again, unless that would take too long for a tick.
+func (h *Holes) recount(p ring.Partition) error {
+	s := h.s
+	r := s.replicas.of(p)
+	if r == nil || r.counts.rows > maxRecount {
+		return nil
 	}
-	return nil
+	uncount(&s.collector, p, r)
+	err := countPartition(&s.sweeper, p, r)
+	if errors.Is(err, ErrUnreadable) { // another corrupt block
+		h.skipped = append(h.skipped, p)
+		return nil
+	}
+	return err
+}
+
+// recountSkipped counts one partition again whose corrupt blocks were removed. One with a hole is left to Close.
+func (h *Holes) recountSkipped() error {
+	if len(h.skipped) == 0 || !h.s.sorted.Repaired() {
+		return nil
+	}
+	p := h.skipped[0]
+	h.skipped = h.skipped[1:]
+	if h.has(p) {
+		return nil
+	}
+	return h.recount(p)
 }
 
 // keep closes all holes but some, once the writes that make up for them are durable.
@@ -82,6 +118,9 @@ func (h *Holes) keep(spans sorted.Spans, generation uint64) error {
 
 // tend examines up to limit rows, and reports whether more remain.
 func (h *Holes) tend(limit int) (more bool, _ error) {
+	if err := h.recountSkipped(); err != nil {
+		return false, err
+	}
 	s := h.s
 	spans, generation := s.sorted.Holes.Get()
 	if len(spans) == 0 || s.Full() != nil || generation != h.generation && !s.sorted.Repaired() {

@@ -69,7 +69,10 @@ func (s *opening) loadRows() error {
 		err := countPartition(&s.sweeper, p, s.replicas.of(p))
 		if errors.Is(err, ErrUnreadable) {
 			s.rows.SetComplete(false)
-			s.log.Error("data blocks are corrupt; reported key counts are too low", "partition", p, "error", err)
+			s.log.Error("data blocks are corrupt, and their keys are not counted", "partition", p, "error", err)
+			if s.run.format >= ring.Level4 { // otherwise the blocks stay
+				s.Holes.skipped = append(s.Holes.skipped, p)
+			}
 		} else if err != nil {
 			return err
 		}

@@ -10,7 +10,7 @@ func newStrong(cfg *Config, m *Member) *strong.Machine {
 	c, from := cfg.Strong, &cfg.Coord
 	c.Self, c.Travel, c.Random = cfg.Self, cfg.Travel, cfg.Random
 	c.MaxPending, c.MaxRow, c.HeavyFrom, c.PatchFrom = from.MaxPending, from.MaxRow, from.HeavyFrom, from.PatchFrom
-	c.Scripts, c.Panicked = from.Scripts, from.Panicked
+	c.Scripts, c.Panicked, c.Miscounts = from.Scripts, from.Panicked, from.Miscounts
 	return strong.New(c, cfg.StrongStore, &m.Jobs)
 }
 

@@ -85,7 +85,7 @@ func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.S
 	cfg.Coord.Scripts, cfg.Coord.Keys = evaluator, x.store
 	cfg.Coord.LongRuns, x.long.evaluator = maxLongRuns(), evaluator
 	cfg.StrongStore = strongStore{x.store}
-	cfg.Coord.Prewrite = x.store.Prewrite
+	cfg.Coord.Prewrite, cfg.Coord.Miscounts = x.store.Prewrite, x.store.Holes.Miscounts
 	cfg.Coord.Panicked = panicLogger(x.log, server.Stats())
 	// Send drops a frame if its connection is gone, which onDown reports, or leaves a large row to a later sync.
 	cfg.Frames.Emit = func(to ring.NodeID, frame []byte) {

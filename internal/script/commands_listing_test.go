@@ -62,7 +62,7 @@ func (s *storedKeys) List(from ring.Cursor, limit int) (types.KeyPage, error) {
 	return page, nil
 }
 
-func (s *storedKeys) Count(int) int64 { return int64(len(s.keys) - 1) }
+func (s *storedKeys) Count(int) (int64, error) { return int64(len(s.keys) - 1), nil }
 
 // space returns a Space of database 1 on the replica.
 func (s *storedKeys) space() *types.Space {

@@ -22,6 +22,7 @@ type Config struct {
 	HeavyFrom  causal.HeavyFrom
 	PatchFrom  int
 	Scripts    types.Scripts
+	Miscounts  func(ring.Partition) bool
 	Panicked   func(code types.Code, cause any)
 
 	// Notify is told of the events that an operator should see. It may be nil.

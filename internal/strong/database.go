@@ -16,6 +16,11 @@ type keyspace struct {
 	store     Store
 	partition ring.Partition
 	reads     *rowReads
+	miscounts func(ring.Partition) bool // Config.Miscounts
+}
+
+func (e *evaluator) keyspace(reads *rowReads) keyspace {
+	return keyspace{e.store, e.disk.rows(), reads, e.cfg.Miscounts}
 }
 
 func (k keyspace) List(from ring.Cursor, limit int) (types.KeyPage, error) {
@@ -27,20 +32,23 @@ func (k keyspace) List(from ring.Cursor, limit int) (types.KeyPage, error) {
 	return page, err
 }
 
-func (k keyspace) Count(db int) int64 {
+func (k keyspace) Count(db int) (int64, error) {
 	keys, _, _ := k.size(db)
-	return keys
+	return keys, k.reads.err
 }
 
 func (k keyspace) size(db int) (keys, expires, left int64) {
 	k.reads.listed = true
+	if k.miscounts != nil && k.miscounts(k.partition) {
+		k.reads.err = cmp.Or(k.reads.err, types.ErrCorruptKeys)
+	}
 	return k.store.CountDatabase(k.partition, db, k.reads.now)
 }
 
 // runOnDatabase runs an operation on the whole database. One that reads sees only the applied rows, so all earlier
 // writes must be applied.
 func (e *evaluator) runOnDatabase(op *wire.Op) wire.Result {
-	switch keys := (keyspace{e.store, e.disk.rows(), &e.reads}); op.Code {
+	switch keys := e.keyspace(&e.reads); op.Code {
 	case wire.OpFlushDatabase:
 		return e.clear(op)
 	case wire.OpReadIndex:
@@ -70,7 +78,7 @@ func (e *evaluator) clear(op *wire.Op) wire.Result {
 // randomKey lists keys if sampling finds none, as in a database that has few among many deleted ones.
 func (e *evaluator) randomKey(keys keyspace) wire.Result {
 	db := e.disk.db
-	if keys.Count(db) == 0 {
+	if n, _ := keys.Count(db); n == 0 { // e.reads has the error
 		return wire.Result{Form: types.Null}
 	}
 	from := ring.Cursor(e.cfg.Random() % uint64(ring.CursorEnd))

@@ -85,7 +85,7 @@ func (e *evaluator) refusal(op *wire.Op) wire.Result {
 		return wire.Result{Status: wire.TryAgain, Err: "the database is not switching between modes"}
 	case slices.Contains(siblingCommands, op.Code):
 		return failure(errDots)
-	case op.Code.Write() && e.disk.refusesWrites():
+	case op.Code.Write() && refusesWrites(e.disk):
 		return wire.Result{Status: wire.NoReplicas, Err: errNoRoom}
 	}
 	return wire.Result{}
@@ -213,7 +213,7 @@ func (e *evaluator) begin(s *types.Space, op *wire.Op) {
 func (e *evaluator) runOnSpace(op *wire.Op, drained bool) (wire.Result, obstacle) {
 	s := &e.space
 	e.begin(s, op)
-	s.Row, s.Keyspace = e.reads.row, keyspace{e.store, e.disk.rows(), &e.reads}
+	s.Row, s.Keyspace = e.reads.row, e.keyspace(&e.reads)
 	s.Current, s.Hurried = drained, true
 	switch ok := contain(e.cfg.Panicked, op.Code, func() { s.Run(op.Code, op.Key, op.Args) }); {
 	case !ok:

@@ -78,7 +78,7 @@ func (e *evaluator) expireSome(key []byte, now int64) (again bool) {
 
 // sweep removes some expired values and old tombstones that no client touches, and reports whether more are due.
 func (e *evaluator) sweep() (more bool) {
-	return !e.health.ClockSkewed && !e.disk.refusesWrites() && e.removeDue(e.wall())
+	return !e.health.ClockSkewed && !refusesWrites(e.disk) && e.removeDue(e.wall())
 }
 
 // removeDue is sweep, whatever the node's health.

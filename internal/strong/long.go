@@ -38,7 +38,7 @@ func (e *evaluator) newLongRun(r *request) *LongRun {
 	run := &LongRun{Op: op, request: r, rules: e.rules.Fork(e.last), panicked: e.cfg.Panicked}
 	run.space.Rules = &run.rules
 	e.begin(&run.space, op)
-	run.keys, run.reads.now = keyspace{e.store, e.disk.rows(), &run.reads}, run.space.Now()
+	run.keys, run.reads.now = e.keyspace(&run.reads), run.space.Now()
 	return run
 }
 

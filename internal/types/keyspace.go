@@ -19,8 +19,9 @@ type Keyspace interface {
 	// ErrCorruptKeys means that it has given up waiting for that.
 	List(from ring.Cursor, limit int) (KeyPage, error)
 
-	// Count returns the number of keys in one of the databases 1 to 15, or in a strong database 0.
-	Count(db int) int64
+	// Count returns the number of keys in one of the databases 1 to 15, or in a strong database 0. It fails if
+	// some rows cannot be read.
+	Count(db int) (int64, error)
 }
 
 // ErrCorruptKeys reports that a listing may lack keys, because some rows cannot be read.
@@ -123,7 +124,11 @@ func (s *Space) CountKeys() (n int64, errText string) {
 	if o == nil {
 		return 0, errText
 	}
-	return max(0, s.Keyspace.Count(s.database)+int64(o.created.Len()-len(o.deleted))), ""
+	n, err := s.Keyspace.Count(s.database)
+	if err != nil {
+		return 0, errUnlistable
+	}
+	return max(0, n+int64(o.created.Len()-len(o.deleted))), ""
 }
 
 // ListKeys returns up to about limit keys of the current database in the Space's slot, from a cursor on, as the writes

@@ -58,7 +58,7 @@ func (s SharedKeyspace) List(from ring.Cursor, limit int) (page KeyPage, err err
 }
 
 // Count implements Keyspace.
-func (s SharedKeyspace) Count(db int) (n int64) {
-	s.Read(func() { n = s.Keys.Count(db) })
-	return n
+func (s SharedKeyspace) Count(db int) (n int64, err error) {
+	s.Read(func() { n, err = s.Keys.Count(db) })
+	return n, err
 }

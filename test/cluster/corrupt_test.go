@@ -109,6 +109,30 @@ func TestCorruptBlocksGoWithoutAnOperator(t *testing.T) {
 	})
 }
 
+// G4. A node counts its keys again after a crash, and cannot count those of a corrupt block.
+func TestDBSizeOmitsNoKeyOfACorruptBlock(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, n3 := w.three(leastMemory, strict)
+		fillBlocks(t, n1.client())
+		w.pageOut(n1, n2, n3)
+		keys := do(t, n1.client(), "DBSIZE")
+		for _, m := range w.all {
+			m.kill()
+			if !m.flipIn(opaque(100)[8:24]) {
+				t.Fatalf("%s has no such block", m.name)
+			}
+			c := m.up().client(noRetries)
+			for range 500 {
+				if got, err := c.DBSize(background).Result(); err == nil && got != keys {
+					t.Fatalf("after the start of %s, DBSIZE is %d instead of %d", m.name, got, keys)
+				}
+				time.Sleep(20 * time.Millisecond)
+			}
+			want(t, c, keys, "DBSIZE")
+		}
+	})
+}
+
 // G2, G6. The block held tombstones for an owner that is down, and one other owner is enough to restore them.
 func TestACorruptBlockLosesNoDeletion(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
@@ -155,6 +179,7 @@ func TestTheOnlyOwnerKeepsLostKeysUnreadable(t *testing.T) {
 		if value, err := c.Get(background, blockKey(100)).Result(); err == nil || err == redis.Nil {
 			t.Fatalf("a lost key reads as %q, %v", value, err)
 		}
+		wantError(t, c, "TRYAGAIN", "DBSIZE")
 		do(t, c, "CLUSTER", "REPAIR")
 		w.awaitLog(time.Second, n1, "DATA LOSS")
 		lost := 0
