@@ -11,6 +11,7 @@ import (
 
 	"shoal/internal/admin"
 	"shoal/internal/node"
+	"shoal/ring"
 )
 
 // fillWithEveryType returns the reads that show all that it has written.
@@ -197,7 +198,7 @@ func TestASwitchIsRefusedUnlessItCanFinish(t *testing.T) {
 			m.opts.FeatureLevel = 0
 			m.up()
 		}
-		w.awaitLevel(3, n1)
+		w.awaitLevel(ring.LatestLevel, n1)
 		c := n1.client()
 		wantError(t, c, "ERR database 0 keeps the mode", "STRONG", "ON", 0)
 		wantError(t, c, `ERR "16" is not a database`, "STRONG", "ON", 16)
