@@ -127,10 +127,23 @@ func (g *generator) useSlotOf(key string) {
 func (g *generator) write(k kind) call {
 	to := &writer{Rand: g.Rand, words: g.words}
 	k.form.write(to)
+	if k.name == "xadd" && !g.strong {
+		g.chooseSequence(to.call)
+	}
 	if k.compare == near {
 		return call{args: to.call, compare: distant}
 	}
 	return call{args: to.call, compare: k.compare}
+}
+
+// chooseSequence completes an ID of the form ms-*. Around a failover, a merging database generates other sequence
+// numbers than Redis does.
+func (g *generator) chooseSequence(args []string) {
+	for i, arg := range args {
+		if ms, generated := strings.CutSuffix(arg, "-*"); generated {
+			args[i] = fmt.Sprint(ms, "-", 1000+5*len(g.steps)+g.IntN(5))
+		}
+	}
 }
 
 // call makes a call that accept agrees to, preferably one that names the key.

@@ -37,8 +37,9 @@ var valueTypes = map[byte]valueType{
 	}},
 }
 
-// addEntries appends entries to a stream, with IDs that do not depend on the time.
-const addEntries = "for _, e in ipairs(ARGV) do redis.call('xadd', KEYS[1], '9-*', 'f', e) end return 1"
+// addEntries appends entries to a stream, with IDs that follow from the numbers in their names.
+const addEntries = "for _, e in ipairs(ARGV) do " +
+	"redis.call('xadd', KEYS[1], '9-' .. (e:match('^f(%d+)') or 1000 + e:match('%d+')), 'f', e) end return 1"
 
 // adder builds a command that takes the arguments that expand gives for each element. nil means the element itself.
 func adder(command string, expand func(element string, i int) []string) func(string, []string) []string {
