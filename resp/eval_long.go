@@ -28,6 +28,9 @@ func (s *Server) RunLongScript(
 	}
 	check := func() error {
 		now := time.Now()
+		if running == nil { // a command that lists keys
+			return cancel(now)
+		}
 		return cmp.Or(running.stopAt(now), cancel(now))
 	}
 	e.Machine, e.Server, e.Limits, e.Hurried = known.machine(s), s.ForScripts(), longLimits, false

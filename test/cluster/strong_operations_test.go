@@ -252,3 +252,19 @@ func TestAStrongDatabaseUnderImport(t *testing.T) {
 		}
 	})
 }
+
+// Listing more keys than fit into a tick is a long run that has no script.
+func TestAStrongDatabaseListsManyKeys(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		const keys = 100_000
+		n1 := w.machine("n1", standalone)
+		n1.up()
+		w.awaitStrongLeader(0, 1, n1)
+		c := n1.client()
+		do(t, c, "EVAL", "for i = 1, ARGV[1] do redis.call('set', 'k' .. i, 'v') end return 1", 0, keys)
+		if n := len(do(t, c, "KEYS", "*").([]any)); n != keys {
+			t.Errorf("KEYS lists %d of %d keys", n, keys)
+		}
+		want(t, c, []any{}, "KEYS", "none*")
+	})
+}
