@@ -282,3 +282,35 @@ func TestAddingNodesFreesAFullCluster(t *testing.T) {
 		}
 	})
 }
+
+// A strong database is not spread over more nodes, so its full owners have to be replaced.
+func TestReplacingNodesFreesAFullStrongDatabase(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		x := newSmallDisks(w, true, 6, 6, 6)
+		x.fill(nil)
+		if status := do(t, x.client(0), "RING", "STATUS").(string); !strings.Contains(status, "shoal ring leave") {
+			t.Errorf("the status does not give the remedy:\n%s", status)
+		}
+		var larger []*machine
+		for _, name := range []string{"n4", "n5", "n6"} {
+			m := w.machine(name, smallLog, joining("n1"))
+			m.up()
+			larger = append(larger, m)
+		}
+		c := larger[0].client(database(x.db))
+		for _, m := range x.nodes {
+			want(t, c, "OK", "RING", "LEAVE", m.name)
+			select {
+			case <-m.life.node.Failed():
+			case <-time.After(2 * time.Minute):
+				t.Fatalf("%s has not left:\n%s", m.name, do(t, c, "RING", "STATUS"))
+			}
+			m.stop()
+		}
+		w.awaitStrongLeader(x.db, 3, larger...)
+		want(t, c, "OK", "SET", "resumed", 1)
+		for i := range x.keys {
+			want(t, c, noise(i), "GET", x.key(i))
+		}
+	})
+}
