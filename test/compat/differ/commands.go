@@ -112,8 +112,8 @@ hdel HASH FIELD+
 hincrby HASH FIELD INT
 hincrbyfloat HASH FIELD FLOAT
 size: hrandfield HASH [SIGNED [withvalues]]
-cursors: hscan HASH 0 count 1000 [match PATTERN]
-cursor: hscan HASH 0 count 1000 [match PATTERN] novalues
+cursors: hscan HASH 0 count 10000 [match PATTERN]
+cursor: hscan HASH 0 count 10000 [match PATTERN] novalues
 hexpire HASH TTL [nx | xx | gt | lt] fields FIELD@
 hpexpire HASH MILLIS [nx | xx | gt | lt] fields FIELD@
 hexpireat HASH AT [nx | xx | gt | lt] fields FIELD@
@@ -151,7 +151,7 @@ across: sinterstore SET SET+
 across: sunionstore SET SET+
 across: sdiffstore SET SET+
 sintercard COUNT SET+ [limit COUNT]
-cursor: sscan SET 0 count 1000 [match PATTERN]
+cursor: sscan SET 0 count 10000 [match PATTERN]
 
 zadd ZSET (SCORE MEMBER)+
 zadd ZSET [nx | xx] [gt | lt] [ch] (SCORE MEMBER)+
@@ -191,7 +191,7 @@ across: zunionstore ZSET 2 ZSET (ZSET | SET) [weights WEIGHT WEIGHT] [aggregate 
 across: zinterstore ZSET 2 ZSET ZSET [weights WEIGHT WEIGHT] [aggregate (sum | min | max)]
 across: zdiffstore ZSET 2 ZSET ZSET
 zintercard 2 ZSET ZSET [limit COUNT]
-cursors: zscan ZSET 0 count 1000 [match PATTERN]
+cursors: zscan ZSET 0 count 10000 [match PATTERN]
 
 rpush LIST MEMBER+
 lpush LIST MEMBER+
