@@ -350,7 +350,7 @@ func (m *tableRepair) besideFlaws(span Span) *nameCursor {
 func (m *tableRepair) cursorIn(t table, span Span) *nameCursor {
 	intact := Spans{t.bounds}.Within(span)
 	for _, f := range m.flaws[t.path] {
-		if !f.lost.Empty() {
+		if !f.nameless {
 			intact = intact.Without(f.extent)
 		}
 	}

@@ -27,8 +27,10 @@ type table struct {
 // flaw is a corrupt part of a file.
 type flaw struct {
 	extent Span     // Pebble no longer reads the part once these names are excised
-	lost   Span     // the names that the part may have held; empty if it held none, as a filter does
-	intact [][]byte // the names in extent that the file may have in intact blocks; nil if lost is empty
+	lost   Span     // the names whose newest version in the file the part may have held
+	intact [][]byte // the names in extent that the file may have in intact blocks
+
+	nameless bool // the part is no data block, so the file's names can still be read
 }
 
 // allNames is above and below every keyspace.
@@ -80,7 +82,7 @@ func flawsOf(r *sstable.Reader) (found []flaw, _ error) {
 	}
 	for _, h := range nameless {
 		if err := verify(r, h); IsCorrupt(err) {
-			found = append(found, flaw{extent: allNames})
+			found = append(found, flaw{extent: allNames, nameless: true})
 		} else if err != nil {
 			return nil, err
 		}
@@ -95,8 +97,9 @@ func flawsOf(r *sstable.Reader) (found []flaw, _ error) {
 
 // corruptBlocks returns a flaw for each corrupt data block.
 //
-// Pebble stops at a bound only when it sees a name beyond it, and an excision looks for the last name that stays. So
-// the extent begins at a name of an intact block, and joins the previous flaw unless another name precedes it.
+// Pebble stops at a bound only when it sees a name beyond it. So the extent begins at a name of an intact block, and
+// joins the previous flaw unless another name precedes it. An excision looks for the last name that stays before it,
+// and silently drops that side of the table if it meets a corrupt block. So the extent ends at the next intact name.
 func corruptBlocks(r *sstable.Reader, blocks []dataBlock) (found []flaw, _ error) {
 	for i, b := range blocks {
 		if err := verify(r, b.handle); err == nil {
@@ -106,6 +109,11 @@ func corruptBlocks(r *sstable.Reader, blocks []dataBlock) (found []flaw, _ error
 		}
 		f := flaw{extent: Span{allNames.From, successor(b.separator)}}
 		f.lost = f.extent
+		if next, err := nameFrom(r, f.lost.To); err == nil {
+			f.extent.To = next
+		} else if !IsCorrupt(err) { // otherwise the next flaw joins this one
+			return nil, err
+		}
 		if i > 0 {
 			separator := blocks[i-1].separator
 			last, err := nameBefore(r, separator)
@@ -124,9 +132,10 @@ func corruptBlocks(r *sstable.Reader, blocks []dataBlock) (found []flaw, _ error
 	return found, nil
 }
 
-// nameBefore returns a file's last name below a bound, or else a name below all keyspaces.
+// nameBefore returns a file's last name below a bound, or else a name below all keyspaces. It passes over the deleted
+// rows that the file keeps for snapshots, because other readers do not stop at them.
 func nameBefore(r *sstable.Reader, bound []byte) ([]byte, error) {
-	it, err := r.NewIter(sstable.NoTransforms, nil, nil, sstable.AssertNoBlobHandles)
+	it, err := r.NewIter(sstable.IterTransforms{HideObsoletePoints: true}, nil, nil, sstable.AssertNoBlobHandles)
 	if err != nil {
 		return nil, err
 	}
@@ -135,6 +144,19 @@ func nameBefore(r *sstable.Reader, bound []byte) ([]byte, error) {
 		return bytes.Clone(kv.K.UserKey), nil
 	}
 	return allNames.From, it.Error()
+}
+
+// nameFrom is nameBefore for the first name from a bound on, or else a name above all keyspaces.
+func nameFrom(r *sstable.Reader, bound []byte) ([]byte, error) {
+	it, err := r.NewIter(sstable.IterTransforms{HideObsoletePoints: true}, nil, nil, sstable.AssertNoBlobHandles)
+	if err != nil {
+		return nil, err
+	}
+	defer it.Close()
+	if kv := it.SeekGE(bound, 0); kv != nil {
+		return bytes.Clone(kv.K.UserKey), nil
+	}
+	return allNames.To, it.Error()
 }
 
 // verify reads a block, if the table has it.
