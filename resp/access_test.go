@@ -101,7 +101,10 @@ func TestKeyPatternsCannotBeBypassed(t *testing.T) {
 		{"MULTI", "+OK"}, {"SORT {t}app GET {t}secret:*", "+QUEUED"},
 	})
 	admin.dialogue([]cmdCase{{"ACL SETUSER app resetkeys ~{t}app*", "+OK"}})
-	c.wantPrefixes([]cmdCase{{"EXEC", "[-ERR GET option of SORT denied"}})
+	c.wantPrefixes([]cmdCase{
+		{"EXEC", "[-ERR GET option of SORT denied"},
+		{"MULTI", "+OK"}, {"SORT {t}app GET {t}secret:*", "+QUEUED"}, {"EXEC", "[-ERR GET option of SORT denied"},
+	})
 }
 
 func TestWriteOnlyPatternsDoNotAllowReading(t *testing.T) {

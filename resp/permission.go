@@ -65,7 +65,7 @@ func (x *accessControl) check(c *Conn, u *acl.User, cmd *Command, args [][]byte)
 		x.logDenial(c, cmd, c.userName(), reasons[why], context, string(object))
 		return "NOPERM " + describeDenial(why, c.userName(), cmd.FullName())
 	}
-	if why := forbidsSort(u, cmd, &call); why != "" {
+	if why := forbidsSort(u, cmd, &call); why != "" && !c.tx.open() { // as in Redis, EXEC refuses only this command
 		return "ERR " + why
 	}
 	return ""
