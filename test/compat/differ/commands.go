@@ -142,7 +142,7 @@ sismember SET MEMBER
 smismember SET MEMBER+
 scard SET
 smove SET SET MEMBER
-unsorted: spop SET 1000
+unsorted: spop SET 10000
 size: srandmember SET [SIGNED]
 across: unsorted: sinter SET+
 across: unsorted: sunion SET+

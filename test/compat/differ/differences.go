@@ -21,7 +21,7 @@ var differences = []*difference{
 	meant(`.*`, `.*HYLL.*`, `.*HYLL.*`, "the same, where the value is one of several").ends(),
 	meant(`z.*|geo.*`, `.*`, `.*`,
 		"the 16th and later digits of a few scores differ, and after Redis 7.4 those of coordinates").only(rounded),
-	meant(`z.*`, `.*-0.*`, `.*`, "a stored score of -0 is 0, as in Redis's small sorted sets").only(unsignedZeros),
+	meant(`b?z.*`, `.*-0.*`, `.*`, "a stored score of -0 is 0, as in Redis's small sorted sets").only(unsignedZeros),
 	meant(`set`, `.*`, `-ERR syntax error.*`, "SET refuses NX or XX after a comparison too, as Valkey does").
 		with(`.* ifd?(eq|ne) .* [nx]x\b.*`).from(redis8).ends(),
 	meant(`xread`, `-ERR Unbalanced .*`, `-ERR Unbalanced .*`, "XREAD's error about a missing ID is that of Redis 7.4").

@@ -47,7 +47,7 @@ func errorPrefix(r server.Reply) string {
 	return clusterError.FindString(r.Text)
 }
 
-var corruptionError = regexp.MustCompile(`copy of the key is corrupt|cannot read its copy of a key`)
+var corruptionError = regexp.MustCompile(`copy of the key is corrupt|cannot read its copy of a key|has corrupt rows`)
 
 // These stand among the prefixes of errors for a missing reply, and for the errors about a corrupt row.
 const (

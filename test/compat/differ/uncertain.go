@@ -59,7 +59,7 @@ func (t *trial) resolve(c *client, answers []answer) error {
 		}
 		if sameReplies && theirs.differs(ours) == nil {
 			t.logf(keys, "the unknown outcomes were %b, from the last to the first", mask)
-			return t.reconnectAll()
+			return t.dropCopies()
 		}
 		if err := t.keepMatches(theirs, ours, unmatched, mask == 0); err != nil {
 			return err
@@ -71,6 +71,17 @@ func (t *trial) resolve(c *client, answers []answer) error {
 	}
 	t.logf(keys, "the request was applied in part")
 	if err := t.copyDatabase(matchedDatabase, t.database); err != nil {
+		return err
+	}
+	return t.dropCopies()
+}
+
+// dropCopies ends the attempts. Redis tracks keys by name alone, so evicting a copy would invalidate the original.
+func (t *trial) dropCopies() error {
+	_, err := askAll(t.oracle, [][]string{
+		selectDB(beforeDatabase), {"flushdb"}, selectDB(matchedDatabase), {"flushdb"}, selectDB(t.database),
+	})
+	if err != nil {
 		return err
 	}
 	return t.reconnectAll()

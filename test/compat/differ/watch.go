@@ -91,6 +91,7 @@ func (t *trial) noteExceptions(u unit, before map[string]string) {
 				c.watch.excused = c.watch.excused || watched && call.name() == "xsetid"
 				if idle {
 					c.cache.invalidated[key] = true
+					c.cache.uncached = append(c.cache.uncached, key) // the same pipeline may read it again
 				}
 			}
 		}
