@@ -173,8 +173,8 @@ func (t *trial) compareBlocked() error {
 	return t.compare(a, []server.Reply{theirs})
 }
 
-// popPastOtherTypes repeats a blocking pop on Redis without the keys that got another type during the wait. Redis checks
-// all keys again when one is ready, and shoal only that one.
+// popPastOtherTypes repeats a blocking pop on Redis without the keys that got another type during the wait. Redis
+// checks all keys again when one is ready, and shoal only that one.
 func (t *trial) popPastOtherTypes(c *client, pop call) (server.Reply, error) {
 	wanted, args := "list", slices.Clone(pop.args)
 	if strings.HasPrefix(pop.name(), "bz") {
