@@ -2,6 +2,7 @@ package strongsim
 
 import (
 	"flag"
+	"fmt"
 	"maps"
 	"os"
 	"runtime"
@@ -17,6 +18,8 @@ var (
 	fromFlag  = flag.Uint64("from", 0, "the first seed")
 	seedsFlag = flag.Uint64("seeds", 300, "how many seeds to run")
 	failsFlag = flag.Int64("fails", 5, "stop after this many failed seeds")
+
+	digestFlag = flag.Bool("digest", false, "print one hash of all frames and client replies of the seeds")
 )
 
 // reached is what any 300 seeds must reach.
@@ -41,6 +44,7 @@ func TestSeeds(t *testing.T) {
 	}
 	var (
 		next    atomic.Uint64
+		digest  atomic.Uint64 // a sum, because the seeds end in any order
 		failed  atomic.Int64
 		workers sync.WaitGroup
 		mu      sync.Mutex
@@ -54,6 +58,7 @@ func TestSeeds(t *testing.T) {
 					failed.Add(1)
 					t.Errorf("seed %d: %v", *fromFlag+i, r.err)
 				}
+				digest.Add(r.digest)
 				mu.Lock()
 				total.add(r.coverage)
 				mu.Unlock()
@@ -61,6 +66,9 @@ func TestSeeds(t *testing.T) {
 		})
 	}
 	workers.Wait()
+	if *digestFlag {
+		fmt.Printf("digest of %d seeds from %d: %016x\n", *seedsFlag, *fromFlag, digest.Load())
+	}
 	for _, name := range slices.Sorted(maps.Keys(total)) {
 		t.Logf("%10d %s", total[name], name)
 	}
