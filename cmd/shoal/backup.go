@@ -11,7 +11,7 @@ import (
 	"github.com/dustin/go-humanize"
 	"github.com/spf13/cobra"
 
-	"shoal/internal/backup"
+	"shoal/internal/tool/backup"
 	"shoal/resp"
 )
 

@@ -10,8 +10,8 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 	"github.com/spf13/cobra"
 
-	"shoal/internal/backup"
-	"shoal/internal/backup/store"
+	"shoal/internal/tool/backup"
+	"shoal/internal/tool/backup/store"
 )
 
 // This file has what shoal backup, restore and export share.

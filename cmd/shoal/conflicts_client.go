@@ -11,7 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"shoal/internal/conflict"
-	"shoal/internal/remote"
+	"shoal/internal/tool/remote"
 	"shoal/ring"
 )
 

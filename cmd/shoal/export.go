@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"shoal/internal/backup"
 	"shoal/internal/rdb"
+	"shoal/internal/tool/backup"
 	"shoal/resp"
 )
 

@@ -10,8 +10,8 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 	"github.com/spf13/cobra"
 
-	"shoal/internal/migrate/load"
-	"shoal/internal/progress"
+	"shoal/internal/tool/migrate/load"
+	"shoal/internal/tool/progress"
 )
 
 // importFlags holds the flags of shoal import.

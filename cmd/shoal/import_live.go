@@ -16,8 +16,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"shoal/internal/migrate/follow"
-	"shoal/internal/remote"
+	"shoal/internal/tool/migrate/follow"
+	"shoal/internal/tool/remote"
 	"shoal/internal/transport/secure"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"shoal/internal/remote"
+	"shoal/internal/tool/remote"
 )
 
 const askTimeout = 10 * time.Second

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"shoal/internal/backup"
+	"shoal/internal/tool/backup"
 	"shoal/ring"
 )
 

@@ -17,7 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"shoal/internal/admin"
-	"shoal/internal/progress"
+	"shoal/internal/tool/progress"
 	"shoal/ring"
 )
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"shoal/internal/verify"
+	"shoal/internal/tool/verify"
 )
 
 // maxVerifyDuration bounds the record of operations, which is kept in memory.

@@ -11,9 +11,9 @@ import (
 	"shoal/engine"
 	"shoal/internal/admin"
 	"shoal/internal/catalog"
-	"shoal/internal/console"
 	"shoal/internal/member"
 	"shoal/internal/stats"
+	"shoal/internal/statushttp"
 	"shoal/internal/transport/tcp"
 	"shoal/resp"
 	"shoal/ring"
@@ -45,7 +45,7 @@ type Node struct {
 
 	clients    net.Listener // nil: all clients use TLS
 	tlsClients net.Listener // nil: no client uses TLS
-	console    *console.Server
+	http       *statushttp.Server
 }
 
 // Start opens the data directory and the listeners, and runs the node. A node that has to join a cluster first becomes
@@ -91,7 +91,7 @@ func (n *Node) start() error {
 	if err := n.listenForClients(); err != nil {
 		return err
 	}
-	if err := n.startConsole(); err != nil {
+	if err := n.startStatusHTTP(); err != nil {
 		return err
 	}
 	n.serveClients()
@@ -194,7 +194,7 @@ func (n *Node) serveClients() {
 	}
 }
 
-func (n *Node) startConsole() error {
+func (n *Node) startStatusHTTP() error {
 	if n.opts.HTTP == "" {
 		return nil
 	}
@@ -202,7 +202,7 @@ func (n *Node) startConsole() error {
 	if err != nil {
 		return fmt.Errorf("http address %s: %w", n.opts.HTTP, err)
 	}
-	n.console = console.Serve(ln, console.Options{
+	n.http = statushttp.Serve(ln, statushttp.Options{
 		Backend: httpBackend{n.reporter}, Pprof: !n.opts.NoPprof,
 		Metrics: stats.NewRegistry(n.reporter.status, n.server, n.opts.TLS.Certificates),
 	})
@@ -251,8 +251,8 @@ func (n *Node) Close(ctx context.Context) error {
 		n.exec.sendPostponed()
 	}
 	n.tasks.cancel()
-	if n.console != nil {
-		errs = append(errs, n.console.Close())
+	if n.http != nil {
+		errs = append(errs, n.http.Close())
 	}
 	if n.server != nil {
 		errs = append(errs, n.gossiper.close())

@@ -164,7 +164,7 @@ func (r *reporter) holdings(withVitals bool) *admin.Report {
 	return h
 }
 
-// httpBackend implements console.Backend.
+// httpBackend implements statushttp.Backend.
 type httpBackend struct{ reporter *reporter }
 
 func (b httpBackend) Ready() string { return b.reporter.notReady() }

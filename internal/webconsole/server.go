@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"time"
 
-	"shoal/internal/console"
+	"shoal/internal/statushttp"
 	"shoal/internal/transport/secure"
 	"shoal/resp"
 )
@@ -61,14 +61,14 @@ func Serve(ln net.Listener, o Options) *Server {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
-	conns, mux := &console.Listener{Listener: ln}, http.NewServeMux()
+	conns, mux := &statushttp.Listener{Listener: ln}, http.NewServeMux()
 	a := &api{nodes: o.Nodes, playground: o.Playground, sessions: newSessions(o.Now)}
 	mux.Handle("GET /", conns.Limit(parallelFiles, pages()))
 	mux.Handle("POST /api/login", conns.Limit(parallelLogins, endpoint(a.logIn)))
 	mux.Handle("POST /api/", a.requireSession(conns.Limit(parallelCalls, a.routes())))
 	s := &Server{
 		http: &http.Server{
-			Handler: newGuard(o.Hosts, o.Certificates, mux), ConnContext: console.WithConn,
+			Handler: newGuard(o.Hosts, o.Certificates, mux), ConnContext: statushttp.WithConn,
 			ReadTimeout: readTimeout, WriteTimeout: writeTimeout, IdleTimeout: idleTimeout,
 			MaxHeaderBytes: maxHeaderBytes, ErrorLog: slog.NewLogLogger(o.Log.Handler(), slog.LevelDebug),
 		},

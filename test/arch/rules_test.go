@@ -10,29 +10,28 @@ import (
 const module = "shoal"
 
 // floors is the import order, ground floor first. A package imports only packages of lower floors, so packages of one
-// floor never import each other: coord and antientropy meet in member, and resp and console declare the
+// floor never import each other: coord and antientropy meet in member, and resp and statushttp declare the
 // interfaces they need instead of importing it. A package that is not listed has no place yet; give it one here.
 //
 // The top floor is cmd/* and test/*. Nothing under test is imported, with two exceptions: packages under test import
 // each other, and the binary may carry the simulator (topFloor).
 var floors = [][]string{
-	{"internal/btree", "internal/tally", "internal/loglimit", "internal/backup/store",
-		"internal/lua/libm", "internal/progress", "engine/files", "internal/harness", "internal/refusal",
-		"internal/conflict"},
-	{"internal/causal", "ring", "internal/rdb", "internal/conf", "internal/lua", "internal/migrate/spool",
-		"internal/verify"},
+	{"internal/btree", "internal/tally", "internal/loglimit", "internal/lua/libm", "engine/files", "internal/conflict",
+		"internal/tool/backup/store", "internal/tool/progress", "internal/tool/harness", "internal/tool/refusal"},
+	{"internal/causal", "ring", "internal/rdb", "internal/conf", "internal/lua",
+		"internal/tool/migrate/spool", "internal/tool/verify"},
 	{"internal/types", "internal/lua/stdlib"},
 	{"internal/wire", "internal/script", "internal/acl", "internal/transport/secure", "internal/snapshot",
-		"internal/migrate/rewrite"},
+		"internal/tool/migrate/rewrite"},
 	{"internal/transport/loop", "internal/pubsub", "engine/format", "resp/plan", "resp/proto", "internal/topkeys",
-		"internal/evict", "internal/durable", "internal/migrate/aof", "internal/remote", "internal/snapshot/online",
-		"internal/conflict/policy", "internal/strong"},
-	{"engine/wal", "engine/sorted", "engine/pages", "resp", "internal/console", "ring/gossip",
-		"internal/migrate/apply", "internal/migrate/psync", "internal/backup"},
+		"internal/evict", "internal/durable", "internal/snapshot/online", "internal/conflict/policy", "internal/strong",
+		"internal/tool/migrate/aof", "internal/tool/remote"},
+	{"engine/wal", "engine/sorted", "engine/pages", "resp", "internal/statushttp", "ring/gossip",
+		"internal/tool/migrate/apply", "internal/tool/migrate/psync", "internal/tool/backup"},
 	{"engine/rows", "engine/rowfiles", "engine/format1", "internal/transport/tcp", "coord", "antientropy",
-		"internal/migrate/load", "internal/webconsole"},
-	{"engine", "handoff", "internal/migrate/verify", "internal/migrate/scan"},
-	{"internal/member", "internal/stats", "internal/catalog", "internal/migrate/follow"},
+		"internal/webconsole", "internal/tool/migrate/load"},
+	{"engine", "handoff", "internal/tool/migrate/compare", "internal/tool/migrate/scan"},
+	{"internal/member", "internal/stats", "internal/catalog", "internal/tool/migrate/follow"},
 	{"internal/discovery", "internal/admin"},
 	{"internal/node"},
 }
@@ -55,7 +54,7 @@ var pure = []string{
 	"internal/btree", "internal/tally", "internal/causal", "ring", "internal/rdb", "internal/conf", "internal/types",
 	"internal/script", "internal/acl", "internal/wire", "internal/pubsub", "engine/format", "coord", "handoff",
 	"antientropy", "internal/conflict", "internal/member", "internal/evict", "internal/durable", "internal/snapshot",
-	"internal/migrate/rewrite", "internal/conflict/policy", "internal/strong",
+	"internal/tool/migrate/rewrite", "internal/conflict/policy", "internal/strong",
 }
 
 // impureImports are the standard packages a pure package must not import, each with everything below it.
@@ -137,7 +136,7 @@ var backPointers = []string{
 // sleepers are the folders whose tests may call time.Sleep: chaos, harness, migration and coldreads wait for real
 // processes, and all of cluster runs in testing/synctest bubbles, where time is virtual. Elsewhere a sleeping test is
 // slow and flaky at once, except in a file that imports testing/synctest or test/bubble itself.
-var sleepers = []string{"test/chaos", "internal/harness", "test/cluster", "test/bench/coldreads", "test/migration"}
+var sleepers = []string{"test/chaos", "internal/tool/harness", "test/cluster", "test/bench/coldreads", "test/migration"}
 
 // bubbles is the one package that may call synctest.Test, which by itself crashes the race detector now and then.
 const bubbles = "test/bubble"

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"shoal/internal/harness"
+	"shoal/internal/tool/harness"
 )
 
 const (

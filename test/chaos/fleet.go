@@ -12,7 +12,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"shoal/internal/harness"
+	"shoal/internal/tool/harness"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"shoal/internal/harness"
+	"shoal/internal/tool/harness"
 )
 
 // house is one run: its processes, its folder and its report.

@@ -1,6 +1,6 @@
 package main
 
-import "shoal/internal/refusal"
+import "shoal/internal/tool/refusal"
 
 // outcome is what is known of a write.
 type outcome byte

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"shoal/internal/harness"
+	"shoal/internal/tool/harness"
 )
 
 const (

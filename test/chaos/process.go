@@ -6,7 +6,7 @@ import (
 	"os"
 	"time"
 
-	"shoal/internal/harness"
+	"shoal/internal/tool/harness"
 )
 
 // process is a program whose use of resources is measured.

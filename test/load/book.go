@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"os"
 
-	"shoal/internal/refusal"
+	"shoal/internal/tool/refusal"
 )
 
 // outcome is what is known of one key's SET in one round.

@@ -182,7 +182,7 @@ func TestBackupAndRestoreThroughS3(t *testing.T) {
 	data.check(t, c.instance)
 	checkSiblings(t, c.instance)
 
-	const golden = "../../internal/backup/testdata/format1" // it has four partitions, of which one is missing
+	const golden = "../../internal/tool/backup/testdata/format1" // it has four partitions, of which one is missing
 	source, err := filepath.Abs(golden)
 	must(t, err)
 	c.do(0, "FLUSHALL")

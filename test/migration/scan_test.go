@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/internal/migrate/load"
+	"shoal/internal/tool/migrate/load"
 )
 
 const followsByScan = "Following by SCAN"

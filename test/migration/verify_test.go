@@ -5,18 +5,18 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/internal/migrate/load"
-	"shoal/internal/migrate/verify"
-	"shoal/internal/remote"
+	"shoal/internal/tool/migrate/compare"
+	"shoal/internal/tool/migrate/load"
+	"shoal/internal/tool/remote"
 )
 
 // differencesOf compares everything, and returns the reasons by key name.
-func differencesOf(t *testing.T, o verify.Options) map[string]string {
+func differencesOf(t *testing.T, o compare.Options) map[string]string {
 	t.Helper()
 	found := map[string]string{}
-	_, err := verify.All(t.Context(), o, func(d verify.Difference) { found[d.Name] = d.Reason })
+	_, err := compare.All(t.Context(), o, func(d compare.Difference) { found[d.Name] = d.Reason })
 	must(t, err)
-	libraries, err := verify.Libraries(t.Context(), o)
+	libraries, err := compare.Libraries(t.Context(), o)
 	must(t, err)
 	for _, reason := range libraries {
 		found["functions"] = reason
@@ -24,10 +24,10 @@ func differencesOf(t *testing.T, o verify.Options) map[string]string {
 	return found
 }
 
-func comparisonOf(target *cluster, databases load.Databases, source *instance) verify.Options {
-	return verify.Options{
+func comparisonOf(target *cluster, databases load.Databases, source *instance) compare.Options {
+	return compare.Options{
 		Options: load.Options{Target: remote.Options{Addr: target.addr}, Databases: databases},
-		Source:  []verify.Shard{{Options: remote.Options{Addr: source.addr}}}, Exact: true,
+		Source:  []compare.Shard{{Options: remote.Options{Addr: source.addr}}}, Exact: true,
 	}
 }
 
@@ -109,8 +109,8 @@ func TestVerifyFindsEachKindOfDifference(t *testing.T) {
 	}
 
 	var some []string
-	keys := []verify.Key{{DB: 3, Name: "1"}, {DB: 3, Name: "dense"}, {DB: 3, Name: "absent"}}
-	must(t, verify.Keys(t.Context(), o, keys, func(d verify.Difference) { some = append(some, d.String()) }))
+	keys := []compare.Key{{DB: 3, Name: "1"}, {DB: 3, Name: "dense"}, {DB: 3, Name: "absent"}}
+	must(t, compare.Keys(t.Context(), o, keys, func(d compare.Difference) { some = append(some, d.String()) }))
 	if fmt.Sprint(some) != `[key "1" in database 3: only the target has it]` {
 		t.Errorf("differences in some keys: %v", some)
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"shoal/internal/refusal"
+	"shoal/internal/tool/refusal"
 )
 
 // op is the purpose of a call.

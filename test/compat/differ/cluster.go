@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"shoal/internal/harness"
+	"shoal/internal/tool/harness"
 	"shoal/test/compat/server"
 	"shoal/test/smalldisk"
 )

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"shoal/internal/harness"
+	"shoal/internal/tool/harness"
 	"shoal/test/compat/server"
 )
 

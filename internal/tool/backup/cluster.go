@@ -1,0 +1,159 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"shoal/internal/snapshot"
+	"shoal/internal/tool/remote"
+)
+
+const (
+	firstPause = 20 * time.Millisecond
+	maxPause   = time.Second
+	// minAttempts gives a step its retries even if one attempt takes longer than the patience.
+	minAttempts = 3
+	// probeTimeout is how long a node has to show that it can take the place of one that failed.
+	probeTimeout = 2 * time.Second
+)
+
+// Cluster is a connection to a cluster. It uses one node at a time, and moves to another if that one fails. It is safe
+// for concurrent use.
+type Cluster struct {
+	snapshot.Cluster
+	patience time.Duration
+	addrs    []string // of all nodes, beginning with the one that the user named
+
+	mu      sync.Mutex
+	node    remote.Options
+	clients map[clientKey]*redis.Client
+	// firstUnowned is when a partial backup first found no owner for a partition.
+	firstUnowned time.Time
+}
+
+type clientKey struct {
+	addr string
+	db   int
+}
+
+// Connect reaches a cluster through one of its nodes. Later steps are retried for as long as patience.
+func Connect(ctx context.Context, node remote.Options, patience time.Duration) (*Cluster, error) {
+	info, err := remote.Snapshots{Options: node}.Info(ctx)
+	if err != nil {
+		return nil, err
+	}
+	c := &Cluster{Cluster: info.Cluster, patience: patience, addrs: []string{node.Addr}, node: node}
+	c.clients = map[clientKey]*redis.Client{}
+	for _, addr := range info.Addresses {
+		if !slices.Contains(c.addrs, addr) {
+			c.addrs = append(c.addrs, addr)
+		}
+	}
+	return c, nil
+}
+
+func (c *Cluster) isStrong(db int) bool { return slices.Contains(c.Strong, db) }
+
+// Close ends all connections.
+func (c *Cluster) Close() {
+	for _, client := range c.clients {
+		_ = client.Close() // nothing is pending
+	}
+}
+
+func (c *Cluster) client(node remote.Options, db int) *redis.Client {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	key := clientKey{node.Addr, db}
+	if c.clients[key] == nil {
+		options := node.Redis(db)
+		options.PoolSize, options.DialerRetries = MaxConnections, 1
+		c.clients[key] = redis.NewClient(options)
+	}
+	return c.clients[key]
+}
+
+func (c *Cluster) current() remote.Options {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.node
+}
+
+// leave moves from a node that has failed to the next one that answers for the same cluster, if there is one.
+func (c *Cluster) leave(ctx context.Context, failed remote.Options) {
+	next, from := failed, slices.Index(c.addrs, failed.Addr)
+	for i := 1; i < len(c.addrs) && c.current() == failed; i++ {
+		next.Addr = c.addrs[(from+i)%len(c.addrs)]
+		probe, cancel := context.WithTimeout(ctx, probeTimeout)
+		info, err := remote.Snapshots{Options: next}.Info(probe)
+		cancel()
+		c.mu.Lock()
+		if err == nil && info.ID == c.ID && c.node == failed {
+			c.node = next
+		}
+		c.mu.Unlock()
+	}
+}
+
+// retry calls try until it succeeds, fails for a lasting cause, or has failed for longer than the patience.
+func (c *Cluster) retry(ctx context.Context, try func(node remote.Options) error) error {
+	var firstFailure time.Time
+	for attempt, pause := 1, firstPause; ; attempt, pause = attempt+1, min(2*pause, maxPause) {
+		node := c.current()
+		err := try(node)
+		if attempt == 1 {
+			firstFailure = time.Now()
+		}
+		switch {
+		case err == nil:
+			return nil
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case !mayPass(err):
+			return err
+		case attempt >= minAttempts && time.Since(firstFailure) >= c.patience:
+			return fmt.Errorf("%w (tried %d times in %s)", err, attempt, time.Since(firstFailure).Round(time.Second))
+		}
+		c.leave(ctx, node)
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(pause):
+		}
+	}
+}
+
+// do runs a command that may safely be repeated.
+func (c *Cluster) do(ctx context.Context, args ...any) error {
+	return c.retry(ctx, func(node remote.Options) error { return c.client(node, 0).Do(ctx, args...).Err() })
+}
+
+func isReply(err error) bool {
+	var reply redis.Error
+	return errors.As(err, &reply)
+}
+
+// hasCode reports whether an error is a node's reply that begins with one of some words.
+func hasCode(err error, codes ...string) bool {
+	var reply redis.Error
+	if !errors.As(err, &reply) {
+		return false
+	}
+	code, _, _ := strings.Cut(reply.Error(), " ")
+	return slices.Contains(codes, code)
+}
+
+// mayPass reports whether a later attempt can succeed.
+func mayPass(err error) bool {
+	if isReply(err) {
+		return hasCode(err, "NOREPLICAS", "CLUSTERDOWN", "TRYAGAIN", "LOADING", "BUSY", "UNCERTAIN", "TIMEOUT")
+	}
+	return !errors.As(err, new(stopError))
+}

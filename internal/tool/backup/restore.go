@@ -1,0 +1,274 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"shoal/internal/snapshot"
+	"shoal/internal/tool/progress"
+	"shoal/internal/types"
+	"shoal/ring"
+)
+
+// MaxConnections is the most connections on which a restore writes.
+const MaxConnections = 64
+
+// A batch is sent when it has batchKeys keys or batchBytes bytes. A row of loneBytes gets a batch of its own, because a
+// node may restore it slowly in the background, and the rest of the pipeline would wait.
+const (
+	batchKeys  = 500
+	batchBytes = 1 << 20
+	loneBytes  = 16 << 10
+)
+
+// Selection chooses keys, and the databases that they go to. Its zero value chooses all keys where they are.
+type Selection struct {
+	Databases map[int]int // from the backup's to the cluster's
+	Patterns  []string    // a key must match one of them
+}
+
+func (s Selection) target(db int) (int, bool) {
+	if len(s.Databases) == 0 {
+		return db, true
+	}
+	db, ok := s.Databases[db]
+	return db, ok
+}
+
+func (s Selection) matches(key []byte) bool {
+	return len(s.Patterns) == 0 ||
+		slices.ContainsFunc(s.Patterns, func(pattern string) bool { return types.Match([]byte(pattern), key) })
+}
+
+// keysIn counts a partition's keys in the selected databases.
+func (s Selection) keysIn(p Partition) (n int64) {
+	for db, keys := range p.Keys {
+		if _, ok := s.target(db); ok {
+			n += keys
+		}
+	}
+	return n
+}
+
+// Weakened lists the cluster's merging databases that get the keys of a database that was strong in the backup.
+func (s Selection) Weakened(b *Backup, c *Cluster) (targets []int) {
+	for _, db := range b.Cluster.Strong {
+		hasKeys := slices.ContainsFunc(b.Partitions, func(p Partition) bool { return p.Keys[db] > 0 })
+		if target, ok := s.target(db); ok && hasKeys && !c.isStrong(target) {
+			targets = append(targets, target)
+		}
+	}
+	slices.Sort(targets)
+	return targets
+}
+
+// RestoreOptions are the choices of a restore.
+type RestoreOptions struct {
+	Selection
+	Replace     bool // overwrite what exists
+	Functions   bool // restore the function libraries and the merge policies
+	Users       bool
+	SkipCorrupt bool // leave out corrupt files, instead of restoring nothing
+	Connections int
+	Progress    io.Writer
+}
+
+// Count says what became of the keys, the libraries, the policies or the users of a restore.
+type Count struct {
+	Restored int64
+	Kept     int64  // those that exist, and were left as they are
+	Example  []byte // the name of one of those
+}
+
+func (c *Count) keep(name []byte) {
+	if c.Kept++; c.Kept == 1 {
+		c.Example = name
+	}
+}
+
+// Report says what a restore has done.
+type Report struct {
+	Keys, Libraries, Policies, Users Count
+	// Found counts the keys that existed when their write was repeated after a failure. The first attempt may have
+	// written them, or they were there before. They count as restored.
+	Found     int64
+	Collapsed int64   // keys that went to a strong database without their siblings
+	Skipped   []error // the corrupt files and the policies that were left out
+}
+
+// Restore writes a backup into a cluster. It writes nothing before it has checked the checksums of all files that it
+// needs. The report is valid after an error too.
+func Restore(ctx context.Context, c *Cluster, b *Backup, o RestoreOptions) (Report, error) {
+	r := &restorer{RestoreOptions: o, cluster: c, backup: b}
+	err := r.run(ctx)
+	return r.report, err
+}
+
+type restorer struct {
+	RestoreOptions
+	cluster *Cluster
+	backup  *Backup
+
+	mu     sync.Mutex
+	report Report
+}
+
+func (r *restorer) run(ctx context.Context) (err error) {
+	if r.Users && r.backup.Users == 0 {
+		return errors.New("the backup has no users: it was taken without --users")
+	}
+	var saved catalog
+	if r.Functions || r.Users {
+		if saved, err = r.backup.readCatalog(ctx); err != nil && !r.skip(err) {
+			return err
+		}
+	}
+	partitions, err := r.checkFiles(ctx)
+	if err != nil {
+		return err
+	}
+	if r.Functions && len(saved.Libraries) > 0 {
+		if r.report.Libraries, err = r.cluster.restoreLibraries(ctx, saved.Libraries, r.Replace); err != nil {
+			return fmt.Errorf("function libraries: %w", err)
+		}
+	}
+	if r.Functions && len(saved.Policies) > 0 {
+		var skipped []error
+		r.report.Policies, skipped, err = r.cluster.restorePolicies(ctx, saved.Policies, r.Replace)
+		if r.report.Skipped = append(r.report.Skipped, skipped...); err != nil {
+			return fmt.Errorf("merge policies: %w", err)
+		}
+	}
+	if err := r.restoreKeys(ctx, partitions); err != nil || !r.Users {
+		return err
+	}
+	if r.report.Users, err = r.cluster.restoreUsers(ctx, saved.Users, r.Replace); err != nil {
+		return fmt.Errorf("users: %w", err)
+	}
+	return nil
+}
+
+// skip reports whether the restore goes on without the file that an error is about.
+func (r *restorer) skip(err error) bool {
+	if !r.SkipCorrupt || !IsCorrupt(err) {
+		return false
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.report.Skipped = append(r.report.Skipped, err)
+	return true
+}
+
+// checkFiles returns the partitions that have selected keys and the right checksum.
+func (r *restorer) checkFiles(ctx context.Context) (intact []Partition, err error) {
+	var needed []Partition
+	var size int64
+	for _, p := range r.backup.Partitions {
+		if r.keysIn(p) > 0 {
+			needed, size = append(needed, p), size+p.Bytes
+		}
+	}
+	meter := progress.New(r.Progress, "Checking", size, progress.Bytes)
+	defer meter.Close()
+	counter := writerFunc(func(p []byte) (int, error) {
+		meter.Add(int64(len(p)))
+		return len(p), nil
+	})
+	corrupt := make([]bool, len(r.backup.Partitions))
+	err = inParallel(ctx, readers, needed, func(ctx context.Context, p Partition) error {
+		err := r.backup.withFile(ctx, partitionFile(p.Partition), func(in io.Reader, location string) error {
+			return p.check(io.TeeReader(in, counter), location)
+		})
+		if corrupt[p.Partition] = r.skip(err); corrupt[p.Partition] {
+			return nil
+		}
+		return err
+	})
+	return slices.DeleteFunc(needed, func(p Partition) bool { return corrupt[p.Partition] }), err
+}
+
+// restoreKeys runs the readers of files and the writers to the cluster. Each holds one batch for a database at a time.
+func (r *restorer) restoreKeys(ctx context.Context, partitions []Partition) error {
+	var total int64
+	for _, p := range partitions {
+		total += r.keysIn(p)
+	}
+	meter := progress.New(r.Progress, "Restoring", total, "keys")
+	defer meter.Close()
+	batches := make(chan batch)
+	group, ctx := errgroup.WithContext(ctx)
+	group.Go(func() error {
+		defer close(batches)
+		return inParallel(ctx, readers, partitions, func(ctx context.Context, p Partition) error {
+			return r.readBatches(ctx, p, batches, meter)
+		})
+	})
+	for range r.Connections {
+		group.Go(func() error {
+			for b := range batches {
+				done, err := r.cluster.write(ctx, b, r.Replace)
+				if r.count(done); err != nil {
+					return err
+				}
+				meter.Add(int64(len(b.entries)))
+			}
+			return nil
+		})
+	}
+	return group.Wait()
+}
+
+func (r *restorer) readBatches(ctx context.Context, p Partition, out chan<- batch, meter *progress.Meter) error {
+	var open [ring.Databases]batch
+	send := func(b *batch) error {
+		select {
+		case out <- *b:
+			*b = batch{}
+			return nil
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	err := r.backup.readPartition(ctx, p, func(e snapshot.Entry) error {
+		db, selected := r.target(e.DB)
+		if !selected {
+			return nil
+		}
+		if !r.matches(e.Key) {
+			meter.Add(1)
+			return nil
+		}
+		if len(e.Row) >= loneBytes {
+			return send(&batch{db: db, entries: []snapshot.Entry{e}})
+		}
+		b := &open[db]
+		b.db, b.entries, b.bytes = db, append(b.entries, e), b.bytes+len(e.Key)+len(e.Row)
+		if len(b.entries) < batchKeys && b.bytes < batchBytes {
+			return nil
+		}
+		return send(b)
+	})
+	for db := range open {
+		if err == nil && len(open[db].entries) > 0 {
+			err = send(&open[db])
+		}
+	}
+	return err
+}
+
+func (r *restorer) count(done written) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.report.Keys.Restored += done.restored + done.found
+	r.report.Found += done.found
+	r.report.Collapsed += done.collapsed
+	for _, key := range done.kept {
+		r.report.Keys.keep(key)
+	}
+}

@@ -1,0 +1,133 @@
+package apply
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"shoal/internal/tool/remote"
+	"shoal/ring"
+)
+
+const (
+	patience      = 10 * time.Minute // how long a step is retried
+	retryPause    = 200 * time.Millisecond
+	settleTimeout = 5 * time.Second // of one IMPORT SETTLE
+)
+
+// Target is the cluster that an import writes to. It is not safe for concurrent use, so that nothing is written while
+// it waits for earlier writes to settle.
+type Target struct {
+	Options remote.Options
+	// Name is given to the connections. IMPORT SETTLE closes those of that name which a killed importer has left.
+	Name string
+	// Waiting, if set, is called when a step fails and will be retried.
+	Waiting func(cause error)
+
+	clients [ring.Databases]*redis.Client
+	settled bool // the outcome of every earlier write is known, including those of an earlier process
+}
+
+// Client returns the import source's client of a database. It is valid until a step of Retry fails.
+func (t *Target) Client(db int) *redis.Client {
+	if t.clients[db] == nil {
+		o := t.Options.Redis(db)
+		o.ClientName, o.DialerRetries = t.Name, 1
+		o.OnConnect = func(ctx context.Context, c *redis.Conn) error {
+			return c.Do(ctx, "CLIENT", "IMPORT-SOURCE", "ON").Err()
+		}
+		t.clients[db] = redis.NewClient(o)
+	}
+	return t.clients[db]
+}
+
+// Close closes the connections. The Target may be used again.
+func (t *Target) Close() {
+	for db, c := range t.clients {
+		if c != nil {
+			_ = c.Close() // no reply is awaited
+			t.clients[db] = nil
+		}
+	}
+	t.settled = false
+}
+
+// Retry runs step until it succeeds, fails for good or has failed for ten minutes. Before each attempt it makes sure
+// that no earlier write can still take effect, which needs all nodes to be up.
+func (t *Target) Retry(ctx context.Context, step func() error) error {
+	var failedAt time.Time
+	for {
+		err := t.settle(ctx)
+		if err == nil {
+			err = step()
+		}
+		switch {
+		case err == nil:
+			return nil
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case !transient(err):
+			return err
+		case failedAt.IsZero():
+			if failedAt = time.Now(); t.Waiting != nil {
+				t.Waiting(err)
+			}
+		case time.Since(failedAt) > patience:
+			return fmt.Errorf("the cluster has not accepted writes for %v: %w", patience, err)
+		}
+		t.Close()
+		select {
+		case <-ctx.Done():
+		case <-time.After(retryPause):
+		}
+	}
+}
+
+func (t *Target) settle(ctx context.Context) error {
+	if t.settled {
+		return nil
+	}
+	err := t.Client(0).Do(ctx, "IMPORT", "SETTLE", settleTimeout.Milliseconds()).Err()
+	t.settled = err == nil
+	return err
+}
+
+// final is an error that another attempt cannot cure.
+type final struct{ error }
+
+func (f final) Unwrap() error { return f.error }
+
+// unconfirmed is the error of a unit that was refused, or whose outcome is unknown. Within EXEC it has any prefix.
+type unconfirmed struct{ error }
+
+var transientPrefixes = []string{
+	"UNCERTAIN", "NOREPLICAS", "CLUSTERDOWN", "TRYAGAIN", "LOADING", "MISCONF", "OOM", "BUSY", "TIMEOUT",
+}
+
+// transient reports whether err is a failure of the connection, or a reply that depends on the cluster's health.
+func transient(err error) bool {
+	var reply redis.Error
+	if errors.As(err, new(final)) {
+		return false
+	}
+	if errors.As(err, new(unconfirmed)) || !errors.As(err, &reply) {
+		return true
+	}
+	prefix, _, _ := strings.Cut(reply.Error(), " ")
+	return slices.Contains(transientPrefixes, prefix)
+}
+
+// command converts arguments for go-redis.
+func command(args [][]byte) []any {
+	converted := make([]any, len(args))
+	for i, arg := range args {
+		converted[i] = arg
+	}
+	converted[0] = string(args[0]) // go-redis looks at the name
+	return converted
+}

@@ -1,0 +1,59 @@
+package follow
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/dustin/go-humanize"
+
+	"shoal/internal/tool/migrate/compare"
+	"shoal/internal/tool/migrate/load"
+)
+
+// comparer compares the source with the target.
+type comparer interface {
+	// all also returns how many keys the source has.
+	all(ctx context.Context, report func(compare.Difference)) (int64, error)
+	some(ctx context.Context, keys []compare.Key, report func(compare.Difference)) error
+	// libraries fails if a function library differs.
+	libraries(ctx context.Context) error
+}
+
+// servers is the comparer that reads both sides.
+type servers struct {
+	target  load.Options
+	source  *source
+	claims  *claims
+	display *display
+}
+
+func (s servers) options() compare.Options {
+	o := compare.Options{Options: s.target, Also: s.claims.list()}
+	for _, shard := range s.source.list() {
+		o.Source = append(o.Source, compare.Shard{Options: s.source.at(shard.Addr), Owns: shard.owner()})
+	}
+	return o
+}
+
+func (s servers) all(ctx context.Context, report func(compare.Difference)) (int64, error) {
+	o := s.options()
+	o.Compared = func(keys int64) { s.display.annotate(humanize.Comma(keys) + " keys compared") }
+	defer s.display.annotate("")
+	return compare.All(ctx, o, report)
+}
+
+func (s servers) some(ctx context.Context, keys []compare.Key, report func(compare.Difference)) error {
+	if len(keys) == 0 {
+		return nil
+	}
+	return compare.Keys(ctx, s.options(), keys, report)
+}
+
+func (s servers) libraries(ctx context.Context) error {
+	differences, err := compare.Libraries(ctx, s.options())
+	if len(differences) > 0 {
+		return errors.New(strings.Join(differences, "; "))
+	}
+	return err
+}

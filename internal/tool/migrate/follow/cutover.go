@@ -1,0 +1,153 @@
+package follow
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dustin/go-humanize"
+
+	"shoal/internal/tool/migrate/compare"
+)
+
+const (
+	// The freeze is asked for once a comparison of the changed keys is this short, or after this many comparisons.
+	shortRound, maxRoundsBeforeFreeze = 300 * time.Millisecond, 10
+	// maxFrozenRounds bounds the comparisons in the freeze, during which keys still expire.
+	maxFrozenRounds = 30
+	roundPause      = 20 * time.Millisecond
+	maxListed       = 10 // differences
+)
+
+// cutover is one attempt to show that the target equals a frozen source. It compares all keys while the source still
+// takes writes, and then again and again those that have changed or differed, so that few remain for the freeze.
+type cutover struct {
+	source   *source
+	feed     feed
+	comparer comparer
+	changes  *changes
+	display  *display
+	request  func() Finish
+
+	suspects suspects
+	compared int64        // keys in the last full comparison
+	frozenAt time.Time    // when the source was last seen to take writes
+	thaw     func() error // set once the importer has frozen the source
+}
+
+// verify returns nil once the source is frozen and the target equals it.
+func (c *cutover) verify(ctx context.Context) error {
+	c.changes.reset()
+	defer c.changes.reset()
+	var asked bool
+	var frozenRounds int
+	for round := 1; ; round++ {
+		began := time.Now()
+		if round == 1 {
+			c.frozenAt = began
+		}
+		frozen, err := c.isFrozen(ctx)
+		if err == nil {
+			err = c.compare(ctx, frozen)
+		}
+		if err != nil {
+			return err
+		}
+		switch convicted := c.suspects.convicted(); {
+		case len(convicted) > 0:
+			return differences(convicted)
+		case frozen && len(c.suspects) == 0:
+			return c.comparer.libraries(ctx)
+		case frozen && frozenRounds == maxFrozenRounds:
+			return fmt.Errorf("the source is still changing, so %w", differences(c.suspects))
+		case frozen:
+			frozenRounds++
+		case !asked && (round >= maxStrikes && time.Since(began) < shortRound || round >= maxRoundsBeforeFreeze):
+			if asked = true; c.request() == Freeze {
+				c.display.say("No differences so far. Freezing the source.")
+				c.frozenAt = time.Now()
+				if c.thaw, err = c.source.freeze(ctx); err != nil {
+					return err
+				}
+				continue
+			}
+			c.askForFreeze(ctx)
+		}
+		if !frozen && c.thaw == nil {
+			c.frozenAt = began
+		}
+		sleep(ctx, roundPause)
+	}
+}
+
+// isFrozen ignores a source that does not tell, until the importer has frozen it itself.
+func (c *cutover) isFrozen(ctx context.Context) (bool, error) {
+	if c.request() == Frozen {
+		return true, nil
+	}
+	frozen, err := c.source.frozen(ctx)
+	if c.thaw == nil {
+		return frozen, nil
+	}
+	if err == nil && !frozen && time.Since(c.frozenAt) > askTimeout {
+		err = errors.New("the source does not stay frozen")
+	}
+	return frozen, err
+}
+
+func (c *cutover) askForFreeze(ctx context.Context) {
+	const byHand = "stop all clients that write to it, and then run in another terminal: shoal import --finish --frozen"
+	if _, err := c.source.frozen(ctx); err != nil {
+		c.display.say("No differences so far. The importer cannot see a freeze of the source (%v).", err)
+		c.display.say("Now %s", byHand)
+		return
+	}
+	c.display.say("No differences so far. Freeze the source now, which makes it refuse writes and keep serving reads:")
+	for _, shard := range c.source.list() {
+		addr, _, _ := c.source.primary(ctx, shard.Addr) // it has just answered
+		c.display.say("  on %s: CONFIG SET %s %s", addr, freezeSetting, freezeValue)
+	}
+	c.display.say("Or %s", byHand)
+}
+
+// compare waits for the target to catch up, and compares the suspects and what has changed since the last call.
+func (c *cutover) compare(ctx context.Context, frozen bool) (err error) {
+	if err := c.feed.catchUp(ctx); err != nil {
+		return err
+	}
+	differing := map[compare.Key]string{}
+	report := func(d compare.Difference) { differing[d.Key] = d.Reason }
+	changed := c.changes.take()
+	if changed.all {
+		if frozen {
+			c.display.say("Comparing all keys.")
+		} else {
+			c.display.say("Comparing all keys. Do not freeze the source yet.")
+		}
+		c.compared, err = c.comparer.all(ctx, report)
+	} else {
+		keys := slices.Collect(maps.Keys(changed.keys))
+		for k := range c.suspects {
+			if _, listed := changed.keys[k]; !listed {
+				keys = append(keys, k)
+			}
+		}
+		err = c.comparer.some(ctx, keys, report)
+	}
+	c.suspects = c.suspects.next(changed, differing)
+	return err
+}
+
+func differences(s suspects) error {
+	var lines []string
+	for k, suspect := range s {
+		lines = append(lines, compare.Difference{Key: k, Reason: suspect.reason}.String())
+	}
+	slices.Sort(lines)
+	return fmt.Errorf("the target differs from the source (keys: %s):\n  %s", humanize.Comma(int64(len(s))),
+		strings.Join(lines[:min(len(lines), maxListed)], "\n  "))
+}

@@ -1,0 +1,379 @@
+package follow
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dustin/go-humanize"
+	"github.com/redis/go-redis/v9"
+	"golang.org/x/sync/errgroup"
+
+	"shoal/internal/tool/migrate/apply"
+	"shoal/internal/tool/migrate/load"
+	"shoal/internal/tool/migrate/psync"
+	"shoal/internal/tool/migrate/rewrite"
+	"shoal/internal/tool/remote"
+)
+
+const (
+	statusInterval   = 200 * time.Millisecond
+	topologyInterval = time.Second
+)
+
+// Options describes a live import.
+type Options struct {
+	load.Options // the target, and what is imported where
+
+	Source    remote.Options
+	Dir       string // the state directory
+	SpoolSize int64  // bytes of commands that may wait on disk, for all shards together
+	Finish    Finish // if set, the cut-over begins at once, and its failure ends the run
+	Out       io.Writer
+}
+
+// feed copies the source's data and its changes to the target.
+type feed interface {
+	// run returns an error when ctx ends or the import cannot continue. The other methods are called meanwhile.
+	run(ctx context.Context) error
+	// catchUp returns once the target has all that the source had at the time of the call.
+	catchUp(ctx context.Context) error
+	status() status
+}
+
+// importer holds the parts of one run.
+type importer struct {
+	Options
+	store   *store
+	source  *source
+	target  *apply.Target
+	claims  *claims
+	changes *changes
+	display *display
+}
+
+func newImporter(o Options, s *store) *importer {
+	i := &importer{
+		Options: o, store: s, changes: &changes{}, display: &display{out: o.Out},
+		source: &source{options: o.Source, clients: map[string]*redis.Client{}},
+	}
+	i.KeepExpired, i.Name = true, "live-"+s.get().ID
+	i.Waiting = func(cause error) { i.display.say("Waiting until all nodes are up and in sync: %v", cause) }
+	i.target = &apply.Target{Options: o.Target, Name: i.Name, Waiting: i.Waiting}
+	i.claims = &claims{store: s, target: &apply.Target{Options: o.Target, Name: i.Name + "-mode", Waiting: i.Waiting}}
+	return i
+}
+
+func (i *importer) close() {
+	i.display.close()
+	i.source.close()
+	i.target.Close()
+	i.claims.target.Close()
+}
+
+// Run begins or continues an import. It returns nil only after the cut-over.
+func Run(ctx context.Context, o Options) error {
+	s, err := openStore(o.Dir)
+	if err != nil {
+		return err
+	}
+	defer s.close()
+	if s.get().Format == 0 {
+		if err := begin(ctx, o, s); err != nil {
+			return err
+		}
+	}
+	i := newImporter(o, s)
+	defer i.close()
+	if err := i.refuseToContinue(); err != nil {
+		return err
+	}
+	if s.get().Phase == finished {
+		i.display.say("This import has already finished. To begin another, remove %s.", o.Dir)
+		return nil
+	}
+	answer, err := openAnswer(o.Dir, os.O_WRONLY|os.O_APPEND)
+	if err != nil {
+		return err
+	}
+	defer answer.Close()
+	defer func() { _ = removeRequest(o.Dir) }() // an asker also notices the end of the lock
+	var verifiedBy *cutover
+	if s.get().Phase == following {
+		if verifiedBy, err = i.follow(ctx, answer); err != nil {
+			return i.stopped(ctx, err)
+		}
+	}
+	return i.finish(ctx, verifiedBy)
+}
+
+// begin records a new import.
+func begin(ctx context.Context, o Options, s *store) error {
+	src := &source{options: o.Source, clients: map[string]*redis.Client{}}
+	defer src.close()
+	if server, err := src.info(ctx, o.Source.Addr, "server"); redis.IsAuthError(err) {
+		return psync.ErrCredentials
+	} else if err != nil {
+		return err
+	} else if server["shoal_version"] != "" {
+		return errors.New("the source is a shoal cluster: use shoal backup and shoal restore")
+	}
+	shards, err := src.discover(ctx, o.Source.Addr)
+	if err != nil {
+		return err
+	}
+	return s.update(func(s *state) {
+		*s = state{
+			Format: stateFormat, ID: strings.ToLower(rand.Text()[:10]), Source: o.Source.Addr,
+			Mapping: o.Databases.String(), Phase: following,
+		}
+		for _, shard := range shards {
+			s.Streams = append(s.Streams, streamState{shard: shard})
+		}
+	})
+}
+
+const startAgain = "run shoal import --abort, empty the target databases and start again"
+
+func (i *importer) refuseToContinue() error {
+	switch s := i.store.get(); {
+	case s.Source != i.Source.Addr:
+		return fmt.Errorf("%s belongs to an import from %s: choose another --state", i.Dir, s.Source)
+	case s.Mapping != i.Databases.String():
+		return fmt.Errorf("the import in %s began with --db %q, which cannot change", i.Dir, s.Mapping)
+	case s.Broken != "":
+		return fmt.Errorf("the import cannot continue: %s\nTo recover, %s", s.Broken, startAgain)
+	}
+	return nil
+}
+
+// stopped explains why the import has stopped, and remembers a failure that a restart would hide.
+func (i *importer) stopped(ctx context.Context, cause error) error {
+	var refusal *rewrite.Refusal
+	switch {
+	case errors.Is(cause, apply.ErrDiverged), errors.Is(cause, errSlotsMoved):
+		err := i.store.update(func(s *state) { s.Broken = cause.Error() })
+		return errors.Join(fmt.Errorf("%w\nTo recover, %s", cause, startAgain), err)
+	case errors.As(cause, &refusal) && refusal.Class == "":
+		return fmt.Errorf("%w\nTo recover, %s", cause, startAgain)
+	case ctx.Err() != nil:
+		cause = errors.New("interrupted")
+	}
+	return fmt.Errorf("%w\nThe import is not finished. Repeat the command to continue it, or add --abort", cause)
+}
+
+// follow runs until a cut-over has verified the target.
+func (i *importer) follow(ctx context.Context, answer io.Writer) (*cutover, error) {
+	s := i.store.get()
+	var current []string
+	for n, stream := range s.Streams {
+		i.source.shards = append(i.source.shards, stream.shard)
+		current = append(current, i.store.generationDir(n, stream.Generation))
+	}
+	if err := errors.Join(i.store.removeGenerations(current...), removeRequest(i.Dir)); err != nil {
+		return nil, err
+	}
+	if err := i.claims.check(ctx); err != nil {
+		return nil, err
+	}
+	if i.Finish != "" {
+		if err := writeRequest(i.Dir, i.Finish); err != nil {
+			return nil, err
+		}
+	}
+	if !s.Scan {
+		r := i.replication()
+		c, err := i.drive(ctx, r, answer)
+		for _, line := range r.skipped() {
+			i.display.say("%s", line)
+		}
+		begun := slices.ContainsFunc(i.store.get().Streams, func(s streamState) bool { return s.Generation > 0 })
+		if begun || !errors.Is(err, psync.ErrForbidden) {
+			return c, err
+		}
+		i.display.say("Following by SCAN and notifications, because %v.", err)
+		if err := i.store.update(func(s *state) { s.Scan = true }); err != nil {
+			return nil, err
+		}
+	}
+	return i.drive(ctx, i.scanning(), answer)
+}
+
+// applyConfig describes the stream of a shard.
+func (i *importer) applyConfig(shard int) apply.Config {
+	s := i.store.get()
+	return apply.Config{
+		Name: streamName(s, shard), Target: i.target, Map: i.Databases.Target, Skip: i.Skip,
+		Claim: i.claims.claim, Claimed: i.claims.list, Owns: s.Streams[shard].owner(),
+	}
+}
+
+func (i *importer) replication() *replication {
+	r, shards := &replication{source: i.source}, len(i.source.list())
+	for n := range shards {
+		r.streams = append(r.streams, &stream{
+			store: i.store, display: i.display, changes: i.changes, config: i.applyConfig(n),
+			options: i.Options.Options,
+			receiver: &receiver{
+				index: n, source: i.source, store: i.store, display: i.display, spoolSize: i.SpoolSize / int64(shards),
+			},
+		})
+	}
+	return r
+}
+
+// errVerified ends the goroutines of drive.
+var errVerified = errors.New("the target is verified")
+
+// drive runs a feed, shows its progress and serves requests for the cut-over, until one succeeds.
+func (i *importer) drive(ctx context.Context, f feed, answer io.Writer) (verifiedBy *cutover, _ error) {
+	group, ctx := errgroup.WithContext(ctx)
+	group.Go(func() error { return f.run(ctx) })
+	group.Go(func() error {
+		for sleep(ctx, statusInterval) {
+			i.display.show(f.status())
+		}
+		i.display.close()
+		return nil
+	})
+	group.Go(func() (err error) {
+		for ok := true; ok && err == nil; ok = sleep(ctx, topologyInterval) {
+			err = i.source.refresh(ctx)
+		}
+		return err
+	})
+	group.Go(func() (err error) {
+		verifiedBy, err = i.serveRequests(ctx, f, answer)
+		return err
+	})
+	err := group.Wait()
+	if errors.Is(err, errVerified) {
+		return verifiedBy, nil
+	}
+	if verifiedBy != nil && verifiedBy.thaw != nil { // the feed has failed at the last moment
+		err = errors.Join(err, verifiedBy.thaw())
+	}
+	return nil, err
+}
+
+func (i *importer) serveRequests(ctx context.Context, f feed, answer io.Writer) (*cutover, error) {
+	for sleep(ctx, requestInterval) {
+		if readRequest(i.Dir) == "" {
+			continue
+		}
+		i.display.copyTo(answer)
+		c := &cutover{
+			source: i.source, feed: f, changes: i.changes, display: i.display,
+			comparer: servers{target: i.Options.Options, source: i.source, claims: i.claims, display: i.display},
+			request:  func() Finish { return readRequest(i.Dir) },
+		}
+		err := i.attempt(ctx, c)
+		switch {
+		case err == nil:
+			return c, errVerified
+		case i.Finish != "":
+			return nil, err
+		case ctx.Err() == nil:
+			i.display.say("The cut-over has failed, and the import continues: %v", err)
+			i.display.copyTo(nil)
+			if err := removeRequest(i.Dir); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return nil, ctx.Err()
+}
+
+// attempt runs a cut-over while it is requested. After a failure, the source takes writes as before.
+func (i *importer) attempt(ctx context.Context, c *cutover) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	go func() {
+		for sleep(ctx, requestInterval) {
+			if c.request() == "" {
+				cancel(errors.New("it was canceled"))
+			}
+		}
+	}()
+	err := c.verify(ctx)
+	if err == nil {
+		err = i.source.refresh(ctx)
+	}
+	if err != nil && ctx.Err() != nil {
+		err = context.Cause(ctx)
+	}
+	if err != nil && c.thaw != nil {
+		if thawErr := c.thaw(); thawErr != nil {
+			i.display.say("%v", thawErr)
+		}
+	}
+	return err
+}
+
+// finish hands the verified databases to their clients. c is nil if an earlier process has verified them.
+func (i *importer) finish(ctx context.Context, c *cutover) error {
+	err := i.store.update(func(s *state) { s.Phase = verified })
+	if err == nil {
+		err = i.leave(ctx)
+	}
+	if err == nil {
+		err = i.store.update(func(s *state) { s.Phase = finished })
+	}
+	if err != nil {
+		return fmt.Errorf("%w\nThe data is verified. Keep the source frozen, and repeat the command to finish", err)
+	}
+	if c != nil {
+		i.display.say("Compared %s keys: no differences. The freeze has lasted %.2f s.", humanize.Comma(c.compared),
+			time.Since(c.frozenAt).Seconds())
+	}
+	i.display.say("The import is finished: switch the clients to shoal now. Keep the source frozen, or stop it.")
+	return i.store.removeGenerations()
+}
+
+// leave removes the marks and ends the import mode.
+func (i *importer) leave(ctx context.Context) error {
+	for n := range i.store.get().Streams {
+		if err := apply.New(i.applyConfig(n), rewrite.Position{}).RemoveMarks(ctx); err != nil {
+			return err
+		}
+	}
+	return i.claims.release(ctx)
+}
+
+// Abort ends an import that is not running. It leaves the imported keys, and needs no source.
+func Abort(ctx context.Context, o Options) error {
+	if s, err := readState(o.Dir); err != nil {
+		return err
+	} else if s.Format == 0 || s.Phase == finished {
+		return fmt.Errorf("%s holds no unfinished import: check --state", o.Dir)
+	}
+	s, err := openStore(o.Dir)
+	if errors.Is(err, errBusy) {
+		return fmt.Errorf("%w: stop it first", err)
+	} else if err != nil {
+		return err
+	}
+	defer s.close()
+	i := newImporter(o, s)
+	defer i.close()
+	if err := s.update(func(s *state) { s.Broken = "it is being aborted" }); err != nil {
+		return err
+	}
+	if err := i.leave(ctx); err != nil {
+		return err
+	}
+	if dbs := i.claims.list(); len(dbs) > 0 {
+		i.display.say("The import is aborted. The databases %v accept writes again, and keep the keys imported so "+
+			"far: remove them with FLUSHDB.", dbs)
+	} else {
+		i.display.say("The import is aborted. It had written no keys.")
+	}
+	return errors.Join(s.removeGenerations(), os.Remove(filepath.Join(o.Dir, stateFile)))
+}

@@ -1,0 +1,134 @@
+package follow
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"shoal/internal/tool/migrate/compare"
+	"shoal/internal/tool/migrate/rewrite"
+	"shoal/test/bubble"
+	"shoal/test/golden"
+)
+
+func TestEarlierStateFilesOpen(t *testing.T) {
+	want := state{
+		Format: stateFormat, ID: "id", Source: "a:1", Mapping: "0=1", Scan: true,
+		Claims: map[int]bool{1: true, 2: false}, Broken: "why", Phase: verified, Streams: []streamState{{
+			shard: shard{"b:1", [][2]int{{0, 9}}}, Generation: 2, History: "h", Loaded: true,
+			Applied: rewrite.Position{Offset: 77, DB: 3},
+		}},
+	}
+	today, _ := json.Marshal(want)
+	for _, form := range golden.Open(t, "testdata/state").Forms("state", today) {
+		dir := t.TempDir()
+		if err := os.WriteFile(filepath.Join(dir, stateFile), form, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := readState(dir); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: got %+v, %v", form, got, err)
+		}
+	}
+}
+
+func TestShardsOf(t *testing.T) {
+	at := func(first, last int, addr string) redis.ClusterSlot {
+		return redis.ClusterSlot{Start: first, End: last, Nodes: []redis.ClusterNode{{Addr: addr}, {Addr: "replica:1"}}}
+	}
+	ranges := []redis.ClusterSlot{at(10, 19, ":2"), at(20, 16383, "a:1"), at(0, 9, "a:1")}
+	if got := fmt.Sprint(shardsOf(ranges, "b:1")); got != "[{a:1 [[0 9] [20 16383]]} {b:2 [[10 19]]}] <nil>" {
+		t.Errorf("got %s", got)
+	}
+	if _, err := shardsOf(ranges[:2], "b:1"); err == nil {
+		t.Error("a cluster with unserved slots is accepted")
+	}
+}
+
+func TestLagIsTheAgeOfTheOldestMissingByte(t *testing.T) {
+	var l lag
+	l.setApplied("h", 100)
+	for second := range int64(5) {
+		l.sample(time.Unix(second, 0), 100+50*second)
+	}
+	l.setApplied("h", 160)
+	if bytes, age := l.behind(time.Unix(5, 0)); bytes != 140 || age != 3*time.Second {
+		t.Errorf("the lag is %d bytes and %v", bytes, age)
+	}
+	if !l.has("h", 160) || l.has("h", 161) || l.has("other", 1) {
+		t.Error("has ignores the offset or the history")
+	}
+}
+
+// scripted is a feed and a comparer. Each round is a text such as "ab c": the keys a and b have changed, and c differs.
+type scripted struct {
+	feed
+	changes *changes
+	rounds  []string
+	current string
+	read    []string // the keys of each comparison
+}
+
+func (s *scripted) catchUp(context.Context) error {
+	if s.current = s.rounds[0]; len(s.rounds) > 1 {
+		s.rounds = s.rounds[1:]
+	}
+	changed, _, _ := strings.Cut(s.current, " ")
+	for _, name := range []byte(changed) {
+		s.changes.add(0, []byte{name})
+	}
+	return nil
+}
+
+func (s *scripted) differing(report func(compare.Difference)) {
+	_, names, _ := strings.Cut(s.current, " ")
+	for _, name := range names {
+		report(compare.Difference{Key: compare.Key{Name: string(name)}, Reason: "differs"})
+	}
+}
+
+func (s *scripted) all(_ context.Context, report func(compare.Difference)) (int64, error) {
+	s.read = append(s.read, "all")
+	s.differing(report)
+	return 0, nil
+}
+
+func (s *scripted) some(_ context.Context, keys []compare.Key, report func(compare.Difference)) error {
+	s.read = append(s.read, fmt.Sprint(len(keys)))
+	s.differing(report)
+	return nil
+}
+
+func (s *scripted) libraries(context.Context) error { return nil }
+
+func TestCutoverTellsChangingKeysFromDifferentOnes(t *testing.T) {
+	for script, want := range map[string]string{
+		"":                 "all <nil>",
+		" a,ab b,c b,b":    "all 2 2 1 <nil>",
+		" a, a,a a, a,":    "all 1 1 1 1 <nil>",
+		" ab,b ab, ab":     `all 2 2 the target differs from the source (keys: 1): key "a" in database 0: differs`,
+		" a,a a,a a,a a,b": "all 1 1 1 2 <nil>",
+		"a a":              "all" + strings.Repeat(" 1", maxFrozenRounds) + " the source is still changing",
+	} {
+		bubble.Test(t, func(t *testing.T) {
+			s := &scripted{changes: &changes{}, rounds: strings.Split(script, ",")}
+			c := cutover{
+				feed: s, comparer: s, changes: s.changes, display: &display{out: io.Discard},
+				request: func() Finish { return Frozen },
+			}
+			err := c.verify(t.Context())
+			got := strings.Join(append(s.read, strings.Fields(fmt.Sprint(err))...), " ")
+			if !strings.HasPrefix(got, want) {
+				t.Errorf("%q: got %s, want %s", script, got, want)
+			}
+		})
+	}
+}

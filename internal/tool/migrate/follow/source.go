@@ -1,0 +1,173 @@
+package follow
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"shoal/internal/tool/migrate/rewrite"
+	"shoal/internal/tool/remote"
+	"shoal/ring"
+)
+
+const askTimeout = 10 * time.Second
+
+// shard is a server whose keys are imported: the source itself, or one primary of a Redis Cluster.
+type shard struct {
+	Addr  string   `json:"addr"`
+	Slots [][2]int `json:"slots"` // first and last, ascending; nil outside a cluster
+}
+
+// owner returns a function that reports whether the shard has a key, or nil if it has all.
+func (s shard) owner() func(key []byte) bool {
+	if s.Slots == nil {
+		return nil
+	}
+	var owned [ring.Slots]bool
+	for _, r := range s.Slots {
+		for slot := max(r[0], 0); slot <= min(r[1], ring.Slots-1); slot++ {
+			owned[slot] = true
+		}
+	}
+	return func(key []byte) bool { return owned[ring.SlotOf(key)] }
+}
+
+var errSlotsMoved = errors.New(rewrite.ReasonSlotsMove)
+
+// source asks the servers of the source about their state. It is safe for concurrent use.
+type source struct {
+	options remote.Options
+
+	mu      sync.Mutex
+	shards  []shard // a failover changes an address
+	clients map[string]*redis.Client
+}
+
+// at returns the options for one of the source's servers.
+func (s *source) at(addr string) remote.Options {
+	o := s.options
+	o.Addr = addr
+	return o
+}
+
+func (s *source) client(addr string) *redis.Client {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.clients[addr] == nil {
+		o := s.at(addr).Redis(0)
+		o.ReadTimeout, o.WriteTimeout, o.DialerRetries = askTimeout, askTimeout, 1
+		s.clients[addr] = redis.NewClient(o)
+	}
+	return s.clients[addr]
+}
+
+func (s *source) close() {
+	for _, c := range s.clients {
+		_ = c.Close() // no reply is awaited
+	}
+}
+
+func (s *source) list() []shard {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.shards
+}
+
+// info holds the fields of one section of INFO.
+type info map[string]string
+
+func (i info) number(field string) int64 {
+	n, _ := strconv.ParseInt(i[field], 10, 64) // a missing field is 0
+	return n
+}
+
+func (s *source) info(ctx context.Context, addr, section string) (info, error) {
+	text, err := s.client(addr).Info(ctx, section).Result()
+	if err != nil {
+		return nil, fmt.Errorf("the source at %s: %w", addr, err)
+	}
+	fields := info{}
+	for line := range strings.Lines(text) {
+		if name, value, ok := strings.Cut(strings.TrimSpace(line), ":"); ok {
+			fields[name] = value
+		}
+	}
+	return fields, nil
+}
+
+// discover returns the shards as one server knows them, ordered by their slots.
+func (s *source) discover(ctx context.Context, addr string) ([]shard, error) {
+	if cluster, err := s.info(ctx, addr, "cluster"); err != nil || cluster["cluster_enabled"] != "1" {
+		return []shard{{Addr: addr}}, err
+	}
+	//lint:ignore SA1019 Sources before Redis 7.0 have no CLUSTER SHARDS.
+	ranges, err := s.client(addr).ClusterSlots(ctx).Result()
+	if err != nil {
+		return nil, fmt.Errorf("the source at %s: %w", addr, err)
+	}
+	return shardsOf(ranges, addr)
+}
+
+// shardsOf groups the reply to CLUSTER SLOTS by primary. A server without a host name is on the host that was asked.
+func shardsOf(ranges []redis.ClusterSlot, asked string) (shards []shard, _ error) {
+	slices.SortFunc(ranges, func(a, b redis.ClusterSlot) int { return cmp.Compare(a.Start, b.Start) })
+	next := 0
+	for _, r := range ranges {
+		if r.Start != next || len(r.Nodes) == 0 {
+			break
+		}
+		addr := r.Nodes[0].Addr
+		if strings.HasPrefix(addr, ":") {
+			addr = asked[:strings.LastIndexByte(asked, ':')] + addr
+		}
+		at := slices.IndexFunc(shards, func(s shard) bool { return s.Addr == addr })
+		if at < 0 {
+			at, shards = len(shards), append(shards, shard{Addr: addr})
+		}
+		shards[at].Slots, next = append(shards[at].Slots, [2]int{r.Start, r.End}), r.End+1
+	}
+	if next != ring.Slots {
+		return nil, fmt.Errorf("no shard of the source serves slot %d", next)
+	}
+	return shards, nil
+}
+
+// refresh learns of failovers in a Redis Cluster from the first server that answers. It returns errSlotsMoved, or nil.
+func (s *source) refresh(ctx context.Context) error {
+	known := s.list()
+	if known[0].Slots == nil {
+		return nil
+	}
+	for _, asked := range slices.Concat(known, []shard{{Addr: s.options.Addr}}) {
+		found, err := s.discover(ctx, asked.Addr)
+		if err != nil {
+			continue
+		}
+		if !slices.EqualFunc(known, found, func(a, b shard) bool { return slices.Equal(a.Slots, b.Slots) }) {
+			return errSlotsMoved
+		}
+		s.mu.Lock()
+		s.shards = found
+		s.mu.Unlock()
+		break
+	}
+	return nil
+}
+
+// primary returns the address of the server that takes the writes of the one at addr, and the latter's state.
+func (s *source) primary(ctx context.Context, addr string) (string, info, error) {
+	replication, err := s.info(ctx, addr, "replication")
+	if replication["role"] == "slave" {
+		addr = net.JoinHostPort(replication["master_host"], replication["master_port"])
+	}
+	return addr, replication, err
+}

@@ -1,0 +1,105 @@
+package load
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/redis/go-redis/v9"
+
+	"shoal/internal/tool/migrate/apply"
+	"shoal/internal/tool/migrate/rewrite"
+	"shoal/internal/tool/remote"
+	"shoal/internal/wire"
+)
+
+// Limits holds the sizes, in bytes, above which a cluster refuses data. Zero stands for a cluster's default.
+type Limits struct {
+	Argument int // one string or element
+	Key      int // all elements of a key
+}
+
+func (l Limits) argument() int { return cmp.Or(l.Argument, 64<<20) }
+func (l Limits) key() int      { return cmp.Or(l.Key, wire.MaxRow/3) }
+
+// AskLimits returns the limits of a cluster. It fails if the server is not a shoal that can import.
+func AskLimits(ctx context.Context, target remote.Options) (Limits, error) {
+	c := target.Client(0)
+	defer c.Close()
+	err := c.Do(ctx, "IMPORT", "STATUS").Err()
+	if redis.HasErrorPrefix(err, "unknown command") {
+		return Limits{}, fmt.Errorf("the server at %s is not shoal 0.3.0 or later", target.Addr)
+	} else if err != nil {
+		return Limits{}, err
+	}
+	// A user who may not run these commands gets the defaults.
+	var l Limits
+	const setting = "proto-max-bulk-len"
+	l.Argument, _ = strconv.Atoi(c.ConfigGet(ctx, setting).Val()[setting])
+	if n, _ := strconv.Atoi(c.InfoMap(ctx, "ring").Item("Ring", "ring_n")); n > 0 {
+		l.Key = wire.MaxRow / n
+	}
+	return l, nil
+}
+
+// connect returns a connection of the import, whose name ends with role.
+func (o *Options) connect(role string) *apply.Target {
+	return &apply.Target{Options: o.Target, Name: o.Name + "-" + role, Waiting: o.Waiting}
+}
+
+// HasKeys reports whether a database has any key. In import mode, an expired key counts.
+func HasKeys(ctx context.Context, t *apply.Target, db int) (bool, error) {
+	var keys []string
+	var cursor uint64
+	err := t.Retry(ctx, func() (err error) {
+		for more := true; more; more = err == nil && len(keys) == 0 && cursor != 0 {
+			keys, cursor, err = t.Client(db).Scan(ctx, cursor, "", 1000).Result()
+		}
+		return err
+	})
+	return len(keys) > 0, err
+}
+
+// refuseOverwrites fails if an import could overwrite or delete more than the user has allowed.
+func refuseOverwrites(ctx context.Context, t *apply.Target, planned *Report, replace bool) error {
+	for _, db := range planned.Targets() {
+		flushed := planned.flushes[rewrite.Flush{DB: db}] || planned.flushes[rewrite.Flush{All: true}]
+		switch occupied, err := HasKeys(ctx, t, db); {
+		case err != nil:
+			return err
+		case occupied && !replace:
+			return fmt.Errorf("database %d of the cluster is not empty: add --replace to overwrite keys of the same "+
+				"name, or choose another database with --db", db)
+		case occupied && flushed:
+			return fmt.Errorf("the append-only file has a FLUSHDB or FLUSHALL, which would delete all keys in "+
+				"database %d of the cluster: run BGREWRITEAOF on the source, or empty that database first", db)
+		}
+	}
+	if planned.Libraries == 0 && !planned.changesLibraries {
+		return nil
+	}
+	var libraries []redis.Library
+	err := t.Retry(ctx, func() (err error) {
+		libraries, err = t.Client(0).FunctionList(ctx, redis.FunctionListQuery{}).Result()
+		return err
+	})
+	switch {
+	case err != nil || len(libraries) == 0:
+		return err
+	case !replace:
+		return errors.New("the cluster already has function libraries: add --replace to overwrite those of the same " +
+			"name, or --skip functions")
+	case planned.flushesLibraries:
+		return errors.New("the append-only file would delete all function libraries of the cluster: run " +
+			"BGREWRITEAOF on the source, or add --skip functions")
+	}
+	return nil
+}
+
+// isTooLarge recognizes the cluster's refusal of a key that was below Limits.Key without the overhead of its elements.
+func isTooLarge(err error) bool {
+	return err != nil && strings.Contains(err.Error(), "the values of the key would total")
+}

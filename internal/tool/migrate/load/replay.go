@@ -1,0 +1,187 @@
+package load
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"shoal/internal/tool/migrate/aof"
+	"shoal/internal/tool/migrate/apply"
+	"shoal/internal/tool/migrate/rewrite"
+	"shoal/internal/types"
+)
+
+// cleanupTimeout bounds the attempt to end the import mode after a failure or an interrupt.
+const cleanupTimeout = 30 * time.Second
+
+// eachCommand calls fn for the commands of all files, with offsets that increase from one file to the next.
+func (f *Files) eachCommand(ctx context.Context, o Options, fn func(args [][]byte, end int64) error) error {
+	before := int64(0)
+	for _, p := range f.parts {
+		if p.from < p.to { // as in Redis, each file begins in database 0
+			if err := fn([][]byte{[]byte("SELECT"), []byte("0")}, before+p.from+1); err != nil {
+				return err
+			}
+		}
+		err := aof.Each(p.in, p.from, p.to, func(args [][]byte, end int64) error {
+			if ctx.Err() != nil {
+				return context.Cause(ctx)
+			}
+			o.progress(before + end)
+			return fn(args, before+end)
+		})
+		if err != nil {
+			return err
+		}
+		before += p.in.Size()
+	}
+	return nil
+}
+
+func (f *Files) translator(o Options) *rewrite.Translator {
+	return &rewrite.Translator{Names: rewrite.NewNames(f.name), Map: o.Databases.Target, Skip: o.Skip}
+}
+
+// checkCommands adds to the report what the commands would do.
+func (f *Files) checkCommands(ctx context.Context, o Options, report *Report) error {
+	translator := f.translator(o)
+	return f.eachCommand(ctx, o, func(args [][]byte, _ int64) error {
+		action, err := translator.Translate(args)
+		var refusal *rewrite.Refusal
+		if errors.As(err, &refusal) {
+			class := refusal.Class
+			refusal.Class = "" // the report gives the advice
+			report.refuse(class, refusal.Error())
+			return nil
+		}
+		if slices.ContainsFunc(args, func(arg []byte) bool { return len(arg) > o.Limits.argument() }) {
+			refusal = &rewrite.Refusal{Args: args, Reason: "an argument is larger than proto-max-bulk-len"}
+			report.refuse("", refusal.Error())
+		}
+		report.plan(&action)
+		return err
+	})
+}
+
+// plan records what an action would change.
+func (r *Report) plan(a *rewrite.Action) {
+	if a.Skipped != "" {
+		r.Skipped[a.Skipped]++
+	}
+	switch {
+	case a.Flush != nil:
+		r.flushes[*a.Flush] = true
+	case a.Global != nil && types.Is(a.Global[0], "function"):
+		r.changesLibraries = true
+		if types.Is(a.Global[1], "flush") || types.Is(a.Global[len(a.Global)-1], "flush") {
+			r.flushesLibraries = true
+		}
+	case a.Barrier != nil:
+		r.include(a.Barrier.DB)
+	case a.Global == nil && len(a.Writes) == 0:
+		return
+	}
+	for _, w := range a.Writes {
+		r.include(w.DB)
+	}
+	r.Commands++
+}
+
+// replay loads the snapshot and applies the commands, in import mode: a key must not expire before the commands that
+// followed while it was alive.
+func (f *Files) replay(ctx context.Context, t *apply.Target, o Options, planned *Report) (report *Report, err error) {
+	targets := planned.Targets()
+	config := apply.Config{
+		Name: f.name, Target: t, Map: o.Databases.Target, Skip: o.Skip,
+		Claim: func(context.Context, int) error { return nil }, Claimed: func() []int { return targets },
+	}
+	applier := apply.New(config, rewrite.Position{})
+	defer func() {
+		if err != nil {
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+			defer cancel()
+			t.Close() // so that writes in flight settle first
+			applier = apply.New(config, rewrite.Position{})
+		}
+		if failure := cmp.Or(applier.RemoveMarks(ctx), setImportMode(ctx, t, "END", targets)); failure != nil {
+			err = errors.Join(err, fmt.Errorf("the cluster may still refuse other clients' writes, until you send "+
+				"IMPORT END: %w", failure))
+		}
+	}()
+	if err := setImportMode(ctx, t, "BEGIN", targets); err != nil {
+		return nil, err
+	}
+	if err := f.clearKeys(ctx, o, config); err != nil {
+		return nil, err
+	}
+	o.KeepExpired = true
+	if report, err = f.loadSnapshot(ctx, o); err != nil {
+		return nil, err
+	}
+	err = f.eachCommand(ctx, o, func(args [][]byte, end int64) error { return applier.Add(ctx, args, end) })
+	if err == nil {
+		err = applier.Commit(ctx)
+	}
+	for class, n := range applier.Skipped() {
+		report.Skipped[class] += n
+	}
+	return report, err
+}
+
+// clearKeys deletes the keys that the commands change from databases that are not empty, because a command such as
+// RPUSH would add to them. It also deletes the marks of an earlier attempt, which would hide commands.
+func (f *Files) clearKeys(ctx context.Context, o Options, config apply.Config) error {
+	var occupied []int
+	for _, db := range config.Claimed() {
+		if has, err := HasKeys(ctx, config.Target, db); err != nil {
+			return err
+		} else if has {
+			occupied = append(occupied, db)
+		}
+	}
+	if len(occupied) == 0 {
+		return nil
+	}
+	if err := apply.New(config, rewrite.Position{}).RemoveMarks(ctx); err != nil {
+		return err
+	}
+	o.Progress = nil
+	w, translator := newWriter(ctx, &o), f.translator(o)
+	return w.close(f.eachCommand(ctx, o, func(args [][]byte, _ int64) error {
+		action, err := translator.Translate(args)
+		action.Changes(func(db int, key []byte) {
+			if err == nil && slices.Contains(occupied, db) {
+				err = w.add(db, command{"DEL", key}, len(key))
+			}
+		})
+		return err
+	}))
+}
+
+// setImportMode sends IMPORT BEGIN or IMPORT END.
+func setImportMode(ctx context.Context, t *apply.Target, verb string, dbs []int) error {
+	if len(dbs) == 0 { // IMPORT END would apply to all
+		return nil
+	}
+	args := command{"IMPORT", verb}
+	for _, db := range dbs {
+		args = append(args, db)
+	}
+	return t.Retry(ctx, func() error { return t.Client(0).Do(ctx, args...).Err() })
+}
+
+// refuseOtherImports fails if one of the databases is in import mode.
+func refuseOtherImports(ctx context.Context, t *apply.Target, dbs []int) error {
+	importing, err := t.Client(0).Do(ctx, "IMPORT", "STATUS").Int64Slice()
+	for _, db := range importing {
+		if slices.Contains(dbs, int(db)) {
+			return fmt.Errorf("another import is writing to database %d: wait for it, or send IMPORT END %[1]d if it "+
+				"was killed", db)
+		}
+	}
+	return err
+}

@@ -1,0 +1,127 @@
+package load
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/dustin/go-humanize"
+
+	"shoal/internal/tool/migrate/rewrite"
+)
+
+// maxListed is how many refusals a report lists for each class.
+const maxListed = 10
+
+// Report says what an import has done, or would do.
+type Report struct {
+	Keys      map[int]int64 // from the snapshot, for each target database that is written to
+	Expired   int64         // keys that were left out because their TTL had passed
+	Libraries int64
+	Commands  int64 // of append-only files, that write
+	Skipped   map[Class]int64
+	Refused   map[Class]*Refusals // the class is "" for what cannot be skipped
+	Warnings  []string
+
+	Aux map[string]string // facts about an RDB file, such as repl-stream-db
+	End int64             // the offset after an RDB file's checksum
+
+	// What the commands do besides writing keys.
+	flushes                            map[rewrite.Flush]bool
+	changesLibraries, flushesLibraries bool
+}
+
+// Refusals is what cannot be imported of one class.
+type Refusals struct {
+	Count int64
+	First []string
+}
+
+func newReport() *Report {
+	return &Report{
+		Keys: map[int]int64{}, Skipped: map[Class]int64{}, Refused: map[Class]*Refusals{},
+		Aux: map[string]string{}, flushes: map[rewrite.Flush]bool{},
+	}
+}
+
+// include lists a database among the targets.
+func (r *Report) include(db int) { r.Keys[db] += 0 }
+
+// Targets returns the databases that the import writes to, in order.
+func (r *Report) Targets() []int { return slices.Sorted(maps.Keys(r.Keys)) }
+
+func (r *Report) refuse(class Class, text string) {
+	if r.Refused[class] == nil {
+		r.Refused[class] = &Refusals{}
+	}
+	list := r.Refused[class]
+	if list.Count++; len(list.First) < maxListed {
+		list.First = append(list.First, text)
+	}
+}
+
+// Err lists what cannot be imported and is not skipped, or returns nil.
+func (r *Report) Err() error {
+	if len(r.Refused) == 0 {
+		return nil
+	}
+	var lines, classes []string
+	for _, class := range slices.Sorted(maps.Keys(r.Refused)) {
+		list := r.Refused[class]
+		lines = append(lines, list.First...)
+		if more := list.Count - int64(len(list.First)); more > 0 {
+			lines = append(lines, fmt.Sprintf("and %s more like these", humanize.Comma(more)))
+		}
+		if class != "" {
+			classes = append(classes, string(class))
+		}
+	}
+	advice := ""
+	if len(classes) > 0 {
+		advice = "\nTo import without that, add --skip " + strings.Join(classes, ",")
+	}
+	return fmt.Errorf("some data cannot be imported:\n  %s%s", strings.Join(lines, "\n  "), advice)
+}
+
+// Summary returns the totals, such as "1,200 keys, 1 function library".
+func (r *Report) Summary() string {
+	var keys int64
+	for _, n := range r.Keys {
+		keys += n
+	}
+	text := counted(keys, "key", "keys")
+	if r.Libraries > 0 {
+		text += ", " + counted(r.Libraries, "function library", "function libraries")
+	}
+	if r.Commands > 0 {
+		text += ", " + counted(r.Commands, "command", "commands")
+	}
+	return text
+}
+
+// WriteDetails writes the lines that follow the summary.
+func (r *Report) WriteDetails(w io.Writer) {
+	for _, db := range r.Targets() {
+		if keys := r.Keys[db]; keys > 0 {
+			fmt.Fprintf(w, "  database %d: %s\n", db, counted(keys, "key", "keys"))
+		}
+	}
+	if r.Expired > 0 {
+		fmt.Fprintf(w, "  already expired: %s\n", counted(r.Expired, "key", "keys"))
+	}
+	for _, class := range slices.Sorted(maps.Keys(r.Skipped)) {
+		fmt.Fprintf(w, "  skipped %s: %s\n", class, humanize.Comma(r.Skipped[class]))
+	}
+	for _, text := range r.Warnings {
+		fmt.Fprintln(w, "  warning:", text)
+	}
+}
+
+func counted(n int64, one, many string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return humanize.Comma(n) + " " + many
+}

@@ -1,0 +1,199 @@
+package load
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/dustin/go-humanize"
+
+	"shoal/internal/rdb"
+	"shoal/internal/script"
+	"shoal/internal/tool/migrate/rewrite"
+	"shoal/internal/types"
+	"shoal/ring"
+)
+
+// Redis writes about ten short facts into a file, but before 7.0 also one for each cached script.
+const maxAux, maxAuxBytes = 100, 1 << 10
+
+// Check reads an RDB file and reports what RDB would do. It needs no cluster. An error means that the file cannot be
+// read; Report.Err lists what would be refused.
+func Check(ctx context.Context, in *io.SectionReader, o Options) (*Report, error) {
+	s := snapshot{Options: o, report: newReport()}
+	return s.report, s.read(ctx, in)
+}
+
+// RDB imports an RDB file, and overwrites keys and libraries of the same name whatever o.Replace says. It stops at the
+// first thing that it cannot import, and sees a wrong checksum only at the end, so callers run Check first.
+func RDB(ctx context.Context, in *io.SectionReader, o Options) (*Report, error) {
+	s := snapshot{Options: o, report: newReport(), out: newWriter(ctx, &o)}
+	return s.report, s.out.close(s.read(ctx, in))
+}
+
+// snapshot decides what becomes of each record of an RDB file.
+type snapshot struct {
+	Options
+	report *Report
+	out    *writer // nil when the file is only checked
+}
+
+func (s *snapshot) read(ctx context.Context, in *io.SectionReader) error {
+	file, err := rdb.Open(in)
+	for err == nil {
+		var record rdb.Record
+		if record, err = file.Next(); err == io.EOF {
+			s.report.End = file.Offset()
+			return nil
+		} else if err == nil {
+			err = s.record(ctx, file, record)
+			s.progress(file.Offset())
+		}
+	}
+	return err
+}
+
+func (s *snapshot) record(ctx context.Context, file *rdb.File, r rdb.Record) error {
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	switch r.Type {
+	case rdb.KeyRecord:
+		return s.key(ctx, &key{Record: r, file: file, target: s.Databases.Target(r.DB)})
+	case rdb.FunctionRecord:
+		return s.library(r.Text)
+	case rdb.ModuleRecord:
+		return s.leaveOut(ModuleData, "data of the module type %s: shoal does not support modules", r.Name)
+	}
+	if len(s.report.Aux) < maxAux && len(r.Name)+len(r.Text) < maxAuxBytes && string(r.Name) != "lua" {
+		s.report.Aux[string(r.Name)] = string(r.Text)
+	}
+	return nil
+}
+
+// leaveOut counts something as skipped if the user allows that, and otherwise refuses it, which ends an import.
+func (s *snapshot) leaveOut(class Class, format string, args ...any) error {
+	if s.Skip.Has(class) {
+		s.report.Skipped[class]++
+		return nil
+	}
+	if s.report.refuse(class, fmt.Sprintf(format, args...)); s.out == nil {
+		return nil
+	}
+	return s.report.Err()
+}
+
+func (s *snapshot) library(code []byte) error {
+	if s.Skip.Has(rewrite.Functions) {
+		s.report.Skipped[rewrite.Functions]++
+		return nil
+	}
+	if len(code) > script.MaxText {
+		return s.leaveOut(rewrite.Functions, "%s is larger than %s", libraryName(code), size(script.MaxText))
+	}
+	if s.report.Libraries++; s.out == nil {
+		return nil
+	}
+	return s.out.library(code)
+}
+
+func (s *snapshot) key(ctx context.Context, k *key) error {
+	if k.Expiry != 0 && !s.KeepExpired && k.Expiry <= time.Now().UnixMilli() {
+		s.report.Expired++
+		return nil
+	}
+	if err := k.measure(); err != nil || k.isEmpty() {
+		return err
+	}
+	if class, reason := k.obstacle(s.Limits); class != "" {
+		return s.leaveOut(class, "%s: %s", k, reason)
+	}
+	if k.Kind == rdb.Streams && k.last.Stream.Deduplicated > 0 { // the stream itself is imported
+		if err := s.leaveOut(rewrite.StreamExtras, "%s: shoal does not track idempotent producers", k); err != nil {
+			return err
+		}
+	}
+	if s.out != nil {
+		if _, claimed := s.report.Keys[k.target]; !claimed && s.Claim != nil {
+			if err := s.Claim(ctx, k.target); err != nil {
+				return err
+			}
+			s.report.include(k.target)
+		}
+		if err := s.out.key(k); isTooLarge(err) {
+			return s.leaveOut(Oversized, "%s: its elements take more than %s when stored", k, size(s.Limits.key()))
+		} else if err != nil {
+			return err
+		}
+	}
+	s.report.Keys[k.target]++
+	return nil
+}
+
+// key is the key at which a file stands.
+type key struct {
+	rdb.Record
+	file   *rdb.File
+	target int
+
+	// measure sets these.
+	pieces  int
+	last    rdb.Value // the last piece, which is all of most keys
+	bytes   int
+	largest int // the bytes of the largest argument that writing the key takes
+}
+
+func (k *key) String() string { return keyName(k.Name, k.DB) }
+
+func keyName(name []byte, db int) string { return fmt.Sprintf("key %.100q in database %d", name, db) }
+
+func size(bytes int) string { return humanize.IBytes(uint64(bytes)) }
+
+// measure reads the value once.
+func (k *key) measure() error {
+	count := func(items [][]byte) {
+		for _, x := range items {
+			k.bytes, k.largest = k.bytes+len(x), max(k.largest, len(x))
+		}
+	}
+	return k.file.Pieces(func(v rdb.Value) error {
+		k.pieces, k.last = k.pieces+1, v
+		if count(v.Items); v.Stream != nil {
+			for _, e := range v.Stream.Entries {
+				count(e.Fields)
+			}
+			if len(v.Stream.Groups) > 0 {
+				count([][]byte{groupsOf(v.Stream)})
+			}
+		}
+		return nil
+	})
+}
+
+// isEmpty reports whether the key is a collection without elements, which Redis does not load either.
+func (k *key) isEmpty() bool {
+	return len(k.last.Items) == 0 && k.Kind != rdb.Streams && k.Kind != rdb.Array
+}
+
+// obstacle returns why the key cannot be imported, or no class.
+func (k *key) obstacle(l Limits) (_ Class, reason string) {
+	switch {
+	case k.target >= ring.Databases && k.DB < ring.Databases:
+		return rewrite.ExtraDatabases, fmt.Sprintf("--db gives its number to another: map it with --db %d=N", k.DB)
+	case k.target >= ring.Databases:
+		return rewrite.ExtraDatabases, fmt.Sprintf("shoal has no such database: map it with --db %d=N", k.DB)
+	case k.Kind == rdb.Module:
+		return rewrite.Modules, fmt.Sprintf("shoal does not have the module type %s", k.last.Items[0])
+	case k.Kind == rdb.Array:
+		return rewrite.Arrays, "shoal does not have the array type"
+	case len(k.Name) > types.MaxKey:
+		return Oversized, "its name is longer than " + size(types.MaxKey)
+	case k.largest > l.argument():
+		return Oversized, fmt.Sprintf("it has a value of %s, and proto-max-bulk-len is %s", size(k.largest),
+			size(l.argument()))
+	case k.bytes > l.key():
+		return Oversized, fmt.Sprintf("it has %s, and the limit for one key is %s", size(k.bytes), size(l.key()))
+	}
+	return "", ""
+}
