@@ -58,7 +58,7 @@ func (m *Comparer) restoreHeavy(now int64, fetched *wire.Message) bool {
 		Peer: x.peer,
 		Run: func() {
 			for _, r := range list {
-				if r.compute(); r.Changed && !causal.DroppedCopy(r.Row) {
+				if r.compute(); r.Changed && !r.Row.DroppedCopy() {
 					r.Row = r.Row.ToLarge(1)
 				}
 				r.fresh = causal.ClockOf(r.Fresh)

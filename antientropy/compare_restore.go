@@ -6,7 +6,6 @@ import (
 	"shoal/internal/causal"
 	"shoal/internal/types"
 	"shoal/internal/wire"
-	"shoal/ring"
 )
 
 // restoration is the part of Comparer.repair whose cost depends on the size of the rows. It uses nothing but its own
@@ -37,7 +36,7 @@ func (m *Comparer) restoration(
 	x := m.active
 	return &restoration{
 		rep: rep, key: r.Key, row: row, in: r.Row, unreadable: err != nil, theirs: theirs, at: x.at,
-		watermark: x.watermark, expired: types.ExpiryTime(ring.ImportsOf(m.ring), r.Key, now+m.drift-skewMargin),
+		watermark: x.watermark, expired: types.ExpiryTime(m.ring.Imports(), r.Key, now+m.drift-skewMargin),
 		clockOff: m.clockOff, retired: x.of != nil && x.of.retired,
 	}
 }

@@ -171,8 +171,8 @@ func (m *Collector) Install(now int64, r *ring.Map) {
 		}
 		m.partitions[i].due, m.partitions[i].trim, m.partitions[i].reported = now, now, now+m.drift-skewMargin
 	}
-	ended := m.imports &^ ring.ImportsOf(r)
-	if m.imports = ring.ImportsOf(r); ended != 0 {
+	ended := m.imports &^ r.Imports()
+	if m.imports = r.Imports(); ended != 0 {
 		m.recheckAll()
 	}
 }
@@ -327,7 +327,7 @@ func (m *Collector) collect(
 				m.Stats.Blocked++
 			}
 			if waitsFor == (causal.Dot{}) && until == 0 {
-				gone := causal.Uncollectable(row, expired).Empty()
+				gone := row.Uncollectable(expired).Empty()
 				m.found = append(m.found, found{slot, slices.Clone(key), slices.Clone(over), gone})
 			} else if at := row.ExpiresAt(); m.reportExpired && at > expired && (until == 0 || at < until) {
 				until = at // the row may still be waiting when its last value expires
@@ -364,7 +364,7 @@ func (m *Collector) remainder(ref wire.Ref, expired int64) (kept causal.Row, ok 
 	if m.imports.HasKey(ref.Key) {
 		expired = 0
 	}
-	kept = causal.Uncollectable(row.Outline(), expired)
+	kept = row.Outline().Uncollectable(expired)
 	// A large collection is only removed as a whole.
 	return kept, len(kept.Versions) == 0 || !row.Large() && len(kept.Versions) < len(row.Versions)
 }
@@ -446,7 +446,7 @@ func countsUntil(row causal.Row, expired int64) int64 {
 	if !slices.ContainsFunc(row.Versions, records) {
 		return 0
 	}
-	if left := causal.Uncollectable(row, expired); slices.ContainsFunc(row.Versions, counts) && !left.Empty() {
+	if left := row.Uncollectable(expired); slices.ContainsFunc(row.Versions, counts) && !left.Empty() {
 		return left.GarbageAt()
 	}
 	return 0

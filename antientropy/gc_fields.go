@@ -28,7 +28,7 @@ func (m *Collector) Reclaims() []wire.Op {
 // reclaim requests the removal of a row's expired fields, if that is due and safe. It returns when to examine the row
 // again (Unix ms), or 0 if no field has a TTL.
 func (m *Collector) reclaim(now int64, ref wire.Ref, row causal.Row, expired int64) (until int64) {
-	first := causal.DeadlinesOf(row).First
+	first := row.Deadlines().First
 	if first == 0 || first > expired {
 		return first
 	}

@@ -13,7 +13,7 @@ type CatchUp struct {
 
 // CatchUpSince reports which syncs of an owned partition have begun after since and are complete, and starts those that
 // are missing. The caller repeats it until the result suffices.
-func CatchUpSince(m *Syncer, now int64, p ring.Partition, since int64) CatchUp {
+func (m *Syncer) CatchUpSince(now int64, p ring.Partition, since int64) CatchUp {
 	owners := m.ring.OwnersOf(p)
 	c, synced := CatchUp{Done: true}, 1
 	for _, o := range owners {

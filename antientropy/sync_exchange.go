@@ -81,7 +81,7 @@ func (m *Syncer) onSynced(now int64, from ring.NodeID, msg *wire.Message) {
 		m.fallBehind(now, e, rep, msg.Watermark)
 		return
 	}
-	if s := skimmerOf(m); s.mustSkim(e, rep, msg) {
+	if s := m.newSkimmer(); s.mustSkim(e, rep, msg) {
 		s.skim(now, e, rep, msg)
 		return
 	}

@@ -41,7 +41,7 @@ type skimmer struct {
 	noRoom func() bool // Syncer.Exhausted
 }
 
-func skimmerOf(m *Syncer) skimmer { return skimmer{m.store, m.cfg.Every, m.Exhausted} }
+func (m *Syncer) newSkimmer() skimmer { return skimmer{m.store, m.cfg.Every, m.Exhausted} }
 
 // exhausted reports whether not even removals can be stored.
 func (m skimmer) exhausted() bool { return m.store.Full() && (m.noRoom == nil || m.noRoom()) }

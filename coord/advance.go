@@ -85,11 +85,11 @@ const (
 // advance takes steps until the operation waits or ends. It is the only place where a phase changes.
 func (m *Machine) advance(p *operation, s step) {
 	if s != stepWait {
-		guardOperation(m, p, func() { takeSteps(m, p, s) })
+		m.guardOperation(p, func() { m.takeSteps(p, s) })
 	}
 }
 
-func takeSteps(m *Machine, p *operation, s step) {
+func (m *Machine) takeSteps(p *operation, s step) {
 	for s != stepWait {
 		switch s {
 		case stepForward:
@@ -136,7 +136,7 @@ func takeSteps(m *Machine, p *operation, s step) {
 			p.phase = phaseDisk
 			s = m.Disk.start(p)
 		case stepResolve:
-			s = resolveProposal(m, p)
+			s = m.resolveProposal(p)
 		case stepTakeOver:
 			p.phase = phaseWrite
 			s = m.writer.takeOver(p)
@@ -206,11 +206,11 @@ const maxFree = 1024
 // begin makes an operation in phaseNew, which the caller must advance. op must stay unchanged until it ends.
 func (m *Machine) begin(op *wire.Op, o origin) *operation {
 	m.retains = m.retains || o.from != 0
-	return newOperation(m, op, o)
+	return m.newOperation(op, o)
 }
 
 // newOperation is begin for a caller that sets retains itself, if the operation does not end at once.
-func newOperation(m *Machine, op *wire.Op, o origin) *operation {
+func (m *Machine) newOperation(op *wire.Op, o origin) *operation {
 	var p *operation
 	if n := len(m.ops.free); n > 0 {
 		p, m.ops.free = m.ops.free[n-1], m.ops.free[:n-1]

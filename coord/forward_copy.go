@@ -135,7 +135,7 @@ func (m *Machine) awaitsDelta(id uint64) bool { return m.ops.find(id) != nil }
 
 func (m *Machine) deltaApplied(id uint64, delta *wire.Message, row *causal.Row) {
 	p := m.ops.find(id)
-	guardOperation(m, p, func() { takeSteps(m, p, afterDelta(p, delta, row, expiryTime(&m.local, m.wall(), p.op))) })
+	m.guardOperation(p, func() { m.takeSteps(p, afterDelta(p, delta, row, expiryTime(&m.local, m.wall(), p.op))) })
 }
 
 // afterDelta is the next step of a forwarded write whose delta has been applied; see deltaWaiters.

@@ -131,7 +131,7 @@ func (d *decider) decideGroup(p *operation) step {
 	}
 	if p.op.Code.Write() {
 		canVote := d.view.canVote(p.op.Partition, p.owners)
-		if s.Conditional && !canVote && (d.cfg.Strict || types.NeedsMajority(s)) {
+		if s.Conditional && !canVote && (d.cfg.Strict || s.NeedsMajority()) {
 			return p.finish(d.view.unavailable(p.op, p.owners))
 		}
 		if s.Writes() {

@@ -3,7 +3,6 @@ package coord
 import (
 	"shoal/internal/types"
 	"shoal/internal/wire"
-	"shoal/ring"
 )
 
 // byImporter reports whether an operation is the importer's, on a database under import.
@@ -19,11 +18,11 @@ func expiryTime(l *local, now int64, op *wire.Op) int64 {
 
 // refusesFlush reports whether a flush would drop keys of a database under import, and is not the importer's.
 func refusesFlush(l *local, op *wire.Op) bool {
-	return l.imports != 0 && !op.Importer && l.imports&ring.DatabasesIn(l.ring, op.Partition) != 0
+	return l.imports != 0 && !op.Importer && l.imports&l.ring.DatabasesIn(op.Partition) != 0
 }
 
 // StillWrites reports whether a write that reached this node no later than the given time is still in progress.
-func StillWrites(m *Machine, then int64) bool {
+func (m *Machine) StillWrites(then int64) bool {
 	for p := range m.ops.all {
 		if p.origin.arrived <= then && p.op.Code.Write() {
 			return true

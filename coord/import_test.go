@@ -12,7 +12,7 @@ import (
 func newImportingCluster(t *testing.T) *cluster {
 	x := newCluster(t)
 	for _, m := range x.machines {
-		m.Install(x.now, ring.WithImports(ring.AtLevel(m.ring, ring.Level3), ring.OneDatabase(0)))
+		m.Install(x.now, m.ring.AtLevel(ring.Level3).WithImports(ring.OneDatabase(0)))
 	}
 	return x
 }
@@ -81,10 +81,10 @@ func TestStillWritesIgnoresLaterWrites(t *testing.T) {
 	x := newImportingCluster(t)
 	x.held[[2]int{d, a}] = true
 	x.begin(d, imported(plainSet("v")))
-	if m := x.machines[d]; !StillWrites(m, x.now) || StillWrites(m, x.now-1) {
+	if m := x.machines[d]; !m.StillWrites(x.now) || m.StillWrites(x.now-1) {
 		t.Error("a forwarded write must count from its arrival on")
 	}
-	if x.wait(5000); StillWrites(x.machines[d], x.now) {
+	if x.wait(5000); x.machines[d].StillWrites(x.now) {
 		t.Error("a write counts after its deadline")
 	}
 }

@@ -63,7 +63,7 @@ func (r *LongRun) Execute(scripts types.Scripts, host LongRunHost) {
 		}()
 	}
 	r.rules.Scripts = scripts
-	types.ShareTickets(&r.space, host.Exclusive)
+	r.space.ShareTickets(host.Exclusive)
 	r.space.Row = func(key []byte) (row causal.Row, ok bool) {
 		if r.Prefetch != nil {
 			r.Prefetch(r.Op.Ref().WithKey(key))

@@ -193,7 +193,7 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 // An operation in progress finishes its current round with the quorum that the round began with, and its next round
 // uses the new one. Read leases rest on the old quorums, so the machine gives them up and asks for new ones, and it
 // forgets which rows R owners were known to hold. Leases that it has granted to others still bind it.
-func SetQuorums(m *Machine, r, w int) {
+func (m *Machine) SetQuorums(r, w int) {
 	m.cfg.R, m.cfg.W = r, w
 	m.Leases.rows.generation++
 	if m.ring != nil {

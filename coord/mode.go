@@ -19,7 +19,7 @@ func modeRefusal(l *local, op *wire.Op) string {
 		return ""
 	}
 	if op.Code == wire.OpFlush {
-		for _, db := range (l.strong & ring.DatabasesIn(l.ring, op.Partition)).List() {
+		for _, db := range (l.strong & l.ring.DatabasesIn(op.Partition)).List() {
 			if l.modes[db].Mode.Switching() {
 				return errSwitching
 			}

@@ -12,7 +12,7 @@ import (
 func setMode(x *cluster, mode ring.DatabaseMode, nodes ...int) {
 	for _, i := range nodes {
 		m := x.machines[i]
-		m.Install(x.now, ring.WithModes(ring.AtLevel(m.ring, ring.Level3), ring.Modes{mode}))
+		m.Install(x.now, m.ring.AtLevel(ring.Level3).WithModes(ring.Modes{mode}))
 	}
 }
 

@@ -17,7 +17,7 @@ type unwritten struct{ error }
 func (e unwritten) Unwrap() error { return e.error }
 
 // tryPages runs f, and returns the error of a page that has ended it. It discards what f had half built.
-func tryPages(m *Machine, f func()) error {
+func (m *Machine) tryPages(f func()) error {
 	err := causal.Try(f)
 	if err != nil {
 		m.responder.unstage()
@@ -27,34 +27,34 @@ func tryPages(m *Machine, f func()) error {
 }
 
 // startGuarded starts a request on this node, and ends it if a page fails.
-func startGuarded(m *Machine, op *wire.Op, o origin, start func()) {
-	err := tryPages(m, start)
+func (m *Machine) startGuarded(op *wire.Op, o origin, start func()) {
+	err := m.tryPages(start)
 	switch p := m.ops.newest; {
 	case err == nil:
 	case p != nil && p.op == op:
-		failOperation(m, p, err)
+		m.failOperation(p, err)
 	case op.Code.Write():
-		m.deliver(o, failedWrite(m, op, err))
+		m.deliver(o, m.failedWrite(op, err))
 	default:
 		m.rerouteCorrupt(op, o, err)
 	}
 }
 
 // guardOperation runs f, which works on an operation, and ends the operation if a page fails.
-func guardOperation(m *Machine, p *operation, f func()) {
+func (m *Machine) guardOperation(p *operation, f func()) {
 	op := p.op
-	if err := tryPages(m, f); err != nil && p.op == op {
-		failOperation(m, p, err)
+	if err := m.tryPages(f); err != nil && p.op == op {
+		m.failOperation(p, err)
 	}
 }
 
 // failOperation ends an operation that cannot read a page.
-func failOperation(m *Machine, p *operation, err error) {
+func (m *Machine) failOperation(p *operation, err error) {
 	switch op := p.op; {
 	case p.attempt.proposal != nil && p.writing():
 		p.origin.deadline = m.now // the proposal must be resolved, as after a timeout
 	case op.Code.Write():
-		p.outcome = failedWrite(m, op, err)
+		p.outcome = m.failedWrite(op, err)
 		m.finish(p)
 	default:
 		m.rerouteCorrupt(op, m.release(p), err)
@@ -62,7 +62,7 @@ func failOperation(m *Machine, p *operation, err error) {
 }
 
 // failedWrite is the result of a write that could not read a page.
-func failedWrite(m *Machine, op *wire.Op, err error) wire.Result {
+func (m *Machine) failedWrite(op *wire.Op, err error) wire.Result {
 	if res := m.corrupt(err); errors.As(err, new(unwritten)) {
 		return res
 	}
@@ -71,8 +71,8 @@ func failedWrite(m *Machine, op *wire.Op, err error) wire.Result {
 
 // respondGuarded runs respond, which answers a read or a copy. If a page fails, it runs it again, which refuses the
 // message if the row has become unreadable. After a second failure the peer gets no answer.
-func respondGuarded(m *Machine, respond func()) {
-	if tryPages(m, respond) != nil {
-		_ = tryPages(m, respond)
+func (m *Machine) respondGuarded(respond func()) {
+	if m.tryPages(respond) != nil {
+		_ = m.tryPages(respond)
 	}
 }

@@ -167,11 +167,11 @@ func (x *proposer) abandon(p *operation) bool {
 }
 
 // resolveProposal ends an operation's proposal, continues what waited for it, and returns the operation's next step.
-func resolveProposal(m *Machine, p *operation) step {
+func (m *Machine) resolveProposal(p *operation) step {
 	vote := p.attempt.proposal
 	next, stored := m.decider.proposer.resolve(p)
 	for i := range vote.reads {
-		respondGuarded(m, func() { m.responder.onRead(vote.reads[i].from, &vote.reads[i].request) })
+		m.respondGuarded(func() { m.responder.onRead(vote.reads[i].from, &vote.reads[i].request) })
 	}
 	for _, id := range vote.waiting {
 		if waiter := m.ops.find(id); waiter != nil && waiter.phase == phaseHeld {

@@ -12,7 +12,7 @@ func TestRaisingRForgetsWhichRowsWereConfirmed(t *testing.T) {
 	x := newLeasing(t)
 	x.held[[2]int{a, c}] = true
 	x.expect(x.do(a, plainSet("on two")), wire.OK)
-	SetQuorums(x.machines[a], 3, 2)
+	x.machines[a].SetQuorums(3, 2)
 	leases := &x.machines[a].Leases
 	if leases.Hold(0) {
 		t.Fatal("a lease outlived the quorums that it was granted under")
@@ -30,10 +30,10 @@ func TestRaisingRForgetsWhichRowsWereConfirmed(t *testing.T) {
 
 func TestAWriteUnderWayKeepsItsQuorum(t *testing.T) {
 	x := newCluster(t)
-	SetQuorums(x.machines[a], 2, 3)
+	x.machines[a].SetQuorums(2, 3)
 	x.held[[2]int{a, c}] = true
 	waiting := x.begin(a, plainSet("needs three"))
-	SetQuorums(x.machines[a], 2, 2)
+	x.machines[a].SetQuorums(2, 2)
 	x.expect(x.do(a, plainSet("needs two")), wire.OK)
 	if _, done := x.done[waiting]; done {
 		t.Fatal("a write that began under W=3 ended with two copies")

@@ -131,7 +131,7 @@ func (r *responder) concurrent(key []byte, a *causal.Admitted, actor causal.Acto
 		return false
 	}
 	if in.Large() && a.Row.Large() { // conservative, but examines no element
-		return causal.HasSiblings(a.Row.Elements)
+		return a.Row.Elements.HasSiblings()
 	}
 	if in.Large() {
 		in = in.Flat()

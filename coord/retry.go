@@ -116,7 +116,7 @@ func hasSiblings(row causal.Row, at int64) bool {
 // contested reports whether a row has several live values for an element that a write has set. The write's elements
 // are the versions in written that have the actor of from and are not older.
 func contested(row, written causal.Row, from causal.Dot, at int64) bool {
-	if row.Large() && !causal.HasSiblings(row.Elements) {
+	if row.Large() && !row.Elements.HasSiblings() {
 		return false
 	}
 	written, _ = written.ToDelta()

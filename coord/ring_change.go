@@ -19,8 +19,8 @@ func (m *Machine) Install(now int64, r *ring.Map) {
 	m.Leases.install()
 	m.Grants.install(was)
 	m.Eval.call.Rules.Signer = types.ContextSigner{OriginID: r.OriginID[:], Secret: r.ContextKey[:]}
-	m.Eval.call.Rules.Level = ring.LevelOf(r)
-	m.imports, m.strong, m.modes = ring.ImportsOf(r), ring.StrongOf(r), ring.ModesOf(r)
+	m.Eval.call.Rules.Level = r.Level()
+	m.imports, m.strong, m.modes = r.Imports(), r.RaftDatabases(), r.Modes()
 	m.Eval.call.Rules.Imports = m.imports
 	m.View.at(now)
 	m.View.installedAt = now
@@ -40,7 +40,7 @@ func (m *Machine) Install(now int64, r *ring.Map) {
 			m.advance(p, p.abort(stepRestart))
 		case p.phase == phaseWrite:
 			p.write.remap(was, owners)
-			guardOperation(m, p, func() { takeSteps(m, p, m.writer.resume(p)) })
+			m.guardOperation(p, func() { m.takeSteps(p, m.writer.resume(p)) })
 		case p.wrote():
 			m.advance(p, stepRetry)
 		default:

@@ -96,9 +96,9 @@ func (m *Machine) coordinate(op *wire.Op, o origin) {
 		})
 	case m.locks.active() && o.claim == nil && m.gate.meet(op, o):
 	case op.Code.Write():
-		startGuarded(m, op, o, func() { m.coordinateWrite(op, o, r.kind != routeNone) })
+		m.startGuarded(op, o, func() { m.coordinateWrite(op, o, r.kind != routeNone) })
 	default:
-		startGuarded(m, op, o, func() { m.coordinateRead(op, o) })
+		m.startGuarded(op, o, func() { m.coordinateRead(op, o) })
 	}
 }
 

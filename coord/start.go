@@ -104,7 +104,7 @@ func (m *Machine) readFirst(op *wire.Op, o origin, row causal.Row, c *types.Call
 func (m *Machine) startGroup(op *wire.Op, o origin) {
 	owners, writes := m.ring.OwnersOf(op.Partition), op.Code.Write()
 	if writes && len(owners) > 1 || !writes && !m.View.readsLocally(op) || o.long.known || m.Long.goesFirst(op) {
-		p := newOperation(m, op, o)
+		p := m.newOperation(op, o)
 		p.beginGroup()
 		m.advance(p, m.decider.startGroup(p))
 		m.retains = m.retains || o.from != 0 && p.op == op // under a lease it has usually ended

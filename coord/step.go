@@ -60,13 +60,13 @@ func (m *Machine) receive(from ring.NodeID, it *wire.Message) {
 	case wire.MsgOp:
 		m.onOp(from, it)
 	case wire.MsgWrite, wire.MsgWriteAll:
-		respondGuarded(m, func() { m.responder.onWrite(from, it) })
+		m.respondGuarded(func() { m.responder.onWrite(from, it) })
 	case wire.MsgLacks:
-		respondGuarded(m, func() { m.responder.onLacks(from, it) })
+		m.respondGuarded(func() { m.responder.onLacks(from, it) })
 	case wire.MsgFlush:
 		m.responder.onFlush(from, it)
 	case wire.MsgRead, wire.MsgReadAll:
-		answerRead(m, from, it)
+		m.answerRead(from, it)
 	case wire.MsgClockRead:
 		m.responder.onClockRead(from, it)
 	case wire.MsgSyncing:
@@ -102,7 +102,7 @@ func (m *Machine) receive(from ring.NodeID, it *wire.Message) {
 // onReply passes a reply to an operation, unless that has ended.
 func (m *Machine) onReply(id uint64, from ring.NodeID, it *wire.Message) {
 	if p := m.ops.find(id); p != nil {
-		guardOperation(m, p, func() { takeSteps(m, p, m.handlers[p.phase].onReply(p, from, it)) })
+		m.guardOperation(p, func() { m.takeSteps(p, m.handlers[p.phase].onReply(p, from, it)) })
 	}
 }
 
@@ -175,7 +175,7 @@ func (m *Machine) Down(now int64, peer ring.NodeID) {
 		if p.origin.from == peer {
 			p.origin.orphan = true
 		}
-		guardOperation(m, p, func() { takeSteps(m, p, m.handlers[p.phase].onDown(p, peer)) })
+		m.guardOperation(p, func() { m.takeSteps(p, m.handlers[p.phase].onDown(p, peer)) })
 	}
 	m.barrier.requests.disconnected(peer)
 	m.keeper.disconnected(peer)
@@ -193,7 +193,7 @@ func (m *Machine) Tick(now int64) {
 	m.barrier.requests.tick()
 	m.Election.tick()
 	for p := range m.ops.all {
-		guardOperation(m, p, func() { tickOperation(m, p) })
+		m.guardOperation(p, func() { m.tickOperation(p) })
 	}
 	m.keeper.tick()
 	m.acquirer.tick()
@@ -201,7 +201,7 @@ func (m *Machine) Tick(now int64) {
 }
 
 // tickOperation fires the deadline or the hedge of an operation, if it is due.
-func tickOperation(m *Machine, p *operation) {
+func (m *Machine) tickOperation(p *operation) {
 	now := m.now
 	h, t := m.handlers[p.phase], &p.timer
 	switch {
@@ -224,12 +224,12 @@ func tickOperation(m *Machine, p *operation) {
 }
 
 // answerRead has the responder answer a request for rows.
-func answerRead(m *Machine, from ring.NodeID, it *wire.Message) {
+func (m *Machine) answerRead(from ring.NodeID, it *wire.Message) {
 	if m.Eval.uses != nil && it.Has(wire.FlagNoTouch) {
 		m.Eval.uses.Overlook(true)
 		defer m.Eval.uses.Overlook(false)
 	}
-	respondGuarded(m, func() { m.responder.onRead(from, it) })
+	m.respondGuarded(func() { m.responder.onRead(from, it) })
 }
 
 // sendWithheld sends a reply that a lease grant no longer withholds.
@@ -238,7 +238,7 @@ func (m *Machine) sendWithheld(w *withheld) {
 	case wire.MsgInvalid:
 		m.deliver(w.origin, w.result)
 	case wire.MsgRead, wire.MsgReadAll:
-		answerRead(m, w.to, &w.item)
+		m.answerRead(w.to, &w.item)
 	default:
 		m.out.send(w.to, w.item.Kind, w.item.ID).Flags = w.item.Flags
 	}
@@ -251,7 +251,7 @@ func (m *Machine) Fetched(now int64, p ring.Partition, peer ring.NodeID) {
 	m.Buffer.fetched(m, p, peer)
 	for op := range m.ops.all {
 		if op.phase == phaseBarrier && op.op.Partition == p {
-			guardOperation(m, op, func() { takeSteps(m, op, m.barrier.onSynced(op, peer)) })
+			m.guardOperation(op, func() { m.takeSteps(op, m.barrier.onSynced(op, peer)) })
 		}
 	}
 }

@@ -195,7 +195,7 @@ func (s *checkpoints) advance(limit int) {
 
 func (s *checkpoints) finishOrSalvage() {
 	if r := s.checkpoint; r.lacksSpace {
-		rows.DropReplaced(s.rows, &r.rows, r.through)
+		s.rows.DropReplaced(&r.rows, r.through)
 		r.lacksSpace, r.needs = false, s.wal.Seq()
 		s.spiller.in <- r
 		return
@@ -254,7 +254,7 @@ func (s *checkpoints) finish() {
 	r := s.checkpoint
 	s.checkpoint, s.handed = nil, false
 	s.rows.Spilled(r.through)
-	rows.AdoptPages(s.rows, &r.rows)
+	s.rows.AdoptPages(&r.rows)
 	s.hintsSpilled(r.hints, r.through)
 	s.cap.note(r)
 	s.noteCompactions(r)

@@ -11,7 +11,9 @@ import (
 
 // CountConflicts returns how many keys of a database in a partition have a conflict. A key whose rivals have expired
 // counts until they are garbage-collected.
-func CountConflicts(s *Store, p ring.Partition, db int) int64 { return conflictsOf(&s.replicas, p, db) }
+func (s *Store) CountConflicts(p ring.Partition, db int) int64 {
+	return conflictsOf(&s.replicas, p, db)
+}
 
 func conflictsOf(all *replicas, p ring.Partition, db int) int64 {
 	if r := all.of(p); r != nil {
@@ -22,15 +24,15 @@ func conflictsOf(all *replicas, p ring.Partition, db int) int64 {
 
 // ListConflicts is Store.List for the keys that CountConflicts counts, and may include those of other databases. It
 // reads nothing if the database has none.
-func ListConflicts(s *Store, p ring.Partition, db int, from ring.Cursor, limit, maxBytes int,
+func (s *Store) ListConflicts(p ring.Partition, db int, from ring.Cursor, limit, maxBytes int,
 	fn func(at ring.Cursor, key []byte)) (next ring.Cursor, done bool, err error) {
-	if CountConflicts(s, p, db) <= 0 {
+	if s.CountConflicts(p, db) <= 0 {
 		return from, true, nil
 	}
-	return listRows(&s.reader, p, from, limit, maxBytes, func(r *replica, name, value []byte, err error) {
+	return s.reader.listRows(p, from, limit, maxBytes, func(r *replica, name, value []byte, err error) {
 		if err == nil {
 			var row causal.Row
-			if row, err = s.rows.ScratchDecode(value); err == nil && !causal.MayHaveConflict(new(r.roughView(row))) {
+			if row, err = s.rows.ScratchDecode(value); err == nil && !new(r.roughView(row)).MayHaveConflict() {
 				return
 			}
 		}
@@ -39,7 +41,7 @@ func ListConflicts(s *Store, p ring.Partition, db int, from ring.Cursor, limit, 
 }
 
 // PrefetchConflicts prepares ListConflicts.
-func PrefetchConflicts(l *Loader, w *Wait, p ring.Partition, db int, from ring.Cursor, limit, maxBytes int) {
+func (l *Loader) PrefetchConflicts(w *Wait, p ring.Partition, db int, from ring.Cursor, limit, maxBytes int) {
 	if conflictsOf(l.replicas, p, db) > 0 {
 		l.PrefetchList(w, p, from, limit, maxBytes)
 	}
@@ -47,12 +49,12 @@ func PrefetchConflicts(l *Loader, w *Wait, p ring.Partition, db int, from ring.C
 
 // OnConflict makes Put call f for each row that may have a conflict, with the row that it replaces. f must not use the
 // store, and its arguments are valid only during the call. Rows of a full sync are not reported.
-func OnConflict(s *Store, f func(p ring.Partition, key []byte, before, after causal.Row)) {
+func (s *Store) OnConflict(f func(p ring.Partition, key []byte, before, after causal.Row)) {
 	s.onConflict = f
 }
 
 // reportConflict calls the function of OnConflict for a row that is about to be stored.
-func reportConflict(s *writer, r *replica, p ring.Partition, name []byte, row causal.Row) {
+func (s *writer) reportConflict(r *replica, p ring.Partition, name []byte, row causal.Row) {
 	if s.onConflict == nil || r.Syncing {
 		return
 	}

@@ -21,14 +21,14 @@ func addRival(t *testing.T, s *Store, p ring.Partition, key string) {
 func TestASearchForConflictsReadsOnlyTheirPartitions(t *testing.T) {
 	x := newColdStore(t)
 	var reported []string
-	OnConflict(x.Store, func(_ ring.Partition, key []byte, before, after causal.Row) {
+	x.Store.OnConflict(func(_ ring.Partition, key []byte, before, after causal.Row) {
 		reported = append(reported, fmt.Sprint(string(key), len(before.Versions), len(after.Versions)))
 	})
 	x.write(1000, 0)
 	search := func() (keys []string) {
 		for from, done := ring.Cursor(0), false; !done; x.Maintain(1000) {
 			var err error
-			from, done, err = ListConflicts(x.Store, 0, 0, from, 100, 1<<20, func(_ ring.Cursor, key []byte) {
+			from, done, err = x.Store.ListConflicts(0, 0, from, 100, 1<<20, func(_ ring.Cursor, key []byte) {
 				keys = append(keys, string(key))
 			})
 			must(t, err)
@@ -39,9 +39,9 @@ func TestASearchForConflictsReadsOnlyTheirPartitions(t *testing.T) {
 
 	addRival(t, x.Store, 0, "key7")
 	x.evictAll()
-	if keys := search(); !slices.Equal(keys, []string{"key7"}) || CountConflicts(x.Store, 0, 0) != 1 ||
+	if keys := search(); !slices.Equal(keys, []string{"key7"}) || x.Store.CountConflicts(0, 0) != 1 ||
 		!slices.Equal(reported, []string{"key71 2"}) {
-		t.Errorf("found %v, counted %d, reported %v", keys, CountConflicts(x.Store, 0, 0), reported)
+		t.Errorf("found %v, counted %d, reported %v", keys, x.Store.CountConflicts(0, 0), reported)
 	}
 	set(t, x.Store, 0, "key7", "resolved", 0)
 	x.withoutBlocking("a search after the conflict is resolved", func() { search() })
@@ -56,11 +56,11 @@ func TestAPagedCollectionKeepsItsNumberOfConflicts(t *testing.T) {
 	x.Put(hashRef, x.look().Flat().Add(rival), []causal.Dot{rival.Dot})
 	x.checkpointAll()
 	x.restart(true)
-	read := x.loaded(func() { causal.MayHaveConflict(new(x.look())) })
-	if CountConflicts(x.Store, 0, 0) != 1 || read > 0 {
-		t.Errorf("%d keys are counted, and %d bytes of pages read", CountConflicts(x.Store, 0, 0), read)
+	read := x.loaded(func() { new(x.look()).MayHaveConflict() })
+	if x.Store.CountConflicts(0, 0) != 1 || read > 0 {
+		t.Errorf("%d keys are counted, and %d bytes of pages read", x.Store.CountConflicts(0, 0), read)
 	}
-	if x.write(7, 8, 1, 1); CountConflicts(x.Store, 0, 0) != 0 {
+	if x.write(7, 8, 1, 1); x.Store.CountConflicts(0, 0) != 0 {
 		t.Error("the hash is counted after its field was written again")
 	}
 }

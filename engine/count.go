@@ -211,7 +211,7 @@ func (s *reader) CountDatabase(p ring.Partition, db int, now int64) (keys, expir
 }
 
 // CountFieldTTLs returns how many hashes of a database in a partition have a field with a TTL, even an expired one.
-func CountFieldTTLs(s *Store, p ring.Partition, db int) int64 {
+func (s *Store) CountFieldTTLs(p ring.Partition, db int) int64 {
 	if r := s.replicas.of(p); r != nil {
 		return r.counts.fieldTTLs[db]
 	}

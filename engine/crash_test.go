@@ -79,7 +79,7 @@ func powerCuts(t *testing.T, seed uint64, durability Durability) {
 		}
 		s := mustOpen(t, o)
 		if boot == int(seed%4) {
-			must(t, RaiseFormat(s, ring.Level3))
+			must(t, s.RaiseFormat(ring.Level3))
 		}
 		// After a full sync a replica is not trusted until an incremental sync, which this test never runs.
 		if lost := s.TailMayBeLost(); lost != (boot > 0 && durability != Always || m.filled) {
@@ -130,7 +130,7 @@ func TestCrashesAtEveryKindOfMoment(t *testing.T) {
 		s := mustOpen(t, testOptions(disk, seed, durability))
 		must(t, s.Create(0))
 		if seed%4 != 0 {
-			must(t, RaiseFormat(s, ring.Level3))
+			must(t, s.RaiseFormat(ring.Level3))
 		}
 		must(t, s.Close())
 		synced := 0

@@ -86,8 +86,8 @@ func (h *Holes) recount(p ring.Partition) error {
 	if r == nil || r.counts.rows > maxRecount {
 		return nil
 	}
-	uncount(&s.collector, p, r)
-	err := countPartition(&s.sweeper, p, r)
+	s.collector.uncount(p, r)
+	err := s.sweeper.countPartition(p, r)
 	if errors.Is(err, ErrUnreadable) { // another corrupt block
 		h.skipped = append(h.skipped, p)
 		return nil

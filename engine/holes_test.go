@@ -26,7 +26,7 @@ func layered(t *testing.T) (*vfs.MemFS, map[int]string) {
 	for round, every := range []int{1, 3, 7} {
 		s := mustOpen(t, testOptions(fs, uint64(round+1), EverySec))
 		if round == 0 {
-			must(t, errors.Join(RaiseFormat(s, ring.Level4), s.Create(0, 1)))
+			must(t, errors.Join(s.RaiseFormat(ring.Level4), s.Create(0, 1)))
 		}
 		for i := 0; i < layeredKeys; i += every {
 			p, key := layeredKey(i)
@@ -206,11 +206,11 @@ func TestCorruptBlocksStayInAnEarlierFormat(t *testing.T) {
 // Neither a peer nor a backup may take what is left for the whole.
 func TestHolesAreNotPassedOn(t *testing.T) {
 	s := holed(t)
-	early, err := TakeSnapshot(s, 0)
+	early, err := s.TakeSnapshot(0)
 	must(t, err)
-	must(t, RaiseFormat(s, ring.Level4))
+	must(t, s.RaiseFormat(ring.Level4))
 	repair(t, s)
-	late, err := TakeSnapshot(s, 0)
+	late, err := s.TakeSnapshot(0)
 	must(t, err)
 	for _, snapshot := range []*Snapshot{early, late} {
 		for err = nil; err == nil; {

@@ -106,7 +106,7 @@ func (s *lifecycle) Drop(ps ...ring.Partition) (done bool, err error) {
 func (s *lifecycle) forgetReplica(p ring.Partition) {
 	r := s.replicas.of(p)
 	s.sweeps = slices.DeleteFunc(s.sweeps, func(w sweep) bool { return w.partition == p })
-	uncount(&s.collector, p, r)
+	s.collector.uncount(p, r)
 	s.stats.logEntries.Add(-int64(r.logged.n))
 	r.counts = counts{}
 	s.dropRows(r, s.wal.Seq()+1)
@@ -116,7 +116,7 @@ func (s *lifecycle) forgetReplica(p ring.Partition) {
 }
 
 // uncount removes a partition's rows from the counters and from the candidates for garbage collection.
-func uncount(s *collector, p ring.Partition, r *replica) {
+func (s *collector) uncount(p ring.Partition, r *replica) {
 	if s.deadWalk.p == p {
 		s.deadWalk = deadWalk{}
 	}

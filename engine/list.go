@@ -4,7 +4,6 @@ import (
 	"bytes"
 
 	"shoal/engine/format"
-	"shoal/engine/rows"
 	"shoal/internal/causal"
 	"shoal/ring"
 )
@@ -19,7 +18,7 @@ import (
 // cost is proportional to the rows examined.
 func (s *reader) List(p ring.Partition, from ring.Cursor, limit, maxBytes int, now int64,
 	fn func(at ring.Cursor, key []byte, kind causal.Kind)) (next ring.Cursor, done bool, err error) {
-	return listRows(s, p, from, limit, maxBytes, func(r *replica, name, value []byte, err error) {
+	return s.listRows(p, from, limit, maxBytes, func(r *replica, name, value []byte, err error) {
 		if kind, there := s.kindShown(r, value, now, err); there {
 			fn(format.CursorOf(name), keyOf(&s.base, name), kind)
 		}
@@ -34,7 +33,7 @@ func keyOf(s *base, name []byte) []byte {
 }
 
 // listRows is List for all rows, as they are stored.
-func listRows(s *reader, p ring.Partition, from ring.Cursor, limit, maxBytes int,
+func (s *reader) listRows(p ring.Partition, from ring.Cursor, limit, maxBytes int,
 	fn func(r *replica, name, value []byte, err error)) (next ring.Cursor, done bool, err error) {
 	r := s.replicas.of(p)
 	if r == nil {
@@ -43,7 +42,7 @@ func listRows(s *reader, p ring.Partition, from ring.Cursor, limit, maxBytes int
 	if err := s.writable(); err != nil {
 		return from, false, err
 	}
-	order, ok := rows.OpenRange(s.rows, r.rows)
+	order, ok := s.rows.OpenRange(r.rows)
 	if !ok {
 		return from, false, nil
 	}

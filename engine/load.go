@@ -66,7 +66,7 @@ func (s *opening) loadRows() error {
 	defer s.sorted.LimitCache()()
 	s.rows.SetComplete(true)
 	for _, p := range s.Partitions() {
-		err := countPartition(&s.sweeper, p, s.replicas.of(p))
+		err := s.sweeper.countPartition(p, s.replicas.of(p))
 		if errors.Is(err, ErrUnreadable) {
 			s.rows.SetComplete(false)
 			s.log.Error("data blocks are corrupt, and their keys are not counted", "partition", p, "error", err)
@@ -82,7 +82,7 @@ func (s *opening) loadRows() error {
 }
 
 // countPartition adds the rows of a partition to the counters.
-func countPartition(s *sweeper, p ring.Partition, r *replica) error {
+func (s *sweeper) countPartition(p ring.Partition, r *replica) error {
 	sweeping := false
 	count := func(name, value []byte, c causal.Row) {
 		view := r.roughView(c)

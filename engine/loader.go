@@ -49,7 +49,7 @@ const maxPendingReads = 1 << 18
 
 // StartLoader gives a store its Loader. From then on, walks, sweeps and garbage collection read ahead.
 // notify is called from another goroutine when the store's caller should call Finish.
-func StartLoader(s *Store, notify func()) *Loader {
+func (s *Store) StartLoader(notify func()) *Loader {
 	s.loader = &Loader{
 		rows: s.rows, sorted: s.sorted, replicas: &s.replicas, rowCount: &s.stats.rows, cacheBytes: s.opt.CacheBytes,
 		indexDots: s.indexDots, pool: newReadPool(notify), byName: map[string]*diskRead{},

@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"shoal/engine/rows"
 	"shoal/internal/causal"
 	"shoal/ring"
 
@@ -35,7 +34,7 @@ func newColdStore(t *testing.T) *coldStore {
 	x.Store = mustOpen(t, o)
 	t.Cleanup(func() { must(t, x.Close()) })
 	must(t, x.Create(0, 1))
-	StartLoader(x.Store, func() {
+	x.Store.StartLoader(func() {
 		select {
 		case x.ready <- struct{}{}:
 		default:
@@ -244,7 +243,7 @@ func TestBackgroundWorkDoesNotBlock(t *testing.T) {
 				x.finish()
 				must(x.t, x.Log(0, new(has.Clone()), 100, func(e LogEntry) bool {
 					has.Add(e.Dot)
-					if !rows.Lacks(x.rows, x.replicas.of(0).rows, x.rows.Name(e.In(0))) {
+					if !x.rows.Lacks(x.replicas.of(0).rows, x.rows.Name(e.In(0))) {
 						n++
 					}
 					return true

@@ -29,7 +29,7 @@ import (
 var ErrWouldLose = errors.New("it would start without some of its data")
 
 // refuseLoss fails if the only copy of the data has lost durable writes. The next Open then finds the same.
-func refuseLoss(s *opening, r *wal.Recovery) error {
+func (s *opening) refuseLoss(r *wal.Recovery) error {
 	what := ""
 	for p, rep := range s.replicas.all() {
 		if rep.lost {

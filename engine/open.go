@@ -70,7 +70,7 @@ func (s *opening) recover() error {
 		return err
 	}
 	s.scratch.entry = format.Entry{} // it points into the last segment's bytes
-	if err := refuseLoss(s, r); err != nil {
+	if err := s.refuseLoss(r); err != nil {
 		return err
 	}
 	if r.Cut && !r.Corrupt {

@@ -34,7 +34,7 @@ func newPagedStore(t *testing.T, level ring.Level, memory int64) *pagedStore {
 	x.Store = mustOpen(t, x.opt)
 	t.Cleanup(func() { must(t, x.Close()) })
 	must(t, x.Create(0))
-	must(t, RaiseFormat(x.Store, level))
+	must(t, x.Store.RaiseFormat(level))
 	return x
 }
 
@@ -169,7 +169,7 @@ func TestRowsArePagedOnlyInFormat3(t *testing.T) {
 	if x.restart(false); x.rows.Pages.Any() || len(auditPages(t, x.Store)) > 0 {
 		t.Fatal("a data directory of format 2 has pages")
 	}
-	must(t, RaiseFormat(x.Store, ring.Level3))
+	must(t, x.Store.RaiseFormat(ring.Level3))
 	x.write(5, 6, 1, 1)
 	x.checkpointAll()
 	if x.restart(false); !x.look().Paged() {

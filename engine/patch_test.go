@@ -21,7 +21,7 @@ func patch(t testing.TB, s *Store, key string, offset int, b []byte) (_ causal.D
 	t.Helper()
 	row, err := s.Look(refOf(0, key))
 	must(t, err)
-	text, ok := causal.EditText(row, 0)
+	text, ok := row.EditText(0)
 	if !ok {
 		return causal.Dot{}, false
 	}
@@ -29,7 +29,7 @@ func patch(t testing.TB, s *Store, key string, offset int, b []byte) (_ causal.D
 	v := causal.Version{Dot: s.Replica(0).Next(), Kind: causal.KindString, Flags: flagChecked}
 	v.HLC = uint64(crc32.ChecksumIEEE(text.Slice(0, text.Len())))
 	after := row.Discard(row.Context()).Add(v)
-	causal.SetText(&after, text, row)
+	after.SetText(text, row)
 	s.Put(refOf(0, key), after, []causal.Dot{v.Dot})
 	return v.Dot, true
 }

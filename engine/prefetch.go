@@ -4,7 +4,6 @@ import (
 	"bytes"
 
 	"shoal/engine/format"
-	"shoal/engine/rows"
 	"shoal/engine/sorted"
 	"shoal/internal/causal"
 	"shoal/ring"
@@ -25,7 +24,7 @@ func (l *Loader) Prefetch(w *Wait, ref Ref) {
 
 // prefetch reports whether w now waits for the row.
 func (l *Loader) prefetch(w *Wait, r *replica, name []byte) bool {
-	if !l.accepts() || !rows.Lacks(l.rows, r.rows, name) {
+	if !l.accepts() || !l.rows.Lacks(r.rows, name) {
 		return false
 	}
 	if read := l.byName[string(name)]; read != nil {
@@ -48,7 +47,7 @@ func (l *Loader) prefetch(w *Wait, r *replica, name []byte) bool {
 		finish: func() bool {
 			delete(l.byName, string(own))
 			l.rowsRead++
-			return row.err == nil && (l.drops != drops || rows.Install(l.rows, r.rows, own, row.value, since) == nil)
+			return row.err == nil && (l.drops != drops || l.rows.Install(r.rows, own, row.value, since) == nil)
 		},
 	}
 	l.byName[string(own)] = read
@@ -58,7 +57,7 @@ func (l *Loader) prefetch(w *Wait, r *replica, name []byte) bool {
 
 // readNow brings a row into memory on the caller's goroutine. After an error, the next read of the row reports it.
 func (l *Loader) readNow(r *replica, name []byte) {
-	if !rows.Lacks(l.rows, r.rows, name) {
+	if !l.rows.Lacks(r.rows, name) {
 		return
 	}
 	own := bytes.Clone(name)
@@ -67,7 +66,7 @@ func (l *Loader) readNow(r *replica, name []byte) {
 	l.sorted.Unsteady()
 	if err == nil {
 		l.rowsRead++
-		_ = rows.Install(l.rows, r.rows, own, value, l.rows.Segment())
+		_ = l.rows.Install(r.rows, own, value, l.rows.Segment())
 	}
 }
 
@@ -75,7 +74,7 @@ func (l *Loader) readNow(r *replica, name []byte) {
 // row, the replica is nil. The row may be read by any goroutine.
 func (l *Loader) PagedRow(ref Ref) (causal.Row, *causal.Replica) {
 	if r := l.replicas.of(ref.Partition); r != nil {
-		if row := rows.Large(l.rows, r.rows, l.rows.Name(ref)); row.Paged() {
+		if row := l.rows.Large(r.rows, l.rows.Name(ref)); row.Paged() {
 			return row, &r.Replica
 		}
 	}

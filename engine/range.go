@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"shoal/engine/format"
-	"shoal/engine/rows"
 	"shoal/internal/causal"
 	"shoal/ring"
 )
@@ -44,7 +43,7 @@ func (s *reader) Range(p ring.Partition, first bool, after Ref, limit, maxBytes 
 	if r.rows.Len() == 0 && s.rows.Complete() {
 		return true, nil
 	}
-	order, ok := rows.OpenRange(s.rows, r.rows)
+	order, ok := s.rows.OpenRange(r.rows)
 	if !ok {
 		return false, nil
 	}

@@ -132,7 +132,7 @@ func (r run) allowForms(paged *pages.Store, filed *rowfiles.Set, tables *sorted.
 
 // RaiseFormat durably marks the data directory as one that may hold the stored forms of a feature level. Releases below
 // that level then refuse to open it. The format is never lowered.
-func RaiseFormat(s *Store, level ring.Level) error {
+func (s *Store) RaiseFormat(level ring.Level) error {
 	if level <= max(s.run.format, runFormat) {
 		return nil
 	}
@@ -148,10 +148,10 @@ func RaiseFormat(s *Store, level ring.Level) error {
 
 // StateLost reports whether the store may lack writes that it had fsynced, because the directory was restored from a
 // copy or the log was corrupt. Unlike TailMayBeLost, it is not set by a power failure. It stays true across restarts.
-func StateLost(s *Store) bool { return s.run.stateLost }
+func (s *Store) StateLost() bool { return s.run.stateLost }
 
 // ForgetStateLost durably clears StateLost, after it has fsynced what the caller wrote in response.
-func ForgetStateLost(s *Store) error {
+func (s *Store) ForgetStateLost() error {
 	if err := s.EndDurably(); err != nil {
 		return err
 	}

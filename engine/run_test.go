@@ -19,14 +19,14 @@ func TestTheFormatIsRaisedDurablyAndNeverLowered(t *testing.T) {
 	}
 	s := mustOpen(t, options)
 	wantFormat(disk, ring.Level2)
-	must(t, RaiseFormat(s, ring.Level3))
+	must(t, s.RaiseFormat(ring.Level3))
 	wantFormat(disk.CrashClone(vfs.CrashCloneCfg{}), ring.Level3)
 	must(t, s.Close())
 
 	s = mustOpen(t, options)
-	must(t, RaiseFormat(s, ring.Level2))
+	must(t, s.RaiseFormat(ring.Level2))
 	wantFormat(disk, ring.Level3)
-	must(t, RaiseFormat(s, ring.LatestLevel+1))
+	must(t, s.RaiseFormat(ring.LatestLevel+1))
 	must(t, s.Close())
 	if _, err := Open(options); err == nil {
 		t.Fatal("a directory of a later format was opened")

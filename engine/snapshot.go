@@ -30,7 +30,7 @@ type Snapshot struct {
 const snapshotReadAhead = 256 << 10
 
 // TakeSnapshot takes a snapshot of a replica, which must exist. It copies only the index of the rows in memory.
-func TakeSnapshot(s *Store, p ring.Partition) (*Snapshot, error) {
+func (s *Store) TakeSnapshot(p ring.Partition) (*Snapshot, error) {
 	if err := s.writable(); err != nil {
 		return nil, err
 	}

@@ -48,9 +48,9 @@ func TestASnapshotShowsNoLaterWrite(t *testing.T) {
 	delete(want, "key2")
 	must(t, x.EndTick())
 
-	during, err := TakeSnapshot(x.Store, 0)
+	during, err := x.Store.TakeSnapshot(0)
 	must(t, err)
-	after, err := TakeSnapshot(x.Store, 0)
+	after, err := x.Store.TakeSnapshot(0)
 	must(t, err)
 	read := make(chan map[string]string)
 	go func() { read <- snapshotValues(t, during) }()
@@ -65,7 +65,7 @@ func TestASnapshotShowsNoLaterWrite(t *testing.T) {
 			t.Errorf("the snapshot has %d keys instead of %d, or other values", len(got), len(want))
 		}
 	}
-	flushed, err := TakeSnapshot(x.Store, 0)
+	flushed, err := x.Store.TakeSnapshot(0)
 	must(t, err)
 	if got := snapshotValues(t, flushed); len(got) > 0 {
 		t.Errorf("a snapshot after a flush has %d keys", len(got))
@@ -91,7 +91,7 @@ func TestASnapshotKeepsThePagesOfItsMoment(t *testing.T) {
 		if !inMemory {
 			x.evictHash()
 		}
-		snapshot, err := TakeSnapshot(x.Store, 0)
+		snapshot, err := x.Store.TakeSnapshot(0)
 		must(t, err)
 		x.write(0, 5000, 1, 1)
 		x.checkpointAll()
@@ -110,7 +110,7 @@ func TestASnapshotFailsOnACorruptRow(t *testing.T) {
 	x.checkpointAll()
 	x.evictHash()
 	x.spoil(string(format.AppendRow(nil, refOf(0, "other"))))
-	snapshot, err := TakeSnapshot(x.Store, 0)
+	snapshot, err := x.Store.TakeSnapshot(0)
 	must(t, err)
 	defer snapshot.Close()
 	for err == nil {

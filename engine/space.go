@@ -81,7 +81,7 @@ func (x *space) measure() {
 		x.lowAt = now
 	}
 	x.tight = min(free, avail) < reserve+x.opt.ReserveBytes+x.opt.LogBytes || x.lowAt > 0 && now < x.lowAt+tightAfter
-	wal.SetTight(x.wal, x.tight)
+	x.wal.SetTight(x.tight)
 	x.reclaimer.sorted.SetTight(x.tight, x.tight && avail < min(tables, largeCompaction)+reserve/2)
 	x.reclaimer.set(x.tight, x.level > wire.SpaceAmple)
 }

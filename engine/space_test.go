@@ -32,7 +32,7 @@ func newSmallStore(t *testing.T) *smallStore {
 	x.Store = mustOpen(t, x.opt)
 	t.Cleanup(func() { must(t, x.Close()) })
 	must(t, x.Create(0))
-	must(t, RaiseFormat(x.Store, ring.Level3))
+	must(t, x.Store.RaiseFormat(ring.Level3))
 	return x
 }
 
@@ -212,7 +212,7 @@ func TestFreeingSpaceSparesWhatReadersHold(t *testing.T) {
 		}
 		x.Collect(hashRef, causal.Row{}, nil)
 		x.wait(2 * time.Second)
-		snapshot, err := TakeSnapshot(x.Store, 0)
+		snapshot, err := x.Store.TakeSnapshot(0)
 		must(t, err)
 		x.deleteAllBut(4)
 		x.wait(5 * time.Second)

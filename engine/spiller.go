@@ -64,7 +64,7 @@ func (w *spiller) lastError() error {
 // run is the goroutine.
 func (w *spiller) run() {
 	defer close(w.stopped)
-	suspected := sorted.Suspected(w.sorted)
+	suspected := w.sorted.Suspected()
 	var rested <-chan time.Time
 	for {
 		select {
@@ -74,7 +74,7 @@ func (w *spiller) run() {
 			w.repair()
 			suspected, rested = nil, time.After(retryEvery)
 		case <-rested:
-			suspected = sorted.Suspected(w.sorted)
+			suspected = w.sorted.Suspected()
 		case r := <-w.in:
 			if !w.persist(r) {
 				return

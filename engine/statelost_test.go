@@ -13,7 +13,7 @@ func TestOnlyARestoreLosesFsyncedState(t *testing.T) {
 		o := testOptions(fs, 1, EverySec)
 		change(&o)
 		s := mustOpen(t, o)
-		if StateLost(s) != want {
+		if s.StateLost() != want {
 			t.Errorf("%s, StateLost is %t", when, !want)
 		}
 		return s
@@ -27,7 +27,7 @@ func TestOnlyARestoreLosesFsyncedState(t *testing.T) {
 	cutPower(open(false, "under a forced ring map", func(o *Options) { o.Behind = true }))
 	cutPower(open(true, "after a restore", func(o *Options) { o.Restored = true }))
 	s := open(true, "after a restore and a crash", func(*Options) {})
-	must(t, ForgetStateLost(s))
+	must(t, s.ForgetStateLost())
 	cutPower(s)
 	must(t, open(false, "once it is forgotten", func(*Options) {}).Close())
 }

@@ -54,8 +54,8 @@ func summarize(view causal.Row) summary {
 		s.until = max(s.until, at)
 	}
 	s.values = max(s.values, counts) + elements
-	s.fieldTTLs = causal.DeadlinesOf(view).First != 0
-	s.conflict = causal.MayHaveConflict(&view)
+	s.fieldTTLs = view.Deadlines().First != 0
+	s.conflict = view.MayHaveConflict()
 	return s
 }
 

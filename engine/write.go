@@ -55,7 +55,7 @@ func (s *writer) keep(
 	size := rows.StoredSize(row, value)
 	sum := r.summarize(name, row, size)
 	if r.counts.add(sum, &s.stats); sum.conflict {
-		reportConflict(s, r, p, name, row)
+		s.reportConflict(r, p, name, row)
 	}
 	s.resize(r, len(name), was, size+format.SealSize)
 	s.rows.Put(r.rows, name, row, value, segment)

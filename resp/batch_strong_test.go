@@ -20,7 +20,7 @@ type strongLeader struct {
 
 func newStrongLeader(t *testing.T) (*strongLeader, *cmdClient) {
 	b := &strongLeader{remoteCoordinator: newRemoteCoordinator()}
-	b.ring, b.rows.anySlot = ring.AllStrong(b.ring), true
+	b.ring, b.rows.anySlot = b.ring.AllStrong(), true
 	b.fails["lock"] = wire.Result{Status: wire.Failed, Err: "ERR a strong database has no locks"}
 	_, address := cmdServe(t, b.cmdBackend, func(o *Options) {
 		o.Backend = b

@@ -41,8 +41,8 @@ func (b *blockedCall) denial(s *Server, c *Conn) (errText string) {
 
 // whileBlocked calls wait outside the event loop, while the client counts as blocked. Its channel tells of the timeout,
 // unless that is 0, of CLIENT UNBLOCK and of a disconnection. If wait returns clientGone, the connection closes.
-func whileBlocked(
-	s *Server, c *Conn, timeout time.Duration, wait func(interrupted <-chan unblockReason) unblockReason,
+func (s *Server) whileBlocked(
+	c *Conn, timeout time.Duration, wait func(interrupted <-chan unblockReason) unblockReason,
 ) (why unblockReason) {
 	if s.flush(c); c.closing { // the earlier replies are sent, and no buffer is held while blocked
 		return clientGone

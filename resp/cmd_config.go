@@ -12,17 +12,17 @@ func configCommands() []*Command {
 	const admin = FlagAdmin | FlagNoscript | FlagLoading | FlagStale
 	return []*Command{
 		{Name: "get", Arity: -3, Flags: admin, Run: func(s *Server, _ *Conn, args [][]byte, w *Writer) {
-			writeParameters(w, GetConfig(s, asStrings(args[2:])))
+			writeParameters(w, s.GetConfig(asStrings(args[2:])))
 		}},
 		{Name: "set", Arity: -4, Flags: admin, Run: func(s *Server, _ *Conn, args [][]byte, w *Writer) {
-			writeOutcome(w, SetConfig(s, asStrings(args[2:])))
+			writeOutcome(w, s.SetConfig(asStrings(args[2:])))
 		}},
 		{Name: "resetstat", Arity: 2, Flags: admin, Run: func(s *Server, _ *Conn, _ [][]byte, w *Writer) {
 			s.ResetStats()
 			w.OK()
 		}},
 		{Name: "rewrite", Arity: 2, Flags: admin, Run: func(s *Server, _ *Conn, _ [][]byte, w *Writer) {
-			writeOutcome(w, RewriteConfig(s))
+			writeOutcome(w, s.RewriteConfig())
 		}},
 	}
 }
@@ -52,7 +52,7 @@ func writeOutcome(w *Writer, err error) {
 }
 
 // GetConfig is CONFIG GET: it returns every parameter that one of the patterns matches, each once.
-func GetConfig(s *Server, patterns []string) (found []InfoField) {
+func (s *Server) GetConfig(patterns []string) (found []InfoField) {
 	for _, p := range parameters(s) {
 		if slices.ContainsFunc(patterns, func(x string) bool { return types.MatchFold([]byte(x), p.name) }) {
 			found = append(found, InfoField{p.name, p.value})
@@ -62,7 +62,7 @@ func GetConfig(s *Server, patterns []string) (found []InfoField) {
 }
 
 // SetConfig is CONFIG SET: it changes all of the given parameters or none. The error is Redis's, without its prefix.
-func SetConfig(s *Server, pairs []string) error {
+func (s *Server) SetConfig(pairs []string) error {
 	if len(pairs)%2 != 0 {
 		return errors.New(strings.TrimPrefix(errSyntax, "ERR "))
 	}

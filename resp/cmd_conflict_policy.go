@@ -93,7 +93,7 @@ func setMergePolicy(s *Server, c *Conn, pattern []byte, action [][]byte, w *Writ
 		w.Error(errPolicySyntax)
 		return
 	}
-	if m := c.backend.Ring(); m == nil || ring.LevelOf(m) < ring.Level3 {
+	if m := c.backend.Ring(); m == nil || m.Level() < ring.Level3 {
 		w.Error(errPolicyLevel)
 	} else if _, err := changeMergePolicy(s, c, to); err != nil {
 		w.Error(changeErrorText(err))

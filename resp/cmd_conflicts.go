@@ -51,7 +51,7 @@ func conflictCommands() []*Command {
 // withConflicts returns a handler that needs the other nodes to look for conflicts, which earlier releases do not.
 func withConflicts(run Handler) Handler {
 	return func(s *Server, c *Conn, args [][]byte, w *Writer) {
-		if s.opts.Conflicts == nil || ring.LevelOf(c.backend.Ring()) < ring.Level3 {
+		if s.opts.Conflicts == nil || c.backend.Ring().Level() < ring.Level3 {
 			w.Error(errConflictsLevel)
 			return
 		}

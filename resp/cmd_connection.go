@@ -169,7 +169,7 @@ func runHello(s *Server, c *Conn, args [][]byte, w *Writer) {
 	w.BulkString("id")
 	w.Int(c.ID())
 	w.BulkString("mode")
-	w.BulkString(reportedMode(s))
+	w.BulkString(s.reportedMode())
 	w.BulkString("role")
 	w.BulkString("master")
 	w.BulkString("modules")

@@ -112,7 +112,7 @@ func newCmdBackend() *cmdBackend {
 	return &cmdBackend{
 		rows: newRows(), fails: map[string]wire.Result{}, dead: map[ring.NodeID]bool{},
 		info: map[string][]InfoField{}, self: 1, now: func() time.Time { return cmdNow },
-		ring: ring.AtLevel(ring.NewMap(ring.ClusterID{1}, [32]byte{2}, 3, 4, first), ring.LatestLevel),
+		ring: ring.NewMap(ring.ClusterID{1}, [32]byte{2}, 3, 4, first).AtLevel(ring.LatestLevel),
 	}
 }
 

@@ -90,7 +90,7 @@ func runImportSettle(_ *Server, c *Conn, args [][]byte, w *Writer) {
 }
 
 func runImportStatus(_ *Server, c *Conn, _ [][]byte, w *Writer) {
-	dbs := ring.ImportsOf(c.backend.Ring()).List()
+	dbs := c.backend.Ring().Imports().List()
 	w.Array(len(dbs))
 	for _, db := range dbs {
 		w.Int(int64(db))
@@ -123,7 +123,7 @@ func (x *importerState) rest() {
 
 // DrainImporters closes the importers' connections that have the given name, unless it is "", but not the one with the
 // ID except. done reports whether those are gone, and the other importers have finished what they are running now.
-func DrainImporters(s *Server, name string, except int64) (done func() bool) {
+func (s *Server) DrainImporters(name string, except int64) (done func() bool) {
 	var waits []func() bool
 	for _, c := range s.clients.all() {
 		switch phase := c.importer.phase.Load(); {
@@ -143,7 +143,7 @@ func DrainImporters(s *Server, name string, except int64) (done func() bool) {
 
 // keyspaceOf returns the keyspace on which a client lists or flushes some databases.
 func keyspaceOf(c *Conn, dbs ring.DatabaseSet) Keyspace {
-	if b, ok := c.backend.(Imports); ok && c.importer.on.Load() && ring.ImportsOf(c.backend.Ring())&dbs != 0 {
+	if b, ok := c.backend.(Imports); ok && c.importer.on.Load() && c.backend.Ring().Imports()&dbs != 0 {
 		return b.ForImporter()
 	}
 	return c.backend
@@ -152,7 +152,7 @@ func keyspaceOf(c *Conn, dbs ring.DatabaseSet) Keyspace {
 // isFrozenFor reports whether an import keeps a client from writing to one of some databases. Coordinators enforce
 // that. A command of several steps asks first, so that it does not stop halfway.
 func isFrozenFor(c *Conn, dbs ring.DatabaseSet) bool {
-	return !c.importer.on.Load() && ring.ImportsOf(c.backend.Ring())&dbs != 0
+	return !c.importer.on.Load() && c.backend.Ring().Imports()&dbs != 0
 }
 
 var importDocs = map[string]types.Help{

@@ -36,7 +36,7 @@ func runSave(s *Server, c *Conn, _ [][]byte, w *Writer) {
 		return
 	}
 	err := s.opts.Sync()
-	if err == nil && s.opts.Saver != nil && ring.LevelOf(c.backend.Ring()) >= ring.Level3 {
+	if err == nil && s.opts.Saver != nil && c.backend.Ring().Level() >= ring.Level3 {
 		var result <-chan error
 		if result, err = startSave(s); err == nil {
 			err = <-result

@@ -169,7 +169,7 @@ func awaitFsync(
 	}
 	done := func() bool { return enough(got) || got.Lost }
 	if mayBlock && !done() {
-		why := whileBlocked(s, c, timeout, func(interrupted <-chan unblockReason) unblockReason {
+		why := s.whileBlocked(c, timeout, func(interrupted <-chan unblockReason) unblockReason {
 			for !done() {
 				select {
 				case p := <-progress:

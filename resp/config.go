@@ -81,8 +81,8 @@ func parameters(srv *Server) parameterList {
 		}
 	}
 	presentation := []Parameter{
-		{Name: "cluster-enabled", Get: func() string { return yesNo(!hidesCluster(srv)) }},
-		{Name: "hide-cluster", Get: func() string { return yesNo(hidesCluster(srv)) }},
+		{Name: "cluster-enabled", Get: func() string { return yesNo(!srv.hidesCluster()) }},
+		{Name: "hide-cluster", Get: func() string { return yesNo(srv.hidesCluster()) }},
 	}
 	for _, p := range append(presentation, srv.Settings().NodeParameters...) {
 		list = slices.DeleteFunc(list, func(x parameter) bool { return x.name == p.Name })

@@ -25,7 +25,7 @@ func (c *changed) note(s *Settings, before, after parameterList) {
 }
 
 // RewriteConfig is CONFIG REWRITE. The error is Redis's, without its prefix.
-func RewriteConfig(s *Server) error {
+func (s *Server) RewriteConfig() error {
 	if s.opts.Rewrite == nil {
 		return configError("The server is running without a config file")
 	}

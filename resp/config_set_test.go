@@ -16,16 +16,16 @@ func TestClientMemoryAsAPercentage(t *testing.T) {
 		{"maxmemory-clients 5000", "5000", 5000}, {"maxmemory 2000000", "5000", 5000},
 		{"maxmemory-clients 50%", "50%", 1_000_000},
 	} {
-		if err := SetConfig(s, strings.Fields(step.set)); err != nil {
+		if err := s.SetConfig(strings.Fields(step.set)); err != nil {
 			t.Fatal(err)
 		}
-		shown, limit := GetConfig(s, []string{"maxmemory-clients"})[0].Value, s.Settings().ClientMemory.Load()
+		shown, limit := s.GetConfig([]string{"maxmemory-clients"})[0].Value, s.Settings().ClientMemory.Load()
 		if shown != step.shown || limit != step.limit {
 			t.Errorf("after %s: shown as %s, limit %d", step.set, shown, limit)
 		}
 	}
 	for _, bad := range []string{"101%", "-1%", "%", "1.5%"} {
-		if SetConfig(s, []string{"maxmemory-clients", bad}) == nil {
+		if s.SetConfig([]string{"maxmemory-clients", bad}) == nil {
 			t.Errorf("%s was accepted", bad)
 		}
 	}
@@ -41,7 +41,7 @@ func TestAFailingParameterUndoesTheOthers(t *testing.T) {
 			return func() error { return errors.New("the disk is full") }, nil
 		}},
 	}
-	err := SetConfig(s, strings.Fields("timeout 5 good new bad x"))
+	err := s.SetConfig(strings.Fields("timeout 5 good new bad x"))
 	if err == nil || !strings.HasSuffix(err.Error(), "'bad') - the disk is full") {
 		t.Errorf("error: %v", err)
 	}

@@ -102,7 +102,7 @@ func flushDatabase(backend Keyspace, db int) wire.Result {
 	if m == nil {
 		return wire.Result{Status: wire.Loading}
 	}
-	if ring.StrongOf(m).Has(db) {
+	if m.RaftDatabases().Has(db) {
 		return flushStrong(backend, ring.OneDatabase(db))
 	}
 	if db > 0 {

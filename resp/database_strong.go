@@ -45,11 +45,11 @@ func joinFlushes(results ...wire.Result) wire.Result {
 // the merging databases hold its keys too.
 func flushAll(backend Keyspace) wire.Result {
 	m := backend.Ring()
-	strong := ring.StrongOf(m)
+	strong := m.RaftDatabases()
 	if strong == 0 {
 		return backend.Flush(nil)
 	}
-	for db, x := range ring.ModesOf(m) {
+	for db, x := range m.Modes() {
 		if x.Mode.Switching() {
 			if r := flushStrong(backend, ring.OneDatabase(db)); r.Status != wire.OK {
 				return r

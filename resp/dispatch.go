@@ -8,7 +8,6 @@ import (
 	"shoal/internal/causal"
 	"shoal/internal/types"
 	"shoal/resp/proto"
-	"shoal/ring"
 )
 
 const errNoAuth = "NOAUTH Authentication required."
@@ -250,9 +249,9 @@ func (s *Server) resolve(c *Conn, args [][]byte) (*Command, string) {
 			}
 			c.backendReady = true
 		}
-		c.strong = ring.StrongOf(s.opts.Backend.Ring())
+		c.strong = s.opts.Backend.Ring().RaftDatabases()
 	}
-	if led := s.departure.leaving.Load(); led != nil && !hidesCluster(s) {
+	if led := s.departure.leaving.Load(); led != nil && !s.hidesCluster() {
 		if moved := s.redirect(c, *led, cmd, args); moved != "" {
 			return cmd, moved
 		}

@@ -51,14 +51,14 @@ func resolveScript(s *Server, c *Conn, cmd *types.Command, args [][]byte) (e eva
 	switch {
 	case flags&(script.Compat|script.NoWrites) == 0 && !cmd.Code.Write():
 		return e, "ERR Can not execute a script with write flag using *_ro command."
-	case flags&script.NoCluster != 0 && !hidesCluster(s):
+	case flags&script.NoCluster != 0 && !s.hidesCluster():
 		return e, "ERR Can not run script on cluster, 'no-cluster' flag is set."
 	}
 	source := script.Source{Code: e.text[0], Settings: c.session().Settings}
 	if s.access.restrictedUser(c) != nil {
 		source.User = cmp.Or(c.userName(), emptyNameInScripts)
 	}
-	source.Tracked = c.tracker.Load() != nil && ring.LevelOf(c.backend.Ring()) >= ring.Level4 &&
+	source.Tracked = c.tracker.Load() != nil && c.backend.Ring().Level() >= ring.Level4 &&
 		s.tracking.beforeScript(c)
 	reference := source.AppendReference(make([]byte, 0, 64), &e.run) // on the stack
 	if e.text[0] = c.scripts.sourceOf(reference); e.text[0] == nil {

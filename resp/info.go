@@ -34,7 +34,7 @@ var infoSections = []infoSection{
 	{name: "latencystats", title: "Latencystats", onDemand: true, fields: latencyFields},
 	{name: "errorstats", title: "Errorstats", fields: errorFields},
 	{name: "cluster", title: "Cluster", fields: func(s *Server) []InfoField {
-		return []InfoField{{"cluster_enabled", itoa(boolInt(!hidesCluster(s)))}}
+		return []InfoField{{"cluster_enabled", itoa(boolInt(!s.hidesCluster()))}}
 	}},
 	{name: "keyspace", title: "Keyspace"},
 	{name: "ring", title: "Ring"},
@@ -115,7 +115,7 @@ func serverFields(s *Server) []InfoField {
 	return []InfoField{
 		{"redis_version", s.RedisVersion().String()},
 		{"redis_git_sha1", "00000000"}, // as in a Redis that was built from a release archive
-		{"redis_mode", reportedMode(s)},
+		{"redis_mode", s.reportedMode()},
 		{"shoal_version", ShoalVersion},
 		{"go_version", runtime.Version()},
 		{"os", runtime.GOOS + " " + runtime.GOARCH},

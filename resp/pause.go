@@ -116,7 +116,7 @@ func mayReplicate(s *Server, cmd *Command, args [][]byte) bool {
 func waitOutPause(s *Server, c *Conn, p *pause) {
 	c.paused.Store(true)
 	defer c.paused.Store(false)
-	whileBlocked(s, c, 0, func(interrupted <-chan unblockReason) unblockReason {
+	s.whileBlocked(c, 0, func(interrupted <-chan unblockReason) unblockReason {
 		select {
 		case <-p.over:
 			return byTimeout

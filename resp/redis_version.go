@@ -40,7 +40,7 @@ func (s *Server) RedisVersion() script.Version {
 	case version70:
 		return redis70
 	case versionAuto:
-		if m := s.opts.Backend.Ring(); m != nil && ring.LevelOf(m) < ring.Level3 {
+		if m := s.opts.Backend.Ring(); m != nil && m.Level() < ring.Level3 {
 			return redis70
 		}
 	}

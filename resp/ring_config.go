@@ -22,7 +22,7 @@ type ConfigResult struct {
 
 // RunConfig runs CONFIG GET, SET or REWRITE for RING CONFIG; args begins with the subcommand. It neither shows nor
 // changes the password, which would cross the network between nodes in plain text. It also takes activeExpireVerb.
-func RunConfig(s *Server, args []string) ([]InfoField, error) {
+func (s *Server) RunConfig(args []string) ([]InfoField, error) {
 	if len(args) == 0 {
 		return nil, errRingConfig
 	}
@@ -35,7 +35,7 @@ func RunConfig(s *Server, args []string) ([]InfoField, error) {
 	}
 	switch verb, args := strings.ToLower(args[0]), args[1:]; {
 	case verb == "get" && len(args) > 0:
-		return slices.DeleteFunc(GetConfig(s, args), func(f InfoField) bool { return f.Name == "requirepass" }), nil
+		return slices.DeleteFunc(s.GetConfig(args), func(f InfoField) bool { return f.Name == "requirepass" }), nil
 	case verb == "set" && len(args) > 1:
 		for pair := range slices.Chunk(args, 2) {
 			if strings.EqualFold(pair[0], "requirepass") {
@@ -43,9 +43,9 @@ func RunConfig(s *Server, args []string) ([]InfoField, error) {
 					"which changes the password on all nodes")
 			}
 		}
-		return nil, SetConfig(s, args)
+		return nil, s.SetConfig(args)
 	case verb == "rewrite" && len(args) == 0:
-		return nil, RewriteConfig(s)
+		return nil, s.RewriteConfig()
 	}
 	return nil, errRingConfig
 }
@@ -73,7 +73,7 @@ func runRingConfig(s *Server, c *Conn, args [][]byte, w *Writer) {
 	}
 	words := asStrings(args[2:])
 	verb := strings.ToLower(words[0])
-	values, err := RunConfig(s, words)
+	values, err := s.RunConfig(words)
 	if err != nil && (verb != "rewrite" || errors.Is(err, errRingConfig)) { // the other nodes would refuse it, too
 		writeOutcome(w, err)
 		return

@@ -1,10 +1,6 @@
 package resp
 
-import (
-	"slices"
-
-	"shoal/ring"
-)
+import "slices"
 
 // Some clients choose their mode from INFO, HELLO or the reply to CLUSTER SLOTS, and then refuse other databases and
 // keys of several slots. For them, a node can present itself as a single Redis.
@@ -12,13 +8,13 @@ import (
 const errClusterDisabled = "ERR This instance has cluster support disabled"
 
 // hidesCluster reports whether the node presents itself as a single Redis.
-func hidesCluster(s *Server) bool {
-	return s.opts.HideCluster || ring.IsStandalone(s.opts.Backend.Ring())
+func (s *Server) hidesCluster() bool {
+	return s.opts.HideCluster || s.opts.Backend.Ring().IsStandalone()
 }
 
 // reportedMode returns the mode that INFO and HELLO report.
-func reportedMode(s *Server) string {
-	if hidesCluster(s) {
+func (s *Server) reportedMode() string {
+	if s.hidesCluster() {
 		return "standalone"
 	}
 	return "cluster"
@@ -38,7 +34,7 @@ func restrictToClusterMode(t *Table) {
 	for _, cmd := range restricted {
 		run := cmd.Run
 		cmd.Run = func(s *Server, c *Conn, args [][]byte, w *Writer) {
-			if hidesCluster(s) {
+			if s.hidesCluster() {
 				w.Error(errClusterDisabled)
 				return
 			}
@@ -50,7 +46,7 @@ func restrictToClusterMode(t *Table) {
 // unknownSubcommand returns the error for a subcommand that the table lacks.
 func unknownSubcommand(s *Server, container string, sub []byte) string {
 	inRedis := unsupportedReason(container+"|"+folded(clip(sub, maxErrorArg))) != ""
-	if container == "cluster" && inRedis && hidesCluster(s) {
+	if container == "cluster" && inRedis && s.hidesCluster() {
 		return errClusterDisabled
 	}
 	return errUnknownSubcommand(container, sub)

@@ -7,7 +7,6 @@ import (
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/resp/plan"
-	"shoal/ring"
 )
 
 // runTransaction executes the queued commands and writes the reply to EXEC. It runs all of them even if the client has
@@ -134,7 +133,7 @@ func (e *execution) finishSegment(s *Server, c *Conn) bool {
 		c.w.Array(len(c.tx.queue))
 	}
 	if len(c.tx.watched) > 0 {
-		e.plan.Checked(next, c.tx.watched, ring.LevelOf(c.backend.Ring()))
+		e.plan.Checked(next, c.tx.watched, c.backend.Ring().Level())
 	}
 	e.plan.Order(next)
 	for next < len(e.plan.Units) {

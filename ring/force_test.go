@@ -16,7 +16,7 @@ func TestForcedMap(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := validate(next); err != nil {
+	if err := next.validate(); err != nil {
 		t.Fatal(err)
 	}
 	if !next.Succeeds(m) || m.Succeeds(next) || next.Succeeds(next) || len(next.Members) != 2 {
@@ -77,7 +77,7 @@ func TestOnlyLeavingMembersSurvive(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := validate(next); err != nil {
+	if err := next.validate(); err != nil {
 		t.Fatal(err)
 	}
 	for p, list := range next.Owners {

@@ -25,7 +25,7 @@ func goldenMaps() map[string]*Map {
 	moving.Members = []Member{a, leaving}
 	moving.Owners, moving.Next = [][]NodeID{{3, 5}, {3}}, [][]NodeID{{3}, nil}
 	moving.Prior, moving.Left = [][]NodeID{{3, 0}, nil}, [][]NodeID{nil, {5}}
-	strong := setModes(AtLevel(still, Level3), Modes{
+	strong := still.AtLevel(Level3).setModes(Modes{
 		0: {Mode: Strong, Generation: 77}, 3: {Mode: BecomingStrong, Attempt: 8},
 		15: {Mode: BecomingMerging, Generation: 5},
 	})

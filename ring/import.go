@@ -37,7 +37,7 @@ func (s DatabaseSet) List() (list []int) {
 }
 
 // DatabasesIn returns the databases that may have keys in a partition.
-func DatabasesIn(m *Map, p Partition) DatabaseSet {
+func (m *Map) DatabasesIn(p Partition) DatabaseSet {
 	s := OneDatabase(0)
 	for db := 1; db < Databases; db++ {
 		if m.PartitionOfSlot(SlotOfDatabase(db)) == p {
@@ -51,9 +51,9 @@ func DatabasesIn(m *Map, p Partition) DatabaseSet {
 // only while there are any, and only from Level3 on.
 const importsTag = 0x0100
 
-// ImportsOf returns the databases under import. In those nothing expires for the importer, and nobody else writes. m
+// Imports returns the databases under import. In those nothing expires for the importer, and nobody else writes. m
 // may be nil.
-func ImportsOf(m *Map) DatabaseSet {
+func (m *Map) Imports() DatabaseSet {
 	if m == nil {
 		return 0
 	}
@@ -66,7 +66,7 @@ func ImportsOf(m *Map) DatabaseSet {
 }
 
 // WithImports returns the map after m, with exactly the given databases under import.
-func WithImports(m *Map, imports DatabaseSet) *Map {
+func (m *Map) WithImports(imports DatabaseSet) *Map {
 	next := m.successor().tidy()
 	next.Sections = slices.DeleteFunc(slices.Clone(m.Sections), func(s Section) bool { return s.Tag == importsTag })
 	if imports != 0 {
@@ -77,8 +77,8 @@ func WithImports(m *Map, imports DatabaseSet) *Map {
 	return next
 }
 
-func validateImports(m *Map, s Section) error {
-	if s.Tag == importsTag && (len(s.Body) != 2 || s.Body == "\x00\x00" || LevelOf(m) < Level3) {
+func (m *Map) validateImports(s Section) error {
+	if s.Tag == importsTag && (len(s.Body) != 2 || s.Body == "\x00\x00" || m.Level() < Level3) {
 		return errors.New("ring: invalid set of databases under import")
 	}
 	return nil

@@ -28,8 +28,8 @@ const (
 // levelTag is the tag of the section whose one byte is the map's level. A map at Level2 has no such section.
 const levelTag = 0
 
-// LevelOf returns the feature level that all members of a map support.
-func LevelOf(m *Map) Level {
+// Level returns the feature level that all members of a map support.
+func (m *Map) Level() Level {
 	if len(m.Sections) > 0 && m.Sections[0].Tag == levelTag {
 		return Level(m.Sections[0].Body[0])
 	}
@@ -37,9 +37,9 @@ func LevelOf(m *Map) Level {
 }
 
 // AtLevel returns a copy of a cluster's first map with at least the given level.
-func AtLevel(m *Map, l Level) *Map {
+func (m *Map) AtLevel(l Level) *Map {
 	at := *m
-	if l > LevelOf(m) {
+	if l > m.Level() {
 		others := slices.DeleteFunc(slices.Clone(m.Sections), func(s Section) bool { return s.Tag == levelTag })
 		at.Sections = slices.Insert(others, 0, Section{Tag: levelTag, Body: string([]byte{byte(l)})})
 	}
@@ -47,7 +47,7 @@ func AtLevel(m *Map, l Level) *Map {
 }
 
 // Raised returns the map after m, with at least the given level.
-func Raised(m *Map, l Level) *Map { return AtLevel(m.successor().tidy(), l) }
+func (m *Map) Raised(l Level) *Map { return m.successor().tidy().AtLevel(l) }
 
 func validateLevel(s Section) error {
 	if s.Tag == levelTag && (len(s.Body) != 1 || Level(s.Body[0]) <= Level2) {

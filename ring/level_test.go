@@ -14,14 +14,14 @@ func levelTestMap() *Map {
 func TestTheLevelIsRaisedByTheNextMapAndNeverLowered(t *testing.T) {
 	first := levelTestMap()
 	first.Sections = []Section{{7, "later"}}
-	raised, err := first.decodeNext(Raised(first, Level3).Append(nil))
-	if err != nil || LevelOf(first) != Level2 || LevelOf(raised) != Level3 {
-		t.Fatalf("levels %d and %d: %v", LevelOf(first), LevelOf(raised), err)
+	raised, err := first.decodeNext(first.Raised(Level3).Append(nil))
+	if err != nil || first.Level() != Level2 || raised.Level() != Level3 {
+		t.Fatalf("levels %d and %d: %v", first.Level(), raised.Level(), err)
 	}
 	if want := []Section{{levelTag, "\x03"}, {7, "later"}}; !reflect.DeepEqual(raised.Sections, want) {
 		t.Errorf("sections %+v, want %+v", raised.Sections, want)
 	}
-	if forced, _ := raised.Forced([]NodeID{2}); LevelOf(forced) != Level3 || LevelOf(Raised(raised, Level2)) != Level3 {
+	if forced, _ := raised.Forced([]NodeID{2}); forced.Level() != Level3 || raised.Raised(Level2).Level() != Level3 {
 		t.Error("a later map has lost the level")
 	}
 	lowered := raised.successor().tidy()

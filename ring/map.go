@@ -58,7 +58,7 @@ func NewMap(cluster ClusterID, contextKey [32]byte, n, q int, members ...Member)
 		panic(err)
 	}
 	m.Owners = assign(m.Members, q, n, nil)
-	if err := validate(m); err != nil {
+	if err := m.validate(); err != nil {
 		panic(err)
 	}
 	return m

@@ -51,7 +51,7 @@ func TestWithMemberMakesANewMapAndLeavesTheOld(t *testing.T) {
 	if err != nil || next.Epoch != old.Epoch+1 || len(next.Members) != 5 {
 		t.Fatalf("%+v, %v", next, err)
 	}
-	if err := validate(next); err != nil {
+	if err := next.validate(); err != nil {
 		t.Error(err)
 	}
 	if !bytes.Equal(before, old.Append(nil)) {
@@ -205,7 +205,7 @@ func FuzzDecodeMap(f *testing.F) {
 		if !bytes.Equal(m.Append(nil), b) {
 			t.Fatal("two encodings of one map")
 		}
-		if err := validate(m); err != nil {
+		if err := m.validate(); err != nil {
 			t.Fatal(err)
 		}
 		for p := range m.Owners {

@@ -104,7 +104,7 @@ func DecodeMap(b []byte) (*Map, error) {
 	if r.bad {
 		return nil, fmt.Errorf("%w: truncated map", ErrCorrupt)
 	}
-	if err := validateHead(m); err != nil {
+	if err := m.validateHead(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
 	if format == mapFormat {
@@ -119,7 +119,7 @@ func DecodeMap(b []byte) (*Map, error) {
 	if r.bad {
 		return nil, fmt.Errorf("%w: map of wrong length", ErrCorrupt)
 	}
-	if err := errors.Join(validateOwners(m), validateSections(m)); err != nil {
+	if err := errors.Join(m.validateOwners(), m.validateSections()); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
 	return m, nil
@@ -195,15 +195,15 @@ func (r *reader) list(m *Map) []NodeID {
 	return out
 }
 
-func validate(m *Map) error {
-	if err := validateHead(m); err != nil {
+func (m *Map) validate() error {
+	if err := m.validateHead(); err != nil {
 		return err
 	}
-	return errors.Join(validateOwners(m), validateSections(m))
+	return errors.Join(m.validateOwners(), m.validateSections())
 }
 
 // validateHead checks everything but the owners.
-func validateHead(m *Map) error {
+func (m *Map) validateHead() error {
 	if err := ValidateShape(m.N, m.Q); err != nil {
 		return err
 	}
@@ -234,7 +234,7 @@ func validateHead(m *Map) error {
 }
 
 // validateOwners checks that every partition has 1 to N distinct owners, and that all listed nodes are members.
-func validateOwners(m *Map) error {
+func (m *Map) validateOwners() error {
 	if len(m.Owners) != m.Q {
 		return fmt.Errorf("ring: owners of %d partitions instead of %d", len(m.Owners), m.Q)
 	}
@@ -259,7 +259,7 @@ func validateOwners(m *Map) error {
 	return nil
 }
 
-func validateSections(m *Map) error {
+func (m *Map) validateSections() error {
 	size := 0
 	for i, s := range m.Sections {
 		if i > 0 && m.Sections[i-1].Tag >= s.Tag {
@@ -268,10 +268,10 @@ func validateSections(m *Map) error {
 		if err := validateLevel(s); err != nil {
 			return err
 		}
-		if err := validateImports(m, s); err != nil {
+		if err := m.validateImports(s); err != nil {
 			return err
 		}
-		if err := validateModes(m, s); err != nil {
+		if err := m.validateModes(s); err != nil {
 			return err
 		}
 		size += 6 + len(s.Body)

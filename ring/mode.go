@@ -48,7 +48,7 @@ const (
 	modeBytes = 1 + 8 + 4
 )
 
-func modesSection(m *Map) string {
+func (m *Map) modesSection() string {
 	if m != nil {
 		for i := range m.Sections {
 			if m.Sections[i].Tag == modesTag {
@@ -59,8 +59,8 @@ func modesSection(m *Map) string {
 	return ""
 }
 
-// StrongOf returns the databases that have a Raft group: those that are strong or switching. m may be nil.
-func StrongOf(m *Map) DatabaseSet { return setOfModes(modesSection(m)) }
+// RaftDatabases returns the databases that have a Raft group: those that are strong or switching. m may be nil.
+func (m *Map) RaftDatabases() DatabaseSet { return setOfModes(m.modesSection()) }
 
 func setOfModes(body string) DatabaseSet {
 	if len(body) < 2 {
@@ -69,8 +69,8 @@ func setOfModes(body string) DatabaseSet {
 	return DatabaseSet(body[0])<<8 | DatabaseSet(body[1])
 }
 
-// ModesOf returns the modes of a map, which may be nil.
-func ModesOf(m *Map) Modes { return decodeModes(modesSection(m)) }
+// Modes returns the modes of a map, which may be nil.
+func (m *Map) Modes() Modes { return decodeModes(m.modesSection()) }
 
 func decodeModes(body string) (modes Modes) {
 	for i, db := range setOfModes(body).List() {
@@ -81,21 +81,21 @@ func decodeModes(body string) (modes Modes) {
 }
 
 // WithModes returns the map after m, with the given modes.
-func WithModes(m *Map, modes Modes) *Map { return setModes(m.successor().tidy(), modes) }
+func (m *Map) WithModes(modes Modes) *Map { return m.successor().tidy().setModes(modes) }
 
 // AllStrong returns a copy of a cluster's first map in which every database is strong.
-func AllStrong(m *Map) *Map {
+func (m *Map) AllStrong() *Map {
 	var modes Modes
 	for db := range modes {
 		modes[db].Mode = Strong
 	}
-	return setModes(AtLevel(m, Level3), modes)
+	return m.AtLevel(Level3).setModes(modes)
 }
 
 // IsStandalone reports whether a cluster was bootstrapped with AllStrong. Only then is database 0 strong. m may be nil.
-func IsStandalone(m *Map) bool { return StrongOf(m).Has(0) }
+func (m *Map) IsStandalone() bool { return m.RaftDatabases().Has(0) }
 
-func setModes(m *Map, modes Modes) *Map {
+func (m *Map) setModes(modes Modes) *Map {
 	body, set := make([]byte, 2), DatabaseSet(0)
 	for db, x := range modes {
 		if x.Mode != Merging {
@@ -112,15 +112,15 @@ func setModes(m *Map, modes Modes) *Map {
 	return m
 }
 
-// HomeOf returns the partition whose owners keep the replicas of a strong database.
-func HomeOf(m *Map, db int) Partition { return m.PartitionOfSlot(SlotOfDatabase(db)) }
+// Home returns the partition whose owners keep the replicas of a strong database.
+func (m *Map) Home(db int) Partition { return m.PartitionOfSlot(SlotOfDatabase(db)) }
 
-func validateModes(m *Map, s Section) error {
+func (m *Map) validateModes(s Section) error {
 	if s.Tag != modesTag {
 		return nil
 	}
 	set := setOfModes(s.Body)
-	if set == 0 || len(s.Body) != 2+modeBytes*bits.OnesCount16(uint16(set)) || LevelOf(m) < Level3 {
+	if set == 0 || len(s.Body) != 2+modeBytes*bits.OnesCount16(uint16(set)) || m.Level() < Level3 {
 		return errors.New("ring: invalid list of strong databases")
 	}
 	for db, x := range decodeModes(s.Body) {

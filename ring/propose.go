@@ -50,16 +50,16 @@ func (a *Agreement) Propose(now int64, next *Map) (AgreeEffects, error) {
 		return AgreeEffects{}, ErrBusy
 	}
 	a.attempt = &attempt{proposal: proposal}
-	if replacesGeneration(a.current, next) {
+	if a.current.replacesGeneration(next) {
 		a.attempt.endAt = now + agreeRecovery
 	}
 	a.begin(now)
 	return a.take(), nil
 }
 
-func replacesGeneration(m, next *Map) bool {
-	after := ModesOf(next)
-	for db, x := range ModesOf(m) {
+func (m *Map) replacesGeneration(next *Map) bool {
+	after := next.Modes()
+	for db, x := range m.Modes() {
 		if x.Generation != 0 && after[db].Generation != 0 && after[db].Generation != x.Generation {
 			return true
 		}

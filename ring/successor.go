@@ -14,7 +14,7 @@ func (m *Map) checkNext(next *Map) error {
 	if next == nil {
 		return fmt.Errorf("%w: no map", ErrBadSuccessor)
 	}
-	if err := validate(next); err != nil {
+	if err := next.validate(); err != nil {
 		return fmt.Errorf("%w: %w", ErrBadSuccessor, err)
 	}
 	if next.Cluster != m.Cluster || next.OriginID != m.OriginID || next.Site != m.Site ||
@@ -24,8 +24,8 @@ func (m *Map) checkNext(next *Map) error {
 	if next.Epoch != m.Epoch+1 {
 		return fmt.Errorf("%w: epoch %d after %d", ErrBadSuccessor, next.Epoch, m.Epoch)
 	}
-	if LevelOf(next) < LevelOf(m) {
-		return fmt.Errorf("%w: feature level %d after %d", ErrBadSuccessor, LevelOf(next), LevelOf(m))
+	if next.Level() < m.Level() {
+		return fmt.Errorf("%w: feature level %d after %d", ErrBadSuccessor, next.Level(), m.Level())
 	}
 	gone, changed := 0, 0
 	for _, x := range m.Members {

@@ -44,7 +44,7 @@ type Range struct {
 }
 
 // OpenRange returns a Range over a partition. ok is false while the partition's order is still being built.
-func OpenRange(m *Memory, r *Part) (_ Range, ok bool) {
+func (m *Memory) OpenRange(r *Part) (_ Range, ok bool) {
 	o := m.Orders.of(r, &m.slabs, m.now())
 	return Range{m, o}, o != nil
 }

@@ -84,7 +84,7 @@ func (x *Spill) AddPages(store *pages.Store, u *pages.Update) (err error) {
 }
 
 // AdoptPages makes the rows that a checkpoint has paged use their stored pages, which can be evicted.
-func AdoptPages(m *Memory, x *Spill) {
+func (m *Memory) AdoptPages(x *Spill) {
 	for name := range x.large {
 		name := []byte(name)
 		if rec := m.Peek(m.part(format.PartitionOf(name)), name); rec.Present() {

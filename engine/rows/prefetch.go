@@ -10,7 +10,7 @@ import "shoal/internal/causal"
 // checkpoint, and the row is still not in memory, it has not been written.
 
 // Lacks reports whether Find would have to read the sorted store.
-func Lacks(m *Memory, r *Part, name []byte) bool {
+func (m *Memory) Lacks(r *Part, name []byte) bool {
 	if m.complete {
 		return false
 	}
@@ -21,8 +21,8 @@ func Lacks(m *Memory, r *Part, name []byte) bool {
 // Install puts a sealed value from the sorted store into memory, unless it may be stale. A nil value records that the
 // row is absent. since is what Segment returned when Lacks was true, before the read began. The caller must ensure that
 // neither Drop nor Discard has been called in between. An error means that the value cannot be decoded.
-func Install(m *Memory, r *Part, name, value []byte, since uint32) error {
-	if m.spilled >= since || !Lacks(m, r, name) {
+func (m *Memory) Install(r *Part, name, value []byte, since uint32) error {
+	if m.spilled >= since || !m.Lacks(r, name) {
 		return nil
 	}
 	m.reclaim(reclaimPerRead)
@@ -40,7 +40,7 @@ func Install(m *Memory, r *Part, name, value []byte, since uint32) error {
 }
 
 // Large returns a large row that is in memory, and otherwise the zero Row. That does not count as a use.
-func Large(m *Memory, r *Part, name []byte) causal.Row {
+func (m *Memory) Large(r *Part, name []byte) causal.Row {
 	if rec := m.Peek(r, name); rec != nil {
 		if l := m.slabs.large.of(rec.Value()); l != nil {
 			return l.row

@@ -287,7 +287,7 @@ func plainFlag(c causal.Row) byte {
 		}
 	}
 	if c.Text != nil || len(c.Versions) == 0 || len(c.Versions) > 1 && !c.Versions[0].Kind.Element() ||
-		causal.MayHaveConflict(&c) {
+		c.MayHaveConflict() {
 		return 0
 	}
 	return flagPlain

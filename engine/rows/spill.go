@@ -137,7 +137,7 @@ func (m *Memory) gatherRow(x *Spill, segment uint32, id rowID) {
 // DropReplaced removes the gathered rows that have been deleted, or logged again in full, after the segment through.
 // The checkpoint then depends on the log up to now. A row that is still large stays, because its later writes
 // may be deltas on the gathered state.
-func DropReplaced(m *Memory, x *Spill, through uint32) {
+func (m *Memory) DropReplaced(x *Spill, through uint32) {
 	x.rows = slices.DeleteFunc(x.rows, func(gathered Record) bool {
 		name := gathered.Name()
 		rec := m.Peek(m.part(format.PartitionOf(name)), name)

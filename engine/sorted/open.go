@@ -8,9 +8,9 @@ import (
 )
 
 // openPebble opens the database, and tells corrupt files from other causes of a failure.
-func openPebble(x *Store, o *pebble.Options) (*pebble.DB, error) {
+func (x *Store) openPebble(o *pebble.Options) (*pebble.DB, error) {
 	db, err := pebble.Open(x.dir, o)
-	if err != nil && !o.ReadOnly && removeOptions(x) {
+	if err != nil && !o.ReadOnly && x.removeOptions() {
 		db, err = pebble.Open(x.dir, o)
 	}
 	if err == nil {
@@ -27,7 +27,7 @@ func openPebble(x *Store, o *pebble.Options) (*pebble.DB, error) {
 
 // removeOptions removes the files in which Pebble notes its options, and reports whether there were any. They have no
 // checksum, and Pebble only compares them with the options that it is given.
-func removeOptions(x *Store) (removed bool) {
+func (x *Store) removeOptions() (removed bool) {
 	names, _ := x.fs.List(x.dir) // without them, the first error stands
 	for _, name := range names {
 		if strings.HasPrefix(name, "OPTIONS-") && x.fs.Remove(x.fs.PathJoin(x.dir, name)) == nil {

@@ -75,7 +75,7 @@ func (x *Store) EnableRepair() {
 func (x *Store) Suspect(path string) { x.suspects.add(path) }
 
 // Suspected returns a channel that has a token when Repair has work.
-func Suspected(x *Store) <-chan struct{} { return x.suspects.signal }
+func (x *Store) Suspected() <-chan struct{} { return x.suspects.signal }
 
 // Repaired reports whether every corrupt block that was met has been removed. It is safe for concurrent use.
 func (x *Store) Repaired() bool {
@@ -124,7 +124,7 @@ func (m *tableRepair) removeFlaw(path string) (found bool, _ error) {
 		return false, err
 	}
 	defer pin.Close()
-	all, err := listTables(m.x)
+	all, err := m.x.listTables()
 	if err != nil {
 		return false, err
 	}
@@ -144,7 +144,7 @@ func (m *tableRepair) removeFlaw(path string) (found bool, _ error) {
 }
 
 // listTables returns Pebble's tables, ordered by their first names.
-func listTables(x *Store) (all []table, _ error) {
+func (x *Store) listTables() (all []table, _ error) {
 	levels, err := x.DB.SSTables()
 	for _, t := range slices.Concat(levels...) {
 		bounds := Span{t.Smallest.UserKey, t.Largest.UserKey}
@@ -224,7 +224,7 @@ func (m *tableRepair) excise(all []table, span Span, path string) error {
 	if err == nil {
 		x.sharing.exclude(span)
 		defer x.sharing.exclude(Span{})
-		err = exciseFor(x, span, kept.paths)
+		err = x.replaceSpan(span, kept.paths)
 	}
 	if err != nil {
 		return kept.Abandon(err)
@@ -233,8 +233,8 @@ func (m *tableRepair) excise(all []table, span Span, path string) error {
 	return nil
 }
 
-// exciseFor atomically puts tables in the place of a span. No read may begin meanwhile, or it would see neither.
-func exciseFor(x *Store, span Span, paths []string) error {
+// replaceSpan atomically puts tables in the place of a span. No read may begin meanwhile, or it would see neither.
+func (x *Store) replaceSpan(span Span, paths []string) error {
 	x.sharing.replacing.Lock()
 	defer x.sharing.replacing.Unlock()
 	names := pebble.KeyRange{Start: span.From, End: span.To}
@@ -410,7 +410,7 @@ func (p *probe) close() {
 var headerNames = Span{allNames.From, []byte{format.SpaceLog}}
 
 // loadHeader reads the copy of headerNames.
-func loadHeader(x *Store) error {
+func (x *Store) loadHeader() error {
 	it, err := x.Iter(headerNames.From, headerNames.To)
 	if err != nil {
 		return err

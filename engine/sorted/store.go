@@ -87,7 +87,7 @@ func (x *Store) Open(cacheBytes int64, openTables int) error {
 	if err := x.open(x.options(cacheBytes, openTables)); err != nil {
 		return err
 	}
-	return loadHeader(x)
+	return x.loadHeader()
 }
 
 // OpenReadOnly is Open without any change to the directory. If Pebble never created a database there, the error wraps
@@ -103,7 +103,7 @@ func (x *Store) open(o *pebble.Options) error {
 	x.cache = pebble.NewCache(o.CacheSize)
 	defer x.cache.Unref() // the database has its own reference
 	o.Cache = x.cache
-	db, err := openPebble(x, o)
+	db, err := x.openPebble(o)
 	if err != nil {
 		return fmt.Errorf("open %s: %w", x.dir, Unreadable(err))
 	}
@@ -207,14 +207,14 @@ func (x *Store) Scan(from, to []byte, fn func(name, value []byte, err error) boo
 			return more
 		}
 	}
-	err := scan(x, from, to, visit)
+	err := x.scan(from, to, visit)
 	if err == nil && x.Holes.Spans().Overlaps(passed) {
 		return errHole
 	}
 	return err
 }
 
-func scan(x *Store, from, to []byte, fn func(name, value []byte, err error) bool) error {
+func (x *Store) scan(from, to []byte, fn func(name, value []byte, err error) bool) error {
 	if from = x.scanChunks(from, to, fn); from == nil {
 		return nil
 	}

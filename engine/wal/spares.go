@@ -130,7 +130,7 @@ func (l *Log) offer(s *segment) bool {
 }
 
 // SetTight sets whether disk space is tight. The log then keeps no recycled file beyond the next segment.
-func SetTight(l *Log, tight bool) {
+func (l *Log) SetTight(tight bool) {
 	if l.spares.tight.Swap(tight) != tight {
 		l.spares.wake()
 	}

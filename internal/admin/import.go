@@ -17,7 +17,7 @@ var ErrTimeout = errors.New("TIMEOUT")
 
 // BeginImport puts databases under import, and returns when every member applies that.
 func (o *Operator) BeginImport(ctx context.Context, dbs ring.DatabaseSet) error {
-	if level := ring.LevelOf(o.Membership.Map()); level < ring.Level3 {
+	if level := o.Membership.Map().Level(); level < ring.Level3 {
 		return fmt.Errorf("an import needs feature level %d, and the cluster is at level %d: upgrade every member, "+
 			"and start none with a lower --feature-level", ring.Level3, level)
 	}
@@ -42,14 +42,14 @@ func (o *Operator) EndImport(ctx context.Context, dbs ring.DatabaseSet) error {
 
 // changeImports asks for agreement even if this node's map needs no change, because that map may be outdated.
 func (o *Operator) changeImports(ctx context.Context, edit func(ring.DatabaseSet) ring.DatabaseSet) error {
-	done := func(m *ring.Map) bool { return edit(ring.ImportsOf(m)) == ring.ImportsOf(m) }
+	done := func(m *ring.Map) bool { return edit(m.Imports()) == m.Imports() }
 	err := o.apply(ctx, change{done: done, plan: func(m *ring.Map, _ func(ring.NodeID) bool) (*ring.Map, error) {
-		for _, db := range (edit(ring.ImportsOf(m)) &^ ring.ImportsOf(m)).List() {
-			if ring.ModesOf(m)[db].Mode.Switching() {
+		for _, db := range (edit(m.Imports()) &^ m.Imports()).List() {
+			if m.Modes()[db].Mode.Switching() {
 				return nil, member.Refusal(fmt.Sprintf("database %d is switching modes: see STRONG STATUS", db))
 			}
 		}
-		return ring.WithImports(m, edit(ring.ImportsOf(m))), nil
+		return m.WithImports(edit(m.Imports())), nil
 	}})
 	if errors.Is(err, errNoAgreement) {
 		return fmt.Errorf("%w %w", ErrTimeout, err)

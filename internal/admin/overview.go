@@ -113,7 +113,7 @@ func (o *Operator) overview(m *ring.Map) (string, error) {
 func (s *survey) overview(asked string, r, w int, now int64) *overview {
 	left := s.progress()
 	v := &overview{
-		Time: now, Asked: asked, N: s.ring.N, R: r, W: w, FeatureLevel: int(ring.LevelOf(s.ring)),
+		Time: now, Asked: asked, N: s.ring.N, R: r, W: w, FeatureLevel: int(s.ring.Level()),
 		ringStatus: *s.status(func(ring.NodeID) bool { return false }), Moves: s.moves(),
 		Progress: moveProgress{left.partitions, left.keys, left.rate, left.secondsLeft()},
 	}

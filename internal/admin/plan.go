@@ -107,8 +107,8 @@ func (s *survey) preview(next *ring.Map) *preview {
 		})
 	}
 	v.BytesMoving = bytes(v.KeysMoving)
-	for _, db := range ring.StrongOf(next).List() {
-		if owners := next.NextOf(ring.HomeOf(next, db)); owners != nil {
+	for _, db := range next.RaftDatabases().List() {
+		if owners := next.NextOf(next.Home(db)); owners != nil {
 			if v.StrongMoving = append(v.StrongMoving, db); len(owners) < 3 {
 				v.StrongFragile = append(v.StrongFragile, db)
 			}

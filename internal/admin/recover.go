@@ -93,7 +93,7 @@ func (s *survey) survivor(db int) replica {
 	if g := s.group(db); len(g.replicas) > 0 {
 		return g.replicas[0]
 	}
-	for _, id := range s.ring.OwnersOf(ring.HomeOf(s.ring, db)) {
+	for _, id := range s.ring.OwnersOf(s.ring.Home(db)) {
 		if owner, _ := s.ring.Member(id); s.of[id] != nil {
 			return replica{node: owner}
 		}
@@ -198,7 +198,7 @@ func (o *Operator) withoutGone(members []ring.Member) (rest []ring.Member) {
 
 // blocksGeneration reports whether a silent member is an owner of a database of whose owners no majority answers.
 func (s *survey) blocksGeneration(id ring.NodeID, db int) bool {
-	owners := s.ring.OwnersOf(ring.HomeOf(s.ring, db))
+	owners := s.ring.OwnersOf(s.ring.Home(db))
 	silent := slices.DeleteFunc(slices.Clone(owners), func(id ring.NodeID) bool { return s.of[id] != nil })
 	return slices.Contains(silent, id) && 2*len(silent) >= len(owners)
 }
@@ -236,12 +236,12 @@ func (r *Recovery) removals() (text string) {
 
 // startGeneration recovers a database, and waits until the ring map has its new generation.
 func (o *Operator) startGeneration(ctx context.Context, s *survey, db int) error {
-	old, from := ring.ModesOf(s.ring)[db].Generation, s.survivor(db).node
+	old, from := s.ring.Modes()[db].Generation, s.survivor(db).node
 	if err := o.Peers.Recover(from, RecoverRequest{DB: db, Generation: old}); err != nil {
 		return fmt.Errorf("%s cannot start a new generation: %w", from.Name, err)
 	}
 	for end := time.Now().Add(agreeTimeout); time.Now().Before(end) && ctx.Err() == nil; pause(ctx) {
-		if ring.ModesOf(o.Membership.Map())[db].Generation != old {
+		if o.Membership.Map().Modes()[db].Generation != old {
 			return nil
 		}
 	}

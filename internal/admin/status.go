@@ -59,7 +59,7 @@ func (s *survey) status(reachable func(ring.NodeID) bool) *ringStatus {
 	now := s.progress()
 	st := &ringStatus{
 		Epoch: s.ring.Epoch, Settled: now.done(), Summary: now.String(), Waiting: []string{}, zoned: zones(s.ring) > 1,
-		Partitions: s.ring.Q, Lost: s.lost(), BrokenLinks: s.brokenLinks(), Imports: ring.ImportsOf(s.ring).List(),
+		Partitions: s.ring.Q, Lost: s.lost(), BrokenLinks: s.brokenLinks(), Imports: s.ring.Imports().List(),
 		Databases: s.databases(), FullDisks: now.full,
 	}
 	settings := map[string]stats.SharedSettings{}

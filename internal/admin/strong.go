@@ -84,11 +84,11 @@ func (o *Operator) switchMode(ctx context.Context, m *ring.Map, args []string, t
 		return errors.New("database 0 keeps the mode that its cluster was founded with: use one of the databases " +
 			"1 to 15, or restore a backup into a new cluster, where --standalone makes database 0 strong")
 	}
-	if level := ring.LevelOf(m); level < ring.Level3 && to == ring.Strong {
+	if level := m.Level(); level < ring.Level3 && to == ring.Strong {
 		return fmt.Errorf("strong databases need feature level %d, and the cluster is at level %d: upgrade every "+
 			"member, and start none with a lower --feature-level", ring.Level3, level)
 	}
-	was := ring.ModesOf(m)[db].Mode
+	was := m.Modes()[db].Mode
 	if goal(was) != to && !was.Switching() {
 		if err := o.checkSwitch(ctx, m, db, confirmed); err != nil {
 			return err
@@ -102,7 +102,7 @@ func (o *Operator) switchMode(ctx context.Context, m *ring.Map, args []string, t
 				return x, nil
 			case x.Mode != was:
 				return x, fmt.Errorf("database %d has just become %v: repeat the command", db, x.Mode)
-			case ring.ImportsOf(m).Has(db):
+			case m.Imports().Has(db):
 				return x, fmt.Errorf("database %d is being imported: wait for the import to finish, or end it with "+
 					"IMPORT END", db)
 			}
@@ -117,13 +117,13 @@ func (o *Operator) changeMode(ctx context.Context, db int, done func(ring.Databa
 	edit func(*ring.Map, ring.DatabaseMode) (ring.DatabaseMode, error),
 ) error {
 	return o.apply(ctx, change{
-		done: func(m *ring.Map) bool { return done(ring.ModesOf(m)[db]) },
+		done: func(m *ring.Map) bool { return done(m.Modes()[db]) },
 		plan: func(m *ring.Map, _ func(ring.NodeID) bool) (_ *ring.Map, err error) {
-			modes := ring.ModesOf(m)
+			modes := m.Modes()
 			if modes[db], err = edit(m, modes[db]); err != nil {
 				return nil, member.Refusal(err.Error())
 			}
-			return ring.WithModes(m, modes), nil
+			return m.WithModes(modes), nil
 		},
 	})
 }
@@ -157,7 +157,7 @@ func (o *Operator) checkSwitch(ctx context.Context, m *ring.Map, db int, confirm
 // obstacleToSwitch returns what a switch would wait for, or "".
 func (o *Operator) obstacleToSwitch(m *ring.Map, db int) string {
 	s := newSurvey(m, o.Peers.ReportsWithVitals(m, agreeTimeout))
-	home := ring.HomeOf(m, db)
+	home := m.Home(db)
 	for _, x := range byName(m.Members) {
 		switch h := s.of[x.ID]; {
 		case x.State == ring.Lost:
@@ -173,7 +173,7 @@ func (o *Operator) obstacleToSwitch(m *ring.Map, db int) string {
 	switch {
 	case m.NextOf(home) != nil:
 		return "it is moving to other nodes"
-	case ring.ModesOf(m)[db].Mode == ring.Strong && !s.group(db).serving():
+	case m.Modes()[db].Mode == ring.Strong && !s.group(db).serving():
 		return "it has no leader"
 	}
 	return o.Settler.settleDatabase(db, false)

@@ -56,7 +56,7 @@ type group struct {
 }
 
 func (s *survey) group(db int) group {
-	g := group{DatabaseMode: ring.ModesOf(s.ring)[db]}
+	g := group{DatabaseMode: s.ring.Modes()[db]}
 	for _, x := range byName(s.ring.Members) {
 		for _, st := range cmp.Or(s.of[x.ID], &Report{}).Strong {
 			if st.DB == db && st.Generation != 0 {
@@ -126,7 +126,7 @@ func (s *survey) silent() []ring.Member {
 }
 
 func (s *survey) withoutMajority() (dbs ring.DatabaseSet) {
-	for _, db := range ring.StrongOf(s.ring).List() {
+	for _, db := range s.ring.RaftDatabases().List() {
 		if !s.group(db).hasMajority() {
 			dbs |= ring.OneDatabase(db)
 		}
@@ -135,7 +135,7 @@ func (s *survey) withoutMajority() (dbs ring.DatabaseSet) {
 }
 
 func (s *survey) databases() (list []DatabaseStatus) {
-	for _, db := range ring.StrongOf(s.ring).List() {
+	for _, db := range s.ring.RaftDatabases().List() {
 		g := s.group(db)
 		leader, newest := g.leader(), g.newest()
 		d := DatabaseStatus{
@@ -178,7 +178,7 @@ func (s *survey) sortedNames(ids []ring.NodeID) []string {
 
 // switchOf returns the current or last switch of a database, or nil.
 func (s *survey) switchOf(db int) *SwitchProgress {
-	id, mode := switcherOf(s.ring, db), ring.ModesOf(s.ring)[db]
+	id, mode := switcherOf(s.ring, db), s.ring.Modes()[db]
 	h := s.of[id]
 	if h == nil && unfinished(mode) {
 		return &SwitchProgress{Step: StepWaiting, Problem: s.nameOf(id) + " cannot be reached"}
@@ -204,7 +204,7 @@ func (o *Operator) strongStatus(m *ring.Map, args []string) (string, error) {
 	for _, x := range s.silent() {
 		st.Silent = append(st.Silent, x.Name)
 	}
-	for _, db := range (ring.AllDatabases &^ ring.StrongOf(m)).List() {
+	for _, db := range (ring.AllDatabases &^ m.RaftDatabases()).List() {
 		if p := s.switchOf(db); p != nil {
 			st.Ended[db] = *p
 		}

@@ -86,7 +86,7 @@ type progress struct {
 
 func (s *survey) progress() progress {
 	x := progress{partitions: s.ring.Moving(), lost: len(s.lost()), links: len(s.brokenLinks())}
-	for _, db := range ring.StrongOf(s.ring).List() {
+	for _, db := range s.ring.RaftDatabases().List() {
 		if !s.group(db).settled() {
 			x.databases++
 		}

@@ -59,7 +59,7 @@ func (a *attempt) toStrong(ctx context.Context) error {
 		return err
 	}
 	// A recovery after this point may lose copied keys.
-	generation := ring.ModesOf(a.Operator.Membership.Map())[a.db].Generation
+	generation := a.Operator.Membership.Map().Modes()[a.db].Generation
 	a.noteStep(StepClearing)
 	if err := a.write(ctx, wire.StrongSide, a.onDatabase(wire.OpFlushDatabase)); err != nil {
 		return err
@@ -121,7 +121,7 @@ func (a *attempt) groupIsServing() (waitsFor string) {
 	if _, err := a.readIndex(); err != nil {
 		return err.Error()
 	}
-	if ring.ModesOf(a.Operator.Membership.Map())[a.db].Generation == 0 {
+	if a.Operator.Membership.Map().Modes()[a.db].Generation == 0 {
 		return "its Raft group has not started"
 	}
 	return ""
@@ -173,7 +173,7 @@ func (a *attempt) await(ctx context.Context, check func() (waitsFor string)) err
 
 func (a *attempt) superseded() bool {
 	m := a.Operator.Membership.Map()
-	return !a.holds(ring.ModesOf(m)[a.db]) || switcherOf(m, a.db) != a.Operator.Self.ID
+	return !a.holds(m.Modes()[a.db]) || switcherOf(m, a.db) != a.Operator.Self.ID
 }
 
 func (a *attempt) holds(x ring.DatabaseMode) bool {

@@ -59,7 +59,7 @@ const (
 var errSuperseded = errors.New("the switch was cancelled, or another attempt has begun")
 
 // switcherOf returns the node that switches a database. As the first owner, it has a replica on both sides.
-func switcherOf(m *ring.Map, db int) ring.NodeID { return m.OwnersOf(ring.HomeOf(m, db))[0] }
+func switcherOf(m *ring.Map, db int) ring.NodeID { return m.OwnersOf(m.Home(db))[0] }
 
 // unfinished reports whether a Switcher has work to do.
 func unfinished(x ring.DatabaseMode) bool { return x.Mode.Switching() || x.Attempt != 0 }
@@ -69,7 +69,7 @@ func (s *Switcher) Install(m *ring.Map) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.due = 0
-	for db, x := range ring.ModesOf(m) {
+	for db, x := range m.Modes() {
 		if unfinished(x) && switcherOf(m, db) == s.Operator.Self.ID {
 			s.due |= ring.OneDatabase(db)
 		}

@@ -78,8 +78,8 @@ func newSwitchWorld(t *testing.T, mode ring.Mode, fault switchFault, at int) *sw
 	w.sides = map[wire.Side]keySet{source: maps.Clone(w.keys), target: {storedKey(switchedDB, "left over"): true}}
 	w.sides[wire.MergingSide][neighbor] = true
 	self := ring.Member{ID: 1, Name: "n1", Client: "n1:1", Peer: "n1:2", Weight: 1}
-	first := ring.AtLevel(ring.NewMap(ring.ClusterID{1}, [32]byte{}, 1, 4, self), ring.Level3)
-	w.ring = ring.WithModes(first, ring.Modes{switchedDB: {Mode: mode, Generation: 7}})
+	first := ring.NewMap(ring.ClusterID{1}, [32]byte{}, 1, 4, self).AtLevel(ring.Level3)
+	w.ring = first.WithModes(ring.Modes{switchedDB: {Mode: mode, Generation: 7}})
 	w.start()
 	return w
 }
@@ -99,7 +99,7 @@ func (w *switchWorld) start() {
 	w.switcher.Install(w.ring)
 }
 
-func (w *switchWorld) mode() ring.DatabaseMode { return ring.ModesOf(w.ring)[switchedDB] }
+func (w *switchWorld) mode() ring.DatabaseMode { return w.ring.Modes()[switchedDB] }
 
 // call notes a call, and returns what becomes of it: noFault, refusedOnce, lostAnswer or delayedWrite.
 func (w *switchWorld) call(kind string) switchFault {
@@ -135,7 +135,7 @@ func (w *switchWorld) call(kind string) switchFault {
 }
 
 func (w *switchWorld) setMode(x ring.DatabaseMode) {
-	w.install(ring.WithModes(w.ring, ring.Modes{switchedDB: x}))
+	w.install(w.ring.WithModes(ring.Modes{switchedDB: x}))
 }
 
 func (w *switchWorld) install(m *ring.Map) {

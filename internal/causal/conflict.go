@@ -30,7 +30,7 @@ type Conflict struct {
 
 // Conflicts yields the conflicts of a row at now (Unix ms): that of the whole key first, then those of the visible
 // collection's elements. A paged row needs Try.
-func Conflicts(row Row, now int64) iter.Seq[Conflict] {
+func (row Row) Conflicts(now int64) iter.Seq[Conflict] {
 	return func(yield func(Conflict) bool) {
 		shown := row.Visible(now)
 		if shown == nil {
@@ -49,7 +49,7 @@ func Conflicts(row Row, now int64) iter.Seq[Conflict] {
 
 // MayHaveConflict is true for every row that has a conflict from its last write on. It reads no page and does not
 // depend on the time, so that rows can be counted by it, in any of their forms.
-func MayHaveConflict(row *Row) bool {
+func (row *Row) MayHaveConflict() bool {
 	if row.Elements != nil {
 		return row.Elements.conflicts > 0 || deletion(row.Versions) != nil
 	}
@@ -95,7 +95,7 @@ func hasRivalElements(row Row, k Kind) bool {
 }
 
 func hasConflictAt(row Row, now int64) bool {
-	for range Conflicts(row, now) {
+	for range row.Conflicts(now) {
 		return true
 	}
 	return false

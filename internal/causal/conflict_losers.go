@@ -50,7 +50,7 @@ func (x *element) addsTo(y *element) bool {
 }
 
 // DropVersions removes some versions of one name from elements that came from Edit.
-func DropVersions(e *Elements, name []byte, dots []Dot) {
+func (e *Elements) DropVersions(name []byte, dots []Dot) {
 	for _, d := range dots {
 		e.remove(name, d)
 	}

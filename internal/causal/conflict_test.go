@@ -18,7 +18,7 @@ func TestTheCheckForConflictsAllocatesNothing(t *testing.T) {
 		"hash":    hash, "large hash": hash.ToLarge(1),
 	} {
 		if n := testing.AllocsPerRun(10, func() {
-			if onStack := row; MayHaveConflict(&onStack) {
+			if onStack := row; onStack.MayHaveConflict() {
 				t.Errorf("the %s is counted", name)
 			}
 		}); n > 0 {

@@ -86,7 +86,7 @@ func withoutRemovedCopies(c, a, b Row) Row {
 }
 
 // DroppedCopy reports whether a row comes from a merge that dropped a copy. It must go through Bury to be stored.
-func DroppedCopy(c Row) bool { return c.since != nil && c.since.dropped != nil }
+func (c Row) DroppedCopy() bool { return c.since != nil && c.since.dropped != nil }
 
 // Bury adds a tombstone with the replica's next dot to a row that has dropped a copy, and appends that dot to dots. The
 // tombstone names the copy's origin.

@@ -205,7 +205,7 @@ func (e *Elements) repeat(versions []Version, d *Delta) bool {
 	e.named, e.ranked = e.named.Draft(), e.ranked.Draft()
 	for i := range versions {
 		if i%MaxPrefetch == 0 {
-			touchVersions(e, versions[i:])
+			e.touchVersions(versions[i:])
 		}
 		v := &versions[i]
 		if v.Kind != e.kind {

@@ -12,7 +12,7 @@ import (
 func (c Row) GarbageAt() int64 {
 	at := deadVersionsAt(&c)
 	if at != 0 {
-		if first := DeadlinesOf(c).First; first != 0 {
+		if first := c.Deadlines().First; first != 0 {
 			return min(at, first)
 		}
 	}
@@ -69,7 +69,7 @@ func (r *Replica) AwaitedDeletion(row Row) (dot Dot, ok bool) {
 //
 // TTL versions stay while any element is live: another may still arrive from a hint or a retired replica, and must
 // expire at the same time on all owners. For the same reason they stay while the newest would cover a new element.
-func Uncollectable(c Row, then int64) (out Row) {
+func (c Row) Uncollectable(then int64) (out Row) {
 	keepTTL := newestTTL(c.Versions).openUntil() > then ||
 		slices.ContainsFunc(c.Versions, func(v Version) bool { return v.Kind.Element() && v.Live(then) })
 	for i := range c.Versions {

@@ -163,9 +163,9 @@ func (e *Elements) swap(key, name []byte, x *element) (old element, had bool) {
 		e.forget(name, &old)
 	}
 	if e.kind.indexed() {
-		rerank(e, name, old.value, x.value, had)
+		e.rerank(name, old.value, x.value, had)
 	} else if e.kind == KindHash && (old.added != nil || x.added != nil) {
-		FieldsOf(e).reindex(name, ttlOf(&old, nil).deadline, ttlOf(x, nil).deadline)
+		e.Fields().reindex(name, ttlOf(&old, nil).deadline, ttlOf(x, nil).deadline)
 	}
 	return old, had
 }

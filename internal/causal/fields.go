@@ -23,10 +23,10 @@ func (d Deadlines) AllBy(now int64) bool { return d.Last != 0 && d.Last <= now }
 // AnyBy reports whether a field has expired at now.
 func (d Deadlines) AnyBy(now int64) bool { return d.First != 0 && d.First <= now }
 
-// DeadlinesOf returns the deadlines of a row's fields. It loads no page.
-func DeadlinesOf(c Row) Deadlines {
+// Deadlines returns the deadlines of a row's fields. It loads no page.
+func (c Row) Deadlines() Deadlines {
 	if c.Elements != nil {
-		return FieldsOf(c.Elements).Deadlines()
+		return c.Elements.Fields().Deadlines()
 	}
 	return flatDeadlines(c.Versions, 0)
 }
@@ -157,8 +157,8 @@ func FoldFieldTTLs(versions []Version, now int64) []Version {
 // Fields gives access to the field TTLs of a large hash.
 type Fields struct{ e *Elements }
 
-// FieldsOf returns the field TTLs of a large collection. Only a hash has any.
-func FieldsOf(e *Elements) Fields { return Fields{e} }
+// Fields returns the field TTLs of a large collection. Only a hash has any.
+func (e *Elements) Fields() Fields { return Fields{e} }
 
 // Deadlines returns when the fields expire. It loads no page.
 func (f Fields) Deadlines() Deadlines {
@@ -215,7 +215,7 @@ func (f Fields) Expired(now int64) iter.Seq2[[]byte, bool] {
 // Change adds the version v, which gives an existing field a deadline, or none for 0. It replaces earlier TTL changes.
 // The elements must come from Edit.
 func (f Fields) Change(name []byte, v Version, deadline int64) {
-	m := MergedIn(f.e, name)
+	m := f.e.MergedAt(name)
 	for _, x := range f.e.siblingsOf(name) {
 		if x.isChange() {
 			f.e.remove(name, x.dot)
@@ -248,7 +248,7 @@ func (f Fields) reindex(name []byte, old, deadline int64) {
 		return
 	}
 	var r, s scratch
-	reindex(f.e, deadlineKey(&r, name, old), deadlineKey(&s, name, deadline))
+	f.e.reindex(deadlineKey(&r, name, old), deadlineKey(&s, name, deadline))
 	switch d := &f.e.deadlines; {
 	case old == d.First || old == d.Last: // also for the first entry
 		f.findDeadlines()

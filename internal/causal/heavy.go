@@ -76,7 +76,7 @@ func Keep(c Row) Row {
 }
 
 // HasSiblings reports whether any name of a large collection has several versions.
-func HasSiblings(e *Elements) bool { return e.Versions() > e.Len() }
+func (e *Elements) HasSiblings() bool { return e.Versions() > e.Len() }
 
 // Precedes reports, in constant time, whether the clock certainly contains the dot of no element.
 func (c *Clock) Precedes(e *Elements) bool { return e.allAfter(c) }

@@ -65,8 +65,8 @@ func appendConsumer(b, consumer []byte) []byte {
 func (e *Elements) rank(name, b []byte) {
 	if e.kind.indexed() {
 		var r scratch
-		reindex(e, nil, e.kind.indexKey(&r, name, e.value(name, b)))
-	} else if f := FieldsOf(e); e.kind == KindHash {
+		e.reindex(nil, e.kind.indexKey(&r, name, e.value(name, b)))
+	} else if f := e.Fields(); e.kind == KindHash {
 		f.reindex(name, 0, f.deadlineOf(name, b))
 	}
 }
@@ -74,24 +74,24 @@ func (e *Elements) rank(name, b []byte) {
 func (e *Elements) unrank(name, b []byte) {
 	if e.kind.indexed() {
 		var r scratch
-		reindex(e, e.kind.indexKey(&r, name, e.value(name, b)), nil)
-	} else if f := FieldsOf(e); e.deadlines.First != 0 {
+		e.reindex(e.kind.indexKey(&r, name, e.value(name, b)), nil)
+	} else if f := e.Fields(); e.deadlines.First != 0 {
 		f.reindex(name, f.deadlineOf(name, b), 0)
 	}
 }
 
 // rerank updates the index for an element's new value. had says whether it had the value old before.
-func rerank(e *Elements, name, old, value []byte, had bool) {
+func (e *Elements) rerank(name, old, value []byte, had bool) {
 	var r, s scratch
 	var was []byte
 	if had {
 		was = e.kind.indexKey(&r, name, old)
 	}
-	reindex(e, was, e.kind.indexKey(&s, name, value))
+	e.reindex(was, e.kind.indexKey(&s, name, value))
 }
 
 // reindex replaces a key of the index with another. Either may be nil.
-func reindex(e *Elements, old, key []byte) {
+func (e *Elements) reindex(old, key []byte) {
 	if bytes.Equal(old, key) {
 		return
 	}
@@ -104,7 +104,7 @@ func reindex(e *Elements, old, key []byte) {
 }
 
 // buildIndex derives the whole index from the elements.
-func buildIndex(e *Elements) {
+func (e *Elements) buildIndex() {
 	var r scratch
 	var keys *btree.Keys
 	elements := e.All
@@ -121,24 +121,24 @@ func buildIndex(e *Elements) {
 			keys.Add(key, 0)
 		}
 	}
-	setIndex(e, keys)
+	e.setIndex(keys)
 }
 
 // buildDeadlineIndex is buildIndex for a hash with field TTLs.
-func buildDeadlineIndex(e *Elements) {
+func (e *Elements) buildDeadlineIndex() {
 	var r scratch
-	keys, f := btree.Gather(0, 0), FieldsOf(e)
+	keys, f := btree.Gather(0, 0), e.Fields()
 	for x := range e.named.From(0) {
 		name := e.nameOf(&x)
 		if key := deadlineKey(&r, name, f.deadlineOf(name, x.Value)); key != nil {
 			keys.Add(key, 0)
 		}
 	}
-	setIndex(e, keys)
+	e.setIndex(keys)
 	f.findDeadlines()
 }
 
-func setIndex(e *Elements, keys *btree.Keys) {
+func (e *Elements) setIndex(keys *btree.Keys) {
 	index := btree.Build(e.ranked.Share)
 	for key := range keys.Sorted(cmp.Compare) {
 		index.Add(key, nil)
@@ -160,8 +160,8 @@ type Pending struct {
 	prefix []byte
 }
 
-// PendingIn returns the pending entries whose names are prefix and an ID.
-func PendingIn(stream *Elements, prefix []byte) Pending { return Pending{stream.ranked, prefix} }
+// Pending returns the pending entries whose names are prefix and an ID.
+func (stream *Elements) Pending(prefix []byte) Pending { return Pending{stream.ranked, prefix} }
 
 // Of yields the IDs of a consumer's pending entries in order, starting at the ID from.
 func (p Pending) Of(consumer, from []byte) iter.Seq[[]byte] {

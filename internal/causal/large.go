@@ -104,8 +104,8 @@ func (e *Elements) build(versions []Version) {
 	}
 	e.named = shown.Tree()
 	countAllConflicts(e)
-	if buildIndex(e); hasFieldTTLs(versions) {
-		buildDeadlineIndex(e)
+	if e.buildIndex(); hasFieldTTLs(versions) {
+		e.buildDeadlineIndex()
 	}
 }
 
@@ -277,9 +277,9 @@ func (d *decoder) large(wide bool) Row {
 		return Row{}
 	}
 	if e.kind == KindStream {
-		buildIndex(&e)
+		e.buildIndex()
 	} else if e.kind == KindHash {
-		FieldsOf(&e).findDeadlines()
+		e.Fields().findDeadlines()
 	}
 	countAllConflicts(&e)
 	e.hlc, c.Elements = hlc, &e
@@ -351,7 +351,7 @@ func (c Row) ReadableAt(now int64) Row {
 // AllExpired reports whether the row is a large collection whose elements have all expired at now.
 func (c Row) AllExpired(now int64) bool {
 	e := c.Elements
-	return e != nil && (e.Expiry() != 0 && now >= e.Expiry() || FieldsOf(e).Deadlines().AllBy(now))
+	return e != nil && (e.Expiry() != 0 && now >= e.Expiry() || e.Fields().Deadlines().AllBy(now))
 }
 
 // Bytes returns the size of the values, including the names of elements.

@@ -28,8 +28,8 @@ func merged(k Kind, newest element, others []element) Merged {
 	return Merged{together(k, newest, others), ttlOf(&newest, others)}
 }
 
-// MergedIn merges the versions of one element of a large collection.
-func MergedIn(e *Elements, name []byte) Merged {
+// MergedAt merges the versions of one element of a large collection.
+func (e *Elements) MergedAt(name []byte) Merged {
 	var r scratch
 	b, ok := e.named.Get(e.key(&r, name))
 	if !ok {

@@ -175,7 +175,7 @@ func patched(c, patch Row) (_ Row, ok bool) {
 		v.Payload = prefix
 	}
 	full := Row{Versions: []Version{v}, Vector: patch.Vector}
-	SetText(&full, t, c)
+	full.SetText(t, c)
 	return full, true
 }
 

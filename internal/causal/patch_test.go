@@ -28,10 +28,10 @@ func randomText(r *rand.Rand, most int) []byte {
 
 // edited returns the row after a write with the dot d that changes its only string.
 func edited(row Row, d Dot, change func(Text) Text) Row {
-	text, _ := EditText(row, 0)
+	text, _ := row.EditText(0)
 	was := &row.Versions[0]
 	out := (*Arena)(nil).Overwrite(row, Version{Dot: d, Kind: was.Kind, HLC: was.HLC + 1, Payload: was.CountsPrefix()})
-	SetText(&out, change(text), row)
+	out.SetText(change(text), row)
 	return out
 }
 

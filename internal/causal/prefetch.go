@@ -29,7 +29,7 @@ func (e *Elements) Prefetch(names [][]byte, moving bool) {
 }
 
 // touchVersions calls Prefetch for the first MaxPrefetch of the versions that are about to be put.
-func touchVersions(e *Elements, versions []Version) {
+func (e *Elements) touchVersions(versions []Version) {
 	if len(versions) < 2 || !e.kind.hashed() {
 		return
 	}

@@ -42,7 +42,7 @@ func (r *Replica) Prepare(local, in, flat Row, strip func(local, in Row) Row) *P
 	case len(merged.Versions) == len(flat.Versions) && &merged.Versions[0] == &flat.Versions[0] &&
 		slices.Equal(merged.Vector, flat.Vector):
 		*merged = in
-	case !DroppedCopy(*merged):
+	case !(*merged).DroppedCopy():
 		*merged = merged.ToLarge(1)
 	}
 	return p

@@ -66,7 +66,7 @@ func (c *Row) Renumber(last Dot, next *Dot, dots []Dot) []Dot {
 
 // CloseGaps gives the versions that the edit e has put and not removed consecutive sequence numbers after last,
 // and appends their dots to dots. Unlike Renumber, it does not look at earlier edits.
-func CloseGaps(e *Elements, last Dot, dots []Dot) []Dot {
+func (e *Elements) CloseGaps(last Dot, dots []Dot) []Dot {
 	put := e.since.put
 	isNew := func(x ElementRef) bool { return x.Dot.Actor == last.Actor && x.Dot.Seq > last.Seq }
 	if slices.ContainsFunc(e.since.gone, isNew) || !inSequence(put, last) {

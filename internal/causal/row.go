@@ -180,7 +180,7 @@ func (c Row) Context() Context { return Context{Vector: c.Vector} }
 // kind, HLC and expiry.
 func (c Row) Visible(now int64) *Version {
 	if e := c.Elements; e != nil {
-		if e.live(now) && !FieldsOf(e).Deadlines().AllBy(now) {
+		if e.live(now) && !e.Fields().Deadlines().AllBy(now) {
 			return &Version{Kind: e.kind, HLC: e.hlc, Expiry: e.Expiry()}
 		}
 		c = c.ReadableAt(now)

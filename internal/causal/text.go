@@ -129,7 +129,7 @@ func (c Row) HasTrees() bool { return c.Elements != nil || c.Text != nil }
 
 // EditText returns the Text from which a write to the row's string starts. ok is false unless the row has exactly one
 // version, which is a string of at least least bytes. The Text may alias the row's payload: see SetText.
-func EditText(c Row, least int) (t Text, ok bool) {
+func (c Row) EditText(least int) (t Text, ok bool) {
 	if c.Text == nil && (len(c.Versions) != 1 || c.Elements != nil || len(c.Versions[0].Payload) < least ||
 		!c.Versions[0].isString()) {
 		return t, false
@@ -152,7 +152,7 @@ func textOf(c Row, v *Version) (t Text) {
 
 // SetText gives the only version of a row the Text t, which EditText returned for the row from. The version's payload
 // must hold nothing but its CountsPrefix.
-func SetText(c *Row, t Text, from Row) {
+func (c *Row) SetText(t Text, from Row) {
 	if from.Text == nil && t.whole != nil { // a payload may lie in a frame or in a slab
 		t.whole = AppendBytes(nil, t.whole)
 	}

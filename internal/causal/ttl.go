@@ -110,7 +110,7 @@ func (x *ttl) of(hlc uint64, expiry int64) int64 {
 }
 
 // ApplyNewestTTL applies the newest TTL version to the elements of a row. It does not modify shared memory.
-func ApplyNewestTTL(c *Row) {
+func (c *Row) ApplyNewestTTL() {
 	if c.Elements == nil {
 		c.Versions = applyTTL(c.Versions)
 	} else if v := NewestTTL(c.Versions); v != nil && v.ttl().over(c.Elements.ttl) {

@@ -14,7 +14,7 @@ import (
 // that package strong does not handle is left to the driver.
 
 // eachPart calls f for all state machines but the coordinator, which has its own boundary.
-func eachPart(m *Member, f func(i int, part wire.Part)) {
+func (m *Member) eachPart(f func(i int, part wire.Part)) {
 	for next := 0; next < len(m.parts); {
 		fault := causal.Try(func() {
 			for ; next < len(m.parts); next++ {

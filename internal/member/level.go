@@ -13,12 +13,12 @@ func Level(configured ring.Level, m *ring.Map) ring.Level {
 	if m == nil {
 		return configured
 	}
-	return max(configured, ring.LevelOf(m))
+	return max(configured, m.Level())
 }
 
 // CheckLevel returns a Refusal if a node that announces the given level cannot be a member of m.
 func CheckLevel(m *ring.Map, announced ring.Level) error {
-	if need := ring.LevelOf(m); announced < need {
+	if need := m.Level(); announced < need {
 		return Refusal(fmt.Sprintf("the cluster stores data at feature level %d, but this node supports only "+
 			"level %d: run the same release as the members, without a lower --feature-level", need, announced))
 	}
@@ -29,7 +29,7 @@ func CheckLevel(m *ring.Map, announced ring.Level) error {
 // requires a connection to every member that is not declared lost, on which it has announced that level.
 func (m *Member) NextLevel(now int64) *ring.Map {
 	r := m.maps.ring
-	if r == nil || m.Proposing() || m.Full() || !m.allSupport(r, ring.LevelOf(r)+1) {
+	if r == nil || m.Proposing() || m.Full() || !m.allSupport(r, r.Level()+1) {
 		m.maps.raiseAt = 0
 		return nil
 	}
@@ -40,7 +40,7 @@ func (m *Member) NextLevel(now int64) *ring.Map {
 		return nil
 	}
 	m.maps.raiseAt = 0
-	return ring.Raised(r, ring.LevelOf(r)+1)
+	return r.Raised(r.Level() + 1)
 }
 
 func (m *Member) allSupport(r *ring.Map, level ring.Level) bool {

@@ -248,7 +248,7 @@ func (m *Member) Connected(peer ring.NodeID) bool { return m.Roster.connected[pe
 // Step handles the messages of a frame that Admit has accepted.
 func (m *Member) Step(now int64, from ring.NodeID, items []wire.Message) {
 	m.Coord.Step(now, from, items)
-	eachPart(m, func(_ int, part wire.Part) { part.Step(now, from, items) })
+	m.eachPart(func(_ int, part wire.Part) { part.Step(now, from, items) })
 	m.fences.add(m.Retirer.Fenced())
 	answered := false
 	for i := range items {
@@ -299,7 +299,7 @@ func (m *Member) Tick(now int64) {
 	if !idle {
 		m.tickedAt = now
 	}
-	eachPart(m, func(i int, part wire.Part) {
+	m.eachPart(func(i int, part wire.Part) {
 		if i >= m.driverParts || !idle {
 			part.Tick(now)
 		}

@@ -1,13 +1,8 @@
 package member
 
-import (
-	"shoal/antientropy"
-	"shoal/coord"
-)
-
 // SetQuorums changes R and W of a running member.
 func (m *Member) SetQuorums(r, w int) {
 	m.Disks.w = w
-	coord.SetQuorums(m.Coord, r, w)
-	antientropy.NoteQuorums(m.Syncer, r, w)
+	m.Coord.SetQuorums(r, w)
+	m.Syncer.NoteQuorums(r, w)
 }

@@ -1,9 +1,6 @@
 package member
 
-import (
-	"shoal/coord"
-	"shoal/ring"
-)
+import "shoal/ring"
 
 // These checks are one member's part in finding out that all earlier writes have reached all their owners. Each returns
 // the zero Obstacle when it is satisfied.
@@ -31,13 +28,13 @@ const (
 
 // AwaitWrites is satisfied when the writes that had reached the member by then have ended, and it holds no hints. It
 // requires a connection to every member, because requests die only with their connection.
-func AwaitWrites(m *Member, then int64) Obstacle {
+func (m *Member) AwaitWrites(then int64) Obstacle {
 	for _, x := range m.Map().Members {
 		if x.ID != m.cfg.Self && x.State != ring.Lost && !m.Connected(x.ID) {
 			return Obstacle{Why: Disconnected, Peer: x.ID}
 		}
 	}
-	if coord.StillWrites(m.Coord, then) {
+	if m.Coord.StillWrites(then) {
 		return Obstacle{Why: WritesOpen}
 	}
 	if hints, _ := m.Keeper.Waiting(); hints > 0 {
@@ -51,10 +48,10 @@ const maxSettleFetches = 256
 
 // AwaitSyncs is satisfied when each replica that may hold keys of some databases has everything that the other owners
 // had by then. It requests what is missing.
-func AwaitSyncs(m *Member, dbs ring.DatabaseSet, now, then int64) (first Obstacle) {
+func (m *Member) AwaitSyncs(dbs ring.DatabaseSet, now, then int64) (first Obstacle) {
 	r, fetches := m.Map(), 0
 	for p := range ring.Partition(r.Q) {
-		if r.Position(p, m.cfg.Self) < 0 || ring.DatabasesIn(r, p)&dbs == 0 {
+		if r.Position(p, m.cfg.Self) < 0 || r.DatabasesIn(p)&dbs == 0 {
 			continue
 		}
 		rep := m.store.Replica(p)

@@ -19,7 +19,7 @@ type notifyingStore struct {
 }
 
 func (s *notifyingStore) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
-	if causal.DroppedCopy(row) {
+	if row.DroppedCopy() {
 		row, dots = s.Replica(ref.Partition).Bury(row, dots)
 	}
 	if len(s.watch.merges) > 0 {

@@ -69,7 +69,7 @@ func (n *Node) assemble() (requester, error) {
 		env: n.env, exec: n.exec, config: n.config, resolver: n.resolver, waitsFor: n.bootstrapper.waitingFor,
 	}
 	*peers = cluster{env: n.env, courier: post, book: n.book, own: n.reporter.holdings}
-	peers.recoverOwn = func(q admin.RecoverRequest) error { return recoverDatabase(n.exec, q) }
+	peers.recoverOwn = func(q admin.RecoverRequest) error { return n.exec.recoverDatabase(q) }
 	settle := &settler{env: n.env, exec: n.exec, peers: peers, server: n.server}
 	*handler = peerHandler{
 		env: n.env, exec: n.exec, book: n.book, members: members, bootstrapper: n.bootstrapper, prober: n.prober,

@@ -119,7 +119,7 @@ func (b *backend) Info(section string) []resp.InfoField {
 		return nil
 	}
 	st := b.reporter.status()
-	if section == "keyspace" && (b.opts.HideCluster || ring.IsStandalone(b.Ring())) {
+	if section == "keyspace" && (b.opts.HideCluster || b.Ring().IsStandalone()) {
 		st.Databases = wholeKeyspace(b)
 	}
 	return stats.Info(section, &st, b.reporter.baseline.Load())

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"shoal/antientropy"
-	"shoal/engine"
 	"shoal/internal/causal"
 	"shoal/internal/snapshot/online"
 	"shoal/internal/strong"
@@ -54,7 +52,7 @@ func (s snapshotSource) AwaitStrong(ctx context.Context, dbs ring.DatabaseSet) e
 	list := dbs.List()
 	ctx, cancel := context.WithTimeout(ctx, applyTimeout)
 	defer cancel()
-	for i, index := range readIndexes(s.exec, list) {
+	for i, index := range s.exec.readIndexes(list) {
 		if index.Status != wire.OK {
 			return fmt.Errorf("it cannot reach a majority of the replicas of strong database %d", list[i])
 		}
@@ -114,17 +112,17 @@ type lockedReplica struct {
 }
 
 func (r lockedReplica) CatchUp(since int64) (quorum, done bool) {
-	if ring.DatabasesIn(r.Map(), r.partition)&^online.KeptStrong(r.Map()) == 0 { // it has no merging keys to wait for
+	if r.Map().DatabasesIn(r.partition)&^online.KeptStrong(r.Map()) == 0 { // it has no merging keys to wait for
 		return true, true
 	}
-	c := antientropy.CatchUpSince(r.exec.member.Syncer, r.now, r.partition, since)
+	c := r.exec.member.Syncer.CatchUpSince(r.now, r.partition, since)
 	return c.Quorum, c.Done
 }
 
 func (r lockedReplica) Clock() *causal.Clock { return &r.exec.store.Replica(r.partition).Clock }
 
 func (r lockedReplica) Freeze() (online.Rows, int64, error) {
-	rows, err := engine.TakeSnapshot(r.exec.store.Store, r.partition)
+	rows, err := r.exec.store.TakeSnapshot(r.partition)
 	return rows, r.exec.clock.wall(), err
 }
 
@@ -138,7 +136,7 @@ func (r lockedReplica) FreezeStrong(db int, partial bool) (online.Rows, error) {
 			return nil, errNoStrongReplica(db)
 		}
 	}
-	return engine.TakeSnapshot(r.exec.store.Store, p)
+	return r.exec.store.TakeSnapshot(p)
 }
 
 // snapshotOwners implements online.Members.

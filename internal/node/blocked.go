@@ -43,7 +43,7 @@ func newWaiters(self ring.NodeID, m *member.Member, s *store) *coord.Waiters {
 		return causal.Row{}, nil
 	}
 	return coord.NewWaiters(self, row, func(ref wire.Ref) ring.NodeID {
-		if db, _ := ring.DatabaseOf(ref.Key); ring.StrongOf(m.Map()).Has(db) {
+		if db, _ := ring.DatabaseOf(ref.Key); m.Map().RaftDatabases().Has(db) {
 			return m.Strong.Nearest(db)
 		}
 		nearest, _ := m.Coord.Election.Nearest(ref.Partition)

@@ -221,9 +221,9 @@ func (b *bootstrapper) firstMap(founders []ring.Member, level ring.Level) *ring.
 		}
 	}
 	b.log.Info("bootstrapping a new cluster", "members", admin.Names(founders), "n", b.opts.initialN())
-	m := ring.AtLevel(ring.NewMap(id, key, b.opts.initialN(), b.opts.partitions(), founders...), level)
+	m := ring.NewMap(id, key, b.opts.initialN(), b.opts.partitions(), founders...).AtLevel(level)
 	if b.opts.Standalone {
-		return ring.AllStrong(m)
+		return m.AllStrong()
 	}
 	return m
 }

@@ -115,7 +115,7 @@ func (c *configuration) fixedParameters(o *Options) []resp.InfoField {
 		{Name: "dir", Value: o.Dir}, {Name: "port", Value: port},
 		{Name: "n", Value: strconv.Itoa(c.tunables.copies())},
 	}...)
-	if ring.IsStandalone(c.peers.ring()) {
+	if c.peers.ring().IsStandalone() {
 		fields = append(fields, resp.InfoField{Name: "standalone", Value: "yes"})
 	}
 	if self, ok := c.member(); ok {

@@ -59,7 +59,7 @@ func newConflictWatch(e env, m *member.Member, s *store) *conflictWatch {
 	for _, entry := range saved {
 		w.log.Add(entry)
 	}
-	engine.OnConflict(s.Store, w.onWrite)
+	s.OnConflict(w.onWrite)
 	return w
 }
 
@@ -122,8 +122,8 @@ func (w *conflictWatch) fillStatus(st *stats.Status, s *engine.Store) {
 	st.ConflictsDetected = w.detected
 	for _, p := range mergingPartitions(w.member.Map(), s.Partitions()) {
 		if w.leads(p) {
-			for _, db := range ring.DatabasesIn(w.member.Map(), p).List() {
-				st.ConflictKeys[db] += engine.CountConflicts(s, p, db)
+			for _, db := range w.member.Map().DatabasesIn(p).List() {
+				st.ConflictKeys[db] += s.CountConflicts(p, db)
 			}
 		}
 	}

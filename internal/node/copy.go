@@ -102,7 +102,7 @@ type copyRecord struct {
 }
 
 func generationsOf(m *ring.Map) (generations [ring.Databases]uint64) {
-	for db, x := range ring.ModesOf(m) {
+	for db, x := range m.Modes() {
 		generations[db] = x.Generation
 	}
 	return generations

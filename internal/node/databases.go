@@ -10,7 +10,7 @@ import (
 // countDatabases returns how many keys the partitions hold of each database other than 0, each from its first live
 // owner. A strong database has keys there only while it switches.
 func (b *backend) countDatabases() (out []wire.Result) {
-	ops, strong := make([]wire.Op, len(otherDatabases)), ring.StrongOf(b.Ring())
+	ops, strong := make([]wire.Op, len(otherDatabases)), b.Ring().RaftDatabases()
 	for i, db := range otherDatabases {
 		if ops[i] = (wire.Op{Code: wire.OpCountDatabase, Slot: ring.SlotOfDatabase(db)}); strong.Has(db) {
 			ops[i].Side = wire.MergingSide
@@ -24,7 +24,7 @@ func (b *backend) countDatabases() (out []wire.Result) {
 // DBSize counts the live keys of a database. For a merging database 0, that is all keys of the partitions minus those
 // of the other databases.
 func (b *backend) DBSize(db int) (int64, wire.Result) {
-	if db > 0 || ring.IsStandalone(b.Ring()) {
+	if db > 0 || b.Ring().IsStandalone() {
 		out := make([]wire.Result, 1)
 		b.Exec([]wire.Op{{Code: wire.OpCountDatabase, Slot: ring.SlotOfDatabase(db)}}, out)
 		keys, _, _ := out[0].DatabaseSize()
@@ -50,7 +50,7 @@ func (b *backend) FewestVoters(dbs ring.DatabaseSet) (n int) {
 	b.exec.locked(func() {
 		for _, s := range b.exec.member.Strong.Statuses() {
 			if dbs.Has(s.DB) {
-				n = min(n, cmp.Or(len(s.Voters), len(m.OwnersOf(ring.HomeOf(m, s.DB)))))
+				n = min(n, cmp.Or(len(s.Voters), len(m.OwnersOf(m.Home(s.DB)))))
 			}
 		}
 	})

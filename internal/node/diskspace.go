@@ -42,7 +42,7 @@ func diskShortage(m *member.Member, slot ring.Slot) wire.DiskSpace {
 	}
 	strong := false
 	for db := range ring.Databases {
-		strong = strong || ring.SlotOfDatabase(db) == slot && ring.StrongOf(r).Has(db)
+		strong = strong || ring.SlotOfDatabase(db) == slot && r.RaftDatabases().Has(db)
 	}
 	return m.Disks.Shortage(r.PartitionOfSlot(slot), strong)
 }
@@ -64,7 +64,7 @@ func (x *evictor) scriptShortage(slot ring.Slot) script.Shortage {
 func (l memoryLimiter) outOfDisk(key []byte) (short bool) {
 	slot := ring.SlotOf(key)
 	l.exec.locked(func() {
-		if db, _ := ring.DatabaseOf(key); ring.StrongOf(l.exec.member.Map()).Has(db) {
+		if db, _ := ring.DatabaseOf(key); l.exec.member.Map().RaftDatabases().Has(db) {
 			slot = ring.SlotOfDatabase(db)
 		}
 		short = diskShortage(l.exec.member, slot) > wire.SpaceAmple

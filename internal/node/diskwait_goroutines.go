@@ -14,7 +14,7 @@ type loadWaiter struct {
 	disk   *diskWaits
 }
 
-func newLoadWaiter(x *executor) loadWaiter { return loadWaiter{x.env, x.locked, &x.disk} }
+func (x *executor) newLoadWaiter() loadWaiter { return loadWaiter{x.env, x.locked, &x.disk} }
 
 // await calls prefetch under the lock, and waits for the reads that it starts, for at most the timeout.
 func (l loadWaiter) await(prefetch func(*engine.Loader, *engine.Wait)) {

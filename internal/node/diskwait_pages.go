@@ -7,7 +7,6 @@ import (
 	"shoal/internal/causal"
 	"shoal/internal/types"
 	"shoal/internal/wire"
-	"shoal/ring"
 )
 
 // Only a command or a merge knows which pages of a large row it needs. Both are pure, so they can be rehearsed: first
@@ -66,12 +65,12 @@ func (d *diskWaits) rehearseCommand(w *engine.Wait, ref wire.Ref, code types.Cod
 		return
 	}
 	call := types.Call{
-		Code: code, Key: ref.Key, Args: args, Streams: true, Rules: &types.Rules{Level: ring.LevelOf(d.member.Map())},
+		Code: code, Key: ref.Key, Args: args, Streams: true, Rules: &types.Rules{Level: d.member.Map().Level()},
 		Snapshot: types.Snapshot{
 			Now: d.now + d.member.Clock.Ahead(), Last: causal.Dot{Actor: rep.ActorID, Seq: rep.Seq}, Clock: &rep.Clock,
 		},
 	}
-	if code.Write() && ring.ImportsOf(d.member.Map()).HasKey(ref.Key) { // nobody else's write will run
+	if code.Write() && d.member.Map().Imports().HasKey(ref.Key) { // nobody else's write will run
 		call.Snapshot = call.Snapshot.ForImporter()
 	}
 	run := func(row causal.Row) {

@@ -5,7 +5,6 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"shoal/coord"
 	"shoal/engine"
 	"shoal/internal/causal"
 	"shoal/internal/transport/tcp"
@@ -203,7 +202,7 @@ func (d *diskWaits) eachRow(msg *wire.Message, fn func(ref wire.Ref, in *causal.
 	case wire.MsgRead, wire.MsgLacks:
 		fn(msg.Ref(), nil)
 	case wire.MsgWritten:
-		if ref, ok := coord.AwaitedRow(d.member.Coord, msg.ID); ok {
+		if ref, ok := d.member.Coord.AwaitedRow(msg.ID); ok {
 			fn(ref, &msg.Row)
 		}
 	case wire.MsgReadAll:

@@ -46,7 +46,7 @@ func (x *evictor) data() int64 { return dataBytes(x.member, x.store) }
 // install takes a new ring map.
 func (x *evictor) install(m *ring.Map) {
 	x.view.install(m)
-	x.gate.Ordered = ring.StrongOf(m)
+	x.gate.Ordered = m.RaftDatabases()
 }
 
 // configure applies maxmemory and its policy.
@@ -264,7 +264,7 @@ type memoryLimiter struct{ exec *executor }
 func (l memoryLimiter) outOfMemory(key []byte) (short bool) {
 	slot := ring.SlotOf(key)
 	l.exec.locked(func() {
-		if db, _ := ring.DatabaseOf(key); ring.StrongOf(l.exec.member.Map()).Has(db) {
+		if db, _ := ring.DatabaseOf(key); l.exec.member.Map().RaftDatabases().Has(db) {
 			slot = ring.SlotOfDatabase(db)
 		}
 		short = l.exec.evictor.ownerIsShort(slot)

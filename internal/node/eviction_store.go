@@ -32,11 +32,11 @@ type policyView struct {
 
 // install takes a ring map. Nothing is evicted from a database that is under import or switching.
 func (v *policyView) install(m *ring.Map) {
-	imports := ring.ImportsOf(m)
+	imports := m.Imports()
 	v.ring, v.firstStrong = m, ring.Partition(m.Q)
-	v.marker.Rules.Level = ring.LevelOf(m)
-	v.keptMerging, v.keptStrongly = imports|ring.StrongOf(m), imports
-	for db, x := range ring.ModesOf(m) {
+	v.marker.Rules.Level = m.Level()
+	v.keptMerging, v.keptStrongly = imports|m.RaftDatabases(), imports
+	for db, x := range m.Modes() {
 		if x.Mode.Switching() {
 			v.keptStrongly |= ring.OneDatabase(db)
 		}
@@ -132,7 +132,7 @@ func (v *policyView) Mark(ref wire.Ref) (mark []byte, ok bool) {
 	v.marker.Snapshot = types.Snapshot{Row: row, Now: v.wall}
 	err = causal.Try(func() {
 		if ok = row.Visible(v.wall) != nil; ok {
-			mark = types.EvictMark(&v.marker)
+			mark = v.marker.EvictMark()
 		}
 	})
 	v.marker.Snapshot = types.Snapshot{}

@@ -100,7 +100,7 @@ func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.S
 		member: m, batches: &x.batches, service: &x.service, maxWait: diskWaitTimeouts * x.opts.Timeout.Milliseconds(),
 		spare: new(engine.Wait), peers: map[ring.NodeID]*peerBacklog{},
 	}
-	x.disk.loader = engine.StartLoader(x.store.Store, func() {
+	x.disk.loader = x.store.StartLoader(func() {
 		if x.loop.Running() { // it resumes them in endCycle, and need not compete for the lock
 			x.loop.Kick()
 		} else {
@@ -178,7 +178,7 @@ func (x *executor) members() []ring.Member {
 func (x *executor) install(m *ring.Map, origin member.Origin) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if err := engine.RaiseFormat(x.store.Store, ring.LevelOf(m)); err != nil {
+	if err := x.store.RaiseFormat(m.Level()); err != nil {
 		return err
 	}
 	return x.member.Start(x.clock.now(), m, origin)
@@ -186,7 +186,7 @@ func (x *executor) install(m *ring.Map, origin member.Origin) error {
 
 // onInstalled passes on a ring map that the member has installed. The lock is held.
 func (x *executor) onInstalled(was, m *ring.Map) {
-	x.transport.RequireLevel(ring.LevelOf(m))
+	x.transport.RequireLevel(m.Level())
 	x.scans.lister.Install(m)
 	x.evictor.install(m)
 	x.blocked.waiters.Install(m)
@@ -195,9 +195,9 @@ func (x *executor) onInstalled(was, m *ring.Map) {
 	if was != nil {
 		x.log.Info("ring map changed", "epoch", m.Epoch, "members", len(m.Members), "moving", m.Moving())
 	}
-	if was != nil && ring.LevelOf(m) > ring.LevelOf(was) {
+	if was != nil && m.Level() > was.Level() {
 		x.log.Info("all members support a higher feature level; older releases can no longer run in this cluster",
-			"level", ring.LevelOf(m))
+			"level", m.Level())
 	}
 }
 

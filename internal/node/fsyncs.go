@@ -24,14 +24,14 @@ func newDurability(e env, m *member.Member, s *store, settings *resp.Settings) *
 }
 
 // startFsync starts an fsync outside the lock, if some WAITAOF needs one. The lock is held.
-func startFsync(x *executor) {
+func (x *executor) startFsync() {
 	if !x.tasks.stopping() && x.blocked.fsyncs.Responder.Begin() {
-		fsyncThen(x, x.blocked.fsyncs.Responder.Finish)
+		x.fsyncThen(x.blocked.fsyncs.Responder.Finish)
 	}
 }
 
 // fsyncThen fsyncs the store outside the lock, and then calls done in a tick.
-func fsyncThen(x *executor, done func(now int64)) {
+func (x *executor) fsyncThen(done func(now int64)) {
 	x.tasks.spawn(func() {
 		if err := x.store.Sync(); err != nil {
 			if !x.tasks.stopping() {

@@ -76,7 +76,7 @@ func (s *settler) ask(members []ring.Member, q admin.SettleRequest) (_ map[ring.
 // takes the way of the writes that this node has forwarded, so those have then reached the leader or failed.
 func (s *settler) followsStrongWrites() bool {
 	m := s.exec.book.current.Load()
-	results := readIndexes(s.exec, (ring.ImportsOf(m) & ring.StrongOf(m)).List())
+	results := s.exec.readIndexes((m.Imports() & m.RaftDatabases()).List())
 	return !slices.ContainsFunc(results, func(r wire.Result) bool { return r.Status != wire.OK })
 }
 
@@ -85,14 +85,14 @@ func (s *settler) take(q admin.SettleRequest) (x member.Obstacle) {
 	began := s.clock.now()
 	end := began + min(q.WaitMs, admin.MaxSettleWait.Milliseconds())
 	check := func(now int64) member.Obstacle {
-		return member.AwaitSyncs(s.exec.member, cmp.Or(q.Databases, ring.AllDatabases), now, began)
+		return s.exec.member.AwaitSyncs(cmp.Or(q.Databases, ring.AllDatabases), now, began)
 	}
 	switch q.Step {
 	case admin.SettleClients:
 		if q.Fence.Node != s.self.ID {
 			q.Fence.Client = 0
 		}
-		done := resp.DrainImporters(s.server, q.Fence.Name, q.Fence.Client)
+		done := s.server.DrainImporters(q.Fence.Name, q.Fence.Client)
 		check = func(int64) (x member.Obstacle) {
 			if !done() {
 				x.Why = member.ClientsBusy
@@ -103,7 +103,7 @@ func (s *settler) take(q admin.SettleRequest) (x member.Obstacle) {
 		if !s.followsStrongWrites() {
 			return member.Obstacle{Why: member.NoLeader}
 		}
-		check = func(int64) member.Obstacle { return member.AwaitWrites(s.exec.member, began) }
+		check = func(int64) member.Obstacle { return s.exec.member.AwaitWrites(began) }
 	}
 	for {
 		s.exec.tick(func(now int64) {

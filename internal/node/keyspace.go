@@ -3,7 +3,6 @@ package node
 import (
 	"math"
 
-	"shoal/engine"
 	"shoal/internal/snapshot/online"
 	"shoal/internal/stats"
 	"shoal/internal/wire"
@@ -15,7 +14,7 @@ func countDatabase(s *store, p ring.Partition, db int, now int64) stats.Database
 	keys, expiring, ttl := s.CountDatabase(p, db, now)
 	return stats.DatabaseStatus{
 		Keys: keys, Expiring: expiring, AverageTTL: ttl / max(1, expiring),
-		FieldTTLs: engine.CountFieldTTLs(s.Store, p, db),
+		FieldTTLs: s.CountFieldTTLs(p, db),
 	}
 }
 
@@ -29,8 +28,8 @@ func wholeKeyspace(b *backend) (all [ring.Databases]stats.DatabaseStatus) {
 		if m == nil || b.exec.service.closed {
 			return
 		}
-		all, sharded = heldKeyspace(b.exec, m), !ring.StrongOf(m).Has(0)
-		for db, x := range ring.ModesOf(m) {
+		all, sharded = b.exec.heldKeyspace(m), !m.RaftDatabases().Has(0)
+		for db, x := range m.Modes() {
 			led := x.Mode == ring.Strong && b.exec.member.Strong.Leader(db) != 0 // INFO must not wait for an election
 			if led || x.Mode == ring.Merging && db > 0 {
 				counts = append(counts, wire.Op{Code: wire.OpCountDatabase, Slot: ring.SlotOfDatabase(db)})
@@ -57,7 +56,7 @@ func wholeKeyspace(b *backend) (all [ring.Databases]stats.DatabaseStatus) {
 }
 
 // heldKeyspace counts the keys of the node's replicas by database. The lock is held.
-func heldKeyspace(x *executor, m *ring.Map) (held [ring.Databases]stats.DatabaseStatus) {
+func (x *executor) heldKeyspace(m *ring.Map) (held [ring.Databases]stats.DatabaseStatus) {
 	now, strong := x.clock.wall(), online.KeptStrong(m)
 	for db := range held {
 		if strong.Has(db) {
@@ -65,7 +64,7 @@ func heldKeyspace(x *executor, m *ring.Map) (held [ring.Databases]stats.Database
 				held[db] = countDatabase(x.store, rows, db, now)
 			}
 		} else if db > 0 {
-			held[db] = countDatabase(x.store, ring.HomeOf(m, db), db, now)
+			held[db] = countDatabase(x.store, m.Home(db), db, now)
 		} else {
 			held[0] = countSharded(x.store, mergingPartitions(m, x.store.Partitions()), now)
 		}
@@ -79,7 +78,7 @@ func countSharded(s *store, partitions []ring.Partition, now int64) (d stats.Dat
 	for _, p := range partitions {
 		keys, expiring, ttl := s.CountDatabase(p, 0, now)
 		d.Keys, d.Expiring, totalTTL = d.Keys+keys, d.Expiring+expiring, totalTTL+ttl
-		d.FieldTTLs += engine.CountFieldTTLs(s.Store, p, 0)
+		d.FieldTTLs += s.CountFieldTTLs(p, 0)
 	}
 	d.AverageTTL = totalTTL / max(1, d.Expiring)
 	return d

@@ -57,7 +57,7 @@ func (x *executor) startLongRuns() {
 		}
 	}
 	for _, run := range x.member.Coord.Effects().LongRuns {
-		loads := newLoadWaiter(x)
+		loads := x.newLoadWaiter()
 		run.Prefetch = func(ref wire.Ref) {
 			loads.await(func(l *engine.Loader, w *engine.Wait) { l.Prefetch(w, ref) })
 		}

@@ -9,11 +9,11 @@ func (x *executor) endCycle() (rest time.Duration) {
 	x.mu.Lock()
 	x.ticks.inCycle = true
 	if due := x.timersDue(); !due.IsZero() && time.Until(due) <= 0 {
-		guard(x, func() { x.fireTimers(x.beginPart()) })
+		x.guard(func() { x.fireTimers(x.beginPart()) })
 		x.ticks.open = true
 	}
 	if x.disk.loader.Ready() {
-		guard(x, func() { x.disk.resume(x.beginPart()) })
+		x.guard(func() { x.disk.resume(x.beginPart()) })
 		x.ticks.open = true
 	}
 	if x.postponed.waiting && !time.Now().Before(x.postponed.until) {
@@ -21,7 +21,7 @@ func (x *executor) endCycle() (rest time.Duration) {
 		x.postponed.release(&x.member.Frames, x.opts.Postpone)
 	}
 	if x.ticks.open {
-		guard(x, x.endTick)
+		x.guard(x.endTick)
 		x.ticks.group.joins = 0
 	}
 	x.ticks.inCycle = false

@@ -142,7 +142,7 @@ func (n *Node) openDataDir() (from origin, err error) {
 	if n.copied, err = loadCopyRecord(n.store, from.ring, restored); err != nil {
 		return from, err
 	}
-	if restored && n.copied.Epoch != 0 && ring.StrongOf(m) != 0 {
+	if restored && n.copied.Epoch != 0 && m.RaftDatabases() != 0 {
 		n.log.Warn("the cluster had one node when the copy was taken, and may have grown since: its strong databases " +
 			`wait for the other nodes or, if there are none, for "shoal strong recover --all"`)
 	}
@@ -229,7 +229,7 @@ func (n *Node) Entrance() resp.Entrance { return resp.NewEntrance(n.server) }
 
 // SetQuorums changes R and W on this node, as CONFIG SET does.
 func (n *Node) SetQuorums(r, w int) error {
-	_, err := resp.RunConfig(n.server, []string{"set", "r", strconv.Itoa(r), "w", strconv.Itoa(w)})
+	_, err := n.server.RunConfig([]string{"set", "r", strconv.Itoa(r), "w", strconv.Itoa(w)})
 	return err
 }
 

@@ -240,7 +240,7 @@ func (o *Options) applyDefaults() error {
 
 // checkStandalone returns an error if the node was told to be standalone, but its cluster is not. m may be nil.
 func (o *Options) checkStandalone(m *ring.Map) error {
-	if !o.Standalone || m == nil || ring.IsStandalone(m) {
+	if !o.Standalone || m == nil || m.IsStandalone() {
 		return nil
 	}
 	return errors.New("the cluster was bootstrapped without --standalone, which cannot be added later: remove it, " +

@@ -8,7 +8,7 @@ import (
 
 // guard runs f under the lock, which the caller holds. It is the last boundary for a page that cannot be loaded: see
 // causal.Try. Nothing tells what f has left half done, so the node sends nothing more, and stops.
-func guard(x *executor, f func()) {
+func (x *executor) guard(f func()) {
 	if fault := causal.Try(f); fault != nil {
 		x.service.closed, x.service.refusal = true, "this node is stopping, because it cannot read its disk"
 		x.tasks.fail(unreadablePage(fault))

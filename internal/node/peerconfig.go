@@ -76,7 +76,7 @@ func (c *peerConfig) answer(from ring.NodeID, r configRequest) *configReply {
 		}
 		return &configReply{}
 	}
-	values, err := resp.RunConfig(c.server, r.Command)
+	values, err := c.server.RunConfig(r.Command)
 	if err != nil {
 		return &configReply{Error: err.Error()}
 	}

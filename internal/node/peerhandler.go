@@ -109,7 +109,7 @@ func (h *peerHandler) answer(from tcp.Identity, q request) reply {
 	case q.TopKeys != nil:
 		return reply{TopKeys: new(h.topKeys.Answer(h.tasks.ctx, *q.TopKeys))}
 	case q.Recover != nil:
-		if err := recoverDatabase(h.exec, *q.Recover); err != nil {
+		if err := h.exec.recoverDatabase(*q.Recover); err != nil {
 			return reply{Refused: err.Error()}
 		}
 		return reply{Node: h.self.ID}

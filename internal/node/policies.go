@@ -154,7 +154,7 @@ func (r *resolver) resolveQueued(set *policy.Set, merger policy.Merger) bool {
 	for _, key := range keys {
 		if p, resolves := set.For(key); resolves {
 			complete := roles[m.PartitionOfSlot(ring.SlotOf(key))] == policy.LeadsAll
-			resolution := &policy.Resolution{Key: key, Policy: p, Level: ring.LevelOf(m), Complete: complete}
+			resolution := &policy.Resolution{Key: key, Policy: p, Level: m.Level(), Complete: complete}
 			open = append(open, step{Resolution: resolution})
 		}
 	}

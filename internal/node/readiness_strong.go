@@ -14,9 +14,9 @@ const leaderPatience = 30_000
 // describeStrongBacklog says what the strong databases wait for before this node is ready; "" if nothing. A standalone
 // cluster always needs a leader for database 0. uptime is in ms.
 func describeStrongBacklog(m *ring.Map, self ring.NodeID, statuses []strong.Status, uptime int64) string {
-	modes := ring.ModesOf(m)
+	modes := m.Modes()
 	for _, s := range statuses {
-		switch owner := m.Position(ring.HomeOf(m, s.DB), self) >= 0; {
+		switch owner := m.Position(m.Home(s.DB), self) >= 0; {
 		case modes[s.DB].Mode != ring.Strong:
 		case s.Leader == 0 && s.DB != 0 && uptime >= leaderPatience:
 		case s.Leader == 0 || s.Role == strong.Leader && !s.Serving:

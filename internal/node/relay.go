@@ -69,7 +69,7 @@ func (r *relay) publishEvents() {
 			continue
 		}
 		db, key := ring.DatabaseOf(e.Key)
-		if e.Name == "restore" && ring.ModesOf(r.member.Map())[db].Mode.Switching() { // the key has only been copied
+		if e.Name == "restore" && r.member.Map().Modes()[db].Mode.Switching() { // the key has only been copied
 			continue
 		}
 		if r.events&types.ByKey != 0 {

@@ -23,7 +23,7 @@ func keyReplicas(m *member.Member, s *store) (list []keyReplica) {
 	for _, p := range mergingPartitions(r, s.Partitions()) {
 		list = append(list, keyReplica{p, p})
 	}
-	for _, db := range ring.StrongOf(r).List() {
+	for _, db := range r.RaftDatabases().List() {
 		if rows, ok := m.Strong.Rows(db); ok {
 			list = append(list, keyReplica{rows, ring.Partition(r.Q + db)})
 		}
@@ -68,8 +68,8 @@ func strongStatus(m *member.Member, db int) strong.Status {
 }
 
 // readIndexes executes wire.OpReadIndex on some databases that are strong or switching.
-func readIndexes(x *executor, dbs []int) []wire.Result {
-	ops, out, modes := make([]wire.Op, len(dbs)), make([]wire.Result, len(dbs)), ring.ModesOf(x.book.current.Load())
+func (x *executor) readIndexes(dbs []int) []wire.Result {
+	ops, out, modes := make([]wire.Op, len(dbs)), make([]wire.Result, len(dbs)), x.book.current.Load().Modes()
 	for i, db := range dbs {
 		if ops[i] = (wire.Op{Code: wire.OpReadIndex, Slot: ring.SlotOfDatabase(db)}); modes[db].Mode.Switching() {
 			ops[i].Side = wire.StrongSide

@@ -158,7 +158,7 @@ func (r *reporter) holdings(withVitals bool) *admin.Report {
 	}
 	r.exec.locked(func() { h.DiskFull = r.exec.member.Disks.Own() > wire.SpaceAmple })
 	h.Switches = r.switcher.Progress()
-	if reportDatabases(r.exec, h); withVitals {
+	if r.exec.reportDatabases(h); withVitals {
 		h.Vitals = r.vitals()
 	}
 	return h

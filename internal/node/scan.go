@@ -42,7 +42,7 @@ func newScans(e env, s *store, inSync func(ring.Partition) bool) scans {
 		MaxRows: listRows, MaxBytes: listBytes, RandomKey: s.Sampler().RandomKey,
 		Conflicts: func(p ring.Partition, db int, from ring.Cursor, limit, maxBytes int,
 			fn func(ring.Cursor, []byte)) (ring.Cursor, bool, error) {
-			return engine.ListConflicts(s.Store, p, db, from, limit, maxBytes, fn)
+			return s.ListConflicts(p, db, from, limit, maxBytes, fn)
 		},
 	}, s, inSync)}
 }
@@ -99,7 +99,7 @@ func (b *backend) awaitPages(n int, request func(now int64, token uint64)) []coo
 // prefetchPages waits, for at most the timeout, until this node can list its own rows of some pages without reading
 // the disk under the lock.
 func (b *backend) prefetchPages(from ring.Cursor, m *ring.Map, partitions, limit int, flags wire.Flags) {
-	newLoadWaiter(b.exec).await(func(l *engine.Loader, w *engine.Wait) {
+	b.exec.newLoadWaiter().await(func(l *engine.Loader, w *engine.Wait) {
 		first := m.PartitionOfSlot(from.Slot())
 		for p := first; p < first+ring.Partition(partitions); p++ {
 			prefetchPage(l, w, p, from, limit, flags)
@@ -114,7 +114,7 @@ func prefetchPage(l *engine.Loader, w *engine.Wait, p ring.Partition, from ring.
 	case flags&wire.FlagRandom != 0:
 		l.PrefetchRandom(w, p, from)
 	case flags&wire.FlagConflicts != 0:
-		engine.PrefetchConflicts(l, w, p, wire.DatabaseOfList(flags, from), from, limit, listBytes)
+		l.PrefetchConflicts(w, p, wire.DatabaseOfList(flags, from), from, limit, listBytes)
 	default:
 		l.PrefetchList(w, p, from, limit, listBytes)
 	}
@@ -273,7 +273,7 @@ func (b *backend) randomKey(db int, draw func() ring.Cursor) (out resp.Page) {
 	for try := 0; m != nil && try < sampleTries && len(out.Keys) == 0; try++ {
 		from := draw()
 		p := m.PartitionOfSlot(from.Slot())
-		newLoadWaiter(b.exec).await(func(l *engine.Loader, w *engine.Wait) { l.PrefetchRandom(w, p, from) })
+		b.exec.newLoadWaiter().await(func(l *engine.Loader, w *engine.Wait) { l.PrefetchRandom(w, p, from) })
 		page := b.awaitPages(1, func(now int64, token uint64) {
 			b.exec.scans.lister.Random(now, token, p, from, db, sampleKeys)
 		})[0]

@@ -50,7 +50,7 @@ func (x *executor) fillStatus(st *stats.Status) {
 	if !x.service.closed && current != nil {
 		x.fillKeyCounts(st, current)
 		x.fillRingStatus(st, current)
-		fillStrongStatus(x, st, current)
+		x.fillStrongStatus(st, current)
 		x.relay.conflicts.fillStatus(st, x.store.Store)
 	}
 }
@@ -64,8 +64,8 @@ func (x *executor) fillRingStatus(st *stats.Status, current *ring.Map) {
 		})
 	}
 	st.Cluster, st.Epoch, st.Moving = hex.EncodeToString(current.Cluster[:]), current.Epoch, current.Moving()
-	st.FeatureLevel, st.NodeFeatureLevel = int(ring.LevelOf(current)), int(member.Level(x.opts.FeatureLevel, current))
-	st.Imports = ring.ImportsOf(current).List()
+	st.FeatureLevel, st.NodeFeatureLevel = int(current.Level()), int(member.Level(x.opts.FeatureLevel, current))
+	st.Imports = current.Imports().List()
 	st.N, st.Partitions, st.Members, st.Live = current.N, current.Q, len(current.Members), 1
 	st.ReplicasInSync, st.Replicas = m.Syncer.InSyncCount()
 	for _, peer := range current.Members {
@@ -97,7 +97,7 @@ func (x *executor) fillKeyCounts(st *stats.Status, current *ring.Map) {
 	st.ExpiredFields = x.ticks.reclaimer.fields
 	for _, db := range otherDatabases {
 		p := current.PartitionOfSlot(ring.SlotOfDatabase(db))
-		serving := servingOwners(x, current, p)
+		serving := x.servingOwners(current, p)
 		if rank := slices.Index(serving, x.self.ID); rank >= 0 {
 			st.Databases[db] = countDatabase(x.store, p, db, now).Share(rank, len(serving))
 		}
@@ -105,11 +105,11 @@ func (x *executor) fillKeyCounts(st *stats.Status, current *ring.Map) {
 }
 
 // fillStrongStatus adds the strong databases, and this node's share of their keys. The lock is held.
-func fillStrongStatus(x *executor, st *stats.Status, current *ring.Map) {
-	if st.StrongStats = x.member.Strong.Stats; ring.StrongOf(current) == 0 {
+func (x *executor) fillStrongStatus(st *stats.Status, current *ring.Map) {
+	if st.StrongStats = x.member.Strong.Stats; current.RaftDatabases() == 0 {
 		return
 	}
-	modes, kept := ring.ModesOf(current), online.KeptStrong(current)
+	modes, kept := current.Modes(), online.KeptStrong(current)
 	for _, d := range x.member.Strong.Statuses() {
 		leader, _ := current.Member(d.Leader)
 		st.Strong = append(st.Strong, stats.StrongStatus{Status: d, Mode: modes[d.DB].Mode, LeaderName: leader.Name})
@@ -128,7 +128,7 @@ func fillStrongStatus(x *executor, st *stats.Status, current *ring.Map) {
 }
 
 // servingOwners returns the reachable owners of a partition that are not in a full sync. The lock is held.
-func servingOwners(x *executor, current *ring.Map, p ring.Partition) []ring.NodeID {
+func (x *executor) servingOwners(current *ring.Map, p ring.Partition) []ring.NodeID {
 	return slices.DeleteFunc(slices.Clone(current.OwnersOf(p)), func(id ring.NodeID) bool {
 		if id == x.self.ID {
 			r := x.store.Replica(p)
@@ -156,7 +156,7 @@ func (x *executor) fillHoldings(h *admin.Report, ready bool) bool {
 		}
 	}
 	for _, db := range online.KeptStrong(m).List() { // it counts toward its home, in place of what a switch has there
-		home := ring.HomeOf(m, db)
+		home := m.Home(db)
 		if rows, live := x.member.Strong.Rows(db); h.Keys[home] >= 0 && live {
 			h.Keys[home] += x.store.Count(rows, now) - countDatabase(x.store, home, db, now).Keys
 		}

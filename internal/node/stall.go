@@ -26,7 +26,7 @@ var stuckAfter = 2 * idleEvery.Milliseconds()
 // check tells the member about the running fsync, and logs each change. The timers call it, under the lock.
 func (w *stallWatch) check(now int64, m *member.Member) {
 	w.checkedAt.Store(now)
-	running, bytes := engine.RunningFsync(w.store)
+	running, bytes := w.store.RunningFsync()
 	switch {
 	case !m.CheckFsync(now, running.Milliseconds(), bytes):
 	case m.Disks.Stall.Stalled():
@@ -39,7 +39,7 @@ func (w *stallWatch) check(now int64, m *member.Member) {
 
 // stuck reports whether the ticks wait for a stalled disk. It is safe for concurrent use.
 func (w *stallWatch) stuck() bool {
-	running, bytes := engine.RunningFsync(w.store)
+	running, bytes := w.store.RunningFsync()
 	stuck := member.FsyncStalls(running.Milliseconds(), bytes) && w.clock.now()-w.checkedAt.Load() > stuckAfter
 	if was := w.wasStuck.Swap(stuck); stuck && !was {
 		w.log.Error("the disk has stalled, and the node waits for it: its peers take over until the fsync finishes",

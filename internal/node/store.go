@@ -65,7 +65,7 @@ func (s *store) syncPeriodically(ctx context.Context, appendfsync func() engine.
 
 // KeepMap stores a ring map durably. The format comes first, so that no older release opens what the map allows.
 func (s *store) KeepMap(r *ring.Map) bool {
-	return s.kept(engine.RaiseFormat(s.Store, ring.LevelOf(r))) && s.kept(s.SetMeta(metaMap, r.Append(nil)))
+	return s.kept(s.RaiseFormat(r.Level())) && s.kept(s.SetMeta(metaMap, r.Append(nil)))
 }
 
 // KeepAcceptor durably stores what the node has promised and accepted in the agreement on ring maps.

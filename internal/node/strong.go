@@ -36,7 +36,7 @@ func forLeader(databases ring.DatabaseSet, op *wire.Op) bool {
 // startOps passes operations to the coordinator, or to the leaders of their strong databases. The coordinator may
 // combine them with those of other clients, if combine is set. The executor's lock is held.
 func startOps(m *member.Member, b *batches, now int64, token uint64, ops []wire.Op, combine bool) {
-	databases, forLeaders := ring.StrongOf(m.Map()), 0
+	databases, forLeaders := m.Map().RaftDatabases(), 0
 	for i := 0; databases != 0 && i < len(ops); i++ {
 		if forLeader(databases, &ops[i]) {
 			forLeaders++
@@ -63,7 +63,7 @@ func localRef(m *member.Member, key []byte) (ref wire.Ref, ok bool) {
 		return ref, false
 	}
 	ref, ok = wire.RefOf(m.Map(), key), true
-	if ring.StrongOf(m.Map()).HasKey(key) {
+	if m.Map().RaftDatabases().HasKey(key) {
 		db, _ := ring.DatabaseOf(key)
 		ref.Partition, ok = m.Strong.Rows(db)
 	}
@@ -72,7 +72,7 @@ func localRef(m *member.Member, key []byte) (ref wire.Ref, ok bool) {
 
 // finishStrong hands out the results of a stored tick's strong operations, and starts the fsync that others wait for.
 // The lock is held.
-func finishStrong(x *executor) {
+func (x *executor) finishStrong() {
 	machine := x.member.Strong
 	effects := machine.Effects()
 	for i := range effects.Done {
@@ -84,6 +84,6 @@ func finishStrong(x *executor) {
 		x.timers.stirred = true
 	}
 	if !x.tasks.stopping() && machine.BeginSync() {
-		fsyncThen(x, machine.Synced)
+		x.fsyncThen(machine.Synced)
 	}
 }

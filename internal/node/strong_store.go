@@ -1,7 +1,6 @@
 package node
 
 import (
-	"shoal/engine"
 	"shoal/internal/causal"
 	"shoal/internal/strong"
 	"shoal/internal/wire"
@@ -17,8 +16,8 @@ func (x strongStore) Drop(ps ...ring.Partition) (bool, error)  { return x.s.Drop
 func (x strongStore) Together(f func())                        { x.s.Together(f) }
 func (x strongStore) Look(ref wire.Ref) (causal.Row, error)    { return x.s.Look(ref) }
 func (x strongStore) Keep(ref wire.Ref, row causal.Row)        { x.s.Store.Put(ref, row, nil) }
-func (x strongStore) StateLost() bool                          { return engine.StateLost(x.s.Store) }
-func (x strongStore) ForgetStateLost() error                   { return engine.ForgetStateLost(x.s.Store) }
+func (x strongStore) StateLost() bool                          { return x.s.StateLost() }
+func (x strongStore) ForgetStateLost() error                   { return x.s.ForgetStateLost() }
 
 func (x strongStore) Put(ref wire.Ref, row causal.Row) { x.s.Put(ref, row, nil) }
 func (x strongStore) Delete(ref wire.Ref)              { x.s.Collect(ref, causal.Row{}, nil) }
@@ -61,5 +60,5 @@ func (x strongStore) RandomKey(p ring.Partition, from ring.Cursor, db int, now i
 }
 
 func (x strongStore) Snapshot(p ring.Partition) (strong.RowReader, error) {
-	return engine.TakeSnapshot(x.s.Store, p)
+	return x.s.TakeSnapshot(p)
 }

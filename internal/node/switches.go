@@ -5,7 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"shoal/engine"
 	"shoal/internal/admin"
 	"shoal/internal/wire"
 	"shoal/resp"
@@ -51,7 +50,7 @@ func (s switchRows) Exec(ops []wire.Op) []wire.Result {
 
 func (s switchRows) Merging(db int) (admin.Snapshot, error) {
 	return s.snapshot(db, func() (ring.Partition, error) {
-		p := ring.HomeOf(s.exec.member.Map(), db)
+		p := s.exec.member.Map().Home(db)
 		if r := s.exec.store.Replica(p); r == nil || r.Syncing || !s.exec.member.Syncer.InSync(p) {
 			return 0, errors.New(s.exec.self.Name + " has no replica that is in sync")
 		}
@@ -84,14 +83,14 @@ func (s switchRows) snapshot(db int, choose func() (ring.Partition, error)) (row
 		if err == nil {
 			rows.At = x.clock.wall()
 			rows.Keys, _, _ = x.store.CountDatabase(p, db, rows.At)
-			rows.RowReader, err = engine.TakeSnapshot(x.store.Store, p)
+			rows.RowReader, err = x.store.TakeSnapshot(p)
 		}
 	})
 	return rows, err
 }
 
 // reportDatabases adds what the STRONG commands need to a report. The node must have a ring map.
-func reportDatabases(x *executor, h *admin.Report) {
+func (x *executor) reportDatabases(h *admin.Report) {
 	h.StrongKeys, h.Conflicts = map[int]int64{}, map[int]int64{}
 	x.locked(func() {
 		if x.service.closed {
@@ -104,7 +103,7 @@ func reportDatabases(x *executor, h *admin.Report) {
 			}
 		}
 		for db := 1; db < ring.Databases; db++ {
-			if n := engine.CountConflicts(x.store.Store, ring.HomeOf(x.member.Map(), db), db); n > 0 {
+			if n := x.store.CountConflicts(x.member.Map().Home(db), db); n > 0 {
 				h.Conflicts[db] = n
 			}
 		}
@@ -112,9 +111,9 @@ func reportDatabases(x *executor, h *admin.Report) {
 }
 
 // recoverDatabase starts a new generation of a strong database from this node's replica.
-func recoverDatabase(x *executor, q admin.RecoverRequest) (err error) {
+func (x *executor) recoverDatabase(q admin.RecoverRequest) (err error) {
 	x.tick(func(now int64) {
-		switch modes := ring.ModesOf(x.member.Map()); {
+		switch modes := x.member.Map().Modes(); {
 		case x.service.closed:
 			err = errStopping
 		case q.DB < 0 || q.DB >= len(modes) || q.Generation == 0 || modes[q.DB].Generation != q.Generation:

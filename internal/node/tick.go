@@ -25,7 +25,7 @@ type tickState struct {
 // when that tick ends, which may be after tick returns.
 func (x *executor) tick(f func(now int64)) {
 	x.mu.Lock()
-	guard(x, func() { f(x.beginPart()) })
+	x.guard(func() { f(x.beginPart()) })
 	x.ticks.group.joins++
 	if x.ticks.ending {
 		x.mu.Unlock()
@@ -38,7 +38,7 @@ func (x *executor) tick(f func(now int64)) {
 		x.mu.Lock()
 		x.ticks.ending = false
 	}
-	guard(x, x.endTick)
+	x.guard(x.endTick)
 	x.ticks.group.ended()
 	x.kickLoop()
 	x.mu.Unlock()
@@ -48,7 +48,7 @@ func (x *executor) tick(f func(now int64)) {
 func (x *executor) step(f func(now int64)) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	guard(x, func() { f(x.beginPart()) })
+	x.guard(func() { f(x.beginPart()) })
 	x.ticks.open = true
 }
 
@@ -126,12 +126,12 @@ func (x *executor) commit() {
 		x.sendHeader()
 	}
 	x.batches.done(x.member.Coord.Effects().Done)
-	finishStrong(x)
+	x.finishStrong()
 	x.blocked.settle()
 	x.startLongRuns()
 	x.member.Transmit(x.header())
 	x.jobs.start()
-	startFsync(x)
+	x.startFsync()
 	x.schedulePostponed()
 	x.blocked.wake()
 	x.timers.stirred = x.timers.stirred || x.evictor.busy() || x.blocked.fsyncs.Waits.Busy()

@@ -98,7 +98,7 @@ func (r *relay) uncacheable(keys [][]byte) (out [][]byte) {
 		r.checkCoverage()
 	}
 	for _, key := range keys {
-		if db, _ := ring.DatabaseOf(key); ring.StrongOf(m).Has(db) {
+		if db, _ := ring.DatabaseOf(key); m.RaftDatabases().Has(db) {
 			if !r.member.Strong.Follows(db) {
 				out = append(out, key)
 			}

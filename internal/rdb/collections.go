@@ -87,9 +87,9 @@ func (r *reader) value(form byte, out *pieces) {
 	case hashOfValkey, hashWithDeadlines, timedOfListpack:
 		r.timedHash(form, out)
 	case byte(Module):
-		out.Items = [][]byte{skipModule(r)}
+		out.Items = [][]byte{r.skipModule()}
 	case byte(Array):
-		skipArray(r)
+		r.skipArray()
 	default:
 		r.stream(form, out)
 	}

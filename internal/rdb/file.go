@@ -138,10 +138,10 @@ func (f *File) operation(op byte) (record Record, complete bool) {
 	case opFunction:
 		return Record{Type: FunctionRecord, Text: r.text()}, true
 	case opModuleData:
-		return Record{Type: ModuleRecord, Name: skipModule(r)}, true
+		return Record{Type: ModuleRecord, Name: r.skipModule()}, true
 	case opKeyMetadata:
 		if !r.valkey {
-			return Record{Type: ModuleRecord, Name: skipKeyMetadata(r)}, true
+			return Record{Type: ModuleRecord, Name: r.skipKeyMetadata()}, true
 		}
 		r.fail("Valkey was importing slots, so their keys are incomplete: save again after the migration")
 	case opSelect:

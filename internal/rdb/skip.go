@@ -1,19 +1,19 @@
 package rdb
 
 // skipModule skips what a module has stored, and returns the name of its type.
-func skipModule(r *reader) []byte {
+func (r *reader) skipModule() []byte {
 	const versionBits = 10
 	name := moduleName(r.unsigned()>>versionBits, 9)
-	skipModuleFields(r)
+	r.skipModuleFields()
 	return name
 }
 
 // skipKeyMetadata skips what modules have attached to the next key, and returns the name of the last class.
-func skipKeyMetadata(r *reader) (name []byte) {
+func (r *reader) skipKeyMetadata() (name []byte) {
 	const versionAndFlagBits = 8
 	for n := r.count(); n > 0 && !r.bad; n-- {
 		name = moduleName(uint64(r.number(4))>>versionAndFlagBits, 4)
-		skipModuleFields(r)
+		r.skipModuleFields()
 	}
 	return name
 }
@@ -29,7 +29,7 @@ func moduleName(bits uint64, letters int) []byte {
 }
 
 // skipModuleFields skips a module's fields, each of which begins with its type.
-func skipModuleFields(r *reader) {
+func (r *reader) skipModuleFields() {
 	const end, signed, unsigned, float, double, text = 0, 1, 2, 3, 4, 5
 	for !r.bad {
 		switch r.unsigned() {
@@ -50,7 +50,7 @@ func skipModuleFields(r *reader) {
 }
 
 // skipArray skips an array of Redis 8.8: a count, an optional insert position, then each element's index and type.
-func skipArray(r *reader) {
+func (r *reader) skipArray() {
 	const text, integer, double, shortText = 0, 1, 2, 3
 	n := r.count()
 	if r.unsigned() != 0 {

@@ -257,7 +257,7 @@ func (c *Commands) do(cmd *types.Command, key []byte, args [][]byte) types.Reply
 	}
 	r := c.Keys.Do(code, key, args)
 	if check := c.holderCheck(code, args, &r); check != types.NoHolderCheck {
-		types.NoteHolderCheck(c.Keys, key, check)
+		c.Keys.NoteHolderCheck(key, check)
 	}
 	if code == getCode && r.Form == types.Bulk {
 		c.noteToken(key, r.Value)

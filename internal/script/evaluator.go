@@ -177,7 +177,7 @@ func (e *Evaluator) run(
 	e.ready()
 	e.runs++
 	e.commands = Commands{
-		Keys: s, Now: types.WallOf(s), ReadOnly: readOnly || flags&NoWrites != 0,
+		Keys: s, Now: s.Wall(), ReadOnly: readOnly || flags&NoWrites != 0,
 		Shortage: shortage.forFlags(flags),
 		Args:     r.Args, Compares: r.compares(), BuiltinName: e.BuiltinName, Settings: source.Settings,
 	}
@@ -185,7 +185,7 @@ func (e *Evaluator) run(
 		e.commands.Forbids = func(command [][]byte, asks bool) string { return e.Forbids(user, command, asks) }
 	}
 	e.guard = guard{space: s, maxMemory: s.Memory() + e.Limits.Bytes}
-	r.Space, r.Seed, r.Limits, r.Log = &e.commands, int32(types.WallOf(s)*31+e.runs), e.Limits, e.Log
+	r.Space, r.Seed, r.Limits, r.Log = &e.commands, int32(s.Wall()*31+e.runs), e.Limits, e.Log
 	if source.Tracked {
 		recorder := newReadRecorder(&e.commands, r.Keys)
 		r.Space = recorder

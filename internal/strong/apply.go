@@ -29,7 +29,7 @@ func (a *applier) apply(e *pb.Entry) (err error) {
 				err = fault
 			}
 		}
-		if (fault != nil || errors.Is(err, causal.ErrUnreadable)) && !a.lost && mayRefresh(a.disk) {
+		if (fault != nil || errors.Is(err, causal.ErrUnreadable)) && !a.lost && a.disk.mayRefresh() {
 			a.state, a.damaged, a.stuck, err = before, true, true, errStuck
 			return
 		}

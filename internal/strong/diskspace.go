@@ -16,7 +16,7 @@ import (
 const reserveBytes = 1 << 20
 
 // lacksRoom reports whether full disks keep the connected voters from being a majority.
-func lacksRoom(d *disk) bool {
+func (d *disk) lacksRoom() bool {
 	full, able := 0, 0
 	for _, m := range d.state.members {
 		switch a := d.advertOf(m.node, d.db); {
@@ -31,12 +31,12 @@ func lacksRoom(d *disk) bool {
 }
 
 // anyFull is a cheap check that is true whenever lacksRoom is.
-func anyFull(d *disk) bool {
+func (d *disk) anyFull() bool {
 	return d.health.DiskFull || slices.ContainsFunc(d.peers, func(p *peer) bool { return p.adverts[d.db].full })
 }
 
 // refusesWrites reports whether a leader has too little disk space in its group for the writes of clients.
-func refusesWrites(d *disk) bool { return anyFull(d) && (d.health.DiskFull || lacksRoom(d)) }
+func (d *disk) refusesWrites() bool { return d.anyFull() && (d.health.DiskFull || d.lacksRoom()) }
 
 // hasRoomFor reports whether the replica may store entries, and charges them to its reserve if the disk is full.
 func (r *replica) hasRoomFor(entries []*pb.Entry) bool {
@@ -50,7 +50,7 @@ func (r *replica) hasRoomFor(entries []*pb.Entry) bool {
 			bytes += len(e.Data)
 		}
 	}
-	if r.storage.joining || !lacksRoom(r.disk) || r.reserveUsed+bytes > reserveBytes && bytes > 0 {
+	if r.storage.joining || !r.disk.lacksRoom() || r.reserveUsed+bytes > reserveBytes && bytes > 0 {
 		return false
 	}
 	r.reserveUsed += bytes
@@ -62,7 +62,7 @@ func (r *replica) hasRoomFor(entries []*pb.Entry) bool {
 // disk, so the other voters must be a majority that has all of its log.
 func (s *steward) replaceFullReplica() {
 	d := s.disk
-	if !anyFull(d) || !d.state.confirmed || !s.settled() {
+	if !d.anyFull() || !d.state.confirmed || !s.settled() {
 		return
 	}
 	own := uint64(s.store.Bytes(d.rows()))

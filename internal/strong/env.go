@@ -54,7 +54,7 @@ func (e *env) newID() uint64 { return e.cfg.Random()>>1 | 1 }
 
 // owners returns the nodes that should have the replicas of a database, the preferred leader first.
 func (e *env) owners(db int) []ring.NodeID {
-	owners := e.ring.OwnersOf(ring.HomeOf(e.ring, db))
+	owners := e.ring.OwnersOf(e.ring.Home(db))
 	if slices.ContainsFunc(owners, e.ring.Lost) {
 		return slices.DeleteFunc(slices.Clone(owners), e.ring.Lost)
 	}

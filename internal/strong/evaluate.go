@@ -85,7 +85,7 @@ func (e *evaluator) refusal(op *wire.Op) wire.Result {
 		return wire.Result{Status: wire.TryAgain, Err: "the database is not switching between modes"}
 	case slices.Contains(siblingCommands, op.Code):
 		return failure(errDots)
-	case op.Code.Write() && refusesWrites(e.disk):
+	case op.Code.Write() && e.disk.refusesWrites():
 		return wire.Result{Status: wire.NoReplicas, Err: errNoRoom}
 	}
 	return wire.Result{}

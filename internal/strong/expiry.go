@@ -25,7 +25,7 @@ const (
 
 // expiresAt returns when the row's value or its first field expires.
 func expiresAt(row causal.Row) int64 {
-	return min(cmp.Or(row.ExpiresAt(), never), cmp.Or(causal.DeadlinesOf(row).First, never))
+	return min(cmp.Or(row.ExpiresAt(), never), cmp.Or(row.Deadlines().First, never))
 }
 
 // removableAt returns when a row that has no value, not even an expired one, can be removed.
@@ -78,7 +78,7 @@ func (e *evaluator) expireSome(key []byte, now int64) (again bool) {
 
 // sweep removes some expired values and old tombstones that no client touches, and reports whether more are due.
 func (e *evaluator) sweep() (more bool) {
-	return !e.health.ClockSkewed && !refusesWrites(e.disk) && e.removeDue(e.wall())
+	return !e.health.ClockSkewed && !e.disk.refusesWrites() && e.removeDue(e.wall())
 }
 
 // removeDue is sweep, whatever the node's health.

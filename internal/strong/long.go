@@ -64,7 +64,7 @@ func (r *LongRun) Execute(scripts types.Scripts, host LongRunHost) {
 		return row, err
 	}
 	r.rules.Scripts, r.space.Row, r.space.Current = scripts, r.reads.row, true
-	types.ShareTickets(&r.space, host.Exclusive)
+	r.space.ShareTickets(host.Exclusive)
 	r.space.Keyspace = types.SharedKeyspace{Keys: r.keys, Read: read, Pause: host.Pause}
 	panicked := r.panicked
 	if panicked != nil {

@@ -54,8 +54,8 @@ func New(cfg Config, store Store, jobs *wire.Jobs) *Machine {
 // Install makes r the ring map. The first call reads the stored replicas.
 func (m *Machine) Install(now int64, r *ring.Map) {
 	e, first := m.env, m.env.ring == nil
-	e.now, e.ring, e.modes = now, r, ring.ModesOf(r)
-	e.rules.Level, e.rules.Imports = ring.LevelOf(r), ring.ImportsOf(r)
+	e.now, e.ring, e.modes = now, r, r.Modes()
+	e.rules.Level, e.rules.Imports = r.Level(), r.Imports()
 	e.rules.Signer = types.ContextSigner{OriginID: r.OriginID[:], Secret: r.ContextKey[:]}
 	if first {
 		m.stateLost = e.store.StateLost()
@@ -336,7 +336,7 @@ func (m *Machine) NextMap(now int64) *ring.Map {
 		return nil
 	}
 	m.proposeAt = now + proposeEvery + e.jitter(proposeEvery)
-	return ring.WithModes(e.ring, modes)
+	return e.ring.WithModes(modes)
 }
 
 // Recover starts a new generation of a database from this node's stored replica, or from no keys if it has none.

@@ -24,8 +24,8 @@ const askRowsEvery = 1000
 var errStuck = errors.New("an entry changes an unreadable row")
 
 // mayRefresh reports whether other replicas exist that could refresh this one.
-func mayRefresh(d *disk) bool {
-	return ring.LevelOf(d.ring) >= ring.Level4 && slices.ContainsFunc(d.state.members, func(m member) bool {
+func (d *disk) mayRefresh() bool {
+	return d.ring.Level() >= ring.Level4 && slices.ContainsFunc(d.state.members, func(m member) bool {
 		return m.id != d.replica && d.state.votes(m.id)
 	})
 }
@@ -45,7 +45,7 @@ func (r *replica) rowSources() (nodes []ring.NodeID) {
 func (r *replica) tickRefresh() {
 	d := r.disk
 	var sources []ring.NodeID
-	if d.damaged && !r.storage.joining && mayRefresh(d) && (r.lead == nil || r.stalled) && !r.health.DiskFull {
+	if d.damaged && !r.storage.joining && d.mayRefresh() && (r.lead == nil || r.stalled) && !r.health.DiskFull {
 		sources = r.rowSources()
 	}
 	switch {
@@ -100,17 +100,17 @@ func (m *Machine) OnCorrupt(p ring.Partition) {
 	for _, g := range m.groups {
 		switch {
 		case g == nil || !g.disk.exists:
-		case p == g.disk.rows() && mayRefresh(g.disk):
+		case p == g.disk.rows() && g.disk.mayRefresh():
 			g.disk.damaged = true
 		case p == g.disk.logPartition() && !m.env.health.DiskFull:
-			storeAgain(g.disk)
+			g.disk.storeAgain()
 		}
 	}
 }
 
 // storeAgain writes the header and the unapplied entries from memory. An applied entry is not needed: see
 // storage.Entries.
-func storeAgain(d *disk) {
+func (d *disk) storeAgain() {
 	d.store.Together(func() {
 		for index := d.state.index + 1; index <= d.last; index++ {
 			if e := d.logged(index).entry; e != nil {

@@ -52,7 +52,7 @@ func (a *Absences) Written(key []byte) {
 }
 
 // ShareTickets makes a Space that runs on another goroutine get its tickets within calls of exclusive.
-func ShareTickets(s *Space, exclusive func(f func())) {
+func (s *Space) ShareTickets(exclusive func(f func())) {
 	get := s.picture.Ticket
 	s.picture.Ticket = func(key []byte) (ticket uint64) {
 		exclusive(func() { ticket = get(key) })

@@ -46,7 +46,7 @@ func (x *place) isNewLock(now int64) bool {
 // NeedsMajority reports whether the conditional write that has run on a Space must be refused if the owners cannot vote
 // on it. A deletion need not. Neither need a script that leaves only counters, as the first call of a rate limiter
 // does: each side of a network partition may count alone.
-func NeedsMajority(s *Space) bool {
+func (s *Space) NeedsMajority() bool {
 	uncounted := func(x place) bool { return x.written && !isCounter(x.row) }
 	onlyCounts := s.attempts > 0 && !slices.ContainsFunc(s.places, uncounted)
 	return s.Swaps || !s.Removes() && !onlyCounts

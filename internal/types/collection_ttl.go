@@ -57,7 +57,7 @@ func (c *Call) keepTTLVersion() {
 	}
 	if old.Reach() != causal.ReachOlder && old.Expiry > c.Now {
 		adjustTTLVersion(c, old)
-		causal.ApplyNewestTTL(&c.After)
+		c.After.ApplyNewestTTL()
 	}
 }
 

@@ -49,7 +49,7 @@ func deleteKey(c *Call) {
 func conflictKinds(c *Call) {
 	c.ReadsState = true
 	var kinds conflict.Kinds
-	for x := range causal.Conflicts(c.Row, c.Now) {
+	for x := range c.Row.Conflicts(c.Now) {
 		if kinds = kinds.With(x.Kind); x.Kind.OfElement() { // all further ones have the same kind
 			break
 		}
@@ -63,7 +63,7 @@ func getConflicts(c *Call) {
 	c.ReadsState = true
 	var list []byte
 	n := 0
-	for x := range causal.Conflicts(c.Row, c.Now) {
+	for x := range c.Row.Conflicts(c.Now) {
 		list = AppendConflict(appendArray(list, ConflictFields), describeConflict(c.Row, c.Now, x))
 		if n++; n == maxListedConflicts || len(list) > maxListedBytes {
 			break

@@ -40,7 +40,7 @@ func keepRival(c *Call) {
 	}
 	r.seen, c.ReadsState = seen, true
 	c.int(0)
-	for x := range causal.Conflicts(c.Row, c.Now) {
+	for x := range c.Row.Conflicts(c.Now) {
 		i := slices.IndexFunc(x.Rivals, func(v causal.Version) bool { return rivalID(&v) == string(c.Args[1]) })
 		if i >= 0 {
 			r.kept = x.Rivals[i]

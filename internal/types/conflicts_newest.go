@@ -39,7 +39,7 @@ func keepNewest(c *Call) {
 	var defeats []defeat
 	var event Event
 	examined := 0
-	for x := range causal.Conflicts(c.Row, c.Now) {
+	for x := range c.Row.Conflicts(c.Now) {
 		dots, mayMerge := x.Losers(c.Row, c.Now)
 		if len(dots) > 0 && (complete || !mayMerge) {
 			defeats = append(defeats, defeat{slices.Clone(x.Element), dots})
@@ -89,7 +89,7 @@ func removeLosers(c *Call, defeats []defeat) {
 	if c.Row.Large() {
 		e := c.Row.Edit()
 		for _, d := range defeats {
-			causal.DropVersions(e, d.element, d.dots)
+			e.DropVersions(d.element, d.dots)
 		}
 		c.After.Edited(e)
 	}

@@ -36,7 +36,7 @@ func (s *store) conflictsOf() (context string, list []conflict.Conflict, text st
 		lines = append(lines, line)
 	}
 	row := s.rows["k"]
-	if len(list) > 0 && !causal.MayHaveConflict(&row) {
+	if len(list) > 0 && !row.MayHaveConflict() {
 		s.t.Errorf("the row is not counted, although it has %q", lines)
 	}
 	return string(sealed), list, strings.Join(lines, "; ")
@@ -78,7 +78,7 @@ func TestWritesThatMergeAreNoConflicts(t *testing.T) {
 		for _, large := range []bool{false, true} {
 			s, _ := x.saved(t, large)
 			row := s.rows["k"]
-			if _, _, text := s.conflictsOf(); text != "" || causal.MayHaveConflict(&row) {
+			if _, _, text := s.conflictsOf(); text != "" || row.MayHaveConflict() {
 				t.Errorf("%+v, large %v: got %q, or the row is counted", x, large, text)
 			}
 		}
@@ -124,7 +124,7 @@ func TestEveryKindOfConflictIsListedAndResolved(t *testing.T) {
 					}
 					s.onKey(reads)
 					row := s.rows["k"]
-					if _, _, text := s.conflictsOf(); text != "" || causal.MayHaveConflict(&row) {
+					if _, _, text := s.conflictsOf(); text != "" || row.MayHaveConflict() {
 						t.Errorf("%q remains, or the row is still counted", text)
 					}
 				})
@@ -214,7 +214,7 @@ func TestLargeAndSmallRowsAgreeOnTheirConflicts(t *testing.T) {
 			want := len(NewConflicts(causal.Row{}, flat, a.now, 9))
 			for _, form := range []causal.Row{row.Settled(), flat, decoded} {
 				if got := len(NewConflicts(causal.Row{}, form, a.now, 9)); got != want ||
-					causal.MayHaveConflict(&form) != (want > 0) {
+					form.MayHaveConflict() != (want > 0) {
 					t.Fatalf("seed %d: %d conflicts instead of %d, or the row is miscounted", seed, got, want)
 				}
 			}

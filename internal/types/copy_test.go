@@ -38,7 +38,7 @@ func threeSides(t *testing.T, before string, sides []string) (rows []causal.Row,
 // admit stores another replica's row of the key k, as a member does.
 func (s *store) admit(in causal.Row) {
 	a := s.r.Admit(s.rows["k"], in)
-	if causal.DroppedCopy(a.Row) {
+	if a.Row.DroppedCopy() {
 		a.Row, a.Fresh = s.r.Bury(a.Row, a.Fresh)
 	}
 	s.rows["k"] = a.Row

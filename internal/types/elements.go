@@ -302,7 +302,7 @@ func (e *elements) put(name, value []byte) (added bool) {
 func (e *elements) putSum(name, value []byte, by tally.Amount) {
 	inc := causal.Increment{By: by, Folds: e.call.Rules.Level >= ring.Level3}
 	if e.large {
-		had, v := causal.MergedIn(e.big.Elements, name), e.nextVersion()
+		had, v := e.big.Elements.MergedAt(name), e.nextVersion()
 		putLarge(e, name, v, had.SumRecord(inc, v, e.call.Now), value)
 		return
 	}

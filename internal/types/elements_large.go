@@ -18,7 +18,7 @@ type bigElements struct {
 }
 
 func openLarge(e *causal.Elements, now int64) bigElements {
-	return bigElements{Elements: e, expired: causal.FieldsOf(e).CountExpired(now), now: now}
+	return bigElements{Elements: e, expired: e.Fields().CountExpired(now), now: now}
 }
 
 // maxListpackFields is the number of fields up to which Redis stores a hash as a listpack, and so returns them in write
@@ -75,7 +75,7 @@ func (c *Call) rewriteLarge(e *elements) {
 	if b.issued == 1 && !b.dropped {
 		c.Dots = append(c.Dots, causal.Dot{Actor: c.Last.Actor, Seq: c.Last.Seq + 1})
 	} else if b.issued > 0 { // elements that were put and then replaced leave gaps in the dots
-		c.Dots = causal.CloseGaps(b.Elements, c.Last, c.Dots)
+		c.Dots = b.Elements.CloseGaps(c.Last, c.Dots)
 	}
 	c.After = causal.Row{Vector: c.Rules.Arena.Vector(c.Row.Vector)}
 	c.After.Edited(b.Elements)

@@ -13,7 +13,7 @@ type timedFields struct{ *elements }
 // deadline returns when a field expires (Unix ms), or 0 if it has no TTL or does not exist.
 func (e timedFields) deadline(name []byte) int64 {
 	if e.large {
-		if at := causal.FieldsOf(e.big.Elements).Deadline(name); at > e.call.Now {
+		if at := e.big.Elements.Fields().Deadline(name); at > e.call.Now {
 			return at
 		}
 	} else if at := e.at(name); at >= 0 && e.list[at].exists() {
@@ -36,7 +36,7 @@ func (e timedFields) putUntil(name, value []byte, deadline int64) {
 // concurrent removal or a new value wins. The command must not have put the field.
 func (e timedFields) setDeadline(name []byte, deadline int64) {
 	if e.changed = true; e.large {
-		causal.FieldsOf(e.big.edit(e.call)).Change(name, e.nextVersion(), deadline)
+		e.big.edit(e.call).Fields().Change(name, e.nextVersion(), deadline)
 		return
 	}
 	x := &e.list[e.at(name)]
@@ -51,14 +51,14 @@ func reportExpiredField(c *Call) {
 }
 
 // hasDeadlines reports whether any field has a TTL.
-func (e timedFields) hasDeadlines() bool { return causal.DeadlinesOf(e.call.Row).First != 0 }
+func (e timedFields) hasDeadlines() bool { return e.call.Row.Deadlines().First != 0 }
 
 // isHidden reports whether a field is stored, but has expired.
 func isHidden(b *bigElements, name []byte) bool {
 	if b.expired == 0 {
 		return false
 	}
-	at := causal.FieldsOf(b.Elements).Deadline(name)
+	at := b.Elements.Fields().Deadline(name)
 	return at != 0 && at <= b.now
 }
 

@@ -92,7 +92,7 @@ func (c *Call) eventsBefore(stored *causal.Row) {
 		return
 	}
 	own := len(c.Events)
-	if causal.DeadlinesOf(*stored).AllBy(c.Now) {
+	if (*stored).Deadlines().AllBy(c.Now) {
 		c.event(HashEvents, "hexpired")
 		c.event(GenericEvents, "del")
 	}

@@ -19,7 +19,7 @@ const (
 
 // EvictMark returns the argument of Evict for the key of a call, which must exist. Only the call's Snapshot and Rules
 // are used.
-func EvictMark(c *Call) []byte {
+func (c *Call) EvictMark() []byte {
 	c.begin(true)
 	if c.Rules.Level >= ring.Level4 {
 		return markOf(c, nil).encode()

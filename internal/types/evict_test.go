@@ -7,7 +7,7 @@ import (
 	"shoal/ring"
 )
 
-func (s *store) evictMark() []byte { return EvictMark(s.try("exists", "k")) }
+func (s *store) evictMark() []byte { return s.try("exists", "k").EvictMark() }
 
 // A key is evicted only if it has not changed since it was chosen.
 func TestEvict(t *testing.T) {

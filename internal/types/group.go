@@ -43,11 +43,11 @@ func (s *Space) Run(code Code, key []byte, args [][]byte) {
 	case code&^Writes == groupCode:
 		s.runGroup(args)
 	case code == Fetch || code == Place && len(args) > 0:
-		s.Reply = carryHeavy(s, code, s.Enter(key), args)
+		s.Reply = s.carryHeavy(code, s.Enter(key), args)
 	default:
 		s.Reply = s.Do(code, s.Enter(key), args)
 	}
-	if renewsLock(s) {
+	if s.renewsLock() {
 		s.Conditional, s.Swaps = true, true
 	}
 }
@@ -113,6 +113,6 @@ func (s *Space) unchanged(key, mark []byte) (is bool) {
 	checked := was.Flags == markChecked
 	s.Compares = s.Compares || !checked
 	s.on(key, true, func(c *Call) { is = checked || was.stillIs(markOf(c, ring.InDatabase(s.database, key))) })
-	NoteHolderCheck(s, key, HolderRead)
+	s.NoteHolderCheck(key, HolderRead)
 	return is && ok
 }

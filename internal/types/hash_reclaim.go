@@ -23,7 +23,7 @@ func reclaim(c *Call, stored causal.Row) {
 	c.Row, c.ReadsState, by = stored, true, min(by, c.Now)
 	c.int(0)
 	// If the key's own TTL has passed, garbage collection decides about its elements.
-	if at := stored.ExpiresAt(); !causal.DeadlinesOf(stored).AnyBy(by) || at != 0 && at <= c.Now {
+	if at := stored.ExpiresAt(); !stored.Deadlines().AnyBy(by) || at != 0 && at <= c.Now {
 		return
 	}
 	fields := 0
@@ -44,14 +44,14 @@ func reclaim(c *Call, stored causal.Row) {
 
 func reclaimLarge(c *Call, by int64) (fields int) {
 	stored := c.Row.Elements
-	if causal.FieldsOf(stored).Deadlines().AllBy(by) {
+	if stored.Fields().Deadlines().AllBy(by) {
 		c.remove()
 		return stored.Len()
 	}
 	e := &elements{call: c, kind: causal.KindHash, large: true, big: bigElements{Elements: stored, stamp: c.Stamp}}
 	edit, left := e.big.edit(c), maxReclaimed
 	edit.Draft(left)
-	for name, hadValue := range causal.FieldsOf(stored).Expired(by) {
+	for name, hadValue := range stored.Fields().Expired(by) {
 		if edit.Drop(slices.Clone(name)); hadValue {
 			fields++
 		}

@@ -137,7 +137,7 @@ func TestReclaimRemovesExpiredFields(t *testing.T) {
 			due    int64
 		}{{0, "", testNow + 10}, {1, "hexpired", testNow + 20}, {1, "hexpired", testNow + 30}, {1, "hexpired del", 0}} {
 			fields, events := s.reclaimAll()
-			due := causal.DeadlinesOf(s.rows["k"].Outline()).First
+			due := s.rows["k"].Outline().Deadlines().First
 			if fields != want.fields || strings.Join(events, " ") != want.events || due != want.due {
 				t.Errorf("after %d ms: %d fields, events %v, next at %d", s.now-testNow, fields, events, due)
 			}
@@ -272,7 +272,7 @@ func TestConcurrentFieldTTLsConverge(t *testing.T) {
 				to.receive(s.rows["k"].Flat())
 			}
 			row := to.rows["k"]
-			if got, want := causal.DeadlinesOf(row), causal.DeadlinesOf(row.Flat()); got != want {
+			if got, want := row.Deadlines(), row.Flat().Deadlines(); got != want {
 				t.Fatalf("seed %d: the index has the deadlines %v, and the fields %v", seed, got, want)
 			}
 		}

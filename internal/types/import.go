@@ -30,8 +30,8 @@ func refusesWrite(c *Call) bool {
 		c.Code != Watch && c.behind == 0
 }
 
-// refusesWriteIn is refusesWrite for an operation on a Space. A script may run until it calls a write.
-func refusesWriteIn(s *Space, code Code) bool {
+// refusesWrite is refusesWrite for an operation on a Space. A script may run until it calls a write.
+func (s *Space) refusesWrite(code Code) bool {
 	if !s.Rules.Imports.Has(s.database) || !code.Write() || s.picture.behind != 0 {
 		return false
 	}

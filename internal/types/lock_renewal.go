@@ -36,7 +36,7 @@ type renewal struct {
 }
 
 // NoteHolderCheck records that the running operation has checked who holds a key, with its latest command.
-func NoteHolderCheck(s *Space, key []byte, check HolderCheck) {
+func (s *Space) NoteHolderCheck(key []byte, check HolderCheck) {
 	x, _ := s.find(key)
 	if x == nil || !x.was || check <= x.renewal.check || !mayExpire(x.row) || isCounter(x.row) {
 		return
@@ -60,7 +60,7 @@ func (r *renewal) noteWrite(c *Call) {
 	onlyTTL := cmd != nil && cmd.Flags&Retimes != 0 || keepsString(c)
 	r.edited = r.edited || !onlyTTL
 	r.retimed = r.retimed || onlyTTL || c.After.ExpiresAt() != c.Row.ExpiresAt() ||
-		causal.DeadlinesOf(c.After) != causal.DeadlinesOf(c.Row)
+		c.After.Deadlines() != c.Row.Deadlines()
 }
 
 // keepsString reports whether a call has replaced a string with an equal one, as lock libraries do that renew with SET.
@@ -72,7 +72,7 @@ func keepsString(c *Call) bool {
 }
 
 // renewsLock reports whether the operation that has run on a Space has renewed a lock.
-func renewsLock(s *Space) bool {
+func (s *Space) renewsLock() bool {
 	for i := range s.places {
 		x := &s.places[i]
 		r := x.renewal

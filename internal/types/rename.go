@@ -58,7 +58,7 @@ func renameNew(s *Space, args [][]byte) Reply {
 
 // moveContents removes one key, has write store its contents under another, and returns done.
 func moveContents(s *Space, from, to []byte, write func(*Call, []causal.Version, string), done Reply) Reply {
-	if mustWaitFor(s, from) {
+	if s.mustWaitFor(from) {
 		return replyTooLong
 	}
 	values := s.contents(from)
@@ -84,7 +84,7 @@ func copyKey(s *Space, args [][]byte) Reply {
 		return Reply{Form: Int}
 	case refusal != nil:
 		return *refusal
-	case mustWaitFor(s, args[0]):
+	case s.mustWaitFor(args[0]):
 		return replyTooLong
 	}
 	values := s.contents(args[0])
@@ -198,7 +198,7 @@ func (c *Call) overwrite(values []causal.Version) {
 			c.Stamp = max(c.Stamp, fresh[i].HLC)
 		}
 		c.compose(nil, append(fresh, c.collectionTTLVersion(expiry)))
-		causal.ApplyNewestTTL(&c.After)
+		c.After.ApplyNewestTTL()
 	}
 	c.Replaces = true
 }

@@ -85,8 +85,8 @@ func (s *Space) Publish(class Events, channel string, message []byte) {
 	s.Events = append(s.Events, KeyEvent{Key: message, Event: Event{Class: class, Name: channel}})
 }
 
-// WallOf is the time by the clock of the coordinator, unix ms.
-func WallOf(s *Space) int64 { return s.picture.Wall() }
+// Wall is the time by the clock of the coordinator, unix ms.
+func (s *Space) Wall() int64 { return s.picture.Wall() }
 
 // Now is the time that decides expiry; see Snapshot.
 func (s *Space) Now() int64 { return s.picture.Now }

@@ -49,7 +49,7 @@ func ParseSetAll(args [][]byte, now int64) (x SetAll, errText string) {
 
 // setAll is MSETEX numkeys key value ... [NX | XX] [EX s | PX ms | EXAT s | PXAT ms | KEEPTTL].
 func setAll(s *Space, args [][]byte) Reply {
-	x, errText := ParseSetAll(args, WallOf(s))
+	x, errText := ParseSetAll(args, s.Wall())
 	if errText != "" {
 		return failure(errText)
 	}

@@ -193,7 +193,7 @@ func (s *Space) Do(code Code, key []byte, args [][]byte) Reply {
 		return s.on(key, true, func(c *Call) { c.watch(ring.InDatabase(s.database, key)) })
 	case cmd == nil:
 		return Reply{Form: Error, Err: errNotHere}
-	case refusesWriteIn(s, code):
+	case s.refusesWrite(code):
 		return failure(ErrImporting)
 	case cmd.Flags&Dots != 0:
 		return Reply{Form: Error, Err: errAlone}

@@ -6,7 +6,7 @@ import "shoal/internal/causal"
 // coordinator's tick, so they run as a long script does.
 
 // mustWaitFor reports whether the contents of a key are too large to be copied in this run.
-func mustWaitFor(s *Space, key []byte) bool {
+func (s *Space) mustWaitFor(key []byte) bool {
 	x, _ := s.find(key)
 	return s.Hurried && x != nil && s.HeavyFrom.Heavy(x.row)
 }
@@ -20,8 +20,8 @@ func CarriesHeavy(code Code, args [][]byte, heavy causal.HeavyFrom, row func() c
 }
 
 // carryHeavy runs an operation for which CarriesHeavy was true.
-func carryHeavy(s *Space, code Code, key []byte, args [][]byte) Reply {
-	if refusesWriteIn(s, code) {
+func (s *Space) carryHeavy(code Code, key []byte, args [][]byte) Reply {
+	if s.refusesWrite(code) {
 		return failure(ErrImporting)
 	}
 	if s.Hurried {

@@ -46,7 +46,7 @@ func (g *group) pending(from, to streamID) iter.Seq[pending] {
 
 // index returns the group's pending entries by consumer. Only a large stream has it.
 func (g *group) index() causal.Pending {
-	return causal.PendingIn(g.s.big.Elements, g.element(groupPending, nil))
+	return g.s.big.Elements.Pending(g.element(groupPending, nil))
 }
 
 // pendingOf is like pending, but only for one consumer.

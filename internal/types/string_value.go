@@ -35,7 +35,7 @@ func largeString(c *Call) (_ causal.Text, ok bool) {
 	if c.Row.Text == nil && c.Rules.Level < ring.Level3 {
 		return causal.Text{}, false
 	}
-	return causal.EditText(c.Row, cmp.Or(c.Rules.LargeString, causal.LargeString))
+	return c.Row.EditText(cmp.Or(c.Rules.LargeString, causal.LargeString))
 }
 
 // size returns the length in bytes.
@@ -68,7 +68,7 @@ func (s *stringValue) close() {
 		return
 	}
 	c.put(nil, s.expiry)
-	causal.SetText(&c.After, s.Text, c.Row)
+	c.After.SetText(s.Text, c.Row)
 }
 
 // renewLargeString is Call.renew for the result of largeString.
@@ -76,5 +76,5 @@ func renewLargeString(c *Call, text causal.Text, expiry int64) {
 	old := c.Row.Versions[0]
 	old.Payload = old.CountsPrefix()
 	c.After = c.Rules.Arena.Overwrite(c.Row, copyOf(c, &old, expiry))
-	causal.SetText(&c.After, text, c.Row)
+	c.After.SetText(text, c.Row)
 }

@@ -270,7 +270,7 @@ func TestACollectionEmptiedByAMergeKeepsNoTTL(t *testing.T) {
 	a.say("srem k x")
 	b.say("srem k y")
 	meet("k", a, b)
-	a.rows["k"] = causal.Uncollectable(a.rows["k"], a.now)
+	a.rows["k"] = a.rows["k"].Uncollectable(a.now)
 	if at := a.rows["k"].GarbageAt(); at != a.now+5000 {
 		t.Errorf("the TTL version is garbage at %d", at)
 	}
@@ -316,7 +316,7 @@ func TestTTLsConvergeWithGarbageCollection(t *testing.T) {
 // collect removes the garbage of a row as the collector does: a counter or a large collection only as a whole.
 func (s *store) collect() {
 	row := s.rows["k"]
-	if left := causal.Uncollectable(row.Outline(), s.now); row.GarbageAt() <= s.now &&
+	if left := row.Outline().Uncollectable(s.now); row.GarbageAt() <= s.now &&
 		(left.Empty() || !row.Large() && row.Visible(s.now) != nil && row.Visible(s.now).Kind.Element()) {
 		s.rows["k"] = left
 	}

@@ -67,16 +67,16 @@ func markOf(c *Call, stored []byte) Mark {
 
 // mayExpire reports whether a key or one of its fields has a TTL.
 func mayExpire(row causal.Row) bool {
-	return row.ExpiresAt() != 0 || causal.DeadlinesOf(row).First != 0
+	return row.ExpiresAt() != 0 || row.Deadlines().First != 0
 }
 
 // expiredFields counts the fields of a hash that have expired and are still stored.
 func expiredFields(row causal.Row, now int64) int {
 	switch {
-	case !causal.DeadlinesOf(row).AnyBy(now):
+	case !row.Deadlines().AnyBy(now):
 		return 0
 	case row.Large():
-		return causal.FieldsOf(row.Elements).CountExpired(now)
+		return row.Elements.Fields().CountExpired(now)
 	}
 	_, fields := causal.ExpiredFields(row.Versions, now)
 	return fields
@@ -89,7 +89,7 @@ func streamState(c *Call) uint64 {
 	for _, name := range s.heads {
 		var head causal.Merged
 		if s.large {
-			head = causal.MergedIn(s.big.Elements, name)
+			head = s.big.Elements.MergedAt(name)
 		} else {
 			head = storedElement(s.elements, name)
 		}

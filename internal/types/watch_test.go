@@ -160,7 +160,7 @@ func TestAMarkOfAnEarlierReleaseAbortsTheTransaction(t *testing.T) {
 	}
 	s.do("set", "k", "v")
 	s.call.Rules.Level = ring.Level3
-	if s.unless(EvictMark(s.try("get", "k"))) {
+	if s.unless(s.try("get", "k").EvictMark()) {
 		t.Error("a list of versions passes")
 	}
 }

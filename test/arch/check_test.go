@@ -44,7 +44,7 @@ func checkOrder(h *house) (broken []string) {
 	return broken
 }
 
-// mayImport applies floors and topFloor. A package without a floor is reported by checkPlace only.
+// mayImport applies floors, topFloor and tools. A package without a floor is reported by checkPlace only.
 func mayImport(importer, imported string) bool {
 	for _, pair := range topFloor {
 		if under(importer, pair.importer) && under(imported, pair.imported) {
@@ -52,6 +52,9 @@ func mayImport(importer, imported string) bool {
 		}
 	}
 	from, to := floor(importer), floor(imported)
+	if under(imported, tools) && !under(importer, tools) && from < len(floors) {
+		return false
+	}
 	return from < 0 || to < 0 || to < from
 }
 

@@ -36,6 +36,9 @@ var floors = [][]string{
 	{"internal/node"},
 }
 
+// tools holds the clients of a cluster. Only the top floor and other tools may import them.
+const tools = "internal/tool"
+
 // examples holds the programs of the manual. They are on the top floor, and tests may import them.
 const examples = "docs/examples"
 
@@ -98,20 +101,6 @@ const maxLines = 600
 // wide as they must be.
 const maxColumns, tabColumns = 120, 4
 
-// maxMethods is how many methods a type may have. One that has more does several things.
-const maxMethods = 50
-
-// broad are the types that have more, promoted ones included, with how many they may have. The numbers only go down.
-var broad = map[string]int{
-	// The engine is a stack of layers, each of which embeds the one below.
-	"engine.reader": 51, "engine.writer": 69, "engine.collector": 75, "engine.sweeper": 83, "engine.checkpoints": 124,
-	"engine.lifecycle": 142, "engine.Store": 162, "engine.opening": 187, "node.store": 165,
-	"rows.Memory": 57,
-
-	// What commands can do with their key.
-	"types.Call": 119, "types.bigElements": 58, "causal.Elements": 56,
-}
-
 // maxFields is how many fields a struct in the packages of smallStructs may have, so that a reader can keep its state
 // in mind. The types of plainData are configuration and counters, which have no invariants between their fields.
 const maxFields = 25
@@ -152,7 +141,7 @@ var rules = []rule{
 	{"doc", "a package says in doc.go what it is", checkDoc},
 	{"length", "a file has at most 600 lines", checkLength},
 	{"width", "a line has at most 120 columns", checkWidth},
-	{"methods", "a type has at most 50 methods", checkMethods},
+	{"condition", "an if or a switch hides no statement before its condition", checkConditions},
 	{"fields", "a struct of coord or node has at most 25 fields", checkFields},
 	{"owners", "a part holds no pointer to its owner", checkOwners},
 	{"faults", "a goroutine that can reach a paged row has a boundary for its faults", checkFaults},

@@ -33,15 +33,6 @@ func body(pkgName, statements string, imports ...string) string {
 	return source + "func f(m map[string]int, s []int, keep func(string, int)) {\n" + statements + "\n}\n"
 }
 
-// methods is a type with so many methods.
-func methods(name string, n int) string {
-	source := "package a\n\ntype " + name + " struct{}\n"
-	for i := range n {
-		source += fmt.Sprintf("func (%s) m%d() {}\n", name, i)
-	}
-	return source
-}
-
 // self is, for each rule, sources that keep it and sources that break it. `breaks` is empty, or a part of the message.
 var self = []struct {
 	rule    string
@@ -70,6 +61,8 @@ var self = []struct {
 		"coord imports handoff"},
 	{"order", "the ground floor", map[string]string{"ring/a.go": `package ring; import _ "shoal/internal/causal"`},
 		"ring imports internal/causal"},
+	{"order", "a tool", map[string]string{"internal/node/a.go": `package node; import _ "shoal/internal/tool/remote"`},
+		"internal/node imports internal/tool/remote"},
 	{"order", "a test file is free",
 		map[string]string{"resp/a_test.go": `package resp; import _ "shoal/internal/node"`}, ""},
 	{"order", "test imports anything", map[string]string{
@@ -185,14 +178,13 @@ var self = []struct {
 	{"width", "data",
 		map[string]string{"internal/node/a.go": "package node; var s = `\n" + strings.Repeat("x", 200) + "`"}, ""},
 
-	{"methods", "50 of them", map[string]string{"internal/node/a.go": methods("T", 50)}, ""},
-	{"methods", "51 of them", map[string]string{"internal/node/a.go": methods("T", 51)},
-		"node.T has 51 methods, 50 are allowed"},
-	{"methods", "an exception", map[string]string{"internal/types/a.go": methods("Call", 51)}, ""},
-	{"methods", "promoted ones", map[string]string{
-		"ring/a.go":  methods("T", 50),
-		"coord/a.go": "package coord; type U struct{ *ring.T }; func (U) more() {}",
-	}, "coord.U has 51 methods"},
+	{"condition", "a declaration", map[string]string{"ring/a.go": body("ring", "if n := len(s); n > 0 {}")}, ""},
+	{"condition", "a tested value", map[string]string{"ring/a.go": body("ring", "if s[0] = 1; s[0] > 0 {}")}, ""},
+	{"condition", "a call", map[string]string{"ring/a.go": body("ring", `if keep("", 0); s == nil {}`)},
+		"ring/a.go:4: write the statement on its own line"},
+	{"condition", "an increment", map[string]string{"ring/a.go": body("ring", "if s[0]++; s[0] > 1 {}")}, "own line"},
+	{"condition", "another value", map[string]string{"ring/a.go": body("ring", "switch m = nil; {case s == nil:}")},
+		"own line"},
 
 	{"fields", "25 of them", map[string]string{
 		"coord/a.go": "package coord; type T struct{" + strings.Repeat("_ int;", 25) + "}",

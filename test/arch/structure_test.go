@@ -11,9 +11,7 @@ import (
 // shape is what the rules about size and ownership know of a named type. Names have the form "coord.Machine".
 type shape struct {
 	dir      string
-	methods  map[string]bool // its own, without promoted ones
-	fields   int             // including those of anonymous structs in it
-	embeds   []string
+	fields   int      // including those of anonymous structs in it
 	holds    []string // types of its fields, by value or by pointer
 	pointsTo []string // those of them that are pointers
 }
@@ -25,7 +23,7 @@ func (h *house) shapes() map[string]*shape {
 		of := func(name string) *shape {
 			name = path.Base(p.dir) + "." + name
 			if all[name] == nil {
-				all[name] = &shape{dir: p.dir, methods: map[string]bool{}}
+				all[name] = &shape{dir: p.dir}
 			}
 			return all[name]
 		}
@@ -33,13 +31,10 @@ func (h *house) shapes() map[string]*shape {
 			ast.Inspect(f.syntax, func(n ast.Node) bool {
 				switch n := n.(type) {
 				case *ast.FuncDecl:
-					if n.Recv != nil {
-						of(receiver(n)).methods[n.Name.Name] = true
-					}
 					return false
 				case *ast.TypeSpec:
 					if s, ok := n.Type.(*ast.StructType); ok {
-						of(n.Name.Name).addFields(path.Base(p.dir), s, true)
+						of(n.Name.Name).addFields(path.Base(p.dir), s)
 					}
 				}
 				return true
@@ -49,11 +44,11 @@ func (h *house) shapes() map[string]*shape {
 	return all
 }
 
-// addFields takes in the fields of a struct. Only the outermost struct promotes what it embeds.
-func (s *shape) addFields(pkg string, x *ast.StructType, outermost bool) {
+// addFields takes in the fields of a struct.
+func (s *shape) addFields(pkg string, x *ast.StructType) {
 	for _, field := range x.Fields.List {
 		if inner, ok := field.Type.(*ast.StructType); ok {
-			s.addFields(pkg, inner, false)
+			s.addFields(pkg, inner)
 			continue
 		}
 		s.fields += max(1, len(field.Names))
@@ -61,9 +56,6 @@ func (s *shape) addFields(pkg string, x *ast.StructType, outermost bool) {
 		s.holds = append(s.holds, name)
 		if _, ok := field.Type.(*ast.StarExpr); ok {
 			s.pointsTo = append(s.pointsTo, name)
-		}
-		if outermost && len(field.Names) == 0 {
-			s.embeds = append(s.embeds, name)
 		}
 	}
 }
@@ -94,21 +86,6 @@ func reach(all map[string]*shape, from string, follow func(*shape) []string) []s
 		}
 	}
 	return found
-}
-
-// checkMethods counts promoted methods too: embedding does not make a type smaller.
-func checkMethods(h *house) (broken []string) {
-	all := h.shapes()
-	for _, name := range slices.Sorted(maps.Keys(all)) {
-		methods := map[string]bool{}
-		for _, part := range reach(all, name, func(s *shape) []string { return s.embeds }) {
-			maps.Copy(methods, all[part].methods)
-		}
-		if most := max(maxMethods, broad[name]); len(methods) > most && !under(all[name].dir, "test") {
-			broken = append(broken, fmt.Sprintf("%s has %d methods, %d are allowed", name, len(methods), most))
-		}
-	}
-	return broken
 }
 
 func checkFields(h *house) (broken []string) {

@@ -158,7 +158,7 @@ func (t *fieldTTLs) settled() {
 func (t *fieldTTLs) unreclaimed() *node {
 	for _, n := range t.w.ownersOf(timedHash) {
 		row := n.disk.live[t.w.partition(timedHash)].rows[timedHash]
-		if causal.DeadlinesOf(row).AnyBy(epochMs + t.w.now) {
+		if row.Deadlines().AnyBy(epochMs + t.w.now) {
 			return n
 		}
 	}

@@ -3,8 +3,6 @@ package sim
 import (
 	"fmt"
 	"testing"
-
-	"shoal/internal/causal"
 )
 
 // withTimedField returns a history whose hash has the field "lasting", and the field "f" with a TTL of 3 seconds.
@@ -22,7 +20,7 @@ func (s *split) wantField(exists int64) {
 		if got := s.run(n.index, "hexists", "f"); got != exists {
 			s.t.Fatalf("node %d answers HEXISTS with %d", n.index, got)
 		}
-		if row := n.disk.live[0].rows[s.keys[0]]; causal.DeadlinesOf(row).First != 0 {
+		if row := n.disk.live[0].rows[s.keys[0]]; row.Deadlines().First != 0 {
 			s.t.Fatalf("node %d has not reclaimed %s", n.index, s.oracle.names(row.Flat()))
 		}
 	}

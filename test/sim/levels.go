@@ -77,8 +77,8 @@ func (n *node) raiseLevel(now int64) {
 // checkLevel proves that a map has no level that one of its members lacks.
 func (w *World) checkLevel(m *ring.Map) {
 	for _, n := range w.nodes {
-		if x, ok := m.Member(n.id); ok && x.State != ring.Lost && n.disk.ring != nil && n.level < ring.LevelOf(m) {
-			w.fail("level: map %d has level %d, which node %d does not support", m.Epoch, ring.LevelOf(m), n.index)
+		if x, ok := m.Member(n.id); ok && x.State != ring.Lost && n.disk.ring != nil && n.level < m.Level() {
+			w.fail("level: map %d has level %d, which node %d does not support", m.Epoch, m.Level(), n.index)
 		}
 	}
 }

@@ -10,12 +10,12 @@ func TestTheLevelIsRaisedOnlyAfterTheLastUpgrade(t *testing.T) {
 	for plan, before := range map[levelPlan]ring.Level{levelRaised: ring.Level2, levelRaisedFrom3: ring.Level3} {
 		h := newHistory(t, func(c *Config) { c.level = plan })
 		h.advance(h.now + 2000)
-		if level := ring.LevelOf(h.newest()); level != before {
+		if level := h.newest().Level(); level != before {
 			t.Fatalf("level %d before the upgrade, want %d", level, before)
 		}
 		h.upgrade(h.nodes[0])
 		for _, n := range h.nodes {
-			h.until("the level is the latest", func() bool { return ring.LevelOf(n.disk.ring) == ring.LatestLevel })
+			h.until("the level is the latest", func() bool { return n.disk.ring.Level() == ring.LatestLevel })
 		}
 		h.holds()
 	}

@@ -234,7 +234,7 @@ func (n *node) adopt(m *ring.Map) {
 		return
 	}
 	if m.Knows(n.id) {
-		n.disk.ring, n.level = m, max(n.level, ring.LevelOf(m)) // an older release is refused, and is upgraded
+		n.disk.ring, n.level = m, max(n.level, m.Level()) // an older release is refused, and is upgraded
 		n.begin(member.Origin{Replaces: n.disk.replaces && !n.disk.untold})
 	}
 }

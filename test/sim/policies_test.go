@@ -8,11 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/internal/causal"
 	"shoal/internal/conflict/policy"
 	"shoal/internal/types"
 	"shoal/internal/wire"
-	"shoal/ring"
 )
 
 // unionMerger merges lists of items that are separated by commas.
@@ -116,7 +114,7 @@ func (h *history) keepNewest(at int) int {
 	n := h.nodes[at]
 	r := &policy.Resolution{
 		Key: []byte(h.keys[0]), Policy: policy.Policy{Action: policy.Newest},
-		Level: ring.LevelOf(n.disk.ring), Complete: n.seesAllOwners(),
+		Level: n.disk.ring.Level(), Complete: n.seesAllOwners(),
 	}
 	for next := r.Next(nil, nil); len(next) > 0; {
 		op := h.newOp(next[0].Code, h.keys[0])
@@ -166,7 +164,7 @@ func TestNewestKeepsTheNewestWriteWhenSidesReconnectInStages(t *testing.T) {
 						if got := run(i, x.read).result.Value; string(got) != x.want {
 							t.Errorf("owner %d has %q, want %q", i, got, x.want)
 						}
-						if row := h.nodes[i].disk.live[0].rows[h.keys[0]]; causal.MayHaveConflict(&row) {
+						if row := h.nodes[i].disk.live[0].rows[h.keys[0]]; row.MayHaveConflict() {
 							t.Errorf("owner %d still has a conflict: %s", i, h.oracle.names(row))
 						}
 					}

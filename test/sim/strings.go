@@ -19,14 +19,14 @@ func (c *Config) patchFrom() int {
 
 // withText returns a row as the engine holds it after a patch. Half of the rows stay flat, as after a restart.
 func withText(row causal.Row) causal.Row {
-	text, ok := causal.EditText(row, 1)
+	text, ok := row.EditText(1)
 	if !ok || row.Versions[0].Dot.Seq%2 == 0 {
 		return row
 	}
 	v := row.Versions[0]
 	v.Payload = v.CountsPrefix()
 	out := causal.Row{Versions: []causal.Version{v}, Vector: row.Vector}
-	causal.SetText(&out, text, row)
+	out.SetText(text, row)
 	return out.Settled()
 }
 

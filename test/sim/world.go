@@ -186,7 +186,7 @@ func (w *World) newDisk(node int) *disk {
 // found makes the map: whole, or for one node that the others will join.
 func (w *World) found() {
 	cluster := ring.ClusterID{1}
-	m := ring.AtLevel(ring.NewMap(cluster, [32]byte{2}, w.cfg.n, w.cfg.q, w.nodes[0].member), w.nodes[0].level)
+	m := ring.NewMap(cluster, [32]byte{2}, w.cfg.n, w.cfg.q, w.nodes[0].member).AtLevel(w.nodes[0].level)
 	if !w.cfg.joins {
 		for _, n := range w.nodes[1:w.cfg.start] {
 			next, err := m.WithMember(n.member)

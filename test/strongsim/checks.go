@@ -90,7 +90,7 @@ func (w *world) observe(n *node) {
 // started notes a generation that a node has started without being asked.
 func (w *world) started(n *node, db *database, s *strong.Status) {
 	keys := n.disk.keyspace(db.number, s.Rows)
-	if ring.ModesOf(n.disk.ring)[db.number].Generation == 0 {
+	if n.disk.ring.Modes()[db.number].Generation == 0 {
 		require(keys == keyspace{}, "node %d starts database %d with keys", n.id, db.number)
 	} else {
 		require(len(n.disk.ring.Members) == 1, "node %d recovers database %d by itself", n.id, db.number)
@@ -103,14 +103,14 @@ func (w *world) started(n *node, db *database, s *strong.Status) {
 
 // inherits reports whether the disk's ring map names the generation with which it was restored as the only member.
 func (d *disk) inherits(db *database) bool {
-	return d.copied.Generations[db.number] == ring.ModesOf(d.ring)[db.number].Generation
+	return d.copied.Generations[db.number] == d.ring.Modes()[db.number].Generation
 }
 
 // checkProposal checks that a node proposes to replace a generation only on fresh grounds: it has started the recovery
 // in this boot, a moment ago, and with all members in view.
 func (w *world) checkProposal(n *node, next *ring.Map) {
 	for _, db := range w.databases {
-		was, proposed := ring.ModesOf(n.disk.ring)[db.number].Generation, ring.ModesOf(next)[db.number].Generation
+		was, proposed := n.disk.ring.Modes()[db.number].Generation, next.Modes()[db.number].Generation
 		if was == 0 || was == proposed {
 			continue
 		}
@@ -140,7 +140,7 @@ func (w *world) record(b *batch, epoch uint64) {
 	db := b.client.db
 	var ids []uint64
 	for _, m := range w.maps[max(b.epoch, 1)-1 : epoch] {
-		if id := ring.ModesOf(m)[db.number].Generation; id != 0 && !slices.Contains(ids, id) {
+		if id := m.Modes()[db.number].Generation; id != 0 && !slices.Contains(ids, id) {
 			ids = append(ids, id)
 		}
 	}
@@ -187,7 +187,7 @@ func (w *world) unsettled() error {
 
 func (w *world) unsettledDatabase(db *database) error {
 	m := w.ring()
-	owners := slices.Sorted(slices.Values(m.OwnersOf(ring.HomeOf(m, db.number))))
+	owners := slices.Sorted(slices.Values(m.OwnersOf(m.Home(db.number))))
 	leader, lead := w.leader(db)
 	if !lead.Serving || !lead.Settled || !slices.Equal(slices.Sorted(slices.Values(lead.Voters)), owners) {
 		return fmt.Errorf("the owners are %d, and the leader has %+v", owners, lead)

@@ -137,7 +137,7 @@ func (w *world) submit(c *client, n *node, ops []*operation) {
 	}
 	c.batch, n.batches[token] = b, b
 	n.post(func(now int64) {
-		mode := ring.ModesOf(n.disk.ring)[c.db.number]
+		mode := n.disk.ring.Modes()[c.db.number]
 		if b.epoch = n.disk.ring.Epoch; mode.Mode == ring.Merging {
 			for i := range ops {
 				w.answer(n, token, i, wire.Result{Status: wire.Loading})

@@ -249,7 +249,7 @@ func (w *world) restore(n *node, copied *disk) {
 	if !alone {
 		return
 	}
-	for db, x := range ring.ModesOf(m) {
+	for db, x := range m.Modes() {
 		n.disk.copied.Generations[db] = x.Generation
 	}
 	if outgrown {
@@ -262,7 +262,7 @@ func (w *world) restore(n *node, copied *disk) {
 
 func (w *world) lacksGeneration(m *ring.Map) bool {
 	return slices.ContainsFunc(w.databases, func(db *database) bool {
-		x := ring.ModesOf(m)[db.number]
+		x := m.Modes()[db.number]
 		return x.Mode != ring.Merging && x.Generation == 0
 	})
 }

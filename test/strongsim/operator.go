@@ -24,7 +24,7 @@ func (w *world) found() {
 	for i := range w.config.nodes {
 		members = append(members, memberOf(ring.NodeID(i+1)))
 	}
-	w.maps = append(w.maps, ring.AtLevel(ring.NewMap(ring.ClusterID{1}, [32]byte{}, w.config.replicas, 4, members...),
+	w.maps = append(w.maps, ring.NewMap(ring.ClusterID{1}, [32]byte{}, w.config.replicas, 4, members...).AtLevel(
 		ring.LatestLevel))
 	for range members {
 		w.addNode()
@@ -62,8 +62,8 @@ func (w *world) addNode() {
 func (w *world) decide(m *ring.Map, why string) {
 	w.maps = append(w.maps, m)
 	for _, db := range w.databases {
-		w.log("map %d (%s): database %d is %v on %d", m.Epoch, why, db.number, ring.ModesOf(m)[db.number],
-			m.OwnersOf(ring.HomeOf(m, db.number)))
+		w.log("map %d (%s): database %d is %v on %d", m.Epoch, why, db.number, m.Modes()[db.number],
+			m.OwnersOf(m.Home(db.number)))
 	}
 	for _, n := range w.running() {
 		w.deliverMap(n)
@@ -89,10 +89,10 @@ func (w *world) propose(n *node, m *ring.Map) {
 }
 
 func (w *world) setMode(db *database, mode ring.Mode) {
-	modes := ring.ModesOf(w.ring())
+	modes := w.ring().Modes()
 	if modes[db.number].Mode != mode && (modes[db.number].Mode != ring.Merging || mode != ring.BecomingMerging) {
 		modes[db.number].Mode = mode
-		w.decide(ring.WithModes(w.ring(), modes), "mode")
+		w.decide(w.ring().WithModes(modes), "mode")
 	}
 }
 
@@ -171,7 +171,7 @@ func (w *world) leader(db *database) (leader *node, status strong.Status) {
 }
 
 func (w *world) generationOf(db *database) uint64 {
-	return ring.ModesOf(w.ring())[db.number].Generation
+	return w.ring().Modes()[db.number].Generation
 }
 
 // damage notes that a node is about to lose durable state. Unless the group is settled and has a majority without the

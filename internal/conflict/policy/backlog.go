@@ -54,7 +54,7 @@ func (p Page) After(m *ring.Map, next ring.Cursor) Position {
 	if _, to := p.Range(m); next < to {
 		return Position{p.DB, next}
 	}
-	for _, db := range ring.DatabasesIn(m, p.Partition).List() {
+	for _, db := range m.DatabasesIn(p.Partition).List() {
 		if db > p.DB {
 			return Position{DB: db}
 		}

@@ -17,7 +17,7 @@ type Rows interface {
 // KeptStrong returns the databases whose keys are those of their Raft group. During a switch, the copy in the earlier
 // mode is the complete one. m may be nil.
 func KeptStrong(m *ring.Map) (dbs ring.DatabaseSet) {
-	for db, x := range ring.ModesOf(m) {
+	for db, x := range m.Modes() {
 		if x.Mode == ring.Strong || x.Mode == ring.BecomingMerging {
 			dbs |= ring.OneDatabase(db)
 		}
@@ -28,7 +28,7 @@ func KeptStrong(m *ring.Map) (dbs ring.DatabaseSet) {
 // strongIn returns the databases of KeptStrong whose home is a partition.
 func strongIn(m *ring.Map, p ring.Partition) (dbs ring.DatabaseSet) {
 	for _, db := range KeptStrong(m).List() {
-		if ring.HomeOf(m, db) == p {
+		if m.Home(db) == p {
 			dbs |= ring.OneDatabase(db)
 		}
 	}

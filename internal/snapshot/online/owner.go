@@ -154,7 +154,7 @@ func (o *Owner) freeze(ctx context.Context, q Opening) (keys *Keys, h snapshot.H
 		switch h.Partial = !quorum || behind != nil; {
 		case h.Partial && !q.Partial:
 			return errNoQuorum
-		case ring.ModesOf(r.Map()) != ring.ModesOf(m):
+		case r.Map().Modes() != m.Modes():
 			return errSwitched
 		}
 		keys, h.TakenAt, err = FreezeKeys(r, q.Partition, h.Partial)

@@ -178,7 +178,7 @@ func TestAPartialSnapshotIsTheLastResort(t *testing.T) {
 }
 
 func mapWithMode(mode ring.Mode) *ring.Map {
-	return ring.WithModes(&ring.Map{Q: 1, Owners: [][]ring.NodeID{nil}}, ring.Modes{{Mode: mode}})
+	return (&ring.Map{Q: 1, Owners: [][]ring.NodeID{nil}}).WithModes(ring.Modes{{Mode: mode}})
 }
 
 func TestASnapshotHasTheCompleteCopyOfADatabase(t *testing.T) {
