@@ -351,7 +351,8 @@ func (m *Comparer) Tick(now int64) {
 	for left > 0 && len(m.jobs) > 0 {
 		j := m.jobs[0]
 		m.jobs = slices.Delete(m.jobs, 0, 1)
-		if left = m.walk(j.hashing, left); !j.done {
+		left = m.walk(j.hashing, left)
+		if !j.done {
 			m.jobs = append(m.jobs, j) // peers take turns, because the scan of a large partition can last minutes
 			return
 		}

@@ -67,7 +67,8 @@ func (m *Comparer) begin(now int64) {
 	}
 	m.wake = never
 	for range m.pairs {
-		if m.next++; m.next >= len(m.pairs) {
+		m.next++
+		if m.next >= len(m.pairs) {
 			m.next = 0
 		}
 		x := &m.pairs[m.next]
@@ -288,7 +289,8 @@ func (m *Comparer) settled(p ring.Partition, rep *causal.Replica, theirs *causal
 	}
 	known, open, left := theirs.Clone(), map[string]bool{}, maxMissing
 	err := m.store.Log(p, theirs, func(e wire.LogEntry) bool {
-		if left--; left < 0 || e.Dropped != nil { // a flush affects every key
+		left--
+		if left < 0 || e.Dropped != nil { // a flush affects every key
 			left = -1
 			return false
 		}
@@ -407,7 +409,8 @@ func (m *Comparer) repair(
 func (m *Comparer) adoptWatermark(x *exchange, rep *causal.Replica) {
 	var to causal.Vector
 	for _, d := range x.watermark {
-		if d.Seq = min(d.Seq, rep.Clock.Base(d.Actor)); !rep.Watermark.Covers(d) {
+		d.Seq = min(d.Seq, rep.Clock.Base(d.Actor))
+		if !rep.Watermark.Covers(d) {
 			to = to.With(d)
 		}
 	}
@@ -478,7 +481,8 @@ func (m *Comparer) reschedule(now int64, of *pair, soon bool) {
 	switch {
 	case soon && (of.tries < maxTries || of.retired):
 		of.tries = min(of.tries+1, maxTries)
-		if of.due = now + m.cfg.Retry*int64(of.tries); of.retired { // deletion waits for this
+		of.due = now + m.cfg.Retry*int64(of.tries)
+		if of.retired { // deletion waits for this
 			of.due = now + max(1, m.cfg.Retry/10)
 		}
 	case of.retired:

@@ -23,7 +23,8 @@ func (m *Comparer) hashHeavy(h *hashing, rep *causal.Replica) {
 		Run:  func() { d.Digest = h.fingerprint(rep, d.Key, row) },
 		Done: func(_ int64, failed error) bool {
 			err := cmp.Or(err, failed)
-			if h.add(d.Slot, d.Key, d.Digest, err); err != nil {
+			h.add(d.Slot, d.Key, d.Digest, err)
+			if err != nil {
 				m.Stats.Unreadable++
 			}
 			h.heavy, h.waiting = h.heavy[1:], false
@@ -58,7 +59,8 @@ func (m *Comparer) restoreHeavy(now int64, fetched *wire.Message) bool {
 		Peer: x.peer,
 		Run: func() {
 			for _, r := range list {
-				if r.compute(); r.Changed && !r.Row.DroppedCopy() {
+				r.compute()
+				if r.Changed && !r.Row.DroppedCopy() {
 					r.Row = r.Row.ToLarge(1)
 				}
 				r.fresh = causal.ClockOf(r.Fresh)

@@ -130,7 +130,8 @@ func (h *hashing) add(slot ring.Slot, key []byte, digest uint64, err error) {
 	case h.sum:
 		h.sums[childOf(leaf, slot, hash)] += digest
 	default:
-		if h.bytes += len(key) + 16; len(h.keys) >= h.maxKeys || h.bytes > h.maxBytes && len(h.keys) > 0 {
+		h.bytes += len(key) + 16
+		if len(h.keys) >= h.maxKeys || h.bytes > h.maxBytes && len(h.keys) > 0 {
 			h.overflow = true
 			return
 		}

@@ -318,7 +318,8 @@ func TestNeverMeansOnlyOnDemand(t *testing.T) {
 	if n := x.comparers[1].Repair(x.now, 0); n != 1 { // the sound one: it tells the other what to look at
 		t.Fatalf("%d comparisons", n)
 	}
-	if x.comparers[1].Tick(x.now); x.comparers[1].active == nil || x.comparers[1].Due(x.now) != 1 {
+	x.comparers[1].Tick(x.now)
+	if x.comparers[1].active == nil || x.comparers[1].Due(x.now) != 1 {
 		t.Errorf("%d due while it is under way", x.comparers[1].Due(x.now))
 	}
 	x.pass(3000)
@@ -419,7 +420,8 @@ func TestAnAnswerOlderThanACorruptWrite(t *testing.T) {
 		if msg.Kind != wire.MsgFetched || to != 0 {
 			return
 		}
-		if answers++; answers == 1 {
+		answers++
+		if answers == 1 {
 			s := x.stores[0]
 			s.Mark(wire.Ref{Key: []byte("sa-1")}, []causal.Dot{s.replica.Next()})
 			s.corrupt["sa-1"] = true

@@ -131,7 +131,8 @@ func (m *Collector) KeepExpired(keep bool) { m.keepExpired = keep }
 // clock was set back, all dead rows are rechecked, because some wait for a time that is now far away.
 func (m *Collector) Drift(ms int64) {
 	back := ms < m.drift-skewMargin
-	if m.drift = ms; back {
+	m.drift = ms
+	if back {
 		m.recheckAll()
 	}
 }
@@ -172,7 +173,8 @@ func (m *Collector) Install(now int64, r *ring.Map) {
 		m.partitions[i].due, m.partitions[i].trim, m.partitions[i].reported = now, now, now+m.drift-skewMargin
 	}
 	ended := m.imports &^ r.Imports()
-	if m.imports = r.Imports(); ended != 0 {
+	m.imports = r.Imports()
+	if ended != 0 {
 		m.recheckAll()
 	}
 }
@@ -254,7 +256,8 @@ func (m *Collector) visitPartition(now int64, p ring.Partition, t *partitionGC, 
 		return left, true
 	}
 	m.unblock(now, p, t, rep)
-	if t.idle = min(t.idle+1, maxIdleShift); m.store.Waiting(p) > 0 || m.store.Logged(p) > 0 {
+	t.idle = min(t.idle+1, maxIdleShift)
+	if m.store.Waiting(p) > 0 || m.store.Logged(p) > 0 {
 		t.idle = 0
 		m.hurry(now, p)
 	}
@@ -277,7 +280,8 @@ const (
 // an awaited actor was retired, or if a dot has blocked for long, since its row may no longer exist.
 func (m *Collector) unblock(now int64, p ring.Partition, t *partitionGC, rep *causal.Replica) {
 	t.blocked = slices.DeleteFunc(t.blocked, func(d causal.Dot) bool { return rep.Clock.Base(d.Actor) >= d.Seq })
-	if t.rechecked = nil; len(t.blocked) > 0 && now-t.since >= recheckAfter*m.cfg.Every {
+	t.rechecked = nil
+	if len(t.blocked) > 0 && now-t.since >= recheckAfter*m.cfg.Every {
 		t.rechecked = t.blocked
 	}
 	if t.rechecked != nil || len(t.blocked) < maxBlocking/2 && t.overflow ||
@@ -309,7 +313,8 @@ func (m *Collector) collect(
 	ended := len(m.expiredKeys)
 	more = m.store.Dead(p, expired, stable, rows,
 		func(slot ring.Slot, key []byte, row causal.Row) (causal.Dot, int64) {
-			if rows--; m.imports.HasKey(key) {
+			rows--
+			if m.imports.HasKey(key) {
 				waitsFor, until, over := m.waitsInImport(now, p, t, rep, row, stable)
 				if waitsFor == (causal.Dot{}) && until == 0 {
 					m.found = append(m.found, found{slot, slices.Clone(key), slices.Clone(over), false})
@@ -463,7 +468,8 @@ func (m *Collector) hinted(
 			continue
 		}
 		d.Seq = rep.Clock.Base(d.Actor) + 1
-		if t.block(now, d); first == (causal.Dot{}) {
+		t.block(now, d)
+		if first == (causal.Dot{}) {
 			first, t.retiring = d, d.Actor
 		}
 	}

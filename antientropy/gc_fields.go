@@ -52,7 +52,8 @@ func (m *Collector) changesKnownUntil(now int64, p ring.Partition, deadline, exp
 	for i := range m.syncer.syncs[p] {
 		if e := &m.syncer.syncs[p][i]; m.ring.Position(p, e.peer) >= 0 {
 			at := m.syncedUntil(e)
-			if times = append(times, min(at, expired)); at < deadline {
+			times = append(times, min(at, expired))
+			if at < deadline {
 				m.syncer.Hurry(now, p, e.peer)
 			}
 		}

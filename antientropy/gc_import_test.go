@@ -31,7 +31,8 @@ func TestAnImportKeepsExpiredRowsUntilItEnds(t *testing.T) {
 		t.Fatalf("rows %v, examined %d more times", x.graves[0].rows, x.graves[0].looks-looks)
 	}
 	x.setImports(0)
-	if x.pass(25); len(x.graves[0].rows) != 0 {
+	x.pass(25)
+	if len(x.graves[0].rows) != 0 {
 		t.Fatal("the expired row stays after the import")
 	}
 }

@@ -26,7 +26,8 @@ type wait struct {
 
 func (s *grave) Collect(ref wire.Ref, left causal.Row, over causal.Vector) {
 	s.reaps++
-	if delete(s.rows, string(ref.Key)); !left.Empty() {
+	delete(s.rows, string(ref.Key))
+	if !left.Empty() {
 		s.rows[string(ref.Key)] = left
 	}
 	s.replica.Watermark = s.replica.Watermark.Join(over)
@@ -252,13 +253,15 @@ func TestAClockThatIsSetBackHoldsNothingUp(t *testing.T) {
 	x.put("k", causal.Version{Kind: causal.KindTombstone, HLC: uint64(x.now+hour+2*skewMargin) << 16})
 	x.pass(12)
 	x.sync()
-	if x.pass(12); len(x.graves[0].rows) != 1 {
+	x.pass(12)
+	if len(x.graves[0].rows) != 1 {
 		t.Fatal("it is not left alone")
 	}
 	for _, r := range x.collectors {
 		r.Drift(0)
 	}
-	if x.pass(12); len(x.graves[0].rows) != 0 {
+	x.pass(12)
+	if len(x.graves[0].rows) != 0 {
 		t.Fatal("it waits for an hour")
 	}
 }
@@ -399,10 +402,12 @@ func TestAMortalRowIsCollectedWhileAnOwnerIsDown(t *testing.T) {
 	x.put("other", causal.Version{Kind: causal.KindString, Expiry: x.now + 2000})
 	r, s := x.collectors[0], x.graves[0]
 	for _, want := range []int{3, 2, 1, 1} { // at 0, 3000, 4000 and 5000
-		if r.Tick(x.now + 1); len(s.rows) != want {
+		r.Tick(x.now + 1)
+		if len(s.rows) != want {
 			t.Fatalf("%d rows at %d, want %d", len(s.rows), x.now, want)
 		}
-		if x.now += 1000; want == 3 {
+		x.now += 1000
+		if want == 3 {
 			x.now += 2000
 		}
 	}
@@ -420,7 +425,8 @@ func TestAnActorKeepsBlockingDuringARecheck(t *testing.T) {
 	x.stores[0].rows["k"] = row
 	x.pass(3)
 	for range 3 * recheckAfter {
-		if x.pass(1); x.collectors[0].Blocking(0).Of(1000) != 1 {
+		x.pass(1)
+		if x.collectors[0].Blocking(0).Of(1000) != 1 {
 			t.Fatalf("at %d it does not", x.now)
 		}
 	}

@@ -11,7 +11,8 @@ import (
 func (m *Collector) trim(now int64) (full bool) {
 	left := m.cfg.Partitions
 	for range m.partitions {
-		if m.trims++; m.trims >= len(m.partitions) {
+		m.trims++
+		if m.trims >= len(m.partitions) {
 			m.trims = 0
 		}
 		p := ring.Partition(m.trims)
@@ -19,13 +20,15 @@ func (m *Collector) trim(now int64) (full bool) {
 		if now < t.trim {
 			continue
 		}
-		if t.trim = now + m.cfg.Every; m.store.Logged(p) == 0 && !m.watermarkLags(p) {
+		t.trim = now + m.cfg.Every
+		if m.store.Logged(p) == 0 && !m.watermarkLags(p) {
 			continue
 		}
 		if m.ring.Position(p, m.cfg.Self) >= 0 {
 			m.trimOne(now, p)
 		}
-		if left--; left == 0 {
+		left--
+		if left == 0 {
 			return true
 		}
 	}

@@ -78,7 +78,8 @@ func TestTheCollectorStaysBusyWithABacklog(t *testing.T) {
 			[]causal.Dot{d})
 	}
 	write()
-	if r.Tick(0); !r.Busy() {
+	r.Tick(0)
+	if !r.Busy() {
 		t.Error("three more partitions wait")
 	}
 	for now := range int64(10) {
@@ -90,7 +91,8 @@ func TestTheCollectorStaysBusyWithABacklog(t *testing.T) {
 	s.replica.Clock.Add(causal.Dot{Actor: 9, Seq: 2}) // a gap, which blocks the watermark
 	s.Put(wire.Ref{Key: []byte("k")}, causal.Row{}, []causal.Dot{{Actor: 9, Seq: 2}})
 	for now := range int64(10) {
-		if r.Tick(3000 + 100*now); r.Busy() {
+		r.Tick(3000 + 100*now)
+		if r.Busy() {
 			t.Fatal("busy with what waits for others")
 		}
 	}

@@ -178,7 +178,8 @@ func TestACurrentActorIsNotRetired(t *testing.T) {
 	}
 	x.retirers[0].peers.Heard(0, x.ids[1], over, &causal.Clock{}, false)
 	n := x.retirers[0].Stats.Surveys
-	if x.pass(1000); x.retirers[0].Stats.Surveys != n {
+	x.pass(1000)
+	if x.retirers[0].Stats.Surveys != n {
 		t.Error("asked although the life is known to be current")
 	}
 }

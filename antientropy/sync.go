@@ -405,7 +405,7 @@ func (m *Syncer) parkOverdue(now int64) {
 // late answer is as good as a new one.
 func (m *Syncer) ask(now int64, e *peerSync) {
 	rep := m.store.Replica(e.partition)
-	if rep == nil || rep.Partial() || m.inSync[e.partition] && m.newSkimmer().exhausted() { // no space for what it lacks
+	if rep == nil || rep.Partial() || m.inSync[e.partition] && m.newSkimmer().exhausted() { // no space for new rows
 		return
 	}
 	if e.actor != rep.ActorID {

@@ -33,7 +33,8 @@ func TestALargeCollectionIsPulledOnceHoweverManyOfItsDotsAreGone(t *testing.T) {
 		}
 		key, d := fmt.Sprint("set", i%2), s.replica.Next()
 		row := s.rows[key]
-		if row.Vector = row.Vector.With(d); i%4 < 2 {
+		row.Vector = row.Vector.With(d)
+		if i%4 < 2 {
 			member := causal.ElementPayload(fmt.Append(nil, i), nil)
 			row.Versions = append(row.Versions, causal.Version{Dot: d, Kind: causal.KindSet, Payload: member})
 		}

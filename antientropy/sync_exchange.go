@@ -92,11 +92,13 @@ func (m *Syncer) onSynced(now int64, from ring.NodeID, msg *wire.Message) {
 	} else {
 		e.taken.note(msg.Rows, left, m.cfg.LargeRow)
 	}
-	if e.idle = min(e.idle+1, maxIdleShift); len(msg.Entries) > 0 || !msg.Has(wire.FlagComplete) {
+	e.idle = min(e.idle+1, maxIdleShift)
+	if len(msg.Entries) > 0 || !msg.Has(wire.FlagComplete) {
 		e.idle = 0
 	}
 	e.due = now + m.cfg.Every<<e.idle
-	if e.wantRows = missing; missing {
+	e.wantRows = missing
+	if missing {
 		e.due = now
 		return
 	}
@@ -134,7 +136,8 @@ func (m *Syncer) onSynced(now int64, from ring.NodeID, msg *wire.Message) {
 		m.followUp(now, e)
 	}
 	if !msg.Has(wire.FlagLearner) { // otherwise another node still serves the peer's replica position
-		if e.synced = true; m.tooEarly(e) {
+		e.synced = true
+		if m.tooEarly(e) {
 			e.due = min(e.due, m.booted+m.cfg.Deadline)
 		} else if msg.Has(wire.FlagInSync) {
 			e.peerInSync = true

@@ -73,7 +73,8 @@ func (m skimmer) weigh(rep *causal.Replica, p ring.Partition, r *wire.KeyRow) (a
 // skim stores the removals of an answer, and plans the next request.
 func (m skimmer) skim(now int64, e *peerSync, rep *causal.Replica, msg *wire.Message) {
 	s, p := &e.skim, msg.Partition
-	if e.due = now + m.every<<maxIdleShift; m.exhausted() {
+	e.due = now + m.every<<maxIdleShift
+	if m.exhausted() {
 		return
 	}
 	for i := range msg.Rows {
@@ -83,7 +84,8 @@ func (m skimmer) skim(now int64, e *peerSync, rep *causal.Replica, msg *wire.Mes
 		}
 	}
 	for _, entry := range msg.Entries {
-		if s.skipped.Add(entry.Dot); entry.Dropped != nil && !rep.Clock.Contains(entry.Dot) {
+		s.skipped.Add(entry.Dot)
+		if entry.Dropped != nil && !rep.Clock.Contains(entry.Dot) {
 			m.store.Flush(p, entry.Dot, entry.Dropped)
 			s.removed = true
 		}

@@ -156,7 +156,8 @@ func (x *owners) settle() {
 			out := slices.Clone(p.Outs())
 			p.Reset()
 			for _, o := range out {
-				if quiet = false; x.heard != nil {
+				quiet = false
+				if x.heard != nil {
 					x.heard(&o.Msg)
 				}
 				x.syncers[slices.Index(x.ids, o.To)].Step(x.now, x.ids[i], []wire.Message{o.Msg})

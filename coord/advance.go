@@ -231,7 +231,8 @@ func (m *Machine) newOperation(op *wire.Op, o origin) *operation {
 func (m *Machine) finish(p *operation) {
 	r := p.outcome
 	if r.Status == wire.OK && missedSwitch(&m.local, p.op) {
-		if r = (wire.Result{Status: wire.Loading, Err: errSwitching}); p.op.Code.Write() {
+		r = (wire.Result{Status: wire.Loading, Err: errSwitching})
+		if p.op.Code.Write() {
 			r = uncertain(0, quorum(m.cfg.W, p.owners))
 		}
 	}

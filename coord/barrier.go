@@ -87,7 +87,8 @@ func (b *barrier) onReply(p *operation, from ring.NodeID, it *wire.Message) step
 	if it.Kind != wire.MsgClock || at < 0 || !q.asked.has(at) {
 		return stepWait
 	}
-	if q.asked.drop(at); it.Has(wire.FlagRefused) {
+	q.asked.drop(at)
+	if it.Has(wire.FlagRefused) {
 		q.refused.add(at)
 	} else if !q.reached() { // a later answer would only give the replica more to catch up with
 		q.answer(at, it.Has(wire.FlagInSync))
@@ -120,7 +121,8 @@ func (b *barrier) progress(p *operation) step {
 	case q.reached():
 		return b.catchUp(p, rep)
 	}
-	if b.askMore(p, q.missing()); q.asked == 0 {
+	b.askMore(p, q.missing())
+	if q.asked == 0 {
 		return stepDecide // a read round knows what to do without a quorum
 	}
 	return stepWait

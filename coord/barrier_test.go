@@ -24,7 +24,8 @@ type countedScripts struct {
 }
 
 func (c *countedScripts) Eval(s *types.Space, args [][]byte, readOnly bool) types.Reply {
-	if c.runs++; c.lists && !s.NeedCurrent() {
+	c.runs++
+	if c.lists && !s.NeedCurrent() {
 		return types.Reply{Form: types.Error, Err: "void"}
 	}
 	return c.Scripts.Eval(s, args, readOnly)
@@ -217,7 +218,8 @@ func TestTheBarrierTurnsToAnotherOwner(t *testing.T) {
 		x.wait(10)
 		x.wait(10)
 		x.ends(id, wire.OK)
-		if x.wait(10); len(x.machines[a].barrier.requests.open) > 0 {
+		x.wait(10)
+		if len(x.machines[a].barrier.requests.open) > 0 {
 			t.Fatal("the unanswered request is kept")
 		}
 	}

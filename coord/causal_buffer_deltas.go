@@ -49,7 +49,8 @@ func (x *CausalBuffer) holdDelta(
 		x.deltas[string(it.Key)] = q
 		if x.Fetch != nil && !x.store.Full() && !row.Vector.CoversAll(it.Row.Delta.From) {
 			x.Fetch(x.now, it.Partition, from)
-			if q.synced, q.syncUntil = x.now, x.now+x.cfg.syncWait(); x.cfg.isHeavy(row) {
+			q.synced, q.syncUntil = x.now, x.now+x.cfg.syncWait()
+			if x.cfg.isHeavy(row) {
 				q.syncUntil = x.now + deltaTTL/2
 			}
 		}
@@ -57,7 +58,8 @@ func (x *CausalBuffer) holdDelta(
 	b := x.take(onKey, from, it.Partition, it)
 	b.waiter = waiter
 	q.list = append(q.list, b)
-	if x.releaseDeltas(sink, it.Key); q.syncUntil == 0 {
+	x.releaseDeltas(sink, it.Key)
+	if q.syncUntil == 0 {
 		x.askForFullRow(q)
 	}
 	return true
@@ -84,7 +86,8 @@ func (x *CausalBuffer) retryDeltas(sink deltaSink) {
 	}
 	for _, key := range slices.Sorted(maps.Keys(x.deltas)) {
 		q := x.deltas[key]
-		switch x.releaseDeltas(sink, []byte(key)); {
+		x.releaseDeltas(sink, []byte(key))
+		switch {
 		case q == nil || q.syncUntil == 0 || len(q.list) == 0:
 		case x.now >= q.syncUntil:
 			q.syncUntil = 0

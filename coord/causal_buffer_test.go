@@ -67,7 +67,8 @@ func TestAReaderWaitsForTheOthers(t *testing.T) {
 	if _, done := x.done[id]; done || len(x.stores[b].rows) > 0 {
 		t.Fatalf("answered: %v, and B has %d rows", done, len(x.stores[b].rows))
 	}
-	if x.fetched(b, a); string(x.done[id].Value) != "1" || len(x.torn()) > 0 {
+	x.fetched(b, a)
+	if string(x.done[id].Value) != "1" || len(x.torn()) > 0 {
 		t.Fatalf("%q is answered, and %v have a part", x.done[id].Value, x.torn())
 	}
 }
@@ -113,7 +114,8 @@ func TestBufferedMessagesExpire(t *testing.T) {
 		t.Errorf("%d items of %d bytes are left", len(m.rows), m.bytes[onClock])
 	}
 	x.begin(a, getA())
-	if x.down(a); len(m.rows) > 0 || m.bytes[onClock] != 0 {
+	x.down(a)
+	if len(m.rows) > 0 || m.bytes[onClock] != 0 {
 		t.Errorf("%d items of %d bytes are left of a connection", len(m.rows), m.bytes[onClock])
 	}
 }
@@ -208,7 +210,8 @@ func TestARefusedTransactionIsNotForgottenOverAnother(t *testing.T) {
 			x.held[[2]int{a, b}], x.held[[2]int{b, a}] = false, false
 			more := op("append", "2")
 			more.Key = []byte("{k}a")
-			if x.begin(a, more); len(x.torn()) > 0 {
+			x.begin(a, more)
+			if len(x.torn()) > 0 {
 				t.Fatalf("torn at %v", x.torn())
 			}
 		})
@@ -256,10 +259,12 @@ func TestBufferedDeltasAreDiscarded(t *testing.T) {
 		x := newCluster(t)
 		buffer := &x.machines[b].Buffer
 		x.machines[b].Step(x.now, x.ids[a], []wire.Message{orphanDelta(1, []byte("\x01fv"))})
-		if x.wait(deltaTTL / 2); len(buffer.deltas) != 1 || buffer.bytes[onKey] == 0 {
+		x.wait(deltaTTL / 2)
+		if len(buffer.deltas) != 1 || buffer.bytes[onKey] == 0 {
 			t.Fatalf("%s: the delta is not buffered", name)
 		}
-		if end(x); len(buffer.deltas) > 0 || buffer.bytes[onKey] != 0 {
+		end(x)
+		if len(buffer.deltas) > 0 || buffer.bytes[onKey] != 0 {
 			t.Errorf("%s: %d keys and %d bytes are left", name, len(buffer.deltas), buffer.bytes[onKey])
 		}
 	}
@@ -276,7 +281,8 @@ func TestABacklogOfDeltasIsBoundedAndTearsNoTransaction(t *testing.T) {
 	}
 	m.Reset()
 	m.Buffer.bytes[onKey] = maxBufferBytes
-	if x.begin(a, getA()); len(m.Buffer.rows) != 1 || len(x.stores[b].rows) > 0 {
+	x.begin(a, getA())
+	if len(m.Buffer.rows) != 1 || len(x.stores[b].rows) > 0 {
 		t.Errorf("%d messages are buffered, and %d rows are stored", len(m.Buffer.rows), len(x.stores[b].rows))
 	}
 }

@@ -33,7 +33,8 @@ func TestAChainIsOneWrite(t *testing.T) {
 		x.sent = 0
 		seq := x.stores[a].replica.Seq + x.stores[b].replica.Seq + x.stores[c].replica.Seq
 		r := x.do(at, chain(many...))
-		if x.expect(r, wire.OK); x.sent != one {
+		x.expect(r, wire.OK)
+		if x.sent != one {
 			t.Errorf("at %d: %d messages, and %d for a SET", at, x.sent, one)
 		}
 		if n := x.stores[a].replica.Seq + x.stores[b].replica.Seq + x.stores[c].replica.Seq - seq; n != 1 {

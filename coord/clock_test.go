@@ -101,7 +101,8 @@ func TestNothingIsLateForAClockThatJumped(t *testing.T) {
 		if late := x.machines[a].Stats.Late; late != 0 {
 			t.Errorf("after a jump by %d: %d came too late", by, late)
 		}
-		if send(2, 0, 1300); x.machines[a].Stats.Late != 1 {
+		send(2, 0, 1300)
+		if x.machines[a].Stats.Late != 1 {
 			t.Errorf("after a jump by %d: 1.3 s on the way, and not taken for late", by)
 		}
 	}

@@ -170,7 +170,8 @@ func (c *Combiner) Batch() (token uint64, ops []wire.Op) {
 // Split calls put with the result of each client operation that d stands for. d's token must have CombinedToken.
 func (c *Combiner) Split(d *Done, put func(token uint64, index int, r wire.Result)) {
 	x := c.all[d.Token&^CombinedToken]
-	if x.left--; x.left == 0 {
+	x.left--
+	if x.left == 0 {
 		c.ended = append(c.ended, x)
 	}
 	s := &x.shares[d.Index]
@@ -194,7 +195,8 @@ func (c *Combiner) Reset() {
 	for _, x := range c.ended {
 		for i := range x.ops {
 			chain := &x.shares[i].chain
-			if chain.Reset(); cap(chain.Args) > maxKeptArgs {
+			chain.Reset()
+			if cap(chain.Args) > maxKeptArgs {
 				*chain = types.Chain{}
 			}
 		}

@@ -15,7 +15,8 @@ func (x *cluster) together(at int, c *Combiner, commands ...string) (results []w
 	for i, command := range commands {
 		words := strings.Fields(command)
 		o := op(words[0], words[2:]...)
-		if o.Key = []byte(words[1]); !c.Add(uint64(i), []wire.Op{o}) {
+		o.Key = []byte(words[1])
+		if !c.Add(uint64(i), []wire.Op{o}) {
 			x.t.Fatalf("%s is not taken", command)
 		}
 	}

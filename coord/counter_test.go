@@ -17,7 +17,8 @@ func TestAnIncrementCostsWhatASetDoes(t *testing.T) {
 		set := x.sent
 		x.sent = 0
 		r := x.do(at, op("incrby", "4"))
-		if x.expect(r, wire.OK); x.sent != set || r.Int != 10 {
+		x.expect(r, wire.OK)
+		if x.sent != set || r.Int != 10 {
 			t.Errorf("at %d: %d messages instead of %d, answer %d", at, x.sent, set, r.Int)
 		}
 		if r := x.do(c, op("get")); string(r.Value) != "10" {

@@ -127,7 +127,8 @@ func (d *decider) confirm(p *operation, res wire.Result, rows rowSet) step {
 func (d *decider) readStored(p *operation) step {
 	p.attempt.delta = false
 	if g := p.group; g != nil {
-		if g.rounds++; g.rounds > maxKeyRounds+maxVotes {
+		g.rounds++
+		if g.rounds > maxKeyRounds+maxVotes {
 			return p.finish(wire.Result{Status: wire.TryAgain, Err: errKeys})
 		}
 	}

@@ -14,7 +14,8 @@ func filled(t *testing.T, command string) *cluster {
 	x := newCluster(t)
 	o := op(command)
 	for i := range 1000 {
-		if o.Args = append(o.Args, fmt.Appendf(nil, "element %d", i)); command == "hset" {
+		o.Args = append(o.Args, fmt.Appendf(nil, "element %d", i))
+		if command == "hset" {
 			o.Args = append(o.Args, []byte("value"))
 		}
 	}
@@ -249,7 +250,8 @@ func TestQueuedRequestsShareOneFlattenedRow(t *testing.T) {
 	for _, o := range m.Effects().Peers {
 		for i := range o.Items {
 			versions := o.Items[i].Row.Versions
-			if lists[&versions[0]]++; len(versions) != 1000+i/len(questions) {
+			lists[&versions[0]]++
+			if len(versions) != 1000+i/len(questions) {
 				t.Fatalf("answer %d has %d versions", i, len(versions))
 			}
 		}

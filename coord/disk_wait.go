@@ -113,7 +113,8 @@ func (w *DiskWaiter) Loaded(now int64, miss uint64, failed bool) {
 			next = stepRestart
 		}
 		w.miss = 0
-		if w.host.advance(p, next); w.miss != 0 {
+		w.host.advance(p, next)
+		if w.miss != 0 {
 			w.waiting[w.miss] = append(w.waiting[w.miss], ids[i+1:]...)
 			break
 		}

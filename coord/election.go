@@ -108,7 +108,8 @@ func (e *Election) review() {
 				continue
 			}
 		}
-		if s.drainBy = 0; vote != e.cfg.Self {
+		s.drainBy = 0
+		if vote != e.cfg.Self {
 			s.runsIn = 0
 		} else if s.runsIn == 0 {
 			s.runsIn = e.version + 1
@@ -145,7 +146,8 @@ func (e *Election) sendBallots() {
 			continue
 		}
 		it := e.out.send(v.id, wire.MsgBallot, e.version)
-		if it.Digest, it.Blob = v.version, e.encoded; repeat {
+		it.Digest, it.Blob = v.version, e.encoded
+		if repeat {
 			it.Flags = wire.FlagRepeated
 		}
 		v.sentVersion, v.sentAt, v.owed = e.version, e.now, false

@@ -165,7 +165,8 @@ const (
 )
 
 func (r *route) set(to route, now int64) {
-	if to.since = r.since; to.kind != r.kind {
+	to.since = r.since
+	if to.kind != r.kind {
 		to.since = now
 	}
 	*r = to

@@ -37,7 +37,8 @@ func (f *flusher) onReply(p *operation, from ring.NodeID, it *wire.Message) step
 	if it.Kind != wire.MsgClock || at < 0 || !q.asked.has(at) {
 		return stepWait
 	}
-	if q.asked.drop(at); it.Has(wire.FlagRefused) {
+	q.asked.drop(at)
+	if it.Has(wire.FlagRefused) {
 		q.refused.add(at)
 	} else {
 		q.answer(at, it.Has(wire.FlagInSync))

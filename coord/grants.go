@@ -84,7 +84,8 @@ func (g *Grants) stored(p ring.Partition, dots []causal.Dot) {
 	}
 	first := g.ring.OwnersOf(p)[0]
 	x := g.to[first]
-	if x.foreign++; g.Uptime < x.until && g.owns(p) {
+	x.foreign++
+	if g.Uptime < x.until && g.owns(p) {
 		g.beQuiet(p, quietPeriod{x.until, true})
 		x.backoff = x.until + backoffPeriods*g.cfg.Lease
 	}

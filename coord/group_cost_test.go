@@ -22,7 +22,8 @@ func TestAScriptUnderALeaseKeepsNothing(t *testing.T) {
 	call.Slot = ring.SlotOf(call.Key)
 	request := []wire.Message{{Kind: wire.MsgOp, ID: 1, Flags: wire.FlagShared, Op: &call, Deadline: x.now + 1000}}
 	allocations := testing.AllocsPerRun(100, func() {
-		if m.Step(x.now, x.ids[b], request); m.Retains() || m.Pending() > 0 {
+		m.Step(x.now, x.ids[b], request)
+		if m.Retains() || m.Pending() > 0 {
 			t.Fatalf("retains the frame: %t, waiting operations: %d", m.Retains(), m.Pending())
 		}
 		m.Reset()

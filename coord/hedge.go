@@ -26,7 +26,8 @@ func (h *hedger) observe(ms int64) {
 	i := min(bits.Len64(uint64(max(ms, 0))), len(h.counts)-1)
 	h.counts[i]++
 	h.top = max(h.top, i)
-	if h.total++; h.total < windowSize {
+	h.total++
+	if h.total < windowSize {
 		return
 	}
 	h.total = 0

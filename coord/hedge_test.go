@@ -103,7 +103,8 @@ func TestNoReadWaitsForAFirstOwnerThatLags(t *testing.T) {
 	x.machines[b].View.lagging[x.ids[c]] = x.now + lagPeriod
 	x.held = map[[2]int]bool{}
 	x.sent = 0
-	if x.do(b, op("get")); x.sent != 2 {
+	x.do(b, op("get"))
+	if x.sent != 2 {
 		t.Errorf("%d messages where all lag", x.sent)
 	}
 }
@@ -209,7 +210,8 @@ func TestAHedgedReadShowsNothingThatOnlyItsOwnerHas(t *testing.T) {
 	x.wait(10)
 	m.Step(x.now, x.ids[b], []wire.Message{{Kind: wire.MsgRow, ID: question, Flags: wire.FlagSame | wire.FlagInSync}})
 	x.settle()
-	if x.ends(id, wire.OK); x.done[id].Int != 1000 {
+	x.ends(id, wire.OK)
+	if x.done[id].Int != 1000 {
 		t.Fatalf("%+v", x.done[id])
 	}
 }

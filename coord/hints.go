@@ -40,7 +40,8 @@ func (w *writer) sendHints(p *operation, n int) {
 		}
 		q.fallbacks = append(q.fallbacks, fallback{node: f, position: at})
 		it := w.out.sendRows(f, p.id, p.op, rows)
-		if it.Kind = wire.MsgHint; rows.multi {
+		it.Kind = wire.MsgHint
+		if rows.multi {
 			it.Kind = wire.MsgHintAll
 		}
 		n--

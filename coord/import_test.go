@@ -84,7 +84,8 @@ func TestStillWritesIgnoresLaterWrites(t *testing.T) {
 	if m := x.machines[d]; !m.StillWrites(x.now) || m.StillWrites(x.now-1) {
 		t.Error("a forwarded write must count from its arrival on")
 	}
-	if x.wait(5000); x.machines[d].StillWrites(x.now) {
+	x.wait(5000)
+	if x.machines[d].StillWrites(x.now) {
 		t.Error("a write counts after its deadline")
 	}
 }

@@ -118,7 +118,8 @@ func (ls *Leases) use(p ring.Partition) bool {
 	if others == nil {
 		return false
 	}
-	if ls.demand++; ls.Uptime >= ls.windowStart+ls.cfg.Lease/3 {
+	ls.demand++
+	if ls.Uptime >= ls.windowStart+ls.cfg.Lease/3 {
 		if ls.demand >= ls.cfg.LeaseFrom {
 			ls.request(uint64(ls.Uptime))
 		}

@@ -18,7 +18,8 @@ type replicatedRows struct {
 
 // renew records that there is a lease until then.
 func (x *replicatedRows) renew(until int64) {
-	if x.until = max(x.until, until); x.stale {
+	x.until = max(x.until, until)
+	if x.stale {
 		x.generation, x.stale = x.generation+1, false
 	}
 }
@@ -108,7 +109,8 @@ func (ls *Leases) durableAtR(p ring.Partition, row *causal.Row) bool {
 	need := quorum(ls.cfg.R, ls.ring.OwnersOf(p)) - 1
 	for _, l := range ls.of(p) {
 		if c := ls.cfg.Others.DurableAt(p, l.peer); c != nil && containsAll(c, row) {
-			if need--; need <= 0 {
+			need--
+			if need <= 0 {
 				return true
 			}
 		}

@@ -58,7 +58,8 @@ func TestTheFirstOwnerAnswersAlone(t *testing.T) {
 	}
 	x.pass(leaseTime) // the lease was not renewed
 	x.sent = 0
-	if x.do(a, op("get")); x.sent < 2 {
+	x.do(a, op("get"))
+	if x.sent < 2 {
 		t.Fatal("answered alone after the lease")
 	}
 }
@@ -120,7 +121,8 @@ func TestAWriteWaitsForTheEndOfAGrant(t *testing.T) {
 	}
 	x.pass(leaseTime)
 	x.wait(1)
-	if x.ends(set, wire.OK); string(x.done[get].Value) != "newer" && string(x.done[get].Value) != "v" {
+	x.ends(set, wire.OK)
+	if string(x.done[get].Value) != "newer" && string(x.done[get].Value) != "v" {
 		t.Fatalf("then %+v", x.done[get])
 	}
 	if x.machines[a].Leases.Hold(0) {

@@ -3,7 +3,7 @@ package coord
 import "shoal/ring"
 
 // PeerLevels holds the feature levels that the connected peers announced. It decides which messages a peer may be sent.
-// Stored forms reach every member in the end, so they depend on ring.LevelOf instead.
+// Stored forms reach every member in the end, so they depend on ring.Map.Level instead.
 type PeerLevels struct{ of map[ring.NodeID]ring.Level }
 
 // Set records a peer's level, before Machine.Up.

@@ -240,7 +240,8 @@ func (m *Lister) look(
 		t.keys = append(t.keys, Key{At: at, Name: bytes.Clone(key), Kind: kind})
 	}
 	var err error
-	if limit = min(limit, m.cfg.MaxRows); flags&wire.FlagConflicts != 0 && m.cfg.Conflicts != nil {
+	limit = min(limit, m.cfg.MaxRows)
+	if flags&wire.FlagConflicts != 0 && m.cfg.Conflicts != nil {
 		t.next, t.done, err = m.cfg.Conflicts(p, db, from, limit, m.cfg.MaxBytes,
 			func(at ring.Cursor, key []byte) { add(at, key, causal.KindTombstone) }) // unsure
 	} else {

@@ -110,7 +110,8 @@ func (x *books) settle() {
 				if o.Msg.Kind == wire.MsgList {
 					x.asked++
 				}
-				if moved = true; !x.mute[o.To] {
+				moved = true
+				if !x.mute[o.To] {
 					x.listers[slices.Index(x.ids, o.To)].Step(x.now, x.ids[i], []wire.Message{o.Msg})
 				}
 			}

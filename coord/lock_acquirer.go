@@ -178,7 +178,8 @@ func (a *lockAcquirer) withdraw(s *lockSession, t *lockTarget, next targetState)
 
 // lost continues after a node has ended a request, or can no longer be heard.
 func (a *lockAcquirer) lost(s *lockSession, t *lockTarget) {
-	if t.state = targetSkipped; !t.elected || !a.stall(s) {
+	t.state = targetSkipped
+	if !t.elected || !a.stall(s) {
 		s.lacking = true
 		a.progress(s)
 	}
@@ -201,7 +202,8 @@ func (a *lockAcquirer) onLocked(from path, it *wire.Message) {
 	t := &s.targets[i]
 	switch attempt, state := it.LockAnswered(); {
 	case it.Has(wire.FlagRefused):
-		if t.elected = false; from.via == 0 {
+		t.elected = false
+		if from.via == 0 {
 			a.earlier[from.node] = true
 		}
 		a.lost(s, t)

@@ -175,7 +175,8 @@ func (g *lockGate) start(p *operation) step {
 	t.id, c.final, p.origin.claim = p.id, true, c
 	p.lock.giveUp, p.timer.hedged = g.keeper.patience(t), true
 	g.locks.enter(c)
-	if g.locks.add(t); t.granted {
+	g.locks.add(t)
+	if t.granted {
 		return stepAdmit
 	}
 	if !p.op.Code.Write() {

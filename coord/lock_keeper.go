@@ -93,7 +93,8 @@ func (k *lockKeeper) coordinates(locks wire.LockSet) bool {
 	checked := -1
 	for _, l := range locks {
 		if p := k.ring.PartitionOfSlot(l.Slot); int(p) != checked {
-			if checked = int(p); !k.election.Leads(p) || k.election.drains(p) || !k.inSync(p) {
+			checked = int(p)
+			if !k.election.Leads(p) || k.election.drains(p) || !k.inSync(p) {
 				return false
 			}
 		}

@@ -160,7 +160,8 @@ func (l *lockTable) add(t *ticket) {
 	t.number = l.arrived
 	for i := range t.claims {
 		c := &t.claims[i]
-		if c.queue = l.queueOf(c.slot); t.access == locking {
+		c.queue = l.queueOf(c.slot)
+		if t.access == locking {
 			c.queue.locks = append(c.queue.locks, c)
 		} else {
 			c.queue.plain = append(c.queue.plain, c)
@@ -232,7 +233,8 @@ func (l *lockTable) leave(c *slotClaim) {
 	if c == nil {
 		return
 	}
-	if c.users--; c.users == 0 && c.final {
+	c.users--
+	if c.users == 0 && c.final {
 		l.end(c)
 	}
 }
@@ -240,7 +242,8 @@ func (l *lockTable) leave(c *slotClaim) {
 // end removes a claim, whether it is held or waiting. Ending it again does nothing.
 func (l *lockTable) end(c *slotClaim) {
 	q := c.queue
-	if c.queue = nil; q != nil && !q.changed {
+	c.queue = nil
+	if q != nil && !q.changed {
 		q.changed, l.changed = true, append(l.changed, q)
 	}
 }

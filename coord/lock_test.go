@@ -67,7 +67,8 @@ func TestLocksAreGrantedInOrderOfArrival(t *testing.T) {
 	third := l.addFor(locking, keyLocks(wire.LockShared, "k", "other"))
 	ends := func(ended *ticket, want ...*ticket) {
 		t.Helper()
-		if l.endAll(ended); !slices.Equal(l.serve(nil), want) {
+		l.endAll(ended)
+		if !slices.Equal(l.serve(nil), want) {
 			t.Fatalf("wrong grants after ticket %d", ended.number)
 		}
 	}
@@ -77,7 +78,8 @@ func TestLocksAreGrantedInOrderOfArrival(t *testing.T) {
 	ends(write1)
 	ends(write2, third)
 	ends(third)
-	if ends(read); l.active() {
+	ends(read)
+	if l.active() {
 		t.Fatal("the table is not empty")
 	}
 }
@@ -182,7 +184,8 @@ func TestALockEndsWhenItsHolderFails(t *testing.T) {
 			x.waiting(write)
 			fail(x)
 			x.ends(write, wire.OK)
-			if x.do(d, wire.Op{Code: wire.OpUnlock, Lock: token}); x.machines[d].Stats.UnlockedTransactions != 1 {
+			x.do(d, wire.Op{Code: wire.OpUnlock, Lock: token})
+			if x.machines[d].Stats.UnlockedTransactions != 1 {
 				t.Error("the transaction is not counted")
 			}
 		})
@@ -198,7 +201,8 @@ func TestALockEndsWhenTheOwnersChange(t *testing.T) {
 	if !x.machines[a].locks.active() {
 		t.Fatal("the lock ended although the owners are the same")
 	}
-	if x.machines[a].Install(x.now, next); x.machines[a].locks.active() {
+	x.machines[a].Install(x.now, next)
+	if x.machines[a].locks.active() {
 		t.Fatal("the lock is still held")
 	}
 }

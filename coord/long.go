@@ -188,7 +188,8 @@ func (d *decider) evaluateLong(p *operation) step {
 		return d.long.rerun(p)
 	}
 	if len(g.keys) < len(r.rows) {
-		if g.keys = r.keys(); !g.current {
+		g.keys = r.keys()
+		if !g.current {
 			return stepReread
 		}
 	}

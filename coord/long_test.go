@@ -17,7 +17,8 @@ type appender struct {
 }
 
 func (x appender) Eval(s *types.Space, _ [][]byte, _ bool) types.Reply {
-	if *x.calls++; x.hurried {
+	*x.calls++
+	if x.hurried {
 		return types.Reply{Form: types.Error, Err: types.ErrLongScript}
 	}
 	for i := range x.reads {

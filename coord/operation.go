@@ -118,7 +118,8 @@ type attempt struct {
 
 // encode converts the rows with wireForm.
 func (a *attempt) encode(heavy causal.HeavyFrom) {
-	if a.delta, a.full = false, nil; !a.rows.some(causal.Row.HasTrees) {
+	a.delta, a.full = false, nil
+	if !a.rows.some(causal.Row.HasTrees) {
 		return
 	}
 	evaluated := a.rows
@@ -134,7 +135,8 @@ func (a *attempt) encode(heavy causal.HeavyFrom) {
 
 // useFullState stops sending deltas.
 func (a *attempt) useFullState() {
-	if a.delta = false; a.full != nil {
+	a.delta = false
+	if a.full != nil {
 		a.rows, a.full = *a.full, nil
 	}
 }

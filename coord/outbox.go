@@ -194,7 +194,8 @@ func (s *sender) sendRows(to ring.NodeID, id uint64, op *wire.Op, rows rowSet) *
 // attach puts rows into a message.
 func (s *sender) attach(it *wire.Message, rows rowSet) {
 	s.unfinished = it
-	if it.Row = s.fullState(rows.one); rows.multi {
+	it.Row = s.fullState(rows.one)
+	if rows.multi {
 		it.Rows = rows.mapLarge(s.cfg.HeavyFrom.FlatIfLight).list
 	}
 	s.unfinished = nil

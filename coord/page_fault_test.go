@@ -24,7 +24,8 @@ func (x *failingPages) Add(_ []byte, page btree.Page, _ bool) uint64 {
 
 func (x *failingPages) Load(r btree.Ref) (btree.Page, error) {
 	if s := x.store; s.failIn > 0 {
-		if s.failIn--; s.failIn == 0 {
+		s.failIn--
+		if s.failIn == 0 {
 			s.damaged[x.key] = true
 			return btree.Page{}, causal.ErrUnreadable
 		}

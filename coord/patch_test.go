@@ -42,7 +42,8 @@ func TestAWriteToALargeStringSendsTheSameForAnySize(t *testing.T) {
 			for _, at := range []int{a, b, d} {
 				x.bytes = 0
 				x.expect(x.do(at, o), wire.OK)
-				if x.agree(b, c); x.bytes > 1000 {
+				x.agree(b, c)
+				if x.bytes > 1000 {
 					t.Errorf("command %d at node %d sends %d bytes for a string of %d", o.Code, at, x.bytes, size)
 				}
 			}
@@ -68,7 +69,8 @@ func TestAReadOfALargeStringWaitsForTheMissingPatch(t *testing.T) {
 	x.stores[b].rows["k"] = x.stores[a].rows["k"]
 	x.stores[b].replica.Clock.Union(&x.stores[a].replica.Clock)
 	x.wait(10)
-	if x.ends(id, wire.OK); x.done[id].Int != 20_006 || x.bytes > 1000 {
+	x.ends(id, wire.OK)
+	if x.done[id].Int != 20_006 || x.bytes > 1000 {
 		t.Errorf("the length is %d, after %d bytes were sent", x.done[id].Int, x.bytes)
 	}
 }

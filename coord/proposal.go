@@ -58,7 +58,8 @@ func (x *proposer) hold(p *operation, changes []types.Change) []wire.KeyRow {
 	g := p.group
 	for i := range changes {
 		c := &changes[i]
-		if c.After = detached(c.After); len(g.collected) > 0 {
+		c.After = detached(c.After)
+		if len(g.collected) > 0 {
 			c.After.Vector = c.After.Vector.Join(g.collected)
 		}
 		if x.cfg.Proposed != nil {
@@ -89,7 +90,8 @@ func (x *proposer) resolve(p *operation) (next step, stored bool) {
 		return x.void(p), false
 	}
 	counted := p.self >= 0 && p.write.acked.has(p.self)
-	if stored = !x.abandon(p) && x.commit(p); accepted && !counted { // the other owners are a quorum without this node
+	stored = !x.abandon(p) && x.commit(p)
+	if accepted && !counted { // the other owners are a quorum without this node
 		return x.writer.conclude(p), stored
 	}
 	return p.finish(status(wire.Uncertain)), stored
@@ -143,7 +145,8 @@ func (x *proposer) void(p *operation) step {
 	if !p.write.conflict {
 		return p.finish(status(wire.NoReplicas))
 	}
-	if x.Stats.LostVotes++; votes > maxVotes {
+	x.Stats.LostVotes++
+	if votes > maxVotes {
 		return p.finish(wire.Result{Status: wire.TryAgain, Err: errOutvoted})
 	}
 	if p.self < 0 || p.moved {

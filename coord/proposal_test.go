@@ -150,7 +150,8 @@ func TestGroupsThatQueueOnASharedKeyAreStoredBeforeTheirVotes(t *testing.T) {
 		t.Error("a coordinator that may be stale stores before the vote")
 	}
 	x.machines[a].View.ReadFirstUnless(nil)
-	if x.wait(1000); storedFirst("{k}e") {
+	x.wait(1000)
+	if storedFirst("{k}e") {
 		t.Error("the key counts as shared for good")
 	}
 }

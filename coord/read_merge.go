@@ -45,7 +45,8 @@ func (r *reader) merge(p *operation, it *wire.Message) step {
 			g.collected = g.collected.Join(slices.Clone(in.at(i).Vector))
 		}
 	}
-	if r.responder.commit(); changed {
+	r.responder.commit()
+	if changed {
 		r.Stats.ReadRepairs++
 	}
 	return stepWait

@@ -96,7 +96,8 @@ func (r *responder) onClockRead(from ring.NodeID, it *wire.Message) {
 		answer.Flags = wire.FlagRefused
 		return
 	}
-	if answer.Clock = new(rep.Clock.Clone()); r.inSync(it.Partition) {
+	answer.Clock = new(rep.Clock.Clone())
+	if r.inSync(it.Partition) {
 		answer.Flags = wire.FlagInSync
 	}
 	if !r.grants.Quiet(it.Partition, r.ring.OwnersOf(it.Partition)[0] == from) {

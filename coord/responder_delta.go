@@ -43,7 +43,8 @@ func (r *responder) applyDelta(b *buffered) bool {
 			r.unstage()
 			return false
 		}
-		if r.settle(b.from, &b.it, result); awaited {
+		r.settle(b.from, &b.it, result)
+		if awaited {
 			r.waiters.deltaApplied(b.waiter, &b.it, &row)
 		}
 	}

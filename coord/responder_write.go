@@ -68,7 +68,8 @@ func (r *responder) settle(from ring.NodeID, it *wire.Message, result copyResult
 	if result.refusal != 0 {
 		r.unstage()
 	}
-	switch r.commit(); {
+	r.commit()
+	switch {
 	case result.refusal&wire.FlagLacks != 0:
 		r.onIncomplete(from, it)
 	case result.refusal != 0 || !result.concurrent:

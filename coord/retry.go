@@ -52,7 +52,8 @@ func (e *Evaluator) repeat(at int64, p *operation, row causal.Row) (_ *types.Cal
 	case len(c.Dots) == 0: // this version of the program cannot run it
 		return nil, false
 	case c.Renews:
-		if c.Row = row; !c.Renew(written, last) {
+		c.Row = row
+		if !c.Renew(written, last) {
 			return nil, false
 		}
 		if len(c.Dots) > 0 {

@@ -47,7 +47,8 @@ func TestACopyThatWaitedCountsByTheNewestMap(t *testing.T) {
 		x.machines[b].Exec(x.now, 77, []wire.Op{op("hset", "new", "v")})
 		x.hand(b, a)
 		x.hand(a, b) // b asks for all of it
-		if x.expectOpen(77); moves {
+		x.expectOpen(77)
+		if moves {
 			next := *x.machines[b].ring
 			next.Owners = [][]ring.NodeID{{x.ids[b], x.ids[c], x.ids[d]}}
 			x.machines[b].Install(x.now, &next)

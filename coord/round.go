@@ -87,7 +87,8 @@ func (r *readRound) ask(at int) {
 }
 
 func (r *readRound) answer(at int, inSync bool) {
-	if r.answered.add(at); inSync {
+	r.answered.add(at)
+	if inSync {
 		r.inSync.add(at)
 	}
 }

@@ -54,7 +54,8 @@ func TestAReadRoundCountsOnlyOwnersThatAreInSync(t *testing.T) {
 	if r.reached() || r.missing() != 1 || r.untried(1) {
 		t.Fatalf("reached %v, %d missing", r.reached(), r.missing())
 	}
-	if r.answer(2, true); !r.reached() {
+	r.answer(2, true)
+	if !r.reached() {
 		t.Fatal("two owners that are in sync are no quorum")
 	}
 }

@@ -82,7 +82,8 @@ func (m *Machine) startWrite(op *wire.Op, o origin, owners []ring.NodeID) {
 	p := m.begin(op, o)
 	p.leaseTag = m.Leases.watch(op, &row)
 	a := &p.attempt
-	if a.dot, a.lastSeq, a.conditional = dot, c.Dots[len(c.Dots)-1].Seq, vote; vote {
+	a.dot, a.lastSeq, a.conditional = dot, c.Dots[len(c.Dots)-1].Seq, vote
+	if vote {
 		a.moreDots = slices.Clone(c.Dots[1:])
 	}
 	m.advance(p, p.replicate(res, oneRow(row)))

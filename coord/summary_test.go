@@ -18,7 +18,8 @@ func lag(x *cluster, pulls bool) (_ *cluster, pulled *int) {
 	row, clock := x.stores[b].rows["k"], x.stores[b].replica.Clock.Clone()
 	x.expect(x.do(a, op("rpush", "missed")), wire.OK)
 	x.stores[b].rows["k"], x.stores[b].replica.Clock = row, clock
-	if x.down(c); pulls {
+	x.down(c)
+	if pulls {
 		x.machines[b].Buffer.Fetch = func(int64, ring.Partition, ring.NodeID) bool {
 			*pulled++
 			return false // the sync has far to go
@@ -51,13 +52,15 @@ func TestAReadWaitsForAnOwnerThatSyncsWhatItLacks(t *testing.T) {
 			id := x.begin(a, o)
 			x.machines[b].Fetched(x.now, 0, x.ids[a]) // the first of many pieces
 			x.settle()
-			if x.expectOpen(id); *pulled == 0 {
+			x.expectOpen(id)
+			if *pulled == 0 {
 				t.Fatal("B does not pull")
 			}
 			x.stores[b].rows["k"] = x.stores[a].rows["k"]
 			x.stores[b].replica.Clock.Union(&x.stores[a].replica.Clock)
 			x.wait(10)
-			if x.answersLength(id); x.bytes > 1000 {
+			x.answersLength(id)
+			if x.bytes > 1000 {
 				t.Errorf("they send %d bytes", x.bytes)
 			}
 		})
@@ -94,7 +97,8 @@ func TestAnEarlyDeltaWaitsForASync(t *testing.T) {
 		x, pulled := lagging(t, true)
 		missed, clock := x.stores[a].rows["k"], x.stores[a].replica.Clock.Clone()
 		id := x.begin(a, op("rpush", "early"))
-		if x.expectOpen(id); *pulled != 1 {
+		x.expectOpen(id)
+		if *pulled != 1 {
 			t.Fatalf("%d pulls", *pulled)
 		}
 		if comes {
@@ -121,7 +125,8 @@ func TestAHeavyCollectionIsNotRequestedDuringASync(t *testing.T) {
 			x.expect(x.do(a, more), wire.OK)
 			lag(x, true)
 			id := x.begin(a, o)
-			if x.wait(x.machines[a].cfg.Timeout * 3 / 4); x.bytes > 1000 {
+			x.wait(x.machines[a].cfg.Timeout * 3 / 4)
+			if x.bytes > 1000 {
 				t.Fatalf("they send %d bytes", x.bytes)
 			}
 			x.expectOpen(id)
@@ -166,7 +171,8 @@ func TestABufferedDeltaSyncsAgain(t *testing.T) {
 	x, pulled := lagging(t, true)
 	id := x.begin(a, op("rpush", "early"))
 	x.wait(x.machines[b].cfg.syncWait() / 2)
-	if x.expectOpen(id); *pulled < 2 {
+	x.expectOpen(id)
+	if *pulled < 2 {
 		t.Errorf("%d pulls", *pulled)
 	}
 }
@@ -182,11 +188,13 @@ func TestAnOwnerThatAppliedAFlushEarlyAnswersInFull(t *testing.T) {
 	if !owner.maySummarize(question) {
 		t.Fatal("no reference is answered before")
 	}
-	if owner.stageFlushed(llen.Ref(), x.stores[b].rows["k"].ToLarge(1), &dropped); owner.maySummarize(question) {
+	owner.stageFlushed(llen.Ref(), x.stores[b].rows["k"].ToLarge(1), &dropped)
+	if owner.maySummarize(question) {
 		t.Error("a reference stands for elements that are gone")
 	}
 	owner.commit()
-	if x.wait(deltaTTL + 10); !owner.maySummarize(question) {
+	x.wait(deltaTTL + 10)
+	if !owner.maySummarize(question) {
 		t.Error("no reference is answered when the flush must have come")
 	}
 }
@@ -202,7 +210,8 @@ func TestStrictOwnersDoNotStopWaitingForWhatASmallRowFollows(t *testing.T) {
 		Rows: []wire.KeyRow{
 			{Key: []byte("k"), Row: list}, {Key: []byte("{k}s"), Row: small},
 		}}})
-	if x.wait(x.machines[b].cfg.Timeout / 2); !x.stores[b].rows["{k}s"].Empty() {
+	x.wait(x.machines[b].cfg.Timeout / 2)
+	if !x.stores[b].rows["{k}s"].Empty() {
 		t.Error("the row is stored without what it follows")
 	}
 }

@@ -43,7 +43,8 @@ func newView(l *local) View {
 
 // connected records that a peer has connected or disconnected. What it reported on an earlier connection is void.
 func (v *View) connected(peer ring.NodeID, up bool) {
-	if v.up[peer] = up; !up {
+	v.up[peer] = up
+	if !up {
 		v.lost[peer] = v.now
 		delete(v.offsets, peer)
 	}

@@ -138,7 +138,8 @@ func (m *Waiters) Missed(now int64, id uint64, refused bool) {
 	m.now = now
 	p := &w.subs[w.running]
 	w.running = -1
-	if w.misses++; refused || w.misses > maxMisses && w.kind != causal.KindStream {
+	w.misses++
+	if refused || w.misses > maxMisses && w.kind != causal.KindStream {
 		p.turn = false
 		m.unsubscribe(w, p) // until the next check
 	} else {
@@ -254,7 +255,8 @@ func (m *Waiters) Recheck() {
 // Settle gives out turns for the keys that have changed since the last call. Call it after rows are stored.
 func (m *Waiters) Settle() {
 	for _, l := range m.changed {
-		if l.changed = false; len(l.list) == 0 {
+		l.changed = false
+		if len(l.list) == 0 {
 			delete(m.queues, string(l.Key))
 			continue
 		}

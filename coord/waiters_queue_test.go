@@ -25,7 +25,8 @@ func (r *readers) write(command string) {
 		c.Args = append(c.Args, []byte(w))
 	}
 	c.Snapshot = types.Snapshot{Row: r.row, Now: r.now, Last: causal.Dot{Actor: 1, Seq: r.seq}}
-	if c.Run(); len(c.Dots) == 0 {
+	c.Run()
+	if len(c.Dots) == 0 {
 		r.t.Fatalf("%s: %+v", command, c.Reply)
 	}
 	r.row, r.seq = c.After, r.seq+uint64(len(c.Dots))

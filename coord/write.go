@@ -43,7 +43,8 @@ func (w *writer) start(p *operation) step {
 // setQuorum sets how many copies the write needs. The preferred coordinator must hold one of them.
 func (w *writer) setQuorum(p *operation) {
 	q := &p.write
-	if q.need, q.required = quorum(w.cfg.W, p.owners), 0; p.attempt.conditional {
+	q.need, q.required = quorum(w.cfg.W, p.owners), 0
+	if p.attempt.conditional {
 		q.need = w.view.voteQuorum(p.owners)
 	}
 	if at := w.view.preferredPeer(p.op.Partition, p.owners); at >= 0 {
@@ -138,7 +139,8 @@ func (w *writer) copyTo(p *operation, at int) int {
 
 // askToStore records that an owner was sent a copy that it must answer.
 func (p *operation) askToStore(at int) {
-	if p.write.asked.add(at); p.attempt.proposal != nil {
+	p.write.asked.add(at)
+	if p.attempt.proposal != nil {
 		p.attempt.proposal.copies++
 	}
 }
@@ -186,7 +188,8 @@ func (w *writer) onAck(p *operation, at int, it *wire.Message) step {
 	}
 	if it.Has(wire.FlagRefused) {
 		q.required.drop(at)
-		if q.refused.add(at); !w.view.hasSpace(p.owners[at]) {
+		q.refused.add(at)
+		if !w.view.hasSpace(p.owners[at]) {
 			q.diskFull.add(at)
 		}
 	} else {
@@ -288,7 +291,8 @@ func (w *writer) recruit(p *operation) {
 		}
 	}
 	if short := q.missing(); short > 0 {
-		if short -= w.copyMore(p, short, false); short > 0 && p.phase == phaseWrite && p.op.Code.Keyed() {
+		short -= w.copyMore(p, short, false)
+		if short > 0 && p.phase == phaseWrite && p.op.Code.Keyed() {
 			w.sendHints(p, short)
 			if !w.view.inGracePeriod(p.owners) {
 				w.copyMore(p, q.missing(), true) // they may have space by now

@@ -43,7 +43,8 @@ func TestDirtyCollectionsStayWithinTheBudget(t *testing.T) {
 	defer func() { must(t, s.Close()) }()
 	for _, n := range []int{elements, 1} {
 		for key := range keys {
-			if putElements(t, s, key, n); s.rows.Used() > budget+budget/4 {
+			putElements(t, s, key, n)
+			if s.rows.Used() > budget+budget/4 {
 				t.Fatalf("%d bytes are in use after writing %d elements to key %d", s.rows.Used(), n, key)
 			}
 		}
@@ -60,7 +61,8 @@ func TestCollectionsThatFitCauseNoEarlyCheckpoint(t *testing.T) {
 	for key := range keys {
 		before := s.wal.Segment()
 		end := s.wal.End()
-		if putElements(t, s, key, 1); s.wal.Segment() != before && end < s.wal.SegmentSpace()/2 {
+		putElements(t, s, key, 1)
+		if s.wal.Segment() != before && end < s.wal.SegmentSpace()/2 {
 			t.Fatalf("the log rotated after %d bytes", end)
 		}
 	}

@@ -57,7 +57,8 @@ func (d *deadRows) shrink(most int) {
 	d.rows.sort()
 	d.bytes = 0
 	for i := range d.rows {
-		if d.bytes += len(d.rows[i].name) + deadRowSize; d.bytes > most {
+		d.bytes += len(d.rows[i].name) + deadRowSize
+		if d.bytes > most {
 			d.bytes -= len(d.rows[i].name) + deadRowSize
 			d.walkAt = min(d.walkAt, d.rows[i].at)
 			d.rows = slices.Clone(d.rows[:i])
@@ -73,7 +74,8 @@ func (d *deadRows) wait(name string, dot causal.Dot, most int) {
 		i, d.waits = len(d.waits), append(d.waits, waitingRows{actor: dot.Actor})
 	}
 	d.waits[i].rows.push(deadRow{int64(dot.Seq), name})
-	if d.waitBytes += len(name) + deadRowSize; d.waitBytes > most {
+	d.waitBytes += len(name) + deadRowSize
+	if d.waitBytes > most {
 		d.halve()
 	}
 }

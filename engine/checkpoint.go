@@ -163,7 +163,8 @@ func (s *checkpoints) findNeeded(r *checkpoint) {
 					return cmp.Compare(x.num, num)
 				})
 				if seg := &r.segments[at]; !seg.needed {
-					if seg.needed = true; left == 1 {
+					seg.needed = true
+					if left == 1 {
 						return
 					}
 					left--

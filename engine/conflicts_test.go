@@ -60,7 +60,8 @@ func TestAPagedCollectionKeepsItsNumberOfConflicts(t *testing.T) {
 	if x.Store.CountConflicts(0, 0) != 1 || read > 0 {
 		t.Errorf("%d keys are counted, and %d bytes of pages read", x.Store.CountConflicts(0, 0), read)
 	}
-	if x.write(7, 8, 1, 1); x.Store.CountConflicts(0, 0) != 0 {
+	x.write(7, 8, 1, 1)
+	if x.Store.CountConflicts(0, 0) != 0 {
 		t.Error("the hash is counted after its field was written again")
 	}
 }

@@ -83,7 +83,10 @@ func TestFlippedBitsAreNeverData(t *testing.T) {
 			row, err := s.Row(refOf(0, key))
 			if errors.Is(err, ErrUnreadable) {
 				damaged++
-			} else if must(t, err); row.Visible(0) == nil || string(row.Visible(0).Payload) != valueOf(i) {
+				continue
+			}
+			must(t, err)
+			if row.Visible(0) == nil || string(row.Visible(0).Payload) != valueOf(i) {
 				t.Fatalf("%s reads %+v", key, row)
 			}
 		}
@@ -213,7 +216,8 @@ func TestRunsFollowEachOther(t *testing.T) {
 		}
 		c.last.format = runFormat
 		back, err := decodeRun(c.last.append(nil))
-		if must(t, err); back != c.last {
+		must(t, err)
+		if back != c.last {
 			t.Errorf("%+v decoded as %+v", c.last, back)
 		}
 	}

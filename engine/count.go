@@ -87,7 +87,8 @@ func (m *byDatabase) add(db int, by int64) {
 	if *m == nil {
 		*m = byDatabase{}
 	}
-	if (*m)[db] += by; (*m)[db] == 0 {
+	(*m)[db] += by
+	if (*m)[db] == 0 {
 		delete(*m, db)
 	}
 }
@@ -129,7 +130,8 @@ func (c *liveCounts) countAt(at, by int64) {
 		c.at = map[int64]int32{}
 	}
 	n, known := c.at[at]
-	if n += int32(by); n == 0 {
+	n += int32(by)
+	if n == 0 {
 		delete(c.at, at)
 		return
 	}

@@ -196,7 +196,8 @@ func TestMovingExpiriesDoNotPileUp(t *testing.T) {
 		set(t, s, 0, "key", "v", 1_000_000+int64(i))
 	}
 	c := &s.replicas.of(0).counts
-	if c.applyLeaving(); len(c.times) > 200 || len(c.at) != 1 {
+	c.applyLeaving()
+	if len(c.times) > 200 || len(c.at) != 1 {
 		t.Errorf("%d times for %d keys", len(c.times), len(c.at))
 	}
 }

@@ -143,7 +143,8 @@ func TestCrashesAtEveryKindOfMoment(t *testing.T) {
 			hooked := &hookFS{FS: disk, hook: func() {
 				mu.Lock()
 				defer mu.Unlock()
-				if at--; at == 0 {
+				at--
+				if at == 0 {
 					crashed, _ = crashClone(disk, dice)
 					atCrash = synced
 				}

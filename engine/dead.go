@@ -153,7 +153,8 @@ func (s *collector) showDead(r *replica, name []byte, expired int64, fn showRow)
 func (s *collector) walkDead(p ring.Partition, r *replica, expired int64, limit int, fn showRow) bool {
 	w := &s.deadWalk
 	if w.walk != nil && w.p != p {
-		if w.skipped++; w.skipped < maxSkippedWalks {
+		w.skipped++
+		if w.skipped < maxSkippedWalks {
 			return false
 		}
 		if other := s.replicas.of(w.p); other != nil {

@@ -126,7 +126,8 @@ func (s *dotLog) sharedEntry(begun map[dotAt]begunEntry, d causal.Dot, at dotAt)
 		}
 		x.left = len(s.scratch.entry.Dots)
 	}
-	if x.left--; x.left > 0 {
+	x.left--
+	if x.left > 0 {
 		begun[place] = x
 	} else {
 		delete(begun, place)

@@ -179,7 +179,8 @@ func (x *dotIndex) forget(through uint32) (gone int) {
 	for _, e := range *x {
 		had := len(e.dots)
 		e.dots = slices.DeleteFunc(e.dots, func(d dotAt) bool { return d.segment <= through })
-		if gone += had - len(e.dots); len(e.dots) == 0 {
+		gone += had - len(e.dots)
+		if len(e.dots) == 0 {
 			continue
 		}
 		if cap(e.dots) > 4*len(e.dots)+64 {

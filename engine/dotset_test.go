@@ -34,7 +34,8 @@ func TestSetsOfDots(t *testing.T) {
 			}
 			n := 0
 			for d := range want {
-				if n++; !x.set.Contains(d) {
+				n++
+				if !x.set.Contains(d) {
 					t.Fatalf("lacks %v", d)
 				}
 			}

@@ -43,7 +43,8 @@ func (s *checkpoints) EndDurably() error {
 
 // turn rotates to the next segment if the current one is full, and starts a checkpoint if much of the log is used.
 func (s *checkpoints) turn() {
-	if s.wal.Charge(s.rows.TakeDirtied()); !s.wal.Full() && !s.space.endsSegment {
+	s.wal.Charge(s.rows.TakeDirtied())
+	if !s.wal.Full() && !s.space.endsSegment {
 		return
 	}
 	if !s.wal.Rotate() {

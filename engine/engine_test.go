@@ -163,7 +163,8 @@ func TestScanIsInTheOrderOfCursors(t *testing.T) {
 		t.Errorf("scan from 2 %x", from)
 	}
 	n, err := s.CountSlot(0, 2, 0)
-	if must(t, err); n != 3 {
+	must(t, err)
+	if n != 3 {
 		t.Errorf("slot 2 has %d keys", n)
 	}
 }
@@ -235,7 +236,8 @@ func TestMetaIsCheckedAndKept(t *testing.T) {
 	s = mustOpen(t, testOptions(crashed, 2, No))
 	defer func() { must(t, s.Close()) }()
 	v, err := s.Meta("map")
-	if must(t, err); string(v) != "one" {
+	must(t, err)
+	if string(v) != "one" {
 		t.Fatalf("after a power cut: %q", v)
 	}
 	if v, err := s.Meta("none"); v == nil || len(v) != 0 || err != nil {

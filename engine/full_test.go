@@ -29,7 +29,7 @@ func largeWriteNearlyFull(t *testing.T) {
 	defer func() { must(t, s.Close()) }()
 	must(t, s.Create(0))
 	synctest.Wait()                                                  // for the next segment, the last that there is room for
-	disk.left.Store(uint64(o.ReserveBytes-s.workspace.Held()) + 100) // the workspace is a part of the reserve
+	disk.left.Store(uint64(o.ReserveBytes-s.workspace.Held()) + 100) // the workspace counts as free
 	for _, key := range []string{"first", "second"} {
 		must(t, s.Full())
 		set(t, s, 0, key, strings.Repeat("v", int(s.wal.SegmentSpace())), 0)

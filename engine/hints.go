@@ -196,7 +196,8 @@ func (x *hints) Hints(
 			x.j.log.Error("skipping an unreadable hint (a write kept for another node)", "partition", p, "error", err)
 			continue
 		}
-		if limit--; limit < 0 {
+		limit--
+		if limit < 0 {
 			return false
 		}
 		fn(ref.Slot, ref.Key, row)

@@ -167,7 +167,8 @@ func TestHintsLeaveMemory(t *testing.T) {
 		return len(s.hints.of(4).list) == 1 && len(s.hints.dirty) == 0
 	})
 	row, err := s.Hint(Ref{Partition: 4, Slot: 9, Key: []byte("kept")})
-	if must(t, err); len(row.Versions) != 1 || !bytes.Equal(row.Versions[0].Payload, []byte("value")) {
+	must(t, err)
+	if len(row.Versions) != 1 || !bytes.Equal(row.Versions[0].Payload, []byte("value")) {
 		t.Fatalf("%+v", row)
 	}
 }

@@ -87,7 +87,8 @@ func BenchmarkOpenLarge(b *testing.B) {
 	b.ReportMetric(time.Since(began).Seconds(), "s")
 	b.ReportMetric((cpuTime() - cpu).Seconds(), "cpu-s")
 	row, err := s.Look(Ref{Key: []byte("hash")})
-	if must(b, err); row.Elements.Len() != 1_000_000 {
+	must(b, err)
+	if row.Elements.Len() != 1_000_000 {
 		b.Fatal(row.Elements.Len())
 	}
 	must(b, s.Close())

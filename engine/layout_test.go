@@ -39,7 +39,8 @@ func TestReplicaSnapshotsComeBack(t *testing.T) {
 		format.AppendBlock(format.AppendBlock(nil, c.Append(nil)), (&causal.Clock{}).Append(nil))...)
 	b = causal.Vector{{Actor: 3, Seq: 4}}.Append(b)
 	r, err := decodeReplica(b)
-	if must(t, err); !r.Clock.Equal(&c) || !r.Flushed.IsZero() || r.Watermark.Of(3) != 4 {
+	must(t, err)
+	if !r.Clock.Equal(&c) || !r.Flushed.IsZero() || r.Watermark.Of(3) != 4 {
 		t.Fatalf("%+v", r)
 	}
 }

@@ -79,7 +79,8 @@ func (s *lifecycle) Drop(ps ...ring.Partition) (done bool, err error) {
 	if err := s.EndTick(); err != nil {
 		return false, err
 	}
-	if s.dropsWait = true; s.checkpoint != nil { // that tick began a checkpoint, which may hold their rows
+	s.dropsWait = true
+	if s.checkpoint != nil { // that tick began a checkpoint, which may hold their rows
 		return false, nil
 	}
 	for _, p := range ps {

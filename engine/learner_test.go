@@ -145,7 +145,8 @@ func checkpointInADrop(t *testing.T) {
 		put(1)
 	}
 	done, err := s.Drop(0)
-	if must(t, err); !done {
+	must(t, err)
+	if !done {
 		dropped(t, s, 0)
 	}
 	settle(t, s, func() bool { return s.checkpoint == nil })

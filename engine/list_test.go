@@ -35,7 +35,8 @@ func listed(t *testing.T, s *Store, limit int, now int64, between func()) (keys 
 		if n > limit+5 || pages > 100_000 {
 			t.Fatalf("page %d has %d keys", pages, n)
 		}
-		if from, done = next, end; between != nil {
+		from, done = next, end
+		if between != nil {
 			between()
 		}
 	}
@@ -75,7 +76,8 @@ func TestAListHasEveryLiveKey(t *testing.T) {
 		slices.Sort(want)
 		for _, limit := range []int{10, 100, 10_000} {
 			got, pages := listed(t, s, limit, now, nil)
-			if slices.Sort(got); !slices.Equal(got, want) || pages > 4000/limit+20 && memory == 0 {
+			slices.Sort(got)
+			if !slices.Equal(got, want) || pages > 4000/limit+20 && memory == 0 {
 				t.Fatalf("limit %d: %d keys, want %d, in %d pages", limit, len(got), len(want), pages)
 			}
 		}
@@ -126,7 +128,8 @@ func TestAListNamesCorruptRows(t *testing.T) {
 	for from, done := ring.Cursor(0), false; !done; {
 		var err error
 		from, done, err = s.List(0, from, 1000, 1<<20, 0, func(_ ring.Cursor, key []byte, kind causal.Kind) {
-			if n++; kind == causal.KindTombstone {
+			n++
+			if kind == causal.KindTombstone {
 				bad += string(key)
 			}
 		})

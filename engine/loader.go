@@ -67,7 +67,8 @@ func (l *Loader) Finish() {
 		ok := r.finish == nil || r.finish()
 		for _, w := range r.waits {
 			w.failed = w.failed || !ok
-			if w.left--; w.left == 0 && w.Done != nil {
+			w.left--
+			if w.left == 0 && w.Done != nil {
 				w.Done()
 			}
 		}
@@ -156,7 +157,8 @@ func (l *Loader) readableTo(a *readAhead, from, end []byte) (to []byte) {
 		return to
 	}
 	if to == nil {
-		if a.misses++; a.misses > maxMisses {
+		a.misses++
+		if a.misses > maxMisses {
 			a.misses = 0
 			return end
 		}

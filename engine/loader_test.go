@@ -69,7 +69,8 @@ func (x *coldStore) finish() {
 func (x *coldStore) withoutBlocking(what string, f func()) {
 	x.t.Helper()
 	before := x.Stats().BlockingReads
-	if f(); x.Stats().BlockingReads != before {
+	f()
+	if x.Stats().BlockingReads != before {
 		x.t.Errorf("%s made %d blocking reads", what, x.Stats().BlockingReads-before)
 	}
 }
@@ -104,7 +105,8 @@ func TestPrefetchedRowsAreReadFromMemory(t *testing.T) {
 		set(t, x.Store, 0, "absent", "present", 0)
 	})
 	before := x.Stats().BlockingReads
-	if get(t, x.Store, 0, "key1", 0); x.Stats().BlockingReads != before+1 || x.Count(0, 0) != 3 {
+	get(t, x.Store, 0, "key1", 0)
+	if x.Stats().BlockingReads != before+1 || x.Count(0, 0) != 3 {
 		t.Errorf("after a read without prefetching: %d keys, %+v", x.Count(0, 0), x.Stats())
 	}
 }
@@ -151,7 +153,8 @@ func TestAScanNeverShowsAStaleChunk(t *testing.T) {
 		x := newColdStore(t)
 		x.write(1, 0)
 		x.loader.PrefetchRange(&Wait{}, 0, true, Ref{}, 10, 1<<20)
-		if <-x.ready; offered {
+		<-x.ready
+		if offered {
 			x.loader.Finish()
 		}
 		set(t, x.Store, 0, "key0", "new", 0)
@@ -168,7 +171,8 @@ func TestAbsentKeysCostFewReadsAndBoundedMemory(t *testing.T) {
 	x.write(1000, 0)
 	before := x.tableReads.Load()
 	for i := range 30_000 {
-		if x.loader.Prefetch(&Wait{}, refOf(0, fmt.Sprint("no", i))); i%100 == 99 {
+		x.loader.Prefetch(&Wait{}, refOf(0, fmt.Sprint("no", i)))
+		if i%100 == 99 {
 			x.finish()
 		}
 		if reads := x.tableReads.Load() - before; i == 999 && reads > 50 {

@@ -78,7 +78,8 @@ func (w *spiller) compact(r *checkpoint) {
 		c := &r.compactions[i]
 		c.entries, c.done = c.entries+r.dotsOf[c.p], true
 		entries, all := w.oldEntries(c.p)
-		if budget -= len(entries); all {
+		budget -= len(entries)
+		if all {
 			c.entries = len(entries)
 		}
 		t, gone := w.sorted.NewTables(w.space.room, w.stop), 0

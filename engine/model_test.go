@@ -139,7 +139,8 @@ func (m *model) readLog(t testing.TB, s *Store, want *state) int {
 	for bad := 0; ; bad++ {
 		var at causal.Dot
 		err := s.Log(0, &have, 0, func(e LogEntry) bool {
-			if at = e.Dot; logged[e.Dot] || !want.logged[e.Dot] {
+			at = e.Dot
+			if logged[e.Dot] || !want.logged[e.Dot] {
 				t.Fatalf("log entry %v, twice: %v", e.Dot, logged[e.Dot])
 			}
 			logged[e.Dot] = true

@@ -59,14 +59,16 @@ func (x *pagedStore) write(from, to, step, round int) {
 	}
 	for i := from; i < to; i += step {
 		v := causal.Version{Dot: x.Replica(0).Next(), Kind: causal.KindHash, HLC: 1}
-		if dots = append(dots, v.Dot); e != nil {
+		dots = append(dots, v.Dot)
+		if e != nil {
 			e.Put(fieldName(i), v, fieldValue(i, round))
 		} else {
 			v.Payload = causal.ElementPayload(fieldName(i), fieldValue(i, round))
 			row.Versions = append(row.Versions, v)
 		}
 	}
-	if row.Vector = slices.Clone(row.Vector).With(dots[len(dots)-1]); e != nil {
+	row.Vector = slices.Clone(row.Vector).With(dots[len(dots)-1])
+	if e != nil {
 		row.Edited(e)
 	}
 	x.Put(hashRef, row, dots)
@@ -166,13 +168,15 @@ func TestRowsArePagedOnlyInFormat3(t *testing.T) {
 	x := newPagedStore(t, ring.Level2, 0)
 	x.write(0, 2000, 1, 0)
 	x.checkpointAll()
-	if x.restart(false); x.rows.Pages.Any() || len(auditPages(t, x.Store)) > 0 {
+	x.restart(false)
+	if x.rows.Pages.Any() || len(auditPages(t, x.Store)) > 0 {
 		t.Fatal("a data directory of format 2 has pages")
 	}
 	must(t, x.Store.RaiseFormat(ring.Level3))
 	x.write(5, 6, 1, 1)
 	x.checkpointAll()
-	if x.restart(false); !x.look().Paged() {
+	x.restart(false)
+	if !x.look().Paged() {
 		t.Fatal("the old row was not split at its next checkpoint")
 	}
 	x.expect(x.look(), 5, 1)
@@ -208,7 +212,8 @@ func TestPagesEndWithTheirRow(t *testing.T) {
 				if bytes := x.loaded(func() { end(x) }); bytes > 0 {
 					t.Errorf("%d bytes of pages were read", bytes)
 				}
-				if must(t, x.EndTick()); crash {
+				must(t, x.EndTick())
+				if crash {
 					x.restart(true)
 				}
 				x.checkpointAll()
@@ -327,7 +332,8 @@ func TestACorruptPageMakesItsRowUnreadableUntilItIsReplaced(t *testing.T) {
 			x.Put(hashRef, intact, nil)
 			x.checkpointAll()
 			auditPages(t, x.Store)
-			if x.restart(true); !causal.Same(x.look().Flat(), intact) || x.Count(0, 0) != 1 {
+			x.restart(true)
+			if !causal.Same(x.look().Flat(), intact) || x.Count(0, 0) != 1 {
 				t.Fatal("the repaired row differs")
 			}
 		})
@@ -354,8 +360,8 @@ func TestFlippedBitsInPagesAreNeverData(t *testing.T) {
 		}
 		if row, err := s.Row(hashRef); errors.Is(err, ErrUnreadable) {
 			found++
-		} else if must(t, err); !slices.Equal(row.Append(nil), want) {
-			t.Fatal("the row has changed")
+		} else if err != nil || !slices.Equal(row.Append(nil), want) {
+			t.Fatalf("the row has changed: %v", err)
 		}
 		must(t, s.Close())
 	}

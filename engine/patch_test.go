@@ -78,7 +78,8 @@ func TestAPatchLogsTheSameForAnySize(t *testing.T) {
 			t.Errorf("the string differs after a checkpoint, or counts for %d bytes, not %d", s.Stats().Bytes, bytes)
 		}
 		s.Collect(refOf(0, "k"), causal.Row{}, nil)
-		if must(t, s.EndTick()); s.Stats().Bytes != 0 {
+		must(t, s.EndTick())
+		if s.Stats().Bytes != 0 {
 			t.Errorf("%d bytes are left", s.Stats().Bytes)
 		}
 		must(t, s.Close())
@@ -139,7 +140,8 @@ func TestAPagedStringCostsWhatIsTouched(t *testing.T) {
 		x.restart(true)
 		if bytes := x.loaded(func() {
 			row, err := x.Look(refOf(0, "k"))
-			if must(t, err); !row.Paged() || string(row.Text.Slice(0, 4)) != "newv" {
+			must(t, err)
+			if !row.Paged() || string(row.Text.Slice(0, 4)) != "newv" {
 				t.Fatal("the string is not paged, or has other bytes")
 			}
 		}); bytes > onePath {
@@ -159,7 +161,8 @@ func TestAPagedStringCostsWhatIsTouched(t *testing.T) {
 			t.Errorf("%d bytes: the checkpoint after a patch stores %d, or the string differs", size, written)
 		}
 		set(t, x.Store, 0, "k", "small", 0)
-		if x.checkpointAll(); len(auditPages(t, x.Store)) > 0 {
+		x.checkpointAll()
+		if len(auditPages(t, x.Store)) > 0 {
 			t.Error("the pages outlive the string")
 		}
 	}

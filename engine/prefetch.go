@@ -133,7 +133,8 @@ func (l *Loader) PrefetchRandom(w *Wait, p ring.Partition, from ring.Cursor) {
 	readAround := func(at ring.Cursor, rows int) (first []byte) {
 		for _, at := range []ring.Cursor{at, 0} {
 			c := l.sorted.ReadChunk(format.AppendCursor(nil, p, at), endOf(p), rows, randomReach)
-			if chunks, size = append(chunks, c), size+c.Size(); first == nil {
+			chunks, size = append(chunks, c), size+c.Size()
+			if first == nil {
 				first = c.First()
 			}
 			if !c.Reaches(endOf(p)) {
@@ -180,7 +181,8 @@ func (l *Loader) PrefetchLog(w *Wait, p ring.Partition, lacks *causal.Clock, lim
 	if !l.accepts() || r == nil || lacks.Covers(&r.Clock) {
 		return
 	}
-	if l.indexDots(); r.liveLogHasAll(lacks, l.rows.SpilledTo()) {
+	l.indexDots()
+	if r.liveLogHasAll(lacks, l.rows.SpilledTo()) {
 		return
 	}
 	old := oldDots{p: p, lacks: new(lacks.Clone()), watermark: r.Watermark}

@@ -123,7 +123,8 @@ func TestRowFilesCountAgainstTheLog(t *testing.T) {
 	for round := range 12 {
 		x.putFiled(2000, round)
 		turned(t, x.Store)
-		if x.endCheckpoints(); x.rowFiles.Bytes() > 5*int64(x.look().Size()) {
+		x.endCheckpoints()
+		if x.rowFiles.Bytes() > 5*int64(x.look().Size()) {
 			t.Fatalf("round %d: %d bytes of row files", round, x.rowFiles.Bytes())
 		}
 	}
@@ -149,7 +150,8 @@ func TestUnusedRowFilesAreRemoved(t *testing.T) {
 	x.awaitRowFiles(0)
 
 	x.Prewrite(hashRef, row)
-	if x.restart(true); len(x.rowFilePaths()) > 0 {
+	x.restart(true)
+	if len(x.rowFilePaths()) > 0 {
 		t.Errorf("left after a crash: %v", x.rowFilePaths())
 	}
 	x.expectSame(other)
@@ -252,7 +254,8 @@ func TestRowFilesOfAllVersionsAreRead(t *testing.T) {
 		value, err = filed.Join(e.Name, content)
 		must(t, err)
 		row, err := causal.DecodeRow(value[format.SealSize:])
-		if must(t, err); !causal.Same(row, want) {
+		must(t, err)
+		if !causal.Same(row, want) {
 			t.Error("the row differs")
 		}
 	}
@@ -267,7 +270,8 @@ func FuzzFiled(f *testing.F) {
 			return
 		}
 		filed, err := format.DecodeFiled(value)
-		if filed.Sum = format.FileSum(0, file); err == nil {
+		filed.Sum = format.FileSum(0, file)
+		if err == nil {
 			value, err = filed.Join(nil, file)
 		}
 		if err == nil {

@@ -83,7 +83,8 @@ func TestRangesAreAScanInSlices(t *testing.T) {
 			}
 		}
 		for i := range 4000 {
-			if write(i); i%10 == 0 {
+			write(i)
+			if i%10 == 0 {
 				turned(t, s)
 			}
 		}
@@ -152,7 +153,8 @@ func TestARangeShowsCorruptRows(t *testing.T) {
 		done, err = s.Range(0, first, at, 100, 1<<20, func(slot ring.Slot, key []byte, _ causal.Row, err error) {
 			n++
 			if err != nil {
-				if bad++; !errors.Is(err, ErrUnreadable) || string(key) != "key7" {
+				bad++
+				if !errors.Is(err, ErrUnreadable) || string(key) != "key7" {
 					t.Errorf("%s: %v", key, err)
 				}
 			}
@@ -208,15 +210,18 @@ func TestRangesCostWhatTheyShow(t *testing.T) {
 		_, err := s.Maintain(0)
 		must(t, err)
 	}
-	if pass(1_000 + 1); s.rows.Orders.Len() > 0 {
+	pass(1_000 + 1)
+	if s.rows.Orders.Len() > 0 {
 		t.Fatal("an order that was read to its end is kept")
 	}
 	_, err := s.Range(0, true, Ref{}, limit, 1<<20, func(ring.Slot, []byte, causal.Row, error) {})
 	must(t, err)
-	if pass(1_000 + 1); s.rows.Orders.Len() == 0 {
+	pass(1_000 + 1)
+	if s.rows.Orders.Len() == 0 {
 		t.Fatal("an order that is being read is gone")
 	}
-	if pass(10_000 + 1); s.rows.Orders.Len() > 0 {
+	pass(10_000 + 1)
+	if s.rows.Orders.Len() > 0 {
 		t.Fatal("an order that nobody uses is kept")
 	}
 	must(t, s.Close())

@@ -76,7 +76,8 @@ func decodeReplica(b []byte) (*replica, error) {
 	flags := b[0]
 	r.Syncing, r.loggedKnown, r.gone = flags&snapshotSyncing != 0, flags&snapshotLogged != 0, flags&snapshotGone != 0
 	r.Learner = causal.Learner(flags / learnerUnit)
-	if b = b[1:]; r.loggedKnown {
+	b = b[1:]
+	if r.loggedKnown {
 		r.logged, err = decodeDotSet(b)
 	} else if len(b) > 0 {
 		err = errors.New("trailing bytes")

@@ -180,7 +180,8 @@ func (x *ruin) options() Options {
 func (x *ruin) operation() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if x.left--; x.left != 0 {
+	x.left--
+	if x.left != 0 {
 		return
 	}
 	// Either all unsynced data is lost, or none. Partial loss would break Pebble: it makes a new MANIFEST and the
@@ -216,7 +217,8 @@ func (x *ruin) open() {
 	x.mu.Unlock()
 	s, err := Open(x.options())
 	must(x.t, err)
-	if x.s = s; x.seed%4 != 0 {
+	x.s = s
+	if x.seed%4 != 0 {
 		s.rows.Pages.Enable()
 	}
 	back := x.back(owed)
@@ -338,7 +340,8 @@ func (x *ruin) stop() {
 	x.close(full)
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if x.left = -1; x.cut != nil {
+	x.left = -1
+	if x.cut != nil {
 		x.met["cuts"]++
 		x.disk, x.owes = x.cut.disk, x.cut.owes
 	}

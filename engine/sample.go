@@ -64,11 +64,13 @@ func (x Sampler) Sample(p ring.Partition, from ring.Cursor, now int64, n int, ex
 	d.expiring = expiring
 	diskFirst := d.notInMemory() > 0
 	if diskFirst {
-		if d.searchDisk(d.weighDatabases(from), show); d.wanted < n {
+		d.searchDisk(d.weighDatabases(from), show)
+		if d.wanted < n {
 			return
 		}
 	}
-	if d.searchMemory(n*sampleLooks, show); expiring && d.wanted > 0 {
+	d.searchMemory(n*sampleLooks, show)
+	if expiring && d.wanted > 0 {
 		d.searchDying(show)
 	}
 	if d.wanted == n && !diskFirst && !x.s.rows.Complete() {
@@ -93,7 +95,8 @@ func (x Sampler) RandomKey(p ring.Partition, from ring.Cursor, db int, now int64
 	d.database, d.diskBytes = db, randomReach
 	seen := uint64(0)
 	choose := func(s Sampled) {
-		if seen++; d.next()%seen == 0 {
+		seen++
+		if d.next()%seen == 0 {
 			key = append([]byte{}, s.Key...) // not nil, even for the empty key
 		}
 	}
@@ -155,7 +158,8 @@ func (d *draw) weighDatabases(from ring.Cursor) ring.Cursor {
 	at := int64(d.next() % uint64(max(1, d.r.counts.live(d.now))))
 	for db := 1; db < ring.Databases; db++ {
 		keys, _, _ := d.r.counts.databases[db].keyspace(d.now)
-		if at -= keys; at < 0 {
+		at -= keys
+		if at < 0 {
 			return inSlot(ring.SlotOfDatabase(db), from)
 		}
 	}
@@ -179,10 +183,12 @@ func (d *draw) searchDisk(from ring.Cursor, show func(Sampled)) {
 				from, moved = inSlot(slot, from), true
 				return false
 			}
-			if moved, looks = true, looks-1; err == nil && d.s.rows.Peek(d.r.rows, name) == nil {
+			moved, looks = true, looks-1
+			if err == nil && d.s.rows.Peek(d.r.rows, name) == nil {
 				d.offer(name, d.summarize(name, value), NotInMemory, show)
 			}
-			if d.diskBytes -= len(name) + len(value); d.diskBytes <= 0 {
+			d.diskBytes -= len(name) + len(value)
+			if d.diskBytes <= 0 {
 				looks = 0
 			}
 			return d.wanted > 0 && looks > 0
@@ -190,7 +196,8 @@ func (d *draw) searchDisk(from ring.Cursor, show func(Sampled)) {
 	}
 	for range 2 {
 		start := from
-		if scan(start, endOf(d.p)); from == start && d.wanted > 0 && looks > 0 {
+		scan(start, endOf(d.p))
+		if from == start && d.wanted > 0 && looks > 0 {
 			scan(0, format.AppendCursor(nil, d.p, start))
 		}
 		if from == start {

@@ -66,7 +66,8 @@ func (x *Snapshot) Next() (key []byte, row causal.Row, err error) {
 		return nil, causal.Row{}, err
 	}
 	ref, ok := format.ParseRowInto(x.key[:0], name)
-	if x.key = ref.Key; !ok {
+	x.key = ref.Key
+	if !ok {
 		return nil, causal.Row{}, fmt.Errorf("engine: %w: row with a malformed name", ErrUnreadable)
 	}
 	if err = causal.Try(func() { row = x.replica.View(row) }); err == nil {

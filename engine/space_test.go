@@ -146,7 +146,8 @@ func TestTheWorkspaceSurvivesAnotherProgram(t *testing.T) {
 		}
 		x.wait(time.Second)
 		x.disk.LeaveFree(0)
-		if x.wait(time.Second); x.Space() != wire.SpaceLow {
+		x.wait(time.Second)
+		if x.Space() != wire.SpaceLow {
 			t.Fatalf("the level is %d", x.Space())
 		}
 		x.deleteAllBut(10)
@@ -185,7 +186,8 @@ func TestACheckpointThatDoesNotFitLeavesOutDeletedRows(t *testing.T) {
 		x := newSmallStore(t)
 		x.fill(wire.SpaceLow)
 		set(t, x.Store, 0, "large", noise(0, smallReserve*3/4), 0)
-		if x.wait(3 * time.Second); x.spiller.lastError() == nil {
+		x.wait(3 * time.Second)
+		if x.spiller.lastError() == nil {
 			t.Fatal("the checkpoint fits")
 		}
 		del(t, x.Store, "large")
@@ -220,7 +222,8 @@ func TestFreeingSpaceSparesWhatReadersHold(t *testing.T) {
 		for _, row, err := snapshot.Next(); err == nil; _, row, err = snapshot.Next() {
 			rows += row.Bytes() / smallValue
 		}
-		if snapshot.Close(); rows != x.keys {
+		snapshot.Close()
+		if rows != x.keys {
 			t.Fatalf("the snapshot has %d of %d rows", rows, x.keys)
 		}
 		x.wantFreed(int64(x.keys) * smallValue / 2)

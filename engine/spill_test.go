@@ -193,7 +193,8 @@ func TestAFullDiskRefusesWritesAndRecovers(t *testing.T) {
 	full.Store(true)
 	n := 0
 	for write(n) {
-		if n++; n > 5000 {
+		n++
+		if n > 5000 {
 			t.Fatal("a full disk takes everything")
 		}
 		turnedOrRefuses(t, s)

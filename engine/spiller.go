@@ -203,7 +203,8 @@ func (w *spiller) spill(r *checkpoint) error {
 	n := 0
 	r.rows.Each(func(name, value []byte) {
 		t.Set(name, value)
-		if n++; n%64 == 0 {
+		n++
+		if n%64 == 0 {
 			w.pause()
 		}
 	})
@@ -223,7 +224,8 @@ func (w *spiller) spillPages(r *checkpoint, t pages.Tables) (counter pair, err e
 	}
 	update := w.pages.NewUpdate(index.Read)
 	err = r.rows.AddPages(w.pages, update)
-	if index.Close(); err == nil {
+	index.Close()
+	if err == nil {
 		counter.name, counter.value, err = update.Write(t, w.pause)
 	}
 	return counter, err

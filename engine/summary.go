@@ -19,7 +19,7 @@ type summary struct {
 	bytes      int64 // of the row with its name, if it holds a value: see Data
 	database   int   // of the key
 	fieldTTLs  bool  // it is a hash with a field that has a TTL
-	conflict   bool  // see causal.MayHaveConflict
+	conflict   bool  // see causal.Row.MayHaveConflict
 }
 
 const forever = math.MaxInt64

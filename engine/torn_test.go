@@ -239,7 +239,8 @@ func TestACheckpointOverACorruptSegment(t *testing.T) {
 				clock.Add(causal.Dot{Actor: s.Replica(0).ActorID, Seq: 21})
 				entries, err = entries+1, s.Log(0, &clock, 0, func(LogEntry) bool { entries++; return true })
 			}
-			if must(t, err); entries != keys || s.Logged(0) != keys || s.Stats().Unreadable == 0 {
+			must(t, err)
+			if entries != keys || s.Logged(0) != keys || s.Stats().Unreadable == 0 {
 				t.Fatalf("%d entries of %d, counted %d", entries, keys, s.Logged(0))
 			}
 			must(t, s.Close())
@@ -269,7 +270,8 @@ func TestATrimWhileACheckpointMeetsCorruption(t *testing.T) {
 	s.handed = s.gather(s.checkpoint, 1<<62) // to w, not to the store's own spiller
 	flipBit(t, fs, onlySegment, 3000, rand.New(rand.NewPCG(1, 1)))
 	w := s.newSpiller()
-	if must(t, w.spill(s.checkpoint)); !s.checkpoint.needsSalvage {
+	must(t, w.spill(s.checkpoint))
+	if !s.checkpoint.needsSalvage {
 		t.Fatal("the checkpoint did not meet the damage")
 	}
 	s.Trim(0, bases(&s.Replica(0).Clock))

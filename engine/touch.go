@@ -24,7 +24,8 @@ func (x *prefetching) touchReplicas(all replicas, refs []Ref) {
 		if r == nil {
 			continue
 		}
-		if sum += uint64(r.ActorID); writes {
+		sum += uint64(r.ActorID)
+		if writes {
 			sum += uint64(len(r.Watermark)) + r.touched + uint64(r.logged.n) + uint64(r.counts.data+r.counts.lasting)
 		}
 	}

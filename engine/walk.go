@@ -147,11 +147,13 @@ func (w *Walk) show(r *replica, name, value []byte, err error, fn func(Row)) {
 		return
 	}
 	row.Key, w.key = ref.Key, ref.Key
-	if row.Err = err; err == nil {
+	row.Err = err
+	if err == nil {
 		var c causal.Row
 		w.arena.Reset()
 		if c, row.Err = w.still.Decode(&w.arena, value); row.Err == nil {
-			if row.State, row.Err = r.view(c); !w.asKept {
+			row.State, row.Err = r.view(c)
+			if !w.asKept {
 				row.State, row.Err = flatten(row.State, row.Err)
 			}
 		}

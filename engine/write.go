@@ -54,7 +54,8 @@ func (s *writer) keep(
 ) {
 	size := rows.StoredSize(row, value)
 	sum := r.summarize(name, row, size)
-	if r.counts.add(sum, &s.stats); sum.conflict {
+	r.counts.add(sum, &s.stats)
+	if sum.conflict {
 		s.reportConflict(r, p, name, row)
 	}
 	s.resize(r, len(name), was, size+format.SealSize)

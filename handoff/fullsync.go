@@ -343,7 +343,8 @@ func (m *FullSyncer) Tick(now int64) {
 			continue
 		}
 		open := f.id
-		if m.ask(now, f); idle && f.source != 0 {
+		m.ask(now, f)
+		if idle && f.source != 0 {
 			asking++
 		}
 		if f.id != open {

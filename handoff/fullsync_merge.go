@@ -50,7 +50,8 @@ func (m *FullSyncer) onRange(now int64, from ring.NodeID, msg *wire.Message) {
 		f.drop(now)
 		return
 	case msg.Has(wire.FlagNoReplica) && m.sole(f.partition):
-		if f.refused = append(f.refused, from); !slices.Contains(f.merged, from) {
+		f.refused = append(f.refused, from)
+		if !slices.Contains(f.merged, from) {
 			f.merged = append(f.merged, from)
 		}
 		f.drop(now)

@@ -28,7 +28,8 @@ func (s *shelf) Range(
 	_ ring.Partition, first bool, after wire.Ref, limit, maxBytes int,
 	fn func(ring.Slot, []byte, causal.Row, error),
 ) (bool, error) {
-	if s.ranges++; s.ranges%3 == 1 { // it is getting ready
+	s.ranges++
+	if s.ranges%3 == 1 { // it is getting ready
 		return false, nil
 	}
 	var keys []string

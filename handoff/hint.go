@@ -230,7 +230,8 @@ func (m *Keeper) Tick(now int64) {
 		if left <= 0 || len(m.parts) == 0 {
 			return
 		}
-		if m.next++; m.next >= len(m.parts) {
+		m.next++
+		if m.next >= len(m.parts) {
 			m.next = 0
 		}
 		if x := m.parts[m.next]; x.pass != nil {

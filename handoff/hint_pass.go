@@ -327,7 +327,8 @@ func (m *Keeper) end(now int64, x *part) {
 	case r.again:
 		x.due, x.idle = now+m.cfg.Retry, 0
 	default:
-		if x.idle = min(x.idle+1, maxIdleShift); r.did {
+		x.idle = min(x.idle+1, maxIdleShift)
+		if r.did {
 			x.idle = 0
 		}
 		x.due = now + m.cfg.Every<<x.idle

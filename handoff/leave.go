@@ -92,7 +92,8 @@ func (m *Leaver) Install(now int64, r *ring.Map) {
 	was := m.since
 	m.since = map[ring.Partition]int64{}
 	for _, p := range m.RetiredReplicas() {
-		if m.since[p] = now; was[p] != 0 {
+		m.since[p] = now
+		if was[p] != 0 {
 			m.since[p] = was[p]
 		}
 	}

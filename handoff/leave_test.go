@@ -76,7 +76,8 @@ func TestAScanEndsWhenTheOwnersHaveEveryDot(t *testing.T) {
 		older := s.replica.Clock.Clone()
 		s.write("last")
 		for now := int64(1); now < 200; now++ { // too few ticks for the scan
-			switch s.leaver.Tick(now); {
+			s.leaver.Tick(now)
+			switch {
 			case now == 10:
 				s.ownerHas(&s.replica.Clock)
 			case now == 20 && rolledBack:
@@ -104,7 +105,8 @@ func TestUnrelatedMapsDoNotDelayDeletingARetiredReplica(t *testing.T) {
 func TestACopyThatComesAfterTheWalkIsNotDeleted(t *testing.T) {
 	s := newFormer(t, 1)
 	for now := int64(1); now < 500; now++ {
-		if s.leaver.Tick(now); now == 50 {
+		s.leaver.Tick(now)
+		if now == 50 {
 			s.write("late")
 		}
 	}

@@ -97,7 +97,8 @@ func NewMover(self ring.NodeID, grace int64, store RoleStore, syncer *antientrop
 // Install switches to the ring map r.
 func (m *Mover) Install(now int64, r *ring.Map) {
 	before := m.ring
-	if m.ring = r; before == nil {
+	m.ring = r
+	if before == nil {
 		m.since = now
 	}
 	for i := range r.Q {

@@ -25,7 +25,8 @@ func TestFlagsAndCategoriesMatchRedis(t *testing.T) {
 	join := func(words []string) string { return cmp.Or(strings.Join(words, ","), "-") }
 	have, unsupported := ours(), map[string][]string{}
 	for _, c := range unsupportedCommands {
-		if unsupported[c.name] = c.categories; have[c.name] != nil {
+		unsupported[c.name] = c.categories
+		if have[c.name] != nil {
 			t.Errorf("%s is implemented, but listed as unsupported", c.name)
 		}
 	}
@@ -36,7 +37,8 @@ func TestFlagsAndCategoriesMatchRedis(t *testing.T) {
 		}
 		name, flags, categories := words[0], words[1], unsupported[words[0]]
 		if c := have[name]; c != nil {
-			if categories = c.Categories; join(c.flagList()) != flags {
+			categories = c.Categories
+			if join(c.flagList()) != flags {
 				t.Errorf("%s has the flags %s, want %s", name, join(c.flagList()), flags)
 			}
 		}

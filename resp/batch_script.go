@@ -29,7 +29,8 @@ func (v *batcher) addScript(s *Server, c *Conn, cmd *Command, args [][]byte) {
 		op, errText = e.operation(s, c, args)
 	}
 	if errText == errListsCluster { // it runs by itself, between the commands before and after it
-		if v.drain(); c.w.Err() == nil {
+		v.drain()
+		if c.w.Err() == nil {
 			c.openWriter()
 			s.runHandler(c, cmd, args)
 		}

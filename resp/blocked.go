@@ -44,7 +44,8 @@ func (b *blockedCall) denial(s *Server, c *Conn) (errText string) {
 func (s *Server) whileBlocked(
 	c *Conn, timeout time.Duration, wait func(interrupted <-chan unblockReason) unblockReason,
 ) (why unblockReason) {
-	if s.flush(c); c.closing { // the earlier replies are sent, and no buffer is held while blocked
+	s.flush(c)
+	if c.closing { // the earlier replies are sent, and no buffer is held while blocked
 		return clientGone
 	}
 	defer c.openWriter()

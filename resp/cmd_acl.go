@@ -87,7 +87,8 @@ func runACLDelUser(s *Server, c *Conn, args [][]byte, w *Writer) {
 		ch := change{}
 		for _, name := range args[2:] {
 			if e, ok := users.entries[string(name)]; ok {
-				if ch[string(name)] = nil; e.Rules != nil {
+				ch[string(name)] = nil
+				if e.Rules != nil {
 					removed[string(name)] = true
 				}
 			}

@@ -150,7 +150,8 @@ func kill(s *Server, c *Conn, fits func(*ConnInfo) bool) (n int) {
 		if !fits(&info) {
 			continue
 		}
-		if n++; other == c {
+		n++
+		if other == c {
 			c.CloseAfterReply()
 		} else {
 			other.socket.Close()

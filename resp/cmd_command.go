@@ -89,7 +89,8 @@ func runCommandGetKeys(s *Server, _ *Conn, args [][]byte, w *Writer) {
 		if withFlags {
 			w.Array(2)
 		}
-		if w.Bulk(key); withFlags {
+		w.Bulk(key)
+		if withFlags {
 			writeWords(w, "", flags[min(i, 1)])
 		}
 	}

@@ -220,7 +220,8 @@ func runDebugPopulate(_ *Server, c *Conn, args [][]byte, w *Writer) {
 		for i := range ops {
 			n := strconv.FormatInt(from+int64(i), 10)
 			value := make([]byte, max(size, 0))
-			if copy(value, "value:"+n); size == 0 {
+			copy(value, "value:"+n)
+			if size == 0 {
 				value = []byte("value:" + n)
 			}
 			ops[i] = c.session().KeyOp(code, []byte(prefix+":"+n), [][]byte{value})

@@ -48,7 +48,8 @@ func (s *rows) run(now time.Time, op *wire.Op) wire.Result {
 	if op.Code.Spans() {
 		return s.runTogether(op, c.Snapshot, c.Args)
 	}
-	if c.Run(); len(c.Dots) > 0 {
+	c.Run()
+	if len(c.Dots) > 0 {
 		s.replica.Seq += uint64(len(c.Dots))
 		s.replica.Mark(c.Dots)
 		s.list[string(op.Key)] = c.After
@@ -59,7 +60,8 @@ func (s *rows) run(now time.Time, op *wire.Op) wire.Result {
 func (s *rows) runTogether(op *wire.Op, p types.Snapshot, args [][]byte) wire.Result {
 	var keys [][]byte
 	for {
-		if s.space.Begin(ring.SlotOf(op.Key), p); s.anySlot {
+		s.space.Begin(ring.SlotOf(op.Key), p)
+		if s.anySlot {
 			s.space.Begin(types.AnySlot, p)
 		}
 		for _, key := range keys {

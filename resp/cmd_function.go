@@ -92,7 +92,8 @@ func runFunctionList(s *Server, _ *Conn, args [][]byte, w *Writer) {
 		case !code && types.Is(args[i], "withcode"):
 			code = true
 		case pattern == nil && types.Is(args[i], "libraryname"):
-			if i++; i == len(args) {
+			i++
+			if i == len(args) {
 				w.Error("ERR library name argument was not given")
 				return
 			}

@@ -89,7 +89,8 @@ func unsubscribe(k pubsub.Kind, word string) Handler {
 		}
 		if len(removed) > 0 {
 			s.opts.Relay.Listen(k, removed, -1)
-			if w.Flush(); w.Err() == nil && c.tx.state != executing { // no message may follow the confirmation
+			w.Flush()
+			if w.Err() == nil && c.tx.state != executing { // no message may follow the confirmation
 				w.Fail(c.socket.flushOutbox())
 			}
 		}

@@ -53,7 +53,8 @@ func parseTracking(clients *clientRegistry, args [][]byte) (t *tracker, errText 
 			if !ok {
 				return nil, errNotInteger
 			}
-			if t.redirect = id; clients.find(id) == nil {
+			t.redirect = id
+			if clients.find(id) == nil {
 				return nil, "ERR The client ID you want redirect to does not exist"
 			}
 		case types.Is(arg, "bcast"):

@@ -119,7 +119,8 @@ func runWaitAOF(s *Server, c *Conn, args [][]byte, w *Writer) {
 	case strong && c.written.empty():
 		got = durable.Progress{Local: true, Replicas: copies - 1}
 	default:
-		if got, errText = awaitFsync(s, c, backend, enough, timeout); c.closing {
+		got, errText = awaitFsync(s, c, backend, enough, timeout)
+		if c.closing {
 			return
 		}
 		if strong {

@@ -259,7 +259,8 @@ func (c *Conn) openWriter() {
 
 // flush writes the remaining replies and then the outbox, and releases the memory of the pipeline.
 func (c *Conn) flush() {
-	if c.w.Release(); c.w.Err() == nil {
+	c.w.Release()
+	if c.w.Err() == nil {
 		c.w.Fail(c.socket.flushOutbox())
 	}
 	c.memory.batch = 0
@@ -308,7 +309,8 @@ func (c *Conn) Info() ConnInfo {
 		i.LastCommandName = cmd.FullName()
 	}
 	t := c.tracker.Load()
-	if i.Redirect = t.redirectID(); t != nil {
+	i.Redirect = t.redirectID()
+	if t != nil {
 		i.Tracks, i.Broadcast, i.Broken = true, t.broadcast, t.redirectBroken.Load()
 	}
 	c.names.Lock()

@@ -36,7 +36,8 @@ func (s *Server) Follow(m *ring.Map, draining bool) {
 	if m == d.seen {
 		return
 	}
-	if d.seen = m; d.led == nil {
+	d.seen = m
+	if d.led == nil {
 		d.led = make([]bool, m.Q)
 	}
 	self, _ := m.Member(s.opts.Backend.Self())

@@ -100,7 +100,8 @@ func (s *Server) dispatch(c *Conn, v *batcher, args [][]byte) {
 			break
 		}
 		v.drain()
-		if waitOutPause(s, c, p); c.closing {
+		waitOutPause(s, c, p)
+		if c.closing {
 			return
 		}
 		c.backendReady = false // a database may have changed its mode meanwhile
@@ -166,12 +167,14 @@ func (s *Server) run(c *Conn, v *batcher, cmd *Command, args [][]byte) {
 		v.addScript(s, c, cmd, args)
 		return
 	}
-	if v.drain(); c.w.Err() != nil {
+	v.drain()
+	if c.w.Err() != nil {
 		return
 	}
 	c.openWriter()
 	before := c.w.Errors()
-	if s.runHandler(c, cmd, args); c.w.Errors() != before {
+	s.runHandler(c, cmd, args)
+	if c.w.Errors() != before {
 		cmd.stats.Failed.Add(1)
 	}
 	if cmd.Has(FlagBlocking) {

@@ -27,7 +27,8 @@ func (e *errorCounts) add(text string) {
 		e.byKind = map[string]int64{}
 	}
 	if _, known := e.byKind[kind]; !known {
-		if kind = strings.Clone(kind); len(e.byKind) >= errorKinds {
+		kind = strings.Clone(kind)
+		if len(e.byKind) >= errorKinds {
 			kind = "ERR"
 		}
 	}

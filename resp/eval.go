@@ -34,7 +34,8 @@ func resolveScript(s *Server, c *Conn, cmd *types.Command, args [][]byte) (e eva
 		e.run, e.text, flags = script.Run{Library: lib, Function: f.Name}, append(text, lib.Code, args[1]), f.Flags
 	} else {
 		p, compiled, err := findProgram(s, c, cmd, args[1])
-		switch isNew = compiled; {
+		isNew = compiled
+		switch {
 		case err == errNoScript:
 			return e, types.ErrNoScript
 		case err != nil:
@@ -62,7 +63,8 @@ func resolveScript(s *Server, c *Conn, cmd *types.Command, args [][]byte) (e eva
 		s.tracking.beforeScript(c)
 	reference := source.AppendReference(make([]byte, 0, 64), &e.run) // on the stack
 	if e.text[0] = c.scripts.sourceOf(reference); e.text[0] == nil {
-		if e.text[0] = source.Encode(); !isNew {
+		e.text[0] = source.Encode()
+		if !isNew {
 			c.scripts.add(s.opts.Scripts, e.text[0], reference)
 		}
 	}

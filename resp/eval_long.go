@@ -49,7 +49,8 @@ func (s *Server) RunLongScript(
 // describeRun returns the name of a function or the SHA1 of a script, and a command that calls it.
 func describeRun(r *script.Run) (name string, command [][]byte) {
 	verb := "fcall"
-	if name = r.Function; r.Library == nil {
+	name = r.Function
+	if r.Library == nil {
 		verb, name = "evalsha", r.Program.SHA
 	}
 	command = [][]byte{[]byte(verb), []byte(name), []byte(strconv.Itoa(len(r.Keys)))}

@@ -35,7 +35,8 @@ func (b *remoteCoordinator) Exec(ops []wire.Op, out []wire.Result) {
 			b.forms = append(b.forms, "sha")
 		}
 		b.mu.Unlock()
-		if out[i] = wire.Reply(types.Reply{Form: types.Error, Err: types.ErrNoScript}); !bySHA || !b.earlier {
+		out[i] = wire.Reply(types.Reply{Form: types.Error, Err: types.ErrNoScript})
+		if !bySHA || !b.earlier {
 			b.cmdBackend.Exec(ops[i:i+1], out[i:i+1])
 		}
 	}

@@ -166,7 +166,8 @@ func TestLongScriptsTakeTurns(t *testing.T) {
 		other.ask("SCRIPT KILL")
 		select {
 		case got := <-ended:
-			if left--; got != "-ERR "+errScriptKill.Error() {
+			left--
+			if got != "-ERR "+errScriptKill.Error() {
 				t.Errorf("got %s", got)
 			}
 		default:

@@ -136,7 +136,8 @@ func (l *Libraries) compile(code []byte) (*script.Library, error) {
 
 func (l *Libraries) put(e libraryEntry, lib *script.Library) {
 	l.digest = ""
-	if l.entries[e.Name] = e; lib == nil {
+	l.entries[e.Name] = e
+	if lib == nil {
 		delete(l.loaded, e.Name)
 	} else {
 		l.loaded[e.Name] = lib

@@ -141,7 +141,8 @@ func transferValue(c *Conn, x transfer) wire.Result {
 		return wire.Result{Status: wire.Failed, Err: types.ErrImporting}
 	}
 	var locks wire.LockSet
-	if lockKey(&locks, c.strong, x.to, wire.LockExclusive); x.removeEvent == "" {
+	lockKey(&locks, c.strong, x.to, wire.LockExclusive)
+	if x.removeEvent == "" {
 		lockKey(&locks, c.strong, x.from, wire.LockShared)
 	} else {
 		lockKey(&locks, c.strong, x.from, wire.LockExclusive)

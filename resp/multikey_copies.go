@@ -63,7 +63,8 @@ func execOnCopies(c *Conn, cmd *types.Command, args [][]byte) wire.Result {
 		if !ok {
 			return unreadableCopy
 		}
-		if s.Run(cmd.Code, nil, args[1:]); len(s.Missing()) == 0 {
+		s.Run(cmd.Code, nil, args[1:])
+		if len(s.Missing()) == 0 {
 			return storeResults(c, s.Outputs(), s.Reply)
 		}
 		wanted = s.Missing()
@@ -151,7 +152,8 @@ func readEach(c *Conn, code types.Code, keys [][]byte) (res []wire.Result, faile
 		c.exec(ops[at:end], res[at:end])
 		size, _ := resultBytes(res[at:end])
 		c.reads.adapt(end-at, size)
-		if c.memory.batch += size + (end-at)*opOverhead; !c.reserveMemory() {
+		c.memory.batch += size + (end-at)*opOverhead
+		if !c.reserveMemory() {
 			return nil, wire.Result{Status: wire.Failed, Err: errClientMemory}
 		}
 	}

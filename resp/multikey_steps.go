@@ -26,7 +26,8 @@ func execInBatches(c *Conn, ops []wire.Op) []wire.Result {
 	res := make([]wire.Result, len(ops))
 	for from, to := 0, 0; from < len(ops); from = to {
 		for size := 0; to < len(ops) && to-from < batchOps; to++ {
-			if size += ops[to].Size(); size > batchArgBytes && to > from {
+			size += ops[to].Size()
+			if size > batchArgBytes && to > from {
 				break
 			}
 		}

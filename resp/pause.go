@@ -50,7 +50,8 @@ func (g *pauseGate) begin(until time.Time, writesOnly bool) {
 	p := &pause{until: until, writesOnly: writesOnly, over: make(chan struct{})}
 	if old := g.current.Load(); old != nil {
 		defer old.release()
-		if p.writesOnly = writesOnly && old.writesOnly; old.until.After(until) {
+		p.writesOnly = writesOnly && old.writesOnly
+		if old.until.After(until) {
 			p.until = old.until
 		}
 	}

@@ -90,7 +90,8 @@ func patternOption(args [][]byte) string {
 	for i := 2; i < len(args)-1; i++ {
 		switch {
 		case types.Is(args[i], "by"):
-			if i++; slices.Contains(args[i], '*') {
+			i++
+			if slices.Contains(args[i], '*') {
 				return "BY"
 			}
 		case types.Is(args[i], "get"):
@@ -147,7 +148,8 @@ func (x *accessControl) checkScript(name string, command [][]byte, dryRun bool) 
 		}
 	}
 	if why == acl.NoCommand {
-		if object = command[0]; cmd != nil {
+		object = command[0]
+		if cmd != nil {
 			object = []byte(cmd.FullName())
 		}
 	}

@@ -121,7 +121,8 @@ func (p *Policies) rebuild() {
 	for _, e := range deleted[:max(0, len(deleted)-maxPolicyTombstones)] {
 		delete(p.entries, string(e.Pattern))
 	}
-	if p.current.Store(policy.NewSet(live)); p.Changed != nil {
+	p.current.Store(policy.NewSet(live))
+	if p.Changed != nil {
 		p.Changed()
 	}
 }

@@ -23,7 +23,8 @@ func (s *socket) nextPipeline() error {
 		if s.draining.Load() || s.closed.Load() {
 			return errDraining
 		}
-		if s.parse(); s.parser.Ready() {
+		s.parse()
+		if s.parser.Ready() {
 			s.partialSince = time.Time{}
 			return nil
 		}
@@ -152,7 +153,8 @@ func (s *socket) makeSpace() (errText string) {
 		before := s.memory.query
 		s.memory.query = p.Memory() - p.Cap() + size
 		if !s.reserveMemory(s.config.readTimeout, nil) {
-			if s.memory.query = before; !s.client.Authenticated() {
+			s.memory.query = before
+			if !s.client.Authenticated() {
 				return errNoAuthMemory
 			}
 			return errQueryMemory

@@ -51,7 +51,8 @@ func (t *times) count() (n int64) {
 func (t *times) percentile(p float64) int64 {
 	left := int64(p / 100 * float64(t.count()))
 	for i := range t.classes {
-		if left -= t.classes[i].Load(); left < 0 {
+		left -= t.classes[i].Load()
+		if left < 0 {
 			return classEnd(i)
 		}
 	}

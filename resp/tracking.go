@@ -142,7 +142,8 @@ func (x *trackingTable) recordKeys(c *Conn, t *tracker, keys ...[]byte) {
 // addReads is recordKeys with the lock held.
 func (x *trackingTable) addReads(c *Conn, t *tracker, keys [][]byte) {
 	t.read = append(t.read, keys...)
-	if t.mayCache = true; t.broadcast {
+	t.mayCache = true
+	if t.broadcast {
 		return
 	}
 	for _, key := range keys {
@@ -180,7 +181,8 @@ func (x *trackingTable) evict() {
 		return
 	}
 	for key := range x.readers {
-		if x.invalidateReaders(Change{Key: []byte(key)}); len(x.readers) <= limit {
+		x.invalidateReaders(Change{Key: []byte(key)})
+		if len(x.readers) <= limit {
 			return
 		}
 	}

@@ -175,7 +175,8 @@ func (t *transaction) watch(keys []plan.WatchedKey, client memoryReserver) bool 
 	for _, k := range keys {
 		size += len(k.Key) + len(k.Version)
 	}
-	if t.memory.watched += size; !client.reserveMemory() {
+	t.memory.watched += size
+	if !client.reserveMemory() {
 		t.memory.watched -= size
 		return false
 	}

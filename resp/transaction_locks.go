@@ -65,7 +65,8 @@ func lockKey(locks *wire.LockSet, strong ring.DatabaseSet, key []byte, mode wire
 func (t *transaction) addLocks(locks *wire.LockSet, session plan.Session, strong ring.DatabaseSet, first int) {
 	i := 0
 	for cmd, args := range t.commands {
-		if i++; i <= first {
+		i++
+		if i <= first {
 			continue
 		}
 		mode := wire.LockShared

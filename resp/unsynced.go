@@ -48,7 +48,8 @@ func (c *Conn) noteWrites(ops []wire.Op) {
 
 // noteFlush records a write to all keys of some databases.
 func (c *Conn) noteFlush(dbs ring.DatabaseSet) {
-	if c.wroteStrong |= dbs & c.strong; dbs&^c.strong == 0 {
+	c.wroteStrong |= dbs & c.strong
+	if dbs&^c.strong == 0 {
 		return
 	}
 	c.beginWrite()

@@ -126,7 +126,8 @@ func (c *Conn) logOut() {
 
 // expel closes a connection. If it is by, the one that runs the command, it gets its reply first.
 func expel(by, c *Conn) {
-	if c.authed.Store(false); c == by {
+	c.authed.Store(false)
+	if c == by {
 		c.CloseAfterReply()
 	} else {
 		c.socket.Close()

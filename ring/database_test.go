@@ -40,7 +40,8 @@ func TestDatabasesAreSpreadOverTheInitialMembers(t *testing.T) {
 	firsts, of := assign(members, 256, 3, nil), map[NodeID]int{}
 	for db := 1; db < Databases; db++ {
 		first := firsts[int(SlotOfDatabase(db))*256/Slots][0]
-		if of[first]++; db == 3 && len(of) != 3 {
+		of[first]++
+		if db == 3 && len(of) != 3 {
 			t.Errorf("databases 1 to 3 are coordinated by %v", of)
 		}
 	}

@@ -162,10 +162,12 @@ func (m *Map) settle(p Partition) {
 	if len(want) != len(have) || slices.ContainsFunc(want, func(id NodeID) bool { return !slices.Contains(have, id) }) {
 		return
 	}
-	if m.Next[p] = nil; slices.Equal(want, have) {
+	m.Next[p] = nil
+	if slices.Equal(want, have) {
 		return
 	}
-	if m.Owners[p] = want; m.Prior[p] != nil {
+	m.Owners[p] = want
+	if m.Prior[p] != nil {
 		prior := make([]NodeID, len(want))
 		for i, id := range want {
 			prior[i] = m.Prior[p][slices.Index(have, id)]
@@ -223,7 +225,8 @@ func (m *Map) PlanChange(id NodeID, away func(NodeID) bool, change func(*Member)
 		return nil, fmt.Errorf("%w: %v", ErrUnknownID, id)
 	}
 	next := m.successor()
-	if change(&next.Members[i]); m.Members[i].State == Lost && next.Members[i].State != Lost {
+	change(&next.Members[i])
+	if m.Members[i].State == Lost && next.Members[i].State != Lost {
 		return nil, ErrLost
 	}
 	if err := next.Members[i].Validate(); err != nil {

@@ -87,7 +87,8 @@ func TestCommandsEndWithTheOwnersWanted(t *testing.T) {
 				continue
 			}
 			follows(t, m, next)
-			if m = next; rapid.Bool().Draw(t, "settled") {
+			m = next
+			if rapid.Bool().Draw(t, "settled") {
 				m = proceed(t, m)
 			} else if part := m.WithPositionsTaken(at, func(p Partition,
 				_ NodeID) bool {

@@ -117,7 +117,8 @@ func releaseWhenQuiet() {
 	quiet := 0
 	for range time.Tick(lookEvery) {
 		now := allocatedBytes()
-		if quiet++; now-last >= quietBytes {
+		quiet++
+		if now-last >= quietBytes {
 			quiet = 0
 		}
 		if quiet >= quietLooks && now-released > leastHeadroom/2 && now-released > meter.read().scanned/4 {

@@ -49,7 +49,8 @@ func (c *conflictClient) call(ctx context.Context, db int, decode func(replyPart
 		return nodeError{strings.TrimPrefix(err.Error(), "ERR "), err}
 	}
 	malformed := false
-	if decode(replyPart{reply, &malformed}); malformed {
+	decode(replyPart{reply, &malformed})
+	if malformed {
 		return fmt.Errorf("the reply to CONFLICTS %s has an unknown form: use the node's release of shoal", args[0])
 	}
 	return nil

@@ -67,7 +67,8 @@ func (d *dialog) resolveKey(ctx context.Context, key conflictedKey) error {
 			if err != nil {
 				return err
 			}
-			if skipped[at] = id == ""; id != "" {
+			skipped[at] = id == ""
+			if id != "" {
 				if err := d.write(ctx, key, seen, id, merged); err != nil {
 					return err
 				}

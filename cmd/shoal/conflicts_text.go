@@ -119,7 +119,8 @@ func printRivals(out io.Writer, db int, key string, x conflict.Conflict, width i
 			printCells(out, label, cells, columnWidth)
 		}
 		row("rival", func(conflict.Rival) string {
-			if number++; number == 1 {
+			number++
+			if number == 1 {
 				return "1 (reads show this one)"
 			}
 			return strconv.Itoa(number)

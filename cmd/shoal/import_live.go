@@ -85,7 +85,8 @@ func importLive(c *cobra.Command, i *importFlags, args []string) error {
 	case i.options.Replace:
 		return wrong(errors.New("--replace is for files: a live import needs empty databases"))
 	}
-	if o.Out = c.OutOrStdout(); o.Finish != "" {
+	o.Out = c.OutOrStdout()
+	if o.Finish != "" {
 		err := follow.RequestFinish(c.Context(), o.Dir, o.Finish, o.Out)
 		if !errors.Is(err, follow.ErrNoFollower) {
 			return err
@@ -96,7 +97,8 @@ func importLive(c *cobra.Command, i *importFlags, args []string) error {
 	if err := i.connect(c); err != nil {
 		return err
 	}
-	if o.Options = i.options; i.live.abort {
+	o.Options = i.options
+	if i.live.abort {
 		return follow.Abort(c.Context(), o)
 	}
 	return follow.Run(c.Context(), o)
@@ -121,7 +123,8 @@ func (l *liveFlags) options(args []string) (o follow.Options, err error) {
 	if err != nil || size < minSpoolSize || size > math.MaxInt64 {
 		return o, fmt.Errorf("--spool-size must be a size of at least 1MiB, such as 4GiB, not %q", l.spoolSize)
 	}
-	if o.Dir, o.SpoolSize = l.state, int64(size); len(args) > 0 {
+	o.Dir, o.SpoolSize = l.state, int64(size)
+	if len(args) > 0 {
 		o.Source, err = l.source(args[0])
 	}
 	return o, err
@@ -139,7 +142,8 @@ func (l *liveFlags) source(text string) (o remote.Options, err error) {
 	case u.Scheme == "redis" && l.tls != secure.Files{}:
 		return o, errors.New("--source-cacert, --source-cert and --source-key need a rediss:// source")
 	}
-	if o.Addr, o.User = u.Host, u.User.Username(); u.Port() == "" {
+	o.Addr, o.User = u.Host, u.User.Username()
+	if u.Port() == "" {
 		o.Addr = net.JoinHostPort(u.Hostname(), "6379")
 	}
 	if o.Password, _ = u.User.Password(); o.Password == "" {

@@ -98,7 +98,8 @@ func (s *settings) clientAddresses() (port string, err error) {
 		if err != nil {
 			return "", fmt.Errorf("--listen %q: want host:port", s.listen)
 		}
-		if s.bind = host; isAny(host) {
+		s.bind = host
+		if isAny(host) {
 			s.bind, host = defaultBind, ""
 		}
 		e.clients = []bindAddress{{host: host}}

@@ -115,7 +115,8 @@ func (w *ringWaiter) settled(ctx context.Context) error {
 		var state string
 		switch now, err := w.progress(ctx); {
 		case err != nil:
-			if tries++; w.timeout == 0 && (tries > progressTries || len(w.nodes) == 0) {
+			tries++
+			if w.timeout == 0 && (tries > progressTries || len(w.nodes) == 0) {
 				return err
 			}
 			w.nodes = append(w.nodes, w.ask.at)

@@ -225,7 +225,8 @@ func (s *settings) finish() (err error) {
 	if o.Durability, err = engine.ParseDurability(strings.ToLower(s.fsync)); err != nil {
 		return fmt.Errorf("--appendfsync %w", err)
 	}
-	if o.CompareEvery = s.compare; s.compare <= 0 {
+	o.CompareEvery = s.compare
+	if s.compare <= 0 {
 		o.CompareEvery = -1
 	}
 	if s.whenRemoved = strings.ToLower(s.whenRemoved); !slices.Contains(whenRemoved, s.whenRemoved) {

@@ -100,7 +100,8 @@ func (r *strongRun) run(c *cobra.Command, args []string) error {
 	case "recover":
 		return r.recover(ctx, args)
 	}
-	if args = []string{"STATUS"}; r.json {
+	args = []string{"STATUS"}
+	if r.json {
 		args = append(args, "JSON")
 	}
 	text, err := r.do(ctx, args...)
@@ -172,7 +173,8 @@ func (r *strongRun) await(ctx context.Context, check func(admin.StrongStatus) (w
 func (r *strongRun) switchMode(ctx context.Context, arg string, to ring.Mode) error {
 	words, opposite := []string{"OFF", arg}, "on"
 	if to == ring.Strong {
-		if words[0], opposite = "ON", "off"; r.yes {
+		words[0], opposite = "ON", "off"
+		if r.yes {
 			words = append(words, "YES")
 		}
 	}
@@ -187,7 +189,8 @@ func (r *strongRun) switchMode(ctx context.Context, arg string, to ring.Mode) er
 	w := switchWatch{out: r.errOut, to: to.String(), cancel: "shoal strong " + opposite + " " + arg}
 	began := time.Now()
 	err = r.await(ctx, func(st admin.StrongStatus) (string, error) { return w.observe(databaseIn(st, db)) })
-	if w.meter.Close(); err != nil {
+	w.meter.Close()
+	if err != nil {
 		return err
 	}
 	switch was, p := databaseIn(before, db).Mode, w.last; {
@@ -238,11 +241,13 @@ func (w *switchWatch) observe(d admin.DatabaseStatus) (waitsFor string, _ error)
 	waitsFor = "database " + strconv.Itoa(d.DB) + " " + p.Describe()
 	if p.Problem != "" && p.Problem != w.last.Problem && p.Step != admin.StepFailed {
 		w.meter.Clear()
-		if fmt.Fprintln(w.out, waitsFor); switching {
+		fmt.Fprintln(w.out, waitsFor)
+		if switching {
 			fmt.Fprintf(w.out, "It refuses clients meanwhile. To cancel, run %s\n", w.cancel)
 		}
 	}
-	switch w.last = p; {
+	w.last = p
+	switch {
 	case switching:
 		return waitsFor, nil
 	case !d.Available:

@@ -18,7 +18,8 @@ func (r *strongRun) recover(ctx context.Context, dbs []string) error {
 	if err != nil {
 		return err
 	}
-	if fmt.Fprint(r.out, plan.Text); !r.yes {
+	fmt.Fprint(r.out, plan.Text)
+	if !r.yes {
 		return errors.New("nothing was changed: to proceed, repeat the command with --yes")
 	}
 	if plan.Force != nil {

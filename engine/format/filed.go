@@ -81,7 +81,8 @@ func DecodeFiled(value []byte) (f Filed, err error) {
 	for n := number(); n > 0 && err == nil; n-- {
 		f.Parts = append(f.Parts, FilePart{number(), btree.Span{From: number(), To: number()}})
 	}
-	if f.Rest = b; err != nil {
+	f.Rest = b
+	if err != nil {
 		return Filed{}, err
 	}
 	return f, nil

@@ -185,7 +185,8 @@ func TestCorruptDirectoryIsRefusedUntouched(t *testing.T) {
 		for _, name := range names {
 			t.Run(fmt.Sprint(name, " removed=", c.remove), func(t *testing.T) {
 				x := maps.Clone(golden)
-				if x[name] = bytes.Clone(x[name]); c.remove {
+				x[name] = bytes.Clone(x[name])
+				if c.remove {
 					delete(x, name)
 				} else {
 					x[name][10] ^= 1

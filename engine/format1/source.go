@@ -117,7 +117,8 @@ func (s *source) verify() (v survey, err error) {
 	}
 	emptied := 0
 	v.torn, err = s.eachRecord(func(e *format.Entry) {
-		if v.noteName(e.Name); e.Kind == format.EntryDrop {
+		v.noteName(e.Name)
+		if e.Kind == format.EntryDrop {
 			emptied++
 		}
 	}, func(_ uint32, _ uint64, record []byte) error {

@@ -59,7 +59,8 @@ func (c *cache) put(set format.PageSet, id uint64, page btree.Page) {
 
 // setLimit sets the size of the cache in bytes, and evicts what exceeds it.
 func (c *cache) setLimit(bytes int64) {
-	if c.limit.Store(bytes); c.bytes.Load() > bytes {
+	c.limit.Store(bytes)
+	if c.bytes.Load() > bytes {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		c.shrink(bytes)

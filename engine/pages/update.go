@@ -167,7 +167,8 @@ func (u *Update) Write(t Tables, pause func()) (name, value []byte, err error) {
 			break
 		}
 	}
-	if t.End(); err != nil {
+	t.End()
+	if err != nil {
 		return nil, nil, err
 	}
 	if len(u.replaced) > 0 {

@@ -233,7 +233,8 @@ func (m *Memory) remove(r *Part, i int) {
 	m.last.known = false
 	r.order.remove(r.cells[i])
 	r.count(m.slabs.at(r.cells[i].slab, r.cells[i].off), -1)
-	if r.remove(i); r.sparse() {
+	r.remove(i)
+	if r.sparse() {
 		before := len(r.cells)
 		r.resize()
 		m.cellBytes += int64(len(r.cells)-before) * cellSize

@@ -151,7 +151,8 @@ func (x reclaimer) pick() (id uint32, evicting bool) {
 	// The first pass may only clear the flags of used rows.
 	for m.barren < 2*len(s.all) {
 		m.barren++
-		if s.hand++; int(s.hand) >= len(s.all) {
+		s.hand++
+		if int(s.hand) >= len(s.all) {
 			s.hand = 1
 		}
 		// Large collections may dominate memory, and their placeholders may all be in the current slabs.

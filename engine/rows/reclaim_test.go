@@ -109,7 +109,8 @@ func TestLargeRowsDisplaceSmallOnesInTime(t *testing.T) {
 		if key%perCheckpoint == 0 {
 			b.checkpoint()
 		}
-		if b.set(key, size); b.Used() > budget+6*slabBytes {
+		b.set(key, size)
+		if b.Used() > budget+6*slabBytes {
 			t.Fatalf("%d bytes are in use after key %d", b.Used(), key)
 		}
 	}
@@ -130,13 +131,15 @@ func TestDeletedRowsLeaveMemory(t *testing.T) {
 			b.Remove(b.part, nameOfKey(key))
 		}
 		if stored {
-			if b.pause(); b.part.Len() != keys {
+			b.pause()
+			if b.part.Len() != keys {
 				t.Fatalf("%d of %d deletions are left for the checkpoint", b.part.Len(), keys)
 			}
 			b.checkpoint()
 			b.Reclaim(keys)
 		}
-		if b.pause(); b.part.Len() > keys/50 || b.Used() > 4*slabBytes {
+		b.pause()
+		if b.part.Len() > keys/50 || b.Used() > 4*slabBytes {
 			t.Errorf("stored %v: %d rows and %d bytes are left", stored, b.part.Len(), b.Used())
 		}
 		b.check(t)

@@ -225,7 +225,8 @@ const searchSlabs = 1024
 func (m *slabs) mostWasteful(share int, spilling uint32) (best uint32) {
 	garbage, of := 1, share
 	for seen := 1; seen < len(m.all) && (seen <= searchSlabs || best == 0); seen++ {
-		if m.search++; int(m.search) >= len(m.all) {
+		m.search++
+		if int(m.search) >= len(m.all) {
 			m.search = 1
 		}
 		b := &m.all[m.search]
@@ -260,7 +261,8 @@ func (m *slabs) isObsolete(id uint32) bool {
 func (m *slabs) nextObsolete() uint32 {
 	for len(m.obsolete) > 0 {
 		id := m.obsolete[0]
-		if m.obsolete = m.obsolete[1:]; m.isObsolete(id) { // its number may have been reused
+		m.obsolete = m.obsolete[1:]
+		if m.isObsolete(id) { // its number may have been reused
 			return id
 		}
 	}

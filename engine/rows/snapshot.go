@@ -59,7 +59,8 @@ func (x *Snapshot) Next() (rec Record, at Cell) {
 func (x *Snapshot) NextUnlocked() Record {
 	for size := len(x.table.cells); x.at < size; {
 		c := x.table.cells[uint64(x.at)*x.stride%uint64(size)]
-		if x.at++; c.slab == 0 {
+		x.at++
+		if c.slab == 0 {
 			continue
 		}
 		if rec := x.frame.at(c.slab, c.off); rec.Present() {

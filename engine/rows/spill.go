@@ -89,7 +89,8 @@ func (m *Memory) Gather(x *Spill, limit int) (done bool) {
 	for ; x.list < len(x.lists); x.list, x.at = x.list+1, 0 {
 		l := &x.lists[x.list]
 		for ; x.at < len(l.rows); x.at++ {
-			if limit--; limit < 0 {
+			limit--
+			if limit < 0 {
 				return false
 			}
 			if x.at%gatherAhead == 0 {

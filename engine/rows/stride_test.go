@@ -11,7 +11,8 @@ func TestAStrideVisitsEveryCellOnceAndSpreadsEvenly(t *testing.T) {
 			if seen[cell] {
 				t.Fatalf("cell %d of %d is visited twice", cell, size)
 			}
-			if seen[cell] = true; step < size/10 {
+			seen[cell] = true
+			if step < size/10 {
 				inTenth[cell*10/size]++
 			}
 		}

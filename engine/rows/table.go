@@ -40,7 +40,8 @@ func (t *table) home(hash uint32) int { return int(uint64(hash) * uint64(len(t.c
 
 // next returns the index of the cell that is probed after cell i.
 func (t *table) next(i int) int {
-	if i++; i == len(t.cells) {
+	i++
+	if i == len(t.cells) {
 		return 0
 	}
 	return i

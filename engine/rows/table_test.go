@@ -37,7 +37,8 @@ func TestSlicesHaveEachRowOnceWhileTheTableChanges(t *testing.T) {
 				seen[c]++
 			}
 			for _, c := range passing {
-				if x.remove(x.findAt(c.hash, c.slab, c.off)); x.sparse() {
+				x.remove(x.findAt(c.hash, c.slab, c.off))
+				if x.sparse() {
 					x.resize()
 				}
 			}

@@ -81,7 +81,8 @@ func (x *Store) Offer(c *Chunk) bool {
 	}
 	size := c.size
 	for i, other := range slices.Backward(x.chunks) {
-		if size += other.size; size > maxChunkBytes || len(x.chunks)-i >= maxChunks {
+		size += other.size
+		if size > maxChunkBytes || len(x.chunks)-i >= maxChunks {
 			x.chunks = slices.Delete(x.chunks, 0, i+1)
 			break
 		}

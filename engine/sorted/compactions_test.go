@@ -78,7 +78,8 @@ func TestCompactions(t *testing.T) {
 		set(&db.asked, 0)
 		time.Sleep(time.Hour)
 		synctest.Wait()
-		if db.Lock(); db.asked != 0 {
+		db.Lock()
+		if db.asked != 0 {
 			t.Errorf("asked %d times while nothing waited", db.asked)
 		}
 		db.Unlock()

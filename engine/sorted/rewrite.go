@@ -114,7 +114,8 @@ func (r *Rewrite) next(pins []Span) (span Span, pinned bool) {
 }
 
 func (r *Rewrite) passed(span Span) {
-	if r.todo[0].From = span.To; bytes.Equal(span.To, r.todo[0].To) {
+	r.todo[0].From = span.To
+	if bytes.Equal(span.To, r.todo[0].To) {
 		r.todo = r.todo[1:]
 	}
 }
@@ -172,7 +173,8 @@ type tableCopy struct {
 
 func (t *tableCopy) add(it *pebble.Iterator) {
 	value, err := it.ValueAndErr()
-	if t.size += int64(len(it.Key()) + len(value)); err == nil && t.size > t.room {
+	t.size += int64(len(it.Key()) + len(value))
+	if err == nil && t.size > t.room {
 		err = files.ErrFull
 	}
 	if err == nil && t.writer == nil {
@@ -196,7 +198,8 @@ func (t *tableCopy) finish() int64 {
 		return 0
 	}
 	meta, err := t.writer.Metadata()
-	if t.err = err; err != nil {
+	t.err = err
+	if err != nil {
 		return 0
 	}
 	return int64(meta.Size)

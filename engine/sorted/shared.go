@@ -147,7 +147,8 @@ func (f *Finder) Read(name []byte, use func(payload []byte)) error {
 		f.started = false
 		return Unreadable(err)
 	}
-	if f.started = true; !f.it.Valid() || !bytes.Equal(f.it.Key(), name) {
+	f.started = true
+	if !f.it.Valid() || !bytes.Equal(f.it.Key(), name) {
 		return nil
 	}
 	value, err := f.it.ValueAndErr()

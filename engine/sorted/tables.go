@@ -60,7 +60,8 @@ func (t *tables) Set(name, value []byte) {
 	} else {
 		t.err = t.open.Set(name, value)
 	}
-	if t.size += len(name) + len(value); t.size >= t.x.tableBytes() {
+	t.size += len(name) + len(value)
+	if t.size >= t.x.tableBytes() {
 		t.End()
 	}
 }

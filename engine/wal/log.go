@@ -78,7 +78,8 @@ func (l *Log) SegmentSpace() int64 { return l.size + l.size/4 }
 func (l *Log) OnDisk() (n int64) {
 	l.mu.Lock()
 	for _, s := range l.live {
-		if n += s.at; s.write != nil && !s.scant {
+		n += s.at
+		if s.write != nil && !s.scant {
 			n += max(0, l.SegmentSpace()-s.at)
 		}
 	}

@@ -13,7 +13,8 @@ import (
 func (l *Log) Refuses(n int, spilling error) error {
 	room := l.size * 3 / 4
 	if l.current().scant {
-		if room = -1; !l.spares.ample.Load() { // even before the cause is known
+		room = -1
+		if !l.spares.ample.Load() { // even before the cause is known
 			return fmt.Errorf("engine: %w: no space for a log segment at startup", files.ErrFull)
 		}
 	}

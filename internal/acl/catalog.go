@@ -90,7 +90,8 @@ func (c *Catalog) all() set {
 func (s set) has(n int) bool { return n >= 0 && n/64 < len(s) && s[n/64]&(1<<(n%64)) != 0 }
 
 func (s set) put(n int, in bool) {
-	if s[n/64] &^= 1 << (n % 64); in {
+	s[n/64] &^= 1 << (n % 64)
+	if in {
 		s[n/64] |= 1 << (n % 64)
 	}
 }

@@ -148,7 +148,8 @@ func Joined(rules []string) (out []string, open string) {
 	for _, rule := range rules {
 		switch {
 		case partial != "":
-			if partial += " " + rule; strings.HasSuffix(rule, ")") {
+			partial += " " + rule
+			if strings.HasSuffix(rule, ")") {
 				out, partial, open = append(out, partial), "", ""
 			}
 		case strings.HasPrefix(rule, "(") && !strings.HasSuffix(rule, ")"):

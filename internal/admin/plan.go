@@ -109,7 +109,8 @@ func (s *survey) preview(next *ring.Map) *preview {
 	v.BytesMoving = bytes(v.KeysMoving)
 	for _, db := range next.RaftDatabases().List() {
 		if owners := next.NextOf(next.Home(db)); owners != nil {
-			if v.StrongMoving = append(v.StrongMoving, db); len(owners) < 3 {
+			v.StrongMoving = append(v.StrongMoving, db)
+			if len(owners) < 3 {
 				v.StrongFragile = append(v.StrongFragile, db)
 			}
 		}

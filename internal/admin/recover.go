@@ -116,7 +116,8 @@ func (o *Operator) planRecovery(s *survey, dbs ring.DatabaseSet) (*Recovery, err
 	}
 	var silent, blocking, mayReturn []string
 	for _, x := range s.silent() {
-		switch silent = append(silent, x.Name); {
+		silent = append(silent, x.Name)
+		switch {
 		case x.State == ring.Lost:
 		case slices.ContainsFunc(r.Databases, func(db int) bool { return s.blocksGeneration(x.ID, db) }):
 			blocking = append(blocking, x.Name)
@@ -133,7 +134,8 @@ func (o *Operator) planRecovery(s *survey, dbs ring.DatabaseSet) (*Recovery, err
 		r.Text += fmt.Sprintf("The ring has lost its majority too, so RING FORCE %s comes first. It restarts the "+
 			"other nodes, and affects merging databases as well:\n  %s\n",
 			strings.Join(silent, " "), strings.ReplaceAll(strings.TrimSpace(cost), "\n", "\n  "))
-	} else if r.Forget = blocking; blocking != nil {
+	} else if blocking != nil {
+		r.Forget = blocking
 		r.Text += fmt.Sprintf("RING FORGET removes %s first, because a database needs a majority of its owners. "+
 			"Writes to merging databases that no other node has are lost too.\n", strings.Join(blocking, ", "))
 	}

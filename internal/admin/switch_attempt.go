@@ -72,7 +72,8 @@ func (a *attempt) toStrong(ctx context.Context) error {
 		return err
 	}
 	err = a.advance(ctx, func(x ring.DatabaseMode) (ring.DatabaseMode, error) {
-		if x.Mode = ring.Strong; x.Generation != generation {
+		x.Mode = ring.Strong
+		if x.Generation != generation {
 			return x, errors.New("the database was recovered while its keys were being copied")
 		}
 		return x, nil
@@ -194,7 +195,8 @@ func (a *attempt) advance(ctx context.Context, edit func(ring.DatabaseMode) (rin
 	if err != nil {
 		return err
 	}
-	if a.mode = next; !a.holds(now) {
+	a.mode = next
+	if !a.holds(now) {
 		return errSuperseded
 	}
 	return nil

@@ -52,7 +52,8 @@ func (a *attempt) copyKeys(ctx context.Context, source Snapshot, to wire.Side) e
 			return op, err
 		}
 		a.note(a.db, func(p *SwitchProgress) {
-			if p.Copied++; collapsed {
+			p.Copied++
+			if collapsed {
 				p.Collapsed++
 			}
 		})
@@ -109,7 +110,8 @@ func (a *attempt) forEachRow(ctx context.Context, rows Snapshot, side wire.Side,
 		if op.Code == wire.OpInvalid {
 			continue
 		}
-		if size += op.Size(); len(ops) == batchOps || size > batchBytes {
+		size += op.Size()
+		if len(ops) == batchOps || size > batchBytes {
 			if err := a.write(ctx, side, ops); err != nil {
 				return err
 			}

@@ -75,7 +75,8 @@ func (s *Switcher) Install(m *ring.Map) {
 		}
 	}
 	for _, db := range (s.due &^ s.running).List() {
-		if s.running |= ring.OneDatabase(db); s.progress == nil {
+		s.running |= ring.OneDatabase(db)
+		if s.progress == nil {
 			s.progress = map[int]SwitchProgress{}
 		}
 		s.progress[db] = SwitchProgress{Step: StepWaiting}
@@ -105,7 +106,8 @@ func (s *Switcher) continues(db int) bool {
 	if s.due.Has(db) {
 		return true
 	}
-	if s.running &^= ring.OneDatabase(db); s.progress[db].Step != StepDone && s.progress[db].Step != StepFailed {
+	s.running &^= ring.OneDatabase(db)
+	if s.progress[db].Step != StepDone && s.progress[db].Step != StepFailed {
 		delete(s.progress, db)
 	}
 	return false
@@ -126,7 +128,8 @@ func (s *Switcher) run(ctx context.Context, db int) {
 			continue
 		}
 		s.Log.Warn("an attempt to switch a database has failed", "db", db, "mode", a.mode.Mode, "err", err)
-		if failures++; failures >= maxAttempts && a.mode.Mode.Switching() && a.giveUp(ctx, err) {
+		failures++
+		if failures >= maxAttempts && a.mode.Mode.Switching() && a.giveUp(ctx, err) {
 			failures = 0
 			continue
 		}

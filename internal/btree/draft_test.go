@@ -21,7 +21,8 @@ func TestADraftChangesNoOtherTree(t *testing.T) {
 		var heads []uint64
 		for range 60 {
 			key := fmt.Sprint(r.IntN(1500))
-			if heads = append(heads, Head([]byte(key))); r.IntN(200) < round { // it grows, then it shrinks
+			heads = append(heads, Head([]byte(key)))
+			if r.IntN(200) < round { // it grows, then it shrinks
 				m.tree, _ = m.tree.Delete([]byte(key))
 				delete(m.has, key)
 			} else {

@@ -106,7 +106,8 @@ func middle(list []Entry) int {
 	}
 	half := 0
 	for i := range list {
-		if half += list[i].KeyLen() + len(list[i].Value); 2*half >= size {
+		half += list[i].KeyLen() + len(list[i].Value)
+		if 2*half >= size {
 			return min(max(i, 1), len(list)-1)
 		}
 	}

@@ -133,7 +133,8 @@ func above(kids []kid) kid {
 	for i := range kids {
 		k := &kids[i]
 		n.put(i, k)
-		if b.heads[i] = k.from.head; i > 0 && k.from.long != "" {
+		b.heads[i] = k.from.head
+		if i > 0 && k.from.long != "" {
 			if b.long == nil {
 				b.long = new([kidsMost]string)
 			}
@@ -172,7 +173,8 @@ func (n *node) clone() (made *node) {
 
 // put is for nodes that no tree has yet, or only a draft.
 func (n *node) put(at int, k *kid) {
-	if n.counts[at] = uint32(k.n); k.node != nil {
+	n.counts[at] = uint32(k.n)
+	if k.node != nil {
 		n.nodes[at] = k.node
 	} else {
 		n.leaves[at] = k.leaf

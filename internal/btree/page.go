@@ -136,10 +136,12 @@ func DecodePage(b []byte, r Ref) (Page, error) {
 	}
 	for i := range kids {
 		k := &kids[i]
-		if k.n = int(in.number(math.MaxInt32)); i > 0 {
+		k.n = int(in.number(math.MaxInt32))
+		if i > 0 {
 			k.from = boundOf(in.counted())
 		}
-		if entries += k.n; r.Height > 0 {
+		entries += k.n
+		if r.Height > 0 {
 			stubs[i] = stubOf(Ref{in.number(math.MaxUint64), r.Height - 1, k.n})
 			k.node = &stubs[i]
 		} else if k.leaf = bytes.Clone(in.counted()); k.leaf.check(math.MaxUint8, last) && k.leaf.count() == k.n {

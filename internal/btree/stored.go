@@ -50,7 +50,8 @@ func (n *node) loaded(src Source) *node {
 // AppendRoot encodes a tree that Write or DecodeRoot returned: its Share and length and, unless it is empty, its size
 // and the height and ID of its topmost page.
 func (t Tree) AppendRoot(b []byte) []byte {
-	if b = binary.AppendUvarint(append(b, t.Share), uint64(t.n)); t.root == nil {
+	b = binary.AppendUvarint(append(b, t.Share), uint64(t.n))
+	if t.root == nil {
 		return b
 	}
 	r := t.root.ref()
@@ -116,7 +117,8 @@ func (p *Plan) findUnused(src Source, stub *node, kept map[uint64]bool) {
 	if kept[r.ID] {
 		return
 	}
-	if p.unused[r.ID] = true; r.Height > 0 {
+	p.unused[r.ID] = true
+	if r.Height > 0 {
 		for _, below := range stub.load(src).nodes {
 			p.findUnused(src, below, kept)
 		}
@@ -136,7 +138,8 @@ type Sink interface {
 // Write gives the sink the pages that are new, and returns the stored tree, which loads its pages from src.
 func (p *Plan) Write(sink Sink, src Source) Tree {
 	t := p.tree
-	if p.source = src; t.root != nil {
+	p.source = src
+	if t.root != nil {
 		t.root, t.source, t.stored = p.write(sink, t.root), src, t.size
 	}
 	p.buffer = nil

@@ -106,7 +106,8 @@ func TestAStoredTreeKeepsItsEntriesAndLeaksNoPage(t *testing.T) {
 			}
 			m.check()
 			before.check()
-			if before.tree = stored; stored.Len() > 0 && round%6 == 5 {
+			before.tree = stored
+			if stored.Len() > 0 && round%6 == 5 {
 				before.ranks(r)
 			}
 			before.check()
@@ -133,7 +134,8 @@ func TestAStoredTreeReadsAndWritesOnePath(t *testing.T) {
 			"Search": func() { stored.Search(func(x *Entry) bool { return bytes.Compare(x.Key(), key) >= 0 }) },
 		} {
 			d.loaded = 0
-			if read(); d.loaded > onePath {
+			read()
+			if d.loaded > onePath {
 				t.Errorf("%s in %d entries loads %d bytes", name, n, d.loaded)
 			}
 		}

@@ -35,7 +35,8 @@ func (t Tree) Final() Tree {
 }
 
 func (t Tree) begin(e *edit, key []byte) {
-	if e.share, e.head, e.source = int(t.Share), Head(key), t.source; t.draft {
+	e.share, e.head, e.source = int(t.Share), Head(key), t.source
+	if t.draft {
 		e.draft = t.generation
 	}
 }
@@ -70,7 +71,8 @@ func (n *node) seek(src Source, choose func(*node) int) (p leaf, rank int) {
 	for {
 		n = n.open(src)
 		at := choose(n)
-		if rank += n.before(at); n.nodes == nil {
+		rank += n.before(at)
+		if n.nodes == nil {
 			return n.leaves[at], rank
 		}
 		n = n.nodes[at]
@@ -104,7 +106,8 @@ func (t Tree) Search(is func(*Entry) bool) int {
 	})
 	x.shared = p.shared()
 	for b := p.entries(); len(b) > 0; rank++ {
-		if x.rest, x.Value, b = cut(b); is(x) {
+		x.rest, x.Value, b = cut(b)
+		if is(x) {
 			break
 		}
 	}

@@ -33,7 +33,8 @@ func (m *model) check() {
 		m.t.Fatalf("%d entries were shown of %d", i, len(keys))
 	}
 	for x := range m.tree.Down(len(keys)) {
-		if i--; string(x.Key()) != keys[i] {
+		i--
+		if string(x.Key()) != keys[i] {
 			m.t.Fatalf("downwards entry %d is %q, must be %q", i, x.Key(), keys[i])
 		}
 	}
@@ -219,7 +220,8 @@ func TestGatheredKeysComeInOrder(t *testing.T) {
 	}
 	var order []int
 	for key, i := range k.Sorted(func(a, b int) int { return b - a }) {
-		if order = append(order, i); string(key) != keys[i] {
+		order = append(order, i)
+		if string(key) != keys[i] {
 			t.Errorf("%q has the number of %q", key, keys[i])
 		}
 	}

@@ -152,7 +152,8 @@ func (d *decoder) flat() Row {
 			d.fail("actor index %d of %d", at, len(c.Vector))
 			break
 		}
-		if v.Dot.Actor = c.Vector[at].Actor; v.Dot.Seq == 0 || v.Dot.Seq > c.Vector[at].Seq {
+		v.Dot.Actor = c.Vector[at].Actor
+		if v.Dot.Seq == 0 || v.Dot.Seq > c.Vector[at].Seq {
 			d.fail("dot seq %d is not covered by the vector's %d", v.Dot.Seq, c.Vector[at].Seq)
 		}
 		if v.Expiry < 0 {
@@ -189,7 +190,8 @@ func (d *decoder) version(v *Version) (actor uint64) {
 		d.fail("bad varint, or %d bytes of %d", size, len(b))
 		return 0
 	}
-	if v.Expiry = int64(expiry); size > 0 {
+	v.Expiry = int64(expiry)
+	if size > 0 {
 		v.Payload = b[:size:size]
 	}
 	d.b = b[size:]

@@ -128,7 +128,8 @@ func keyConflict(row Row, shown *Version, now int64) (c Conflict, ok bool) {
 		return c, false
 	}
 	strings, collections := stringRivals(&row, now), collectionRivals(row, shown, now)
-	if c.Rivals = slices.Concat(strings, collections); shown.Kind.Element() {
+	c.Rivals = slices.Concat(strings, collections)
+	if shown.Kind.Element() {
 		c.Rivals = slices.Concat(collections, strings)
 	}
 	deleted := deletion(row.Versions)

@@ -97,7 +97,8 @@ func contestedByWrite(row Row, k Kind) iter.Seq2[[]byte, []element] {
 			for i := range s.put {
 				name := s.put[i].name
 				if list := rivalVersions(e, name); list != nil && !seen[string(name)] {
-					if seen[string(name)] = true; !yield(name, list) {
+					seen[string(name)] = true
+					if !yield(name, list) {
 						return
 					}
 				}
@@ -213,7 +214,8 @@ func conflictedElements(e *Elements, most int, yield func([]byte, []element) boo
 		}
 		last = bytes.Clone(key)
 		if versions := rivalVersions(e, last[4:]); versions != nil {
-			if most--; !yield(last[4:], versions) || most == 0 {
+			most--
+			if !yield(last[4:], versions) || most == 0 {
 				return
 			}
 		}

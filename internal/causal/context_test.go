@@ -8,7 +8,8 @@ func TestManyDotsAreDiscardedInOneGo(t *testing.T) {
 	const many = 1 << 20
 	row, dots := Row{Versions: make([]Version, many)}, make([]Dot, 0, many/2)
 	for i := range row.Versions {
-		if row.Versions[i].Dot = (Dot{1, uint64(i + 1)}); i%2 == 0 {
+		row.Versions[i].Dot = (Dot{1, uint64(i + 1)})
+		if i%2 == 0 {
 			dots = append(dots, Dot{1, uint64(many - i)})
 		}
 	}

@@ -95,7 +95,8 @@ func (c Row) DroppedCopy() bool { return c.since != nil && c.since.dropped != ni
 // issued but not stored may have proposed a write to this key, which a later dot would claim to have seen.
 func (r *Replica) Bury(row Row, dots []Dot) (Row, []Dot) {
 	v := Version{Kind: KindTombstone, Origin: row.since.dropped}
-	if row.since = nil; r.Syncing || r.Clock.Base(r.ActorID) < r.Seq {
+	row.since = nil
+	if r.Syncing || r.Clock.Base(r.ActorID) < r.Seq {
 		return row, dots
 	}
 	for i := range row.Versions {

@@ -32,7 +32,8 @@ func TestTheTombstoneOfASessionOutlastsARestartedTTL(t *testing.T) {
 	for _, x := range []struct{ expiry, want int64 }{{11_000, 14_000}, {math.MaxInt64, math.MaxInt64}} {
 		session := Version{Dot: Dot{7, 1}, Kind: KindString, Mortal: true, HLC: 1000 << 16, Expiry: x.expiry}
 		tombstone, row := Version{Dot: Dot{7, 2}, HLC: 4000 << 16}, Row{}.Add(session)
-		if row.ReplacedBy(&tombstone, row.Versions); !tombstone.Mortal || tombstone.Expiry != x.want {
+		row.ReplacedBy(&tombstone, row.Versions)
+		if !tombstone.Mortal || tombstone.Expiry != x.want {
 			t.Errorf("%+v, want a mortal tombstone until %d", tombstone, x.want)
 		}
 	}

@@ -19,7 +19,8 @@ const countFollows = 1
 // began again after it had expired or was deleted, or 0 if it began with the oldest cell of its tally. It is stored
 // after the tally.
 func (v *Version) Follow(restarted uint64) {
-	if v.Flags |= countFollows; restarted != 0 && restarted > v.Began() {
+	v.Flags |= countFollows
+	if restarted != 0 && restarted > v.Began() {
 		v.Payload = binary.BigEndian.AppendUint64(v.Payload, restarted)
 	}
 }

@@ -25,7 +25,8 @@ func FoldIncrements(versions []Version) []Version {
 	out, earlier := make([]Version, 0, len(versions)), map[counter][]element{}
 	for _, v := range versions {
 		if id, x, ok := v.counter(); ok {
-			if left[id]--; left[id] > 0 {
+			left[id]--
+			if left[id] > 0 {
 				earlier[id] = append(earlier[id], x)
 				continue
 			}

@@ -188,7 +188,8 @@ func (r *Replica) admitUsual(row, in Row) (out Admitted, ok bool) {
 		}
 	}
 	e := new(Elements)
-	if *e = *was; len(out.Fresh) == 0 || !e.repeat(in.Versions, d) || e.Versions() == 0 {
+	*e = *was
+	if len(out.Fresh) == 0 || !e.repeat(in.Versions, d) || e.Versions() == 0 {
 		return Admitted{}, false
 	}
 	made.from, made.digest = row.Vector, was.digest
@@ -330,7 +331,8 @@ const hasDigest = 0x80
 // appendDelta encodes a delta: format, kind, optionally FullDigest, From, Removed, and the rest as a flat row.
 func (c Row) appendDelta(b []byte) []byte {
 	d := c.Delta
-	if b = append(b, formatDelta, byte(d.Kind)); d.FullDigest != 0 {
+	b = append(b, formatDelta, byte(d.Kind))
+	if d.FullDigest != 0 {
 		b[len(b)-1] |= hasDigest
 		b = binary.BigEndian.AppendUint64(b, d.FullDigest)
 	}
@@ -380,7 +382,8 @@ func (d *decoder) delta() Row {
 	}
 	d.format()
 	c := d.flat()
-	if c.Delta = out; out.Kind == KindString && d.err == nil && !validString(c) {
+	c.Delta = out
+	if out.Kind == KindString && d.err == nil && !validString(c) {
 		d.fail("malformed patch")
 	}
 	return c

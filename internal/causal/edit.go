@@ -98,7 +98,8 @@ func (c *Row) Edited(e *Elements) {
 
 // Settled returns the row without its pending changes, for storing once its delta has been taken or is not needed.
 func (c Row) Settled() Row {
-	if c.since = nil; c.Text != nil {
+	c.since = nil
+	if c.Text != nil {
 		c.Text = c.Text.settled()
 	}
 	return c
@@ -169,7 +170,8 @@ func (s *since) net() (put []written, gone []ElementRef) {
 		s.before == nil && (puts+gones == 1 || puts == 1 && gones == 1 && s.gone[0].Dot != s.put[0].dot) {
 		return s.put, s.gone
 	}
-	if put, gone = s.put, s.gone; s.before != nil {
+	put, gone = s.put, s.gone
+	if s.before != nil {
 		put, gone = make([]written, puts), make([]ElementRef, gones)
 		for x := s; x != nil; x = x.before {
 			puts, gones = puts-len(x.put), gones-len(x.gone)

@@ -299,7 +299,8 @@ func (e *Elements) remember(name []byte, x *element) {
 		e.writers[e.number(x.dot.Actor)].least = x.dot.Seq
 	}
 	e.count(x, 1, len(name)+len(x.added)+len(x.value))
-	if e.hlc = max(e.hlc, x.hlc); e.since != nil {
+	e.hlc = max(e.hlc, x.hlc)
+	if e.since != nil {
 		e.since.put = append(e.since.put, written{name, *x})
 	}
 }
@@ -329,7 +330,8 @@ func (e *Elements) countExpiry(at int64, n int) {
 	if !found {
 		e.expiries = slices.Insert(e.expiries, i, expiryCount{at: at})
 	}
-	if e.expiries[i].n += n; e.expiries[i].n == 0 {
+	e.expiries[i].n += n
+	if e.expiries[i].n == 0 {
 		e.expiries = slices.Delete(e.expiries, i, i+1)
 	}
 }

@@ -47,7 +47,8 @@ func TestDeltasMergeLikeWholeRows(t *testing.T) {
 				if x := way[i]; x.from != at {
 					s.flat.take(&s.row, x.whole)
 					a := s.large.Admit(s.grown, x.diff)
-					if taken++; a.Lacks {
+					taken++
+					if a.Lacks {
 						lacks++
 						a = s.large.Admit(s.grown, x.whole)
 					}

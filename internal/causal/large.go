@@ -104,7 +104,8 @@ func (e *Elements) build(versions []Version) {
 	}
 	e.named = shown.Tree()
 	countAllConflicts(e)
-	if e.buildIndex(); hasFieldTTLs(versions) {
+	e.buildIndex()
+	if hasFieldTTLs(versions) {
 		e.buildDeadlineIndex()
 	}
 }

@@ -30,7 +30,8 @@ func (c Row) ReplacedBy(v *Version, gone []Version) {
 		if !x.Mortal || v.Kind == KindString && x.Expiry > until {
 			return
 		}
-		if until = max(until, x.Expiry); v.Kind == KindTombstone && x.Kind == KindString && v.HLC > x.HLC {
+		until = max(until, x.Expiry)
+		if v.Kind == KindTombstone && x.Kind == KindString && v.HLC > x.HLC {
 			until = max(until, x.Expiry+int64((v.HLC-x.HLC)>>16)) // an overflow is negative
 		}
 	}

@@ -48,11 +48,13 @@ func TestAFlushedRowIsNoMortalOne(t *testing.T) {
 		t.Fatal("without a flush it is mortal")
 	}
 	flushed := Upto(9, 4)
-	if r.Flush(&flushed); r.RemovableAt(row) != 0 {
+	r.Flush(&flushed)
+	if r.RemovableAt(row) != 0 {
 		t.Fatal("it would be forgotten")
 	}
 	left, v := Row{Vector: Vector{{9, 4}}}, Version{Kind: KindString, Expiry: 100}
-	if left.ReplacedBy(&v, nil); v.Mortal {
+	left.ReplacedBy(&v, nil)
+	if v.Mortal {
 		t.Fatal("what follows an emptied row is mortal")
 	}
 }

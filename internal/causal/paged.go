@@ -69,7 +69,8 @@ func (c Row) AppendHead(b []byte) []byte {
 		return Row{Versions: c.Versions, Vector: c.Vector}.Append(t.chunks.AppendRoot(b))
 	}
 	e := c.Elements
-	if b = append(b, formatHead, byte(e.kind)); e.conflicts > 0 {
+	b = append(b, formatHead, byte(e.kind))
+	if e.conflicts > 0 {
 		b[len(b)-1] |= headConflicts
 		b = binary.AppendUvarint(b, uint64(e.conflicts))
 	}
@@ -154,7 +155,8 @@ func (d *decoder) elementsHead(kind Kind, src btree.Source) *Elements {
 			d.fail("malformed deadlines")
 		}
 	}
-	if e.persistent += e.Versions(); e.persistent < 0 || e.bytes < 0 || e.ttl.at < 0 {
+	e.persistent += e.Versions()
+	if e.persistent < 0 || e.bytes < 0 || e.ttl.at < 0 {
 		d.fail("malformed counts")
 	}
 	return e
@@ -162,7 +164,8 @@ func (d *decoder) elementsHead(kind Kind, src btree.Source) *Elements {
 
 func (d *decoder) root(src btree.Source) btree.Tree {
 	t, rest, err := btree.DecodeRoot(d.b, src)
-	if d.b = rest; err != nil {
+	d.b = rest
+	if err != nil {
 		d.fail("%v", err)
 	}
 	return t

@@ -171,7 +171,8 @@ func patched(c, patch Row) (_ Row, ok bool) {
 	if size > t.size {
 		t = t.Write(size, nil)
 	}
-	if v.Payload = nil; len(prefix) > 0 {
+	v.Payload = nil
+	if len(prefix) > 0 {
 		v.Payload = prefix
 	}
 	full := Row{Versions: []Version{v}, Vector: patch.Vector}

@@ -108,7 +108,8 @@ func TestPatchesRebuildTheFullRow(t *testing.T) {
 				!bytes.Equal(replayed.Append(nil), full) {
 				t.Fatalf("round %d, version %d is rebuilt incorrectly", round, seq)
 			}
-			if replica.Mark(a.Fresh); r.IntN(3) == 0 {
+			replica.Mark(a.Fresh)
+			if r.IntN(3) == 0 {
 				a.Row = a.Row.Flat()
 			}
 			row, held = row.Settled(), a.Row.Settled()

@@ -16,7 +16,8 @@ func (e *Elements) Prefetch(names [][]byte, moving bool) {
 	for _, name := range names {
 		heads = append(heads, btree.Head(e.key(&r, name)))
 	}
-	if e.named.Prefetch(heads); e.kind != KindSortedSet || !moving {
+	e.named.Prefetch(heads)
+	if e.kind != KindSortedSet || !moving {
 		return
 	}
 	heads = heads[:0]

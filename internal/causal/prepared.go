@@ -29,7 +29,8 @@ func (r *Replica) Snapshot() *Replica {
 func (r *Replica) Prepare(local, in, flat Row, strip func(local, in Row) Row) *Prepared {
 	p := &Prepared{In: in, actor: r.ActorID, local: local, flushed: r.Flushed}
 	own := local.Flat()
-	if p.hasVoid = r.hasVoid(own, flat); strip != nil {
+	p.hasVoid = r.hasVoid(own, flat)
+	if strip != nil {
 		all := len(own.Versions)
 		own = strip(own, flat)
 		p.Stripped = all - len(own.Versions)

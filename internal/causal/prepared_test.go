@@ -48,7 +48,8 @@ func TestAPreparedMergeEqualsAnOrdinaryOne(t *testing.T) {
 			if r.IntN(2) == 0 {
 				x, y = b, a
 			}
-			if x.set(r.IntN(20)); r.IntN(10) == 0 {
+			x.set(r.IntN(20))
+			if r.IntN(10) == 0 {
 				y.take(x.row.Flat())
 			}
 		}
@@ -61,7 +62,8 @@ func TestAPreparedMergeEqualsAnOrdinaryOne(t *testing.T) {
 		if p.Holds(&a.Replica, a.row) != (len(deltas) == 0) {
 			t.Fatalf("seed %d: wrong verdict after %d writes", seed, len(deltas))
 		}
-		if p.Follow(deltas, a.row); !p.Holds(&a.Replica, a.row) {
+		p.Follow(deltas, a.row)
+		if !p.Holds(&a.Replica, a.row) {
 			t.Fatalf("seed %d: the merge does not hold after Follow", seed)
 		}
 		got, want := p.Admitted(a.row), a.Admit(a.row, b.row)
@@ -82,7 +84,8 @@ func TestAPreparedMergeEndsWithWhatCouldChangeIt(t *testing.T) {
 		b.set(1)
 		b.set(2)
 		p := a.Snapshot().Prepare(a.row, b.row, b.row.Flat(), nil)
-		if change(&a.Replica); p.Holds(&a.Replica, a.row) {
+		change(&a.Replica)
+		if p.Holds(&a.Replica, a.row) {
 			t.Errorf("the merge holds although %s", name)
 		}
 	}

@@ -25,7 +25,8 @@ func (c *Row) Renumber(last Dot, next *Dot, dots []Dot) []Dot {
 	}
 	var e *Elements // an edit, from the first element whose dot changes
 	renumberElement := func(w *written) {
-		if next.Seq++; w.dot.Seq != next.Seq {
+		next.Seq++
+		if w.dot.Seq != next.Seq {
 			if e == nil {
 				e = c.Edit()
 				e.named = e.named.Draft()
@@ -74,7 +75,8 @@ func (e *Elements) CloseGaps(last Dot, dots []Dot) []Dot {
 		put, _ = own.net()
 	}
 	for i := range put {
-		if last.Seq++; put[i].dot != last {
+		last.Seq++
+		if put[i].dot != last {
 			put[i].setDot(e, last)
 		}
 		dots = append(dots, last)
@@ -85,7 +87,8 @@ func (e *Elements) CloseGaps(last Dot, dots []Dot) []Dot {
 // inSequence reports whether versions have the dots that follow last, in order.
 func inSequence(list []written, last Dot) bool {
 	for i := range list {
-		if last.Seq++; list[i].dot != last {
+		last.Seq++
+		if list[i].dot != last {
 			return false
 		}
 	}

@@ -32,7 +32,8 @@ func (a *Arena) decodeSingle(b []byte) (versions []Version, vector Vector) {
 	if d.err != nil || len(d.b) > 0 || at >= uint64(len(vector)) || v.Expiry < 0 {
 		return nil, nil
 	}
-	if v.Dot.Actor = vector[at].Actor; v.Dot.Seq == 0 || v.Dot.Seq > vector[at].Seq {
+	v.Dot.Actor = vector[at].Actor
+	if v.Dot.Seq == 0 || v.Dot.Seq > vector[at].Seq {
 		return nil, nil
 	}
 	return versions, vector

@@ -81,7 +81,8 @@ func (s *stamps) parseLong(b []byte, x *element) bool {
 	}
 	x.hlc = binary.BigEndian.Uint64(b)
 	expiry, b, ok := cutUvarint(b[8:])
-	if x.expiry = int64(expiry / 2); expiry&1 != 0 {
+	x.expiry = int64(expiry / 2)
+	if expiry&1 != 0 {
 		var n uint64
 		if n, b, ok = cutUvarint(b); n > uint64(len(b)) {
 			return false

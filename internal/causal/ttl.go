@@ -27,7 +27,8 @@ func (v *Version) IsTTL() bool { return v.Kind == KindTombstone && v.Expiry != 0
 
 // AsTTL turns the tombstone v into a TTL version. A deadline of 0 removes the TTL.
 func (v *Version) AsTTL(deadline int64, reach Reach) {
-	if v.Expiry, v.Flags = deadline, uint8(reach); deadline == 0 {
+	v.Expiry, v.Flags = deadline, uint8(reach)
+	if deadline == 0 {
 		v.Expiry = Never
 	}
 }
@@ -148,7 +149,8 @@ func (e *Elements) ApplyTTL(v Version) {
 	}
 	e.ttl, e.persistent, e.expiries = v.ttl(), 0, nil
 	if e.ttl.covers(e.hlc) {
-		if e.hlc = max(e.hlc, v.HLC); e.Versions() > 0 {
+		e.hlc = max(e.hlc, v.HLC)
+		if e.Versions() > 0 {
 			e.countExpiry(e.ttl.at, e.Versions())
 		}
 		return

@@ -66,7 +66,8 @@ func TestWhatIsWrittenIsReadBack(t *testing.T) {
 		found := 0
 		for _, d := range list {
 			if d.Name == "x" {
-				if found++; len(d.Args) != 1 || d.Args[0] != value {
+				found++
+				if len(d.Args) != 1 || d.Args[0] != value {
 					t.Fatalf("%q is read as %q", value, d.Args)
 				}
 			}

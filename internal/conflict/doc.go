@@ -1,3 +1,3 @@
 // Package conflict describes conflicts as clients see them, and keeps the log of those that a node has detected.
-// causal.Conflicts decides what a conflict is.
+// causal.Row.Conflicts decides what a conflict is.
 package conflict

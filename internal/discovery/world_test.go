@@ -438,7 +438,8 @@ func (w *world) run() string {
 				w.enter(p)
 				continue
 			}
-			if w.connect(p); (w.now-p.started)/step%2 == 0 {
+			w.connect(p)
+			if (w.now-p.started)/step%2 == 0 {
 				w.round(p)
 			}
 		}

@@ -51,7 +51,8 @@ func newWorld(t *testing.T) *world {
 			InSync:   func(ring.Partition) bool { return true },
 			CatchUp:  func(int64, ring.Partition, ring.NodeID) { n.fetches++ },
 		})
-		if w.nodes = append(w.nodes, n); m.Position(0, x.ID) >= 0 {
+		w.nodes = append(w.nodes, n)
+		if m.Position(0, x.ID) >= 0 {
 			n.replica, w.owners = &causal.Replica{}, append(w.owners, n)
 		} else {
 			w.other = n
@@ -84,7 +85,8 @@ func (w *world) run(ms int) {
 				continue
 			}
 			if n.syncing && !n.stalled {
-				if n.syncing = false; n.replica != nil {
+				n.syncing = false
+				if n.replica != nil {
 					n.durable = n.replica.Clock.Clone()
 				}
 				n.part.Responder.Finish(w.now)
@@ -102,7 +104,8 @@ func (w *world) run(ms int) {
 
 func (w *world) want(got *Progress, want Progress) {
 	w.t.Helper()
-	if w.run(100); *got != want {
+	w.run(100)
+	if *got != want {
 		w.t.Fatalf("got %+v, want %+v", *got, want)
 	}
 }

@@ -130,7 +130,8 @@ func (b *Budget) Divide(now int64, nodes []ring.NodeID, replicas []Replica) []wi
 	free, n := max(0, b.limit-b.data), int64(len(nodes))
 	for i := range quotas {
 		q := &quotas[i]
-		switch q.Window = max(1, (b.limit/windowPart+free/2)/n); {
+		q.Window = max(1, (b.limit/windowPart+free/2)/n)
+		switch {
 		case b.limit <= minLimit:
 			q.Bytes = 0
 		case b.Over():

@@ -109,7 +109,8 @@ func (s *fakeStore) Bytes(p ring.Partition) int64     { return 100 * s.keys[p] }
 func (s *fakeStore) Holding(p ring.Partition) Holding { return Holding{s.Bytes(p), s.keys[p]} }
 func (s *fakeStore) Mark(wire.Ref) ([]byte, bool)     { return nil, true }
 func (s *fakeStore) Sample(p ring.Partition, _ uint64, offer func(Candidate)) {
-	if s.samples++; !s.hidden {
+	s.samples++
+	if !s.hidden {
 		offer(Candidate{Ref: wire.Ref{Partition: p, Key: fmt.Append([]byte{byte(p)}, s.samples)}, Bytes: 100})
 	}
 }
@@ -147,7 +148,8 @@ func TestWorkOfATickIsBounded(t *testing.T) {
 		s := &fakeStore{keys: []int64{1e6}, hidden: hidden}
 		e := NewEvictor(s, 1)
 		e.SetQuota(0, 1, quotaOf(0, 0))
-		if e.Choose(0); s.samples != want || !e.Behind() {
+		e.Choose(0)
+		if s.samples != want || !e.Behind() {
 			t.Errorf("%d samples, want %d", s.samples, want)
 		}
 	}

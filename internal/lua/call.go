@@ -10,7 +10,8 @@ const (
 
 // Call calls the value that lies below the top args values, and replaces it and them with its results.
 func (s *State) Call(args, results int) {
-	if s.depth++; s.depth >= maxGoDepth && (!s.handling || s.depth >= maxGoDepth+handlerDepth) {
+	s.depth++
+	if s.depth >= maxGoDepth && (!s.handling || s.depth >= maxGoDepth+handlerDepth) {
 		s.fail("C stack overflow")
 	}
 	t := s.thread

@@ -59,7 +59,8 @@ func (s *State) Frame(level int) (Frame, bool) {
 			}
 			return Frame{Function: f.function}, true
 		}
-		if level -= 1 + int(f.tails); level < 0 {
+		level -= 1 + int(f.tails)
+		if level < 0 {
 			return Frame{}, true
 		}
 	}

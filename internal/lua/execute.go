@@ -242,7 +242,8 @@ enter:
 			continue
 		case opLoop:
 			pc += int(in.x)
-			if s.fuel -= int64(in.b); s.fuel >= 0 {
+			s.fuel -= int64(in.b)
+			if s.fuel >= 0 {
 				continue
 			}
 		case opForLoop:
@@ -254,7 +255,8 @@ enter:
 			r[in.a].replaceNumber(i)
 			r[in.a+3] = Number(i)
 			pc += int(in.x)
-			if s.fuel -= int64(in.b); s.fuel >= 0 {
+			s.fuel -= int64(in.b)
+			if s.fuel >= 0 {
 				continue
 			}
 

@@ -87,7 +87,8 @@ func (g *generator) evaluate(e *expr, to int) {
 	case exprConcat:
 		g.concat(e, to)
 	case exprCall, exprTable, exprAnd, exprOr:
-		if g.build(e); to != free {
+		g.build(e)
+		if to != free {
 			g.emit(opMove, to, free, 0, 0)
 		}
 	default:
@@ -277,7 +278,8 @@ func (g *generator) table(e *expr) {
 			flush(MultipleResults)
 		default:
 			g.push(f.value)
-			if items++; items-stored == itemsPerBatch {
+			items++
+			if items-stored == itemsPerBatch {
 				flush(itemsPerBatch)
 			}
 		}

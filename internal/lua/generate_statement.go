@@ -95,7 +95,8 @@ func (g *generator) preserve(places []place, local int) {
 	}
 	for i := range places {
 		if p := &places[i]; p.get != opMove { // the zero place belongs to a target that is not a field
-			if redirect(&p.table); p.get == opGetTable {
+			redirect(&p.table)
+			if p.get == opGetTable {
 				redirect(&p.key)
 			}
 		}

@@ -83,7 +83,8 @@ func (g *generator) fail(message string) {
 
 // descend counts a level of recursion. The caller decrements depth when it is done.
 func (g *generator) descend(e *expr) {
-	if g.depth++; g.depth > maxTreeDepth {
+	g.depth++
+	if g.depth > maxTreeDepth {
 		g.at = e.position
 		g.fail("function or expression too complex")
 	}
@@ -114,7 +115,8 @@ func (g *generator) jumpBack(op opcode, a, c, target int) {
 
 // reserve allocates n registers and returns the first.
 func (g *generator) reserve(n int) int {
-	if g.free += n; g.free > maxRegisters {
+	g.free += n
+	if g.free > maxRegisters {
 		g.fail("function or expression too complex")
 	}
 	g.proto.registers = max(g.proto.registers, g.free)

@@ -88,7 +88,8 @@ func (s *State) Abort(reason error) {
 
 // Spend counts the work of a Go function. Spend(PollSteps) forces a poll.
 func (s *State) Spend(steps int) {
-	if s.fuel -= int64(steps); s.fuel < 0 {
+	s.fuel -= int64(steps)
+	if s.fuel < 0 {
 		s.refuel()
 	}
 }
@@ -116,7 +117,8 @@ func (s *State) Alloc(bytes int) {
 	if bytes < 0 || bytes > MaxString { // negative if the caller's arithmetic overflowed
 		s.Abort(ErrMemory)
 	}
-	if s.allocated += int64(bytes); s.allocated > s.censusAt {
+	s.allocated += int64(bytes)
+	if s.allocated > s.censusAt {
 		s.checkMemory(int64(bytes))
 	}
 	if s.thread.frame().function.proto == nil {

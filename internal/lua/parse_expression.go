@@ -199,7 +199,8 @@ func (p *parser) call(callee, method *expr) *expr {
 		if line != p.lastLine {
 			p.reject("ambiguous syntax (function call x new statement)")
 		}
-		if p.advance(); p.token.kind != ")" {
+		p.advance()
+		if p.token.kind != ")" {
 			e.list = p.expressions()
 		}
 		p.expectClosing(")", "(", line)

@@ -83,7 +83,8 @@ func (p *parser) assignment(target *expr, shape exprShape) statement {
 		if shape != shapeVariable {
 			p.reject("syntax error")
 		}
-		if a.targets = append(a.targets, assigned(target)); !p.accept(",") {
+		a.targets = append(a.targets, assigned(target))
+		if !p.accept(",") {
 			break
 		}
 		target, shape = p.suffixed()
@@ -153,7 +154,8 @@ func (p *parser) functionBody(method bool, line int) *expr {
 			p.reject("<name> or '...' expected")
 		}
 	}
-	if f.params = locals; f.vararg {
+	f.params = locals
+	if f.vararg {
 		f.params, f.arg = locals[:len(locals)-1], locals[len(locals)-1]
 	}
 	p.expect(")")

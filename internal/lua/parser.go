@@ -91,7 +91,8 @@ func (p *parser) expectName() string {
 
 // descend counts a level of nesting. The caller decrements levels when it is done.
 func (p *parser) descend() {
-	if p.levels++; p.levels > maxSyntaxLevels {
+	p.levels++
+	if p.levels > maxSyntaxLevels {
 		p.lexer.fail("chunk has too many syntax levels")
 	}
 }

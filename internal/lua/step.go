@@ -74,7 +74,8 @@ func step(s *State, t *Thread, in *instruction) bool {
 		f.pc += int(in.x)
 		return true
 	case opIterate:
-		if s.Spend(b); iterate(s, slot, c) {
+		s.Spend(b)
+		if iterate(s, slot, c) {
 			t.frame().pc += int(in.x)
 		}
 		return true

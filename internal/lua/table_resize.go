@@ -82,7 +82,8 @@ func (t *Table) idealSizes(s *State, key Value, liveNodes int) (array, hash int)
 	}
 	hash = total
 	for b, below := 0, 0; b <= maxArrayBits && integers > 1<<b/2; b++ {
-		if below += int(counts[b]); below > 1<<b/2 {
+		below += int(counts[b])
+		if below > 1<<b/2 {
 			array, hash = 1<<b, total-below
 		}
 	}

@@ -37,7 +37,8 @@ func TestTableAgreesWithAMap(t *testing.T) {
 		entries := 0
 		for k, _, position := table.Entry(0); !k.IsNil(); k, _, position = table.Entry(position) {
 			table.Set(k, Nil)
-			if entries++; table.positionAfter(k) != position {
+			entries++
+			if table.positionAfter(k) != position {
 				t.Fatalf("seed %d: the deleted key %s lost its position", seed, show(k))
 			}
 		}

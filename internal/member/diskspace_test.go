@@ -16,7 +16,8 @@ func TestADiskAtTheEdgeCountsAsFull(t *testing.T) {
 		if now < 30_000 && now/10%3 != 0 {
 			space = wire.SpaceExhausted
 		}
-		if x.update(now, space); x.abstains != was {
+		x.update(now, space)
+		if x.abstains != was {
 			changes++
 		}
 	}

@@ -25,7 +25,8 @@ func TestOnlyOneOfTwoProcessesStops(t *testing.T) {
 		if stop != c.want {
 			t.Errorf("%s: stop is %v", name, stop)
 		}
-		if d.Clear(7); d.Report(1<<30, 7, c.self, c.other, c.connected) {
+		d.Clear(7)
+		if d.Report(1<<30, 7, c.self, c.other, c.connected) {
 			t.Errorf("%s: reports before an all-clear still count", name)
 		}
 	}

@@ -12,7 +12,8 @@ func TestAFenceEndsAfterItsPeriodOfRunningTime(t *testing.T) {
 	f.add([]causal.Actor{boot})
 	now := int64(pause)
 	for ; now < pause+fencePeriod-2*maxFenceTick; now += 10 {
-		if f.tick(now); !f.has(boot) || f.has(boot+1) {
+		f.tick(now)
+		if !f.has(boot) || f.has(boot+1) {
 			t.Fatalf("%d ms after a pause, the fences are %v", now-pause, f.list)
 		}
 	}

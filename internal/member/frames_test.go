@@ -19,7 +19,8 @@ func replicaWrite(key string, size int) wire.Message {
 func TestPostponedWritesKeepTheirOrderAndDelayNobody(t *testing.T) {
 	b := newFixture(t)
 	got := b.send(peer, replicaWrite("a", 1)) + b.send(peer, replicaWrite("b", 1))
-	if got += b.send(other, replicaWrite("x", 1)); got != "" {
+	got += b.send(other, replicaWrite("x", 1))
+	if got != "" {
 		t.Fatalf("writes that nobody waits for were sent at once: %q", got)
 	}
 	awaited := replicaWrite("c", 1)
@@ -33,7 +34,8 @@ func TestPostponedWritesKeepTheirOrderAndDelayNobody(t *testing.T) {
 	if b.send(other) != "" || !b.Frames.Waiting() {
 		t.Fatal("another peer's write does not wait any more")
 	}
-	if b.Frames.Release(); b.send(other) != "x" || b.Frames.Waiting() {
+	b.Frames.Release()
+	if b.send(other) != "x" || b.Frames.Waiting() {
 		t.Fatal("a released write still waits")
 	}
 }
@@ -43,7 +45,8 @@ func TestPostponedWritesEndWithTheirConnection(t *testing.T) {
 	b.send(peer, replicaWrite("a", 1))
 	b.Down(b.now, peer)
 	b.Up(b.now, peer, 5, ring.LatestLevel)
-	if b.Frames.Release(); b.send(peer) != "" {
+	b.Frames.Release()
+	if b.send(peer) != "" {
 		t.Fatal("the next connection has got the write")
 	}
 }

@@ -44,7 +44,8 @@ func (m *Member) Resign(now int64) {
 // announceState notifies the peers. When the member resumes, others have coordinated in the meantime, so it reads a
 // quorum before each write until it has synced their writes.
 func (m *Member) announceState(now int64, suspended bool) {
-	if m.reportHealth(now); m.maps.ring == nil {
+	m.reportHealth(now)
+	if m.maps.ring == nil {
 		return
 	}
 	for _, x := range m.maps.ring.Members {

@@ -120,7 +120,8 @@ func (x *Arrivals) prepareJob(
 		prewrite: x.prewrite, deliver: deliver,
 	}
 	add := func(ref wire.Ref, in causal.Row) {
-		if ref.Key = slices.Clone(ref.Key); in.Large() {
+		ref.Key = slices.Clone(ref.Key)
+		if in.Large() {
 			a.merges = append(a.merges, &merge{ref: ref, in: in, flat: flat[in.Elements]})
 		}
 	}

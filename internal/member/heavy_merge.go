@@ -138,7 +138,8 @@ func (a *arrival) done(now int64, err error) (again bool) {
 	rep := a.store.Replica(a.partition)
 	var prepared []*causal.Prepared
 	for _, m := range a.merges {
-		if m.take(a.store); m.lost || rep == nil {
+		m.take(a.store)
+		if m.lost || rep == nil {
 			continue
 		}
 		if causal.Try(m.follow) == nil && m.prepared.Holds(rep, m.local) {

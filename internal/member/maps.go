@@ -123,7 +123,8 @@ func (m *Member) install(now int64, r *ring.Map) error {
 		return !m.store.TailMayBeLost()
 	}
 	m.maps.ring, m.maps.encoded = r, r.Append(nil)
-	if m.Coord.Install(now, r); bootstrapped {
+	m.Coord.Install(now, r)
+	if bootstrapped {
 		m.Coord.Grants.Bootstrapped()
 	}
 	m.Comparer.Install(now, r)

@@ -82,7 +82,8 @@ func (m *Member) Reset() {
 	for i := range x.boxes {
 		items := x.boxes[i].Items
 		clear(items)
-		if x.boxes[i].Items = items[:0]; cap(items) > keepItems {
+		x.boxes[i].Items = items[:0]
+		if cap(items) > keepItems {
 			x.boxes[i].Items = nil
 		}
 	}

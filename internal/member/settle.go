@@ -62,7 +62,8 @@ func (m *Member) AwaitSyncs(dbs ring.DatabaseSet, now, then int64) (first Obstac
 			if peer == m.cfg.Self || m.Syncer.Complete(p, peer) > then {
 				continue
 			}
-			if first = (Obstacle{Why: NotSynced, Peer: peer}); now <= then || fetches == maxSettleFetches {
+			first = (Obstacle{Why: NotSynced, Peer: peer})
+			if now <= then || fetches == maxSettleFetches {
 				return first
 			}
 			m.Syncer.Fetch(now, p, peer)

@@ -82,7 +82,8 @@ func (b *addressBook) update(id ring.NodeID, a discovery.Address) {
 		return // a copy of the member's data directory must not take over the address of a process that answers
 	}
 	x, ok := b.agreed.Member(id)
-	if x.Client, x.Peer = a.Client, a.Peer; !ok || x.Validate() != nil {
+	x.Client, x.Peer = a.Client, a.Peer
+	if !ok || x.Validate() != nil {
 		return
 	}
 	b.known[id], b.unsaved = a, true

@@ -87,7 +87,8 @@ func (w *conflictWatch) onWrite(p ring.Partition, stored []byte, before, after c
 		}
 	})
 	leads := w.member.Map() != nil && w.leads(p)
-	if w.found(p, stored, leads); !leads {
+	w.found(p, stored, leads)
+	if !leads {
 		return
 	}
 	w.detected += int64(len(list))

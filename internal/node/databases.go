@@ -12,7 +12,8 @@ import (
 func (b *backend) countDatabases() (out []wire.Result) {
 	ops, strong := make([]wire.Op, len(otherDatabases)), b.Ring().RaftDatabases()
 	for i, db := range otherDatabases {
-		if ops[i] = (wire.Op{Code: wire.OpCountDatabase, Slot: ring.SlotOfDatabase(db)}); strong.Has(db) {
+		ops[i] = (wire.Op{Code: wire.OpCountDatabase, Slot: ring.SlotOfDatabase(db)})
+		if strong.Has(db) {
 			ops[i].Side = wire.MergingSide
 		}
 	}

@@ -16,13 +16,16 @@ func TestABusyPeerCountsAsDemand(t *testing.T) {
 	} {
 		minds := false
 		for range 1000 {
-			if now++; now%phase.every == 0 {
+			now++
+			if now%phase.every == 0 {
 				commands++
 			}
-			if owner.observe(now, commands); owner.busy {
+			owner.observe(now, commands)
+			if owner.busy {
 				newcomer.peerIsBusy(now)
 			}
-			if minds = newcomer.observe(now, 0); newcomer.busy {
+			minds = newcomer.observe(now, 0)
+			if newcomer.busy {
 				t.Fatalf("%s: the newcomer repeats what it has heard: the two would keep each other slow", phase.what)
 			}
 		}

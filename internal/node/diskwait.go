@@ -48,7 +48,8 @@ func (d *diskWaits) newWait() *engine.Wait {
 
 // resume runs the requests whose rows have been read, as part of a tick.
 func (d *diskWaits) resume(now int64) {
-	if d.now = now; !d.service.closed {
+	d.now = now
+	if !d.service.closed {
 		d.loader.Finish()
 	}
 }
@@ -74,14 +75,16 @@ type waitingBatch struct {
 
 // execute passes a client's batch to the coordinator, now or when its rows are in memory.
 func (d *diskWaits) execute(now int64, token uint64, ops []wire.Op) {
-	if d.prefetchOps(now, d.spare, ops); !d.spare.Pending() {
+	d.prefetchOps(now, d.spare, ops)
+	if !d.spare.Pending() {
 		d.coordinate(now, token, ops)
 		return
 	}
 	b := &waitingBatch{wait: d.newWait(), token: token, ops: ops, since: now}
 	at := d.clients.PushBack(b)
 	b.wait.Done = func() {
-		if b.rounds++; b.rounds < maxLoadRounds && !b.wait.Failed() {
+		b.rounds++
+		if b.rounds < maxLoadRounds && !b.wait.Failed() {
 			d.prefetchOps(d.now, b.wait, b.ops)
 		}
 		if !b.wait.Pending() {
@@ -132,7 +135,8 @@ func (d *diskWaits) prefetchOp(w *engine.Wait, op *wire.Op) {
 			if !ok {
 				return
 			}
-			if d.loader.Prefetch(w, ref); code != 0 {
+			d.loader.Prefetch(w, ref)
+			if code != 0 {
 				d.rehearseCommand(w, ref, code, args)
 			}
 		})

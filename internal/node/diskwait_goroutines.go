@@ -20,7 +20,8 @@ func (x *executor) newLoadWaiter() loadWaiter { return loadWaiter{x.env, x.locke
 func (l loadWaiter) await(prefetch func(*engine.Loader, *engine.Wait)) {
 	var done chan struct{}
 	l.locked(func() {
-		if prefetch(l.disk.loader, l.disk.spare); l.disk.spare.Pending() {
+		prefetch(l.disk.loader, l.disk.spare)
+		if l.disk.spare.Pending() {
 			done = make(chan struct{})
 			l.disk.newWait().Done = func() { close(done) }
 		}

@@ -129,9 +129,11 @@ func (d *diskWaits) proceed(m *waitingMessage) {
 	}
 	f := m.frame
 	if msg := f.msgs[m.index : m.index+1]; !f.backlog.closed && !d.member.Fenced(f.boot) {
-		if m.rounds++; m.rounds < maxLoadRounds && !m.wait.Failed() {
+		m.rounds++
+		if m.rounds < maxLoadRounds && !m.wait.Failed() {
 			d.begin(d.now)
-			if d.prefetchRows(m.wait, &msg[0]); m.wait.Pending() {
+			d.prefetchRows(m.wait, &msg[0])
+			if m.wait.Pending() {
 				return
 			}
 		}
@@ -144,7 +146,8 @@ func (d *diskWaits) proceed(m *waitingMessage) {
 			delete(f.backlog.lastWrite, key)
 		}
 	}
-	if f.waiting--; f.waiting == 0 {
+	f.waiting--
+	if f.waiting == 0 {
 		d.bytes -= f.size()
 	}
 	for _, next := range m.followers {
@@ -187,7 +190,8 @@ func (d *diskWaits) prefetchRows(w *engine.Wait, msg *wire.Message) {
 		return
 	}
 	d.eachRow(msg, func(ref wire.Ref, in *causal.Row) {
-		if d.loader.Prefetch(w, ref); in != nil {
+		d.loader.Prefetch(w, ref)
+		if in != nil {
 			d.rehearseMerge(w, ref, in)
 		}
 	})

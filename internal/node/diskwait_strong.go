@@ -14,7 +14,8 @@ func (l strongLoader) Prefetch(ref wire.Ref) { l.waits.loader.Prefetch(new(engin
 
 func (l strongLoader) Await(now int64, ops []wire.Op, ready func()) (waiting bool) {
 	d := l.waits
-	if d.prefetchOps(now, d.spare, ops); !d.spare.Pending() {
+	d.prefetchOps(now, d.spare, ops)
+	if !d.spare.Pending() {
 		return false
 	}
 	d.newWait().Done = ready

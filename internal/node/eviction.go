@@ -159,7 +159,8 @@ func (x *evictor) setPeerState(peer ring.NodeID, s evict.State) {
 	if s == was {
 		return
 	}
-	if x.peers[peer] = s; s == (evict.State{}) {
+	x.peers[peer] = s
+	if s == (evict.State{}) {
 		delete(x.peers, peer)
 	}
 	if s.Evicts != was.Evicts {

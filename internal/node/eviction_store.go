@@ -122,7 +122,8 @@ func randomCursor(m *ring.Map, p ring.Partition, random uint64) ring.Cursor {
 
 func (v *policyView) Mark(ref wire.Ref) (mark []byte, ok bool) {
 	p, kept, held := v.locate(ref.Partition)
-	if ref.Partition = p; !held || kept.HasKey(ref.Key) {
+	ref.Partition = p
+	if !held || kept.HasKey(ref.Key) {
 		return nil, false
 	}
 	row, err := v.store.Look(ref)

@@ -64,7 +64,8 @@ func (s *settler) ask(members []ring.Member, q admin.SettleRequest) (_ map[ring.
 	answers, known := map[ring.NodeID]member.Obstacle{}, true
 	timeout := time.Duration(q.WaitMs)*time.Millisecond + s.opts.Timeout
 	for _, r := range s.peers.sendTo(members, timeout, request{Settle: &q}) {
-		if known = known && r.Refused == ""; r.Settled != nil {
+		known = known && r.Refused == ""
+		if r.Settled != nil {
 			answers[r.Node] = *r.Settled
 		}
 	}

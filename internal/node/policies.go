@@ -88,7 +88,8 @@ func (r *resolver) run(merger policy.Merger) {
 		if set != swept || now >= nextReview {
 			roles, code := r.data.policyRoles(), r.libraries.Digest()
 			r.withBacklog(func(b *policy.Backlog) {
-				if b.SetRoles(roles); set != swept || code != sweptCode {
+				b.SetRoles(roles)
+				if set != swept || code != sweptCode {
 					b.SweepAll()
 				}
 			})
@@ -117,7 +118,8 @@ func (r *resolver) wait(timeout <-chan time.Time) {
 func (r *resolver) sweep() (at int64) {
 	var page policy.Page
 	began, due := r.clock.now(), false
-	if r.withBacklog(func(b *policy.Backlog) { page, at, due = b.NextPage(began) }); !due {
+	r.withBacklog(func(b *policy.Backlog) { page, at, due = b.NextPage(began) })
+	if !due {
 		return at
 	}
 	m := r.data.Ring()
@@ -163,7 +165,8 @@ func (r *resolver) resolveQueued(set *policy.Set, merger policy.Merger) bool {
 		var batch []wire.Op
 		for i, s := range open {
 			ops := s.Next(results[:s.ops], merger)
-			if results, batch, open[i].ops = results[s.ops:], append(batch, ops...), len(ops); len(ops) == 0 {
+			results, batch, open[i].ops = results[s.ops:], append(batch, ops...), len(ops)
+			if len(ops) == 0 {
 				r.finish(s.Resolution)
 			}
 		}

@@ -59,7 +59,8 @@ func (r *relay) publishEvents() {
 		r.topics.Publish(m)
 		r.server.Deliver(m)
 	}
-	if r.conflicts.announce(r.topics, send); len(events) == 0 || r.topics.Deaf() {
+	r.conflicts.announce(r.topics, send)
+	if len(events) == 0 || r.topics.Deaf() {
 		return
 	}
 	publish := func(channel string, body []byte) { send(pubsub.Message{Channel: []byte(channel), Body: body}) }

@@ -71,7 +71,8 @@ func strongStatus(m *member.Member, db int) strong.Status {
 func (x *executor) readIndexes(dbs []int) []wire.Result {
 	ops, out, modes := make([]wire.Op, len(dbs)), make([]wire.Result, len(dbs)), x.book.current.Load().Modes()
 	for i, db := range dbs {
-		if ops[i] = (wire.Op{Code: wire.OpReadIndex, Slot: ring.SlotOfDatabase(db)}); modes[db].Mode.Switching() {
+		ops[i] = (wire.Op{Code: wire.OpReadIndex, Slot: ring.SlotOfDatabase(db)})
+		if modes[db].Mode.Switching() {
 			ops[i].Side = wire.StrongSide
 		}
 	}

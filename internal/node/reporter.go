@@ -158,7 +158,8 @@ func (r *reporter) holdings(withVitals bool) *admin.Report {
 	}
 	r.exec.locked(func() { h.DiskFull = r.exec.member.Disks.Own() > wire.SpaceAmple })
 	h.Switches = r.switcher.Progress()
-	if r.exec.reportDatabases(h); withVitals {
+	r.exec.reportDatabases(h)
+	if withVitals {
 		h.Vitals = r.vitals()
 	}
 	return h

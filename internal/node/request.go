@@ -119,7 +119,8 @@ func (r requester) sendAll(ctx context.Context, addrs []string, q request) []res
 	for i, addr := range addrs {
 		all.Go(func() {
 			a, err := r.send(ctx, addr, q)
-			if out[i] = (response{addr, a, err}); a.Map != nil && q.Bootstrap != nil {
+			out[i] = (response{addr, a, err})
+			if a.Map != nil && q.Bootstrap != nil {
 				cancel()
 			}
 		})

@@ -55,7 +55,8 @@ func (s *scans) deliver() {
 			continue
 		}
 		l.pages[page.Index] = page
-		if l.left--; l.left == 0 {
+		l.left--
+		if l.left == 0 {
 			delete(s.byToken, page.Token)
 			close(l.done)
 		}
@@ -161,7 +162,8 @@ func (b *backend) list(from, to ring.Cursor, count int, flags wire.Flags) (resp.
 			size += appendKeys(&out, page.Keys, to)
 			if page.Done {
 				out.Next = partitionEnd(m, first+ring.Partition(i))
-				if skipped += max(0, minRows-len(page.Keys)); !full() { // the page may have had that many rows
+				skipped += max(0, minRows-len(page.Keys))
+				if !full() { // the page may have had that many rows
 					continue
 				}
 				break

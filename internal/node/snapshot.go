@@ -106,7 +106,8 @@ func (x *executor) fillKeyCounts(st *stats.Status, current *ring.Map) {
 
 // fillStrongStatus adds the strong databases, and this node's share of their keys. The lock is held.
 func (x *executor) fillStrongStatus(st *stats.Status, current *ring.Map) {
-	if st.StrongStats = x.member.Strong.Stats; current.RaftDatabases() == 0 {
+	st.StrongStats = x.member.Strong.Stats
+	if current.RaftDatabases() == 0 {
 		return
 	}
 	modes, kept := current.Modes(), online.KeptStrong(current)

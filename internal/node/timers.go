@@ -75,7 +75,8 @@ func (x *executor) fireTimers(now int64) (next time.Duration) {
 		t.lastBusy, t.stirred = now, false
 	case now-t.lastBusy <= idleAfter.Milliseconds():
 	case x.settled(): // last, because it visits every partition
-		if next = idleEvery; m.Strong.Active() {
+		next = idleEvery
+		if m.Strong.Active() {
 			next = strong.IdleTickEvery * time.Millisecond
 		}
 	default:

@@ -203,7 +203,8 @@ func (h *history) checkSettled() {
 		r.Listen(Pattern, name, 1)
 		token := h.confirmed[i] + 1
 		alone, receivers := r.Tell(token, 1), h.publish(i)
-		if h.settle(); !alone && h.confirmed[i] != token {
+		h.settle()
+		if !alone && h.confirmed[i] != token {
 			h.t.Fatalf("seed %d: the subscription of node %d is not confirmed", h.seed, i)
 		}
 		for j, other := range h.nodes {

@@ -57,12 +57,14 @@ func (x *Index[S]) Add(k Kind, name string, who S, by int) int {
 		i = len(t.who)
 		t.who = append(t.who, Listener[S]{Who: who})
 	}
-	if t.who[i].N += by; t.who[i].N > 0 {
+	t.who[i].N += by
+	if t.who[i].N > 0 {
 		return t.who[i].N
 	}
 	last := len(t.who) - 1
 	t.who[i], t.who[last] = t.who[last], Listener[S]{}
-	if t.who = t.who[:last]; last > 0 {
+	t.who = t.who[:last]
+	if last > 0 {
 		return 0
 	}
 	delete(x.topics[k], name)

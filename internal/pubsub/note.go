@@ -34,7 +34,8 @@ func (n *note) numbers(fn func(*uint64)) {
 		p.id = ring.NodeID(id)
 		fn(&p.boot)
 	}
-	switch fn(&n.kind); n.kind {
+	fn(&n.kind)
+	switch n.kind {
 	case noteLinked, noteUnlinked:
 		visit(&n.node)
 	case noteCursor:

@@ -101,7 +101,8 @@ func (r *Relay) Deaf() bool {
 // current state, which is bounded.
 func (r *Relay) announce(p *peer, b []byte) {
 	f := &p.out[control]
-	if f.push(b); f.waiting > 3*maxAnnouncedBytes {
+	f.push(b)
+	if f.waiting > 3*maxAnnouncedBytes {
 		f.forget()
 		r.announceAgain(p)
 	}
@@ -178,7 +179,8 @@ func (r *Relay) Publish(m Message) (receivers int) {
 	var b []byte
 	for _, p := range r.peers {
 		n := p.receivers
-		if p.receivers = 0; n == 0 && !p.everything {
+		p.receivers = 0
+		if n == 0 && !p.everything {
 			continue
 		}
 		if b == nil {

@@ -124,7 +124,8 @@ func (r *Relay) receive(p *peer, s segment) {
 		return
 	}
 	if len(s.chunk) == 0 {
-		if p.out[s.stream].acknowledge(s.offset); s.stream == control {
+		p.out[s.stream].acknowledge(s.offset)
+		if s.stream == control {
 			r.settle(0)
 		}
 	} else if in := &p.in[s.stream]; s.offset == in.taken {

@@ -99,7 +99,8 @@ func (f *outflow) dequeue() []byte {
 	f.waiting -= n
 	if first := f.pieces[0][f.at:]; len(first) >= n {
 		whole := f.at == 0 && len(first) == n
-		if f.advance(n); whole {
+		f.advance(n)
+		if whole {
 			return first
 		}
 		return bytes.Clone(first[:n]) // a chunk that is kept must not pin a large record
@@ -115,7 +116,8 @@ func (f *outflow) dequeue() []byte {
 }
 
 func (f *outflow) advance(n int) {
-	if f.at += n; f.at == len(f.pieces[0]) {
+	f.at += n
+	if f.at == len(f.pieces[0]) {
 		f.pieces[0], f.at = nil, 0
 		if f.pieces = f.pieces[1:]; len(f.pieces) == 0 {
 			f.pieces = nil

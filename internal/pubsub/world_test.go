@@ -329,7 +329,8 @@ func TestRoutingAddsNoTrafficWithoutFaults(t *testing.T) {
 			t.Fatalf("the publisher sends %+v", outs)
 		}
 		w.endTick(0)
-		if w.move(); len(w.nodes[1].Outs())+len(w.nodes[2].Outs()) > 0 {
+		w.move()
+		if len(w.nodes[1].Outs())+len(w.nodes[2].Outs()) > 0 {
 			t.Fatal("another node sends something")
 		}
 	}

@@ -146,7 +146,8 @@ func (f *File) operation(op byte) (record Record, complete bool) {
 		r.fail("Valkey was importing slots, so their keys are incomplete: save again after the migration")
 	case opSelect:
 		db := r.unsigned()
-		if f.db = int(db); db > math.MaxInt32 {
+		f.db = int(db)
+		if db > math.MaxInt32 {
 			r.fail(fmt.Sprintf("%d is not the number of a database", db))
 		}
 	case opExpiryMs:
@@ -201,7 +202,8 @@ func (f *File) Pieces(yield func(Value) error) (err error) {
 		return err == nil
 	}}
 	f.r.value(f.form, &out)
-	switch f.unread = f.r.bad; {
+	f.unread = f.r.bad
+	switch {
 	case err != nil:
 		return err
 	case f.r.bad:

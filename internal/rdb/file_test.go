@@ -195,7 +195,8 @@ func TestLargeValuesComeInPiecesAndCanBeReadAgain(t *testing.T) {
 			var got Value
 			pieces := 0
 			err := f.Pieces(func(v Value) error {
-				if pieces++; got.Stream != nil {
+				pieces++
+				if got.Stream != nil {
 					v.Stream.Entries = append(got.Stream.Entries, v.Stream.Entries...)
 				}
 				v.Items, v.Deadlines = append(got.Items, v.Items...), append(got.Deadlines, v.Deadlines...)

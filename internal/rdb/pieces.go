@@ -44,7 +44,8 @@ func (r *reader) addField(out *pieces, field, value []byte, deadline int64) {
 	if deadline != 0 && out.Deadlines == nil {
 		out.Deadlines = make([]int64, len(out.Items)/2)
 	}
-	if out.Items = append(out.Items, field, value); out.Deadlines != nil {
+	out.Items = append(out.Items, field, value)
+	if out.Deadlines != nil {
 		out.Deadlines = append(out.Deadlines, deadline)
 	}
 }

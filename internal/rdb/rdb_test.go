@@ -128,7 +128,8 @@ func TestCorruptDumps(t *testing.T) {
 		for name, dump := range dumps(t, file) {
 			for range 500 {
 				b := append([]byte(nil), dump[:len(dump)-8]...)
-				if b[random.IntN(len(b))]++; random.IntN(2) == 0 {
+				b[random.IntN(len(b))]++
+				if random.IntN(2) == 0 {
 					b = append(b[:random.IntN(len(b)-2)], b[len(b)-2:]...)
 				}
 				if _, err := Decode(append(b, dump[len(dump)-8:]...)); err == nil {
@@ -164,7 +165,8 @@ func TestABombIsRefused(t *testing.T) {
 	if _, err := Decode(bomb(100_000)); err != ErrSize {
 		t.Errorf("13 million items of 300 KB: %v", err)
 	}
-	if runtime.ReadMemStats(&after); after.TotalAlloc-before.TotalAlloc > 4*roomFirst {
+	runtime.ReadMemStats(&after)
+	if after.TotalAlloc-before.TotalAlloc > 4*roomFirst {
 		t.Errorf("they took %d MB", (after.TotalAlloc-before.TotalAlloc)>>20)
 	}
 }

@@ -143,7 +143,8 @@ func (s *Stream) append(b []byte, form byte) []byte {
 }
 
 func (g *Group) append(b []byte, form byte) []byte {
-	if b = appendID(appendText(b, g.Name), g.Last); form != streamOfRedis5 {
+	b = appendID(appendText(b, g.Name), g.Last)
+	if form != streamOfRedis5 {
 		b = appendNumber(b, uint64(g.Read))
 	}
 	b = appendLength(b, len(g.Pending))
@@ -160,7 +161,8 @@ func (g *Group) append(b []byte, form byte) []byte {
 	}
 	b = appendLength(b, len(g.Consumers))
 	for i, c := range g.Consumers {
-		if b = binary.LittleEndian.AppendUint64(appendText(b, c.Name), uint64(c.Seen)); form >= streamOfRedis72 {
+		b = binary.LittleEndian.AppendUint64(appendText(b, c.Name), uint64(c.Seen))
+		if form >= streamOfRedis72 {
 			b = binary.LittleEndian.AppendUint64(b, uint64(c.Active))
 		}
 		b = append(appendLength(b, len(own[i])/rawIDSize), own[i]...)

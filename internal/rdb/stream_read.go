@@ -49,7 +49,8 @@ func (r *reader) stream(form byte, out *pieces) {
 	}
 	s := out.Stream
 	s.Counts, s.Activity = form != streamOfRedis5, form >= streamOfRedis72
-	if s.Last, s.Added = r.id(), read.count; s.Counts {
+	s.Last, s.Added = r.id(), read.count
+	if s.Counts {
 		r.id() // the first: it follows from the entries
 		s.Deleted, s.Added = r.id(), r.unsigned()
 	}
@@ -102,7 +103,8 @@ func (r *reader) entries(from ID, read *entriesRead, out *pieces) {
 		e := Entry{ID: ID{from.Ms + uint64(number()), from.Seq + uint64(number())}}
 		if flags&entrySameFields != 0 {
 			for _, name := range names {
-				if read.growth -= len(name) + 1; read.growth < 0 {
+				read.growth -= len(name) + 1
+				if read.growth < 0 {
 					r.fail(malformed)
 					return
 				}
@@ -147,7 +149,8 @@ func (r *reader) group(form byte) Group {
 	}
 	for n := r.count(); n > 0 && !r.bad; n-- {
 		c := Consumer{Name: r.text(), Seen: r.number(8)}
-		if c.Active = c.Seen; form >= streamOfRedis72 {
+		c.Active = c.Seen
+		if form >= streamOfRedis72 {
 			c.Active = r.number(8)
 		}
 		assign(len(g.Consumers))

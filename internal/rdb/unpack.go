@@ -31,7 +31,8 @@ func unpack(b []byte, size uint64) (out []byte, ok bool) {
 			return nil, false
 		}
 		from := len(out) - (x&0x1f<<8 | int(b[0])) - 1
-		if b = b[1:]; from < 0 || len(out)+n+2 > int(size) {
+		b = b[1:]
+		if from < 0 || len(out)+n+2 > int(size) {
 			return nil, false
 		}
 		for i := range n + 2 { // what is repeated may reach into itself

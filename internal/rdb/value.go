@@ -68,7 +68,8 @@ func (v *Value) Append(b []byte) []byte {
 		b = appendLength(b, n)
 	}
 	for i, item := range v.Items {
-		if b = append(appendLength(b, len(item)), item...); v.Kind == SortedSet {
+		b = append(appendLength(b, len(item)), item...)
+		if v.Kind == SortedSet {
 			b = binary.LittleEndian.AppendUint64(b, math.Float64bits(v.Scores[i]))
 		}
 	}

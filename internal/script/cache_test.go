@@ -71,7 +71,8 @@ func TestCacheEvictsTheLeastRecentlyUsed(t *testing.T) {
 	if cache.Bytes() > 2*limit || cache.WithText(pinned.Text) != nil || cache.WithText(hot.Text) != hot {
 		t.Errorf("pinned scripts do not keep to their own limit: the cache has %d bytes", cache.Bytes())
 	}
-	if cache.Clear(); cache.Len() != 0 || cache.Bytes() != 0 {
+	cache.Clear()
+	if cache.Len() != 0 || cache.Bytes() != 0 {
 		t.Errorf("%d scripts and %d bytes remain after Clear", cache.Len(), cache.Bytes())
 	}
 }

@@ -34,7 +34,8 @@ func callsOf(text string) (codes []types.Code) {
 		if cmd == nil {
 			return nil
 		}
-		if codes = append(codes, cmd.Code); cmd.Code == delCode || cmd.Code == unlinkCode {
+		codes = append(codes, cmd.Code)
+		if cmd.Code == delCode || cmd.Code == unlinkCode {
 			codes = append(codes, types.Release) // see Commands.do
 		}
 	}

@@ -227,7 +227,8 @@ func (c *Commands) run(cmd *types.Command, command [][]byte) types.Reply {
 		case cmd.Join == types.Sum:
 			sum += r.Int
 		case cmd.Join == types.List && r.Form == types.Bulk:
-			if list = append(list, r.Value); r.Value == nil {
+			list = append(list, r.Value)
+			if r.Value == nil {
 				list[len(list)-1] = []byte{} // the empty string, not null
 			}
 		case cmd.Join == types.List:

@@ -50,7 +50,8 @@ func (c *Commands) list(command [][]byte) types.Reply {
 		return ""
 	}}
 	reply := l.Run(command)
-	if c.Seed = l.Seed; l.Flushed {
+	c.Seed = l.Seed
+	if l.Flushed {
 		c.wrote, c.token = true, nil
 	}
 	return reply

@@ -56,7 +56,8 @@ func (s *storedKeys) List(from ring.Cursor, limit int) (types.KeyPage, error) {
 	})
 	end := min(first+limit, len(s.keys))
 	page := types.KeyPage{Keys: slices.Clone(s.keys[first:end]), Next: ring.CursorEnd}
-	if s.listed += end - first; end < len(s.keys) {
+	s.listed += end - first
+	if end < len(s.keys) {
 		page.Next = s.keys[end].At
 	}
 	return page, nil
@@ -149,7 +150,8 @@ func TestAListingThatCannotBeExactVoidsTheRun(t *testing.T) {
 	stored := storeKeys(3)
 	s := stored.space()
 	s.Current = false
-	if evalIn(s, text); !s.WantsCurrent {
+	evalIn(s, text)
+	if !s.WantsCurrent {
 		t.Error("a replica that may lack writes was listed")
 	}
 	stored.sorting, s = true, stored.space()

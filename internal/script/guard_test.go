@@ -23,7 +23,8 @@ func TestStopIsCheckedAfterEachCommand(t *testing.T) {
 	checks := 0
 	e := &Evaluator{Limits: Limits{Steps: 1 << 30, Bytes: 1 << 20}, Stop: func(*Run) func() error {
 		return func() error {
-			if checks++; checks == 3 {
+			checks++
+			if checks == 3 {
 				return errors.New("out of time")
 			}
 			return nil

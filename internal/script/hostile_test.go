@@ -118,7 +118,8 @@ func TestStopAbortsARun(t *testing.T) {
 		t.Fatal(err)
 	}
 	stop := func() error {
-		if calls++; calls == 3 {
+		calls++
+		if calls == 3 {
 			return errors.New("TRYAGAIN enough")
 		}
 		return nil

@@ -28,10 +28,12 @@ func (m *Machine) toReply(v lua.Value) types.Reply {
 		return types.Reply{}
 	}
 	e := replyEncoder{s: m.state, protocol: m.protocol, b: m.spare}
-	if e.value(v, 0); e.err != "" {
+	e.value(v, 0)
+	if e.err != "" {
 		return refuse(e.err)
 	}
-	if m.keepSpare(e.b); cap(e.b) <= maxSpare {
+	m.keepSpare(e.b)
+	if cap(e.b) <= maxSpare {
 		e.b = bytes.Clone(e.b)
 	}
 	return types.Reply{Form: types.Tree, Value: e.b}
@@ -86,7 +88,8 @@ func (e *replyEncoder) integer(kind byte, n int64) {
 
 // blob writes a string that is preceded by its length.
 func (e *replyEncoder) blob(kind byte, prefix, text string) {
-	if e.integer(kind, int64(len(prefix)+len(text))); e.fits(len(text)) {
+	e.integer(kind, int64(len(prefix)+len(text)))
+	if e.fits(len(text)) {
 		e.b = append(append(append(e.b, prefix...), text...), '\r', '\n')
 	}
 }

@@ -125,7 +125,8 @@ func (d *replyDecoder) line() (kind byte, text []byte) {
 // bulk consumes the content of a bulk string.
 func (d *replyDecoder) bulk(size int) lua.Value {
 	start := d.offset
-	if d.offset += size + 2; d.offset > len(d.data) {
+	d.offset += size + 2
+	if d.offset > len(d.data) {
 		d.offset = len(d.data)
 		return null(d.protocol)
 	}

@@ -58,7 +58,8 @@ func (s Source) AppendReference(b []byte, r *Run) []byte {
 	if s.Tracked {
 		b = append(b, trackedMark)
 	}
-	if b = append(b, referenceMark); r.Library != nil {
+	b = append(b, referenceMark)
+	if r.Library != nil {
 		b = append(b, r.Library.sha...)
 	} else {
 		b = append(b, r.Program.SHA...)

@@ -63,7 +63,8 @@ func (r *Reader) number(most uint64) (int, error) {
 		if err != nil {
 			return 0, err
 		}
-		if n |= uint64(b&0x7f) << shift; b < 0x80 && n <= most {
+		n |= uint64(b&0x7f) << shift
+		if b < 0x80 && n <= most {
 			return int(n), nil
 		}
 		if b < 0x80 {

@@ -53,7 +53,8 @@ func TestAFalseLengthAllocatesLittle(t *testing.T) {
 			t.Errorf("length %d: got %v, want %v", length, err, want)
 		}
 	}
-	if runtime.ReadMemStats(&after); after.TotalAlloc-before.TotalAlloc > 4*readStep {
+	runtime.ReadMemStats(&after)
+	if after.TotalAlloc-before.TotalAlloc > 4*readStep {
 		t.Errorf("allocated %d bytes", after.TotalAlloc-before.TotalAlloc)
 	}
 }

@@ -104,7 +104,8 @@ func TestStalledClientsDoNotBlockProbes(t *testing.T) {
 						t.Errorf("%s: status %d", path, code)
 					}
 				}
-				if synctest.Wait(); p.open.Load() > maxConns {
+				synctest.Wait()
+				if p.open.Load() > maxConns {
 					t.Errorf("%d connections are open", p.open.Load())
 				}
 			})

@@ -135,7 +135,8 @@ func (d *disk) clean() bool {
 
 // prepareSpare makes the spare partition an empty one. If it returns false, try again later.
 func (d *disk) prepareSpare() bool {
-	if d.filling = false; d.health.DiskFull || !d.clean() {
+	d.filling = false
+	if d.health.DiskFull || !d.clean() {
 		return false
 	}
 	needed := []ring.Partition{d.spare()}
@@ -174,7 +175,8 @@ func (d *disk) dropUnreadable() (dropped int, done bool) {
 		for _, key := range keys {
 			d.store.Delete(d.ref(key))
 		}
-		if dropped += len(keys); err == nil && !end && next == from {
+		dropped += len(keys)
+		if err == nil && !end && next == from {
 			return dropped, false
 		}
 		from, done = next, end || err != nil

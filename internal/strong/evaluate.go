@@ -48,7 +48,8 @@ type rowReads struct {
 
 func (l *rowReads) row(key []byte) (causal.Row, bool) {
 	row, err := l.look(key)
-	if l.err = cmp.Or(l.err, err); err == nil && expiresAt(row) <= l.now {
+	l.err = cmp.Or(l.err, err)
+	if err == nil && expiresAt(row) <= l.now {
 		l.expired = append(l.expired, key)
 	}
 	return row, err == nil
@@ -127,7 +128,8 @@ func (e *evaluator) conclude(l *rowReads, res wire.Result, fault error) wire.Res
 	for _, key := range l.expired {
 		e.expire(key, l.now)
 	}
-	if clear(l.expired); l.listed {
+	clear(l.expired)
+	if l.listed {
 		e.removeDue(l.now)
 	}
 	return res
@@ -161,7 +163,8 @@ func (e *evaluator) runOnKey(op *wire.Op) wire.Result {
 func (e *evaluator) runOnRow(op *wire.Op, row causal.Row) wire.Result {
 	c := &e.call
 	c.Code, c.Key, c.Args, c.Snapshot = op.Code, op.Key, op.Args, e.snapshot(op)
-	if c.Row = row; e.uses != nil && op.Code.ReadsUse() {
+	c.Row = row
+	if e.uses != nil && op.Code.ReadsUse() {
 		c.Used = e.uses.Of(e.disk.ref(op.Key))
 	}
 	if !contain(e.cfg.Panicked, op.Code, c.Run) {

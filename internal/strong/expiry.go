@@ -60,7 +60,8 @@ func (e *evaluator) expireSome(key []byte, now int64) (again bool) {
 		return false
 	}
 	if at := row.ExpiresAt(); at != 0 && at <= now {
-		if e.remove(recordExpire, key); e.rules.Events&types.ExpiredEvents != 0 {
+		e.remove(recordExpire, key)
+		if e.rules.Events&types.ExpiredEvents != 0 {
 			e.emit(key, types.Event{Class: types.ExpiredEvents, Name: "expired"})
 		}
 		e.stats.Expired++

@@ -60,7 +60,8 @@ func (l *leadership) serve() {
 			if r.done < r.next || l.blocked != noObstacle && !l.drained() {
 				return
 			}
-			if l.evaluate(r); r.next < len(r.ops) {
+			l.evaluate(r)
+			if r.next < len(r.ops) {
 				return
 			}
 		}
@@ -110,7 +111,8 @@ func (l *leadership) split(r *request, replies int) {
 
 func (l *leadership) adopt() {
 	run, r := l.run, l.run.request
-	if l.run, l.blocked, r.running = nil, noObstacle, false; r.ended {
+	l.run, l.blocked, r.running = nil, noObstacle, false
+	if r.ended {
 		return
 	}
 	l.hold(r, func() {
@@ -227,7 +229,8 @@ func (l *leadership) resign() {
 		l.run.void, l.run.request.running = true, !l.run.ended
 	}
 	for _, r := range l.queue {
-		if r.queued = false; r.done == r.next && !r.running {
+		r.queued = false
+		if r.done == r.next && !r.running {
 			l.giveBack(r)
 		}
 	}

@@ -77,7 +77,8 @@ func marshal(b []byte, m proto.Message) []byte {
 func (l *links) transmit(m *pb.Message) {
 	size := entryBytes(m.Entries)
 	if m.GetType() == pb.MsgApp {
-		if l.dropNotice(m.GetTo()); !l.pace(m, size) {
+		l.dropNotice(m.GetTo())
+		if !l.pace(m, size) {
 			return
 		}
 	}

@@ -65,7 +65,8 @@ func (d *disk) readEntry(index uint64) (*pb.Entry, error) {
 	b, err := d.read(entryKey(index))
 	r := reader{b: b}
 	e := &pb.Entry{Index: new(index), Term: new(r.number()), Type: pb.EntryType(r.number()).Enum()}
-	if e.Data = r.b; err == nil {
+	e.Data = r.b
+	if err == nil {
 		err = r.err
 	}
 	return e, err
@@ -77,7 +78,8 @@ func (d *disk) loadLog() error {
 		e, err := d.readEntry(index)
 		switch {
 		case err == nil:
-			if d.log.add(e); index <= d.state.index {
+			d.log.add(e)
+			if index <= d.state.index {
 				d.logged(index).entry = nil
 			}
 		case index <= d.state.index:
@@ -158,7 +160,8 @@ func (d *disk) trim(allHave, catchingUp uint64) {
 func (d *disk) trimIdle(catchingUp uint64) {
 	d.store.Together(func() {
 		base := d.base
-		if d.trim(0, catchingUp); d.base != base {
+		d.trim(0, catchingUp)
+		if d.base != base {
 			d.save()
 		}
 	})
@@ -215,7 +218,8 @@ func (s *storage) Entries(from, to, maxBytes uint64) (entries []*pb.Entry, err e
 	}
 	for index, bytes := from, uint64(0); index < to; index++ {
 		x := s.disk.logged(index)
-		if bytes += uint64(x.bytes); bytes > maxBytes && index > from {
+		bytes += uint64(x.bytes)
+		if bytes > maxBytes && index > from {
 			break
 		}
 		e := x.entry

@@ -143,17 +143,20 @@ func (m *Machine) Flush(now int64) {
 func (m *Machine) flush(db int) {
 	g := m.groups[db]
 	if g != nil && g.replica != nil {
-		if g.replica.advance(); g.replica.failure != nil {
+		g.replica.advance()
+		if g.replica.failure != nil {
 			g.review()
 		}
 	}
 	m.publish(db)
 	r := g.live()
 	m.router.releaseReplies(db, r)
-	if m.router.dispatch(db, r); r == nil || r.lead == nil {
+	m.router.dispatch(db, r)
+	if r == nil || r.lead == nil {
 		return
 	}
-	if r.serve(); r.lead == nil || r.failure != nil {
+	r.serve()
+	if r.lead == nil || r.failure != nil {
 		m.env.touch(db)
 	}
 	r.links.sendNotices(func(to ring.NodeID) bool { return m.env.caches(to, db) })
@@ -274,7 +277,8 @@ func (m *Machine) Tick(now int64) {
 	m.router.tick()
 	m.announce = m.announce || m.active != 0 && now >= m.refreshAt
 	m.each(func(g *group) {
-		if g.review(); g.replica != nil {
+		g.review()
+		if g.replica != nil {
 			g.replica.tick()
 		}
 		g.disk.clean()
@@ -314,7 +318,8 @@ func (m *Machine) Synced(now int64) {
 // Ran reports that a run's Execute has returned. stopped says that a script was killed or has exceeded its limits.
 func (m *Machine) Ran(now int64, run *LongRun, stopped bool) {
 	m.env.now, run.ended, run.stopped = now, true, stopped
-	if m.env.touch(run.request.db); run.void {
+	m.env.touch(run.request.db)
+	if run.void {
 		run.request.running = false
 		m.env.giveBack(run.request)
 	}
@@ -342,7 +347,8 @@ func (m *Machine) NextMap(now int64) *ring.Map {
 // Recover starts a new generation of a database from this node's stored replica, or from no keys if it has none.
 // Acknowledged writes that the replica lacks are lost.
 func (m *Machine) Recover(now int64, db int) error {
-	if m.env.now = now; m.groups[db] == nil {
+	m.env.now = now
+	if m.groups[db] == nil {
 		return errors.New("the database is not strong")
 	}
 	m.env.touch(db)

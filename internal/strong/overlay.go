@@ -54,7 +54,8 @@ func (o *overlay) look(ref wire.Ref) (causal.Row, error) {
 	if !pending {
 		return o.disk.store.Look(ref)
 	}
-	if o.visited = true; x.encoded == nil {
+	o.visited = true
+	if x.encoded == nil {
 		return x.row, nil
 	}
 	row, err := causal.DecodeRow(x.encoded)

@@ -45,7 +45,8 @@ func (l pacedLinks) wantSent(to ring.NodeID, want ...uint64) {
 			got = append(got, lastIndexOf(m))
 		}
 	}
-	if l.out = nil; !slices.Equal(got, want) {
+	l.out = nil
+	if !slices.Equal(got, want) {
 		l.t.Errorf("node %d is sent %v, want %v", to, got, want)
 	}
 }

@@ -149,7 +149,8 @@ func (r *replica) apply(m *pb.Message) {
 	for _, e := range m.Entries {
 		own := r.takeProposal(e)
 		if e.GetType() == pb.EntryConfChangeV2 {
-			if r.failure = applyChange(r.node, &r.disk.state, e); r.lead != nil {
+			r.failure = applyChange(r.node, &r.disk.state, e)
+			if r.lead != nil {
 				r.lead.cancelRounds()
 			}
 		}
@@ -179,7 +180,8 @@ func (r *replica) takeProposal(e *pb.Entry) *proposal {
 		if p.index > e.GetIndex() && p.term >= e.GetTerm() {
 			break
 		}
-		if r.proposals = slices.Delete(r.proposals, 0, 1); p.index == e.GetIndex() && p.term == e.GetTerm() {
+		r.proposals = slices.Delete(r.proposals, 0, 1)
+		if p.index == e.GetIndex() && p.term == e.GetTerm() {
 			return p
 		}
 		for _, x := range p.requests {

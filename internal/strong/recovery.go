@@ -56,7 +56,8 @@ func (g *group) recover() error {
 	case g.health.DiskFull:
 		return errors.New("the disk is full: free some space, or recover on another node")
 	}
-	if g.stop(); !d.exists && !d.prepareSpare() {
+	g.stop()
+	if !d.exists && !d.prepareSpare() {
 		return errStoreBusy
 	}
 	d.markLost() // it is about to apply entries that may never be committed

@@ -64,7 +64,8 @@ func newReplica(d *disk, joining bool) *replica {
 	}); err != nil {
 		panic(err) // the configuration is constant
 	}
-	if r.election.heard(d.now); !joining && len(d.state.conf.Voters) == 1 {
+	r.election.heard(d.now)
+	if !joining && len(d.state.conf.Voters) == 1 {
 		r.election.start(d.now)
 	}
 	return r
@@ -105,7 +106,8 @@ func (r *replica) step(from ring.NodeID, m *pb.Message) {
 	if len(m.Entries) > 0 && !r.hasRoomFor(m.Entries) {
 		return
 	}
-	if r.links.heard(m.GetFrom(), from); fromLeader && current {
+	r.links.heard(m.GetFrom(), from)
+	if fromLeader && current {
 		r.election.heard(r.now)
 	}
 	if kind == pb.MsgAppResp && current {
@@ -194,7 +196,8 @@ func (r *replica) tick() {
 	case r.election.expired(r.now):
 		r.forgetLeader()
 	case r.election.due(r.now) && len(r.unsynced) == 0: // or else the last campaign may still wait for the disk
-		if r.election.postpone(r.env); !r.storage.joining && r.disk.state.votes(r.id) && !r.health.Stopping {
+		r.election.postpone(r.env)
+		if !r.storage.joining && r.disk.state.votes(r.id) && !r.health.Stopping {
 			_ = r.node.Campaign()
 		}
 	}

@@ -51,7 +51,8 @@ func (e *env) settle(r *request) {
 
 // giveBack has the operations without a final result sent to the leader again. None of them has taken effect, or will.
 func (e *env) giveBack(r *request) {
-	switch r.next, r.inDoubt, r.queued = r.done, false, false; {
+	r.next, r.inDoubt, r.queued = r.done, false, false
+	switch {
 	case r.ended:
 	case r.from != 0:
 		e.end(r)
@@ -72,7 +73,8 @@ func (e *env) fail(r *request, refusal wire.Result) {
 	}
 	inDoubt := r.inDoubt && r.writes()
 	for i := r.done; i < len(r.ops); i++ {
-		if r.results[i] = refusal; inDoubt && i < r.next {
+		r.results[i] = refusal
+		if inDoubt && i < r.next {
 			r.results[i] = uncertain
 		}
 	}
@@ -123,7 +125,8 @@ func (e *env) extend(r *request, deadline int64) {
 	if r.ended || deadline <= r.deadline {
 		return
 	}
-	if r.deadline = deadline; r.from != 0 {
+	r.deadline = deadline
+	if r.from != 0 {
 		e.send(r.from, appendNumbers(newMessage(msgWait, r.db, 0, 0), r.token, uint64(deadline-e.now)))
 	}
 }

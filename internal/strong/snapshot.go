@@ -102,7 +102,8 @@ func (s *sender) readChunk() {
 		},
 		Done: func(now int64, fault error) (again bool) {
 			s.now, s.last = max(s.now, now), readErr == io.EOF
-			switch s.touch(s.db); {
+			s.touch(s.db)
+			switch {
 			case s.ended:
 				rows.Close()
 			case fault != nil || readErr != nil && !s.last:
@@ -117,7 +118,8 @@ func (s *sender) readChunk() {
 
 // close ends the transfer. If a job is reading rows, it releases them.
 func (s *sender) close() {
-	if s.ended = true; s.message != nil {
+	s.ended = true
+	if s.message != nil {
 		s.rows.Close()
 	}
 }
@@ -153,7 +155,8 @@ func (r *receiver) take(from ring.NodeID, replica uint64, body *reader) (complet
 		answer(0)
 		return nil
 	case !known:
-		if r.abort(); !d.prepareSpare() {
+		r.abort()
+		if !d.prepareSpare() {
 			return nil // the sender repeats the chunk
 		}
 		r.from, r.id = from, id
@@ -164,7 +167,8 @@ func (r *receiver) take(from ring.NodeID, replica uint64, body *reader) (complet
 		return nil
 	}
 	r.wanted, r.giveUpAt = number+1, d.now+transferTimeout+d.cfg.Travel.Time(d.cfg.MaxRow)
-	if answer(r.wanted); last {
+	answer(r.wanted)
+	if last {
 		return r.message
 	}
 	return nil

@@ -49,7 +49,8 @@ func (r *replica) endTransfers(which func(*sender) bool) {
 			status = raft.SnapshotFinish
 			r.stats.SnapshotsSent++
 		}
-		if s.close(); r.lead != nil {
+		s.close()
+		if r.lead != nil {
 			r.node.ReportSnapshot(s.to.id, status)
 		}
 		r.disk.damaged = r.disk.damaged || errors.Is(s.err, causal.ErrUnreadable)

@@ -49,7 +49,8 @@ func (c *Cluster) Largest(ctx context.Context, user string, from, count int) (Pa
 		}
 		all.Wait()
 		for i := range round {
-			if best.add(keys[i]...); gaps[i] != nil {
+			best.add(keys[i]...)
+			if gaps[i] != nil {
 				page.Gaps = append(page.Gaps, fmt.Sprintf("partition %d %v", page.Next+i, gaps[i]))
 			}
 		}

@@ -83,13 +83,15 @@ func (w *window) record(db int, key []byte) {
 	}
 	n := name{db, string(key)}
 	count, known := w.counts[n]
-	if w.counts[n] = count + w.weight; !known {
+	w.counts[n] = count + w.weight
+	if !known {
 		w.bytes += len(key)
 	}
 	for len(w.counts) > maxCounters || w.bytes > maxCounterBytes {
 		w.forgetRarest()
 	}
-	if w.samples++; w.samples%samplesPerStep == 0 {
+	w.samples++
+	if w.samples%samplesPerStep == 0 {
 		w.weight *= 2
 	}
 }

@@ -109,7 +109,8 @@ func parseFieldOps(args [][]byte) (ops []fieldOp, errText string) {
 		if x.field, errText = parseField(args[1], args[2]); errText != "" {
 			return nil, errText
 		}
-		if args = args[3:]; x.does != fieldGet {
+		args = args[3:]
+		if x.does != fieldGet {
 			var ok bool
 			if x.number, ok = ParseInt(args[0]); !ok {
 				return nil, errNotInteger

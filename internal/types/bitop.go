@@ -34,7 +34,8 @@ func bitOp(s *Space, args [][]byte) Reply {
 		does(out, text)
 	}
 	return s.On(args[1], func(c *Call) {
-		if c.int(int64(size)); size > 0 {
+		c.int(int64(size))
+		if size > 0 {
 			c.put(out, 0)
 			c.event(StringEvents, "set")
 		} else if c.shown() != nil {

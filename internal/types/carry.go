@@ -37,7 +37,8 @@ func (c *Call) fetch() {
 	row.Vector = causal.Vector{{Actor: 1, Seq: uint64(len(values))}}
 	var b []byte
 	seen := causal.Version{Kind: causal.KindTombstone}
-	if c.over(&seen, c.Row.Versions); len(seen.Payload) > 0 && len(c.Args) > 0 {
+	c.over(&seen, c.Row.Versions)
+	if len(seen.Payload) > 0 && len(c.Args) > 0 {
 		b = append(binary.AppendUvarint([]byte{0}, uint64(len(seen.Payload))), seen.Payload...)
 	}
 	b = append(binary.AppendUvarint(b, uint64(len(context))), context...)

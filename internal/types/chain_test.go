@@ -98,7 +98,8 @@ func TestWhatIsNoChainIsRefused(t *testing.T) {
 	} {
 		c := s.try("get", "k")
 		c.Code, c.Args = chainCode|Writes, args
-		if c.Run(); c.Reply.Form != Error || len(c.Dots) != 0 {
+		c.Run()
+		if c.Reply.Form != Error || len(c.Dots) != 0 {
 			t.Errorf("%s: %+v", name, c.Reply)
 		}
 	}
@@ -120,7 +121,8 @@ func TestWhatAChainAnswersIsBounded(t *testing.T) {
 	b.Add(Named("get"), nil)
 	c := s.try("get", "k")
 	c.Code, c.Args = b.Code, b.Args
-	if c.Run(); c.Reply.Form != Error || len(c.Dots) > 0 {
+	c.Run()
+	if c.Reply.Form != Error || len(c.Dots) > 0 {
 		t.Errorf("%+v, and %d dots", c.Reply, len(c.Dots))
 	}
 }

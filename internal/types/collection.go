@@ -26,7 +26,8 @@ func (c *Call) countElements(k causal.Kind) {
 // hasElement implements HEXISTS and its equivalents for other types.
 func (c *Call) hasElement(k causal.Kind) {
 	if e, ok := c.read(k); ok {
-		if c.int(0); e.has(c.Args[0]) {
+		c.int(0)
+		if e.has(c.Args[0]) {
 			c.int(1)
 		}
 	}
@@ -69,7 +70,8 @@ func (e *elements) appendNames(b []byte) []byte {
 // replaceBy overwrites the key with a collection and replies with its number of elements. An empty collection deletes
 // the key.
 func (c *Call) replaceBy(k causal.Kind, e *elements, class Events, event string) {
-	if c.int(int64(e.len())); e.len() == 0 {
+	c.int(int64(e.len()))
+	if e.len() == 0 {
 		if c.shown() != nil {
 			c.remove()
 			c.event(GenericEvents, "del")

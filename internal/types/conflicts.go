@@ -50,7 +50,8 @@ func conflictKinds(c *Call) {
 	c.ReadsState = true
 	var kinds conflict.Kinds
 	for x := range c.Row.Conflicts(c.Now) {
-		if kinds = kinds.With(x.Kind); x.Kind.OfElement() { // all further ones have the same kind
+		kinds = kinds.With(x.Kind)
+		if x.Kind.OfElement() { // all further ones have the same kind
 			break
 		}
 	}
@@ -65,7 +66,8 @@ func getConflicts(c *Call) {
 	n := 0
 	for x := range c.Row.Conflicts(c.Now) {
 		list = AppendConflict(appendArray(list, ConflictFields), describeConflict(c.Row, c.Now, x))
-		if n++; n == maxListedConflicts || len(list) > maxListedBytes {
+		n++
+		if n == maxListedConflicts || len(list) > maxListedBytes {
 			break
 		}
 	}

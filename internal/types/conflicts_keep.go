@@ -141,7 +141,8 @@ func keepCollection(r *resolution) {
 	}
 	t := r.c.version(causal.KindTombstone)
 	r.c.over(&t, gone)
-	if r.c.compose(left.Versions, []causal.Version{t}); r.c.Row.Large() {
+	r.c.compose(left.Versions, []causal.Version{t})
+	if r.c.Row.Large() {
 		r.c.After.Edited(r.c.Row.Edit())
 	}
 }

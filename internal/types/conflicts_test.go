@@ -29,7 +29,8 @@ func (s *store) conflictsOf() (context string, list []conflict.Conflict, text st
 		}
 		line += ":"
 		for _, r := range x.Rivals {
-			if line += " " + string(r.Value); r.Deleted {
+			line += " " + string(r.Value)
+			if r.Deleted {
 				line += "(deleted)"
 			}
 		}
@@ -203,7 +204,8 @@ func TestLargeAndSmallRowsAgreeOnTheirConflicts(t *testing.T) {
 		for range 40 {
 			s := []*store{a, b}[r.IntN(2)]
 			before := a.rows["k"]
-			if s.onKey(fmt.Sprintf(commands[r.IntN(len(commands))], r.IntN(3))); r.IntN(4) == 0 {
+			s.onKey(fmt.Sprintf(commands[r.IntN(len(commands))], r.IntN(3)))
+			if r.IntN(4) == 0 {
 				meet("k", a, b)
 			} else if s == a && len(NewConflicts(before, a.rows["k"], a.now, 9)) > 0 {
 				t.Fatalf("seed %d: a local write makes a conflict", seed)

@@ -31,7 +31,8 @@ func flagReplacements(c *Call) {
 		if !isNew || v.Origin != nil || !isString(v) && v.Kind != causal.KindCount {
 			continue
 		}
-		if v.Flags &^= causal.FlagReplaces; replacesValue(c) {
+		v.Flags &^= causal.FlagReplaces
+		if replacesValue(c) {
 			v.Flags |= causal.FlagReplaces
 		}
 	}

@@ -22,7 +22,8 @@ func threeSides(t *testing.T, before string, sides []string) (rows []causal.Row,
 		s.r.ActorID = causal.Actor(0xb + i)
 		s.admit(first.rows["k"])
 		for command := range strings.SplitSeq(commands, "; ") {
-			if now++; command == "wait" {
+			now++
+			if command == "wait" {
 				now += 10_000
 				continue
 			}
@@ -132,7 +133,8 @@ func TestAReplicaThatCollectedTheTombstoneLearnsOfTheDrop(t *testing.T) {
 	if other.r.Seq != 1 {
 		t.Fatalf("the replica issued %d dots", other.r.Seq)
 	}
-	if collected.admit(other.rows["k"]); collected.say("exists k") != "0" {
+	collected.admit(other.rows["k"])
+	if collected.say("exists k") != "0" {
 		t.Fatal("the copy stays")
 	}
 }
@@ -144,7 +146,8 @@ func TestACopyDoesNotHideANewerValueThatNeverSawIt(t *testing.T) {
 	b.say("set k new")
 	a.now += 2
 	a.say("expire k 100")
-	if meet("k", a, b); a.say("get k") != `"new"` {
+	meet("k", a, b)
+	if a.say("get k") != `"new"` {
 		t.Fatal("the older value is shown")
 	}
 }
@@ -156,7 +159,8 @@ func TestAFlushDropsTheCopiesOfWhatItSaw(t *testing.T) {
 	a.say("expire k 100")
 	a.r.Flush(&flushed)
 	b.r.Flush(&flushed)
-	if b.admit(a.rows["k"]); len(a.r.View(a.rows["k"]).Versions)+len(b.rows["k"].Versions) > 0 {
+	b.admit(a.rows["k"])
+	if len(a.r.View(a.rows["k"]).Versions)+len(b.rows["k"].Versions) > 0 {
 		t.Fatalf("the replicas hold %v and %v", a.r.View(a.rows["k"]), b.rows["k"])
 	}
 }
@@ -189,7 +193,8 @@ func TestAReplicaWithAnUnstoredProposalBuriesNothing(t *testing.T) {
 	s.r.ActorID = 0xf
 	proposed := s.r.Next()
 	s.admit(rows[0])
-	if s.admit(rows[1]); s.rows["k"].Vector.Covers(proposed) || s.say("exists k") != "0" {
+	s.admit(rows[1])
+	if s.rows["k"].Vector.Covers(proposed) || s.say("exists k") != "0" {
 		t.Fatalf("the row is %v", s.rows["k"])
 	}
 }

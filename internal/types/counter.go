@@ -126,7 +126,8 @@ func incrementFloat(c *Call) {
 // add writes an increment of the value v. If v is nil, the counter restarts and earlier increments are discarded.
 func (c *Call) add(by tally.Amount, v *causal.Version) {
 	t, expiry := c.counts(c.Row.Versions), int64(0)
-	if expiry, t.Until = c.newestExpiry(); v == nil {
+	expiry, t.Until = c.newestExpiry()
+	if v == nil {
 		t.End()
 	}
 	if v == nil && c.Rules.hasTTLRegisters() {
@@ -142,7 +143,8 @@ func (c *Call) add(by tally.Amount, v *causal.Version) {
 	n := c.version(causal.KindCount)
 	n.Expiry = expiry
 	t.Add(by, uint64(n.Dot.Actor), n.HLC)
-	if n.Payload = t.Encode(); c.Rules.hasTTLRegisters() {
+	n.Payload = t.Encode()
+	if c.Rules.hasTTLRegisters() {
 		n.Follow(restartedAt(c, t, n.HLC))
 	}
 	if len(left.Versions) == 0 {

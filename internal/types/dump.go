@@ -101,7 +101,8 @@ func (o *restoreOptions) parse(args [][]byte) (errText string) {
 			o.absolute = true
 		case more && (Is(args[0], "idletime") && o.use.By != Rate || Is(args[0], "freq") && o.use.By != Idle):
 			n, ok := ParseInt(args[1])
-			if o.use, take = (Use{Idle, int(n)}), 2; Is(args[0], "freq") {
+			o.use, take = (Use{Idle, int(n)}), 2
+			if Is(args[0], "freq") {
 				o.use.By = Rate
 			}
 			switch {
@@ -172,7 +173,8 @@ func restore(c *Call) {
 
 // storeRestored overwrites the key with values and replies OK. If none is left to store, it deletes the key.
 func storeRestored(c *Call, values []causal.Version, replace bool) {
-	if c.Reply.Form = OK; len(values) == 0 {
+	c.Reply.Form = OK
+	if len(values) == 0 {
 		if c.shown() != nil {
 			c.remove()
 			c.event(GenericEvents, "del")
@@ -241,7 +243,8 @@ func (c *Call) listOf(items [][]byte) []causal.Version {
 // storeList overwrites the key with a list of these items and replies with their number. With no items, it deletes the
 // key.
 func (c *Call) storeList(items [][]byte, event string) {
-	if c.int(int64(len(items))); len(items) == 0 {
+	c.int(int64(len(items)))
+	if len(items) == 0 {
 		if c.shown() != nil {
 			c.remove()
 			c.event(GenericEvents, "del")

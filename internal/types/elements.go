@@ -112,7 +112,8 @@ func (c *Call) open(k causal.Kind) (e *elements, ok bool) {
 				siblingVersions[at] = append(siblingVersions[at], c.Row.Versions[x.version])
 			}
 			siblingVersions[at] = append(siblingVersions[at], *v)
-			if x.hasSiblings = true; newer(v, &c.Row.Versions[x.version]) {
+			x.hasSiblings = true
+			if newer(v, &c.Row.Versions[x.version]) {
 				x.value, x.version = value, int32(i)
 			}
 		}
@@ -134,7 +135,8 @@ func mergeVersions(e *elements, siblingVersions [][]causal.Version) {
 			continue
 		}
 		m := causal.MergeElement(versions)
-		if x.value, x.deadline = m.Value(), m.Deadline(); m.Expired(e.call.Now) {
+		x.value, x.deadline = m.Value(), m.Deadline()
+		if m.Expired(e.call.Now) {
 			x.state = elementExpired
 			e.count--
 		}
@@ -366,7 +368,8 @@ func (c *Call) rewrite(e *elements) {
 		switch {
 		case v.Kind == e.kind && v.Live(c.Now):
 			at := next
-			if next++; e.anySiblings {
+			next++
+			if e.anySiblings {
 				name, _ := v.Element()
 				at = e.at(name)
 			}

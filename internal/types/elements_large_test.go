@@ -62,7 +62,8 @@ func TestLargeCollectionsExpireAsSmallOnes(t *testing.T) {
 		small.now, large.now = small.now+10, large.now+10
 		both(families[r.IntN(len(families))](r))
 		both("pttl")
-		if both("type"); small.do("type", "k") != "string" {
+		both("type")
+		if small.do("type", "k") != "string" {
 			sameContents(t, small.rows["k"], large.rows["k"].Flat())
 		}
 	}

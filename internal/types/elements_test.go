@@ -116,7 +116,8 @@ func TestAHashThatIsRenamedDoesNotEndWithAnother(t *testing.T) {
 		a.do("expire", "k", "100")
 		meet("k", a, b)
 		b.do("hset", "k", "y", "2")
-		if a.now++; within {
+		a.now++
+		if within {
 			a.together(func(s *Space) { s.Do(Named("rename"), nil, [][]byte{[]byte("{k}old"), []byte("k")}) })
 		} else {
 			c := &a.call

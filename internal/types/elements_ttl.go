@@ -35,7 +35,8 @@ func (e timedFields) putUntil(name, value []byte, deadline int64) {
 // setDeadline gives an existing field a deadline in the future, or none for 0. It does not write the value again, so a
 // concurrent removal or a new value wins. The command must not have put the field.
 func (e timedFields) setDeadline(name []byte, deadline int64) {
-	if e.changed = true; e.large {
+	e.changed = true
+	if e.large {
 		e.big.edit(e.call).Fields().Change(name, e.nextVersion(), deadline)
 		return
 	}

@@ -77,7 +77,8 @@ func TestTheEndOfAKeyIsToldOnce(t *testing.T) {
 		s.do("set", "k", "v", "px", "100")
 		c := s.try("set", "k", "w")
 		c.Now, c.ExpiryReported = s.now+x.after, s.now+x.reported
-		if c.Run(); len(c.Events) != x.tells {
+		c.Run()
+		if len(c.Events) != x.tells {
 			t.Errorf("%d ms later, reported up to %d ms: %v", x.after, x.reported, c.Events)
 		}
 	}

@@ -26,7 +26,8 @@ func evictUnlessPersisted(t *testing.T, level ring.Level, create string) {
 	evict := func(mark []byte) int64 {
 		c := s.try("get", "k")
 		c.Code, c.Args = Evict, [][]byte{mark}
-		if c.Run(); len(c.Dots) != int(c.Reply.Int) || len(c.Events) != int(c.Reply.Int) {
+		c.Run()
+		if len(c.Dots) != int(c.Reply.Int) || len(c.Events) != int(c.Reply.Int) {
 			t.Errorf("%+v, %d dots, %v", c.Reply, len(c.Dots), c.Events)
 		}
 		s.keep(c)
@@ -61,7 +62,8 @@ func TestEvictionThatNeedsNoQuorumRead(t *testing.T) {
 		mark := s.evictMark()
 		c := s.try("exists", "k")
 		c.Code, c.Args = Evict, [][]byte{mark}
-		if c.Run(); c.Reply.Int != 1 || c.ReadsState != x.reads || !x.reads && c.Replaces {
+		c.Run()
+		if c.Reply.Int != 1 || c.ReadsState != x.reads || !x.reads && c.Replaces {
 			t.Errorf("after %v: reply %d, ReadsState %v, Replaces %v", x.write, c.Reply.Int, c.ReadsState, c.Replaces)
 		}
 	}

@@ -90,7 +90,8 @@ func geoStore(kind searchKind) func(*Space, [][]byte) Reply {
 		}
 		scores := make([]ranked, len(list))
 		for i := range list {
-			if scores[i] = list[i].ranked; q.distances {
+			scores[i] = list[i].ranked
+			if q.distances {
 				scores[i].score = list[i].distance / q.unit
 			}
 		}

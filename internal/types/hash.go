@@ -47,7 +47,8 @@ func hashSetNew(c *Call) {
 	if !ok {
 		return
 	}
-	if c.int(0); e.has(c.Args[0]) {
+	if e.has(c.Args[0]) {
+		c.int(0)
 		return
 	}
 	e.put(c.Args[0], c.Args[1])

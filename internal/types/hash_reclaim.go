@@ -34,7 +34,8 @@ func reclaim(c *Call, stored causal.Row) {
 		dots, fields = causal.ExpiredFields(stored.Versions, by)
 		c.After = stored.Discard(causal.Context{Dots: dots}).Add(c.version(causal.KindTombstone))
 	}
-	if c.int(int64(fields)); fields > 0 {
+	c.int(int64(fields))
+	if fields > 0 {
 		c.event(HashEvents, "hexpired")
 		if c.Removes() {
 			c.event(GenericEvents, "del")
@@ -52,10 +53,12 @@ func reclaimLarge(c *Call, by int64) (fields int) {
 	edit, left := e.big.edit(c), maxReclaimed
 	edit.Draft(left)
 	for name, hadValue := range stored.Fields().Expired(by) {
-		if edit.Drop(slices.Clone(name)); hadValue {
+		edit.Drop(slices.Clone(name))
+		if hadValue {
 			fields++
 		}
-		if left--; left == 0 {
+		left--
+		if left == 0 {
 			break
 		}
 	}

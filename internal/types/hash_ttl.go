@@ -256,7 +256,8 @@ func hashSetExpiring(c *Call) {
 	e := timedFields{open}
 	past, keep := o.at != 0 && o.at <= c.Now, o.has("keepttl")
 	c.ReadsState = past || len(o.words) > 0
-	if c.int(0); !o.allows(e) {
+	c.int(0)
+	if !o.allows(e) {
 		return
 	}
 	for i := 0; i < len(o.fields); i += 2 {
@@ -269,7 +270,8 @@ func hashSetExpiring(c *Call) {
 			e.putUntil(name, value, o.at)
 		}
 	}
-	if c.int(1); e.changed {
+	c.int(1)
+	if e.changed {
 		c.event(HashEvents, "hset")
 	}
 	if o.at != 0 {

@@ -28,7 +28,8 @@ func (s *store) reclaimAll() (fields int64, events []string) {
 	for {
 		c := s.try("hlen", "k")
 		c.Code, c.Args, c.Row = Reclaim, ReclaimArgs(s.now), s.rows["k"]
-		if c.Run(); len(c.Dots) == 0 {
+		c.Run()
+		if len(c.Dots) == 0 {
 			return fields, events
 		}
 		for _, e := range c.Events {
@@ -214,7 +215,8 @@ func TestFieldTTLsFollowAModel(t *testing.T) {
 				writes = append(writes, randomFieldWrite(r, s.now, model))
 			}
 			s.sayTogether(writes)
-			switch s.now += int64(r.Intn(8)); r.Intn(40) {
+			s.now += int64(r.Intn(8))
+			switch r.Intn(40) {
 			case 0:
 				s.reclaimAll()
 			case 1:
@@ -263,7 +265,8 @@ func TestConcurrentFieldTTLsConverge(t *testing.T) {
 			words := strings.Fields(randomFieldWrite(r, s.now, map[string]modelField{}))
 			c := s.try(words[0], "k", words[2:]...)
 			delta, isDelta := c.After.ToDelta()
-			switch s.keep(c); {
+			s.keep(c)
+			switch {
 			case s == to:
 				s.reclaimAll()
 			case isDelta && !to.r.Lacks(to.rows["k"], delta):
@@ -315,7 +318,8 @@ func TestStoredFieldTTLsKeepTheirMeaning(t *testing.T) {
 		}
 		for _, form := range corpus.Forms(fmt.Sprint("large ", s.large), s.rows["k"].Append(nil)) {
 			row, err := causal.DecodeRow(form)
-			if s.rows["k"] = row; err != nil || !maps.Equal(s.fieldsOf(), want) {
+			s.rows["k"] = row
+			if err != nil || !maps.Equal(s.fieldsOf(), want) {
 				t.Errorf("got %v, error %v", s.fieldsOf(), err)
 			}
 		}

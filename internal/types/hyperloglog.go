@@ -81,7 +81,8 @@ func isHyperLogLog(b []byte) bool {
 // value v+1.
 func (h *hyperLogLog) decode(b []byte) bool {
 	*h = hyperLogLog{dense: b[4] == 0}
-	if b = b[hllHeaderSize:]; h.dense {
+	b = b[hllHeaderSize:]
+	if h.dense {
 		for i := 0; i < hllRegisters; i, b = i+4, b[3:] {
 			x := uint32(b[0]) | uint32(b[1])<<8 | uint32(b[2])<<16
 			for j := range 4 {
@@ -177,7 +178,8 @@ func ertlSigma(x float64) float64 {
 	for y, z := 1.0, x; ; y += y {
 		x *= x
 		before := z
-		if z += float64(x * y); z == before {
+		z += float64(x * y)
+		if z == before {
 			return z
 		}
 	}
@@ -190,7 +192,8 @@ func ertlTau(x float64) float64 {
 	for y, z := 0.5, 1-x; ; y /= 2 {
 		x = math.Sqrt(x)
 		before := z
-		if z -= float64((1 - x) * (1 - x) * y); z == before {
+		z -= float64((1 - x) * (1 - x) * y)
+		if z == before {
 			return z / 3
 		}
 	}

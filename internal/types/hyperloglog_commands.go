@@ -78,7 +78,8 @@ func addToDense(c *Call, s *stringValue, stale bool) {
 		register, run := hllObserve(element)
 		changed = raiseDense(s, register, run) || changed
 	}
-	if c.int(0); !changed {
+	c.int(0)
+	if !changed {
 		return
 	}
 	if !stale {
@@ -99,7 +100,8 @@ func addToDecoded(c *Call) {
 	for _, element := range c.Args {
 		changed = h.add(element) || changed
 	}
-	if c.int(0); changed {
+	c.int(0)
+	if changed {
 		c.keep(v, h.encode())
 	}
 }

@@ -38,7 +38,8 @@ func hyperLogLogDebug(s *Space, args [][]byte) Reply {
 		case Is(args[0], "encoding"):
 			c.Reply = Reply{Form: Simple, Value: []byte(map[bool]string{true: "dense", false: "sparse"}[h.dense])}
 		case Is(args[0], "todense"):
-			if c.int(0); !h.dense {
+			c.int(0)
+			if !h.dense {
 				h.dense = true
 				c.keep(v, h.encode())
 				c.int(1)

@@ -120,7 +120,8 @@ func showTree(b []byte) (text string, rest []byte) {
 	case '*', '~', '%', 'P', 'M':
 		list := make([]string, n)
 		for i := range list {
-			if list[i], rest = showTree(rest); kind == '%' || kind == 'P' || kind == 'M' {
+			list[i], rest = showTree(rest)
+			if kind == '%' || kind == 'P' || kind == 'M' {
 				var value string
 				value, rest = showTree(rest)
 				list[i] += ":" + value

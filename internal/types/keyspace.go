@@ -165,7 +165,8 @@ func (s *Space) ListKeys(from ring.Cursor, limit int) (page KeyPage, errText str
 	if len(page.Keys) > stored {
 		slices.SortFunc(page.Keys, compareListed)
 	}
-	if page.Keys, errText = s.visibleKeys(page.Keys, min(page.Next, end)); page.Next >= end {
+	page.Keys, errText = s.visibleKeys(page.Keys, min(page.Next, end))
+	if page.Next >= end {
 		page.Next = ring.CursorEnd
 	}
 	return page, errText

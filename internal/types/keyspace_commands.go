@@ -217,7 +217,8 @@ func runKeyLister(s *Space, args [][]byte) Reply {
 	}
 	pages := 0
 	l := KeyLister{Space: s, Seed: binary.BigEndian.Uint64(args[0]), Stop: func() string {
-		if pages++; s.Hurried && pages > hurriedPages {
+		pages++
+		if s.Hurried && pages > hurriedPages {
 			return ErrLongScript
 		}
 		return ""

@@ -32,7 +32,8 @@ func ListPartition(store PartitionLister, p ring.Partition, from ring.Cursor, li
 	if err != nil {
 		return page, errors.Join(ErrCorruptKeys, err)
 	}
-	if page.Next = next; done {
+	page.Next = next
+	if done {
 		page.Next = ring.CursorEnd
 	}
 	return page, nil
@@ -49,7 +50,8 @@ type SharedKeyspace struct {
 func (s SharedKeyspace) List(from ring.Cursor, limit int) (page KeyPage, err error) {
 	for err == nil {
 		page = KeyPage{Next: ring.CursorEnd}
-		if s.Read(func() { page, err = s.Keys.List(from, limit) }); err != nil || page.Next != from {
+		s.Read(func() { page, err = s.Keys.List(from, limit) })
+		if err != nil || page.Next != from {
 			break
 		}
 		err = s.Pause()

@@ -20,7 +20,8 @@ const asTree = 0
 // a Listing would pin the whole collection in memory.
 func (c *Call) listing(l Listing) {
 	n, all := l.to-l.from, l.of.Len()
-	if c.Reply = (Reply{Form: Tree}); l.of.Kind() == causal.KindList {
+	c.Reply = (Reply{Form: Tree})
+	if l.of.Kind() == causal.KindList {
 		c.Reply.Form = Raw
 	}
 	if c.Streams && n >= all/4 {
@@ -65,7 +66,8 @@ func (l *Listing) Append(b []byte, proto, piece int, send func([]byte) bool) []b
 	b = l.appendHead(b, l.of.Kind(), proto)
 	left := l.to - l.from
 	more := func() bool {
-		if left--; len(b) >= piece && send != nil {
+		left--
+		if len(b) >= piece && send != nil {
 			if !send(b) {
 				left = 0
 			}

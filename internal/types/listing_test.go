@@ -25,12 +25,14 @@ func TestAListingShowsItsMoment(t *testing.T) {
 			want := AppendTree(nil, s.try(w[0], w[1], w[2:]...).Reply.Value, proto)
 			s.call.Streams = true
 			l := s.try(w[0], w[1], w[2:]...).Reply.Listing
-			if s.call.Streams = false; l == nil {
+			s.call.Streams = false
+			if l == nil {
 				t.Fatalf("%s is written at once", line)
 			}
 			var got []byte
 			rest := l.Append(nil, proto, 1000, func(piece []byte) bool {
-				if got = append(got, piece...); len(piece) > 1100 {
+				got = append(got, piece...)
+				if len(piece) > 1100 {
 					t.Errorf("%s: a piece of %d bytes", line, len(piece))
 				}
 				x := fmt.Sprint(len(got))
@@ -44,7 +46,8 @@ func TestAListingShowsItsMoment(t *testing.T) {
 				t.Errorf("%s, RESP%d:\n%.200q\nwant\n%.200q", line, proto, got, want)
 			}
 			sent := 0
-			if l.Append(nil, proto, 100, func([]byte) bool { sent++; return false }); sent != 1 {
+			l.Append(nil, proto, 100, func([]byte) bool { sent++; return false })
+			if sent != 1 {
 				t.Errorf("%s: %d pieces for a client that has gone", line, sent)
 			}
 		}

@@ -155,7 +155,8 @@ func moveRemove(c *Call) {
 		return
 	}
 	c.int(1)
-	if e.drop(name); end == 0 {
+	e.drop(name)
+	if end == 0 {
 		e.closeAfterRemoval(SetEvents, "srem")
 	} else {
 		e.closeAfterRemoval(ListEvents, popEvent(end))

@@ -49,10 +49,12 @@ func (c *Call) options(args [][]byte, words ...string) (o options, ok bool) {
 				if condition != "" && condition != word {
 					return c.badSyntax()
 				}
-				if condition = word; word == "nx" || word == "xx" {
+				condition = word
+				if word == "nx" || word == "xx" {
 					break
 				}
-				if i++; i == len(args) {
+				i++
+				if i == len(args) {
 					return c.badSyntax()
 				}
 				o.comparison = comparison{word, args[i]}

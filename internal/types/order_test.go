@@ -71,7 +71,8 @@ func TestTheLargestIntsetIsStreamedInOrder(t *testing.T) {
 		t.Errorf("got %.100s, want %.100s", got, want)
 	}
 	sent := 0
-	if l.Append(nil, 2, 100, func([]byte) bool { sent++; return false }); sent != 1 {
+	l.Append(nil, 2, 100, func([]byte) bool { sent++; return false })
+	if sent != 1 {
 		t.Errorf("%d pieces were sent to a client that has gone", sent)
 	}
 }

@@ -41,7 +41,8 @@ func TestListsOfThreeSides(t *testing.T) {
 				at := r.Intn(2)
 				for range r.Intn(6) {
 					s.now += int64(r.Intn(2))
-					if pushed[i] = append(pushed[i], change(t, r, s, at, &next)...); t.Failed() {
+					pushed[i] = append(pushed[i], change(t, r, s, at, &next)...)
+					if t.Failed() {
 						t.Fatalf("seed %d", seed)
 					}
 					for _, v := range s.rows["k"].Versions {
@@ -116,7 +117,8 @@ func change(t *testing.T, r *rand.Rand, s *store, at int, next *int) (pushed []s
 		want = append(list, b)
 	default:
 		a, b := value(), value()
-		if pushed = []string{a, b}; at == 0 {
+		pushed = []string{a, b}
+		if at == 0 {
 			s.do("lpush", "k", a, b)
 			want = append([]string{b, a}, list...)
 		} else {

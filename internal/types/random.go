@@ -88,7 +88,8 @@ func (c *Call) replyRandom(e *elements, count int64, show func(b, value []byte) 
 	}
 	size, before := 0, c.Rules.randomSource
 	for name, value := range draw {
-		if size += sizeOf(name, value); size > MaxReply {
+		size += sizeOf(name, value)
+		if size > MaxReply {
 			c.fail(ErrReplyTooLarge)
 			return
 		}
@@ -101,7 +102,8 @@ func (c *Call) replyRandom(e *elements, count int64, show func(b, value []byte) 
 		b = appendArray(b, n)
 	}
 	for name, value := range draw {
-		if b = appendBulk(b, name); show != nil {
+		b = appendBulk(b, name)
+		if show != nil {
 			b = show(b, value)
 		}
 	}
@@ -156,7 +158,8 @@ func (e drawer) mostlyExpired() bool { return e.big.expired > 3*e.len() }
 func (e drawer) nth(i int) (name, value []byte) {
 	if !e.large && e.count < len(e.list) {
 		for name, value = range e.all {
-			if i--; i < 0 {
+			i--
+			if i < 0 {
 				break
 			}
 		}
@@ -188,7 +191,8 @@ func (e drawer) draw() (name, value []byte) {
 func (e drawer) drawDistinct(n int, yield func(name, value []byte) bool) {
 	for seen := make(map[string]bool, n); len(seen) < n; {
 		if name, value := e.draw(); !seen[string(name)] {
-			if seen[string(name)] = true; !yield(name, value) {
+			seen[string(name)] = true
+			if !yield(name, value) {
 				return
 			}
 		}
@@ -217,7 +221,8 @@ func (c *Call) some(e *elements, n int, yield func(name, value []byte) bool) {
 	}
 	for name, value := range e.all {
 		if c.below(left) < n {
-			if n--; !yield(name, value) {
+			n--
+			if !yield(name, value) {
 				return
 			}
 		}

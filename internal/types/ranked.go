@@ -40,7 +40,8 @@ func (e *elements) byRank(from, to int, down bool) []ranked {
 	}
 	list := make([]ranked, 0, left)
 	for member, score := range e.big.ByScore(start, down) {
-		if left--; left < 0 {
+		left--
+		if left < 0 {
 			break
 		}
 		list = append(list, ranked{member, score})

@@ -185,7 +185,8 @@ func (c *Call) overwrite(values []causal.Version) {
 	}
 	for i := range values {
 		v := c.version(values[i].Kind)
-		if v.Payload, v.Expiry = values[i].Payload, values[i].Expiry; keep && values[i].HLC != 0 {
+		v.Payload, v.Expiry = values[i].Payload, values[i].Expiry
+		if keep && values[i].HLC != 0 {
 			v.HLC = values[i].HLC
 		}
 		fresh = append(fresh, v)

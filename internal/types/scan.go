@@ -56,7 +56,8 @@ func (c *Call) scan(k causal.Kind, show func(b, value []byte) []byte) {
 			continue
 		}
 		found = appendBulk(found, name)
-		if n++; show != nil && !o.noValues {
+		n++
+		if show != nil && !o.noValues {
 			found = show(found, value)
 			n++
 		}

@@ -35,7 +35,8 @@ func set(c *Call) {
 		c.Reply.Form = OK
 	}
 	if o.has("get") {
-		if c.Reply = (Reply{}); v != nil {
+		c.Reply = (Reply{})
+		if v != nil {
 			c.bulk(v.Payload)
 		}
 	}

@@ -156,7 +156,8 @@ func countCommon(sets []*elements, limit int64) (n int64) {
 		if slices.ContainsFunc(sets, func(e *elements) bool { return !e.has(member) }) {
 			continue
 		}
-		if n++; n == limit {
+		n++
+		if n == limit {
 			break
 		}
 	}

@@ -255,7 +255,8 @@ func (r *replyReader) line(kind byte) int64 {
 		return 0
 	}
 	n, ok := ParseInt(text[1:])
-	if r.b = rest; !ok || n > int64(len(rest)) && kind != ':' {
+	r.b = rest
+	if !ok || n > int64(len(rest)) && kind != ':' {
 		r.b, r.bad = nil, true
 		return 0
 	}

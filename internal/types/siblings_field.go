@@ -114,7 +114,8 @@ func (c *Call) vdelField(name []byte) {
 	}
 	all := len(list)
 	left := slices.DeleteFunc(list, func(v causal.Version) bool { return ctx.Covers(v.Dot) })
-	if c.int(int64(all - len(left))); all == len(left) {
+	c.int(int64(all - len(left)))
+	if all == len(left) {
 		return
 	}
 	if len(left) == 0 { // removes all values of the field, like HDEL

@@ -78,7 +78,8 @@ func TestContextsAreGoodForTheirField(t *testing.T) {
 		t.Error(got)
 	}
 	s.do("del", "k")
-	if s.do("vset", "k", "", "new", "field", "f"); s.do("hget", "k", "f") != `"new"` {
+	s.do("vset", "k", "", "new", "field", "f")
+	if s.do("hget", "k", "f") != `"new"` {
 		t.Error("a hash of its own")
 	}
 }

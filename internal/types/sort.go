@@ -89,7 +89,8 @@ func tooLarge(list []sorted, patterns ...pattern) bool {
 		elements += len(list[i].value)
 	}
 	for _, p := range patterns {
-		if size += len(list) * (reference + len(p.before) + len(p.after)); !p.constant {
+		size += len(list) * (reference + len(p.before) + len(p.after))
+		if !p.constant {
 			size += elements
 		}
 		if size > MaxReply {
@@ -146,7 +147,8 @@ func (o *sortOptions) needed(n int) (from, to int) {
 		return 0, n
 	}
 	from, to = o.window(n)
-	if o.offset, o.limit = 0, -1; o.down {
+	o.offset, o.limit = 0, -1
+	if o.down {
 		return n - to, n - from
 	}
 	return from, to
@@ -207,7 +209,8 @@ func (o *sortOptions) sort(s *Space, list []sorted) (errText string) {
 	}
 	for i := range list {
 		x := &list[i]
-		if x.weight = x.value; o.by != nil {
+		x.weight = x.value
+		if o.by != nil {
 			x.weight = o.by.look(s, x.value)
 		}
 		if !o.alpha && len(x.weight) > 0 {

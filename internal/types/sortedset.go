@@ -202,7 +202,8 @@ func sortedSetRank(down bool) func(*Call) {
 		if down {
 			rank = e.len() - 1 - rank
 		}
-		if c.int(int64(rank)); withScore {
+		c.int(int64(rank))
+		if withScore {
 			c.tree(appendScore(appendInt(appendArray(nil, 2), int64(rank)), value))
 		}
 	}

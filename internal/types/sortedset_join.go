@@ -208,7 +208,8 @@ func (j *joinOptions) join(sets []*elements) []ranked {
 		for _, x := range sets[i].scored(matter) {
 			at, hash, free := all.find(x.member)
 			if j.does != joinDiff {
-				if x.score *= weight; math.IsNaN(x.score) && (nth == 0 || j.does == joinUnion) {
+				x.score *= weight
+				if math.IsNaN(x.score) && (nth == 0 || j.does == joinUnion) {
 					x.score = 0
 				}
 			}
@@ -236,7 +237,8 @@ func (j *joinOptions) join(sets []*elements) []ranked {
 // storeScores overwrites the key with a sorted set of these members and replies with their number. With no members, it
 // deletes the key.
 func (c *Call) storeScores(list []ranked, event string) {
-	if c.int(int64(len(list))); len(list) == 0 {
+	c.int(int64(len(list)))
+	if len(list) == 0 {
 		if c.shown() != nil {
 			c.remove()
 			c.event(GenericEvents, "del")

@@ -61,7 +61,8 @@ func members(list []ranked, withScores bool) Reply {
 		b = appendArray(b, len(list))
 	}
 	for i := range list {
-		if b = appendBulk(b, list[i].member); withScores {
+		b = appendBulk(b, list[i].member)
+		if withScores {
 			b = appendDouble(b, list[i].score)
 		}
 	}
@@ -182,7 +183,8 @@ func (s *selection) limits(members int) (from, to int) {
 func (s *selection) ranks(e *elements) (from, to int, ok bool) {
 	low, high, ok := s.span(e)
 	from, to = s.limits(e.len())
-	if from, to = min(from, high-low), min(to, high-low); s.down {
+	from, to = min(from, high-low), min(to, high-low)
+	if s.down {
 		return high - to, high - from, ok
 	}
 	return low + from, low + to, ok

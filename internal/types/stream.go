@@ -91,7 +91,8 @@ func parseStreamID(b []byte, seq uint64) (id streamID, ok bool) {
 	if id.ms, ok = parseUint(ms); !ok {
 		return id, false
 	}
-	if id.seq = seq; both {
+	id.seq = seq
+	if both {
 		id.seq, ok = parseUint(rest)
 	}
 	return id, ok

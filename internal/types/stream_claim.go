@@ -126,7 +126,8 @@ func streamClaim(c *Call) {
 		case len(found) == 0:
 			g.release(id)
 		case is || force:
-			if p.id = id; !is {
+			p.id = id
+			if !is {
 				p.times = 1
 			}
 			t.take(p, is, found)
@@ -140,7 +141,8 @@ func streamClaim(c *Call) {
 func claimTooLarge(s *stream, ids []streamID) bool {
 	size := 0
 	for _, id := range ids {
-		if size += entriesSize(s.find(id)...); size > MaxReply {
+		size += entriesSize(s.find(id)...)
+		if size > MaxReply {
 			return true
 		}
 	}

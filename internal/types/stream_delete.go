@@ -130,7 +130,8 @@ func streamDelete(c *Call) {
 	if !ok {
 		return
 	}
-	if c.int(0); !s.exists() {
+	c.int(0)
+	if !s.exists() {
 		return
 	}
 	ids, ok := parseStreamIDs(c, c.Args)

@@ -71,7 +71,8 @@ func TestConcurrentEntriesInEveryMergeOrder(t *testing.T) {
 			for range 9 {
 				reply := reader.say("xreadgroup group g x count 1 streams k >")
 				id, value, _ := strings.Cut(strings.TrimPrefix(reply, "[k:[["), " ")
-				if got[value] = true; reader.say("xdel k "+id) != "1" {
+				got[value] = true
+				if reader.say("xdel k "+id) != "1" {
 					t.Fatalf("order %v: the consumer read %s", order, reply)
 				}
 			}

@@ -38,7 +38,8 @@ func streamRange(backwards bool) func(*Call) {
 			return
 		}
 		if most == 0 {
-			if c.tree(appendNullArray(nil)); !s.exists() {
+			c.tree(appendNullArray(nil))
+			if !s.exists() {
 				c.tree(appendArray(nil, 0))
 			}
 			return

@@ -80,7 +80,8 @@ func compareStreams(t *testing.T, seed int64, large bool, redis func(protocol in
 			args = append(args, []byte(w))
 		}
 		code, key, reply := Named(string(args[0])), args[1], Reply{}
-		if args = args[1:]; code.Command().Across == nil {
+		args = args[1:]
+		if code.Command().Across == nil {
 			args = args[1:]
 		}
 		s.together(func(space *Space) { reply = space.Do(code, key, args) })
@@ -208,7 +209,8 @@ func timeless(name, reply string) string {
 			return parts[1] + strconv.Itoa(ms/100_000)
 		})
 	}
-	if round(idleTimes); name == "xpending" {
+	round(idleTimes)
+	if name == "xpending" {
 		round(pendings)
 	}
 	return reply

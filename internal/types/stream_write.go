@@ -61,7 +61,8 @@ func (c *Call) parseTrim(args [][]byte, adds bool) (t trimOptions, rest [][]byte
 			if t.does && byLength != (t.older == nil) {
 				return fail(errStreamTrims)
 			}
-			if t.does = true; more > 1 && (string(args[1]) == "~" || string(args[1]) == "=") {
+			t.does = true
+			if more > 1 && (string(args[1]) == "~" || string(args[1]) == "=") {
 				t.about = string(args[1]) == "~"
 				args = args[1:]
 			}
@@ -194,7 +195,8 @@ func parseAdd(c *Call) (a addOptions, ok bool) {
 		return a, false
 	}
 	a.want, _ = wantedID(args[0]) // parseTrim has checked it
-	if a.fields = args[1:]; a.want == (wanted{}) {
+	a.fields = args[1:]
+	if a.want == (wanted{}) {
 		c.fail(errStreamZero)
 		return a, false
 	}
@@ -363,7 +365,8 @@ func streamSetID(c *Call) {
 			return
 		}
 	}
-	if s.last = last; added >= 0 {
+	s.last = last
+	if added >= 0 {
 		s.recount(uint64(added))
 	}
 	if deleted != nil && *deleted != (streamID{}) {

@@ -154,7 +154,8 @@ func groupDestroy(c *Call) {
 		return
 	}
 	g, ok := s.group(c.Args[0])
-	if c.int(0); !ok {
+	c.int(0)
+	if !ok {
 		return
 	}
 	for _, part := range []byte{groupCursor, groupConsumer, groupPending} {
@@ -214,7 +215,8 @@ func streamAck(c *Call) {
 		return
 	}
 	g, ok := s.group(c.Args[0])
-	if c.int(0); !ok {
+	c.int(0)
+	if !ok {
 		return
 	}
 	ids, ok := parseStreamIDs(c, c.Args[1:])
@@ -307,7 +309,8 @@ func (c *Call) neededGroup() (g *group, ok bool) {
 // appendSummary appends the reply of XPENDING without a range.
 func (g *group) appendSummary(b []byte) []byte {
 	n := g.pendingCount()
-	if b = appendInt(appendArray(b, 4), n); n == 0 {
+	b = appendInt(appendArray(b, 4), n)
+	if n == 0 {
 		return appendNullArray(appendNull(appendNull(b)))
 	}
 	b = appendBulk(appendBulk(b, g.pendingEdge(false).text()), g.pendingEdge(true).text())

@@ -140,7 +140,8 @@ func (r *xreadOptions) tooLarge(s *Space) bool {
 	seen, size := make(map[string]bool, len(r.keys)), 0
 	for i, key := range r.keys {
 		if seen[string(key)] && !r.fresh[i] {
-			if s.On(key, func(c *Call) { size += r.measure(c, i) }); size > MaxReply {
+			s.On(key, func(c *Call) { size += r.measure(c, i) })
+			if size > MaxReply {
 				return true
 			}
 		}
@@ -203,7 +204,8 @@ func (r *xreadOptions) look(c *Call, i int) {
 			r.from[i], _ = last.id.previous()
 		}
 	case ">":
-		if r.fresh[i] = true; !r.grouped {
+		r.fresh[i] = true
+		if !r.grouped {
 			c.fail("ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> " +
 				"<consumer> option.")
 		}
@@ -265,7 +267,8 @@ func (r *xreadOptions) give(c *Call, i int, b []byte) []byte {
 	g.touch(r.consumer, !r.noAck)
 	e := s.extent()
 	for _, x := range list {
-		if g.give(x, &e); !r.noAck {
+		g.give(x, &e)
+		if !r.noAck {
 			g.assign(pending{id: x.id, consumer: r.consumer, at: c.Wall(), times: 1})
 		}
 	}

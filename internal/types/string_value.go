@@ -20,7 +20,8 @@ type stringValue struct {
 // false.
 func (c *Call) openString() (s stringValue, ok bool) {
 	v, ok := shownString(c)
-	if s.call = c; v == nil {
+	s.call = c
+	if v == nil {
 		return s, ok
 	}
 	s.exists, s.expiry = true, v.Expiry

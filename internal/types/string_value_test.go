@@ -96,7 +96,8 @@ func TestNoPatchesBelowFeatureLevel3(t *testing.T) {
 	s.call.Rules.Level = ring.Level2
 	s.do("set", "k", strings.Repeat("v", causal.LargeString))
 	for _, line := range []string{"append k v", "expire k 100"} {
-		if s.runAll(0, []string{line}); s.rows["k"].Text != nil {
+		s.runAll(0, []string{line})
+		if s.rows["k"].Text != nil {
 			t.Errorf("%s writes a patch", line)
 		}
 	}

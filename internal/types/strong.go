@@ -30,7 +30,8 @@ func InStrongGroup(code Code) (_ Code, ok bool) {
 
 // delOnlyIfEqual is DELIFEQ, for which a value of another type is merely different.
 func delOnlyIfEqual(c *Call) {
-	if release(c); WrongType(c.Reply.Err) {
+	release(c)
+	if WrongType(c.Reply.Err) {
 		c.int(0)
 	}
 }

@@ -127,7 +127,8 @@ func deleteIf(c *Call) {
 		c.failArity()
 		return
 	}
-	if c.int(0); c.shown() == nil {
+	c.int(0)
+	if c.shown() == nil {
 		return
 	}
 	if len(c.Args) == 0 {

@@ -77,7 +77,8 @@ func TestTheListHasEveryCommand(t *testing.T) {
 				want += " " + strings.ToUpper(strings.ReplaceAll(cmd.Name, "|", " "))
 			}
 		}
-		if want += " |"; lines[i] != want && !*update {
+		want += " |"
+		if lines[i] != want && !*update {
 			t.Errorf("the line for %s is not up to date: go test ./internal/types -update", title)
 		}
 		lines[i] = want

@@ -162,7 +162,8 @@ func TestTTLsMergeInEveryOrder(t *testing.T) {
 				if x.want == neverExpires {
 					want = neverExpires
 				}
-				if o.wait(max(x.want, 1000) + testNow - o.stores[0].now); o.deadline() != want {
+				o.wait(max(x.want, 1000) + testNow - o.stores[0].now)
+				if o.deadline() != want {
 					o.t.Fatalf("the deadline is %d in the end", o.deadline())
 				}
 			})
@@ -194,7 +195,8 @@ func TestATimestampBeyondTheDeadlineKeepsTheTTL(t *testing.T) {
 		o := newOwners()
 		o.play("a write; a pexpireat k 1700000000100")
 		o.stores[0].hlc = (testNow + 400) << 16
-		if o.play("a write; a write; meet"); o.deadline() != 100 {
+		o.play("a write; a write; meet")
+		if o.deadline() != 100 {
 			o.t.Fatalf("the deadline is %d", o.deadline())
 		}
 	})
@@ -215,7 +217,8 @@ func TestAFlushedTTLCoversNothing(t *testing.T) {
 		c.r.Flush(&dropped)
 		c.receive(b.rows["k"].Flat())
 		b.r.Flush(&dropped)
-		if b.rows["k"] = b.r.View(b.rows["k"]); o.deadline() != neverExpires {
+		b.rows["k"] = b.r.View(b.rows["k"])
+		if o.deadline() != neverExpires {
 			o.t.Fatalf("the deadline is %d", o.deadline())
 		}
 	})
@@ -235,7 +238,8 @@ func TestTTLsOfWholeKeyWrites(t *testing.T) {
 	} {
 		for _, large := range []bool{false, true} {
 			a, b := sides(t)
-			if a.large, b.large = large, large; x.before != "" {
+			a.large, b.large = large, large
+			if x.before != "" {
 				a.say(x.before)
 			}
 			meet("k", a, b)
@@ -257,7 +261,8 @@ func TestRestoreSetsATTLThatCoversConcurrentWrites(t *testing.T) {
 	a.do("restore", "k", "100", string(a.try("dump", "x").Reply.Value))
 	b.now++
 	b.say("hset k g 1")
-	if meet("k", a, b); a.say("pttl k") != "100" {
+	meet("k", a, b)
+	if a.say("pttl k") != "100" {
 		t.Errorf("PTTL is %s", a.say("pttl k"))
 	}
 }
@@ -275,7 +280,8 @@ func TestACollectionEmptiedByAMergeKeepsNoTTL(t *testing.T) {
 		t.Errorf("the TTL version is garbage at %d", at)
 	}
 	a.say("sadd k z")
-	if meet("k", a, b); b.say("ttl k") != "-1" {
+	meet("k", a, b)
+	if b.say("ttl k") != "-1" {
 		t.Error("the new key has inherited the TTL")
 	}
 }

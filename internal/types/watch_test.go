@@ -13,7 +13,8 @@ import (
 func (s *store) mark() []byte {
 	c := s.try("get", "k")
 	c.Code, c.Args = Watch, nil
-	if c.Run(); !c.ReadsState || len(c.Dots) > 0 {
+	c.Run()
+	if !c.ReadsState || len(c.Dots) > 0 {
 		s.t.Errorf("looked %v, %d dots", c.ReadsState, len(c.Dots))
 	}
 	return c.Reply.Value

@@ -42,7 +42,8 @@ func DecodeBallot(in []byte) (b Ballot, ok bool) {
 		if n <= 0 || i > uint64(len(named)) || len(b) == ring.Slots {
 			return nil, false
 		}
-		if in = in[n:]; i == uint64(len(named)) {
+		in = in[n:]
+		if i == uint64(len(named)) {
 			if len(in) < 8 {
 				return nil, false
 			}

@@ -29,7 +29,8 @@ func (op *Op) append(b []byte) []byte {
 		flags |= opImporter
 	}
 	if op.Lock != 0 {
-		if flags |= opLocked; op.Unlock {
+		flags |= opLocked
+		if op.Unlock {
 			flags |= opUnlock
 		}
 	}
@@ -62,11 +63,13 @@ func (r *reader) op(op *Op) {
 	for i := range args {
 		args[i] = r.bytes()
 	}
-	if op.Args = args; flags&opLocked != 0 {
+	op.Args = args
+	if flags&opLocked != 0 {
 		op.Lock = r.uint64()
 		op.Unlock = op.Lock != 0 && flags&opUnlock != 0
 	}
-	if op.Attempt = 0; op.Side != AnySide {
+	op.Attempt = 0
+	if op.Side != AnySide {
 		op.Attempt = r.uint32()
 	}
 }
@@ -89,7 +92,8 @@ func (r *reader) result(x *Result) {
 		x.Err = string(r.bytes())
 	default:
 		reply, rest, ok := types.DecodeReply(r.b)
-		if r.b = rest; !ok {
+		r.b = rest
+		if !ok {
 			r.fail("bad reply")
 		}
 		reached, wanted := x.Reached, x.Wanted

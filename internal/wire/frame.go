@@ -105,7 +105,8 @@ func AppendFrames(
 				b = b[:head+copy(b[head:], b[start:])]
 			}
 		}
-		if n++; msg.Kind == MsgOp {
+		n++
+		if msg.Kind == MsgOp {
 			h.Deadline = msg.Deadline
 		}
 		if large {

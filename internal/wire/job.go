@@ -48,7 +48,8 @@ func (q *Jobs) Has(peer ring.NodeID, name string) bool {
 func (q *Jobs) Drop(peer ring.NodeID) {
 	first := 0
 	if q.running {
-		if first = 1; q.queue[0].Peer == peer {
+		first = 1
+		if q.queue[0].Peer == peer {
 			q.dropped, q.queue[0].Name = true, ""
 		}
 	}

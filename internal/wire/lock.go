@@ -118,7 +118,8 @@ func (msg *Message) LockAnswered() (attempt uint64, state LockState) {
 }
 
 func (msg *Message) appendLock(b []byte) []byte {
-	if b = binary.AppendUvarint(b, msg.Digest); msg.Kind == MsgLock {
+	b = binary.AppendUvarint(b, msg.Digest)
+	if msg.Kind == MsgLock {
 		b = appendBytes(b, msg.Blob)
 	}
 	if msg.Has(FlagRelayTo | FlagRelayFrom) {
@@ -128,7 +129,8 @@ func (msg *Message) appendLock(b []byte) []byte {
 }
 
 func (r *reader) lock(msg *Message) {
-	if msg.Digest = r.uvarint(); msg.Kind == MsgLock {
+	msg.Digest = r.uvarint()
+	if msg.Kind == MsgLock {
 		msg.Blob = r.bytes()
 	}
 	if msg.Has(FlagRelayTo | FlagRelayFrom) {

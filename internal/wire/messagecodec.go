@@ -334,7 +334,8 @@ func (r *reader) vector() causal.Vector {
 		return nil
 	}
 	v, rest, err := causal.DecodeVector(r.b)
-	if r.b = rest; err != nil {
+	r.b = rest
+	if err != nil {
 		r.fail("%w", err)
 	}
 	return v

@@ -87,7 +87,8 @@ func (x *Result) CutReply() Result {
 		return *x
 	}
 	reply, rest, ok := types.DecodeReply(x.Value)
-	if x.Value = rest; !ok {
+	x.Value = rest
+	if !ok {
 		return Result{Status: Failed, Err: "the coordinator's answer cannot be read; a write may be applied"}
 	}
 	return Reply(reply)

@@ -118,7 +118,8 @@ func (t *Transaction) addUnit(slot ring.Slot, u Unit) int32 {
 	if t.lastInSlot == nil {
 		t.lastInSlot = map[ring.Slot]int32{}
 	}
-	if u.slot, u.Last = slot, true; u.after >= 0 {
+	u.slot, u.Last = slot, true
+	if u.after >= 0 {
 		t.Units[u.after].Last = false
 	}
 	t.lastInSlot[slot] = int32(len(t.Units))
@@ -169,7 +170,8 @@ func (t *Transaction) Order(from int) {
 	for round := FirstRound; round <= LastRound; round++ {
 		for i := from; i < len(t.Units); i++ {
 			if u := t.Units[i]; rounds[i] == round {
-				if u.Round = round; u.after >= 0 {
+				u.Round = round
+				if u.after >= 0 {
 					u.after = moved[u.after]
 				}
 				moved[i], sorted = int32(len(sorted)), append(sorted, u)

@@ -103,7 +103,8 @@ func (p *Parser) Recycle(mayGrow bool) (released bool) {
 	if size == 0 {
 		return false
 	}
-	if p.underused++; used > size/4 {
+	p.underused++
+	if used > size/4 {
 		p.underused = 0
 	} else if p.underused >= shrinkAfter {
 		p.underused, size = 0, max(InitialBuffer, size/4)

@@ -173,7 +173,8 @@ func (p *Parser) argument(l Limits) bool {
 	p.args = append(p.args, span{uint32(p.pos), uint32(p.pos + p.bulk)})
 	p.pos += p.bulk + 2
 	p.bulk = -1
-	if p.left--; p.left == 0 {
+	p.left--
+	if p.left == 0 {
 		p.ends = append(p.ends, len(p.args))
 		p.start = p.pos
 	}

@@ -40,7 +40,8 @@ func TestWriterBytes(t *testing.T) {
 	} {
 		for proto, want := range map[int]string{2: c.resp2, 3: c.resp3} {
 			w := Writer{version: proto}
-			if c.write(&w); string(w.buf) != want {
+			c.write(&w)
+			if string(w.buf) != want {
 				t.Errorf("RESP%d: got %q, want %q", proto, w.buf, want)
 			}
 		}

@@ -49,7 +49,8 @@ func TestLogIsRateLimited(t *testing.T) {
 	out.Reset()
 	l = &limitedLog{log: slog.New(slog.NewTextHandler(&out, nil))}
 	l.closed.Store(true)
-	if line("late"); out.Len() > 0 {
+	line("late")
+	if out.Len() > 0 {
 		t.Fatal(out.String())
 	}
 }

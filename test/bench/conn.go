@@ -63,7 +63,8 @@ func (c *conn) greet(to unix.Sockaddr, readonly bool) error {
 		if err != nil || got == 0 {
 			return fmt.Errorf("%s: %w", command, errOrEOF(err))
 		}
-		if n += got; !strings.HasPrefix(want, string(answer[:n])) {
+		n += got
+		if !strings.HasPrefix(want, string(answer[:n])) {
 			return fmt.Errorf("%s: %q", command, answer[:n])
 		}
 	}

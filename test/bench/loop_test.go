@@ -208,7 +208,8 @@ func TestLoopNotices(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			n := 0
 			_, err := play(t, &toy{fail: func(args []string) string {
-				if n++; n >= 50 && args[1] != "key:000000000499" {
+				n++
+				if n >= 50 && args[1] != "key:000000000499" {
 					return answer
 				}
 				return ""
@@ -226,7 +227,8 @@ func TestOpenLoopCountsFromTheIntendedTime(t *testing.T) {
 	const still = 100 * time.Millisecond
 	n := 0
 	s := &toy{fail: func([]string) string {
-		if n++; n == 50 {
+		n++
+		if n == 50 {
 			<-time.After(still)
 		}
 		return ""

@@ -129,7 +129,8 @@ func (m *meter) traffic(x cell, seed uint64) traffic {
 		t.addrs = m.c.addrs[:len(m.c.addrs)-1]
 	}
 	rng := rand.New(rand.NewPCG(seed, 2))
-	if t.source = (&uniform{space, rng}); x.zipf {
+	t.source = (&uniform{space, rng})
+	if x.zipf {
 		t.source = newZipfian(space, rng)
 	}
 	return t

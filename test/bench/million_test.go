@@ -28,7 +28,8 @@ func BenchmarkMillion(b *testing.B) {
 			}
 			do("hset", args...)
 		}
-		if do("hlen"); x.last.Int != fields {
+		do("hlen")
+		if x.last.Int != fields {
 			b.Fatalf("%d fields", x.last.Int)
 		}
 		b.ReportMetric(do("hgetall"), "HGETALL-µs")
@@ -39,7 +40,8 @@ func BenchmarkMillion(b *testing.B) {
 		})
 		b.ReportMetric(float64(longest.Microseconds()), "piece-µs")
 		b.ReportMetric(do("expire", []byte("1000")), "EXPIRE-µs")
-		if b.ReportMetric(do("del"), "DEL-µs"); x.last.Int != 1 {
+		b.ReportMetric(do("del"), "DEL-µs")
+		if x.last.Int != 1 {
 			b.Fatal("nothing was deleted")
 		}
 	}

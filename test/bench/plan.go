@@ -198,7 +198,8 @@ func (c cell) of(d dataset) (_ cell, ok bool) {
 	if d.Type == "" {
 		return c, true
 	}
-	switch c.Data = d; {
+	c.Data = d
+	switch {
 	case d.Type == "queue" && c.writes == 100:
 		c.Op, c.writes = names.write+", "+names.read, 50
 	case d.Type == "queue", d.Type == "whole" && c.writes == 100:

@@ -51,7 +51,8 @@ func measureStrong(ctx context.Context, b *bench) (findings, error) {
 		"CPU of strong, times this"}}
 	for _, x := range strongCells {
 		for _, x.Shape = range []string{"a", "b"} {
-			if x.Data, x.Mode = small, balanced; !b.selects(x.label()) {
+			x.Data, x.Mode = small, balanced
+			if !b.selects(x.label()) {
 				continue
 			}
 			samples, err := b.takeTurns(ctx, meters, x)
@@ -90,7 +91,8 @@ func (b *bench) takeTurns(ctx context.Context, meters []*meter, x cell) ([][]sam
 			}
 			for _, try := range tries {
 				try.Round, try.System = round, s.name
-				if b.tell("strong", &try); !try.Discarded {
+				b.tell("strong", &try)
+				if !try.Discarded {
 					samples[i] = append(samples[i], try)
 				}
 			}
@@ -105,7 +107,8 @@ func addStrongRows(result *table, x cell, samples [][]sample) {
 		var rate, p50, p99, cpu, times []float64
 		for round, s := range rounds {
 			rate, p50, p99 = append(rate, s.OpsPerSec), append(p50, s.P50/1000), append(p99, s.P99/1000)
-			if cpu = append(cpu, s.CPU); i > 0 {
+			cpu = append(cpu, s.CPU)
+			if i > 0 {
 				times = append(times, samples[0][round].CPU/s.CPU)
 			}
 		}

@@ -82,7 +82,8 @@ func cutShops(ctx context.Context, h *house) error {
 			for range changesInCut {
 				for _, s := range shops {
 					c := f.nodes[nodes[r.IntN(len(nodes))]].client
-					if s.change(ctx, r, c, side); r.IntN(4) == 0 {
+					s.change(ctx, r, c, side)
+					if r.IntN(4) == 0 {
 						s.push(ctx, c, side)
 					}
 				}
@@ -145,7 +146,8 @@ func (f *fleet) tellShops(shops []*shop) {
 	for _, s := range shops {
 		for _, t := range []twoSided{s.fields, s.vouchers, s.players} {
 			for _, e := range t {
-				if elements++; e.unsure {
+				elements++
+				if e.unsure {
 					unsure++
 				}
 			}
@@ -193,7 +195,8 @@ func (s *shop) change(ctx context.Context, r *rand.Rand, c *redis.Client, side i
 		s.write(s.fields, field, side, written{}, c.HDel(ctx, s.key("cart"), field).Err())
 	case x < 55:
 		added, err := c.SAdd(ctx, s.key("vouchers"), field).Result()
-		if w.value = "1"; err != nil || added > 0 { // else it was there, and nothing was written
+		w.value = "1"
+		if err != nil || added > 0 { // else it was there, and nothing was written
 			s.write(s.vouchers, field, side, w, err)
 		}
 	case x < 65:

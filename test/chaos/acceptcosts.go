@@ -111,7 +111,8 @@ func cpuOfEach(
 	for i, b := range conns {
 		all.Go(func() {
 			for k := 1; k <= each && errs[i] == nil; k++ {
-				if add(b, prefix+strconv.Itoa(i*each+k)); k%len(replies) == 0 {
+				add(b, prefix+strconv.Itoa(i*each+k))
+				if k%len(replies) == 0 {
 					errs[i] = b.exchange(replies...)
 				}
 			}

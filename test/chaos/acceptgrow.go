@@ -57,7 +57,8 @@ func growIdle(ctx context.Context, h *house) error {
 	end, carried := <-copied, float64(f.net.Carried()-before)
 	keys := float64(newcomer.field(ctx, "repair", "replica_keys"))
 	rate := keys / end.Sub(from).Seconds()
-	if h.say("%.0f rows were copied, %.0f a second", keys, rate); rate < leastFilling {
+	h.say("%.0f rows were copied, %.0f a second", keys, rate)
+	if rate < leastFilling {
 		h.fault("fewer than %d rows a second", leastFilling)
 	}
 	// The least is a quarter of all copies, each once, with its key and its version.
@@ -98,7 +99,8 @@ func (h *house) operate(ctx context.Context, at *node, see func(line string), wo
 		return err
 	}
 	for lines := bufio.NewScanner(out); lines.Scan(); {
-		if h.say("| %s", lines.Text()); see != nil {
+		h.say("| %s", lines.Text())
+		if see != nil {
 			see(lines.Text())
 		}
 	}
@@ -197,7 +199,8 @@ func (h *house) waits(ctx context.Context, what string, s *shelf, nodes []*node,
 	stop()
 	wg.Wait()
 	all := slices.Concat(took...)
-	if slices.Sort(all); len(all) == 0 {
+	slices.Sort(all)
+	if len(all) == 0 {
 		return 0
 	}
 	at := func(percent int) time.Duration { return all[(len(all)-1)*percent/100].Round(10 * time.Microsecond) }

@@ -146,7 +146,8 @@ func (f *fleet) compete(ctx context.Context, kind lockKind) {
 		})
 	}
 	all.Wait()
-	if f.say("%s: %d locks were taken", kind.name, taken.Load()); taken.Load() < 100 {
+	f.say("%s: %d locks were taken", kind.name, taken.Load())
+	if taken.Load() < 100 {
 		f.fault("%s: so few locks prove nothing", kind.name)
 	}
 }
@@ -185,7 +186,8 @@ func (f *fleet) throttle(ctx context.Context, name string, s *redis.Script) {
 					u.maybe--
 				}
 				if !ok && err == nil && at == len(limits)-1 {
-					if limits = append(limits, &usage{}); u.maybe < rateLimit {
+					limits = append(limits, &usage{})
+					if u.maybe < rateLimit {
 						f.fault("%s refuses after %d of %d requests", name, u.maybe, rateLimit)
 					}
 				}
@@ -199,16 +201,19 @@ func (f *fleet) throttle(ctx context.Context, name string, s *redis.Script) {
 	for _, u := range limits {
 		sum := 0
 		for _, n := range u.allowed {
-			if sum += n; n > rateLimit {
+			sum += n
+			if n > rateLimit {
 				f.fault("%s allows one client %d requests of %d", name, n, rateLimit)
 			}
 		}
-		if most = max(most, sum); sum > rateLimit {
+		most = max(most, sum)
+		if sum > rateLimit {
 			exceeded++
 		}
 	}
-	if f.say("%s: %d limits of %d were used up, %d exceeded, at most to %d",
-		name, len(limits)-1, rateLimit, exceeded, most); len(limits) < 10 {
+	f.say("%s: %d limits of %d were used up, %d exceeded, at most to %d",
+		name, len(limits)-1, rateLimit, exceeded, most)
+	if len(limits) < 10 {
 		f.fault("%s: so few limits prove nothing", name)
 	}
 }

@@ -55,7 +55,8 @@ func hostileScripts(ctx context.Context, h *house) error {
 		}
 		var worst time.Duration
 		for _, l := range seen {
-			if worst = max(worst, l.Worst); l.Errors > 0 {
+			worst = max(worst, l.Worst)
+			if l.Errors > 0 {
 				h.fault("PING beside %s: %s", s.name, l.Text)
 			}
 		}

@@ -79,7 +79,8 @@ func followed(ctx context.Context, nodes []*node) (lag time.Duration) {
 				ended = time.Now()
 			}
 			if now := n.topology(ctx); now != told[i] {
-				if told[i] = now; !ended.IsZero() {
+				told[i] = now
+				if !ended.IsZero() {
 					lag = time.Since(ended)
 				}
 			}

@@ -44,7 +44,8 @@ func (b *bare) add(args ...string) {
 // exchange sends what was added, and wants these lines back.
 func (b *bare) exchange(lines ...string) error {
 	_, err := b.Write(b.out)
-	if b.out = b.out[:0]; err != nil {
+	b.out = b.out[:0]
+	if err != nil {
 		return err
 	}
 	return b.expect(lines...)

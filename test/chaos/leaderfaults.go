@@ -71,7 +71,8 @@ func (f *fleet) isolationOf(node int, bothWays bool) appFault {
 		if other == node {
 			continue
 		}
-		if directions = append(directions, direction{other, node}); bothWays {
+		directions = append(directions, direction{other, node})
+		if bothWays {
 			directions = append(directions, direction{node, other})
 		}
 	}

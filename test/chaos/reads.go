@@ -40,7 +40,8 @@ func reads(ctx context.Context, h *house) error {
 	f.alarms(ctx)
 	t.tell(h, works, d)
 	leased, _ := f.sum(ctx, "operations_leased")
-	if h.say("%d gauges were read and judged; %d operations asked nobody", g.judged, leased); leased == 0 {
+	h.say("%d gauges were read and judged; %d operations asked nobody", g.judged, leased)
+	if leased == 0 {
 		f.fault("no node has held a lease: the run shows nothing")
 	}
 	return nil
@@ -116,7 +117,8 @@ func (g *gauges) read(ctx context.Context, c *redis.Client) (o outcome) {
 		if err != nil && !errors.Is(err, redis.Nil) {
 			continue
 		}
-		if o, g.judged = acknowledged, g.judged+1; got < before[i].value {
+		o, g.judged = acknowledged, g.judged+1
+		if got < before[i].value {
 			g.stale.add("%s read %d at %s, though %d was acknowledged before %s",
 				before[i].key, got, c.Options().Addr, before[i].value, sent.Format("15:04:05.000"))
 		}

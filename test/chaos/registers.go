@@ -115,7 +115,8 @@ func (g *registers) check(ctx context.Context, n *node) []string {
 		seen := &all[i].seen[len(all[i].seen)-1]
 		switch a := answer.(type) {
 		case *redis.DurationCmd:
-			if seen.at = time.Now().UnixMilli(); a.Val() > 0 {
+			seen.at = time.Now().UnixMilli()
+			if a.Val() > 0 {
 				seen.expiry = seen.at + a.Val().Milliseconds()
 			}
 		case *redis.StringCmd:

@@ -124,7 +124,8 @@ func (o *operator) comeAgain(ctx context.Context) error {
 			continue
 		}
 		err := o.joinAgain(ctx, i)
-		if o.give(i); err != nil {
+		o.give(i)
+		if err != nil {
 			return err
 		}
 	}

@@ -227,7 +227,8 @@ func (g *sequences) check(ctx context.Context, n *node) []string {
 				if err != nil {
 					got = err.Error()
 				}
-				if s.note(sent, n.Name, q, got); got == want {
+				s.note(sent, n.Name, q, got)
+				if got == want {
 					continue
 				}
 				g.mistaken(s, want)

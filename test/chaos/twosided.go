@@ -100,7 +100,8 @@ func (j jobs) wrong(got []string, failedPops int) (bad findings) {
 		case done && there:
 			bad.add("%s was done and is there", name)
 		case !done && !there && x.sure:
-			if missing++; missing > failedPops {
+			missing++
+			if missing > failedPops {
 				bad.add("%s was neither done nor is it there", name)
 			}
 		}

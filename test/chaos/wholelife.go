@@ -284,7 +284,8 @@ func (p *plot) step(r *rand.Rand, k int, value string) {
 			return err
 		})
 	}
-	if p.done.Add(1); err != nil || got != want {
+	p.done.Add(1)
+	if err != nil || got != want {
 		p.mu.Lock()
 		p.wrong.add("%s holds %q instead of %q: %v", key, got, want, err)
 		p.mu.Unlock()

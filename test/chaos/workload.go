@@ -86,7 +86,8 @@ type findings struct {
 const findingsShown = 8
 
 func (f *findings) add(format string, args ...any) {
-	if f.count++; f.count <= findingsShown {
+	f.count++
+	if f.count <= findingsShown {
 		f.what = append(f.what, fmt.Sprintf(format, args...))
 	}
 }

@@ -14,7 +14,8 @@ import (
 // breakLink cuts the link between two machines, in one direction or both, and waits until both have noticed.
 func (w *world) breakLink(a, b *machine, oneWay bool) {
 	w.t.Helper()
-	if w.net.Cut(a.ip, b.ip); !oneWay {
+	w.net.Cut(a.ip, b.ip)
+	if !oneWay {
 		w.net.Cut(b.ip, a.ip)
 	}
 	w.eventually(5*time.Second, "both ends notice the broken link", func() string {

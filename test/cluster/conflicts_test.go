@@ -211,7 +211,8 @@ func TestAnnouncementsWaitForTheLastLinkToHeal(t *testing.T) {
 			w.net.Heal(n1.ip, n2.ip)
 			w.net.Heal(n2.ip, n1.ip)
 			for i := 0; sumOfField(t, pair, "conflicts_detected") == before; i++ {
-				if time.Sleep(50 * time.Millisecond); i == 300 {
+				time.Sleep(50 * time.Millisecond)
+				if i == 300 {
 					t.Fatal("no conflict is found")
 				}
 			}

@@ -102,7 +102,8 @@ func TestCorruptBlocksGoWithoutAnOperator(t *testing.T) {
 			time.Sleep(3 * time.Second)
 			wantBlocks(t, without(w.all, down)[0].client(), none)
 			found := down.up().status().Unreadable
-			if w.together(10*time.Second, n1, n2, n3); found > 0 {
+			w.together(10*time.Second, n1, n2, n3)
+			if found > 0 {
 				t.Errorf("%s still has a corrupt block", down.name)
 			}
 		}

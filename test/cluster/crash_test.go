@@ -70,7 +70,8 @@ func (b *book) kept(t *testing.T, machines ...*machine) {
 			}
 			for i, key := range part {
 				if answers[i] != b.values[key] {
-					if lost++; lost < 4 {
+					lost++
+					if lost < 4 {
 						t.Errorf("%s: %s is %v; %q was acknowledged", m.name, key, answers[i], b.values[key])
 					}
 				}

@@ -62,7 +62,8 @@ func TestMovesAcrossSlotsAreIsolated(t *testing.T) {
 					check(t, c.LMove(background, lists[from], lists[to], "RIGHT", "RIGHT").Err())
 				case 2:
 					job, err := c.RPop(background, lists[from]).Result()
-					if check(t, err); err == nil {
+					check(t, err)
+					if err == nil {
 						seen.done(job)
 					}
 					time.Sleep(20 * time.Millisecond)
@@ -101,7 +102,8 @@ func TestMSetNXAcrossSlotsHasOneWinner(t *testing.T) {
 		w.concurrently(12, func(i int, c *redis.Client) {
 			keys := []string{"a", "b", "c", "d", "a", "b"}[i%4:]
 			won, err := c.MSetNX(background, keys[0], i, keys[1], i, keys[2], i).Result()
-			if check(t, err); won {
+			check(t, err)
+			if won {
 				winners.done(fmt.Sprint(i))
 			}
 		})
@@ -193,7 +195,8 @@ func TestNoMovedJobIsLostWhileNodesDie(t *testing.T) {
 		for i := range workers {
 			found = append(found, c.LRange(background, fmt.Sprint("worker", i), 0, -1).Val()...)
 		}
-		if slices.Sort(found); len(slices.Compact(found)) != jobs {
+		slices.Sort(found)
+		if len(slices.Compact(found)) != jobs {
 			t.Errorf("%d of %d jobs are left", len(slices.Compact(found)), jobs)
 		}
 	})

@@ -77,7 +77,8 @@ func TestOnlyAKeyThatEndsByItsTTLIsReportedAsExpired(t *testing.T) {
 		}
 		total, counted := 0, 0
 		for key, n := range wanted {
-			if total += n; got[key] != n {
+			total += n
+			if got[key] != n {
 				t.Errorf("%s: %d events, want %d", key, got[key], n)
 			}
 		}

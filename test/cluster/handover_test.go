@@ -23,7 +23,8 @@ func TestBlockedClientsAreServedAcrossABrokenLink(t *testing.T) {
 				for _, pusher := range m {
 					reply, pushed := meanwhile(waiter.client(), "BLPOP", "jobs", 0), time.Now()
 					do(t, pusher.client(), "RPUSH", "jobs", "job")
-					if wantPrefix(t, reply(), "[jobs job]"); time.Since(pushed) > 50*time.Millisecond {
+					wantPrefix(t, reply(), "[jobs job]")
+					if time.Since(pushed) > 50*time.Millisecond {
 						t.Errorf("a push at %s reached %s after %v", pusher.name, waiter.name, time.Since(pushed))
 					}
 				}

@@ -102,7 +102,8 @@ func TestOnlyTheImporterWrites(t *testing.T) {
 		want(t, c.Conn(), "OK", "WATCH", "k")
 		for _, p := range []redis.Pipeliner{c.Pipeline(), c.TxPipeline()} {
 			write, read := p.Append(background, "k", "x"), p.Get(background, "k")
-			if _, _ = p.Exec(background); !redis.HasErrorPrefix(write.Err(), "READONLY") || read.Val() != "v" {
+			_, _ = p.Exec(background)
+			if !redis.HasErrorPrefix(write.Err(), "READONLY") || read.Val() != "v" {
 				t.Errorf("a write and a read in one batch: %v, %v", write, read)
 			}
 		}
@@ -114,7 +115,8 @@ func TestOnlyTheImporterWrites(t *testing.T) {
 
 		stored := 0 // nothing is evicted, so the importer runs out of memory
 		for ; importer.Set(background, fmt.Sprint("key", stored), strings.Repeat("x", 9000), 0).Err() == nil; stored++ {
-			if time.Sleep(100 * time.Millisecond); stored > 200 {
+			time.Sleep(100 * time.Millisecond)
+			if stored > 200 {
 				t.Fatal("maxmemory does not stop the importer")
 			}
 		}

@@ -71,7 +71,10 @@ func (x *writers) try(r *rand.Rand, f func(c *redis.Client) error) (err error) {
 		}
 		if _, answered := err.(redis.Error); !answered && away < len(at) {
 			away++ // every client then goes to another node: this one may be the one that was just killed
-		} else if n++; n >= most {
+		} else {
+			n++
+		}
+		if n >= most {
 			return err
 		}
 		if most > 2 {
@@ -180,7 +183,8 @@ func TestLeavingNodeRedirectsClusterClients(t *testing.T) {
 				t.Fatalf("after %d turns and %d redirections the plain client gets %v", turn, moved, err)
 			}
 			if err := aiming.Set(background, led[turn%len(led)], turn, 0).Err(); err != nil {
-				if moved++; !strings.HasPrefix(err.Error(), "MOVED ") ||
+				moved++
+				if !strings.HasPrefix(err.Error(), "MOVED ") ||
 					strings.HasSuffix(err.Error(), n2.client().Options().Addr) {
 					t.Fatal(err)
 				}

@@ -141,7 +141,8 @@ func TestTransfersPreserveTotalBalance(t *testing.T) {
 					}
 					a, _ := got[0].(*redis.StringCmd).Int()
 					b, _ := got[1].(*redis.StringCmd).Int()
-					if looked[i]++; a+b != 200 {
+					looked[i]++
+					if a+b != 200 {
 						t.Errorf("%d and %d", a, b)
 						return
 					}

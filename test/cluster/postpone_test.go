@@ -15,7 +15,8 @@ func TestThirdCopiesShareFramesWithinABound(t *testing.T) {
 		coordinator, forwarder, third := n1, n2, n3
 		for range 3 {
 			before := coordinator.status().Coord.Forwarded
-			if do(t, coordinator.client(), "SET", "{k}", "v"); coordinator.status().Coord.Forwarded == before {
+			do(t, coordinator.client(), "SET", "{k}", "v")
+			if coordinator.status().Coord.Forwarded == before {
 				break
 			}
 			coordinator, forwarder, third = forwarder, third, coordinator

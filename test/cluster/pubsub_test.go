@@ -77,7 +77,8 @@ func TestSubscriptionsAreVisibleOnAllNodes(t *testing.T) {
 		subscribed(t, a.PSubscribe(background, "x*"), "x*")
 		for _, cl := range []*redis.Client{a, b, c} {
 			names, _ := cl.PubSubChannels(background, "*").Result()
-			if slices.Sort(names); !slices.Equal(names, []string{"x", "y"}) {
+			slices.Sort(names)
+			if !slices.Equal(names, []string{"x", "y"}) {
 				t.Errorf("channels %v", names)
 			}
 			if n, _ := cl.PubSubNumSub(background, "x", "y", "z").Result(); n["x"] != 2 || n["y"] != 1 || n["z"] != 0 {

@@ -42,7 +42,8 @@ func TestScanDoesNotCountDeletedKeys(t *testing.T) {
 			for _, scan := range scans {
 				sizes, total := pagesOf(t, c, scan...), 0
 				for i, n := range sizes {
-					if total += n; n >= 20 || n < 9 && i < len(sizes)-1 {
+					total += n
+					if n >= 20 || n < 9 && i < len(sizes)-1 {
 						t.Fatalf("%s in database %d: pages of %v keys, want about 10", scan[0], db, sizes)
 					}
 				}
@@ -76,7 +77,8 @@ func TestScanCursorsSurviveLuaNumbers(t *testing.T) {
 		for cursor, calls := any("0"), 0; calls == 0 || cursor != "0" && calls < 1000; calls++ {
 			page := do(t, c, "SCAN", cursor).([]any)
 			for _, key := range page[1].([]any) {
-				if seen[key.(string)]++; seen[key.(string)] > 1 {
+				seen[key.(string)]++
+				if seen[key.(string)] > 1 {
 					t.Fatalf("%s is returned again at cursor %s", key, cursor)
 				}
 			}

@@ -28,7 +28,8 @@ func scanned(
 		for _, key := range keys {
 			seen[key]++
 		}
-		if cursor = next; between != nil {
+		cursor = next
+		if between != nil {
 			between(call)
 		}
 	}

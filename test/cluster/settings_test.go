@@ -175,7 +175,8 @@ func TestRewriteKeepsLiveSettings(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		written, level := make(chan []resp.InfoField, 1), new(slog.LevelVar)
 		n1, _, _ := w.three(func(o *node.Options) {
-			if o.LogLevel = new(slog.LevelVar); o.Name == "n2" {
+			o.LogLevel = new(slog.LevelVar)
+			if o.Name == "n2" {
 				o.LogLevel = level
 				o.Rewrite = func(changed []resp.InfoField) error { written <- changed; return nil }
 			}

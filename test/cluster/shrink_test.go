@@ -21,7 +21,8 @@ func TestConcurrentLeavesRespectMinimumClusterSize(t *testing.T) {
 			c := n1.client()
 			typed.Go(func() { errs[i] = c.Do(background, "RING", "LEAVE", name).Err() })
 		}
-		if typed.Wait(); (errs[0] == nil) == (errs[1] == nil) {
+		typed.Wait()
+		if (errs[0] == nil) == (errs[1] == nil) {
 			t.Errorf("exactly one is to be refused: %v", errs)
 		}
 	})

@@ -92,11 +92,13 @@ func TestSnapshotsHoldWholeTransactions(t *testing.T) {
 			for _, e := range entries {
 				total += savedNumber(t, e)
 			}
-			if taken++; total != 100*accounts {
+			taken++
+			if total != 100*accounts {
 				t.Errorf("snapshot %d has the total %d", i, total)
 			}
 		}
-		if load.Wait(); taken < 10 {
+		load.Wait()
+		if taken < 10 {
 			t.Errorf("only %d snapshots succeeded", taken)
 		}
 	})
@@ -160,7 +162,8 @@ func TestAHeavyCollectionIsRestoredAfterAFlush(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, c := range []*redis.Client{n2.client(), inOther} {
-			if want(t, c, 5000, "SCARD", "big"); c.TTL(t.Context(), "big").Val() <= 0 {
+			want(t, c, 5000, "SCARD", "big")
+			if c.TTL(t.Context(), "big").Val() <= 0 {
 				t.Error("the TTL is lost")
 			}
 		}

@@ -147,7 +147,8 @@ func TestStandaloneWakesAndNotifiesClientsOfAnyNode(t *testing.T) {
 			cache.get("own")
 			cache.ask("SET own 1")
 			time.Sleep(200 * time.Millisecond)
-			if cache.ask("PING"); cache.told > 0 {
+			cache.ask("PING")
+			if cache.told > 0 {
 				t.Fatalf("in spite of NOLOOP, a client of %s is told of its own write", m.name)
 			}
 			clear(cache.kept)
@@ -158,7 +159,8 @@ func TestStandaloneWakesAndNotifiesClientsOfAnyNode(t *testing.T) {
 				}
 				do(t, other, write...)
 				time.Sleep(200 * time.Millisecond)
-				if cache.ask("PING"); len(cache.kept) > 0 {
+				cache.ask("PING")
+				if len(cache.kept) > 0 {
 					t.Fatalf("after %v, the client still caches %v", write, cache.kept)
 				}
 			}
@@ -172,15 +174,18 @@ func TestStandaloneInvalidatesANodesCachesBeforeItAcknowledgesAWrite(t *testing.
 			c, cache := m.client(), m.cacher("")
 			for i := range 20 {
 				want(t, c, "OK", "SET", "k", i)
-				if cache.ask("PING"); cache.get("k") != fmt.Sprint(i) {
+				cache.ask("PING")
+				if cache.get("k") != fmt.Sprint(i) {
 					t.Fatalf("after SET k %d, a client of %s caches %v", i, m.name, cache.kept)
 				}
-				if cache.get("other"); i > 0 && cache.told != i {
+				cache.get("other")
+				if i > 0 && cache.told != i {
 					t.Fatalf("%d writes have caused %d invalidations at %s", i, cache.told, m.name)
 				}
 			}
 			converse(t, c.Conn(), "MULTI => OK\nFLUSHDB => QUEUED\nEXEC => [OK]")
-			if cache.ask("PING"); len(cache.kept) > 0 || cache.told != 19 {
+			cache.ask("PING")
+			if len(cache.kept) > 0 || cache.told != 19 {
 				t.Fatalf("a flush has sent %d single keys, and left %v", cache.told-19, cache.kept)
 			}
 		}
@@ -272,7 +277,8 @@ func TestStandaloneIsReadyAfterColdAndRollingRestarts(t *testing.T) {
 			m.stop()
 			w.awaitReadiness(m.up())
 			began := time.Now()
-			if want(t, m.client(), i+2, "INCR", "n"); time.Since(began) > 100*time.Millisecond {
+			want(t, m.client(), i+2, "INCR", "n")
+			if time.Since(began) > 100*time.Millisecond {
 				t.Errorf("a write to %s waits for %v, although the node is ready", m.name, time.Since(began))
 			}
 		}

@@ -75,7 +75,8 @@ func TestLargeStringsSurviveNetworkPartitionAndCrash(t *testing.T) {
 
 		value := base + "both many"
 		for i := range 20 {
-			if value += "+"; i == 10 {
+			value += "+"
+			if i == 10 {
 				n3.kill()
 				time.Sleep(3 * time.Second)
 			}

@@ -76,7 +76,8 @@ func TestAReadGoesAroundASilentLinkToTheLeader(t *testing.T) {
 		want(t, c, "OK", "SET", "k", "v")
 		w.net.CutBoth(leader.ip, followers[0].ip)
 		began := time.Now()
-		if want(t, c, "v", "GET", "k"); time.Since(began) > 600*time.Millisecond { // of virtual time
+		want(t, c, "v", "GET", "k")
+		if time.Since(began) > 600*time.Millisecond { // of virtual time
 			t.Errorf("the read took %v, so it has waited for the connection to close", time.Since(began))
 		}
 	})

@@ -68,7 +68,8 @@ func TestAStrongDatabaseFollowsGrowthLeaveAndReplace(t *testing.T) {
 		for _, command := range variants([]string{"REPLACE"}, "LEAVE") {
 			first := w.ownersOf(1, all[0])[0]
 			args, rest := []any{command, first.name}, without(all, first)
-			if all = rest; command == "REPLACE" {
+			all = rest
+			if command == "REPLACE" {
 				staged := func(o *node.Options) { o.Staged = true }
 				all = append(all, w.machine("n6", joining(rest[0].name), staged).up())
 				args = append(args, "n6")

@@ -82,7 +82,8 @@ func fillDatabase(t *testing.T, c *redis.Client) (keys int) {
 func (w *world) awaitStep(step admin.SwitchStep, switcher *machine) {
 	w.t.Helper()
 	for end := time.Now().Add(20 * time.Second); switcher.life.node.Switches()[1].Step != step; {
-		if time.Sleep(100 * time.Microsecond); time.Now().After(end) {
+		time.Sleep(100 * time.Microsecond)
+		if time.Now().After(end) {
 			w.t.Fatalf("the switch never was at the step %q", step)
 		}
 	}

@@ -164,7 +164,8 @@ func (x *tickets) take(turn int) {
 func (x *tickets) end(m *machine) (failures []string) {
 	x.t.Helper()
 	x.stop()
-	if slices.Sort(x.taken); len(x.stored) == 0 || len(slices.Compact(slices.Clone(x.taken))) < len(x.taken) {
+	slices.Sort(x.taken)
+	if len(x.stored) == 0 || len(slices.Compact(slices.Clone(x.taken))) < len(x.taken) {
 		x.t.Fatalf("the numbers are %v, and the errors %q", x.taken, x.failures)
 	}
 	c := m.client(database(x.db))

@@ -118,7 +118,8 @@ func TestClientSideCaching(t *testing.T) {
 					t.Fatalf("client %d has %s of write %d", k+1, got, i)
 				}
 				before := c.told
-				if c.ask("PING"); c.told != before || len(c.kept) < min(i, 9) {
+				c.ask("PING")
+				if c.told != before || len(c.kept) < min(i, 9) {
 					t.Fatalf("client %d keeps %d values after write %d", k+1, len(c.kept), i)
 				}
 			}
@@ -126,14 +127,16 @@ func TestClientSideCaching(t *testing.T) {
 		do(t, writers[0], "FLUSHALL")
 		time.Sleep(5 * time.Millisecond)
 		for k, c := range cachers {
-			if c.ask("PING"); len(c.kept) > 0 {
+			c.ask("PING")
+			if len(c.kept) > 0 {
 				t.Errorf("client %d keeps %d values after FLUSHALL", k+1, len(c.kept))
 			}
 		}
 		do(t, writers[0], "SET", "ends", "v", "PX", "100")
 		cachers[2].get("ends")
 		time.Sleep(3 * time.Second)
-		if cachers[2].ask("PING"); len(cachers[2].kept) > 0 {
+		cachers[2].ask("PING")
+		if len(cachers[2].kept) > 0 {
 			t.Error("a value is kept that has expired")
 		}
 	})
@@ -146,12 +149,14 @@ func TestClientSideCachingDuringNetworkPartition(t *testing.T) {
 		do(t, n1.client(), "SET", "k", "old")
 		time.Sleep(2 * time.Millisecond) // the third copy is postponed, and would be told as a change
 		c := n3.cacher("")
-		if c.get("k"); len(c.kept) != 1 {
+		c.get("k")
+		if len(c.kept) != 1 {
 			t.Fatal("nothing is kept")
 		}
 		w.net.CutBoth(n1.ip, n3.ip)
 		w.eventually(5*time.Second, "nothing is kept", func() string {
-			if c.ask("PING"); len(c.kept) > 0 {
+			c.ask("PING")
+			if len(c.kept) > 0 {
 				return fmt.Sprint(c.kept)
 			}
 			return ""
@@ -164,14 +169,16 @@ func TestClientSideCachingDuringNetworkPartition(t *testing.T) {
 		}
 		w.net.HealAll()
 		w.eventually(20*time.Second, "values are kept again", func() string {
-			if c.get("k"); len(c.kept) == 0 {
+			c.get("k")
+			if len(c.kept) == 0 {
 				return "none"
 			}
 			return ""
 		})
 		do(t, n1.client(), "SET", "k", "newest")
 		time.Sleep(5 * time.Millisecond)
-		if c.ask("PING"); c.get("k") != "newest" {
+		c.ask("PING")
+		if c.get("k") != "newest" {
 			t.Errorf("after the cut %v is kept", c.kept)
 		}
 	})

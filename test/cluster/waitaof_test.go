@@ -33,7 +33,8 @@ func setMany(t *testing.T, c *redis.Client, prefix string) (check func(*machine)
 func wantPromptly(t *testing.T, c *redis.Client, answer string, args ...any) {
 	t.Helper()
 	began := time.Now()
-	if want(t, c, answer, args...); time.Since(began) > 100*time.Millisecond {
+	want(t, c, answer, args...)
+	if time.Since(began) > 100*time.Millisecond {
 		t.Errorf("%v took %v", args, time.Since(began))
 	}
 }
@@ -111,7 +112,8 @@ func TestWaitAOFCountsOnlyOwnersThatConfirm(t *testing.T) {
 		n3.stop()
 		setMany(t, c, "k")
 		began := time.Now()
-		if want(t, c, "[1 1]", "WAITAOF", 1, 2, 300); time.Since(began) < 300*time.Millisecond {
+		want(t, c, "[1 1]", "WAITAOF", 1, 2, 300)
+		if time.Since(began) < 300*time.Millisecond {
 			t.Error("WAITAOF returned before its timeout")
 		}
 		want(t, c, "OK", "MULTI")

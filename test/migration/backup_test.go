@@ -238,7 +238,8 @@ func TestExportsLoadInOtherServers(t *testing.T) {
 		for form, p := range map[string]program{"redis": redis88, "valkey": valkey, "drop": redis70} {
 			runShoal(t, 0, "export", exported, "--from", place.location, "--field-ttls", form, "--at", c.addr)
 			s := load(t, p, exported)
-			if data.check(t, s); form != "drop" {
+			data.check(t, s)
+			if form != "drop" {
 				wantSaved(t, s, 0, fmt.Sprint([]int{savedExpiry}), "HPEXPIRETIME", "hash", "FIELDS", 1, "b")
 			}
 		}

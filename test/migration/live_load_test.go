@@ -55,7 +55,8 @@ func (a *application) round(ctx context.Context, n int, random *rand.Rand) {
 	p.Set(ctx, key("brief"), n, 300*time.Millisecond)
 	for i := range 5 {
 		session := fmt.Sprint("session:", (5*n+i)%loadKeys)
-		if p.HIncrBy(ctx, session, "hits", 1); a.renewing {
+		p.HIncrBy(ctx, session, "hits", 1)
+		if a.renewing {
 			p.PExpire(ctx, session, time.Second)
 		}
 	}

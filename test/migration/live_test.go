@@ -117,7 +117,8 @@ func (l *liveImport) strandBatch(source redis.UniversalClient) {
 		n.restart()
 	}
 	l.restartAt(others[0])
-	if time.Sleep(time.Second); *liveFull {
+	time.Sleep(time.Second)
+	if *liveFull {
 		time.Sleep(5 * time.Second)
 	}
 	first.restart()
@@ -260,7 +261,8 @@ func TestLiveFreezeIsShort(t *testing.T) {
 	out := l.finish("--freeze")
 	t.Log(l.output())
 	seconds, err := strconv.ParseFloat(regexp.MustCompile(`lasted ([\d.]+) s`).FindStringSubmatch(out)[1], 64)
-	if app.stop(); err != nil || seconds >= 2 {
+	app.stop()
+	if err != nil || seconds >= 2 {
 		t.Errorf("the freeze has lasted %v s (%v)", seconds, err)
 	}
 }

@@ -285,7 +285,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"a replica is dropped during a checkpoint", "engine/learner.go",
-		"true; s.checkpoint != nil", "true; false",
+		"true\n\tif s.checkpoint != nil { // that tick", "true\nif false { //",
 		"./engine", "TestACheckpointThatBeginsInADropBringsNoRowBack",
 	},
 	{
@@ -310,7 +310,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"the renewal of a lock is not voted on", "internal/types/group.go",
-		"if renewsLock(s) {", "if false {",
+		"if s.renewsLock() {", "if false {",
 		"./test/sim", "TestSeedsOfWorkloads -workload=renewals -seeds=200",
 	},
 	{

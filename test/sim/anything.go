@@ -105,7 +105,8 @@ func (m *model) refer(op *operation) {
 		Row: r.rows[op.key], Now: m.w.now + epochMs, HLC: c.Stamp, Last: causal.Dot{Actor: 1, Seq: r.replica.Seq},
 		Clock: &r.replica.Clock,
 	}
-	if c.Run(); len(c.Dots) > 0 {
+	c.Run()
+	if len(c.Dots) > 0 {
 		r.replica.Seq += uint64(len(c.Dots))
 		r.rows[op.key] = c.After
 	}

@@ -34,7 +34,8 @@ const (
 
 // build returns the arguments after the command's name.
 func (a *arguments) build() []string {
-	if a.count = a.r.between(1, 2); a.cmd.Join != types.Single {
+	a.count = a.r.between(1, 2)
+	if a.cmd.Join != types.Single {
 		a.count = 1 // the RESP server makes one operation for each key
 	}
 	if a.cmd.Help.Group == "scripting" {

@@ -71,7 +71,8 @@ func shapeBlocking(c *Config, r *random) bool {
 func startBlocking(w *World) workload {
 	b := &blocking{w: w, pushed: map[string]*operation{}, taken: map[string]*operation{}}
 	b.queue = []*queueType{listQueue, listQueue, sortedSetQueue, streamQueue}[w.rand.below(4)]
-	if w.keys = []string{"{jobs}a", "{jobs}b"}; b.queue == streamQueue {
+	w.keys = []string{"{jobs}a", "{jobs}b"}
+	if b.queue == streamQueue {
 		w.keys = w.keys[:1]
 	}
 	return b
@@ -179,7 +180,8 @@ func (b *blocking) checkNoneLost() {
 			lost = append(lost, job)
 		}
 	}
-	if slices.Sort(lost); len(lost) > b.uncertain {
+	slices.Sort(lost)
+	if len(lost) > b.uncertain {
 		b.w.fail("lost jobs: no consumer got %s, and only %d pops have an unknown outcome", lost, b.uncertain)
 	}
 }
@@ -212,7 +214,8 @@ func served(clients []*blockedClient, key string) bool {
 	for _, x := range clients {
 		switch {
 		case x.takesFrom(key):
-			if takers++; x.ended {
+			takers++
+			if x.ended {
 				woken++
 			}
 		case !x.ended:

@@ -20,7 +20,8 @@ func busyPartition(t testing.TB, keys int) *history {
 func (h *history) writesUntil(at int, what string, is func() bool) {
 	h.t.Helper()
 	for limit := h.now + 6000; !is(); h.advance(h.now + 4) {
-		if h.holds(); h.now > limit {
+		h.holds()
+		if h.now > limit {
 			h.t.Fatalf("not within 6 s: %s; %s", what, h.lists(h.newest()))
 		}
 		h.start(at, h.newOp(opSet, h.keys[len(h.ops)%len(h.keys)]))

@@ -106,7 +106,8 @@ func (op *operation) wire(now int64, relative bool) wire.Op {
 	case opIncrement:
 		add(strconv.FormatInt(op.by, 10))
 	case opSet:
-		if add(op.value); op.keep {
+		add(op.value)
+		if op.keep {
 			add("keepttl")
 		}
 		if op.ttl > 0 {
@@ -245,7 +246,8 @@ func (w *World) drawOne(c *client, key string) *operation {
 		case 1:
 			op.ttl = -5000
 		default:
-			if op.ttl = 1_000_000; w.cfg.ages {
+			op.ttl = 1_000_000
+			if w.cfg.ages {
 				op.ttl = int64(r.between(200, 4000))
 			}
 		}
@@ -353,7 +355,8 @@ func (op *operation) decode(w *World) {
 }
 
 func (w *World) released(c *client) {
-	if c.waiting--; c.waiting == 0 {
+	c.waiting--
+	if c.waiting == 0 {
 		at := w.now + int64(w.rand.between(0, 40))
 		if w.cfg.burst > 0 {
 			at += w.cfg.burst - at%w.cfg.burst

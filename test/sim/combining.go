@@ -94,7 +94,8 @@ func (b *combining) draw(*client) (batch []*operation) {
 			x.op.args, x.replies, x.lines = nil, append(x.replies, reply), append(x.lines, lines...)
 			chain.Add(code, x.op.with(args).args)
 		}
-		if x.op.any = true; len(x.replies) > 1 {
+		x.op.any = true
+		if len(x.replies) > 1 {
 			x.op.code, x.op.args = chain.Code, chain.Args
 		}
 		b.sent, b.byOp[x.op] = append(b.sent, x), x

@@ -49,7 +49,8 @@ var dataTypes = []dataType{
 var resolvedByServer = []string{"evalsha", "evalsha_ro"}
 
 func shapeCommands(c *Config, r *random) bool {
-	if c.jumps, c.load = 0, min(c.load, 2500); !c.faults {
+	c.jumps, c.load = 0, min(c.load, 2500)
+	if !c.faults {
 		c.clients, c.latency = 1, min(c.latency, 4)
 	}
 	return !c.force && (!c.faults || r.percent(25))

@@ -242,7 +242,8 @@ func (c *Config) shapeFull(r *random) {
 
 // shapePace: nodes that are busy with other things have time for few pulls at once.
 func (c *Config) shapePace(r *random) {
-	if c.asked = 64; r.percent(20) {
+	c.asked = 64
+	if r.percent(20) {
 		c.asked = r.between(1, 3)
 	}
 	if c.faults && r.percent(25) {
@@ -252,7 +253,8 @@ func (c *Config) shapePace(r *random) {
 
 // shapePostponing: copies wait as long as a node lets them, or much longer, or not at all.
 func (c *Config) shapePostponing(r *random) {
-	if c.postpone = 1; r.percent(60) {
+	c.postpone = 1
+	if r.percent(60) {
 		c.postpone = int64(r.between(0, 20))
 	}
 }
@@ -312,7 +314,8 @@ func (c *Config) focusOnClosing(r *random) {
 	c.closeAfter, c.pause, c.syncs = int64(r.between(10, 200)), r.between(200, 1200), int64(r.between(500, 4000))
 	c.every, c.reapEvery, c.load = int64(r.between(200, 2000)), int64(r.between(20, 200)), int64(r.between(3000, 5000))
 	c.keys, c.clients = r.between(1, 3), r.between(2, 4)
-	if c.careful = c.n > 3 || c.w != 2; c.members < 3 {
+	c.careful = c.n > 3 || c.w != 2
+	if c.members < 3 {
 		c.members = 3
 	}
 }

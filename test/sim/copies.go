@@ -24,7 +24,8 @@ func (w *World) drawSession(key string) *operation {
 		return nil
 	}
 	op := w.newOp(opExpire, key)
-	if op.ttl = 1_000_000; w.cfg.ages {
+	op.ttl = 1_000_000
+	if w.cfg.ages {
 		op.ttl = int64(w.rand.between(200, 4000))
 	}
 	return op

@@ -89,7 +89,8 @@ func TestRemovalAndSetWinOverATTLChangeOnTheOtherSide(t *testing.T) {
 		h.finish(a, h.expireIn(200_000))
 		h.finish(a, h.expireIn(300_000))
 		h.advance(h.now + 5000)
-		if h.pullAll(); code == opDel {
+		h.pullAll()
+		if code == opDel {
 			write.value = ""
 		}
 		h.shows(write.value)

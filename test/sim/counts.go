@@ -125,7 +125,8 @@ func (m *model) counts(op *operation) {
 	case opSet:
 		m.numbers[op.key], _ = strconv.ParseInt(op.value, 10, 64)
 	case opDel:
-		if delete(m.numbers, op.key); (r.Int == 1) != there {
+		delete(m.numbers, op.key)
+		if (r.Int == 1) != there {
 			m.w.fail("not Redis: DEL op %d of %s answers %d", op.id, op.key, r.Int)
 		}
 	case opExpire:
@@ -135,7 +136,8 @@ func (m *model) counts(op *operation) {
 	case opIncrement:
 		// A coordinator that has room again goes by its own row until it hears what it missed. What it adds is right
 		// all the same.
-		if m.numbers[op.key] = have + op.by; r.Int != have+op.by && !m.w.cfg.fulls {
+		m.numbers[op.key] = have + op.by
+		if r.Int != have+op.by && !m.w.cfg.fulls {
 			m.w.fail("not Redis: INCRBY op %d of %s answers %d instead of %d", op.id, op.key, r.Int, have+op.by)
 		}
 	}

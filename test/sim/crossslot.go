@@ -84,7 +84,8 @@ func (x *crossSlot) draw(c *client) []*operation {
 		return x.added[len(x.added)-1:]
 	}
 	m, sides := &elementMove{}, []string{"left", "right"}
-	if x.moves[c] = m; x.sets {
+	x.moves[c] = m
+	if x.sets {
 		m.steps = newMove("smove", source, destination, string(x.added[r.below(len(x.added))].args[0]))
 	} else {
 		m.steps = newMove("lmove", source, destination, sides[r.below(2)], sides[r.below(2)])

@@ -118,7 +118,8 @@ func TestBothSidesElectACoordinator(t *testing.T) {
 	h.advance(h.now + 600)
 	for _, at := range []int{a, fallback, b, h.owner(2)} {
 		begun := h.now
-		if h.do(at, opSet); h.now > begun+100 {
+		h.do(at, opSet)
+		if h.now > begun+100 {
 			t.Errorf("a write on node %d took %d ms", at, h.now-begun)
 		}
 	}
@@ -136,7 +137,8 @@ func TestAStuckElectionDoesNotStopWrites(t *testing.T) {
 	h.heap.drop(evBoot)
 	h.advance(h.now + 1000)
 	op := h.begin(b, opSet)
-	if h.advance(h.now + 4000); !op.done || op.status != wire.OK {
+	h.advance(h.now + 4000)
+	if !op.done || op.status != wire.OK {
 		t.Fatalf("the write ended with status %d, done: %v", op.status, op.done)
 	}
 	h.holds()

@@ -15,7 +15,8 @@ func init() {
 		cmd := code.Command()
 		right := cmd.Run
 		cmd.Run = func(c *types.Call) {
-			if right(c); bug(b) && (len(c.Dots) > 0 || !code.Write()) {
+			right(c)
+			if bug(b) && (len(c.Dots) > 0 || !code.Write()) {
 				wrong(c)
 			}
 		}

@@ -33,7 +33,8 @@ func (w *World) fault() {
 		return
 	}
 	if w.cfg.hints && w.loadEnds > 0 {
-		if n = w.prey(n); w.rand.percent(25) {
+		n = w.prey(n)
+		if w.rand.percent(25) {
 			w.strand()
 			return
 		}

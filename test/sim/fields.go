@@ -45,7 +45,8 @@ const (
 )
 
 func shapeFields(c *Config, r *random) bool {
-	if c.jumps, c.load = 0, min(c.load, 3000); r.percent(35) {
+	c.jumps, c.load = 0, min(c.load, 3000)
+	if r.percent(35) {
 		return shapeScripts(c, r)
 	}
 	return !c.force

@@ -15,7 +15,8 @@ func (d *disk) Range(
 	p ring.Partition, first bool, after wire.Ref, limit, maxBytes int,
 	fn func(ring.Slot, []byte, causal.Row, error),
 ) (bool, error) {
-	if d.ranges++; d.ranges%7 == 0 {
+	d.ranges++
+	if d.ranges%7 == 0 {
 		return false, nil // it is getting ready
 	}
 	r := d.live[p]

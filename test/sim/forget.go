@@ -89,7 +89,8 @@ func (d *disk) Dead(p ring.Partition, expired int64, stable causal.Vector, _ int
 			}
 			continue
 		}
-		if row = row.Outline(); bug(ExtensionNotAwaited) {
+		row = row.Outline()
+		if bug(ExtensionNotAwaited) {
 			row = elementsAsStrings(row)
 		}
 		dot, until := fn(ring.SlotOf([]byte(key)), []byte(key), row)

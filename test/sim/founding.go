@@ -286,7 +286,8 @@ func (w *foundings) hear(m *foundingMachine, e foundingEvent) {
 	case e.id != 0:
 		m.f.RecordAnswer(e.word)
 	}
-	if m.round.open--; m.round.open == 0 {
+	m.round.open--
+	if m.round.open == 0 {
 		w.end(m)
 	}
 }
@@ -369,7 +370,8 @@ func (w *foundings) admit(m *foundingMachine, e foundingEvent) {
 		for i, id := range m.disk.members {
 			x := w.machines[i]
 			if x.up && x.id == id && x.disk != nil && x.disk.cluster == m.disk.cluster {
-				if holders = append(holders, x); x.disk.epoch > newest.epoch {
+				holders = append(holders, x)
+				if x.disk.epoch > newest.epoch {
 					newest = x.disk
 				}
 			}

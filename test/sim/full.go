@@ -16,7 +16,8 @@ func (d *disk) room(kind changeKind) {
 	if !d.full || kind == changeLife || kind == changeDamage || kind == changeTrim {
 		return
 	}
-	if d.left--; d.left < 0 {
+	d.left--
+	if d.left < 0 {
 		d.w.fail("no room: node %d goes on writing, and its disk is full", d.node)
 	}
 }
@@ -86,7 +87,8 @@ func (w *World) setShort(n *node, level wire.DiskSpace) {
 		return
 	}
 	w.trace("DISK of node %d has the level %d", n.index, level)
-	if n.disk.short = level; n.up {
+	n.disk.short = level
+	if n.up {
 		n.take(input{kind: evWork})
 	}
 }

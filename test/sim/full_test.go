@@ -80,7 +80,8 @@ func TestAWriteUnderWayEndsOnAFullDisk(t *testing.T) {
 	h.advance(h.now + 10)
 	h.setFull(h.nodes[b], true)
 	h.advance(h.now + 200)
-	if h.holds(); !last.done || last.status != wire.OK {
+	h.holds()
+	if !last.done || last.status != wire.OK {
 		t.Fatalf("ended: %v, status %d", last.done, last.status)
 	}
 	if row := h.nodes[b].disk.live[0].rows[h.keys[0]]; row.Flat().Find(last.facts[0].dot) == nil {

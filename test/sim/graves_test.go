@@ -73,7 +73,8 @@ func (h *history) put(at, key int, wait bool) *operation {
 	h.trace("node %d op %d SET %s", at, op.id, op.key)
 	h.nodes[at].take(input{kind: evClient, ops: []*operation{op}})
 	h.advance(h.now + 20)
-	if h.holds(); wait && op.status != wire.OK {
+	h.holds()
+	if wait && op.status != wire.OK {
 		h.t.Fatalf("op %d: status %d %s", op.id, op.status, op.result.Err)
 	}
 	return op
@@ -225,7 +226,8 @@ func untoldThatItLeft(t testing.TB) {
 		h.nodes[n].take(input{kind: evWork})
 	}
 	h.advance(h.now + 1000)
-	if h.holds(); h.nodes[y].disk.ring != nil && h.nodes[y].Moves.Removal() == nil {
+	h.holds()
+	if h.nodes[y].disk.ring != nil && h.nodes[y].Moves.Removal() == nil {
 		t.Fatal("it takes itself for a member")
 	}
 }

@@ -96,7 +96,8 @@ func (h *heap) pop() *event {
 	last := len(h.list) - 1
 	p := h.list[last]
 	h.list[last] = planned{}
-	if h.list = h.list[:last]; last == 0 {
+	h.list = h.list[:last]
+	if last == 0 {
 		return out
 	}
 	i := 0

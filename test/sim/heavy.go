@@ -15,7 +15,8 @@ func (n *node) startJob() {
 	}
 	n.inJob = true
 	n.job = n.Jobs.Start()
-	if n.inJob = false; n.job != nil && n.w.rand.percent(70) {
+	n.inJob = false
+	if n.job != nil && n.w.rand.percent(70) {
 		n.later(n.finishJob)
 	}
 }
@@ -58,7 +59,8 @@ func (n *node) deferHeavy(from ring.NodeID, in *input) bool {
 
 // stored is a row as a scan passes it.
 func (d *disk) stored(row causal.Row) causal.Row {
-	if row = d.lend(row); d.w.cfg.heavy > 0 {
+	row = d.lend(row)
+	if d.w.cfg.heavy > 0 {
 		return row.ToLarge(1)
 	}
 	return row

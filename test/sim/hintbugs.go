@@ -79,7 +79,8 @@ func (d *disk) makeRoom(key string) {
 	bytes := int64(0)
 	for _, old := range d.w.keys {
 		if row, ok := d.live.hints()[old]; ok && old != key {
-			if bytes += int64(row.Size() + len(old)); bytes > d.w.cfg.hintMax {
+			bytes += int64(row.Size() + len(old))
+			if bytes > d.w.cfg.hintMax {
 				d.PutHint(wire.Ref{Partition: d.w.partition(old), Key: []byte(old)}, causal.Row{})
 			}
 		}

@@ -208,7 +208,8 @@ func TestAHintedIncrementDoesNotReviveADeletedCounter(t *testing.T) {
 	}
 	add(1)
 	h.part(f, a, 10_000)
-	if h.crash(a, true); !h.holdsHint(f) {
+	h.crash(a, true)
+	if !h.holdsHint(f) {
 		t.Fatal("there is no hint")
 	}
 	h.advance(h.now + 5000)

@@ -87,7 +87,8 @@ func (j *jobs) ended(op *operation) {
 	case calm && (op.result.Int < 0 || adds && j.ids[id]):
 		w.fail("not isolated: op %d is answered %d", op.id, op.result.Int)
 	}
-	if j.ids[id] = j.ids[id] || adds; adds || 2*w.cfg.r > w.cfg.n { // otherwise two reads need not share an owner
+	j.ids[id] = j.ids[id] || adds
+	if adds || 2*w.cfg.r > w.cfg.n { // otherwise two reads need not share an owner
 		j.seen.shown = max(j.seen.shown, id)
 	}
 	if adds {

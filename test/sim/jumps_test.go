@@ -108,11 +108,13 @@ func TestAnIsolatedNodeDoesNotCollectByItsClock(t *testing.T) {
 	h.advance(h.now + 1500)
 	h.setClock(h.nodes[c], hour)
 	h.advance(h.now + 3000)
-	if h.holds(); h.nodes[c].Clock.Skewed() || h.rows() != 3 {
+	h.holds()
+	if h.nodes[c].Clock.Skewed() || h.rows() != 3 {
 		t.Fatalf("alone: off: %v, %d rows", h.nodes[c].Clock.Skewed(), h.rows())
 	}
 	h.advance(h.now + 2000)
-	if h.holds(); !h.nodes[c].Clock.Skewed() || h.nodes[a].Clock.Skewed() {
+	h.holds()
+	if !h.nodes[c].Clock.Skewed() || h.nodes[a].Clock.Skewed() {
 		t.Fatal("the members have not found out whose clock is off")
 	}
 }
@@ -131,7 +133,8 @@ func TestANodeThatStartsWithAWrongClockDoesNotCollectByIt(t *testing.T) {
 	h.setClock(h.nodes[c], hour)
 	h.bootAgain(h.nodes[c])
 	h.advance(h.now + 2000)
-	if h.holds(); h.rows() != 3 {
+	h.holds()
+	if h.rows() != 3 {
 		t.Fatalf("%d rows", h.rows())
 	}
 }

@@ -117,7 +117,8 @@ func (w *World) checkTold(f *fact) {
 			continue
 		}
 		p, key := w.partition(f.key), []byte(f.key)
-		if x.Coord.Uptime = x.uptime(); !x.Coord.Leases.Answer(refOf(p, string(key))) {
+		x.Coord.Uptime = x.uptime()
+		if !x.Coord.Leases.Answer(refOf(p, string(key))) {
 			continue
 		}
 		w.stats.beside++

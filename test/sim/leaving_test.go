@@ -32,7 +32,8 @@ func leavingWithAHint(t testing.TB) {
 	h.advance(h.now + 1500)
 	h.becomes(b, y, ring.Leaving)
 	h.advance(h.now + 3000)
-	if h.holds(); !h.holdsHint(y) {
+	h.holds()
+	if !h.holdsHint(y) {
 		t.Fatal("the fallback holds no hint")
 	}
 	h.lose = nil

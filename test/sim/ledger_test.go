@@ -30,7 +30,8 @@ func (h ledgerHistory) balances(audit *operation) {
 	for limit := h.now + 1000; !audit.done && h.now < limit; {
 		h.advance(h.now + 1)
 	}
-	if h.holds(); !audit.done || audit.status != wire.OK {
+	h.holds()
+	if !audit.done || audit.status != wire.OK {
 		h.t.Fatalf("the audit has not succeeded: done %t, status %d %s", audit.done, audit.status, audit.result.Err)
 	}
 	if sum := sumOfReplies(audit.result.Value); sum != 0 {

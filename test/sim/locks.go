@@ -92,7 +92,8 @@ func (l *locks) draw(c *client) *operation {
 		return op
 	}
 	op := w.newOp(opSet, lockKey)
-	if op.nx = true; !w.cfg.handsOut && w.cfg.jumps == 0 && w.rand.percent(70) {
+	op.nx = true
+	if !w.cfg.handsOut && w.cfg.jumps == 0 && w.rand.percent(70) {
 		op.ttl = int64(w.rand.between(500, 6000))
 	}
 	return op

@@ -25,7 +25,8 @@ func forgottenLock(t testing.TB) {
 	op := h.lock()
 	h.start(c, op)
 	h.advance(h.now + 3000)
-	if h.holds(); !op.done || op.won() {
+	h.holds()
+	if !op.done || op.won() {
 		t.Fatalf("the lock is given to a second client (status %d)", op.status)
 	}
 }
@@ -48,7 +49,8 @@ func claimBesideAnother(t testing.TB) {
 	}
 	h.begin(b, opGet)
 	h.advance(h.now + 3000)
-	if h.holds(); !second.done || second.won() {
+	h.holds()
+	if !second.done || second.won() {
 		t.Fatalf("the lock is given to a second client (status %d)", second.status)
 	}
 }

@@ -14,7 +14,8 @@ import (
 func (h *history) until(what string, is func() bool) {
 	h.t.Helper()
 	for limit := h.now + 20_000; !is(); h.advance(h.now + 10) {
-		if h.holds(); h.now > limit {
+		h.holds()
+		if h.now > limit {
 			h.t.Fatalf("not within 20 s: %s; %s", what, h.lists(h.newest()))
 		}
 	}
@@ -193,7 +194,8 @@ func hintAtWhoLeaves(t testing.TB) {
 	h.part(a, x, 3000)
 	h.begin(a, opSet)
 	for range 100 {
-		if h.advance(h.now + 10); h.holdsHint(y) {
+		h.advance(h.now + 10)
+		if h.holdsHint(y) {
 			t.Fatal("who leaves keeps a hint")
 		}
 	}
@@ -365,7 +367,8 @@ func TestAnAnswerFindsNoReplica(t *testing.T) {
 	h.advance(h.now + 20)
 	h.nodes[y].Mover.PauseUntil(0)
 	for h.advance(h.now + 1); !op.done; h.advance(h.now + 1) {
-		if h.holds(); h.nodes[x].disk.live[0] == nil {
+		h.holds()
+		if h.nodes[x].disk.live[0] == nil {
 			t.Fatal("deleted while an operation is under way that began before")
 		}
 	}
@@ -392,7 +395,8 @@ func TestWritesWaitForANewOwner(t *testing.T) {
 		t.Fatalf("status %d, and one of two owners does not act yet", op.status)
 	}
 	h.lose = nil
-	if h.until("the write is answered", func() bool { return op.done }); op.status != wire.OK {
+	h.until("the write is answered", func() bool { return op.done })
+	if op.status != wire.OK {
 		t.Fatalf("status %d %s", op.status, op.result.Err)
 	}
 }
@@ -411,7 +415,8 @@ func TestBegunAgainAtTheOnlyOwner(t *testing.T) {
 	h.advance(h.now + 20)
 	h.nodes[x].Mover.PauseUntil(0)
 	h.until("one is alone", func() bool { return len(h.newest().OwnersOf(0)) == 1 })
-	if h.until("it is answered", func() bool { return op.done }); op.status != wire.OK {
+	h.until("it is answered", func() bool { return op.done })
+	if op.status != wire.OK {
 		t.Fatalf("status %d %s", op.status, op.result.Err)
 	}
 }

@@ -61,7 +61,8 @@ func TestNoPlaceIsTakenWhileAnOwnerRestarts(t *testing.T) {
 	h.advance(h.now + 2000) // the newcomer has stopped looking for the others
 	h.part(y, b, 10_000)
 	h.nodes[y].Mover.PauseUntil(0)
-	if h.advance(h.now + 200); h.newest().Position(0, h.nodes[y].id) >= 0 {
+	h.advance(h.now + 200)
+	if h.newest().Position(0, h.nodes[y].id) >= 0 {
 		t.Fatal("the place was taken at once")
 	}
 	h.until("the newcomer acts", func() bool { return h.acts(y) })

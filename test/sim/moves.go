@@ -27,7 +27,8 @@ func (c *Config) shapeMoves(r *random) {
 	c.members = c.n + r.between(1, 3)
 	// a damaged row of the last copy holds up everything
 	c.force = c.faults && !c.counts && c.damages == 0 && c.moves%3 == 0
-	if c.start = r.between(c.n, c.members); r.percent(25) {
+	c.start = r.between(c.n, c.members)
+	if r.percent(25) {
 		c.start = r.between(1, c.n)
 	}
 	c.load, c.ranges, c.every = max(c.load, 4000), r.between(1, 3), min(c.every, 1000)

@@ -176,7 +176,8 @@ func TestTheOnlyOwnerGoes(t *testing.T) {
 		return m.PlanState(h.nodes[0].id, nil, ring.Leaving)
 	})
 	for limit := h.now + 10_000; h.newest().Moving() > 0 || len(h.newest().OwnersOf(0)) != 1; {
-		if h.do(1, opGet); h.now > limit {
+		h.do(1, opGet)
+		if h.now > limit {
 			t.Fatal("still there: ", h.lists(h.newest()))
 		}
 		h.do(1, opSet)

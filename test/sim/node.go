@@ -153,7 +153,8 @@ func (n *node) boot(lost bool) {
 			}
 		}
 	}
-	if n.Coord.Uptime = n.uptime(); bug(LeaseLostOnRestart) { // as if the boot had taken longer
+	n.Coord.Uptime = n.uptime()
+	if bug(LeaseLostOnRestart) { // as if the boot had taken longer
 		n.Coord.Uptime = n.uptime() - w.cfg.lease
 	}
 	if d.ring != nil {

@@ -25,7 +25,8 @@ func tornPair(t testing.TB) {
 		for keep := range n.disk.tail[len(n.disk.tail)-1].tick + 2 {
 			left := n.disk.afterLoss(keep)[h.partition(pairA)]
 			a, b := valuesOf(left, pairA), valuesOf(left, pairB)
-			if found += len(a); !slices.Equal(a, b) {
+			found += len(a)
+			if !slices.Equal(a, b) {
 				t.Fatalf("half of a write is left on node %d: %q and %q", n.index, a, b)
 			}
 		}
@@ -121,7 +122,8 @@ func lateAnswers(t testing.TB) {
 	}
 	h.lose = nil
 	h.advance(h.now + 900)
-	if h.holds(); string(read.result.Value) != written.value {
+	h.holds()
+	if string(read.result.Value) != written.value {
 		t.Fatalf("%q is read where %q was written", read.result.Value, written.value)
 	}
 }

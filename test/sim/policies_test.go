@@ -50,7 +50,8 @@ func (h *history) startResolution(at int) *policy.Resolution {
 	step = func(results []wire.Result) {
 		for _, next := range r.Next(results, unionMerger{}) { // a string has at most one conflict
 			op := h.newOp(next.Code, h.keys[0])
-			if op.any, op.args = true, next.Args; op.code == opKeep {
+			op.any, op.args = true, next.Args
+			if op.code == opKeep {
 				op.seen = h.seenByConflictsGet(results[0].Value)
 			}
 			op.then = func() { step([]wire.Result{op.result}) }

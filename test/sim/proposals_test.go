@@ -127,7 +127,8 @@ func isolatedTransaction(t testing.TB, winner types.Code, first int) {
 	r.split()
 	r.lose = nil
 	want := r.wins(r.b, winner)
-	if r.advance(r.now + 1100); loser.status != wire.Uncertain {
+	r.advance(r.now + 1100)
+	if loser.status != wire.Uncertain {
 		t.Fatalf("the isolated transaction ended with status %d", loser.status)
 	}
 	r.heal(want, [2]int{r.a, r.owner(1 + first)}, [2]int{r.a, r.owner(2 - first)})

@@ -132,7 +132,8 @@ func (q *queue) ticked(n *node) {
 	}
 	q.stopping, q.calmAt = nil, q.w.now+noticeAll
 	q.w.stats.kills++
-	if q.w.stop(n, nil); q.w.healing {
+	q.w.stop(n, nil)
+	if q.w.healing {
 		q.w.bootAgain(n)
 	}
 }

@@ -21,9 +21,11 @@ func TestReusedMemoryChangesNoHistory(t *testing.T) {
 		cfg := configureSeed(seed, r)
 		cfg.reuses = true
 		w := build(seed, r, cfg, nil)
-		if w.run(); w.sum != want {
+		w.run()
+		if w.sum != want {
 			t.Errorf("seed %d has another history: %v", seed, w.broken)
-			if failed++; failed >= *most {
+			failed++
+			if failed >= *most {
 				return
 			}
 		}

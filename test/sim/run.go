@@ -22,7 +22,8 @@ func (w *World) run() {
 		if limit > 60_000 {
 			w.fail("join: the nodes have not joined within a minute")
 		}
-		if w.advance(w.now + 100); w.broken != nil {
+		w.advance(w.now + 100)
+		if w.broken != nil {
 			return
 		}
 	}

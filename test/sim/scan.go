@@ -99,13 +99,15 @@ func (s *scans) takePage(x *scan, p ring.Partition, page coord.Page) {
 		return
 	}
 	for _, k := range page.Keys {
-		if x.listed[string(k.Name)] = true; k.Sure {
+		x.listed[string(k.Name)] = true
+		if k.Sure {
 			x.found[string(k.Name)] = true
 		} else {
 			x.unsure = append(x.unsure, string(k.Name))
 		}
 	}
-	if x.cursor = max(x.cursor, page.Next); page.Done {
+	x.cursor = max(x.cursor, page.Next)
+	if page.Done {
 		_, last := n.disk.ring.SlotRange(p)
 		x.cursor = ring.CursorAt(last + 1)
 	}

@@ -100,7 +100,8 @@ func (q *sequence) ended(op *operation) {
 	if op.code == opVGet {
 		q.listed(op, s)
 	}
-	if s.may = left; len(op.facts) == 0 {
+	s.may = left
+	if len(op.facts) == 0 {
 		return
 	}
 	for _, f := range s.last {
@@ -215,7 +216,8 @@ func (w *World) drawSequential(key string) *operation {
 		return w.newOp(opDel, key)
 	case x < 60:
 		op := w.newOp(opExpire, key)
-		if op.ttl = 1_000_000; w.rand.percent(15) {
+		op.ttl = 1_000_000
+		if w.rand.percent(15) {
 			op.ttl = -5000
 		}
 		return op

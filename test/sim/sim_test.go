@@ -76,7 +76,8 @@ func runSeeds(t *testing.T, from uint64, count int, chosen func(seed uint64) boo
 					f, hash, s := Run(seed, nil)
 					mu.Lock()
 					sum += hash
-					if total.add(&s); f != nil {
+					total.add(&s)
+					if f != nil {
 						failed++
 					}
 					enough := failed >= *most

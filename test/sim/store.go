@@ -134,7 +134,8 @@ func (s state) apply(c *change) {
 		r.rows[c.key] = c.row
 		delete(r.damaged, c.key)
 	case changeReap:
-		if delete(r.rows, c.key); !c.row.Empty() {
+		delete(r.rows, c.key)
+		if !c.row.Empty() {
 			r.rows[c.key] = c.row
 		}
 		r.rise(c.horizon)

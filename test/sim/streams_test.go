@@ -66,7 +66,8 @@ func twinStreamIDs(t testing.TB) {
 				h.onStream(a, "xdel KEY "+reply[1])
 			}
 		}
-		if slices.Sort(jobs); !slices.Equal(jobs, []string{"left", "right"}) {
+		slices.Sort(jobs)
+		if !slices.Equal(jobs, []string{"left", "right"}) {
 			t.Fatalf("XADD %s: the consumer got %q", id, jobs)
 		}
 	}

@@ -72,7 +72,8 @@ func (b *patching) draw(*client) []*operation {
 		op.code, op.args = types.Named(words[0]), nil
 		chain.Add(op.code, op.with(words[1:]).args)
 	}
-	if op.any = true; n > 1 {
+	op.any = true
+	if n > 1 {
 		op.code, op.args = chain.Code, chain.Args
 	}
 	return []*operation{op}

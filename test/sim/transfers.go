@@ -106,7 +106,8 @@ func (t *transfers) ended(op *operation) {
 		t.w.fail("refused without a fault: op %d was answered with status %d %s", op.id, op.status, op.result.Err)
 	}
 	op.result.Value = slices.Clone(op.result.Value)
-	if b.left--; b.left > 0 {
+	b.left--
+	if b.left > 0 {
 		return
 	}
 	results, ok := make([]wire.Result, len(b.ops)), true
@@ -199,7 +200,8 @@ func (t *transfers) write(c *client, token uint64, writes []wire.Op, unlock func
 			t.write(c, token, writes[n:], unlock)
 			return
 		}
-		if unlock(); ok {
+		unlock()
+		if ok {
 			t.w.stats.commits++
 		}
 	}))

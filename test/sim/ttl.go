@@ -80,7 +80,8 @@ func (o *oracle) endElements(f *fact, v *causal.Version) {
 		}
 		return
 	}
-	if f.isTTL, f.reach = true, v.Reach(); f.expiry == causal.Never {
+	f.isTTL, f.reach = true, v.Reach()
+	if f.expiry == causal.Never {
 		f.expiry = 0
 	}
 	if by := o.endings[f.key]; by != nil && ttlWins(by, f) {

@@ -29,7 +29,8 @@ func init() {
 	persist, take := types.Named("hpersist").Command(), types.Named("hgetdel").Command()
 	rightPersist, rightTake := persist.Run, take.Run
 	persist.Run = func(c *types.Call) {
-		if rightPersist(c); bug(FieldTTLRewritesValue) && len(c.Dots) > 0 {
+		rightPersist(c)
+		if bug(FieldTTLRewritesValue) && len(c.Dots) > 0 {
 			reply, args := c.Reply, c.Args
 			c.Dots, c.Args = c.Dots[:0], [][]byte{args[2], args[2]}
 			types.Named("hset").Command().Run(c)

@@ -59,7 +59,8 @@ func (n *node) describe(p ring.Partition, r *replica) string {
 	text := fmt.Sprintf("whole %t filling %t guest %d clock%s horizon %s", n.Syncer.InSync(p), r.Syncing, r.Learner,
 		o.clockNames(r.Clock.Clone()), o.names(causal.Row{Vector: r.Watermark}))
 	for _, key := range slices.Sorted(maps.Keys(r.rows)) {
-		if text += " " + key + " " + o.names(r.rows[key].Flat()); r.damaged[key] {
+		text += " " + key + " " + o.names(r.rows[key].Flat())
+		if r.damaged[key] {
 			text += " damaged"
 		}
 	}
@@ -68,7 +69,8 @@ func (n *node) describe(p ring.Partition, r *replica) string {
 
 func (o *oracle) clockNames(c causal.Clock) (text string) {
 	for _, e := range c.Entries() {
-		if text += " " + o.name(causal.Dot{Actor: e.Actor, Seq: e.Base}); len(e.Above) > 0 {
+		text += " " + o.name(causal.Dot{Actor: e.Actor, Seq: e.Base})
+		if len(e.Above) > 0 {
 			text += fmt.Sprint(e.Above)
 		}
 	}

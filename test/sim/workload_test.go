@@ -74,7 +74,8 @@ func TestEveryCommandSucceeds(t *testing.T) {
 			continue
 		}
 		w := newWorld(seed, nil)
-		if w.run(); w.broken != nil {
+		w.run()
+		if w.broken != nil {
 			t.Fatal(w.broken)
 		}
 		missing[group] = slices.DeleteFunc(missing[group], func(name string) bool {

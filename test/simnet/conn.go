@@ -148,7 +148,8 @@ func (c *conn) Write(b []byte) (int, error) {
 		if err != nil {
 			return written, opError("write", err)
 		}
-		if written += n; written == len(b) {
+		written += n
+		if written == len(b) {
 			return written, nil
 		}
 		if n == 0 {

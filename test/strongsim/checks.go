@@ -62,7 +62,8 @@ func (w *world) observe(n *node) {
 		if s.Role != was.Role || s.Generation != was.Generation || s.Rows != was.Rows ||
 			!slices.Equal(s.Voters, was.Voters) || len(s.Learners) != len(was.Learners) {
 			w.log("node %d: %+v", n.id, *s)
-			if w.changes++; was.Role == strong.Leader && s.Role == strong.Leader && len(s.Voters) > len(was.Voters)+1 {
+			w.changes++
+			if was.Role == strong.Leader && s.Role == strong.Leader && len(s.Voters) > len(was.Voters)+1 {
 				w.coverage["joint changes"]++
 			}
 		}

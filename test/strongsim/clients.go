@@ -89,7 +89,8 @@ func (n *node) stored(row causal.Row) {
 		valuesIn(v.Payload, func(id int) {
 			if id >= 0 && id < len(w.operations) && w.operations[id].stored == 0 {
 				op := w.operations[id]
-				if op.stored = w.moment().order; !n.recovering {
+				op.stored = w.moment().order
+				if !n.recovering {
 					op.storedIn = n.statuses[op.db].Generation
 				}
 			}
@@ -138,7 +139,8 @@ func (w *world) submit(c *client, n *node, ops []*operation) {
 	c.batch, n.batches[token] = b, b
 	n.post(func(now int64) {
 		mode := n.disk.ring.Modes()[c.db.number]
-		if b.epoch = n.disk.ring.Epoch; mode.Mode == ring.Merging {
+		b.epoch = n.disk.ring.Epoch
+		if mode.Mode == ring.Merging {
 			for i := range ops {
 				w.answer(n, token, i, wire.Result{Status: wire.Loading})
 			}
@@ -146,7 +148,8 @@ func (w *world) submit(c *client, n *node, ops []*operation) {
 		}
 		for _, op := range ops {
 			x := op.encode(c.db.number)
-			if x.Partition = n.disk.ring.PartitionOfSlot(x.Slot); mode.Mode.Switching() && !op.onAllKeys() {
+			x.Partition = n.disk.ring.PartitionOfSlot(x.Slot)
+			if mode.Mode.Switching() && !op.onAllKeys() {
 				x.Side = wire.StrongSide
 			}
 			b.encoded = append(b.encoded, x)
@@ -167,10 +170,12 @@ func (w *world) answer(n *node, token uint64, index int, r wire.Result) {
 	w.digest = mix(w.digest, xxhash.Sum64String(op.reply)+uint64(op.status))
 	require(op.answered() || len(w.config.faults) > 0, "without faults, %v", op)
 	w.checkCertainty(b, op)
-	if c.unsure = op.status == wire.Uncertain || c.unsure && !op.answered(); op.watches && op.status == wire.OK {
+	c.unsure = op.status == wire.Uncertain || c.unsure && !op.answered()
+	if op.watches && op.status == wire.OK {
 		c.watch = &watch{op.mark, op.reply}
 	}
-	if b.pending--; b.pending > 0 {
+	b.pending--
+	if b.pending > 0 {
 		return
 	}
 	delete(n.batches, token)
@@ -178,7 +183,8 @@ func (w *world) answer(n *node, token uint64, index int, r wire.Result) {
 		n.disk.lent = append(append(n.disk.lent, x.Key), x.Args...)
 	}
 	w.record(b, n.disk.ring.Epoch)
-	if c.batch = nil; w.now < w.busy && op.answered() {
+	c.batch = nil
+	if w.now < w.busy && op.answered() {
 		w.wake(c, w.random.ms(0, 10))
 	} else {
 		w.wake(c, w.random.ms(20, 500))

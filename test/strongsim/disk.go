@@ -142,7 +142,8 @@ func (d *disk) hasCorruptRow() bool {
 func (x *partition) keys() []string { return slices.Sorted(maps.Keys(x.rows)) }
 
 func (x *partition) set(key string, row *storedRow) {
-	if x.rows[key] = row; row == nil {
+	x.rows[key] = row
+	if row == nil {
 		delete(x.rows, key)
 	}
 }
@@ -307,7 +308,8 @@ func (r *rowReader) Next() (key []byte, row causal.Row, err error) {
 		return nil, row, io.EOF
 	}
 	key, x := []byte(r.keys[0]), r.rows[r.keys[0]]
-	if r.keys = r.keys[1:]; x.corrupt {
+	r.keys = r.keys[1:]
+	if x.corrupt {
 		return nil, row, causal.ErrUnreadable
 	}
 	return key, x.row, nil

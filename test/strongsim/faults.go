@@ -94,7 +94,8 @@ func (w *world) lasting(ms int64) int64 {
 }
 
 func (w *world) crash(n *node, powerLoss bool) {
-	if n.stop(); powerLoss {
+	n.stop()
+	if powerLoss {
 		n.disk.losePower()
 	}
 	w.after(w.duration(), n.start)

@@ -92,7 +92,8 @@ func search(calls []call, initial keyspace, clocks skew) error {
 		if x.last = i == len(calls)-1 || calls[i+1].batch != x.batch; !x.last {
 			calls[i+1].previous = x
 		}
-		if ops[i] = (porcupine.Operation{Input: x, Call: x.began.order, Return: x.ended.order}); x.uncertain {
+		ops[i] = (porcupine.Operation{Input: x, Call: x.began.order, Return: x.ended.order})
+		if x.uncertain {
 			ops[i].Return = math.MaxInt64
 		}
 	}
@@ -109,7 +110,8 @@ func search(calls []call, initial keyspace, clocks skew) error {
 
 // step returns the states that a call may lead to.
 func (c *checker) step(s *state, x *call) (next []any) {
-	if c.steps++; c.steps > maxSteps {
+	c.steps++
+	if c.steps > maxSteps {
 		return nil
 	}
 	if x.previous != nil && !slices.Contains(s.open, x.previous) || x.rank > s.rank+1 {
@@ -120,7 +122,8 @@ func (c *checker) step(s *state, x *call) (next []any) {
 	}
 	for _, keys := range c.expiries(s.keys, x) {
 		for _, outcome := range x.outcomes(keys) {
-			if x.wanted = outcome.reply; x.uncertain || outcome.reply == x.reply {
+			x.wanted = outcome.reply
+			if x.uncertain || outcome.reply == x.reply {
 				next = append(next, s.after(x, outcome.keys))
 				x.accepted = true
 			}

@@ -155,7 +155,8 @@ func (k *keyspace) runUntyped(name, key string, args []string) string {
 	case "pexpireat":
 		v.expires = number(args[0])
 	case "persist":
-		if v.expires = 0; old.expires == 0 {
+		v.expires = 0
+		if old.expires == 0 {
 			return "0"
 		}
 	case "pexpiretime":
@@ -292,7 +293,8 @@ func (v *value) deleteFields(names []string) string {
 func (v *value) getFields(names []string) string {
 	words := make([]string, len(names))
 	for i, name := range names {
-		if words[i] = null; v.find(name) >= 0 {
+		words[i] = null
+		if v.find(name) >= 0 {
 			words[i] = v.items[v.find(name)].text
 		}
 	}

@@ -57,7 +57,8 @@ func (l *link) connected(side int) {
 	n.post(func(now int64) {
 		l.closed(now, side)
 		l.known[side] = connection
-		if n.adopt(now, m); !n.removed {
+		n.adopt(now, m)
+		if !n.removed {
 			n.machine.Up(now, peer.id)
 		}
 	})
@@ -75,7 +76,8 @@ func (l *link) closed(now int64, side int) {
 // disconnect ends the connection. Each node notices within its time, and receives packets until then.
 func (w *world) disconnect(l *link, notices func(*node) int) {
 	connection := l.connection
-	if l.connection = 0; connection == 0 {
+	l.connection = 0
+	if connection == 0 {
 		return
 	}
 	for side, n := range l.nodes {
@@ -96,7 +98,8 @@ func (w *world) cut(l *link, duration int64, receivers ...int) {
 	for _, side := range receivers {
 		l.arrival[side] = max(l.arrival[side], w.now+duration)
 	}
-	if l.cutUntil = max(l.cutUntil, w.now+duration); duration < 1200 && w.random.percent(50) {
+	l.cutUntil = max(l.cutUntil, w.now+duration)
+	if duration < 1200 && w.random.percent(50) {
 		return
 	}
 	connection := l.connection
@@ -139,7 +142,8 @@ func (w *world) send(from *node, out *wire.Out) {
 }
 
 func (n *node) receive(now int64, from ring.NodeID, m *ring.Map, frame []byte) {
-	if n.adopt(now, m); n.removed {
+	n.adopt(now, m)
+	if n.removed {
 		return
 	}
 	_, msgs, err := wire.DecodeFrame(frame)

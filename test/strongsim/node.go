@@ -154,7 +154,8 @@ func (n *node) tick() {
 	now, inbox := w.now+n.clockAtStart, n.inbox
 	n.inbox = nil
 	for _, f := range inbox {
-		if f(now); n.machine == nil {
+		f(now)
+		if n.machine == nil {
 			return
 		}
 	}
@@ -274,7 +275,8 @@ var interpreters = sync.Pool{New: func() any {
 // newScripts returns an evaluator that is limited by steps, because there is no real time.
 func (w *world) newScripts(hurried bool) *script.Evaluator {
 	e := &script.Evaluator{Compile: w.interpreter.compile, Machine: w.interpreter.machine, Hurried: hurried}
-	if e.Limits = (script.Limits{Steps: 1 << 20, Bytes: 1 << 20}); hurried {
+	e.Limits = (script.Limits{Steps: 1 << 20, Bytes: 1 << 20})
+	if hurried {
 		e.Limits.Steps = 1000
 	}
 	return e

@@ -95,7 +95,8 @@ func encodeCommand(db int, words []string) (code types.Code, key []byte, args []
 		call[i] = []byte(word)
 	}
 	cmd := types.Named(words[0]).Command().For(call)
-	if key, args = call[1], call[2:]; cmd.Across != nil {
+	key, args = call[1], call[2:]
+	if cmd.Across != nil {
 		key, args = cmd.Keys.Of(call)[0], call[1:]
 	}
 	return cmd.Code, ring.InDatabase(db, key), args
@@ -103,7 +104,8 @@ func encodeCommand(db int, words []string) (code types.Code, key []byte, args []
 
 // decode sets the status and the reply.
 func (op *operation) decode(r wire.Result) {
-	switch op.status = r.Status; {
+	op.status = r.Status
+	switch {
 	case !op.answered():
 		op.reply = r.Err
 	case !op.grouped() || r.Status == wire.Failed || r.Form == types.Null:

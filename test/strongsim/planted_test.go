@@ -45,7 +45,7 @@ var plantedBugs = []struct {
 		{"forwarded.go", "!slices.ContainsFunc(sent[count:], writes)", "(BUG || RIGHT)"},
 	}},
 	{"store no entry on a majority of full disks", []edit{
-		{"diskspace.go", "r.storage.joining || !lacksRoom(r.disk)", "BUG || RIGHT"},
+		{"diskspace.go", "r.storage.joining || !r.disk.lacksRoom()", "BUG || RIGHT"},
 	}},
 	{"keep the overlay across terms", []edit{
 		{"disk.go", "\tscratch []byte\n", "RIGHT kept map[string]pendingRow\n"},

@@ -43,7 +43,8 @@ func drawConfig(r random) config {
 		timeout: pick[int64](r, 1000, 2000), latency: pick(r, 1, 1, 3, 8), fsync: pick(r, 1, 3, 15),
 		job: pick(r, 1, 10), mapDelay: pick(r, 5, 50, 300), clients: r.between(2, 5),
 	}
-	if c.nodes = pick(r, 1, c.replicas, c.replicas, c.replicas, c.replicas+1); r.percent(20) {
+	c.nodes = pick(r, 1, c.replicas, c.replicas, c.replicas, c.replicas+1)
+	if r.percent(20) {
 		c.databases = append(c.databases, r.between(8, 15))
 	}
 	for range r.between(1, 3) {

@@ -37,9 +37,12 @@ func sweepsUntil(b *Backlog, now, end int64) (swept []ring.Partition) {
 		if ok {
 			swept = append(swept, page.Partition)
 			b.Listed(now, now, Position{})
-		} else if now = at; at == 0 {
+			continue
+		}
+		if at == 0 {
 			break
 		}
+		now = at
 	}
 	slices.Sort(swept)
 	return swept
@@ -50,7 +53,8 @@ func TestAPartitionIsSweptOnceForEachCause(t *testing.T) {
 	now := int64(0)
 	expect := func(cause string, want ...ring.Partition) {
 		t.Helper()
-		if now += 1e6; !slices.Equal(sweepsUntil(&b, now, now+1e5), want) {
+		now += 1e6
+		if !slices.Equal(sweepsUntil(&b, now, now+1e5), want) {
 			t.Errorf("%s does not sweep exactly %v", cause, want)
 		}
 	}

@@ -104,7 +104,8 @@ func (r *Resolution) succeeded(result wire.Result) bool {
 }
 
 func (r *Resolution) fail(err error) {
-	if r.Failures++; r.Cause == nil {
+	r.Failures++
+	if r.Cause == nil {
 		r.Cause = err
 	}
 }
@@ -154,7 +155,8 @@ func (r *Resolution) merge(c conflict.Conflict, merger Merger) (value []byte, ok
 	}
 	value, err := merger.Merge(r.Policy.Function, keys, values)
 	if err != nil {
-		if r.fail(err); r.failed == nil {
+		r.fail(err)
+		if r.failed == nil {
 			r.failed = map[string]bool{}
 		}
 		r.failed[string(c.Element)], r.stopped = true, errors.As(err, new(abortError))

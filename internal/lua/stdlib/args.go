@@ -20,7 +20,8 @@ const maxValues = 8000
 func badArgument(s *lua.State, i int, problem string) {
 	name, method := s.CalledAs()
 	if method {
-		if i--; i == 0 {
+		i--
+		if i == 0 {
 			s.Errorf("calling '%s' on bad self (%s)", name, problem)
 		}
 	}

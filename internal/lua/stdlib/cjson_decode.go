@@ -45,7 +45,8 @@ func (d *jsonDecoder) value(depth int) lua.Value {
 	default:
 		d.unexpected("value")
 	}
-	if depth++; depth > d.maxDepth {
+	depth++
+	if depth > d.maxDepth {
 		d.s.Errorf("Found too many nested data structures (%d) at character %d", depth, d.offset)
 	}
 	if d.token == tokenObjectBegin {

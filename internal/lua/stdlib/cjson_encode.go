@@ -42,7 +42,8 @@ func (e *jsonEncoder) value(v lua.Value, depth int) {
 	case lua.TypeNil, lua.TypeUserdata:
 		e.write("null")
 	case lua.TypeTable:
-		if depth++; depth > e.options.encodeDepth {
+		depth++
+		if depth > e.options.encodeDepth {
 			e.s.Errorf("Cannot serialise, excessive nesting (%d)", depth)
 		}
 		if n := e.arrayLength(v.Table()); n > 0 {

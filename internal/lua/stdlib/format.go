@@ -28,7 +28,8 @@ func (l *Libraries) format(s *lua.State) int {
 			rest = after[1:]
 			continue
 		}
-		if argument++; argument > s.Top() {
+		argument++
+		if argument > s.Top() {
 			badArgument(s, argument, "no value")
 		}
 		var d directive
@@ -49,7 +50,8 @@ type directive struct {
 // parse reads what follows the percent sign, and returns the rest of the format.
 func (d *directive) parse(s *lua.State, format string) string {
 	for flags := 0; format != "" && d.setFlag(format[0]); format = format[1:] {
-		if flags++; flags > 5 {
+		flags++
+		if flags > 5 {
 			s.Errorf("invalid format (repeated flags)")
 		}
 	}

@@ -114,7 +114,8 @@ func (m *matcher) matchRest(at int, items []item) int {
 	if len(items) == 1 {
 		return at
 	}
-	if m.depth++; m.depth > maxMatchDepth {
+	m.depth++
+	if m.depth > maxMatchDepth {
 		m.s.Errorf("pattern too complex")
 	}
 	end := m.match(at, items[1:])
@@ -157,7 +158,8 @@ func (m *matcher) balanced(at int, opening, closing byte) int {
 		m.s.Spend(1)
 		switch m.subject[i] {
 		case closing:
-			if depth--; depth == 0 {
+			depth--
+			if depth == 0 {
 				return i + 1
 			}
 		case opening:

@@ -114,7 +114,8 @@ func (l *Libraries) packStruct(s *lua.State) int {
 			b.writeByte(0)
 			continue
 		}
-		switch argument++; f.option {
+		argument++
+		switch f.option {
 		case 'f':
 			b.writeInteger(uint64(math.Float32bits(float32(checkNumber(s, argument)))), f.size, f.bigEndian)
 		case 'd':

@@ -100,7 +100,8 @@ func (c *Cluster) ask(to ring.Member, q Request, timeout time.Duration) (Reply, 
 func (c *Cluster) noteEnd(p ring.Partition, owner ring.NodeID, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if delete(c.failed, p); err != nil {
+	delete(c.failed, p)
+	if err != nil {
 		c.failed[p] = owner
 	}
 }

@@ -49,7 +49,7 @@ type Node interface {
 
 // Replica is a replica during Node.WithReplica.
 type Replica interface {
-	// CatchUp is antientropy.CatchUpSince.
+	// CatchUp is antientropy.Syncer.CatchUpSince.
 	CatchUp(since int64) (quorum, done bool)
 	Clock() *causal.Clock
 	Map() *ring.Map

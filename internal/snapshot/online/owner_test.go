@@ -83,7 +83,8 @@ func (r *fakeRows) Next() ([]byte, causal.Row, error) {
 		return nil, causal.Row{}, io.EOF
 	}
 	dot := causal.Dot{Actor: 1, Seq: r.seqs[r.read]}
-	if r.read++; r.read == r.node.failAt {
+	r.read++
+	if r.read == r.node.failAt {
 		return nil, causal.Row{}, errors.New("corrupt")
 	}
 	v := causal.Version{Dot: dot, Kind: causal.KindString, Payload: r.node.value}
@@ -234,7 +235,8 @@ func TestAbandonedSnapshotsAreLimitedAndReleased(t *testing.T) {
 		if _, err := countEntries(first); err == nil {
 			t.Error("a released snapshot ends without an error")
 		}
-		if mustOpen(t, c, false).Close(); node.open != 0 {
+		mustOpen(t, c, false).Close()
+		if node.open != 0 {
 			t.Errorf("%d snapshots stay open", node.open)
 		}
 	})

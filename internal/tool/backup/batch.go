@@ -44,7 +44,8 @@ type pendingEntry struct {
 func pendingEntries(b batch, strong bool) []pendingEntry {
 	pending := make([]pendingEntry, len(b.entries))
 	for i, e := range b.entries {
-		if pending[i].Entry = e; strong {
+		pending[i].Entry = e
+		if strong {
 			if row, collapsed, err := types.CollapseSaved(e.Row); err == nil { // VRESTORE reports a bad row
 				pending[i].Row, pending[i].collapsed = row, collapsed
 			}
@@ -75,11 +76,13 @@ func (c *Cluster) write(ctx context.Context, b batch, replace bool) (done writte
 		for i, e := range sent {
 			switch err := replies[i]; {
 			case err == nil:
-				if done.restored++; e.collapsed {
+				done.restored++
+				if e.collapsed {
 					done.collapsed++
 				}
 			case hasCode(err, "BUSYKEY") && e.uncertain:
-				if done.found++; e.collapsed {
+				done.found++
+				if e.collapsed {
 					done.collapsed++
 				}
 			case hasCode(err, "BUSYKEY"):

@@ -92,7 +92,8 @@ func export(path string, o ExportOptions, saved catalog, partitions int, read pa
 			if err != nil {
 				return err
 			}
-			if meter.Add(1); p.Partial {
+			meter.Add(1)
+			if p.Partial {
 				x.Partial++
 			}
 		}

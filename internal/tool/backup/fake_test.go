@@ -92,7 +92,8 @@ func (f *fakeCluster) serve(c redcon.Conn, command redcon.Command) {
 	defer f.mu.Unlock()
 	session, name := c.Context().(*fakeSession), strings.ToUpper(string(command.Args[0]))
 	call, fault := name+" "+string(command.Args[1]), ""
-	if f.calls = append(f.calls, call); len(f.faults[call]) > 0 {
+	f.calls = append(f.calls, call)
+	if len(f.faults[call]) > 0 {
 		fault, f.faults[call] = f.faults[call][0], f.faults[call][1:]
 	}
 	key := fmt.Sprintf("%s/%s", session.db, command.Args[1])

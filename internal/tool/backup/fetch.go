@@ -39,7 +39,8 @@ func (c *Cluster) fetch(
 		case !hasCode(err, "TRYAGAIN"):
 			return err
 		}
-		if unowned++; partial && c.hasWaitedForOwners() && unowned >= minAttempts {
+		unowned++
+		if partial && c.hasWaitedForOwners() && unowned >= minAttempts {
 			p = Partition{Header: snapshot.Header{Partition: partition, Partial: true}, Missing: true}
 			return nil
 		}

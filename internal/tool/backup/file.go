@@ -39,7 +39,8 @@ type tally struct {
 }
 
 func (t *tally) Write(p []byte) (int, error) {
-	if t.bytes += int64(len(p)); t.hash != nil {
+	t.bytes += int64(len(p))
+	if t.hash != nil {
 		t.hash.Write(p)
 	}
 	return len(p), nil

@@ -87,7 +87,8 @@ type Count struct {
 }
 
 func (c *Count) keep(name []byte) {
-	if c.Kept++; c.Kept == 1 {
+	c.Kept++
+	if c.Kept == 1 {
 		c.Example = name
 	}
 }
@@ -141,7 +142,8 @@ func (r *restorer) run(ctx context.Context) (err error) {
 	if r.Functions && len(saved.Policies) > 0 {
 		var skipped []error
 		r.report.Policies, skipped, err = r.cluster.restorePolicies(ctx, saved.Policies, r.Replace)
-		if r.report.Skipped = append(r.report.Skipped, skipped...); err != nil {
+		r.report.Skipped = append(r.report.Skipped, skipped...)
+		if err != nil {
 			return fmt.Errorf("merge policies: %w", err)
 		}
 	}
@@ -213,7 +215,8 @@ func (r *restorer) restoreKeys(ctx context.Context, partitions []Partition) erro
 		group.Go(func() error {
 			for b := range batches {
 				done, err := r.cluster.write(ctx, b, r.Replace)
-				if r.count(done); err != nil {
+				r.count(done)
+				if err != nil {
 					return err
 				}
 				meter.Add(int64(len(b.entries)))

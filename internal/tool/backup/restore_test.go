@@ -91,7 +91,8 @@ func TestRestoreDoesNotCountWritesOfAFailedLogin(t *testing.T) {
 	b := f.newBackup()
 	f.plan(map[string][]string{"SELECT 3": slices.Repeat([]string{"NOPERM no"}, 10)})
 	report, err := f.restore(b, RestoreOptions{Selection: Selection{Databases: map[int]int{3: 3}}})
-	if wantError(t, err, "NOPERM"); report.Keys.Restored != 0 {
+	wantError(t, err, "NOPERM")
+	if report.Keys.Restored != 0 {
 		t.Errorf("got %+v", report)
 	}
 }
@@ -104,7 +105,8 @@ func TestACorruptFileStopsTheRestoreBeforeAnyWrite(t *testing.T) {
 	content[len(content)-1]++
 	must(t, os.WriteFile(name, content, 0o600))
 	_, err := f.restore(b, RestoreOptions{})
-	if wantError(t, err, name+" is corrupt"); f.called("VRESTORE") != "" {
+	wantError(t, err, name+" is corrupt")
+	if f.called("VRESTORE") != "" {
 		t.Errorf("it has written %s", f.called("VRESTORE"))
 	}
 	report, err := f.restore(b, RestoreOptions{SkipCorrupt: true})

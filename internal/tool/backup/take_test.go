@@ -158,7 +158,8 @@ func TestWhatIsPruned(t *testing.T) {
 		case "unreadable":
 			l.Err = errChecksum
 		}
-		if all = append(all, l); x.removed {
+		all = append(all, l)
+		if x.removed {
 			want = append(want, l.Name)
 		}
 	}

@@ -36,7 +36,8 @@ type violations struct {
 }
 
 func (v *violations) add(operations int, format string, args ...any) {
-	if v.count += operations; len(v.examples) < maxExamples {
+	v.count += operations
+	if len(v.examples) < maxExamples {
 		v.examples = append(v.examples, fmt.Sprintf(format, args...))
 	}
 }
@@ -143,7 +144,8 @@ func checkQueues(pushes []outcome, delivered, left []string) result {
 		deliveries[job] = 0
 	}
 	for _, job := range delivered {
-		if deliveries[job]++; deliveries[job] == 2 {
+		deliveries[job]++
+		if deliveries[job] == 2 {
 			r.anomalies++
 		}
 	}

@@ -39,7 +39,8 @@ func TestLoopsLeaveAProcessorToOthers(t *testing.T) {
 	if !h.may(0) {
 		t.Error("the processor is given away although another one is free")
 	}
-	if h.wanted = true; h.may(1) || !h.may(2) {
+	h.wanted = true
+	if h.may(1) || !h.may(2) {
 		t.Error("a goroutine that was just started must get the processor, once")
 	}
 	loops.Add(1)

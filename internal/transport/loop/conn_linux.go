@@ -126,7 +126,8 @@ func (c *Conn) OnEnd(f func()) {
 }
 
 func (c *Conn) setOnEnd(f func()) {
-	if c.onEnd = f; c.ended && f != nil {
+	c.onEnd = f
+	if c.ended && f != nil {
 		c.onEnd = nil
 		f()
 	}
@@ -249,7 +250,8 @@ func (c *Conn) Write(b []byte) (int, error) { return c.write(b, c.waitWritable) 
 func (c *Conn) write(b []byte, wait func() error) (done int, err error) {
 	for {
 		n, err := c.TryWrite(b[done:])
-		if done += n; err != nil || done == len(b) {
+		done += n
+		if err != nil || done == len(b) {
 			return done, err
 		}
 		if n == 0 {

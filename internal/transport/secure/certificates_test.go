@@ -49,7 +49,8 @@ func TestRenewedCertificatesAreUsedAndBrokenOnesAreNot(t *testing.T) {
 	if serial() != old || strings.Count(log.String(), "keeping the old ones") != 1 {
 		t.Errorf("with another's key the certificate is used, or nothing is said of it: %s", &log)
 	}
-	if serial(); strings.Count(log.String(), "keeping the old ones") != 1 {
+	serial()
+	if strings.Count(log.String(), "keeping the old ones") != 1 {
 		t.Error("it is said more than once")
 	}
 	replace(files.Key, renewed.Key)
@@ -59,7 +60,8 @@ func TestRenewedCertificatesAreUsedAndBrokenOnesAreNot(t *testing.T) {
 	if err := os.Remove(files.CA); err != nil {
 		t.Fatal(err)
 	}
-	if serial(); strings.Count(log.String(), "keeping the old ones") != 2 {
+	serial()
+	if strings.Count(log.String(), "keeping the old ones") != 2 {
 		t.Errorf("a lost file is not told of: %s", &log)
 	}
 }

@@ -37,7 +37,8 @@ func BenchmarkPingPong(b *testing.B) {
 			count := func(all func()) func(ring.NodeID, uint64, []byte, bool) {
 				n := 0
 				return func(ring.NodeID, uint64, []byte, bool) {
-					if n++; n == c.frames {
+					n++
+					if n == c.frames {
 						n = 0
 						all()
 					}
@@ -77,7 +78,8 @@ func BenchmarkStream(b *testing.B) {
 			x := realNode(b, 1)
 			y := realNode(b, 2, func(cfg *Config) {
 				cfg.OnFrame = func(ring.NodeID, uint64, []byte, bool) {
-					if got++; got%credit == 0 {
+					got++
+					if got%credit == 0 {
 						credits <- struct{}{}
 					}
 				}
@@ -90,7 +92,8 @@ func BenchmarkStream(b *testing.B) {
 			measure(b, func(n int) {
 				for range n {
 					if sent%credit == 0 {
-						if open--; open < 0 {
+						open--
+						if open < 0 {
 							<-credits
 							open = 0
 						}

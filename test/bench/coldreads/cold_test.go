@@ -213,7 +213,8 @@ func startSlowNodes(b *testing.B, size int) (stdins []io.Writer, clients []*redi
 func fillColdRows(b *testing.B, c *redis.Client) {
 	value, pipeline := strings.Repeat("v", coldRowBytes), c.Pipeline()
 	for i := range coldRows {
-		if pipeline.Set(b.Context(), fmt.Sprint("cold", i), value, 0); i%100 == 99 {
+		pipeline.Set(b.Context(), fmt.Sprint("cold", i), value, 0)
+		if i%100 == 99 {
 			if _, err := pipeline.Exec(b.Context()); err != nil {
 				b.Fatal(err)
 			}

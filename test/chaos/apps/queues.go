@@ -59,7 +59,8 @@ func (a *queueApp) work(ctx context.Context, node int, block bool) time.Duration
 		if finish.err = a.queue.finish(ctx, a.clients[node], claim.job, claim.number); finish.err == nil {
 			break
 		}
-		if a.record(finish); !sleep(ctx, pauseOnError) {
+		a.record(finish)
+		if !sleep(ctx, pauseOnError) {
 			break
 		}
 	}

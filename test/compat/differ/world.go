@@ -58,7 +58,8 @@ func newWorld(reference references, seed, n uint64, nodes int, standalone bool) 
 				w.tag = r.IntN(len(w.tags))
 			}
 		}
-		if list = append(list, p); expiring && r.IntN(12) == 0 {
+		list = append(list, p)
+		if expiring && r.IntN(12) == 0 {
 			list = append(list, expireFields(r, w.key(r, "h"), nodes)...)
 		}
 	}

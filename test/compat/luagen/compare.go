@@ -19,7 +19,8 @@ type outcome struct{ redis, shoal server.Reply }
 func (c *comparer) run(program *node) (outcome, error) {
 	const scriptsPerFlush = 1000 // both servers keep the scripts that they have run
 	commands := [][]string{{"eval", program.script(), "1", "key", "3", "text", "2.5"}}
-	if c.sent++; c.sent%scriptsPerFlush == 0 {
+	c.sent++
+	if c.sent%scriptsPerFlush == 0 {
 		commands = append(commands, []string{"script", "flush"})
 	}
 	theirs, err := c.redis.Do(commands)

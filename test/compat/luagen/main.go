@@ -103,7 +103,8 @@ func (o options) compare(ctx context.Context, g grammar, c *comparer, out io.Wri
 		if !result.differs() {
 			continue
 		}
-		if different++; different > o.shrink {
+		different++
+		if different > o.shrink {
 			fmt.Fprintf(out, "seed %d differs:\n%s\n", seed, result)
 			continue
 		}

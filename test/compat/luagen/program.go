@@ -61,7 +61,8 @@ func (g grammar) shrinkChildren(n *node, differs func() bool) (shrunk bool) {
 			}
 		})
 		for _, candidate := range candidates {
-			if *child = candidate; len(child.String()) < length && differs() {
+			*child = candidate
+			if len(child.String()) < length && differs() {
 				shrunk = true
 				break
 			}

@@ -85,7 +85,8 @@ func (o options) newRunner(ctx context.Context, sources, dir string) (*runner, e
 	if err := os.MkdirAll(r.logs, 0o700); err != nil {
 		return nil, err
 	}
-	if r.isRedis = o.redis; o.redis {
+	r.isRedis = o.redis
+	if o.redis {
 		r.start = func(ctx context.Context) (*server.Server, error) {
 			return server.Redis(ctx, dir, o.port, "--enable-debug-command", "local")
 		}

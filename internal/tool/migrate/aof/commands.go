@@ -91,7 +91,8 @@ func (r *reader) argument(most int64) ([]byte, error) {
 	if _, err := io.ReadFull(r.in, b); err != nil {
 		return nil, err
 	}
-	if r.offset += size + 2; string(b[size:]) != "\r\n" {
+	r.offset += size + 2
+	if string(b[size:]) != "\r\n" {
 		return nil, errors.New("the file is corrupt: an argument is longer than its length says")
 	}
 	return b[:size:size], nil

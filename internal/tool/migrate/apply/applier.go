@@ -89,7 +89,8 @@ func (a *Applier) Add(ctx context.Context, args [][]byte, end int64) error {
 		return err
 	}
 	a.batch.Add(end, action.Writes...)
-	if a.added = next; a.batch.Full() {
+	a.added = next
+	if a.batch.Full() {
 		return a.Commit(ctx)
 	}
 	return nil

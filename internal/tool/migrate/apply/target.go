@@ -74,7 +74,8 @@ func (t *Target) Retry(ctx context.Context, step func() error) error {
 		case !transient(err):
 			return err
 		case failedAt.IsZero():
-			if failedAt = time.Now(); t.Waiting != nil {
+			failedAt = time.Now()
+			if t.Waiting != nil {
 				t.Waiting(err)
 			}
 		case time.Since(failedAt) > patience:

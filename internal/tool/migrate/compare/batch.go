@@ -56,7 +56,8 @@ func (p *pair) wait() bool {
 	ok := p.yield(struct{}{})
 	for _, cmd := range p.queued {
 		if err := cmd.Err(); ok && err != nil && err != redis.Nil {
-			if ok = false; !isAboutKey(err) {
+			ok = false
+			if !isAboutKey(err) {
 				p.err = fmt.Errorf("cannot read key %.100q with %s: %w", p.name, strings.ToUpper(cmd.Name()), err)
 			}
 		}

@@ -206,7 +206,8 @@ func (r *comparison) start(shard, db int, names []string, compare func(*pair) st
 				r.report(d)
 			}
 			if counted {
-				if r.compared += int64(len(some)); r.Compared != nil {
+				r.compared += int64(len(some))
+				if r.Compared != nil {
 					r.Compared(r.compared)
 				}
 			}

@@ -47,7 +47,8 @@ func (c *changes) add(db int, name []byte) {
 	}
 	before := len(c.set.keys)
 	c.set.keys[compare.Key{DB: db, Name: string(name)}] = struct{}{}
-	if c.set.bytes += (len(c.set.keys) - before) * (len(name) + keyOverhead); c.set.bytes > maxChanged {
+	c.set.bytes += (len(c.set.keys) - before) * (len(name) + keyOverhead)
+	if c.set.bytes > maxChanged {
 		c.set = changeSet{all: true}
 	}
 }

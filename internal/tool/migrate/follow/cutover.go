@@ -67,7 +67,8 @@ func (c *cutover) verify(ctx context.Context) error {
 		case frozen:
 			frozenRounds++
 		case !asked && (round >= maxStrikes && time.Since(began) < shortRound || round >= maxRoundsBeforeFreeze):
-			if asked = true; c.request() == Freeze {
+			asked = true
+			if c.request() == Freeze {
 				c.display.say("No differences so far. Freezing the source.")
 				c.frozenAt = time.Now()
 				if c.thaw, err = c.source.freeze(ctx); err != nil {

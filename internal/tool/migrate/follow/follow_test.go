@@ -78,7 +78,8 @@ type scripted struct {
 }
 
 func (s *scripted) catchUp(context.Context) error {
-	if s.current = s.rounds[0]; len(s.rounds) > 1 {
+	s.current = s.rounds[0]
+	if len(s.rounds) > 1 {
 		s.rounds = s.rounds[1:]
 	}
 	changed, _, _ := strings.Cut(s.current, " ")

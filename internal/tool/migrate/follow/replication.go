@@ -113,7 +113,8 @@ func (r *replication) status() status {
 	if receiving > 0 {
 		return status{task: "Receiving the snapshot", done: receiving, unit: progress.Bytes}
 	}
-	if following.note = trouble; trouble == "" {
+	following.note = trouble
+	if trouble == "" {
 		following.note = fmt.Sprintf("lag %.1f s and %s", age.Seconds(), humanize.IBytes(uint64(behind)))
 	}
 	return following

@@ -101,12 +101,14 @@ func TestCheck(t *testing.T) {
 		}
 		var got strings.Builder
 		report, err := files.Check(t.Context(), c.options)
-		if files.Close(); err == nil {
+		files.Close()
+		if err == nil {
 			fmt.Fprintln(&got, report.Summary())
 			report.WriteDetails(&got)
 			err = report.Err()
 		}
-		if fmt.Fprint(&got, err); !strings.Contains(got.String(), c.want) {
+		fmt.Fprint(&got, err)
+		if !strings.Contains(got.String(), c.want) {
 			t.Errorf("got %s\nwant %s", &got, c.want)
 		}
 	}

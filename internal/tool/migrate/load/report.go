@@ -57,7 +57,8 @@ func (r *Report) refuse(class Class, text string) {
 		r.Refused[class] = &Refusals{}
 	}
 	list := r.Refused[class]
-	if list.Count++; len(list.First) < maxListed {
+	list.Count++
+	if len(list.First) < maxListed {
 		list.First = append(list.First, text)
 	}
 }

@@ -78,7 +78,8 @@ func (s *snapshot) leaveOut(class Class, format string, args ...any) error {
 		s.report.Skipped[class]++
 		return nil
 	}
-	if s.report.refuse(class, fmt.Sprintf(format, args...)); s.out == nil {
+	s.report.refuse(class, fmt.Sprintf(format, args...))
+	if s.out == nil {
 		return nil
 	}
 	return s.report.Err()
@@ -92,7 +93,8 @@ func (s *snapshot) library(code []byte) error {
 	if len(code) > script.MaxText {
 		return s.leaveOut(rewrite.Functions, "%s is larger than %s", libraryName(code), size(script.MaxText))
 	}
-	if s.report.Libraries++; s.out == nil {
+	s.report.Libraries++
+	if s.out == nil {
 		return nil
 	}
 	return s.out.library(code)
@@ -159,7 +161,8 @@ func (k *key) measure() error {
 	}
 	return k.file.Pieces(func(v rdb.Value) error {
 		k.pieces, k.last = k.pieces+1, v
-		if count(v.Items); v.Stream != nil {
+		count(v.Items)
+		if v.Stream != nil {
 			for _, e := range v.Stream.Entries {
 				count(e.Fields)
 			}

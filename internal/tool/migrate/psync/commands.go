@@ -42,7 +42,8 @@ func (c *Commands) Next() (args [][]byte, end int64, err error) {
 			c.buf = append(make([]byte, 0, max(bufferSize, 2*len(c.buf))), c.buf...)
 		}
 		n, err = io.ReadFull(c.r, c.buf[len(c.buf):cap(c.buf)])
-		if c.buf = c.buf[:len(c.buf)+n]; err != nil && !errors.Is(err, io.ErrUnexpectedEOF) {
+		c.buf = c.buf[:len(c.buf)+n]
+		if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) {
 			return nil, 0, err
 		}
 	}

@@ -178,7 +178,8 @@ func TestChangesNamesEveryWrittenKey(t *testing.T) {
 		a, err := tr.Translate(words(command))
 		var got string
 		complete := a.Changes(func(_ int, key []byte) { got += string(key) + " " })
-		if got += fmt.Sprint(complete); err != nil || got != want {
+		got += fmt.Sprint(complete)
+		if err != nil || got != want {
 			t.Errorf("%s: got %s (%v), want %s", command, got, err, want)
 		}
 	}

@@ -223,7 +223,8 @@ func (t *Translator) addOrTrim(db int, args [][]byte) (Action, error) {
 		switch option := strings.ToLower(string(rest[0])); option {
 		case "nomkstream", "keepref", "delref", "acked":
 		case "maxlen", "minid":
-			if n = 2; string(rest[1]) == "=" || string(rest[1]) == "~" {
+			n = 2
+			if string(rest[1]) == "=" || string(rest[1]) == "~" {
 				n = 3
 			}
 		case "limit":
@@ -233,13 +234,15 @@ func (t *Translator) addOrTrim(db int, args [][]byte) (Action, error) {
 			if a, err = t.skip(args, StreamExtras, reasonProducers); err != nil {
 				return a, err
 			}
-			if n, keep = 2, false; option == "idmp" {
+			n, keep = 2, false
+			if option == "idmp" {
 				n = 3
 			}
 		default:
 			n, options = 0, false
 		}
-		if n = min(n, len(rest)); keep {
+		n = min(n, len(rest))
+		if keep {
 			kept = append(kept, rest[:n]...)
 		}
 		rest = rest[n:]

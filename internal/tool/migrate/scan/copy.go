@@ -136,7 +136,8 @@ func (c *copier) write(ctx context.Context, db int, dumps []dump) error {
 		if !c.isNews(key{db, d.name}, d) {
 			continue
 		}
-		switch written = append(written, d.name); {
+		written = append(written, d.name)
+		switch {
 		case len(d.name) > types.MaxKey: // even DEL would fail
 		case len(d.payload) <= min(maxRestoreBytes, c.Limits.Least()) && fitsRestore(d.payload):
 			commands = append(commands, []any{"RESTORE", d.name, d.expiry, d.payload, "REPLACE", "ABSTTL"})

@@ -110,7 +110,8 @@ func (s *source) sizes(ctx context.Context, db int, names []string) ([]int64, er
 	}
 	sizes := make([]int64, len(names))
 	for i := range sizes {
-		if sizes[i] = unknownSize; err == nil {
+		sizes[i] = unknownSize
+		if err == nil {
 			sizes[i], _ = replies[i].Val().(int64)
 		}
 	}

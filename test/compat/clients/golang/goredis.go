@@ -91,7 +91,8 @@ func goRedis(ctx context.Context, address, mode, p string) error {
 		var keys []string
 		keys, cursor, err = c.Scan(ctx, cursor, p+"*", 100).Result()
 		is.same("SCAN", nil, nil, err)
-		if found = append(found, keys...); err != nil {
+		found = append(found, keys...)
+		if err != nil {
 			break
 		}
 	}

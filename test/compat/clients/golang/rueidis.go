@@ -113,7 +113,8 @@ func rueidisClient(ctx context.Context, address, mode, p string) error {
 	for cursor, more := uint64(0), true; more; more = cursor != 0 {
 		page, err := do(c.B().Scan().Cursor(cursor).Match(p + "*").Count(100).Build()).AsScanEntry()
 		is.same("SCAN", nil, nil, err)
-		if found, cursor = append(found, page.Elements...), page.Cursor; err != nil {
+		found, cursor = append(found, page.Elements...), page.Cursor
+		if err != nil {
 			break
 		}
 	}

@@ -21,13 +21,15 @@ func main() {
 	turn, failed := 0, 0
 	for ; len(ended) == 0; turn++ {
 		if err := setAndGet(c, fmt.Sprint("go-redis:", mode, ":", turn%500), fmt.Sprint(turn)); err != nil {
-			if failed++; failed <= 5 {
+			failed++
+			if failed <= 5 {
 				fmt.Println(time.Now().Format(time.TimeOnly), err)
 			}
 		}
 		time.Sleep(20 * time.Millisecond)
 	}
-	if fmt.Printf("%d of %d failed\n", failed, turn); failed > 0 || turn == 0 {
+	fmt.Printf("%d of %d failed\n", failed, turn)
+	if failed > 0 || turn == 0 {
 		os.Exit(1)
 	}
 }

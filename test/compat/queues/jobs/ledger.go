@@ -54,7 +54,8 @@ func (l *ledger) record(line string) {
 	case "failed":
 		l.counts[id].failed++
 	case "done":
-		if l.counts[id].done++; l.counts[id].done == 1 {
+		l.counts[id].done++
+		if l.counts[id].done == 1 {
 			l.finished++
 		}
 	default:
