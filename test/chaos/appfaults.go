@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"shoal/test/chaos/apps"
+	"shoal/test/apps"
 )
 
 // calmBetween is how long the applications run undisturbed between two faults, after the cluster has recovered.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"shoal/test/chaos/apps"
+	"shoal/test/apps"
 )
 
 // leadershipSettles is the time within which a database's first owner takes over from another leader.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"shoal/test/compat/queues/jobs"
+	"shoal/test/apps/jobs"
 	"shoal/test/compat/server"
 )
 

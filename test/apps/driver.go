@@ -16,7 +16,7 @@ import (
 	"syscall"
 	"time"
 
-	"shoal/test/compat/queues/jobs"
+	"shoal/test/apps/jobs"
 )
 
 //go:embed drivers

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"shoal/test/compat/queues/jobs"
+	"shoal/test/apps/jobs"
 )
 
 type bullMQ struct{ driver }

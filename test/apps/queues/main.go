@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"shoal/test/compat/queues/jobs"
+	"shoal/test/apps/jobs"
 	"shoal/test/compat/server"
 )
 
