@@ -233,13 +233,11 @@ func (l *Log) AtLimit() bool { return l.sealed()+l.size > l.limit }
 // its limit.
 func (l *Log) ExpectRecycle() {
 	l.spilling.Store(true)
-	l.spares.wake()
+	l.spares.nextRound()
 }
 
 // Recycle releases the segments up to through for reuse.
 func (l *Log) Recycle(through uint32) {
-	l.spilling.Store(false)
-	defer l.spares.wake()
 	for len(l.live) > 0 && l.live[0].num <= through {
 		s := l.live[0]
 		l.mu.Lock()
@@ -254,6 +252,8 @@ func (l *Log) Recycle(through uint32) {
 		}
 		l.spares.giveBack(s.num)
 	}
+	l.spilling.Store(false)
+	l.spares.nextRound()
 }
 
 func (s *segment) close() {

@@ -21,15 +21,22 @@ type spares struct {
 	stopped chan struct{}
 	failing chan struct{} // signalled when an attempt fails
 	started bool
-	made    bool                  // a segment was created in this run; used only by the goroutine
-	ample   atomic.Bool           // a segment was created with preallocated space
-	lastErr atomic.Pointer[error] // why no segment can be created
-	tight   atomic.Bool           // see SetTight
+	made    bool                    // a segment was created in this run; used only by the goroutine
+	ample   atomic.Bool             // a segment was created with preallocated space
+	failed  atomic.Pointer[failure] // why no segment can be created
+	round   atomic.Uint64           // counts the beginnings and ends of checkpoints
+	tight   atomic.Bool             // see SetTight
 
 	next uint32 // number of the next segment; used only by the goroutine
 
 	mu   sync.Mutex
 	pool []uint32 // numbers of files to be used again
+}
+
+// failure is the error of an attempt to create a segment, and the round in which the attempt began.
+type failure struct {
+	err   error
+	round uint64
 }
 
 func (p *spares) init() {
@@ -74,10 +81,11 @@ func (l *Log) prepare(next uint32) {
 		p := &l.spares
 		defer close(p.stopped)
 		for {
+			round := p.round.Load()
 			s, err := l.makeSpare()
 			switch {
 			case err != nil:
-				p.lastErr.Store(&err)
+				p.failed.Store(&failure{err, round})
 				select {
 				case p.failing <- struct{}{}:
 				default:
@@ -89,14 +97,14 @@ func (l *Log) prepare(next uint32) {
 					return
 				}
 			case s == nil: // the log is at its limit, or the disk is
-				p.lastErr.Store(nil) // a checkpoint will free space, or report its own error
+				p.failed.Store(nil) // a checkpoint will free space, or report its own error
 				select {
 				case <-p.freed:
 				case <-p.stop:
 					return
 				}
 			default:
-				p.lastErr.Store(nil)
+				p.failed.Store(nil)
 				if !s.scant {
 					p.ample.Store(true)
 					l.fs.TakeBallast()
@@ -225,12 +233,20 @@ func (l *Log) CheckSpace(n int64) error {
 	return nil
 }
 
-// problem returns why no segment can be created, or nil.
+// problem returns why no segment can be created, or nil. A lack of space no longer counts once a checkpoint has begun or
+// ended, because the next attempt reuses a segment or waits for one.
 func (p *spares) problem() error {
-	if err := p.lastErr.Load(); err != nil {
-		return *err
+	last := p.failed.Load()
+	if last == nil || last.round != p.round.Load() && errors.Is(last.err, files.ErrFull) {
+		return nil
 	}
-	return nil
+	return last.err
+}
+
+// nextRound has the goroutine try again, after the beginning or the end of a checkpoint.
+func (p *spares) nextRound() {
+	p.round.Add(1)
+	p.wake()
 }
 
 // sealed returns the total weight of the live segments other than the current one.
