@@ -6,8 +6,8 @@ import (
 	"shoal/ring"
 )
 
-// Each replica counts the rows for which causal.Row.MayHaveConflict is true, so that a search for conflicts reads only the
-// partitions that have some.
+// Each replica counts the rows for which causal.Row.MayHaveConflict is true, so that a search for conflicts reads only
+// the partitions that have some.
 
 // CountConflicts returns how many keys of a database in a partition have a conflict. A key whose rivals have expired
 // counts until they are garbage-collected.

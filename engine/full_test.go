@@ -28,7 +28,8 @@ func largeWriteNearlyFull(t *testing.T) {
 	s := mustOpen(t, o)
 	defer func() { must(t, s.Close()) }()
 	must(t, s.Create(0))
-	synctest.Wait()                                                  // for the next segment, the last that there is room for
+	// Wait for the next segment, the last that there is room for.
+	synctest.Wait()
 	disk.left.Store(uint64(o.ReserveBytes-s.workspace.Held()) + 100) // the workspace counts as free
 	for _, key := range []string{"first", "second"} {
 		must(t, s.Full())

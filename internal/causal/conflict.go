@@ -30,17 +30,17 @@ type Conflict struct {
 
 // Conflicts yields the conflicts of a row at now (Unix ms): that of the whole key first, then those of the visible
 // collection's elements. A paged row needs Try.
-func (row Row) Conflicts(now int64) iter.Seq[Conflict] {
+func (c Row) Conflicts(now int64) iter.Seq[Conflict] {
 	return func(yield func(Conflict) bool) {
-		shown := row.Visible(now)
+		shown := c.Visible(now)
 		if shown == nil {
 			return
 		}
-		if c, ok := keyConflict(row, shown, now); ok && !yield(c) {
+		if found, ok := keyConflict(c, shown, now); ok && !yield(found) {
 			return
 		}
-		for name, versions := range contested(row, shown.Kind) {
-			if c, ok := elementConflict(shown.Kind, name, versions, now); ok && !yield(c) {
+		for name, versions := range contested(c, shown.Kind) {
+			if found, ok := elementConflict(shown.Kind, name, versions, now); ok && !yield(found) {
 				return
 			}
 		}
@@ -49,11 +49,11 @@ func (row Row) Conflicts(now int64) iter.Seq[Conflict] {
 
 // MayHaveConflict is true for every row that has a conflict from its last write on. It reads no page and does not
 // depend on the time, so that rows can be counted by it, in any of their forms.
-func (row *Row) MayHaveConflict() bool {
-	if row.Elements != nil {
-		return row.Elements.conflicts > 0 || deletion(row.Versions) != nil
+func (c *Row) MayHaveConflict() bool {
+	if c.Elements != nil {
+		return c.Elements.conflicts > 0 || deletion(c.Versions) != nil
 	}
-	return len(row.Versions) > 1 && flatMayHaveConflict(row)
+	return len(c.Versions) > 1 && flatMayHaveConflict(c)
 }
 
 func flatMayHaveConflict(row *Row) bool {

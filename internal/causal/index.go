@@ -161,7 +161,7 @@ type Pending struct {
 }
 
 // Pending returns the pending entries whose names are prefix and an ID.
-func (stream *Elements) Pending(prefix []byte) Pending { return Pending{stream.ranked, prefix} }
+func (e *Elements) Pending(prefix []byte) Pending { return Pending{e.ranked, prefix} }
 
 // Of yields the IDs of a consumer's pending entries in order, starting at the ID from.
 func (p Pending) Of(consumer, from []byte) iter.Seq[[]byte] {
