@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"shoal/internal/member"
+	"shoal/internal/sleep"
 	"shoal/ring"
 )
 
@@ -70,13 +71,6 @@ const (
 	pollEvery    = 10 * time.Millisecond
 )
 
-func pause(ctx context.Context) { sleep(ctx, pollEvery) }
-
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-}
+func pause(ctx context.Context) { sleep.For(ctx, pollEvery) }
 
 func isRefusal(err error) bool { return errors.As(err, new(member.Refusal)) }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"shoal/internal/member"
+	"shoal/internal/sleep"
 	"shoal/ring"
 )
 
@@ -132,7 +133,7 @@ func (o *Operator) changeMode(ctx context.Context, db int, done func(ring.Databa
 func (o *Operator) checkSwitch(ctx context.Context, m *ring.Map, db int, confirmed bool) error {
 	obstacle := o.obstacleToSwitch(m, db)
 	for end := time.Now().Add(agreeTimeout); obstacle != "" && time.Now().Before(end) && ctx.Err() == nil; {
-		sleep(ctx, retryEvery)
+		sleep.For(ctx, retryEvery)
 		obstacle = o.obstacleToSwitch(o.Membership.Map(), db)
 	}
 	if obstacle != "" {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"shoal/internal/sleep"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -167,7 +168,7 @@ func (a *attempt) await(ctx context.Context, check func() (waitsFor string)) err
 		if waited >= time.Second {
 			a.noteProblem(waitsFor)
 		}
-		sleep(ctx, min(max(waited/4, pollEvery), time.Second))
+		sleep.For(ctx, min(max(waited/4, pollEvery), time.Second))
 	}
 	return ctx.Err()
 }

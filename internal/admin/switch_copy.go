@@ -9,6 +9,7 @@ import (
 	"io"
 
 	"shoal/internal/causal"
+	"shoal/internal/sleep"
 	"shoal/internal/strong"
 	"shoal/internal/types"
 	"shoal/internal/wire"
@@ -145,7 +146,7 @@ func (a *attempt) write(ctx context.Context, side wire.Side, ops []wire.Op) erro
 			}
 		}
 		if ops = again; len(ops) > 0 {
-			sleep(ctx, retryEvery)
+			sleep.For(ctx, retryEvery)
 		}
 	}
 	return nil

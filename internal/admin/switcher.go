@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"shoal/internal/sleep"
 	"shoal/ring"
 )
 
@@ -124,7 +125,7 @@ func (s *Switcher) run(ctx context.Context, db int) {
 		}
 		a.noteProblem(err.Error())
 		if a.mode.Attempt == 0 { // the members have not agreed to it
-			sleep(ctx, retryEvery)
+			sleep.For(ctx, retryEvery)
 			continue
 		}
 		s.Log.Warn("an attempt to switch a database has failed", "db", db, "mode", a.mode.Mode, "err", err)
@@ -133,6 +134,6 @@ func (s *Switcher) run(ctx context.Context, db int) {
 			failures = 0
 			continue
 		}
-		sleep(ctx, min(retryEvery<<min(failures, 10), maxRetryPause))
+		sleep.For(ctx, min(retryEvery<<min(failures, 10), maxRetryPause))
 	}
 }

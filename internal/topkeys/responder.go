@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"shoal/internal/causal"
+	"shoal/internal/sleep"
 	"shoal/internal/types"
 	"shoal/ring"
 )
@@ -105,7 +106,7 @@ func (r *Responder) walk(
 		if fault := causal.Try(func() { more, err = rankRows(rows, at, readable, best) }); fault != nil {
 			return false, fault
 		}
-		if !sleep(ctx, r.node.Rest(time.Since(began))) {
+		if !sleep.For(ctx, r.node.Rest(time.Since(began))) {
 			return more, err
 		}
 	}
@@ -140,7 +141,7 @@ func (r *Responder) sample(ctx context.Context, d time.Duration, readable func([
 	if w == nil {
 		return fmt.Errorf("it is sampling for %d other clients", maxWindows)
 	}
-	sleep(ctx, d)
+	sleep.For(ctx, d)
 	r.sampler.close(w)
 	for n, count := range w.counts {
 		if k := (Key{DB: n.db, Name: []byte(n.key), Amount: count}); best.admits(k) && readable(k.Name) {
@@ -148,15 +149,4 @@ func (r *Responder) sample(ctx context.Context, d time.Duration, readable func([
 		}
 	}
 	return ctx.Err()
-}
-
-// sleep reports whether the time has passed before ctx ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	if d > 0 {
-		select {
-		case <-ctx.Done():
-		case <-time.After(d):
-		}
-	}
-	return ctx.Err() == nil
 }

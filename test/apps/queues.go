@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"shoal/internal/sleep"
 )
 
 // queue is the commands of a job queue.
@@ -60,7 +62,7 @@ func (a *queueApp) work(ctx context.Context, node int, block bool) time.Duration
 			break
 		}
 		a.record(finish)
-		if !sleep(ctx, pauseOnError) {
+		if !sleep.For(ctx, pauseOnError) {
 			break
 		}
 	}

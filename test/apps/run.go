@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"shoal/internal/sleep"
 )
 
 const (
@@ -213,7 +215,7 @@ func (e *env) spawn(ctx context.Context, step func(node, client int) time.Durati
 	for node := range e.Nodes {
 		for client := range clientsPerNode {
 			group.Go(func() {
-				for wait := jitter(e.pause()); sleep(ctx, wait); {
+				for wait := jitter(e.pause()); sleep.For(ctx, wait); {
 					wait = step(node, client)
 				}
 			})
@@ -229,19 +231,10 @@ func (e *env) spawn(ctx context.Context, step func(node, client int) time.Durati
 // jitter returns a random time with the given mean, so that clients do not move in step.
 func jitter(mean time.Duration) time.Duration { return rand.N(2*mean + 1) }
 
-// sleep waits and reports whether ctx is still alive.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-	return ctx.Err() == nil
-}
-
 // drain waits until a list has been empty for a while, or has stopped shrinking. The verdict reports what remains.
 func drain(ctx context.Context, c *redis.Client, list string) {
 	shortest, shrank, busy := int64(math.MaxInt64), time.Now(), time.Now()
-	for time.Since(busy) < afterglow && time.Since(shrank) < patience && sleep(ctx, afterglow/10) {
+	for time.Since(busy) < afterglow && time.Since(shrank) < patience && sleep.For(ctx, afterglow/10) {
 		n, err := c.LLen(ctx, list).Result()
 		if n > 0 || err != nil {
 			busy = time.Now()

@@ -17,7 +17,8 @@ const module = "shoal"
 // each other, and the binary may carry the simulator (topFloor).
 var floors = [][]string{
 	{"internal/btree", "internal/tally", "internal/loglimit", "internal/lua/libm", "engine/files", "internal/conflict",
-		"internal/tool/backup/store", "internal/tool/progress", "internal/tool/harness", "internal/tool/refusal"},
+		"internal/tool/backup/store", "internal/tool/progress", "internal/tool/harness", "internal/tool/refusal",
+		"internal/sleep"},
 	{"internal/causal", "ring", "internal/rdb", "internal/conf", "internal/lua",
 		"internal/tool/migrate/spool", "internal/tool/verify"},
 	{"internal/types", "internal/lua/stdlib"},

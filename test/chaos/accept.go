@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"shoal/internal/sleep"
 )
 
 // scenarios are what is run by `chaos accept`. Each says its figures and notes a fault where one is beyond its limit.
@@ -123,7 +125,7 @@ func awayUnderLoad(ctx context.Context, h *house, wiped bool) error {
 	h.say("%d bytes went to it", f.net.Received(victim)-before)
 	f.kill(1)
 	f.kill(2)
-	sleep(ctx, noticeAfter)
+	sleep.For(ctx, noticeAfter)
 	f.answers(ctx, s, "alone", victim)
 	f.alarms(ctx)
 	return ctx.Err()

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"shoal/internal/sleep"
 )
 
 const catchUpBytes = 3 // times the bytes of the keys and values that changed
@@ -19,7 +21,7 @@ func catchUp(ctx context.Context, h *house) error {
 	defer f.close() //nolint:errcheck // it returns none that matters here
 	const victim = 2
 	f.kill(victim)
-	sleep(ctx, noticeAfter)
+	sleep.For(ctx, noticeAfter)
 	changed := len(s.tried) / 10
 	if err := s.fill(ctx, []*redis.Client{f.nodes[0].client, f.nodes[1].client}, upTo(changed)); err != nil {
 		return err
@@ -60,12 +62,12 @@ func idle(ctx context.Context, h *house) error {
 		return err
 	}
 	defer f.close() //nolint:errcheck // it returns none that matters here
-	sleep(ctx, restFor)
+	sleep.For(ctx, restFor)
 	var before []int64
 	for i := range f.nodes {
 		before = append(before, used(f.pid(i)))
 	}
-	sleep(ctx, idleFor)
+	sleep.For(ctx, idleFor)
 	for i, n := range f.nodes {
 		h.measured(n.Name+": processor time in 60 s of idleness", float64(used(f.pid(i))-before[i])/idleTicks,
 			idleLimit, "s")

@@ -12,6 +12,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"shoal/internal/sleep"
 	"shoal/ring"
 )
 
@@ -69,7 +70,7 @@ func cutShops(ctx context.Context, h *house) error {
 		return err
 	}
 	f.cutApart(sides, true)
-	sleep(ctx, noticeAfter)
+	sleep.For(ctx, noticeAfter)
 
 	working, stopWork := context.WithCancel(ctx)
 	var workers, clerks sync.WaitGroup

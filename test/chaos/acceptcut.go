@@ -9,6 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"shoal/internal/sleep"
 	"shoal/ring"
 )
 
@@ -35,7 +36,7 @@ func cutInTwo(ctx context.Context, h *house) error {
 	sides := [][]int{{0, 1}, {2, 3, 4}}
 	f.cutApart(sides, true)
 	begun := time.Now()
-	sleep(ctx, noticeAfter)
+	sleep.For(ctx, noticeAfter)
 	c := &cutWrites{shelf: s, owners: owners, outcomes: map[int][2]outcome{}}
 	tenth := len(s.tried) / 10
 	for side, nodes := range sides { // keys 0 to 10 % on one, 5 to 15 % on the other
@@ -44,7 +45,7 @@ func cutInTwo(ctx context.Context, h *house) error {
 		}
 	}
 	c.judgeAcknowledgements(ctx, f, sides)
-	sleep(ctx, time.Until(begun.Add(h.away)))
+	sleep.For(ctx, time.Until(begun.Add(h.away)))
 	f.cutApart(sides, false)
 	healed := time.Now()
 	if _, err := f.until(ctx, healedWithin, func() string { return f.strangers(ctx) }); err != nil {
@@ -52,7 +53,7 @@ func cutInTwo(ctx context.Context, h *house) error {
 	}
 	h.measured("every node sees every other after the cut heals",
 		time.Since(healed).Seconds(), seenWithin.Seconds(), "s")
-	sleep(ctx, nearlyAfter)
+	sleep.For(ctx, nearlyAfter)
 	differ, err := f.difference(ctx)
 	if err != nil {
 		return err

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"shoal/internal/sleep"
 )
 
 const flips = 20 // bytes, in one file of each kind
@@ -146,7 +148,7 @@ func watchValues(ctx context.Context, f *fleet, s *shelf) func() (reads int64, f
 					mu.Lock()
 					failed[f.nodes[n].Name+": "+told(err)]++
 					mu.Unlock()
-					sleep(ctx, 20*time.Millisecond)
+					sleep.For(ctx, 20*time.Millisecond)
 					continue
 				}
 				if what := s.wrong(i, value, err == nil); what != "" {
@@ -154,7 +156,7 @@ func watchValues(ctx context.Context, f *fleet, s *shelf) func() (reads int64, f
 					bad.add("%s", what)
 					mu.Unlock()
 				}
-				sleep(ctx, time.Millisecond)
+				sleep.For(ctx, time.Millisecond)
 			}
 		})
 	}

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"shoal/internal/sleep"
 )
 
 const (
@@ -109,7 +111,7 @@ func (h *house) operate(ctx context.Context, at *node, see func(line string), wo
 
 // filledAt waits until a node has been filled with rows and fills nothing any more.
 func (n *node) filledAt(ctx context.Context) time.Time {
-	for ; ctx.Err() == nil; sleep(ctx, 5*lookEvery) {
+	for ; ctx.Err() == nil; sleep.For(ctx, 5*lookEvery) {
 		if x := n.info(ctx, "repair"); x["repair_filled_rows"] > 0 && x["repair_filling"] == 0 {
 			break
 		}
@@ -163,8 +165,8 @@ func growBusy(ctx context.Context, h *house) error {
 	if err = errors.Join(err, newcomer.Start(), g.settles(ctx, append(nodes, newcomer)...)); err != nil {
 		return err
 	}
-	h.waits(ctx, "warming up", s, nodes, func() { sleep(ctx, steadyFor/2) })
-	before := h.waits(ctx, "before", s, nodes, func() { sleep(ctx, steadyFor) })
+	h.waits(ctx, "warming up", s, nodes, func() { sleep.For(ctx, steadyFor/2) })
+	before := h.waits(ctx, "before", s, nodes, func() { sleep.For(ctx, steadyFor) })
 	from := time.Now()
 	during := h.waits(ctx, "while d is filled", s, nodes, func() {
 		if err = g.types(ctx, nodes[0], "COMMIT"); err == nil {

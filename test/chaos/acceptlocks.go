@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"shoal/internal/sleep"
 )
 
 // These scripts call the commands that those of the libraries call, in their order.
@@ -88,9 +90,9 @@ func locksUnderFaults(ctx context.Context, h *house) error {
 	}
 	for turn := range 3 * h.turns {
 		i, others := turn%3, []int{(turn + 1) % 3, (turn + 2) % 3}
-		sleep(ctx, h.hold)
+		sleep.For(ctx, h.hold)
 		f.kill(i)
-		sleep(ctx, h.hold)
+		sleep.For(ctx, h.hold)
 		if err := f.start(i); err != nil {
 			return err
 		}
@@ -99,7 +101,7 @@ func locksUnderFaults(ctx context.Context, h *house) error {
 				return err
 			}
 			for _, change := range []func(from, to int){f.net.Cut, f.net.Heal} {
-				sleep(ctx, h.hold)
+				sleep.For(ctx, h.hold)
 				for _, j := range from {
 					change(i, j)
 					change(j, i)
@@ -135,13 +137,13 @@ func (f *fleet) compete(ctx context.Context, kind lockKind) {
 					if kind.extend != nil {
 						kind.extend.Run(ctx, c, keys, token, lockTime.Milliseconds())
 					}
-					sleep(ctx, lockPause)
+					sleep.For(ctx, lockPause)
 					until[lock].CompareAndSwap(&mine, nil)
 				}
 				if got || err != nil {
 					kind.release.Run(ctx, c, keys, token) // where that fails the lock expires
 				}
-				sleep(ctx, lockPause)
+				sleep.For(ctx, lockPause)
 			}
 		})
 	}
@@ -192,7 +194,7 @@ func (f *fleet) throttle(ctx context.Context, name string, s *redis.Script) {
 					}
 				}
 				mu.Unlock()
-				sleep(ctx, lockPause)
+				sleep.For(ctx, lockPause)
 			}
 		})
 	}

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"shoal/internal/sleep"
 )
 
 // rollout restarts three nodes in turn with empty data directories, each as soon as the one before it answers /readyz,
@@ -41,7 +43,7 @@ func rollout(ctx context.Context, h *house) error {
 			if ctx.Err() != nil || !n.Running() || time.Since(from) > 5*backWithin {
 				return fmt.Errorf("%s is not ready after %v", n.Name, time.Since(from))
 			}
-			sleep(ctx, 10*time.Millisecond)
+			sleep.For(ctx, 10*time.Millisecond)
 		}
 		h.say("%s is ready again after %.1f s", n.Name, time.Since(from).Seconds())
 	}

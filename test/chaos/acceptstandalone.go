@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"shoal/internal/sleep"
 )
 
 const scriptClients = 64
@@ -48,7 +50,7 @@ func standaloneWithoutFaults(ctx context.Context, h *house) error {
 	load := &scriptLoad{house: h}
 	joiner.Args = append(joiner.Args, "--join", founders[0].peer)
 	err = errors.Join(
-		load.during(ctx, "alone", founders, func() error { sleep(ctx, h.round); return nil }),
+		load.during(ctx, "alone", founders, func() error { sleep.For(ctx, h.round); return nil }),
 		load.during(ctx, "beside long scripts", founders, func() error { return runSlowScripts(ctx, h, founders[0]) }),
 		load.during(ctx, "while a fourth node joins", founders, func() error {
 			if err := joiner.Start(); err != nil {

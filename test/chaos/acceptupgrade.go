@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"syscall"
 	"time"
+
+	"shoal/internal/sleep"
 )
 
 // upgrade follows docs/operations.md under load: each of three nodes is stopped, started with the new program, and
@@ -26,7 +28,7 @@ func upgrade(ctx context.Context, h *house) error {
 		return err
 	}
 	for _, n := range nodes {
-		sleep(ctx, noticeAfter)
+		sleep.For(ctx, noticeAfter)
 		if err := n.Signal(syscall.SIGTERM); err != nil {
 			return err
 		}
@@ -40,7 +42,7 @@ func upgrade(ctx context.Context, h *house) error {
 			return err
 		}
 		for ctx.Err() == nil && n.Running() && n.client.Ping(ctx).Err() != nil {
-			sleep(ctx, lookEvery)
+			sleep.For(ctx, lookEvery)
 		}
 		if err := h.operate(ctx, n, nil, "status", "--wait"); err != nil {
 			return err

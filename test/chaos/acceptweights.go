@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"shoal/internal/sleep"
 )
 
 // weighed is how many nodes it takes for one to hold three times what each other does: a node has at most one of the
@@ -73,7 +75,7 @@ func followed(ctx context.Context, nodes []*node) (lag time.Duration) {
 	told := make([]string, len(nodes))
 	var ended time.Time
 	begun := nodes[1].field(ctx, "ring", "ring_epoch")
-	for ; ctx.Err() == nil && (ended.IsZero() || time.Since(ended) < 2*noticeAfter); sleep(ctx, 2*lookEvery) {
+	for ; ctx.Err() == nil && (ended.IsZero() || time.Since(ended) < 2*noticeAfter); sleep.For(ctx, 2*lookEvery) {
 		for i, n := range nodes {
 			if x := n.info(ctx, "ring"); ended.IsZero() && x["ring_epoch"] > int64(begun) && x["ring_moving"] == 0 {
 				ended = time.Now()

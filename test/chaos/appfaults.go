@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"shoal/internal/sleep"
 	"shoal/test/apps"
 )
 
@@ -103,7 +104,7 @@ func (f *fleet) appNodes() (nodes []apps.Node) {
 // injectInTurn injects --count faults, and lets the cluster recover from each.
 func (f *fleet) injectInTurn(ctx context.Context, cycle []appFault) (faults []apps.Fault, _ error) {
 	random := rand.New(rand.NewPCG(f.seed, 0))
-	sleep(ctx, calmBetween)
+	sleep.For(ctx, calmBetween)
 	for i := range f.faultCount {
 		next := cycle[i%len(cycle)]
 		fault := apps.Fault{Name: next.name, Out: next.out, From: time.Now()}
@@ -111,7 +112,7 @@ func (f *fleet) injectInTurn(ctx context.Context, cycle []appFault) (faults []ap
 			return nil, err
 		}
 		if !next.brief {
-			sleep(ctx, f.hold+time.Duration(random.Int64N(int64(time.Second))))
+			sleep.For(ctx, f.hold+time.Duration(random.Int64N(int64(time.Second))))
 		}
 		fault.To = time.Now()
 		if err := next.end(); err != nil {
@@ -125,7 +126,7 @@ func (f *fleet) injectInTurn(ctx context.Context, cycle []appFault) (faults []ap
 		faults = append(faults, fault)
 		f.say("fault %d: %s; began at %s, lasted %.1f s, recovered in %.1f s", i+1, next.name,
 			fault.From.Format("15:04:05.000"), fault.To.Sub(fault.From).Seconds(), recovery.Seconds())
-		sleep(ctx, calmBetween)
+		sleep.For(ctx, calmBetween)
 	}
 	return faults, ctx.Err()
 }

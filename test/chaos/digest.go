@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"shoal/internal/sleep"
 	"shoal/ring"
 )
 
@@ -115,7 +116,7 @@ func (f *fleet) equal(ctx context.Context, within time.Duration) (time.Duration,
 		}
 		from := time.Now()
 		differ, err := f.difference(ctx)
-		sleep(ctx, time.Since(from)) // to look must not be most of the work
+		sleep.For(ctx, time.Since(from)) // to look must not be most of the work
 		switch {
 		case err != nil:
 			return err.Error()

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"shoal/internal/sleep"
 	"shoal/internal/tool/harness"
 )
 
@@ -77,7 +78,7 @@ func (d *driver) drive(ctx context.Context, length time.Duration, turn int) (hea
 		if len(gentle) > 0 && d.running() < faultsAtOnce {
 			d.begin(ctx, gentle[d.r.IntN(len(gentle))])
 		}
-		sleep(ctx, time.Duration(100+d.r.IntN(1200))*time.Millisecond)
+		sleep.For(ctx, time.Duration(100+d.r.IntN(1200))*time.Millisecond)
 	}
 	d.wg.Wait()
 	d.mu.Lock()
@@ -141,7 +142,7 @@ func (d *driver) begin(ctx context.Context, kind string) {
 		d.wg.Go(func() {
 			defer d.give(i)
 			d.kill(i)
-			sleep(ctx, length)
+			sleep.For(ctx, length)
 			d.failed(d.start(i))
 		})
 	case "stop":
@@ -149,7 +150,7 @@ func (d *driver) begin(ctx context.Context, kind string) {
 		d.wg.Go(func() {
 			defer d.give(i)
 			d.stop(i)
-			sleep(ctx, length)
+			sleep.For(ctx, length)
 			d.cont(i)
 		})
 	case "clock":
@@ -159,7 +160,7 @@ func (d *driver) begin(ctx context.Context, kind string) {
 		d.wg.Go(func() {
 			defer d.give(i)
 			d.failed(d.setClock(ctx, i, ahead))
-			sleep(ctx, length)
+			sleep.For(ctx, length)
 			d.failed(d.setClock(ctx, i, 0))
 		})
 	case "slow", "lossy":
@@ -178,7 +179,7 @@ func (d *driver) begin(ctx context.Context, kind string) {
 				l.Slow(delay)
 				l.Lossy(loss)
 			}
-			sleep(ctx, length)
+			sleep.For(ctx, length)
 			for _, l := range lanes {
 				l.Slow(0)
 				l.Lossy(0)
@@ -196,7 +197,7 @@ func (d *driver) begin(ctx context.Context, kind string) {
 			for _, l := range lanes {
 				d.net.Cut(l[0], l[1])
 			}
-			sleep(ctx, length)
+			sleep.For(ctx, length)
 			for _, l := range lanes {
 				d.net.Heal(l[0], l[1])
 			}
@@ -225,7 +226,7 @@ func (d *driver) begin(ctx context.Context, kind string) {
 		d.wg.Go(func() {
 			defer d.give(i)
 			d.failed(d.fillDisk(i, left))
-			sleep(ctx, 2*length)
+			sleep.For(ctx, 2*length)
 			d.failed(d.clearDisk(i))
 		})
 	}
@@ -300,7 +301,7 @@ func (d *driver) lose(ctx context.Context, kind string) {
 	d.wg.Go(func() {
 		defer d.give(i)
 		if kind == "wipe" {
-			sleep(ctx, early)
+			sleep.For(ctx, early)
 			d.failed(d.wipeOne(ctx, i))
 			return
 		}
@@ -311,7 +312,7 @@ func (d *driver) lose(ctx context.Context, kind string) {
 			d.mu.Unlock()
 			return
 		}
-		sleep(ctx, early)
+		sleep.For(ctx, early)
 		d.failed(d.restoreOne(ctx, i, early))
 	})
 }
@@ -351,7 +352,7 @@ func (d *driver) wipeOne(ctx context.Context, i int) error {
 	d.mu.Unlock()
 	d.invite(i)
 	d.counted("wipe", "the folder of %s is removed", d.nodes[i].Name)
-	sleep(ctx, 500*time.Millisecond)
+	sleep.For(ctx, 500*time.Millisecond)
 	return d.start(i)
 }
 
@@ -387,18 +388,10 @@ func (d *driver) counted(kind, format string, args ...any) {
 
 // whole waits until every node is, under load and other faults; false when that does not come.
 func (d *driver) whole(ctx context.Context) bool {
-	for end := time.Now().Add(wholeWithin); ctx.Err() == nil && time.Now().Before(end); sleep(ctx, lookEvery) {
+	for end := time.Now().Add(wholeWithin); ctx.Err() == nil && time.Now().Before(end); sleep.For(ctx, lookEvery) {
 		if d.state(ctx) == "" {
 			return true
 		}
 	}
 	return false
-}
-
-// sleep waits, or less when the time is up.
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
 }

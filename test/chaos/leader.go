@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"shoal/internal/sleep"
 )
 
 // settledLeader returns the index of the node that leads database 0 with all replicas in sync, or -1.
@@ -25,7 +27,7 @@ func settledLeader(ctx context.Context, nodes []*node) int {
 var errNoLeader = errors.New("database 0 has no leader with all replicas in sync")
 
 func awaitSettledLeader(ctx context.Context, nodes []*node) (int, error) {
-	for end := time.Now().Add(time.Minute); time.Now().Before(end) && ctx.Err() == nil; sleep(ctx, lookEvery) {
+	for end := time.Now().Add(time.Minute); time.Now().Before(end) && ctx.Err() == nil; sleep.For(ctx, lookEvery) {
 		if leader := settledLeader(ctx, nodes); leader >= 0 {
 			return leader, nil
 		}

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"shoal/internal/sleep"
 )
 
 const (
@@ -109,7 +111,7 @@ func (f *fleet) stretchOf(
 	if took := time.Since(healed); err == nil {
 		t.equal = append(t.equal, took)
 		f.say("stretch %d: all whole and equal %.1f s after the last fault", turn+1, took.Seconds())
-		sleep(ctx, time.Until(healed.Add(lingering)))
+		sleep.For(ctx, time.Until(healed.Add(lingering)))
 		_, err = f.equal(ctx, equalWithin-time.Since(healed))
 	}
 	if ctx.Err() != nil {

@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
+
+	"shoal/internal/sleep"
 )
 
 // Faults that consist of more than one restart, or of a restart elsewhere.
@@ -15,11 +17,11 @@ const answersWithin = time.Minute
 func (d *driver) storm(ctx context.Context, i, times int, r *rand.Rand) error {
 	for range times {
 		d.kill(i)
-		sleep(ctx, time.Duration(r.IntN(200))*time.Millisecond)
+		sleep.For(ctx, time.Duration(r.IntN(200))*time.Millisecond)
 		if err := d.start(i); err != nil {
 			return err
 		}
-		sleep(ctx, time.Duration(r.IntN(1500))*time.Millisecond)
+		sleep.For(ctx, time.Duration(r.IntN(1500))*time.Millisecond)
 	}
 	return nil
 }
@@ -87,7 +89,7 @@ func (d *driver) moveOne(ctx context.Context, i int, down time.Duration) error {
 	n.Args = slices.Clone(n.Args)
 	n.Args[announced(n.Args)] = addr
 	d.say("%s comes back at another address", n.Name)
-	sleep(ctx, down)
+	sleep.For(ctx, down)
 	return d.start(i)
 }
 

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"shoal/internal/sleep"
 )
 
 const (
@@ -60,7 +62,7 @@ func (o *operator) drive(ctx context.Context, length time.Duration, _ int) (sett
 		if o.r.IntN(4) == 0 && o.running() == 0 {
 			o.begin(ctx, "kill")
 		}
-		sleep(ctx, time.Duration(200+o.r.IntN(4000))*time.Millisecond)
+		sleep.For(ctx, time.Duration(200+o.r.IntN(4000))*time.Millisecond)
 		if err := o.comeAgain(ctx); err != nil {
 			return settled, err
 		}
@@ -69,7 +71,7 @@ func (o *operator) drive(ctx context.Context, length time.Duration, _ int) (sett
 	if len(o.errors) > 0 {
 		return settled, o.errors[0]
 	}
-	for end := time.Now().Add(movedWithin); ctx.Err() == nil; sleep(ctx, lookEvery) {
+	for end := time.Now().Add(movedWithin); ctx.Err() == nil; sleep.For(ctx, lookEvery) {
 		if err := o.comeAgain(ctx); err != nil {
 			return settled, err
 		}
@@ -141,7 +143,7 @@ func (o *operator) joinAgain(ctx context.Context, i int) error {
 	}
 	o.left++
 	o.kill(i) // its address refuses
-	sleep(ctx, time.Duration(o.r.IntN(2000))*time.Millisecond)
+	sleep.For(ctx, time.Duration(o.r.IntN(2000))*time.Millisecond)
 	o.say("%s has left, and comes again with an empty folder", n.Name)
 	o.invite(i)
 	return errors.Join(o.wipe(i), o.start(i))

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"shoal/internal/sleep"
 )
 
 const (
@@ -120,7 +122,7 @@ func (s *shelf) insist(ctx context.Context, c *redis.Client, batch []int) error 
 		if try == fillRetries || ctx.Err() != nil {
 			return fmt.Errorf("filling: %d of %d SETs acknowledged: %w", sc[acknowledged], len(batch), err)
 		}
-		sleep(ctx, 200*time.Millisecond)
+		sleep.For(ctx, 200*time.Millisecond)
 	}
 }
 
@@ -139,7 +141,7 @@ func (s *shelf) disturb(ctx context.Context, clients []*redis.Client) (total sco
 					total[o] += sc[o]
 				}
 				mu.Unlock()
-				sleep(ctx, 2*time.Millisecond)
+				sleep.For(ctx, 2*time.Millisecond)
 			}
 		})
 	}

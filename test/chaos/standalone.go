@@ -14,6 +14,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"shoal/internal/sleep"
 	"shoal/test/apps"
 )
 
@@ -52,7 +53,7 @@ func standaloneUnderFaults(ctx context.Context, h *house) error {
 	}
 	defer r.close() //nolint:errcheck // it returns none that matters here
 	if h.spare {
-		sleep(ctx, leadershipSettles) // the spared node must not be the one that prefers to lead
+		sleep.For(ctx, leadershipSettles) // the spared node must not be the one that prefers to lead
 	}
 	leader, err := r.awaitLeader(ctx)
 	if err != nil {
@@ -124,12 +125,12 @@ func (r *standaloneRun) injectFaults(ctx context.Context) error {
 			return fmt.Errorf("fault %d (%s): %w", len(r.faults)+1, kinds[turn].name, err)
 		}
 	}
-	sleep(ctx, calmBetween)
+	sleep.For(ctx, calmBetween)
 	return ctx.Err()
 }
 
 func (r *standaloneRun) inject(ctx context.Context, kind leaderFault) error {
-	sleep(ctx, calmBetween)
+	sleep.For(ctx, calmBetween)
 	leader, err := r.awaitLeader(ctx)
 	if err != nil {
 		return err
@@ -209,7 +210,7 @@ func (r *standaloneRun) awaitWrites(ctx context.Context, out []int) time.Time {
 		}
 		all.Go(func() {
 			for c.Set(ctx, "probe", i, 0).Err() != nil && ctx.Err() == nil {
-				sleep(ctx, 5*time.Millisecond)
+				sleep.For(ctx, 5*time.Millisecond)
 			}
 		})
 	}

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"shoal/internal/sleep"
 )
 
 const (
@@ -37,7 +39,7 @@ func wholeLife(ctx context.Context, h *house) error {
 	if err := load.run(ctx, lifeClients, h.pause); err != nil {
 		return err
 	}
-	sleep(ctx, time.Second)
+	sleep.For(ctx, time.Second)
 
 	// stage goes on with clients at those who stay, and ends when all is settled with the nodes that are there then.
 	stage := func(what string, stay, after []*node, do func() error) error {
@@ -79,7 +81,7 @@ func wholeLife(ctx context.Context, h *house) error {
 		err = stage("a disk is lost, and the node that takes the place is killed",
 			nodes{b, c, e}, nodes{b, c, again, e}, func() error {
 				d.Kill()
-				sleep(ctx, 3*time.Second)
+				sleep.For(ctx, 3*time.Second)
 				return errors.Join(os.RemoveAll(filepath.Join(h.home("d"), "d")), again.Start(), g.hit(ctx, b, again))
 			})
 	}
@@ -120,14 +122,14 @@ func (g *grower) hit(ctx context.Context, witness *node, victims ...*node) error
 	}
 	for x := progress(); ctx.Err() == nil &&
 		(x["keys_per_second"] == 0 || x["partitions"]+x["fills"] == 0); x = progress() {
-		sleep(ctx, lookEvery)
+		sleep.For(ctx, lookEvery)
 	}
 	for i, n := range victims {
 		for i > 0 && ctx.Err() == nil && (victims[i-1].client.Ping(ctx).Err() != nil || !victims[i-1].whole(ctx)) {
-			sleep(ctx, lookEvery)
+			sleep.For(ctx, lookEvery)
 		}
 		if i > 0 {
-			sleep(ctx, impatience) // go-redis takes an address for dead for another second
+			sleep.For(ctx, impatience) // go-redis takes an address for dead for another second
 		}
 		x := progress()
 		if x["settled"] == 1 || !n.Running() {
@@ -136,7 +138,7 @@ func (g *grower) hit(ctx context.Context, witness *node, victims ...*node) error
 		n.Kill()
 		g.say("kill -9 of %s, with %d partitions to move, %d to fill and %d former copies",
 			n.Name, x["partitions"], x["fills"], x["former"])
-		sleep(ctx, 300*time.Millisecond)
+		sleep.For(ctx, 300*time.Millisecond)
 		if err := n.Start(); err != nil {
 			return err
 		}
@@ -148,7 +150,7 @@ func (g *grower) hit(ctx context.Context, witness *node, victims ...*node) error
 // be compared.
 func (g *grower) settles(ctx context.Context, nodes ...*node) error {
 	what := ""
-	for end := time.Now().Add(movedWithin); time.Now().Before(end) && ctx.Err() == nil; sleep(ctx, lookEvery) {
+	for end := time.Now().Add(movedWithin); time.Now().Before(end) && ctx.Err() == nil; sleep.For(ctx, lookEvery) {
 		what = ""
 		for _, n := range nodes {
 			text, err := n.client.Do(ctx, "RING", "PROGRESS").Text()

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"shoal/internal/sleep"
 )
 
 const (
@@ -131,7 +133,7 @@ func pipelined(
 				}
 			}
 			if open = again; len(open) > 0 {
-				sleep(ctx, time.Second)
+				sleep.For(ctx, time.Second)
 			}
 		}
 	}

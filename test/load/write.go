@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"shoal/internal/sleep"
 )
 
 const (
@@ -105,7 +107,7 @@ func (w *writer) work(ctx context.Context, first int) {
 			return
 		}
 		due := w.start.Add(time.Duration(from) * time.Second / time.Duration(w.rate))
-		if !wait(ctx, time.Until(due)) {
+		if !sleep.For(ctx, time.Until(due)) {
 			return
 		}
 		node := w.pick(ctx, turn)
@@ -124,7 +126,7 @@ func (w *writer) pick(ctx context.Context, turn int) *target {
 				return t
 			}
 		}
-		if !wait(ctx, lookAgain) {
+		if !sleep.For(ctx, lookAgain) {
 			return nil
 		}
 	}
@@ -178,14 +180,4 @@ func (w *writer) report() error {
 		return fmt.Errorf("only %.1f %% of the SETs were acknowledged, %.1f %% expected", share*100, w.least*100)
 	}
 	return nil
-}
-
-// wait waits, and reports false when the time was up first.
-func wait(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return ctx.Err() == nil
-	}
 }

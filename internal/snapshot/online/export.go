@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"shoal/internal/rdb"
+	"shoal/internal/sleep"
 	"shoal/internal/snapshot"
 	"shoal/ring"
 )
@@ -53,7 +54,7 @@ func (x *export) partition(p ring.Partition) error {
 		if err == nil {
 			return x.writeFrom(leastWrite)
 		}
-		if x.writes != writes || attempt == exportAttempts || sleep(x.cluster.ctx, exportPause) != nil {
+		if x.writes != writes || attempt == exportAttempts || !sleep.For(x.cluster.ctx, exportPause) {
 			return err
 		}
 		x.file, x.held = file, x.held[:held]

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"shoal/internal/causal"
+	"shoal/internal/sleep"
 	"shoal/internal/snapshot"
 	"shoal/ring"
 )
@@ -167,8 +168,8 @@ func (o *Owner) freeze(ctx context.Context, q Opening) (keys *Keys, h snapshot.H
 func (o *Owner) catchUp(ctx context.Context, p ring.Partition, then func(r Replica, quorum bool) error) (result error) {
 	since := o.node.Now()
 	for ended := false; !ended; {
-		if err := sleep(ctx, syncPoll); err != nil { // first, so that the syncs begin after since
-			return err
+		if !sleep.For(ctx, syncPoll) { // first, so that the syncs begin after since
+			return ctx.Err()
 		}
 		waited := time.Duration(o.node.Now()-since) * time.Millisecond
 		if err := o.node.WithReplica(p, func(r Replica) {
@@ -191,7 +192,8 @@ func (o *Owner) read(ctx context.Context, id string) (Reply, error) {
 	began := time.Now()
 	data, end, err := s.chunks.next()
 	if err == nil {
-		err = sleep(ctx, o.node.Rest(time.Since(began)))
+		sleep.For(ctx, o.node.Rest(time.Since(began)))
+		err = ctx.Err()
 	}
 	if err == nil && end {
 		err = o.checkGaps(ctx, s)
@@ -248,12 +250,4 @@ func (o *Owner) discard(id string) {
 func (o *Owner) release(s *openSnapshot) {
 	s.chunks.rows.Close()
 	<-o.slots
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-	return ctx.Err()
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"shoal/internal/sleep"
 	"shoal/internal/tool/harness"
 )
 
@@ -164,7 +165,7 @@ func (c *cluster) await(ctx context.Context, conditions ...condition) error {
 		if err == nil {
 			return nil
 		}
-		if time.Now().After(deadline) || !sleep(ctx, pollInterval) {
+		if time.Now().After(deadline) || !sleep.For(ctx, pollInterval) {
 			return fmt.Errorf("the %s cluster is not healthy after %v, which an overloaded machine can cause: %w",
 				c.name, recoverWithin, err)
 		}

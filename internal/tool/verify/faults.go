@@ -6,6 +6,7 @@ import (
 	"os"
 	"time"
 
+	"shoal/internal/sleep"
 	"shoal/internal/tool/harness"
 )
 
@@ -51,8 +52,8 @@ func (r *run) injectFaults(ctx context.Context) (counts faultCounts, err error) 
 	end := time.Now().Add(r.Duration)
 	for n := 0; ; n++ {
 		f := nthFault(r.Seed, n)
-		if time.Until(end) < calmTime+f.length || !sleep(ctx, calmTime) {
-			sleep(ctx, time.Until(end))
+		if time.Until(end) < calmTime+f.length || !sleep.For(ctx, calmTime) {
+			sleep.For(ctx, time.Until(end))
 			return counts, ctx.Err()
 		}
 		if r.Standalone {
@@ -87,7 +88,7 @@ func (r *run) partition(ctx context.Context, f fault) (noticed bool, err error) 
 	if r.redis != nil {
 		r.redis.partition(pair)
 	}
-	sleep(ctx, f.length)
+	sleep.For(ctx, f.length)
 	noticed = r.shoal.missesNodes(ctx, f.node)
 	r.shoal.heal()
 	if r.redis != nil {
@@ -100,7 +101,7 @@ func (r *run) partition(ctx context.Context, f fault) (noticed bool, err error) 
 func (r *run) kill(ctx context.Context, f fault) error {
 	r.say("kill -9: shoal %s is down for %.0f s", nodeName(f.node), f.length.Seconds())
 	r.shoal.kill(f.node)
-	sleep(ctx, f.length)
+	sleep.For(ctx, f.length)
 	return r.shoal.start(f.node)
 }
 
@@ -109,11 +110,11 @@ func (r *run) loseDisk(ctx context.Context, f fault) error {
 	r.say("disk loss: shoal %s is cut off for %.0f s, killed, and restarted empty",
 		nodeName(f.node), f.length.Seconds())
 	r.shoal.partition(1 << f.node)
-	sleep(ctx, f.length)
+	sleep.For(ctx, f.length)
 	r.shoal.kill(f.node)
 	r.shoal.acrossPartition((*harness.Network).Reject) // the proxy must not deliver what the node had sent
 	err := os.RemoveAll(r.shoal.dataDir(f.node))
-	sleep(ctx, replacedTime)
+	sleep.For(ctx, replacedTime)
 	r.shoal.acrossPartition((*harness.Network).Admit)
 	r.shoal.heal()
 	if err != nil {

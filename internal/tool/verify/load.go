@@ -9,6 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"shoal/internal/sleep"
 	"shoal/internal/tool/refusal"
 )
 
@@ -74,7 +75,7 @@ func (l *load) start(w workload, send sender) {
 			random: rand.New(rand.NewPCG(l.seeds.Uint64(), 0)),
 		}
 		l.running.Go(func() {
-			for sleep(l.ctx, stepPause) {
+			for sleep.For(l.ctx, stepPause) {
 				w.step(c)
 			}
 		})

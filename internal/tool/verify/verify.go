@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9/logging"
+
+	"shoal/internal/sleep"
 )
 
 // convergeWithin is how long the nodes may take, once they report that they have recovered, to return every write.
@@ -145,7 +147,7 @@ func (r *run) checkShoal(ctx context.Context, workloads []workload) ([]result, e
 	for _, w := range workloads {
 		result, err := r.shoal.checkEverywhere(ctx, w)
 		for (err != nil || result.violations.count > 0 && !r.Standalone) && time.Now().Before(deadline) &&
-			sleep(ctx, time.Second) {
+			sleep.For(ctx, time.Second) {
 			result, err = r.shoal.checkEverywhere(ctx, w)
 		}
 		if err != nil {
@@ -157,14 +159,4 @@ func (r *run) checkShoal(ctx context.Context, workloads []workload) ([]result, e
 		results = append(results, result)
 	}
 	return results, ctx.Err()
-}
-
-// sleep waits, and reports whether it did so before ctx ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return ctx.Err() == nil
-	case <-ctx.Done():
-		return false
-	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"shoal/internal/sleep"
 	"shoal/internal/tool/migrate/compare"
 )
 
@@ -81,7 +82,7 @@ func (c *cutover) verify(ctx context.Context) error {
 		if !frozen && c.thaw == nil {
 			c.frozenAt = began
 		}
-		sleep(ctx, roundPause)
+		sleep.For(ctx, roundPause)
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"golang.org/x/sync/errgroup"
 
+	"shoal/internal/sleep"
 	"shoal/internal/tool/migrate/apply"
 	"shoal/internal/tool/migrate/load"
 	"shoal/internal/tool/migrate/psync"
@@ -237,14 +238,14 @@ func (i *importer) drive(ctx context.Context, f feed, answer io.Writer) (verifie
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return f.run(ctx) })
 	group.Go(func() error {
-		for sleep(ctx, statusInterval) {
+		for sleep.For(ctx, statusInterval) {
 			i.display.show(f.status())
 		}
 		i.display.close()
 		return nil
 	})
 	group.Go(func() (err error) {
-		for ok := true; ok && err == nil; ok = sleep(ctx, topologyInterval) {
+		for ok := true; ok && err == nil; ok = sleep.For(ctx, topologyInterval) {
 			err = i.source.refresh(ctx)
 		}
 		return err
@@ -264,7 +265,7 @@ func (i *importer) drive(ctx context.Context, f feed, answer io.Writer) (verifie
 }
 
 func (i *importer) serveRequests(ctx context.Context, f feed, answer io.Writer) (*cutover, error) {
-	for sleep(ctx, requestInterval) {
+	for sleep.For(ctx, requestInterval) {
 		if readRequest(i.Dir) == "" {
 			continue
 		}
@@ -296,7 +297,7 @@ func (i *importer) attempt(ctx context.Context, c *cutover) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() {
-		for sleep(ctx, requestInterval) {
+		for sleep.For(ctx, requestInterval) {
 			if c.request() == "" {
 				cancel(errors.New("it was canceled"))
 			}

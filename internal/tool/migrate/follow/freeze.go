@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+
+	"shoal/internal/sleep"
 )
 
 // A primary refuses writes, and still serves reads, while it has fewer replicas than this setting asks for.
@@ -32,7 +34,7 @@ func (s *source) frozen(ctx context.Context) (bool, error) {
 			if followed["master_link_status"] != "up" {
 				return false, nil
 			}
-			if followed, err = s.info(ctx, shard.Addr, "replication"); err != nil || !sleep(ctx, pollInterval) {
+			if followed, err = s.info(ctx, shard.Addr, "replication"); err != nil || !sleep.For(ctx, pollInterval) {
 				return false, err
 			}
 		}

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"shoal/engine/files"
+	"shoal/internal/sleep"
 	"shoal/internal/tool/migrate/psync"
 	"shoal/internal/tool/migrate/rewrite"
 	"shoal/internal/tool/migrate/spool"
@@ -98,7 +99,7 @@ func (r *receiver) run(ctx context.Context) error {
 		case time.Since(failedAt) > sourcePatience:
 			return fmt.Errorf("no link to %s for %v: %w", addr, sourcePatience, err)
 		}
-		sleep(ctx, reconnectPause)
+		sleep.For(ctx, reconnectPause)
 	}
 }
 
@@ -192,7 +193,7 @@ func (w countingWriter) Write(p []byte) (int, error) {
 func (r *receiver) acknowledge(ctx context.Context, link *psync.Conn) error {
 	var acked int64
 	var ackedAt time.Time
-	for ok := true; ok; ok = sleep(ctx, syncInterval) {
+	for ok := true; ok; ok = sleep.For(ctx, syncInterval) {
 		synced, err := r.current.spool.Sync()
 		if err == nil && (synced > acked || time.Since(ackedAt) >= ackInterval) {
 			acked, ackedAt, err = synced, time.Now(), link.Ack(synced)
@@ -202,14 +203,4 @@ func (r *receiver) acknowledge(ctx context.Context, link *psync.Conn) error {
 		}
 	}
 	return ctx.Err()
-}
-
-// sleep returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
 }

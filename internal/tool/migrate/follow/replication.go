@@ -10,6 +10,7 @@ import (
 	"github.com/dustin/go-humanize"
 	"golang.org/x/sync/errgroup"
 
+	"shoal/internal/sleep"
 	"shoal/internal/tool/migrate/rewrite"
 	"shoal/internal/tool/progress"
 )
@@ -36,7 +37,7 @@ func (r *replication) run(ctx context.Context) error {
 	for i, s := range r.streams {
 		group.Go(func() error { return s.receiver.run(ctx) })
 		group.Go(func() error {
-			for sleep(ctx, sampleInterval) {
+			for sleep.For(ctx, sampleInterval) {
 				if offset, _, err := r.position(ctx, i); err == nil { // the receiver reports a source that is down
 					s.lag.sample(time.Now(), offset)
 				}
@@ -60,7 +61,7 @@ func (r *replication) apply(ctx context.Context) error {
 			idle = idle && !busy
 		}
 		if idle {
-			sleep(ctx, pollInterval)
+			sleep.For(ctx, pollInterval)
 		}
 	}
 	return ctx.Err()
@@ -86,7 +87,7 @@ func (r *replication) catchUp(ctx context.Context) error {
 			}
 			behind = behind || !s.lag.has(histories[i], offsets[i])
 		}
-		if behind && !sleep(ctx, pollInterval) {
+		if behind && !sleep.For(ctx, pollInterval) {
 			return ctx.Err()
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"shoal/engine/files"
+	"shoal/internal/sleep"
 )
 
 // The process that follows the source also performs the cut-over, because a source keeps too little of its stream for
@@ -68,7 +69,7 @@ func RequestFinish(ctx context.Context, dir string, how Finish, out io.Writer) e
 		return err
 	}
 	for pending := true; pending; {
-		if !sleep(ctx, requestInterval) {
+		if !sleep.For(ctx, requestInterval) {
 			return errors.Join(errors.New("the cut-over is canceled, unless it was complete"), removeRequest(dir))
 		}
 		pending = readRequest(dir) != "" && inUse(dir)

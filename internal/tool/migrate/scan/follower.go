@@ -9,6 +9,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"shoal/internal/sleep"
 	"shoal/internal/tool/migrate/apply"
 	"shoal/internal/tool/migrate/load"
 	"shoal/internal/tool/remote"
@@ -117,7 +118,7 @@ func (f *Follower) Run(ctx context.Context) error {
 		case time.Since(failedAt) > patience:
 			return fmt.Errorf("no link to %s for %v: %w", server.Addr, patience, err)
 		}
-		sleep(ctx, reconnectPause)
+		sleep.For(ctx, reconnectPause)
 	}
 }
 
@@ -230,7 +231,7 @@ func (f *Follower) answer(ctx context.Context) error {
 func (f *Follower) await(ctx context.Context, w *watch) error {
 	select {
 	case <-w.changed:
-		sleep(ctx, copyPause)
+		sleep.For(ctx, copyPause)
 	case <-w.failed:
 	case <-time.After(checkInterval):
 	case done := <-f.requests:
@@ -243,11 +244,4 @@ func (f *Follower) await(ctx context.Context, w *watch) error {
 	default:
 	}
 	return ctx.Err()
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
 }
