@@ -1,13 +1,13 @@
 package mutants
 
 import (
-	"encoding/json"
 	"flag"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"shoal/test/overlay"
 )
 
 const root = "../.."
@@ -449,9 +449,9 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 func TestMutantsAreFound(t *testing.T) {
 	for _, m := range mutants {
 		t.Run(m.name, func(t *testing.T) {
-			overlay := overlayOf(t, m.file, m.right, m.wrong)
+			planted := overlayOf(t, m.file, m.right, m.wrong)
 			test := strings.Fields(m.test)
-			args := []string{"-C", root, "test", "-overlay", overlay, "-vet=off", "-failfast", "-timeout=2m"}
+			args := []string{"-C", root, "test", planted, "-vet=off", "-failfast", "-timeout=2m"}
 			args = append(append(args, "-run", "^"+test[0]+"$", m.pkg), test[1:]...)
 			out, _ := exec.CommandContext(t.Context(), "go", args...).CombinedOutput()
 			_, said, found := strings.Cut(string(out), "--- FAIL: "+test[0])
@@ -463,25 +463,17 @@ func TestMutantsAreFound(t *testing.T) {
 	}
 }
 
-// overlayOf returns the argument of go's -overlay flag that plants a bug. Without -plant, it only checks that the
-// replacement fits the source, and skips the test.
+// overlayOf returns the flag of the go command that plants a bug. Without -plant, it only checks that the replacement
+// fits the source, and skips the test.
 func overlayOf(t *testing.T, name, right, wrong string) string {
-	file, err := filepath.Abs(filepath.Join(root, name))
-	must(t, err)
-	source, err := os.ReadFile(file)
-	must(t, err)
-	if n := strings.Count(string(source), right); n != 1 {
-		t.Fatalf("%s has %q %d times: the mutant must follow the source", name, right, n)
-	}
+	sources := overlay.Sources{}
+	must(t, sources.Replace(filepath.Join(root, name), right, wrong))
 	if !*plant {
 		t.Skip("it fits the source; -plant runs it")
 	}
-	mutant, overlay := filepath.Join(t.TempDir(), "wrong.go"), filepath.Join(t.TempDir(), "overlay.json")
-	replace, err := json.Marshal(map[string]any{"Replace": map[string]string{file: mutant}})
+	planted, err := sources.Write(t.TempDir())
 	must(t, err)
-	must(t, os.WriteFile(overlay, replace, 0o600))
-	must(t, os.WriteFile(mutant, []byte(strings.Replace(string(source), right, wrong, 1)), 0o600))
-	return overlay
+	return planted
 }
 
 func must(t *testing.T, err error) {

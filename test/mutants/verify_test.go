@@ -31,9 +31,9 @@ var verifyMutants = []struct {
 func TestVerifyFailsOnPlantedBugs(t *testing.T) {
 	for _, m := range verifyMutants {
 		t.Run(m.name, func(t *testing.T) {
-			overlay, dir := overlayOf(t, m.file, m.right, m.wrong), t.TempDir()
+			planted, dir := overlayOf(t, m.file, m.right, m.wrong), t.TempDir()
 			shoal := filepath.Join(dir, "shoal")
-			build := exec.CommandContext(t.Context(), "go", "-C", root, "build", "-overlay", overlay, "-o", shoal,
+			build := exec.CommandContext(t.Context(), "go", "-C", root, "build", planted, "-o", shoal,
 				"./cmd/shoal")
 			if out, err := build.CombinedOutput(); err != nil {
 				t.Fatalf("%v\n%s", err, out)

@@ -1,7 +1,6 @@
 package strongsim
 
 import (
-	"encoding/json"
 	"flag"
 	"fmt"
 	"os"
@@ -10,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"shoal/test/overlay"
 )
 
 var plantFlag = flag.Bool("plant", false, "compile the planted bugs, and check that the seeds find each")
@@ -175,42 +176,29 @@ func TestPlantedBugsAreFound(t *testing.T) {
 	}
 }
 
-// plantedSources returns the files of package strong that have bugs, by path.
-func plantedSources(t *testing.T) map[string]string {
-	dir := must(filepath.Abs("../../internal/strong"))
-	sources := map[string]string{filepath.Join(dir, "planted.go"): plantedSource}
+// plantedSources returns the files of package strong that have bugs.
+func plantedSources(t *testing.T) overlay.Sources {
+	const dir = "../../internal/strong"
+	sources := overlay.Sources{}
+	if err := sources.Add(filepath.Join(dir, "planted.go"), plantedSource); err != nil {
+		t.Fatal(err)
+	}
 	for _, bug := range plantedBugs {
 		for _, e := range bug.edits {
-			path := filepath.Join(dir, e.file)
-			if sources[path] == "" {
-				sources[path] = string(must(os.ReadFile(path)))
-			}
-			if n := strings.Count(sources[path], e.right); n != 1 {
-				t.Fatalf("%s has %q %d times: the bug %q must follow the source", e.file, e.right, n, bug.name)
-			}
 			wrong := strings.NewReplacer("BUG", fmt.Sprintf("(plantedBug == %q)", bug.name), "RIGHT", e.right)
-			sources[path] = strings.Replace(sources[path], e.right, wrong.Replace(e.wrong), 1)
+			if err := sources.Replace(filepath.Join(dir, e.file), e.right, wrong.Replace(e.wrong)); err != nil {
+				t.Fatalf("%s: %v", bug.name, err)
+			}
 		}
 	}
 	return sources
 }
 
 // buildWith builds this package's tests with other contents of some files, and returns the program.
-func buildWith(t *testing.T, sources map[string]string) string {
-	dir, replace := t.TempDir(), map[string]string{}
-	write := func(name string, content []byte) string {
-		path := filepath.Join(dir, name)
-		if err := os.WriteFile(path, content, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		return path
-	}
-	for path, source := range sources {
-		replace[path] = write(filepath.Base(path), []byte(source))
-	}
-	overlay := write("overlay.json", must(json.Marshal(map[string]map[string]string{"Replace": replace})))
+func buildWith(t *testing.T, sources overlay.Sources) string {
+	dir := t.TempDir()
 	program := filepath.Join(dir, "planted.test")
-	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-overlay", overlay, "-o", program)
+	build := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", must(sources.Write(dir)), "-o", program)
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
