@@ -3,17 +3,18 @@ package resp
 import (
 	"bufio"
 	"context"
-	"fmt"
-	"io"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"shoal/test/resptest"
 )
 
 // cmdClient is a client of a real server on loopback. Replies are compared in a compact form: +simple, -error, :int,
-// "bulk", txt"verbatim", nil, [array], ~[set], {key=value}.
+// "bulk", txt"verbatim", nil, [array], ~[set], >[push], {key=value}.
 type cmdClient struct {
 	t    *testing.T
 	conn net.Conn
@@ -68,73 +69,59 @@ func cmdDial(t *testing.T, address string) *cmdClient {
 func (c *cmdClient) ask(line string) string {
 	c.t.Helper()
 	words := strings.Fields(line)
-	request := fmt.Sprintf("*%d\r\n", len(words))
-	for _, word := range words {
+	for i, word := range words {
 		if strings.HasPrefix(word, `"`) {
 			plain, err := strconv.Unquote(word)
 			if err != nil {
 				c.t.Fatalf("%s: %v", word, err)
 			}
-			word = plain
+			words[i] = plain
 		}
-		request += fmt.Sprintf("$%d\r\n%s\r\n", len(word), word)
 	}
 	c.conn.SetDeadline(time.Now().Add(5 * time.Second))
-	if _, err := io.WriteString(c.conn, request); err != nil {
+	if _, err := c.conn.Write(resptest.Request(words...)); err != nil {
 		return "closed"
 	}
 	return c.read()
 }
 
+// read returns the next reply or push message, or "closed" if none begins.
 func (c *cmdClient) read() string {
-	line, err := c.in.ReadString('\n')
-	if err != nil {
+	if _, err := c.in.Peek(1); err != nil {
 		return "closed"
 	}
-	line = strings.TrimSuffix(line, "\r\n")
-	n, _ := strconv.Atoi(line[1:])
-	switch line[0] {
-	case '_':
+	reply, err := resptest.Read(c.in)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	return compactReply(reply)
+}
+
+func compactReply(r resptest.Reply) string {
+	if r.Null || r.Kind == '_' {
 		return "nil"
+	}
+	items := make([]string, len(r.Items))
+	for i, item := range r.Items {
+		items[i] = compactReply(item)
+	}
+	switch r.Kind {
 	case '$':
-		if n < 0 {
-			return "nil"
-		}
-		return strconv.Quote(c.bytes(n))
+		return strconv.Quote(r.Text)
 	case '=':
-		body := c.bytes(n)
-		return body[:3] + strconv.Quote(body[4:])
+		return r.Text[:3] + strconv.Quote(r.Text[4:])
 	case '*':
-		if n < 0 {
-			return "nil"
-		}
-		return "[" + c.items(n, " ") + "]"
-	case '~':
-		return "~[" + c.items(n, " ") + "]"
+		return "[" + strings.Join(items, " ") + "]"
+	case '~', '>':
+		return string(r.Kind) + "[" + strings.Join(items, " ") + "]"
 	case '%':
-		pairs := make([]string, n)
-		for i := range pairs {
-			pairs[i] = c.items(2, "=")
+		var pairs []string
+		for pair := range slices.Chunk(items, 2) {
+			pairs = append(pairs, pair[0]+"="+pair[1])
 		}
 		return "{" + strings.Join(pairs, " ") + "}"
 	}
-	return line
-}
-
-func (c *cmdClient) bytes(n int) string {
-	b := make([]byte, n+2)
-	if _, err := io.ReadFull(c.in, b); err != nil {
-		c.t.Fatal(err)
-	}
-	return string(b[:n])
-}
-
-func (c *cmdClient) items(n int, between string) string {
-	items := make([]string, n)
-	for i := range items {
-		items[i] = c.read()
-	}
-	return strings.Join(items, between)
+	return string(r.Kind) + r.Text
 }
 
 // cmdCase is a line and its reply.

@@ -2,7 +2,6 @@ package resp
 
 import (
 	"fmt"
-	"io"
 	"strings"
 	"testing"
 	"time"
@@ -10,16 +9,13 @@ import (
 	"shoal/internal/script"
 	"shoal/internal/types"
 	"shoal/internal/wire"
+	"shoal/test/resptest"
 )
 
 // askArgs sends a command as an array, which may be longer than an inline command, and reads the reply.
 func (c *cmdClient) askArgs(args ...string) string {
-	request := fmt.Sprintf("*%d\r\n", len(args))
-	for _, arg := range args {
-		request += fmt.Sprintf("$%d\r\n%s\r\n", len(arg), arg)
-	}
 	c.conn.SetDeadline(time.Now().Add(time.Minute))
-	if _, err := io.WriteString(c.conn, request); err != nil {
+	if _, err := c.conn.Write(resptest.Request(args...)); err != nil {
 		c.t.Fatal(err)
 	}
 	return c.read()

@@ -84,17 +84,16 @@ func TestSubscribers(t *testing.T) {
 func TestSubscribersInRESP3(t *testing.T) {
 	_, a, b := pubsubClients(t)
 	a.ask("HELLO 3")
-	if got := a.ask("SUBSCRIBE news"); got != ">3" {
+	if got := a.ask("SUBSCRIBE news"); got != `>["subscribe" "news" :1]` {
 		t.Fatal(got)
 	}
-	a.expect(`"subscribe"`, `"news"`, ":1")
 	a.dialogue([]cmdCase{{"PING", "+PONG"}, {"SET k v", "+OK"}, {"GET k", `"v"`}, {"PUBLISH news own", ":1"}})
-	a.expect(">3", `"message"`, `"news"`, `"own"`)
+	a.expect(`>["message" "news" "own"]`)
 	a.dialogue([]cmdCase{{"MULTI", "+OK"}, {"PUBLISH news 1", "+QUEUED"}, {"UNSUBSCRIBE", "+QUEUED"}})
-	if got := a.ask("EXEC"); got != `[:1 >3]` {
+	if got := a.ask("EXEC"); got != `[:1 >["unsubscribe" "news" :0]]` {
 		t.Error(got)
 	}
-	a.expect(`"unsubscribe"`, `"news"`, ":0", ">3", `"message"`, `"news"`, `"1"`)
+	a.expect(`>["message" "news" "1"]`)
 	b.dialogue([]cmdCase{{"PUBLISH news 2", ":0"}})
 }
 
@@ -113,8 +112,7 @@ func TestSubscriptionsAreToldWithoutReplies(t *testing.T) {
 func TestMessagesComeInOrder(t *testing.T) {
 	_, a, b := pubsubClients(t)
 	a.ask("HELLO 3")
-	a.ask("SUBSCRIBE n")
-	a.expect(`"subscribe"`, `"n"`, ":1")
+	a.dialogue([]cmdCase{{"SUBSCRIBE n", `>["subscribe" "n" :1]`}})
 	const n = 300
 	go func() {
 		for i := range n {
@@ -126,16 +124,12 @@ func TestMessagesComeInOrder(t *testing.T) {
 		if next%10 == 0 {
 			a.conn.Write([]byte("PING\r\n"))
 		}
-		switch got := a.read(); got {
-		case "+PONG":
-		case ">3":
-			a.expect(`"message"`, `"n"`)
-			if got := a.read(); !strings.HasPrefix(strings.Trim(got, `"`), fmt.Sprint(next)) {
-				t.Fatalf("%.10s instead of %d", got, next)
-			}
+		switch got := a.read(); {
+		case got == "+PONG":
+		case strings.HasPrefix(got, fmt.Sprint(`>["message" "n" "`, next)):
 			next++
 		default:
-			t.Fatal(got)
+			t.Fatalf("%.40s instead of message %d", got, next)
 		}
 	}
 }

@@ -13,21 +13,9 @@ func written(by int64, keys ...string) (changes []Change) {
 	return changes
 }
 
-// push reads a push of RESP3 on one line.
-func (c *cmdClient) push() string {
-	c.t.Helper()
-	head := c.read()
-	if !strings.HasPrefix(head, ">") {
-		return head
-	}
-	n := 0
-	fmt.Sscan(head[1:], &n)
-	return ">[" + c.items(n, " ") + "]"
-}
-
 func (c *cmdClient) pushed(want string) {
 	c.t.Helper()
-	if got := c.push(); got != want {
+	if got := c.read(); got != want {
 		c.t.Errorf("got %s, want %s", got, want)
 	}
 }
@@ -135,12 +123,12 @@ func TestTrackingTableIsBounded(t *testing.T) {
 	if got := a.read(); got != "nil" {
 		t.Fatal(got)
 	}
-	if got := a.push(); !strings.HasPrefix(got, `>["invalidate"`) {
+	if got := a.read(); !strings.HasPrefix(got, `>["invalidate"`) {
 		t.Error(got)
 	}
 	b.dialogue([]cmdCase{{"CONFIG SET tracking-table-max-keys 1", "+OK"}})
-	a.push()
-	a.push()
+	a.read()
+	a.read()
 	if keys, items, _, _ := s.tracking.counts(); keys != 1 || items != 1 {
 		t.Errorf("%d keys, %d readers", keys, items)
 	}

@@ -1,11 +1,8 @@
 package script
 
 import (
-	"bufio"
 	"flag"
 	"fmt"
-	"io"
-	"net"
 	"os"
 	"strconv"
 	"strings"
@@ -14,6 +11,7 @@ import (
 	"shoal/internal/causal"
 	"shoal/internal/types"
 	"shoal/ring"
+	"shoal/test/resptest"
 )
 
 var (
@@ -132,22 +130,17 @@ func resp2(r types.Reply) []byte {
 
 // askRedis compares the file with a real server, or rewrites it.
 func askRedis(t *testing.T, m *Machine, list []example) {
-	conn, err := net.Dial("tcp", *redisAt)
+	c, err := resptest.Connect(t.Context(), *redisAt)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer conn.Close()
-	r := bufio.NewReader(conn)
+	defer c.Close()
 	ask := func(words ...string) string {
-		fmt.Fprintf(conn, "*%d\r\n", len(words))
-		for _, w := range words {
-			fmt.Fprintf(conn, "$%d\r\n%s\r\n", len(w), w)
-		}
-		reply, err := readReply(r)
+		reply, err := c.Ask(words...)
 		if err != nil {
 			t.Fatalf("%q: %v", words, err)
 		}
-		return reply
+		return reply.Wire()
 	}
 	var file strings.Builder
 	for i := range list {
@@ -173,25 +166,4 @@ func askRedis(t *testing.T, m *Machine, list []example) {
 			t.Fatal(err)
 		}
 	}
-}
-
-func readReply(r *bufio.Reader) (string, error) {
-	line, err := r.ReadString('\n')
-	if err != nil {
-		return "", err
-	}
-	n, _ := strconv.Atoi(strings.TrimSpace(line[1:]))
-	switch {
-	case line[0] == '$' && n >= 0:
-		b := make([]byte, n+2)
-		_, err = io.ReadFull(r, b)
-		line += string(b)
-	case line[0] == '*':
-		for ; n > 0 && err == nil; n-- {
-			var part string
-			part, err = readReply(r)
-			line += part
-		}
-	}
-	return line, err
 }

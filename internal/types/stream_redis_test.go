@@ -1,18 +1,16 @@
 package types
 
 import (
-	"bufio"
 	"flag"
 	"fmt"
-	"io"
 	"math/rand"
-	"net"
 	"os"
 	"regexp"
 	"strconv"
 	"strings"
 	"testing"
-	"time"
+
+	"shoal/test/resptest"
 )
 
 var redisAt = flag.String("redis", "", "compare streams with the redis-server 7.4 that listens there, whose keys "+
@@ -218,22 +216,19 @@ func timeless(name, reply string) string {
 
 // dialRedis returns a function that sends commands to a redis-server.
 func dialRedis(t *testing.T) func(command string, protocol int) string {
-	conn, err := net.Dial("tcp", *redisAt)
+	c, err := resptest.Connect(t.Context(), *redisAt)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { conn.Close() })
-	in, spoken := bufio.NewReader(conn), 2
+	t.Cleanup(c.Close)
+	c.KeepOrder = true
+	spoken := 2
 	ask := func(words []string) string {
-		request := fmt.Sprintf("*%d\r\n", len(words))
-		for _, w := range words {
-			request += fmt.Sprintf("$%d\r\n%s\r\n", len(w), w)
-		}
-		conn.SetDeadline(time.Now().Add(5 * time.Second))
-		if _, err := io.WriteString(conn, request); err != nil {
+		reply, err := c.Ask(words...)
+		if err != nil {
 			t.Fatal(err)
 		}
-		return readReply(t, in)
+		return strings.ReplaceAll(reply.Wire(), "\r\n", " ")
 	}
 	return func(command string, protocol int) string {
 		if protocol != spoken {
@@ -243,31 +238,4 @@ func dialRedis(t *testing.T) func(command string, protocol int) string {
 		name, _, _ := strings.Cut(command, " ")
 		return timeless(name, ask(strings.Fields(strings.Replace(command, "|", " ", 1))))
 	}
-}
-
-func readReply(t *testing.T, in *bufio.Reader) string {
-	line, err := in.ReadString('\n')
-	if err != nil {
-		t.Fatal(err)
-	}
-	text := strings.TrimSuffix(line, "\r\n") + " "
-	n, _ := strconv.Atoi(line[1 : len(line)-2])
-	switch line[0] {
-	case '%':
-		n *= 2
-		fallthrough
-	case '*', '~':
-		for range n {
-			text += readReply(t, in)
-		}
-	case '$':
-		if n >= 0 {
-			b := make([]byte, n+2)
-			if _, err := io.ReadFull(in, b); err != nil {
-				t.Fatal(err)
-			}
-			text += string(b[:n]) + " "
-		}
-	}
-	return text
 }

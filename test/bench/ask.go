@@ -53,13 +53,3 @@ type silence struct{}
 
 // Printf drops the message.
 func (silence) Printf(context.Context, string, ...any) {}
-
-// infoField is the value of a field in an answer to INFO, "" when it is not there.
-func infoField(info, name string) string {
-	for line := range strings.Lines(info) {
-		if value, ok := strings.CutPrefix(line, name+":"); ok {
-			return strings.TrimSpace(value)
-		}
-	}
-	return ""
-}

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"shoal/test/resptest"
 )
 
 // tries is how often a disturbed measurement is made at most.
@@ -208,7 +210,7 @@ func noSiblings(ctx context.Context, c *cluster, s stage) error {
 			if err != nil {
 				return err
 			}
-			if n := infoField(info, "siblings_keys"); n != "" && n != "0" {
+			if n := resptest.InfoField(info, "siblings_keys"); n != "" && n != "0" {
 				return fmt.Errorf("%s has %s keys with siblings", p.name, n)
 			}
 			return nil

@@ -10,6 +10,8 @@ import (
 	"strconv"
 
 	"github.com/redis/go-redis/v9"
+
+	"shoal/test/resptest"
 )
 
 // counts is what all processes of a system did, in all or for each operation. Unlike times, counts do not depend on
@@ -56,7 +58,7 @@ func (c *cluster) counts(ctx context.Context) (n counts, err error) {
 // add takes in what lines of "name: number" say.
 func (c *counts) add(text string) {
 	field := func(name string) float64 {
-		n, _ := strconv.ParseFloat(infoField(text, name), 64) // each text has only some of the fields
+		n, _ := strconv.ParseFloat(resptest.InfoField(text, name), 64) // each text has only some of the fields
 		return n
 	}
 	c.Reads += field("syscr")

@@ -7,14 +7,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"net"
-	"strconv"
-	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"shoal/test/resptest"
 )
 
 // toy is a server that knows as much of Redis as the load generator asks for. Its answers go out in pieces.
@@ -53,7 +52,7 @@ func (s *toy) talk(c net.Conn) {
 	defer func() { _ = c.Close() }()
 	in, out := bufio.NewReader(c), bufio.NewWriterSize(c, 37) // an odd size, so that replies are cut anywhere
 	for {
-		args, err := readCommand(in)
+		args, err := resptest.ReadRequest(in)
 		if err != nil {
 			return
 		}
@@ -62,33 +61,6 @@ func (s *toy) talk(c net.Conn) {
 			return
 		}
 	}
-}
-
-func readCommand(in *bufio.Reader) ([]string, error) {
-	number := func() (int, error) {
-		line, err := in.ReadString('\n')
-		if err != nil {
-			return 0, err
-		}
-		return strconv.Atoi(strings.TrimSpace(line[1:]))
-	}
-	n, err := number()
-	if err != nil {
-		return nil, err
-	}
-	args := make([]string, n)
-	for i := range args {
-		size, err := number()
-		if err != nil {
-			return nil, err
-		}
-		b := make([]byte, size+2)
-		if _, err := io.ReadFull(in, b); err != nil {
-			return nil, err
-		}
-		args[i] = string(b[:size])
-	}
-	return args, nil
 }
 
 func (s *toy) answer(args []string) string {

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/redis/go-redis/v9"
+
+	"shoal/test/resptest"
 )
 
 // durableSystems all fsync a write before they acknowledge it, and keep three copies. The first is the one that the
@@ -132,7 +134,7 @@ func startStandalone(ctx context.Context, l *launcher, s system, c *cluster) err
 	return c.procs[0].until(ctx, func(*redis.Client) error {
 		for _, p := range c.procs {
 			r := newClient(p.addr)
-			line := infoField(r.Info(ctx, "strong").Val(), "strong_db0")
+			line := resptest.InfoField(r.Info(ctx, "strong").Val(), "strong_db0")
 			if err := r.Close(); err != nil || strings.Contains(line, "serving=1,settled=1") {
 				return err
 			}

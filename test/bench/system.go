@@ -15,6 +15,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"shoal/ring"
+	"shoal/test/resptest"
 )
 
 // system is something that can be measured.
@@ -292,7 +293,7 @@ func (c *cluster) awaitMembers(ctx context.Context) error {
 // settled fails while partitions move: clients would go on asking nodes that own their keys no more.
 func settled(ctx context.Context, r *redis.Client) error {
 	info, err := r.Info(ctx, "ring").Result()
-	if n := infoField(info, "ring_moving"); n != "" && n != "0" {
+	if n := resptest.InfoField(info, "ring_moving"); n != "" && n != "0" {
 		return fmt.Errorf("%s partitions move", n)
 	}
 	return err

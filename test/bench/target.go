@@ -12,6 +12,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 	"golang.org/x/sync/errgroup"
+
+	"shoal/test/resptest"
 )
 
 // target is a running system in a comparison, with a go-redis client for its first node.
@@ -167,5 +169,5 @@ func infoNumber(ctx context.Context, client *redis.Client, name string) (float64
 	if err != nil {
 		return 0, err
 	}
-	return strconv.ParseFloat(infoField(info, name), 64)
+	return strconv.ParseFloat(resptest.InfoField(info, name), 64)
 }

@@ -13,6 +13,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"shoal/test/resptest"
 )
 
 // crowd runs f at once n times and joins what they return.
@@ -107,7 +109,7 @@ func trickleCommands(ctx context.Context, conn net.Conn, i int) error {
 	answers := bufio.NewReader(conn)
 	for turn := 0; ctx.Err() == nil; turn++ {
 		key, value := fmt.Sprintf("trickle:%d", i), fmt.Sprint(turn)
-		request := append(command("SET", key, value), command("GET", key)...)
+		request := append(resptest.Request("SET", key, value), resptest.Request("GET", key)...)
 		for j := range request {
 			if _, err := conn.Write(request[j : j+1]); err != nil {
 				return err
@@ -222,9 +224,9 @@ func manyKeys(ctx context.Context, a *arena) error {
 
 // neverRead pipelines commands with short and with long answers and reads none.
 func neverRead(ctx context.Context, a *arena) error {
-	commands := [][]byte{command("PING"), command("INFO", "everything"), command("COMMAND", "DOCS"),
-		command("CLUSTER", "NODES"),
-		command("GET", "small:7"), []byte("x\r\n")}
+	commands := [][]byte{resptest.Request("PING"), resptest.Request("INFO", "everything"),
+		resptest.Request("COMMAND", "DOCS"), resptest.Request("CLUSTER", "NODES"),
+		resptest.Request("GET", "small:7"), []byte("x\r\n")}
 	return crowd(24, func(i int) error {
 		conn, err := dial(a.target.addr)
 		if err != nil {
@@ -394,7 +396,7 @@ func noise(r *rand.Rand, size int) []byte {
 func flood(ctx context.Context, a *arena) error {
 	var pipeline []byte
 	for i := range 100 {
-		pipeline = append(pipeline, command("GET", fmt.Sprintf("bulky:%d", i%bulky))...)
+		pipeline = append(pipeline, resptest.Request("GET", fmt.Sprintf("bulky:%d", i%bulky))...)
 	}
 	conns := make([]net.Conn, 20)
 	defer func() {

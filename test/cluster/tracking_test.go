@@ -1,24 +1,19 @@
 package cluster
 
 import (
-	"bufio"
 	"context"
 	"fmt"
-	"io"
-	"net"
-	"strconv"
-	"strings"
 	"testing"
 	"time"
 
 	"shoal/internal/node"
+	"shoal/test/resptest"
 )
 
 // cacher is a client that keeps what it has read until it is told that it changed.
 type cacher struct {
 	t    *testing.T
-	conn net.Conn
-	in   *bufio.Reader
+	conn *resptest.Client
 	kept map[string]string
 	told int // keys that have changed
 }
@@ -30,7 +25,8 @@ func (m *machine) cacher(options string) *cacher {
 		m.w.t.Fatal(err)
 	}
 	m.w.atEnd(func() { conn.Close() })
-	c := &cacher{t: m.w.t, conn: conn, in: bufio.NewReader(conn), kept: map[string]string{}}
+	c := &cacher{t: m.w.t, conn: resptest.NewClient(conn), kept: map[string]string{}}
+	c.conn.Timeout = 5 * time.Second
 	c.ask("HELLO 3")
 	if got := c.ask("CLIENT TRACKING ON " + options); got != "OK" {
 		m.w.t.Fatal(got)
@@ -38,16 +34,35 @@ func (m *machine) cacher(options string) *cacher {
 	return c
 }
 
-// ask sends a command and takes in what comes before its reply.
+// ask sends an inline command, applies the push messages that precede its reply, and returns the reply's plain value.
 func (c *cacher) ask(line string) any {
 	c.t.Helper()
-	_ = c.conn.SetDeadline(time.Now().Add(5 * time.Second))
-	fmt.Fprintf(c.conn, "%s\r\n", line)
-	for {
-		if reply, push := c.read(); !push {
-			return reply
-		}
+	if err := c.conn.SendInline(line); err != nil {
+		c.t.Fatal(err)
 	}
+	reply, err := c.conn.Receive()
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	for _, push := range c.conn.TakePushes() {
+		c.invalidate(push)
+	}
+	return plainValue(reply)
+}
+
+// plainValue drops the types of a reply: the result is nil, a string or a list.
+func plainValue(reply resptest.Reply) any {
+	switch {
+	case reply.Kind == '_':
+		return nil
+	case reply.Items == nil:
+		return reply.Text
+	}
+	list := make([]any, len(reply.Items))
+	for i, item := range reply.Items {
+		list[i] = plainValue(item)
+	}
+	return list
 }
 
 // get reads a key, from what it has kept if it can.
@@ -61,45 +76,16 @@ func (c *cacher) get(key string) string {
 	return value
 }
 
-func (c *cacher) read() (reply any, push bool) {
-	c.t.Helper()
-	line, err := c.in.ReadString('\n')
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	line = strings.TrimRight(line, "\r\n")
-	n, _ := strconv.Atoi(line[1:])
-	switch line[0] {
-	case '$':
-		b := make([]byte, n+2)
-		if _, err := io.ReadFull(c.in, b); err != nil {
-			c.t.Fatal(err)
-		}
-		return string(b[:n]), false
-	case '_':
-		return nil, false
-	case '%':
-		n *= 2
-	case '*', '>':
-	default:
-		return line[1:], false
-	}
-	list := make([]any, n)
-	for i := range list {
-		list[i], _ = c.read()
-	}
-	if line[0] != '>' {
-		return list, false
-	}
-	if keys, some := list[1].([]any); some {
-		for _, key := range keys {
-			delete(c.kept, key.(string))
-			c.told++
-		}
-	} else {
+// invalidate drops the keys of a push message, or all keys if it names none.
+func (c *cacher) invalidate(push resptest.Reply) {
+	keys := push.Items[1]
+	if keys.Kind != '*' {
 		clear(c.kept)
 	}
-	return nil, true
+	for _, key := range keys.Items {
+		delete(c.kept, key.Text)
+		c.told++
+	}
 }
 
 // What clients keep is what is there, a moment after each write, whichever nodes they and the writers use.

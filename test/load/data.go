@@ -6,8 +6,9 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strconv"
 	"strings"
+
+	"shoal/test/resptest"
 )
 
 // entry is one key of the data set with its value in round 1.
@@ -100,7 +101,7 @@ func parseIndex(in io.Reader) (entries []entry, packages int, err error) {
 func encode(entries []entry) []byte {
 	var b bytes.Buffer
 	for _, e := range entries {
-		fmt.Fprintf(&b, "*3\r\n$3\r\nSET\r\n$%d\r\n%s\r\n$%d\r\n%s\r\n", len(e.key), e.key, len(e.text), e.text)
+		b.Write(resptest.Request("SET", e.key, e.text))
 	}
 	return b.Bytes()
 }
@@ -114,7 +115,7 @@ func readData(file string) ([]entry, error) {
 	defer f.Close()
 	var entries []entry
 	for r := bufio.NewReaderSize(f, 1<<20); ; {
-		command, err := readCommand(r)
+		command, err := resptest.ReadRequest(r)
 		if err == io.EOF {
 			return entries, nil
 		}
@@ -123,38 +124,4 @@ func readData(file string) ([]entry, error) {
 		}
 		entries = append(entries, entry{command[1], command[2]})
 	}
-}
-
-// readCommand reads one command of RESP; io.EOF means that there is none left.
-func readCommand(r *bufio.Reader) ([]string, error) {
-	n, err := readLength(r, '*', 3)
-	if err != nil {
-		return nil, err
-	}
-	words := make([]string, n)
-	for i := range words {
-		size, err := readLength(r, '$', 4<<20)
-		if err != nil {
-			return nil, fmt.Errorf("broken off: %w", err)
-		}
-		word := make([]byte, size+len("\r\n"))
-		if _, err := io.ReadFull(r, word); err != nil {
-			return nil, fmt.Errorf("broken off: %w", err)
-		}
-		words[i] = string(word[:size])
-	}
-	return words, nil
-}
-
-// readLength reads a line that is the mark and a number from 0 to most.
-func readLength(r *bufio.Reader, mark byte, most int) (int, error) {
-	line, err := r.ReadString('\n')
-	if err != nil {
-		return 0, err
-	}
-	n, err := strconv.Atoi(strings.TrimSuffix(line[1:], "\r\n"))
-	if err != nil || line[0] != mark || n < 0 || n > most {
-		return 0, fmt.Errorf("bad length %q", line)
-	}
-	return n, nil
 }

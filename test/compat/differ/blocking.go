@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"shoal/test/compat/server"
+	"shoal/test/resptest"
 )
 
 // blockingForms are indexed by the first letter of the keys that they wait for. None has a timeout.
@@ -99,7 +99,7 @@ func (t *trial) awaitBlocked(c *client) error {
 	return t.unblock() // which shows what the client got instead
 }
 
-func isBlocked(c *server.Client, id string) (bool, error) {
+func isBlocked(c *resptest.Client, id string) (bool, error) {
 	list, err := ask(c, "client", "list", "id", id)
 	_, rest, _ := strings.Cut(list.Text, " flags=")
 	flags, _, _ := strings.Cut(rest, " ")
@@ -168,14 +168,14 @@ func (t *trial) compareBlocked() error {
 			return fmt.Errorf("redis-server: %w", err)
 		}
 	}
-	a := answer{unit: u, replies: []server.Reply{ours}}
+	a := answer{unit: u, replies: []resptest.Reply{ours}}
 	t.noteReads(c, a)
-	return t.compare(a, []server.Reply{theirs})
+	return t.compare(a, []resptest.Reply{theirs})
 }
 
 // popPastOtherTypes repeats a blocking pop on Redis without the keys that got another type during the wait. Redis
 // checks all keys again when one is ready, and shoal only that one.
-func (t *trial) popPastOtherTypes(c *client, pop call) (server.Reply, error) {
+func (t *trial) popPastOtherTypes(c *client, pop call) (resptest.Reply, error) {
 	wanted, args := "list", slices.Clone(pop.args)
 	if strings.HasPrefix(pop.name(), "bz") {
 		wanted = "zset"
@@ -186,7 +186,7 @@ func (t *trial) popPastOtherTypes(c *client, pop call) (server.Reply, error) {
 		}
 		has, err := ask(t.oracle, "type", arg)
 		if err != nil {
-			return server.Reply{}, err
+			return resptest.Reply{}, err
 		}
 		if has.Text != wanted {
 			args[i] = "absent"
@@ -194,7 +194,7 @@ func (t *trial) popPastOtherTypes(c *client, pop call) (server.Reply, error) {
 	}
 	replies, err := c.redis.Do([][]string{{"multi"}, args, {"exec"}}) // so that it does not block
 	if err != nil {
-		return server.Reply{}, err
+		return resptest.Reply{}, err
 	}
 	return replies[2].Items[0], nil
 }

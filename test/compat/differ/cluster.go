@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"shoal/internal/tool/harness"
-	"shoal/test/compat/server"
+	"shoal/test/resptest"
 	"shoal/test/smalldisk"
 )
 
@@ -42,13 +42,13 @@ type process struct {
 }
 
 // connect opens a connection, and makes sure that it leads to this process.
-func (p *process) connect(ctx context.Context) (*server.Client, error) {
-	c, err := server.Connect(ctx, p.address)
+func (p *process) connect(ctx context.Context) (*resptest.Client, error) {
+	c, err := resptest.Connect(ctx, p.address)
 	if err != nil {
 		return nil, err
 	}
 	info, err := ask(c, "info", "server")
-	if err == nil && infoField(info, "process_id") != strconv.Itoa(p.Cmd.Process.Pid) {
+	if err == nil && resptest.InfoField(info.Text, "process_id") != strconv.Itoa(p.Cmd.Process.Pid) {
 		err = fmt.Errorf("another program listens at %s: choose another --port", p.address)
 	}
 	if err != nil {
@@ -61,7 +61,7 @@ func (p *process) connect(ctx context.Context) (*server.Client, error) {
 // awaitPing waits until the process answers PING.
 func (p *process) awaitPing(ctx context.Context) error {
 	var exited error
-	err := poll(ctx, server.Patience, func() error {
+	err := poll(ctx, resptest.Patience, func() error {
 		if !p.Running() {
 			exited = failf("exit", nil, "%s has exited: %s %s", p.Name, p.ExitMessage(), p.PanicLine())
 			return nil
@@ -75,12 +75,6 @@ func (p *process) awaitPing(ctx context.Context) error {
 		return err
 	})
 	return errors.Join(exited, err)
-}
-
-func infoField(info server.Reply, name string) string {
-	_, rest, _ := strings.Cut(info.Text, "\n"+name+":")
-	value, _, _ := strings.Cut(rest, "\r")
-	return value
 }
 
 // poll repeats a check until it passes, and returns its last error if it does not in time.
@@ -105,11 +99,11 @@ type node struct {
 	// open says that clients may use the node. A change that runs beside the steps sets it.
 	open atomic.Bool
 
-	conn *server.Client // for the test's own commands; only the steps use it
+	conn *resptest.Client // for the test's own commands; only the steps use it
 }
 
 // control returns the test's own connection to the node, with a database selected.
-func (n *node) control(database int) (_ *server.Client, err error) {
+func (n *node) control(database int) (_ *resptest.Client, err error) {
 	if n.conn != nil {
 		if _, err := ask(n.conn, selectDB(database)...); err == nil {
 			return n.conn, nil
@@ -132,10 +126,10 @@ func (n *node) disconnect() {
 	}
 }
 
-func (n *node) ask(database int, args ...string) (server.Reply, error) {
+func (n *node) ask(database int, args ...string) (resptest.Reply, error) {
 	c, err := n.control(database)
 	if err != nil {
-		return server.Reply{}, fmt.Errorf("%s: %w", n.Name, err)
+		return resptest.Reply{}, fmt.Errorf("%s: %w", n.Name, err)
 	}
 	reply, err := ask(c, args...)
 	if err != nil {
@@ -189,7 +183,7 @@ func startCluster(ctx context.Context, at site, program string, s *scenario) (c 
 		}
 		n.open.Store(true)
 	}
-	err = poll(ctx, server.Patience, c.settled)
+	err = poll(ctx, resptest.Patience, c.settled)
 	c.changedAt = time.Now()
 	return c, err
 }
@@ -322,7 +316,7 @@ func (c *cluster) sum(field string) (total int, _ error) {
 		if err != nil {
 			return 0, err
 		}
-		value, err := strconv.Atoi(infoField(info, field))
+		value, err := strconv.Atoi(resptest.InfoField(info.Text, field))
 		if err != nil {
 			return 0, fmt.Errorf("INFO field %s: %w", field, err)
 		}

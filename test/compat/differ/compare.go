@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"shoal/test/compat/server"
+	"shoal/test/resptest"
 )
 
 // lag is how far apart two servers may be with a time to live, in its unit: milliseconds, when it is large, or seconds.
@@ -25,7 +25,7 @@ func lag(compare string, n int) int {
 var age = regexp.MustCompile(`("idle"|"inactive")\W+?:\d+`)
 
 // same compares what both servers answered to a call.
-func same(compare string, theirs, ours server.Reply) bool {
+func same(compare string, theirs, ours resptest.Reply) bool {
 	switch compare {
 	case unsorted:
 		theirs, ours = theirs.Sorted(1), ours.Sorted(1)
@@ -36,16 +36,16 @@ func same(compare string, theirs, ours server.Reply) bool {
 		if compare == cursors {
 			n = 2
 		}
-		for _, r := range []*server.Reply{&theirs, &ours} {
+		for _, r := range []*resptest.Reply{&theirs, &ours} {
 			if len(r.Items) == 2 {
-				r.Items = []server.Reply{r.Items[0], r.Items[1].Sorted(n)}
+				r.Items = []resptest.Reply{r.Items[0], r.Items[1].Sorted(n)}
 			}
 		}
 	case aged:
 		return age.ReplaceAllString(theirs.String(), "$1") == age.ReplaceAllString(ours.String(), "$1")
 	case near, distant:
 		if len(theirs.Items) > 0 {
-			return slices.EqualFunc(theirs.Items, ours.Items, func(a, b server.Reply) bool {
+			return slices.EqualFunc(theirs.Items, ours.Items, func(a, b resptest.Reply) bool {
 				return same(compare, a, b)
 			})
 		}

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"shoal/test/compat/server"
+	"shoal/test/resptest"
 )
 
 // contents is everything in a database, by key.
@@ -19,7 +19,7 @@ type observations []observation
 
 type observation struct {
 	call  call
-	reply server.Reply
+	reply resptest.Reply
 }
 
 // describe returns the commands that read all of a key of a type.
@@ -47,7 +47,7 @@ func describe(key, keyType string) []call {
 }
 
 // readContents reads the selected database. It fails if SCAN and KEYS disagree, or on any cluster error.
-func readContents(c *server.Client) (contents, error) {
+func readContents(c *resptest.Client) (contents, error) {
 	keys, err := listKeys(c)
 	if err != nil {
 		return nil, err
@@ -84,7 +84,7 @@ func readContents(c *server.Client) (contents, error) {
 	return all, nil
 }
 
-func listKeys(c *server.Client) ([]string, error) {
+func listKeys(c *resptest.Client) ([]string, error) {
 	listed, err := ask(c, "keys", "*")
 	if err != nil {
 		return nil, err
@@ -109,7 +109,7 @@ func listKeys(c *server.Client) ([]string, error) {
 	return keys, nil
 }
 
-func texts(array server.Reply) (list []string) {
+func texts(array resptest.Reply) (list []string) {
 	for _, item := range array.Items {
 		list = append(list, item.Text)
 	}
@@ -148,7 +148,7 @@ func (theirs contents) differs(ours contents) error {
 // contentsAt reads the scenario's database through a node. It starts again after an error that the state permits.
 func (t *trial) contentsAt(n *node) (all contents, err error) {
 	for range 50 {
-		var c *server.Client
+		var c *resptest.Client
 		if c, err = n.control(t.database); err == nil {
 			all, err = readContents(c)
 		}

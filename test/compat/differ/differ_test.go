@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/test/compat/server"
+	"shoal/test/resptest"
 )
 
 // Every form of a command can be written, with arguments that exist; the same seed gives the same world.
@@ -55,10 +55,10 @@ func TestRepliesAreCompared(t *testing.T) {
 	}
 }
 
-func replyOf(t *testing.T, text string) server.Reply {
-	r, err := server.Read(bufio.NewReader(strings.NewReader(text)))
+func replyOf(t *testing.T, text string) resptest.Reply {
+	r, err := resptest.Read(bufio.NewReader(strings.NewReader(text)))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return r
+	return r.Normalized()
 }

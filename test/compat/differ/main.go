@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"shoal/test/compat/server"
+	"shoal/test/resptest"
 )
 
 type options struct {
@@ -142,11 +143,11 @@ func (o options) against(ctx context.Context, dir string, nodes, commands int) (
 func (o options) connect(ctx context.Context, nodes int) (matches [2]*match, err error) {
 	for i := range matches {
 		m := &match{reference: o.reference}
-		if m.redis, err = server.Dial(ctx, server.Address(o.port), 2+i); err != nil {
+		if m.redis, err = resptest.Dial(ctx, server.Address(o.port), 2+i); err != nil {
 			return matches, err
 		}
 		for node := range nodes {
-			c, err := server.Dial(ctx, server.Address(o.port+1+node), 2+i)
+			c, err := resptest.Dial(ctx, server.Address(o.port+1+node), 2+i)
 			if err != nil {
 				return matches, err
 			}

@@ -7,13 +7,13 @@ import (
 	"strings"
 	"time"
 
-	"shoal/test/compat/server"
+	"shoal/test/resptest"
 )
 
 // match is redis-server on one side and shoal's nodes on the other, in one protocol.
 type match struct {
-	redis     *server.Client
-	shoal     []*server.Client
+	redis     *resptest.Client
+	shoal     []*resptest.Client
 	commands  int
 	reference references
 }
@@ -26,7 +26,7 @@ type mismatch struct {
 
 // choose lets all clients select a database.
 func (m *match) choose(database int) error {
-	for _, c := range append([]*server.Client{m.redis}, m.shoal...) {
+	for _, c := range append([]*resptest.Client{m.redis}, m.shoal...) {
 		if _, err := c.Do([][]string{{"select", strconv.Itoa(database)}}); err != nil {
 			return err
 		}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/test/compat/server"
+	"shoal/test/resptest"
 )
 
 func TestASeedDeterminesItsSteps(t *testing.T) {
@@ -80,7 +80,7 @@ func TestErrorsCountOnlyInTheStatesThatPermitThem(t *testing.T) {
 			bench: &bench{commands: commandFlags{"set": {"denyoom"}, "mset": {"denyoom"}}}}
 		a, err := tr.classify(answer{
 			unit:    unit{calls: []call{{args: strings.Fields(x.command)}}},
-			replies: []server.Reply{replyOf(t, x.reply+"\r\n")},
+			replies: []resptest.Reply{replyOf(t, x.reply+"\r\n")},
 		})
 		if _, failed := errors.AsType[*failure](err); failed {
 			a.outcome = forbidden

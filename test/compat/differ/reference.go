@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"strconv"
 
-	"shoal/test/compat/server"
+	"shoal/test/resptest"
 )
 
 // references is a set of the servers that shoal can be compared with.
@@ -30,7 +30,7 @@ var errOldReference = errors.New("the reference must be Redis 7.4, Redis 8.4 or 
 
 // identify asks the server at an address which reference it is.
 func identify(ctx context.Context, address string) (references, error) {
-	c, err := server.Dial(ctx, address, 2)
+	c, err := resptest.Dial(ctx, address, 2)
 	if err != nil {
 		return 0, err
 	}

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"shoal/test/compat/server"
+	"shoal/test/resptest"
 )
 
 // request is a step in which a client sends a pipeline. shoal gets it first, and Redis then gets what shoal applied.
@@ -20,7 +20,7 @@ type request struct {
 // answer is what shoal replied to a unit.
 type answer struct {
 	unit
-	replies []server.Reply
+	replies []resptest.Reply
 	outcome outcome
 }
 
@@ -37,7 +37,7 @@ const (
 var clusterError = regexp.MustCompile(`\b(NOREPLICAS|CLUSTERDOWN|TRYAGAIN|LOADING|MISCONF|OOM|UNCERTAIN)\b`)
 
 // errorPrefix returns the prefix of a reply that is a cluster error, or "".
-func errorPrefix(r server.Reply) string {
+func errorPrefix(r resptest.Reply) string {
 	if !r.Failed() {
 		return ""
 	}
@@ -155,7 +155,7 @@ func (t *trial) classify(a answer) (answer, error) {
 // withoutRefused returns a transaction or script without the calls that got a cluster error.
 func (a answer) withoutRefused() answer {
 	result := a.replies[len(a.replies)-1]
-	kept := answer{unit: unit{wrapper: a.wrapper, declared: a.declared}, replies: []server.Reply{{Kind: result.Kind}}}
+	kept := answer{unit: unit{wrapper: a.wrapper, declared: a.declared}, replies: []resptest.Reply{{Kind: result.Kind}}}
 	for i, item := range result.Items {
 		if errorPrefix(item) == "" {
 			kept.calls = append(kept.calls, a.calls[i])
@@ -165,7 +165,7 @@ func (a answer) withoutRefused() answer {
 	return kept
 }
 
-func isNull(r server.Reply) bool { return r.Null || r.Kind == '_' }
+func isNull(r resptest.Reply) bool { return r.Null || r.Kind == '_' }
 
 // follow makes Redis do what shoal did with a unit, and compares the replies.
 func (t *trial) follow(c *client, a answer) error {
@@ -194,7 +194,7 @@ func (t *trial) follow(c *client, a answer) error {
 }
 
 // compare checks shoal's replies to a unit against those of Redis.
-func (t *trial) compare(a answer, theirs []server.Reply) error {
+func (t *trial) compare(a answer, theirs []resptest.Reply) error {
 	calls, want, got := a.calls, a.results(theirs), a.results(a.replies)
 	if want == nil || got == nil {
 		commands := a.commands()

@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"time"
 
-	"shoal/test/compat/server"
+	"shoal/test/resptest"
 )
 
 // state takes the cluster out of its healthy state, and describes the result.
@@ -144,7 +144,7 @@ func terminate(n *node) error {
 	select {
 	case <-n.Exited:
 		return nil
-	case <-time.After(server.Patience):
+	case <-time.After(resptest.Patience):
 		return failf("stop", nil, "%s does not stop after SIGTERM", n.Name)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"shoal/test/compat/server"
+	"shoal/test/resptest"
 )
 
 // step is one thing that happens in a seed. A step must make sense without the others, so that a failure can be shrunk.
@@ -21,7 +21,7 @@ type trial struct {
 	*scenario
 	*bench
 	ctx     context.Context
-	oracle  *server.Client // the test's own connection to Redis
+	oracle  *resptest.Client // the test's own connection to Redis
 	clients [clientCount]*client
 
 	change        *change // nil while the cluster is healthy
@@ -64,7 +64,7 @@ func (t *trial) logf(keys []string, format string, args ...any) {
 type client struct {
 	number           int // also the index of the node that it prefers
 	node             *node
-	shoal, redis     *server.Client
+	shoal, redis     *resptest.Client
 	shoalID, redisID string
 	watch            watching
 	cache            cache
@@ -210,8 +210,8 @@ func (t *trial) connect(c *client, n *node) (err error) {
 }
 
 // greet connects to a server and sends commands, of which the first returns the connection's ID.
-func (t *trial) greet(p *process, greeting [][]string) (_ *server.Client, id string, _ error) {
-	c, err := server.Connect(t.ctx, p.address)
+func (t *trial) greet(p *process, greeting [][]string) (_ *resptest.Client, id string, _ error) {
+	c, err := resptest.Connect(t.ctx, p.address)
 	if err != nil {
 		return nil, "", err
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"shoal/test/compat/server"
+	"shoal/test/resptest"
 )
 
 // Databases of Redis in which resolve keeps copies of keys
@@ -173,18 +173,18 @@ func (t *trial) copyDatabase(from, to int) error {
 func selectDB(database int) []string { return []string{"select", strconv.Itoa(database)} }
 
 // ask sends one command, and turns an error reply into an error.
-func ask(c *server.Client, args ...string) (server.Reply, error) {
+func ask(c *resptest.Client, args ...string) (resptest.Reply, error) {
 	replies, err := askAll(c, [][]string{args})
 	if err != nil {
-		return server.Reply{}, err
+		return resptest.Reply{}, err
 	}
 	return replies[0], nil
 }
 
 // askAll sends a pipeline, and turns the first error reply into an error.
-func askAll(c *server.Client, commands [][]string) ([]server.Reply, error) {
+func askAll(c *resptest.Client, commands [][]string) ([]resptest.Reply, error) {
 	replies, err := c.Do(commands)
-	if i := slices.IndexFunc(replies, server.Reply.Failed); i >= 0 && err == nil {
+	if i := slices.IndexFunc(replies, resptest.Reply.Failed); i >= 0 && err == nil {
 		err = replyError{call{args: commands[i]}, replies[i]}
 	}
 	return replies, err
@@ -193,7 +193,7 @@ func askAll(c *server.Client, commands [][]string) ([]server.Reply, error) {
 // replyError is an error reply to a command that has to succeed.
 type replyError struct {
 	call  call
-	reply server.Reply
+	reply resptest.Reply
 }
 
 func (e replyError) Error() string {

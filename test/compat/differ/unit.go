@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"shoal/test/compat/server"
+	"shoal/test/resptest"
 )
 
 // wrapper is how the calls of a unit are sent.
@@ -55,7 +55,7 @@ func (u unit) commands() (list [][]string) {
 }
 
 // results returns one reply for each call, or nil if the transaction or script failed as a whole.
-func (u unit) results(replies []server.Reply) []server.Reply {
+func (u unit) results(replies []resptest.Reply) []resptest.Reply {
 	if u.wrapper == alone || len(replies) == 0 {
 		return replies
 	}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"shoal/internal/tool/harness"
-	"shoal/test/compat/server"
+	"shoal/test/resptest"
 )
 
 // bench is what one worker runs trials on: a Redis, and one cluster at a time.
@@ -35,7 +35,7 @@ func (f commandFlags) has(c call, flag string) bool {
 }
 
 // add adds the commands of a reply to COMMAND, with their subcommands.
-func (f commandFlags) add(commands server.Reply) {
+func (f commandFlags) add(commands resptest.Reply) {
 	for _, command := range commands.Items {
 		f[command.Items[0].Text] = texts(command.Items[2])
 		f.add(command.Items[9])

@@ -4,17 +4,17 @@ import (
 	"fmt"
 	"strings"
 
-	"shoal/test/compat/server"
+	"shoal/test/resptest"
 )
 
 // A comparer runs programs on both servers.
 type comparer struct {
-	redis, shoal *server.Client
+	redis, shoal *resptest.Client
 	sent         int
 }
 
 // An outcome is the two replies to one program.
-type outcome struct{ redis, shoal server.Reply }
+type outcome struct{ redis, shoal resptest.Reply }
 
 func (c *comparer) run(program *node) (outcome, error) {
 	const scriptsPerFlush = 1000 // both servers keep the scripts that they have run

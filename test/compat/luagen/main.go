@@ -13,6 +13,7 @@ import (
 	"syscall"
 
 	"shoal/test/compat/server"
+	"shoal/test/resptest"
 )
 
 type options struct {
@@ -73,11 +74,11 @@ func run(ctx context.Context, o options, out io.Writer) (err error) {
 	}
 	defer func() { err = errors.Join(err, shoal.Stop()) }()
 	var c comparer
-	if c.redis, err = server.Dial(ctx, server.Address(o.port), 2); err != nil {
+	if c.redis, err = resptest.Dial(ctx, server.Address(o.port), 2); err != nil {
 		return err
 	}
 	defer c.redis.Close()
-	if c.shoal, err = server.Dial(ctx, server.Address(o.port+1), 2); err != nil {
+	if c.shoal, err = resptest.Dial(ctx, server.Address(o.port+1), 2); err != nil {
 		return err
 	}
 	defer c.shoal.Close()

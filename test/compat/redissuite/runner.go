@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"shoal/test/compat/server"
+	"shoal/test/resptest"
 )
 
 // excludedTags mark the tests that need Redis's DEBUG internals, its replication protocol or its snapshot files.
@@ -119,7 +120,7 @@ func startCluster(ctx context.Context, dir, shoal string, port int, flags []stri
 	if err != nil {
 		return nil, err
 	}
-	c, err := server.Dial(ctx, server.Address(port), 2)
+	c, err := resptest.Dial(ctx, server.Address(port), 2)
 	if err != nil {
 		return nil, errors.Join(err, s.Stop())
 	}

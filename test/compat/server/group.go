@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"shoal/test/resptest"
 )
 
 // Group is the processes of one system, as they would run in production: three shoal nodes or one redis-server.
@@ -51,12 +53,12 @@ func ShoalGroup(ctx context.Context, dir, program string, port int) (*Group, err
 
 // awaitInSync waits until a node sees three members and all its replicas are in sync.
 func awaitInSync(ctx context.Context, port int) error {
-	c, err := Dial(ctx, Address(port), 2)
+	c, err := resptest.Dial(ctx, Address(port), 2)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	for end := time.Now().Add(Patience); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+	for end := time.Now().Add(resptest.Patience); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 		replies, err := c.Do([][]string{{"info", "ring"}})
 		if err != nil {
 			return err
@@ -70,7 +72,7 @@ func awaitInSync(ctx context.Context, port int) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("the node at port %d is not in sync after %v", port, Patience)
+	return fmt.Errorf("the node at port %d is not in sync after %v", port, resptest.Patience)
 }
 
 // RedisGroup starts one redis-server with appendfsync everysec, which is also shoal's default.

@@ -11,11 +11,9 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
-	"time"
-)
 
-// Patience is how long a server may take to start, or to answer a pipeline.
-const Patience = 30 * time.Second
+	"shoal/test/resptest"
+)
 
 // Server is a running process.
 type Server struct {
@@ -99,7 +97,7 @@ func start(ctx context.Context, dir string, ports []int, program string, args ..
 		return nil, err
 	}
 	for _, port := range ports {
-		c, err := Dial(ctx, Address(port), 2)
+		c, err := resptest.Dial(ctx, Address(port), 2)
 		if err != nil {
 			return nil, errors.Join(err, s.Stop())
 		}

@@ -4,15 +4,13 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"shoal/test/resptest"
 )
 
 func encode(commands ...string) (text string) {
 	for _, c := range commands {
-		words := strings.Fields(c)
-		text += fmt.Sprintf("*%d\r\n", len(words))
-		for _, w := range words {
-			text += fmt.Sprintf("$%d\r\n%s\r\n", len(w), w)
-		}
+		text += string(resptest.Request(strings.Fields(c)...))
 	}
 	return text
 }

@@ -1,4 +1,4 @@
-package server
+package resptest
 
 import (
 	"bufio"
@@ -8,10 +8,20 @@ import (
 	"net"
 	"strconv"
 	"time"
+
+	"shoal/internal/sleep"
 )
+
+// Patience is how long a server may take to start, or to answer a pipeline.
+const Patience = 30 * time.Second
 
 // Client is a connection to a server.
 type Client struct {
+	// Timeout limits each write and the wait for each reply.
+	Timeout time.Duration
+	// KeepOrder leaves sets and maps as the server sent them. Otherwise replies are normalized.
+	KeepOrder bool
+
 	conn   net.Conn
 	r      *bufio.Reader
 	pushes []Reply
@@ -23,7 +33,12 @@ func Connect(ctx context.Context, addr string) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Client{conn: conn, r: bufio.NewReader(conn)}, nil
+	return NewClient(conn), nil
+}
+
+// NewClient uses an open connection, which may be simulated or encrypted.
+func NewClient(conn net.Conn) *Client {
+	return &Client{Timeout: Patience, conn: conn, r: bufio.NewReader(conn)}
 }
 
 // Dial connects to a server once it takes commands on keys, and chooses protocol 2 or 3. All keys are deleted.
@@ -40,16 +55,22 @@ func Dial(ctx context.Context, addr string, protocol int) (*Client, error) {
 			}
 			c.Close() // the next one may be answered
 		}
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, 50*time.Millisecond) {
 			return nil, fmt.Errorf("%s does not answer: %w", addr, errors.Join(err, ctx.Err()))
-		case <-time.After(50 * time.Millisecond):
 		}
 	}
 }
 
 // Close drops the connection.
 func (c *Client) Close() { _ = c.conn.Close() } // what was under way is not waited for
+
+// Ask sends one command and reads its reply. An error reply is not an error.
+func (c *Client) Ask(args ...string) (Reply, error) {
+	if err := c.Send([][]string{args}); err != nil {
+		return Reply{}, err
+	}
+	return c.Receive()
+}
 
 // Do sends commands as one pipeline and reads their replies. After an error, it returns those that arrived.
 func (c *Client) Do(commands [][]string) ([]Reply, error) {
@@ -71,12 +92,16 @@ func (c *Client) Do(commands [][]string) ([]Reply, error) {
 func (c *Client) Send(commands [][]string) error {
 	var out []byte
 	for _, args := range commands {
-		out = fmt.Appendf(out, "*%d\r\n", len(args))
-		for _, arg := range args {
-			out = fmt.Appendf(out, "$%d\r\n%s\r\n", len(arg), arg)
-		}
+		out = append(out, Request(args...)...)
 	}
-	if err := c.conn.SetWriteDeadline(time.Now().Add(Patience)); err != nil {
+	return c.write(out)
+}
+
+// SendInline sends a command as one line, which the server splits into words.
+func (c *Client) SendInline(line string) error { return c.write([]byte(line + "\r\n")) }
+
+func (c *Client) write(out []byte) error {
+	if err := c.conn.SetWriteDeadline(time.Now().Add(c.Timeout)); err != nil {
 		return err
 	}
 	_, err := c.conn.Write(out)
@@ -85,11 +110,14 @@ func (c *Client) Send(commands [][]string) error {
 
 // Receive reads the next reply. It sets aside the push messages that precede it.
 func (c *Client) Receive() (Reply, error) {
-	if err := c.conn.SetReadDeadline(time.Now().Add(Patience)); err != nil {
+	if err := c.conn.SetReadDeadline(time.Now().Add(c.Timeout)); err != nil {
 		return Reply{}, err
 	}
 	for {
 		reply, err := Read(c.r)
+		if !c.KeepOrder {
+			reply = reply.Normalized()
+		}
 		if err != nil || reply.Kind != '>' {
 			return reply, err
 		}
