@@ -150,14 +150,7 @@ func (c cluster) bootstrap(program string, s scenario, data *dataset) error {
 	if err := c.start(program); err != nil {
 		return err
 	}
-	if s.switched {
-		if err := eventually("the switch begins", func() error {
-			return writeAll(c[0].client, []command{words("STRONG ON %d", switchedDB)})
-		}); err != nil {
-			return err
-		}
-	}
-	if err := awaitSettled(s, c.clients()...); err != nil {
+	if err := setModes(s, c.clients()...); err != nil {
 		return err
 	}
 	if err := writeAll(c[0].client, data.early); err != nil {

@@ -31,8 +31,8 @@ type check struct {
 
 const missing = "<nil>"
 
-// dataset is what a release writes and what must be read after the upgrade. The golden data directories contain it, so
-// a change requires recording them again.
+// dataset is what a release writes and what must be read after the upgrade. The golden data directories and backups
+// contain it, so a change to its writes requires recording them again.
 type dataset struct {
 	early  []command
 	late   []command // written while the last of three nodes is down
@@ -41,6 +41,7 @@ type dataset struct {
 	changes []check
 
 	siblings bool // database 0 has a key with siblings
+	policy   bool // the keys price:* have the merge policy NEWEST
 	paged    bool // a checkpoint has stored collections in pages
 	rowFile  bool // the log refers to a row file
 }
@@ -169,12 +170,16 @@ func (d *dataset) addCollections(n int) {
 	for _, read := range []string{"HLEN hash", "SCARD set", "ZCARD zset", "LLEN list"} {
 		d.expect(n-1, "%s:%d", read, n)
 	}
+	d.expect(n, "XLEN stream:%d", n)
+	d.expect("[[1-1 [field 0]]]", "XRANGE stream:%d 1 1", n)
 	d.expect(expiry, "EXPIRETIME hash:%d", n)
 	d.expect(2*n+1, "GET counter:%d", n)
 	d.expect("[2 1-1 2-1 [[consumer 2]]]", "XPENDING stream:%d group", n)
 	d.expect(n, "BITPOS bitmap:%d 1", n)
+	d.expect(1, "BITCOUNT bitmap:%d", n)
 	d.expect(3, "PFCOUNT hyperloglog:%d", n)
 	d.expect("[paris]", "GEOSEARCH geo:%d FROMLONLAT 2 49 BYRADIUS 100 km", n)
+	d.expect("[berlin]", "GEOSEARCH geo:%d FROMLONLAT 13.4 52.5 BYRADIUS 1 m", n)
 }
 
 // addCopy copies a set of addCollections from database 0 to database 1.
@@ -182,12 +187,17 @@ func (d *dataset) addCopy(n int) {
 	d.write("COPY set:%d copied:%d DB 1", n, n)
 	d.expect("OK", "SELECT 1")
 	d.expect(n, "SCARD copied:%d", n)
+	for i := range n {
+		d.expect(1, "SISMEMBER copied:%d member%d", n, i)
+	}
 	d.expect("OK", "SELECT 0")
 }
 
 func (d *dataset) addCatalog() {
 	d.write("ACL SETUSER reader on >reader-password ~plain:* +get")
 	d.expect("OK", "ACL DRYRUN reader GET plain:0")
+	d.expect("User reader has no permissions to access the 'other' key", "ACL DRYRUN reader GET other")
+	d.expect("User reader has no permissions to run the 'del' command", "ACL DRYRUN reader DEL plain:0")
 	d.expect("OK", "AUTH reader reader-password")
 	d.expect("OK", "AUTH default none")
 	d.early = append(d.early, command{"FUNCTION", "LOAD",

@@ -4,6 +4,7 @@ import (
 	"archive/zip"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"log/slog"
 	"math/rand/v2"
@@ -17,6 +18,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"shoal/internal/node"
+	"shoal/ring"
 	"shoal/ring/gossip"
 	"shoal/test/bubble"
 	"shoal/test/simnet"
@@ -42,13 +44,71 @@ func TestGoldenDirectories(t *testing.T) {
 					if reads, err := infoSum("page_reads", clients...); data.paged && reads == 0 {
 						t.Fatalf("no collection was stored in pages (error: %v)", err)
 					}
-					if err := data.verifyWrites(clients[len(clients)-1]); err != nil {
-						t.Fatal(err)
-					}
+					verifyGolden(t, data, clients[len(clients)-1])
 				})
 			})
 		}
 	}
+}
+
+// verifyGolden makes the checks that only golden data needs or allows, and then changes the data.
+func verifyGolden(t *testing.T, data *dataset, c *redis.Client) {
+	t.Helper()
+	if err := verifyNoOtherKeys(data, c); err != nil {
+		t.Fatal(err)
+	}
+	if err := data.verifyWrites(c); err != nil {
+		t.Fatal(err)
+	}
+	if !data.policy {
+		return
+	}
+	if err := verifyPolicy(c); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// verifyNoOtherKeys checks that each stored key is one that the checks of the dataset find. So no deleted key has
+// returned, and no key goes unchecked.
+func verifyNoOtherKeys(data *dataset, c *redis.Client) error {
+	type location struct{ db, key string }
+	found, selected := map[location]bool{{"0", contextKey}: data.siblings}, "0"
+	for _, x := range data.checks {
+		if x.read[0] == "SELECT" {
+			selected = fmt.Sprint(x.read[1])
+		} else if x.want != missing {
+			found[location{selected, fmt.Sprint(x.read[1])}] = true
+		}
+	}
+	ctx := context.Background()
+	conn := c.Conn()
+	defer conn.Close()
+	for i := range ring.Databases {
+		db := (i + 1) % ring.Databases // the connection returns to the pool in database 0
+		if err := conn.Select(ctx, db).Err(); err != nil {
+			return err
+		}
+		keys, err := conn.Keys(ctx, "*").Result()
+		if err != nil {
+			return fmt.Errorf("KEYS in database %d: %w", db, err)
+		}
+		for _, key := range keys {
+			if !found[location{fmt.Sprint(db), key}] {
+				return fmt.Errorf("database %d has the key %q, which no check expects", db, key)
+			}
+		}
+	}
+	return nil
+}
+
+// verifyPolicy checks that the merge policy of the release resolves a new conflict.
+func verifyPolicy(c *redis.Client) error {
+	if err := writeAll(c, []command{{"VSET", "price:1", "", "old"}, {"VSET", "price:1", "", "new"}}); err != nil {
+		return err
+	}
+	return eventually("the merge policy has run", func() error {
+		return checkAll(c, []check{{words("SIBLINGS price:1"), "1"}, {words("GET price:1"), "new"}})
+	})
 }
 
 // The migration cannot be undone, so it does not begin for a node that would then be refused.
@@ -73,12 +133,7 @@ func TestAnotherNodesDirectoryIsNotMigrated(t *testing.T) {
 // startInProcess starts the nodes of a scenario on a simulated network, at the addresses they were recorded with.
 func startInProcess(t *testing.T, s scenario, disk vfs.FS, now time.Time) (clients []*redis.Client, stop func()) {
 	host := simnet.New().Host("127.0.0.1")
-	ahead := time.Until(now)
-	world := node.World{
-		FS: disk, Listen: host.Listen, Dial: host.Dial, Random: rand.Uint64, MachineBoot: "another machine",
-		ListenPacket: func(addr string) (gossip.PacketConn, error) { return host.ListenPacket(addr) },
-		Now:          func() time.Time { return time.Now().Add(ahead) },
-	}
+	world := simulatedWorld(host, disk, now)
 	var nodes []*node.Node
 	stop = func() {
 		for i, n := range nodes {
@@ -103,6 +158,16 @@ func startInProcess(t *testing.T, s scenario, disk vfs.FS, now time.Time) (clien
 		nodes, clients = append(nodes, n), append(clients, redis.NewClient(o))
 	}
 	return clients, stop
+}
+
+// simulatedWorld returns a machine on a simulated network, whose clock starts at now.
+func simulatedWorld(host *simnet.Host, disk vfs.FS, now time.Time) node.World {
+	ahead := time.Until(now)
+	return node.World{
+		FS: disk, Listen: host.Listen, Dial: host.Dial, Random: rand.Uint64, MachineBoot: "another machine",
+		ListenPacket: func(addr string) (gossip.PacketConn, error) { return host.ListenPacket(addr) },
+		Now:          func() time.Time { return time.Now().Add(ahead) },
+	}
 }
 
 // unpack reads what archive wrote into a file system in memory.

@@ -20,6 +20,7 @@ func (d *dataset) addLevel3(s scenario) {
 	if !s.standalone {
 		d.write("CONFLICTS POLICY SET price:* NEWEST")
 		d.expect("[[price:* newest]]", "CONFLICTS POLICY LIST")
+		d.policy = true
 	}
 	if !s.standalone && !s.leavesHints() { // COPY needs a majority of the owners
 		d.addRowFile()
@@ -59,7 +60,7 @@ func (d *dataset) addPagedCollections() {
 		d.write("ZADD paged:zset %d %s", i, element(i))
 		d.write("RPUSH paged:list %s", element(i))
 		d.write("XADD paged:stream %d-1 field %s", i+1, element(i))
-		if i%10 == 9 {
+		if i > 0 {
 			d.expect(element(i), "HGET paged:hash field%d", i)
 			d.expect(1, "SISMEMBER paged:set %s", element(i))
 			d.expect(i-1, "ZRANK paged:zset %s", element(i))
@@ -114,6 +115,7 @@ func (d *dataset) addTTLs() {
 	d.writeLate("HEXPIREAT fields %d FIELDS 1 late", expiry+1)
 	d.expect([]int{-1, expiry, -2, -1, expiry + 1}, "HEXPIRETIME fields FIELDS 5 kept expiring expired persisted late")
 	d.expect(4, "HLEN fields")
+	d.expect("[1 2 <nil> 4 5]", "HMGET fields kept expiring expired persisted late")
 	d.change(3, "HINCRBY fields expiring 1")
 	d.change([]int{expiry}, "HEXPIRETIME fields FIELDS 1 expiring")
 
@@ -127,6 +129,7 @@ func (d *dataset) addTTLs() {
 
 	d.write("SET session v EX 100000")
 	d.writeLate("EXPIREAT session %d", expiry)
+	d.expect("v", "GET session")
 	d.expect(expiry, "EXPIRETIME session")
 	d.change(1, "DEL session")
 	d.change(missing, "GET session")
@@ -140,8 +143,12 @@ func (d *dataset) addRowFile() {
 		d.write("HSET {file}original field%d %s", i, value)
 	}
 	d.writeLate("COPY {file}original {file}copy")
-	d.expect(n, "HLEN {file}copy")
-	d.expect(value, "HGET {file}copy field%d", n/2)
+	for _, key := range []string{"{file}original", "{file}copy"} {
+		d.expect(n, "HLEN %s", key)
+		for i := range n {
+			d.expect(value, "HGET %s field%d", key, i)
+		}
+	}
 	d.rowFile = true
 }
 

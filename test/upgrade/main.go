@@ -29,7 +29,7 @@ func run() error {
 	var o options
 	pflag.StringVar(&o.releases, "releases", "", "directory with the program of each release, as shoal-COMMIT")
 	pflag.StringVar(&o.next, "new", "", "rehearse: the program to upgrade to")
-	pflag.StringVar(&o.out, "out", "", "record: directory for the golden data directories")
+	pflag.StringVar(&o.out, "out", "", "record: directory for the golden data directories and backups")
 	pflag.StringVar(&o.only, "only", "", "run only the cases whose name contains this, such as d751565/three")
 	pflag.IntVar(&o.port, "port", goldenPort, "rehearse: first client port; +10 is for HTTP and +10000 for peers")
 	pflag.IntVar(&o.keys, "keys", 2000, "rehearse: keys of each of three kinds; one kind has values of 8 KiB")
@@ -75,10 +75,12 @@ func (o options) recordings() (cases []testCase) {
 	for _, r := range releases {
 		for _, s := range r.scenarios() {
 			cases = append(cases, testCase{r, s, func(c cluster) error {
-				if err := c.fillAndStop(o.program(r), s, goldenDataset(r, s)); err != nil {
-					return err
-				}
-				return archive(c, filepath.Join(o.out, goldenName(r, s)))
+				return c.recordDirectories(o.program(r), s, goldenDataset(r, s), filepath.Join(o.out, goldenName(r, s)))
+			}})
+		}
+		for _, s := range r.backupScenarios() {
+			cases = append(cases, testCase{r, s, func(c cluster) error {
+				return c.recordBackup(o.program(r), s, goldenDataset(r, s), filepath.Join(o.out, goldenName(r, s)))
 			}})
 		}
 	}

@@ -3,23 +3,64 @@ package main
 import (
 	"archive/zip"
 	"bytes"
+	"fmt"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"time"
 )
 
-// goldenDataset is what the golden data directories hold.
+// goldenDataset is what the golden data directories and backups hold.
 func goldenDataset(r release, s scenario) *dataset { return newDataset(r, s, 24, 8) }
 
 func goldenName(r release, s scenario) string { return r.commit + "-" + s.name + ".zip" }
 
-// archive writes the data directories of a stopped cluster to a zip file, whose comment is the current time.
-func archive(c cluster, file string) error {
+// recordDirectories plays a scenario with a release, and writes the data directories that it leaves to a zip file.
+func (c cluster) recordDirectories(program string, s scenario, data *dataset, file string) error {
+	if err := c.fillAndStop(program, s, data); err != nil {
+		return err
+	}
+	var names []string
+	for _, p := range c {
+		names = append(names, p.name)
+	}
+	return archive(file, os.DirFS(filepath.Dir(c[0].dir)), names...)
+}
+
+// backupDir is the directory of the backup in its zip file.
+const backupDir = "backup"
+
+// recordBackup fills a cluster with a release, and writes the backup that the same release takes to a zip file.
+func (c cluster) recordBackup(program string, s scenario, data *dataset, file string) error {
+	if err := c.bootstrap(program, s, data); err != nil {
+		return err
+	}
+	if err := writeAll(c[0].client, data.late); err != nil {
+		return err
+	}
+	destination := filepath.Join(filepath.Dir(c[0].dir), "backups")
+	take := exec.Command(program, "backup", destination, "--at", c[0].address.client, "--users", "--verify")
+	if out, err := take.CombinedOutput(); err != nil {
+		return fmt.Errorf("shoal backup: %w\n%s", err, out)
+	}
+	taken, err := os.ReadDir(destination)
+	if err != nil || len(taken) != 1 {
+		return fmt.Errorf("the destination has %d backups (error: %v)", len(taken), err)
+	}
+	named := filepath.Join(destination, taken[0].Name())
+	if err := os.Rename(named, filepath.Join(destination, backupDir)); err != nil {
+		return err
+	}
+	return archive(file, os.DirFS(destination), backupDir)
+}
+
+// archive writes directories to a zip file, whose comment is the current time.
+func archive(file string, from fs.FS, dirs ...string) error {
 	var b bytes.Buffer
 	z := zip.NewWriter(&b)
-	for _, p := range c {
-		err := fs.WalkDir(os.DirFS(filepath.Dir(p.dir)), p.name, func(path string, entry fs.DirEntry, err error) error {
+	for _, dir := range dirs {
+		err := fs.WalkDir(from, dir, func(path string, entry fs.DirEntry, err error) error {
 			switch {
 			case err != nil:
 				return err
@@ -29,7 +70,7 @@ func archive(c cluster, file string) error {
 				_, err = z.Create(path + "/")
 				return err
 			}
-			content, err := os.ReadFile(filepath.Join(filepath.Dir(p.dir), path))
+			content, err := fs.ReadFile(from, path)
 			if err != nil {
 				return err
 			}

@@ -63,6 +63,17 @@ func (r release) rollingScenarios() (all []scenario) {
 	return all
 }
 
+// backupScenarios are the clusters of which a release takes a backup.
+func (r release) backupScenarios() []scenario {
+	if r.level < ring.Level3 {
+		return nil
+	}
+	return []scenario{
+		{name: "backup-three", nodes: 3, copies: 3, switched: true},
+		{name: "backup-standalone-one", nodes: 1, copies: 3, standalone: true},
+	}
+}
+
 func (s scenario) leavesHints() bool { return s.copies < s.nodes }
 
 func (s scenario) strongDatabases() int {

@@ -2,7 +2,7 @@
 # Builds each release from git history and tests the upgrade to the working tree with real processes.
 #
 #   bash test/upgrade/run.sh [FLAGS]          rehearse the upgrades; --help lists the flags
-#   bash test/upgrade/run.sh record [FLAGS]   write the golden data directories again
+#   bash test/upgrade/run.sh record [FLAGS]   write the golden data directories and backups again
 #
 # It needs Go, git and a clone with the whole history.
 

@@ -53,6 +53,18 @@ func awaitInfo(field string, want int, nodes ...*redis.Client) error {
 	})
 }
 
+// setModes gives a new cluster the strong databases of a scenario, and waits until it has settled.
+func setModes(s scenario, nodes ...*redis.Client) error {
+	if s.switched {
+		if err := eventually("the switch begins", func() error {
+			return writeAll(nodes[0], []command{words("STRONG ON %d", switchedDB)})
+		}); err != nil {
+			return err
+		}
+	}
+	return awaitSettled(s, nodes...)
+}
+
 // awaitSettled waits until the nodes see each other, all their replicas are in sync, and no hint is left.
 func awaitSettled(s scenario, nodes ...*redis.Client) error {
 	const partitions = 256
