@@ -10,13 +10,13 @@ import (
 	"strconv"
 	"strings"
 
-	"shoal/test/apps/jobs"
+	"shoal/test/apps/drivers"
 )
 
 type bullMQ struct{ driver }
 
 func newBullMQ(e *env) *bullMQ {
-	return &bullMQ{driver{env: e, library: jobs.BullMQ, file: "bullmq.js", command: []string{"node"}}}
+	return &bullMQ{driver{env: e, library: drivers.BullMQ}}
 }
 
 func (b *bullMQ) finish(ctx context.Context) (verdict, error) {
@@ -44,7 +44,7 @@ func (b *bullMQ) finish(ctx context.Context) (verdict, error) {
 type rq struct{ driver }
 
 func newRQ(e *env) *rq {
-	return &rq{driver{env: e, library: jobs.RQ2, file: "rq_driver.py", command: []string{jobs.RQ2Python()}}}
+	return &rq{driver{env: e, library: drivers.RQ2}}
 }
 
 // finish requires each job that never ran to be among RQ's failed jobs, or where RQ's maintenance will find it.
@@ -71,8 +71,7 @@ func (q *rq) finish(ctx context.Context) (verdict, error) {
 type sidekiq struct{ driver }
 
 func newSidekiq(e *env) *sidekiq {
-	command := []string{"sidekiq", "--concurrency", strconv.Itoa(clientsPerNode), "--require"}
-	return &sidekiq{driver{env: e, library: jobs.Sidekiq, file: "sidekiq_driver.rb", command: command}}
+	return &sidekiq{driver{env: e, library: drivers.Sidekiq}}
 }
 
 func (s *sidekiq) finish(ctx context.Context) (verdict, error) {

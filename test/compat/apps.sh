@@ -28,6 +28,7 @@ for program in go redis-cli node npm; do command -v "$program" >/dev/null || die
 cp test/compat/apps/* "$dir"
 (cd "$dir" && npm install --no-audit --no-fund --no-package-lock >npm.log 2>&1) || die "npm install"
 [[ -n $SHOAL ]] || { SHOAL=$dir/shoal && go build -o "$SHOAL" ./cmd/shoal; }
+go build -o "$dir/bullmq" ./test/apps/bullmq
 
 peers=127.0.0.1:$((PORT + 10000)),127.0.0.1:$((PORT + 10001)),127.0.0.1:$((PORT + 10002))
 start() { # number
@@ -49,12 +50,12 @@ await() {
 for i in 0 1 2; do start $i; done
 await
 (cd "$dir" && timeout 180 node one-redis.js "$PORT") || die "one-redis.js"
-(cd "$dir" && timeout 120 node bullmq.js "$PORT" "$JOBS") || die "bullmq.js"
+timeout 120 "$dir/bullmq" -port "$PORT" -jobs "$JOBS" </dev/null || die "BullMQ"
 redis-cli -p "$PORT" -n 1 FLUSHDB >/dev/null
 
 echo "BullMQ at a node that stays, while the others are killed:"
 touch "$dir/more"
-(cd "$dir" && timeout 300 node bullmq.js "$PORT" "$JOBS" "$dir/more") &
+while [[ -e $dir/more ]]; do sleep 0.2; done | timeout 300 "$dir/bullmq" -port "$PORT" -jobs "$JOBS" &
 client=$!
 for i in 1 2; do
 	sleep 1
@@ -65,5 +66,5 @@ for i in 1 2; do
 	await
 done
 rm "$dir/more"
-wait "$client" || die "bullmq.js while nodes died"
+wait "$client" || die "BullMQ while nodes died"
 echo "all libraries are content"

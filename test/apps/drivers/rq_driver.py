@@ -1,29 +1,36 @@
-"""RQ's producers and workers, with its default options. See driver.go for the input and the output."""
+"""The producers and workers of RQ 1 and 2. See doc.go for the input and the output."""
 
 import itertools
 import json
+import logging
 import multiprocessing
+import multiprocessing.connection
 import os
 import random
+import signal
 import sys
 import threading
 import time
 import traceback
+from datetime import timedelta
 
 from redis import ConnectionError, Redis, RedisError, ResponseError, TimeoutError
 from redis.exceptions import ClusterDownError, TryAgainError
-from rq import Queue, SimpleWorker
+from rq import Queue, Retry, SimpleWorker, get_current_job
 
-CONFIG = json.loads(os.environ["CONFIG"])
+with open(os.environ["CONFIG"]) as file:
+    CONFIG = json.load(file)
 PREFIXES = {ClusterDownError: "CLUSTERDOWN ", TryAgainError: "TRYAGAIN "}  # that redis-py removes
+PLANNED = "planned failure"
 
 
 def now():
     return int(time.time() * 1000)
 
 
-def record(op, began, **call):
-    os.write(1, json.dumps({"op": op, "from": began, "to": now(), **call}).encode() + b"\n")
+def record(op, began=None, error="", **call):
+    line = json.dumps({"op": op, "from": began or now(), "to": now(), "error": error[:160], **call})
+    os.write(3, line.encode() + b"\n")
 
 
 def record_failure(op, began, error, **call):
@@ -34,13 +41,31 @@ def record_failure(op, began, error, **call):
         record(op, began, broken=True, **call)
 
 
-def perform(job, node):
+def complain(text):
+    print(text, file=sys.stderr, flush=True)
+    record("complaint", error=text.strip().splitlines()[-1])
+
+
+class ComplaintHandler(logging.Handler):
+    def emit(self, entry):
+        text = self.format(entry)
+        if PLANNED not in text:
+            complain(text)
+
+
+def perform(job, size, payload):
     WorkerConnection.claimed = None
-    record("claim", now(), job=job, node=node)
+    if len(payload) != size:
+        record("claim", node=WorkerConnection.node)
+    elif get_current_job().retries_left:
+        record("fail", job=job, node=WorkerConnection.node)
+        raise RuntimeError(PLANNED)
+    else:
+        record("claim", job=job, node=WorkerConnection.node)
 
 
 class WorkerConnection(Redis):
-    """Records the claims that fail, and the jobs that a worker claims but does not run."""
+    """Records the claims of RQ 2 that fail, and the jobs that a worker claims but does not run."""
 
     node = 0
     claimed = None  # the job that the worker has claimed and not yet run
@@ -62,40 +87,87 @@ class WorkerConnection(Redis):
 def work(node, parent):
     """Starts a worker again whenever it ends, as a process supervisor does. RQ ends one at most error replies."""
     WorkerConnection.node = node
+    logging.getLogger("rq").addHandler(ComplaintHandler(logging.ERROR))
     while os.getppid() == parent:
         try:
+            connection = WorkerConnection.from_url(CONFIG["urls"][node])
             # SimpleWorker sends the same commands as Worker, without forking for each job.
-            worker = SimpleWorker(["jobs"], connection=WorkerConnection.from_url(CONFIG["urls"][node]))
-            worker.work(logging_level="ERROR")
+            worker = SimpleWorker(["jobs"], connection=connection, log_job_description=False)
+            worker.work(with_scheduler=CONFIG["scheduler"], logging_level="ERROR")
         except RedisError:
             traceback.print_exc()
+        complain("a worker ended")
         time.sleep(0.2)
 
 
-def produce(node, numbers, stop):
+def watch(workers):
+    multiprocessing.connection.wait([worker.sentinel for worker in workers])
+    complain("a worker process ended")
+
+
+class Plan:
+    """Hands the jobs to all producers."""
+
+    def __init__(self):
+        self.jobs, self.repeating, self.taken = CONFIG.get("plan", []), CONFIG["repeat"], itertools.count()
+
+    def next_job(self):
+        """Returns None when the producers are to stop."""
+        taken = next(self.taken)
+        if taken >= len(self.jobs) and not self.repeating:
+            return None
+        index = taken % len(self.jobs)
+        return {**self.jobs[index], "id": self.jobs[index]["id"] + taken - index}
+
+    def repeat_until_input_ends(self):
+        sys.stdin.read()
+        self.repeating = False
+
+
+def add(queue, job):
+    # RQ compresses jobs, so a large payload must be random to stay large.
+    call = ("rq_driver.perform", job["id"], job["bytes"], os.urandom(job["bytes"]))
+    options = {"job_id": str(job["id"]), "description": "job", "retry": Retry(max=job["fails"]) if job["fails"] else None}
+    if CONFIG["discardResults"]:
+        options["result_ttl"] = 0
+    delay = max(0, job["dueMs"] - now()) if job["dueMs"] else job["delayMs"]
+    if delay:
+        queue.enqueue_in(timedelta(milliseconds=delay), *call, **options)
+    else:
+        queue.enqueue(*call, **options)
+
+
+def produce(node, plan):
     queue = Queue("jobs", connection=Redis.from_url(CONFIG["urls"][node]))
-    while not stop.wait(2 * CONFIG["pauseMs"] * random.random() / 1000):
-        job, began = next(numbers), now()
+    while True:
+        time.sleep(2 * CONFIG["pauseMs"] * random.random() / 1000)
+        job, began = plan.next_job(), now()
+        if not job:
+            return
         try:
-            queue.enqueue("rq_driver.perform", job, node, job_id=str(job), result_ttl=0)
-            record("add", began, job=job, node=node)
-        except RedisError as error:
-            record_failure("add", began, error, job=job, node=node)
+            add(queue, job)
+            record("add", began, job=job["id"], node=node)
+        except Exception as error:
+            if isinstance(error, RedisError):
+                record_failure("add", began, error, job=job["id"], node=node)
+            complain(repr(error))
 
 
 def main():
-    nodes = list(range(len(CONFIG["urls"]))) * CONFIG["clients"]
-    for node in nodes:
-        multiprocessing.Process(target=work, args=(node, os.getpid())).start()
-    numbers, stop = itertools.count(1), threading.Event()
-    producers = [threading.Thread(target=produce, args=(node, numbers, stop)) for node in nodes]
+    nodes, plan = list(range(len(CONFIG["urls"]))), Plan()
+    workers = [multiprocessing.Process(target=work, args=(node, os.getpid())) for node in nodes * CONFIG["workers"]]
+    for worker in workers:
+        worker.start()
+    if workers:
+        threading.Thread(target=watch, args=(workers,)).start()
+    threading.Thread(target=plan.repeat_until_input_ends).start()
+    producers = [threading.Thread(target=produce, args=(node, plan)) for node in nodes * CONFIG["producers"]]
     for producer in producers:
         producer.start()
-    sys.stdin.read()
-    stop.set()
     for producer in producers:
         producer.join()
-    record("stopped", now())
+    record("stopped")
+    signal.pause()
 
 
 if __name__ == "__main__":

@@ -3,16 +3,21 @@
 package jobs
 
 import (
-	"fmt"
 	"time"
+
+	"shoal/test/apps/drivers"
 )
 
-// Job describes one job. Its ID is its index in Load.Jobs.
+// Job describes one job. Its ID is its index in Load.Jobs, plus one.
 type Job struct {
 	Delay time.Duration // from when it is added
 	Burst bool          // it falls due at the same moment as all other such jobs
-	Fails bool          // its first attempt fails, and the library must retry it
+	Fails int           // so many attempts fail, and the library must retry it
 	Bytes int           // of its payload, which the worker checks
+
+	// Only BullMQ has these.
+	Priority int
+	Backoff  time.Duration // before each retry
 }
 
 const (
@@ -41,7 +46,7 @@ func Mixed(n int) []Job {
 		case i%50 == 1:
 			j.Delay = time.Second
 		case i%50 == 2:
-			j.Fails = true
+			j.Fails = 1
 		case i%100 == 3:
 			j.Bytes = largePayload
 		}
@@ -49,17 +54,32 @@ func Mixed(n int) []Job {
 	return jobs
 }
 
-// plan returns the PLAN file of producer process i of n.
-func plan(jobs []Job, i, n int, start time.Time) (lines []byte) {
-	for id := i; id < len(jobs); id += n {
-		j, due, fails := jobs[id], int64(0), 0
-		if j.Burst {
-			due = start.Add(burstAfter).UnixMilli()
+// prioritized returns n jobs, of which 10 % have a priority and 4 % are delayed, and one more that fails twice.
+func prioritized(n int) []Job {
+	jobs := Plain(n)
+	for i := range jobs {
+		if i%10 == 0 {
+			jobs[i].Priority = 1 + i%7
 		}
-		if j.Fails {
-			fails = 1
+		if i%25 == 0 {
+			jobs[i].Delay = 300 * time.Millisecond
 		}
-		lines = fmt.Appendf(lines, "%d %d %d %d %d\n", id, j.Delay.Milliseconds(), due, fails, j.Bytes)
 	}
-	return lines
+	return append(jobs, Job{Fails: 2, Backoff: 100 * time.Millisecond})
+}
+
+// plan returns the jobs of producer process i of n.
+func plan(jobs []Job, i, n int, start time.Time) (share []drivers.Job) {
+	for ; i < len(jobs); i += n {
+		j := jobs[i]
+		planned := drivers.Job{
+			ID: i + 1, Bytes: j.Bytes, Fails: j.Fails, DelayMs: j.Delay.Milliseconds(),
+			Priority: j.Priority, BackoffMs: j.Backoff.Milliseconds(),
+		}
+		if j.Burst {
+			planned.DueMs = start.Add(burstAfter).UnixMilli()
+		}
+		share = append(share, planned)
+	}
+	return share
 }

@@ -6,22 +6,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
-	"strconv"
-	"sync"
-	"syscall"
 	"time"
+
+	"shoal/test/apps/drivers"
 )
 
 // Load is a run of jobs through one library.
 type Load struct {
-	Library  *Library
-	Ports    []int // of the servers; the clients are spread over them
+	Library  *drivers.Library
+	Ports    []int // of the servers on 127.0.0.1; the clients are spread over them
 	Database int
 	Clients  int // producers, and as many workers
 	Jobs     []Job
@@ -33,105 +27,102 @@ const (
 	afterglow  = 2 * time.Second  // after the last job, for duplicates and late errors to show
 )
 
-// Run runs a load and returns an error unless each job ran exactly once and no client saw an error. The drivers' logs
-// stay in a new subdirectory of dir.
-func Run(ctx context.Context, dir string, load Load) error {
-	env, err := load.Library.Prepare(ctx)
-	if err != nil {
-		return err
-	}
-	if dir, err = os.MkdirTemp(dir, load.Library.Name+"-*"); err != nil {
-		return err
-	}
-	files, _ := fs.Sub(drivers, "drivers") // a valid path
-	if err := os.CopyFS(dir, files); err != nil {
-		return err
-	}
-	file, err := os.Create(filepath.Join(dir, "ledger"))
-	if err != nil {
-		return err
-	}
-	defer func() { _ = file.Close() }() // it is only read
+func urlsOf(port, database int) []string {
+	return []string{drivers.URL(fmt.Sprint("127.0.0.1:", port), database)}
+}
 
-	ctx, cancel := context.WithCancelCause(ctx)
-	r := runner{Load: load, dir: dir, fail: cancel, env: append(env, "LEDGER="+file.Name())}
-	defer r.running.Wait()
-	defer cancel(nil)
+// Run runs a load and returns an error unless each job ran exactly once and no client saw an error. The drivers' logs
+// stay in new subdirectories of dir.
+func Run(ctx context.Context, dir string, load Load) error {
+	if _, err := load.Library.Prepare(ctx); err != nil { // an installation must not use up the time before the burst
+		return err
+	}
+	var configs []drivers.Config
 	start := time.Now()
 	for i := range processes {
-		if err := os.WriteFile(r.planFile(i), plan(load.Jobs, i, processes, start), 0o644); err != nil {
+		urls, clients := urlsOf(load.Ports[i%len(load.Ports)], load.Database), max(1, (load.Clients+i)/processes)
+		configs = append(configs, drivers.Config{URLs: urls, Workers: clients, Scheduler: true},
+			drivers.Config{URLs: urls, Producers: clients, Plan: plan(load.Jobs, i, processes, start)})
+	}
+	l := newLedger(load.Jobs, false)
+	err := drive(ctx, dir, load.Library, configs, l, nil)
+	return errors.Join(err, l.exactlyOnce())
+}
+
+// Outcome describes a run of RunResilient.
+type Outcome struct {
+	Jobs      int
+	Tolerated error // what clients saw on the way
+}
+
+// RunResilient runs BullMQ at one server, as an application that expects failures. It adds at least n jobs, with
+// priorities, delays and retries, and goes on until enough is closed. A flow and a job scheduler follow. It returns an
+// error unless all of them ran.
+func RunResilient(ctx context.Context, dir string, port, database, n int, enough <-chan struct{}) (Outcome, error) {
+	jobs := prioritized(n)
+	config := drivers.Config{
+		URLs: urlsOf(port, database), Producers: 1, Workers: 1, Plan: plan(jobs, 0, 1, time.Now()),
+		Repeat: true, Resilient: true, Flows: true,
+	}
+	l := newLedger(jobs, true)
+	err := drive(ctx, dir, drivers.BullMQ, []drivers.Config{config}, l, enough)
+	return Outcome{len(l.counts), l.clientErrors()}, errors.Join(err, l.atLeastOnce())
+}
+
+// drive runs a driver for each config, until all jobs have run or progress has stopped. It stops repeating plans when
+// enough is closed.
+func drive(ctx context.Context, dir string, library *drivers.Library, configs []drivers.Config, l *ledger,
+	enough <-chan struct{}) error {
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	var running []*drivers.Process
+	for _, config := range configs {
+		p, err := drivers.Start(ctx, dir, library, config, l.record)
+		if err != nil {
 			return err
 		}
-		r.running.Go(func() { r.fail(errors.Join(errors.New("a worker process ended"), r.drive(ctx, "work", i))) })
-		r.running.Go(func() {
-			if err := r.drive(ctx, "produce", i); err != nil {
-				r.fail(err)
+		defer p.Kill()
+		running = append(running, p)
+		go func() {
+			select {
+			case <-enough:
+				p.StopProducers()
+			case <-p.Exited():
 			}
-		})
+			fail(p.Wait())
+		}()
 	}
-	l := newLedger(load.Jobs)
-	err = follow(ctx, file, l)
-	return errors.Join(err, l.verdict())
+	return follow(ctx, running, l)
 }
 
-// runner runs the driver processes of a load.
-type runner struct {
-	Load
-	dir     string
-	env     []string
-	fail    func(error)
-	running sync.WaitGroup
-}
-
-func (r *runner) planFile(i int) string { return filepath.Join(r.dir, "plan-"+strconv.Itoa(i)) }
-
-// drive runs process i of a role until it ends, or until ctx is done.
-func (r *runner) drive(ctx context.Context, role string, i int) error {
-	log, err := os.Create(filepath.Join(r.dir, fmt.Sprintf("%s-%d.log", role, i)))
-	if err != nil {
-		return err
-	}
-	defer func() { _ = log.Close() }() // only the process writes it
-	args := r.Library.produce
-	if role == "work" {
-		args = r.Library.work
-	}
-	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = r.dir, log, log
-	cmd.Env = slices.Concat(os.Environ(), r.env, []string{
-		"PORT=" + strconv.Itoa(r.Ports[i%len(r.Ports)]), "DB=" + strconv.Itoa(r.Database), "PLAN=" + r.planFile(i),
-		"CLIENTS=" + strconv.Itoa(max(1, (r.Clients+i)/processes)),
-	})
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // RQ's workers are child processes
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	if err := cmd.Run(); err != nil {
-		return fmt.Errorf("%s: %w; see %s", args[0], err, log.Name())
-	}
-	return nil
-}
-
-// follow reads the ledger file as it grows, until all jobs have finished or progress has stopped.
-func follow(ctx context.Context, file io.Reader, l *ledger) error {
+// follow waits until the producers have stopped and their jobs have run, or until progress has stopped.
+func follow(ctx context.Context, running []*drivers.Process, l *ledger) error {
 	tick := time.NewTicker(200 * time.Millisecond)
 	defer tick.Stop()
-	for lastProgress := time.Now(); ; {
+	for before, lastProgress := 0, time.Now(); ; {
 		select {
 		case <-ctx.Done():
+			return context.Cause(ctx)
 		case <-tick.C:
 		}
-		before := l.progress
-		if _, err := io.Copy(l, file); err != nil {
-			return err
-		}
+		producing := slices.ContainsFunc(running, isProducing)
+		progress, waiting := l.state()
 		switch idle := time.Since(lastProgress); {
-		case ctx.Err() != nil:
-			return context.Cause(ctx)
-		case l.progress > before:
-			lastProgress = time.Now()
-		case l.finished == len(l.jobs) && idle > afterglow:
+		case progress > before:
+			before, lastProgress = progress, time.Now()
+		case !producing && !waiting && idle > afterglow:
 			return nil
 		case idle > stallLimit:
 			return fmt.Errorf("no progress for %v", stallLimit)
 		}
+	}
+}
+
+func isProducing(p *drivers.Process) bool {
+	select {
+	case <-p.Stopped():
+		return false
+	default:
+		return true
 	}
 }

@@ -13,15 +13,16 @@ import (
 	"syscall"
 	"time"
 
+	"shoal/test/apps/drivers"
 	"shoal/test/apps/jobs"
 	"shoal/test/compat/server"
 )
 
 // runs are the libraries and the databases in which they must work.
 var runs = []struct {
-	library  *jobs.Library
+	library  *drivers.Library
 	database int
-}{{jobs.BullMQ, 1}, {jobs.Sidekiq, 0}, {jobs.Sidekiq, 1}, {jobs.RQ, 0}, {jobs.RQ, 1}}
+}{{drivers.BullMQ, 1}, {drivers.Sidekiq, 0}, {drivers.Sidekiq, 1}, {drivers.RQ, 0}, {drivers.RQ, 1}}
 
 var (
 	count   = flag.Int("jobs", 50_000, "jobs in each run")
@@ -79,7 +80,7 @@ func runAll(ctx context.Context) error {
 	return errors.Join(err, ctx.Err(), os.RemoveAll(dir))
 }
 
-func runOne(ctx context.Context, dir, name string, library *jobs.Library, database int) (err error) {
+func runOne(ctx context.Context, dir, name string, library *drivers.Library, database int) (err error) {
 	var group *server.Group
 	if *redis {
 		group, err = server.RedisGroup(ctx, dir, *port)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"shoal/test/apps/drivers"
 	"shoal/test/apps/jobs"
 	"shoal/test/compat/server"
 )
@@ -37,7 +38,7 @@ var workloads = []workload{
 
 func bullMQ(ctx context.Context, dir string, ports []int, operations int) error {
 	return jobs.Run(ctx, dir, jobs.Load{
-		Library: jobs.BullMQ, Ports: ports, Database: 1, Clients: clients, Jobs: jobs.Plain(operations),
+		Library: drivers.BullMQ, Ports: ports, Database: 1, Clients: clients, Jobs: jobs.Plain(operations),
 	})
 }
 

@@ -1,46 +1,52 @@
 //go:build unix
 
-package jobs
+package drivers
 
 import (
 	"context"
-	"embed"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 )
-
-//go:embed drivers
-var drivers embed.FS
 
 // Library says how to run the driver of a job queue library.
 type Library struct {
-	Name          string
-	produce, work []string
+	Name string
 	// Prepare checks or installs what the driver needs, and returns additions to its environment.
 	Prepare func(ctx context.Context) (env []string, err error)
+
+	file    string
+	command func(Config) []string // that runs the file, which follows as its last argument
 }
 
-// The libraries that have a driver. Debian's RQ is installed for the system's Python, which need not be first in PATH.
+// The libraries that have a driver.
 var (
-	BullMQ = &Library{
-		Name: "bullmq", Prepare: InstallBullMQ,
-		produce: []string{"node", "bullmq-driver.js", "produce"}, work: []string{"node", "bullmq-driver.js", "work"},
-	}
+	BullMQ = &Library{Name: "bullmq", Prepare: installBullMQ, file: "bullmq.js", command: runBy("node")}
+	// RQ is Debian's RQ 1.13. It is installed for the system's Python, which need not be first in PATH.
 	RQ = &Library{
 		Name: "rq", Prepare: requires("python3-rq", "/usr/bin/python3", "-c", "import rq"),
-		produce: []string{"/usr/bin/python3", "rq_driver.py", "produce"},
-		work:    []string{"/usr/bin/python3", "rq_driver.py", "work"},
+		file: "rq_driver.py", command: runBy("/usr/bin/python3"),
 	}
-	// RQ2 has no driver here. Unlike Debian's RQ 1.13, it keeps a claimed job in an intermediate queue.
-	RQ2     = &Library{Name: "rq", Prepare: installRQ2}
+	// RQ2 keeps a claimed job in an intermediate queue, which RQ does not.
+	RQ2     = &Library{Name: "rq", Prepare: installRQ2, file: "rq_driver.py", command: runBy(rq2Python())}
 	Sidekiq = &Library{
 		Name: "sidekiq", Prepare: requires("ruby-sidekiq", "sidekiq", "--version"),
-		produce: []string{"ruby", "sidekiq_driver.rb"},
-		work:    []string{"sh", "-c", `exec sidekiq --require ./sidekiq_driver.rb --concurrency "$CLIENTS"`},
+		file: "sidekiq_driver.rb", command: sidekiqCommand,
 	}
 )
+
+func runBy(interpreter string) func(Config) []string {
+	return func(Config) []string { return []string{interpreter} }
+}
+
+func sidekiqCommand(c Config) []string {
+	if c.Workers == 0 {
+		return []string{"ruby"}
+	}
+	return []string{"sidekiq", "--concurrency", strconv.Itoa(c.Workers), "--require"}
+}
 
 // requires returns a Prepare function that fails unless a probe command succeeds.
 func requires(debianPackage string, probe ...string) func(context.Context) ([]string, error) {
@@ -54,9 +60,9 @@ func requires(debianPackage string, probe ...string) func(context.Context) ([]st
 
 const bullMQVersion, ioredisVersion = "6.7.12", "6.2.0"
 
-// InstallBullMQ installs BullMQ into the user's cache directory, unless an earlier run has done so. It returns
+// installBullMQ installs BullMQ into the user's cache directory, unless an earlier run has done so. It returns
 // the environment in which Node.js finds it.
-func InstallBullMQ(ctx context.Context) ([]string, error) {
+func installBullMQ(ctx context.Context) ([]string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		return nil, err
@@ -81,11 +87,11 @@ func rq2Dir() string {
 	return filepath.Join(cache, "shoal", "rq-"+rq2Version)
 }
 
-// RQ2Python returns the program that can import RQ once RQ2 is prepared.
-func RQ2Python() string { return filepath.Join(rq2Dir(), "bin", "python") }
+// rq2Python returns the program that can import RQ once RQ2 is prepared.
+func rq2Python() string { return filepath.Join(rq2Dir(), "bin", "python") }
 
 func installRQ2(ctx context.Context) ([]string, error) {
-	if exec.CommandContext(ctx, RQ2Python(), "-c", "import rq").Run() == nil {
+	if exec.CommandContext(ctx, rq2Python(), "-c", "import rq").Run() == nil {
 		return nil, nil
 	}
 	out, err := exec.CommandContext(ctx, "micromamba", "create", "-y", "-q", "-p", rq2Dir(), "-c", "conda-forge",
