@@ -23,11 +23,11 @@ func newBlockedCall(cmd *Command, args [][]byte) *blockedCall {
 }
 
 // forbidden reports whether a user may not make the call. A nil call is not forbidden.
-func (b *blockedCall) forbidden(users *Users, user *acl.User) bool {
+func (b *blockedCall) forbidden(access *accessControl, user *acl.User) bool {
 	if b == nil {
 		return false
 	}
-	why, _ := user.Check(new(users.callOf(b.cmd, b.args)))
+	why, _ := user.Check(new(access.callOf(b.cmd, b.args)))
 	return why != acl.Allowed
 }
 

@@ -1,13 +1,12 @@
 package resp
 
 import (
-	"cmp"
 	"crypto/rand"
 	"encoding/hex"
 	"slices"
-	"strings"
 
 	"shoal/internal/acl"
+	"shoal/internal/catalog"
 	"shoal/internal/types"
 )
 
@@ -18,10 +17,10 @@ func aclCommands() []*Command {
 		{Name: "whoami", Arity: 2, Flags: open,
 			Run: func(_ *Server, c *Conn, _ [][]byte, w *Writer) { w.BulkString(c.userName()) }},
 		{Name: "users", Arity: 2, Flags: f, Run: func(s *Server, _ *Conn, _ [][]byte, w *Writer) {
-			writeStrings(w, "", s.opts.Users.names())
+			writeStrings(w, "", s.opts.Users.Names())
 		}},
 		{Name: "list", Arity: 2, Flags: f, Run: func(s *Server, _ *Conn, _ [][]byte, w *Writer) {
-			writeStrings(w, "user ", s.opts.Users.lines(false))
+			writeStrings(w, "user ", s.opts.Users.Lines(false))
 		}},
 		{Name: "getuser", Arity: 3, Flags: f, Run: runACLGetUser},
 		{Name: "setuser", Arity: -3, Flags: f, Run: runACLSetUser},
@@ -43,64 +42,37 @@ func writeStrings(w *Writer, prefix string, list []string) {
 }
 
 // changeUsers applies a change on all reachable nodes. If that fails, it writes the error and returns false.
-func applyUserChange(s *Server, c *Conn, w *Writer, plan func() (change, error)) bool {
+func changeUsers(s *Server, c *Conn, w *Writer, change func(catalog.Enforcer) error) bool {
 	var err error
-	c.outsideLoop(func() { err = s.changeUsers(c, plan) })
+	c.outsideLoop(func() { err = change(s.enforcer(c)) })
 	if err != nil {
 		w.Error(changeErrorText(err))
 	}
 	return err == nil
 }
 
-const errUserName acl.Reason = "Usernames can't contain spaces or null characters"
-
-func validName(name string) bool { return !strings.ContainsAny(name, " \t\n\v\f\r\x00") }
-
 func runACLSetUser(s *Server, c *Conn, args [][]byte, w *Writer) {
-	name := string(args[2])
-	if !validName(name) {
-		w.Error("ERR " + errUserName.Error())
-		return
+	set := func(enforce catalog.Enforcer) error {
+		return s.opts.Users.Set(string(args[2]), asStrings(args[3:]), enforce)
 	}
-	var rules []string
-	for _, arg := range args[3:] {
-		rules = append(rules, string(arg))
-	}
-	users := s.opts.Users
-	if applyUserChange(s, c, w, func() (change, error) {
-		user, err := cmp.Or(users.current(name), acl.New(users.rules())).With(users.rules(), rules)
-		return change{name: user}, err
-	}) {
+	if changeUsers(s, c, w, set) {
 		w.OK()
 	}
 }
 
-// runACLDelUser also removes users again that are already removed, so that repeating the command after an UNCERTAIN
-// reply asks the other nodes for their confirmation again.
 func runACLDelUser(s *Server, c *Conn, args [][]byte, w *Writer) {
-	if slices.ContainsFunc(args[2:], func(name []byte) bool { return string(name) == acl.Default }) {
-		w.Error("ERR The 'default' user cannot be removed")
-		return
+	var removed int
+	remove := func(enforce catalog.Enforcer) (err error) {
+		removed, err = s.opts.Users.Delete(asStrings(args[2:]), enforce)
+		return err
 	}
-	users, removed := s.opts.Users, map[string]bool{}
-	if applyUserChange(s, c, w, func() (change, error) {
-		ch := change{}
-		for _, name := range args[2:] {
-			if e, ok := users.entries[string(name)]; ok {
-				ch[string(name)] = nil
-				if e.Rules != nil {
-					removed[string(name)] = true
-				}
-			}
-		}
-		return ch, nil
-	}) {
-		w.Int(int64(len(removed)))
+	if changeUsers(s, c, w, remove) {
+		w.Int(int64(removed))
 	}
 }
 
 func runACLGetUser(s *Server, _ *Conn, args [][]byte, w *Writer) {
-	u := s.opts.Users.named(string(args[2]))
+	u := s.opts.Users.Named(string(args[2]))
 	if u == nil {
 		w.Null()
 		return
@@ -131,7 +103,7 @@ func writeRules(w *Writer, r acl.Rules) {
 
 // runACLDryRun is ACL DRYRUN username command [arg ...].
 func runACLDryRun(s *Server, _ *Conn, args [][]byte, w *Writer) {
-	u, call := s.opts.Users.named(string(args[2])), args[3:]
+	u, call := s.opts.Users.Named(string(args[2])), args[3:]
 	if u == nil {
 		w.Error("ERR User '" + string(clip(args[2], maxErrorArg)) + "' not found")
 		return
@@ -145,7 +117,7 @@ func runACLDryRun(s *Server, _ *Conn, args [][]byte, w *Writer) {
 		w.Error("ERR wrong number of arguments for '" + cmd.FullName() + "' command")
 		return
 	}
-	asked := s.opts.Users.callOf(cmd, call)
+	asked := s.access.callOf(cmd, call)
 	switch why, object := u.Check(&asked); why {
 	case acl.Allowed:
 		w.OK()
@@ -207,17 +179,9 @@ func runACLLoad(s *Server, c *Conn, _ [][]byte, w *Writer) {
 		w.Error(errNoACLFile)
 		return
 	}
-	users := s.opts.Users
-	declared, err := users.readFile()
-	if err == nil {
-		plan := func() (change, error) { return users.replaceAll(declared), nil }
-		c.outsideLoop(func() { err = s.changeUsers(c, plan) })
+	if changeUsers(s, c, w, s.opts.Users.LoadFile) {
+		w.OK()
 	}
-	if err != nil {
-		w.Error(changeErrorText(err))
-		return
-	}
-	w.OK()
 }
 
 func runACLSave(s *Server, _ *Conn, _ [][]byte, w *Writer) {
@@ -225,16 +189,7 @@ func runACLSave(s *Server, _ *Conn, _ [][]byte, w *Writer) {
 		w.Error(errNoACLFile)
 		return
 	}
-	var text strings.Builder
-	lines := s.opts.Users.lines(false)
-	for _, line := range lines {
-		text.WriteString("user " + line + "\n")
-	}
-	err := s.opts.ACLFile.Write(text.String())
-	if err == nil {
-		err = s.opts.Users.noteWritten(lines)
-	}
-	if err != nil {
+	if err := s.opts.Users.SaveFile(); err != nil {
 		s.opts.Log.Warn("ACL SAVE failed", "cause", err)
 		w.Error("ERR There was an error trying to save the ACLs. Please check the server logs for more information")
 		return

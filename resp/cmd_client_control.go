@@ -135,7 +135,7 @@ func killFilter(s *Server, name, value []byte) (fits func(*ConnInfo) bool, errTe
 	case types.Is(name, "type"):
 		return parseClientType(value)
 	case types.Is(name, "user"):
-		if s.opts.Users.named(text) == nil {
+		if s.opts.Users.Named(text) == nil {
 			return nil, "ERR No such user '" + string(clip(value, maxErrorArg)) + "'"
 		}
 		return func(i *ConnInfo) bool { return i.User == text }, ""

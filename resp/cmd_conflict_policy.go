@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"shoal/internal/catalog"
 	"shoal/internal/conflict/policy"
 	"shoal/internal/script"
 	"shoal/internal/types"
@@ -42,13 +43,14 @@ const (
 func runConflictPolicy(s *Server, c *Conn, args [][]byte, w *Writer) {
 	switch verb, rest := args[2], args[3:]; {
 	case types.Is(verb, "set") && len(rest) >= 2:
-		if len(rest[0]) > maxPolicyPattern {
-			w.Error(fmt.Sprintf("ERR the pattern of a merge policy can have at most %d bytes", maxPolicyPattern))
+		if len(rest[0]) > catalog.MaxPolicyPattern {
+			w.Error(fmt.Sprintf("ERR the pattern of a merge policy can have at most %d bytes",
+				catalog.MaxPolicyPattern))
 		} else if permitsPolicy(s, c, args, rest[0], w) {
 			setMergePolicy(s, c, rest[0], rest[1:], w)
 		}
 	case types.Is(verb, "del") && len(rest) == 1:
-		if len(rest[0]) > maxPolicyPattern {
+		if len(rest[0]) > catalog.MaxPolicyPattern {
 			w.Int(0)
 		} else if permitsPolicy(s, c, args, rest[0], w) {
 			deleteMergePolicy(s, c, rest[0], w)
@@ -79,7 +81,7 @@ func setMergePolicy(s *Server, c *Conn, pattern []byte, action [][]byte, w *Writ
 	case len(action) == 1 && types.Is(action[0], "newest"):
 		to.Action = policy.Newest
 	case len(action) == 2 && types.Is(action[0], "function"):
-		lib, f, rights := s.opts.Libraries.mergeFunction(action[1])
+		lib, f, rights := s.opts.Libraries.MergeFunction(action[1])
 		if lib == nil {
 			w.Error("ERR Function not found: load its library with FUNCTION LOAD first")
 			return
@@ -104,12 +106,7 @@ func setMergePolicy(s *Server, c *Conn, pattern []byte, action [][]byte, w *Writ
 
 // changeMergePolicy sets or deletes a policy, and waits until the reachable nodes have the change.
 func changeMergePolicy(s *Server, c *Conn, to policy.Policy) (changed bool, err error) {
-	c.outsideLoop(func() {
-		var entries []byte
-		if entries, err = s.opts.Policies.set(to, s.Now().UnixMilli()); entries != nil {
-			changed, err = true, s.opts.Policies.Publish.publish(entries, err)
-		}
-	})
+	c.outsideLoop(func() { changed, err = s.opts.Policies.Set(to, s.Now().UnixMilli()) })
 	return changed, err
 }
 
@@ -149,7 +146,7 @@ func NewMerger(s *Server, cancel func() error) policy.Merger {
 	return &policy.Lua{
 		Limits: longLimits,
 		Find: func(name string, key []byte) (*script.Library, string, error) {
-			lib, f, rights := s.opts.Libraries.mergeFunction([]byte(name))
+			lib, f, rights := s.opts.Libraries.MergeFunction([]byte(name))
 			if !rights.Allows(key) {
 				return nil, "", errForeignLibrary(lib, "the key")
 			}

@@ -65,7 +65,7 @@ func readableBy(s *Server, c *Conn, args [][]byte) func(key []byte) bool {
 	if u == nil {
 		return func([]byte) bool { return true }
 	}
-	call := acl.Call{Command: s.access.users.catalog.Number("conflicts|" + folded(args[1])), Args: args}
+	call := acl.Call{Command: s.access.numbers.Number("conflicts|" + folded(args[1])), Args: args}
 	return func(key []byte) bool {
 		call.Keys = append(call.Keys[:0], acl.Use{Key: key, Access: acl.Read})
 		why, _ := u.Check(&call)

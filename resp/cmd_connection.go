@@ -69,7 +69,7 @@ func runReset(s *Server, c *Conn, _ [][]byte, w *Writer) {
 	w.Mute(false)
 	c.account.Store(nil)
 	c.login.Store(&login{at: s.Now().UnixMilli()})
-	c.SetAuthenticated(s.opts.Users.admitsAll())
+	c.SetAuthenticated(s.opts.Users.AdmitsAll())
 	w.Simple("RESET")
 }
 
@@ -81,7 +81,7 @@ func runAuth(s *Server, c *Conn, args [][]byte, w *Writer) {
 		return
 	case len(args) == 3:
 		user, password = args[1], args[2]
-	case s.opts.Users.named(acl.Default).NoPass:
+	case s.opts.Users.Named(acl.Default).NoPass:
 		w.Error(errNoPassword)
 		return
 	}
@@ -94,7 +94,7 @@ func runAuth(s *Server, c *Conn, args [][]byte, w *Writer) {
 
 // authenticate logs the connection in if the password is right. A wrong one leaves the connection as it was.
 func authenticate(s *Server, c *Conn, user, password []byte) bool {
-	if s.opts.Users.logIn(c, string(user), acl.Hash(string(password))) {
+	if s.access.logIn(c, string(user), acl.Hash(string(password))) {
 		return true
 	}
 	s.access.logDenial(c, nil, string(clip(user, maxErrorArg)), "auth", c.tx.aclContext(), "AUTH")

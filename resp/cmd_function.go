@@ -3,6 +3,7 @@ package resp
 import (
 	"errors"
 
+	"shoal/internal/catalog"
 	"shoal/internal/script"
 	"shoal/internal/types"
 )
@@ -23,13 +24,13 @@ func functionCommands() []*Command {
 	}
 }
 
-// publishLibraries takes the results of Libraries.write and sends the change to all reachable nodes. If either step has
-// failed, it writes the error and returns false.
-func publishLibraries(s *Server, c *Conn, w *Writer, entries []byte, err error) bool {
-	if entries != nil {
-		c.outsideLoop(func() { err = s.opts.Libraries.Publish.publish(entries, err) })
-	}
-	var denied policyDenial
+// changeLibraries applies a change on behalf of the connection's user, on all reachable nodes. If that fails, it writes
+// the error and returns false.
+func changeLibraries(s *Server, c *Conn, args [][]byte, w *Writer, change func(catalog.Author, int64) error) bool {
+	by := authorOf(s, c, args)
+	var err error
+	c.outsideLoop(func() { err = change(by, s.Now().UnixMilli()) })
+	var denied catalog.PolicyDenial
 	if errors.As(err, &denied) {
 		writeDenial(s, c, denied, w)
 	} else if err != nil {
@@ -51,21 +52,19 @@ func runFunctionLoad(s *Server, c *Conn, args [][]byte, w *Writer) {
 		w.Error("ERR Function code is missing")
 		return
 	}
-	name, news, err := s.opts.Libraries.load(authorOf(s, c, args), args[len(args)-1], replace, s.opts.Now().UnixMilli())
-	if publishLibraries(s, c, w, news, err) {
+	var name string
+	load := func(by catalog.Author, now int64) (err error) {
+		name, err = s.opts.Libraries.Load(by, args[len(args)-1], replace, now)
+		return err
+	}
+	if changeLibraries(s, c, args, w, load) {
 		w.BulkString(name)
 	}
 }
 
 func runFunctionDelete(s *Server, c *Conn, args [][]byte, w *Writer) {
-	if len(args[2]) == 0 {
-		w.Error("ERR Library not found")
-		return
-	}
-	news, err := s.opts.Libraries.remove(authorOf(s, c, args), string(args[2]), s.opts.Now().UnixMilli())
-	if news == nil && err == nil {
-		w.Error("ERR Library not found")
-	} else if publishLibraries(s, c, w, news, err) {
+	remove := func(by catalog.Author, now int64) error { return s.opts.Libraries.Delete(by, string(args[2]), now) }
+	if changeLibraries(s, c, args, w, remove) {
 		w.OK()
 	}
 }
@@ -79,8 +78,7 @@ func runFunctionFlush(s *Server, c *Conn, args [][]byte, w *Writer) {
 		w.Error("ERR FUNCTION FLUSH only supports SYNC|ASYNC option")
 		return
 	}
-	news, err := s.opts.Libraries.remove(authorOf(s, c, args), "", s.opts.Now().UnixMilli())
-	if publishLibraries(s, c, w, news, err) {
+	if changeLibraries(s, c, args, w, s.opts.Libraries.Flush) {
 		w.OK()
 	}
 }
@@ -104,7 +102,7 @@ func runFunctionList(s *Server, _ *Conn, args [][]byte, w *Writer) {
 		}
 	}
 	var found []*script.Library
-	for _, lib := range s.opts.Libraries.list() {
+	for _, lib := range s.opts.Libraries.List() {
 		if pattern == nil || types.Match(pattern, []byte(lib.Name)) {
 			found = append(found, lib)
 		}
@@ -150,7 +148,7 @@ func writeLibrary(w *Writer, lib *script.Library, code bool) {
 
 func runFunctionStats(s *Server, c *Conn, _ [][]byte, w *Writer) {
 	r, running := oldestScript(s, c)
-	libs, functions := s.opts.Libraries.list(), 0
+	libs, functions := s.opts.Libraries.List(), 0
 	for _, lib := range libs {
 		functions += len(lib.Functions)
 	}

@@ -1,6 +1,11 @@
 package resp
 
-import "shoal/internal/wire"
+import (
+	"errors"
+
+	"shoal/internal/catalog"
+	"shoal/internal/wire"
+)
 
 // writeFailure answers a result that is not OK.
 func writeFailure(w *Writer, r wire.Result) bool {
@@ -9,4 +14,12 @@ func writeFailure(w *Writer, r wire.Result) bool {
 		w.Error(text)
 	}
 	return text != ""
+}
+
+// changeErrorText is the reply to a failed change of users, libraries or policies.
+func changeErrorText(err error) string {
+	if errors.As(err, new(catalog.UncertainError)) {
+		return err.Error()
+	}
+	return "ERR " + err.Error()
 }

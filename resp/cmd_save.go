@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"time"
 
+	"shoal/internal/catalog"
 	"shoal/internal/snapshot/online"
 	"shoal/internal/types"
 	"shoal/ring"
@@ -16,7 +17,7 @@ const errNoDisk = "ERR this server has no disk"
 
 func rdbContents(s *Server) online.Contents {
 	contents := online.Contents{Release: ShoalVersion}
-	for _, lib := range s.opts.Libraries.list() {
+	for _, lib := range s.opts.Libraries.List() {
 		contents.Libraries = append(contents.Libraries, lib.Code)
 	}
 	return contents
@@ -24,7 +25,7 @@ func rdbContents(s *Server) online.Contents {
 
 func startSave(s *Server) (<-chan error, error) {
 	return s.opts.Saver.Start(rdbContents(s), func() {
-		_ = s.opts.Saves.Record(SavedRDB, s.Now()) // the nodes that it has not reached get the time later
+		_ = s.opts.Saves.Record(catalog.SavedRDB, s.Now()) // the nodes that it has not reached get the time later
 	})
 }
 

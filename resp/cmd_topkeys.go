@@ -148,9 +148,3 @@ func sampleKeys(sampler *topkeys.Sampler, c *Conn, cmd *Command, args [][]byte) 
 		}
 	}
 }
-
-// ReadableBy returns a test of whether a user may read a key. An unknown user may read none.
-func (u *Users) ReadableBy(name string) func(key []byte) bool {
-	user := u.named(name)
-	return func(key []byte) bool { return user != nil && user.Reads(key) }
-}

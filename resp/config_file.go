@@ -37,18 +37,18 @@ func (s *Server) RewriteConfig() error {
 			values = append(values, InfoField{p.name, p.value})
 		}
 	}
-	lines := s.opts.Users.lines(true)
+	lines := s.opts.Users.Lines(true)
 	if s.opts.ACLFile == nil {
 		for _, line := range lines {
 			values = append(values, InfoField{"user", line})
 		}
-		if len(lines) == 0 && s.opts.Users.touched() {
+		if len(lines) == 0 && s.opts.Users.Touched() {
 			values = append(values, InfoField{Name: "user"})
 		}
 	}
 	err := s.opts.Rewrite(values)
 	if err == nil && s.opts.ACLFile == nil {
-		err = s.opts.Users.noteWritten(lines)
+		err = s.opts.Users.NoteWritten(lines)
 	}
 	if err != nil {
 		return configError("Rewriting config file: " + err.Error())

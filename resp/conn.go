@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"shoal/internal/catalog"
 	"shoal/internal/pubsub"
 	"shoal/internal/types"
 	"shoal/internal/wire"
@@ -65,8 +66,8 @@ type Conn struct {
 	noEvict  atomic.Bool // only shown, because clients are not evicted
 	noTouch  atomic.Bool
 	authed   atomic.Bool
-	account  atomic.Pointer[account] // nil for the default user
-	login    atomic.Pointer[login]   // nil until AUTH or RESET
+	account  atomic.Pointer[catalog.Account] // nil for the default user
+	login    atomic.Pointer[login]           // nil until AUTH or RESET
 
 	// For CLIENT LIST.
 	lastActive         atomic.Int64 // start of the last pipeline, unix ns

@@ -262,8 +262,8 @@ func (s *Server) resolve(c *Conn, args [][]byte) (*Command, string) {
 	if text := s.lacksRoom(c, cmd, args); text != "" {
 		return cmd, text
 	}
-	if r := s.opts.Scripts.busy.Load(); r != nil && !cmd.Has(FlagAllowBusy) {
-		return cmd, r.busy
+	if r := s.opts.Scripts.Busy(); r != nil && !cmd.Has(FlagAllowBusy) {
+		return cmd, busyError(r)
 	}
 	return cmd, ""
 }

@@ -15,6 +15,10 @@
 // Conn holds the state of one client, and Server the state that clients share. A Handler gets both as arguments. Their
 // parts get values or a small interface, and never a pointer to their owner.
 //
-// Package types defines the data commands. This package does not know how keys are stored or replicated: it exchanges
-// wire.Op and wire.Result with the Backend, which accepts any key.
+// Package types defines the data commands. This package stores no keys and sends nothing to other nodes: it exchanges
+// wire.Op and wire.Result with the Backend, which accepts any key. It does read the ring map, for slots and for the
+// mode of each database, because the mode decides how pipelines and transactions become operations.
+//
+// Users, function libraries, merge policies, scripts and the times of saves belong to package catalog, which stores and
+// replicates them. This package has their commands, and applies changed users to open connections (users_sessions.go).
 package resp

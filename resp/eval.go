@@ -65,7 +65,7 @@ func resolveScript(s *Server, c *Conn, cmd *types.Command, args [][]byte) (e eva
 	if e.text[0] = c.scripts.sourceOf(reference); e.text[0] == nil {
 		e.text[0] = source.Encode()
 		if !isNew {
-			c.scripts.add(s.opts.Scripts, e.text[0], reference)
+			c.scripts.add(&s.sourceFallback, e.text[0], reference)
 		}
 	}
 	e.readOnly = !cmd.Code.Write() || flags&script.NoWrites != 0
@@ -75,7 +75,7 @@ func resolveScript(s *Server, c *Conn, cmd *types.Command, args [][]byte) (e eva
 // findFunction looks up a function. If this node does not have it, it first fetches the libraries of the other nodes.
 func findFunction(s *Server, c *Conn, name []byte) (lib *script.Library, f script.Function, ok bool) {
 	known := s.opts.Libraries
-	if lib, f, ok = known.function(name); ok {
+	if lib, f, ok = known.Function(name); ok {
 		return lib, f, ok
 	}
 	c.outsideLoop(func() {
@@ -85,7 +85,7 @@ func findFunction(s *Server, c *Conn, name []byte) (lib *script.Library, f scrip
 			}
 		}
 	})
-	return known.function(name)
+	return known.Function(name)
 }
 
 // evalCodes are the codes of the writing and the read-only operation, for scripts (false) and functions (true).

@@ -12,7 +12,7 @@ import (
 )
 
 // A script that lists the keys of database 0 runs on the client's node, and each of its commands is an ordinary one;
-// see script.Cluster. It holds no lock and mostly waits for other nodes, so it does not take one of Scripts.turns.
+// see script.Cluster. It holds no lock and mostly waits for other nodes, so it does not take a machinePool.turn.
 
 // maxClusterScripts bounds how many of them run at once on a node, and so their memory. The others wait.
 const maxClusterScripts = 8
@@ -34,15 +34,14 @@ func runOnCluster(s *Server, c *Conn, cmd *types.Command, args [][]byte, w *Writ
 }
 
 func evalOnCluster(s *Server, c *Conn, e *evaluation, args [][]byte) types.Reply {
-	known := s.opts.Scripts
-	running := known.begin(e.name(), e.run.Library != nil, args, c.settings)
-	defer known.end(running)
-	m := known.machine(s)
-	defer known.giveBack(m)
+	running := s.beginScript(e.name(), e.run.Library != nil, args)
+	defer s.opts.Scripts.End(running)
+	m := s.machines.get(s)
+	defer s.machines.put(m)
 	commands := localCommands(s, c, e)
 	commands.Server, commands.Cluster = s.ForScripts(), scriptCluster{s, c}
 	space, run := script.OnCluster{Commands: &commands}, e.run
-	run.Space, run.Limits, run.Stop, run.Seed = space, longLimits, running.stop, rand.Int32()
+	run.Space, run.Limits, run.Stop, run.Seed = space, longLimits, running.Check, rand.Int32()
 	run.Log = s.logFromScript
 	reply, aborted := m.Run(&run)
 	deleted, errText := space.Finish()

@@ -17,7 +17,7 @@ func lockRelease(s *Server, c *Conn, cmd *Command, args [][]byte) (p *script.Pro
 	}
 	switch cmd.Data.Code {
 	case evalCode:
-		p = s.opts.Scripts.withText(args[1])
+		p = s.opts.Scripts.WithText(args[1])
 	case evalSHACode:
 		p = s.opts.Scripts.Named(args[1])
 	}

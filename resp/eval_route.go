@@ -36,18 +36,17 @@ func (e *evaluation) mayList() bool { return e.run.Program != nil && e.run.Progr
 // routeScript returns the key in whose slot a script of database 0 must run, or nil if it uses none. The error is
 // errListsCluster if the script must run on the cluster.
 func routeScript(s *Server, c *Conn, e *evaluation, command [][]byte) (key []byte, errText string) {
-	known := s.opts.Scripts
-	m := known.machine(s)
-	defer known.giveBack(m)
+	m := s.machines.get(s)
+	defer s.machines.put(m)
 	d := newDryRun(s, c, e, s.ForHurriedScripts(s.opts.Relay))
 	reply, over := d.run(m, e.run, dryRunLimits)
 	if over && !d.decided && !d.listsCluster {
 		c.outsideLoop(func() {
-			defer known.turn(s.clients.stop)()
-			running := known.begin(e.name(), e.run.Library != nil, command, c.settings)
-			defer known.end(running)
+			defer s.machines.turn(s.clients.stop)()
+			running := s.beginScript(e.name(), e.run.Library != nil, command)
+			defer s.opts.Scripts.End(running)
 			d = newDryRun(s, c, e, s.ForScripts())
-			d.commands.Stop = running.stop
+			d.commands.Stop = running.Check
 			if reply, over = d.run(m, e.run, longLimits); over && !d.decided {
 				errText = reply.Err
 			}

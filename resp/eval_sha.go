@@ -2,6 +2,7 @@ package resp
 
 import (
 	"bytes"
+	"sync/atomic"
 	"time"
 
 	"shoal/internal/types"
@@ -21,16 +22,16 @@ const (
 
 // scriptReferences holds the references to the scripts that a connection's current pipeline has called.
 type scriptReferences struct {
-	scripts *Scripts
-	list    []scriptReference
+	fallback *sourceFallback
+	list     []scriptReference
 }
 
 type scriptReference struct{ source, reference []byte }
 
 // add notes a copy of the reference that stands for an encoded source.
-func (r *scriptReferences) add(scripts *Scripts, source, reference []byte) {
+func (r *scriptReferences) add(fallback *sourceFallback, source, reference []byte) {
 	if len(source) > len(reference) && len(r.list) < maxReferences {
-		r.scripts, r.list = scripts, append(r.list, scriptReference{source, bytes.Clone(reference)})
+		r.fallback, r.list = fallback, append(r.list, scriptReference{source, bytes.Clone(reference)})
 	}
 }
 
@@ -69,7 +70,7 @@ func (r *scriptReferences) clear() {
 
 // exec executes operations through send, by SHA1 where it can.
 func (r *scriptReferences) exec(ops []wire.Op, res []wire.Result, send func([]wire.Op, []wire.Result)) {
-	if r.scripts.sendsSources() {
+	if r.fallback.active() {
 		send(ops, res)
 		return
 	}
@@ -89,7 +90,7 @@ func (r *scriptReferences) exec(ops []wire.Op, res []wire.Result, send func([]wi
 		switch err := res[i].Err; {
 		case brief[i].Code == ops[i].Code:
 		case err == types.ErrNoScript:
-			r.scripts.sourcesUntil.Store(new(time.Now().Add(sourcePeriod)))
+			r.fallback.begin()
 			fallthrough
 		case err == types.ErrScriptNotSent:
 			again, indexes = append(again, ops[i]), append(indexes, i)
@@ -143,11 +144,18 @@ func (r *scriptReferences) execInOrder(ops []wire.Op, res []wire.Result, send fu
 	}
 }
 
-// sendsSources reports whether a coordinator of an earlier release has answered recently.
-func (s *Scripts) sendsSources() bool {
-	until := s.sourcesUntil.Load()
+// sourceFallback makes a node send sources for sourcePeriod.
+type sourceFallback struct {
+	until atomic.Pointer[time.Time] // nil: scripts are sent by SHA1
+}
+
+func (f *sourceFallback) begin() { f.until.Store(new(time.Now().Add(sourcePeriod))) }
+
+// active reports whether a coordinator of an earlier release has answered recently.
+func (f *sourceFallback) active() bool {
+	until := f.until.Load()
 	if until != nil && time.Now().After(*until) {
-		s.sourcesUntil.CompareAndSwap(until, nil)
+		f.until.CompareAndSwap(until, nil)
 		return false
 	}
 	return until != nil

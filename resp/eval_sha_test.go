@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"shoal/internal/catalog"
 	"shoal/internal/script"
 	"shoal/internal/types"
 	"shoal/internal/wire"
@@ -12,13 +13,13 @@ import (
 // remoteCoordinator has a script cache of its own, and notes in which form each operation with a script arrives.
 type remoteCoordinator struct {
 	*cmdBackend
-	cache   *Scripts
+	cache   *catalog.Scripts
 	earlier bool // it answers as a release that knows no references
 	forms   []string
 }
 
 func newRemoteCoordinator() *remoteCoordinator {
-	b := &remoteCoordinator{cmdBackend: newCmdBackend(), cache: NewScripts()}
+	b := &remoteCoordinator{cmdBackend: newCmdBackend(), cache: catalog.NewScripts()}
 	b.rows.call.Rules.Scripts = &script.Evaluator{
 		Compile: b.cache.Compile, Named: b.cache.Named, Limits: script.Limits{Steps: 20_000, Bytes: 1 << 20},
 	}

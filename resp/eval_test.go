@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"shoal/internal/catalog"
 	"shoal/internal/script"
 )
 
@@ -16,7 +17,7 @@ func lua(text string) string { return strings.ReplaceAll(strconv.Quote(text), " 
 func scripted() *cmdBackend {
 	b := newCmdBackend()
 	b.rows.call.Rules.Scripts = &script.Evaluator{
-		Compile: NewScripts().Compile, Limits: script.Limits{Steps: 1 << 20, Bytes: 1 << 20},
+		Compile: catalog.NewScripts().Compile, Limits: script.Limits{Steps: 1 << 20, Bytes: 1 << 20},
 	}
 	return b
 }
@@ -84,7 +85,7 @@ func TestWhatScriptsLeaveBehind(t *testing.T) {
 			"-WRONGTYPE Operation against a key holding the wrong kind of value"},
 		{"GET k", `"1"`}, {"CONFIG SET lua-time-limit 30 script-time-limit 30", "+OK"},
 	})
-	if got := c.ask("EVAL " + lua(`while true do end`) + " 0"); got != "-ERR "+errScriptTime.Error() {
+	if got := c.ask("EVAL " + lua(`while true do end`) + " 0"); got != "-ERR "+catalog.ErrScriptTime.Error() {
 		t.Errorf("got %s", got)
 	}
 }
@@ -160,25 +161,19 @@ func TestLongScriptsTakeTurns(t *testing.T) {
 		go func() { ended <- c.ask("EVAL " + lua(`while true do end`) + " 0") }()
 	}
 	for left := scripts; left > 0; {
-		if n := len(known.turns); n > cap(known.turns) || known.runs() > cap(known.turns) {
-			t.Fatalf("%d scripts run on %d processors", known.runs(), runtime.GOMAXPROCS(0))
+		if n := known.Running(); n > cap(s.machines.turns) {
+			t.Fatalf("%d scripts run on %d processors", n, runtime.GOMAXPROCS(0))
 		}
 		other.ask("SCRIPT KILL")
 		select {
 		case got := <-ended:
 			left--
-			if got != "-ERR "+errScriptKill.Error() {
+			if got != "-ERR "+catalog.ErrScriptKilled.Error() {
 				t.Errorf("got %s", got)
 			}
 		default:
 		}
 	}
-}
-
-func (s *Scripts) runs() int {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return len(s.running)
 }
 
 func TestScriptsInTransactions(t *testing.T) {

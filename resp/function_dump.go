@@ -1,6 +1,7 @@
 package resp
 
 import (
+	"shoal/internal/catalog"
 	"shoal/internal/rdb"
 	"shoal/internal/types"
 )
@@ -9,7 +10,7 @@ import (
 
 func runFunctionDump(s *Server, _ *Conn, _ [][]byte, w *Writer) {
 	var codes [][]byte
-	for _, lib := range s.opts.Libraries.list() {
+	for _, lib := range s.opts.Libraries.List() {
 		codes = append(codes, lib.Code)
 	}
 	w.Bulk(rdb.EncodeFunctions(codes))
@@ -29,11 +30,14 @@ func runFunctionRestore(s *Server, c *Conn, args [][]byte, w *Writer) {
 		}
 	}
 	codes, err := rdb.DecodeFunctions(args[2])
-	var news []byte
-	if err == nil {
-		news, err = s.opts.Libraries.restore(authorOf(s, c, args), codes, flush, replace, s.opts.Now().UnixMilli())
+	if err != nil {
+		w.Error("ERR " + err.Error())
+		return
 	}
-	if publishLibraries(s, c, w, news, err) {
+	restore := func(by catalog.Author, now int64) error {
+		return s.opts.Libraries.Restore(by, codes, flush, replace, now)
+	}
+	if changeLibraries(s, c, args, w, restore) {
 		w.OK()
 	}
 }

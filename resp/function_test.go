@@ -64,30 +64,3 @@ func TestFunctionsAreRestored(t *testing.T) {
 		{"FCALL f 0", ":1"}, {"FCALL get 1 k", "nil"},
 	})
 }
-
-// Whoever hears of something newer takes it, in any order.
-func TestLibrariesMerge(t *testing.T) {
-	a, b := NewLibraries(), NewLibraries()
-	_, first, err := a.load(author{}, []byte(library), false, 5)
-	if err != nil {
-		t.Fatal(err)
-	}
-	second, err := a.remove(author{}, "lib", 5)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, news := range [][]byte{second, first, second} {
-		if err := b.Merge(news); err != nil {
-			t.Fatal(err)
-		}
-		if len(b.list()) != 0 {
-			t.Fatal("a library is back")
-		}
-	}
-	if _, _, err := b.load(author{}, []byte(library), false, 1); err != nil {
-		t.Fatal(err)
-	}
-	if err := a.Merge(b.All()); err != nil || len(a.list()) != 1 {
-		t.Fatalf("a library that was loaded after its removal by a node whose clock is behind is not there: %v", err)
-	}
-}

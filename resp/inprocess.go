@@ -53,7 +53,7 @@ func (p peerPipe) LocalAddr() net.Addr  { return p.peer.Local }
 func (e Entrance) LogIn(peer Peer, user, password string) (Credentials, error) {
 	s, who := e.server, Credentials{cmp.Or(user, acl.Default), acl.Hash(password)}
 	if user == "" && password == "" {
-		if !s.opts.Users.admitsAll() {
+		if !s.opts.Users.AdmitsAll() {
 			return Credentials{}, ErrPasswordNeeded
 		}
 		return who, nil
@@ -70,7 +70,7 @@ func (e Entrance) LogIn(peer Peer, user, password string) (Credentials, error) {
 
 // Verify checks that credentials are still valid. open reports that the user needs no password.
 func (e Entrance) Verify(who Credentials) (open bool, err error) {
-	u := e.server.opts.Users.named(who.User)
+	u := e.server.opts.Users.Named(who.User)
 	if u == nil || !u.AcceptsHash(who.passwordHash) {
 		return false, ErrRevoked
 	}
@@ -94,7 +94,7 @@ func (e Entrance) Connect(peer Peer, who Credentials, db int) (net.Conn, error) 
 		c.memory.close()
 		return nil, ErrUnavailable
 	}
-	if !s.opts.Users.logIn(c, who.User, who.passwordHash) {
+	if !s.access.logIn(c, who.User, who.passwordHash) {
 		s.forget(c)
 		return nil, ErrRevoked
 	}
@@ -105,8 +105,8 @@ func (e Entrance) Connect(peer Peer, who Credentials, db int) (net.Conn, error) 
 // Permits returns why the ACL rules forbid a call, or nil. It takes a command's built-in name, and adds nothing to ACL
 // LOG.
 func (e Entrance) Permits(who Credentials, args [][]byte) error {
-	users := e.server.opts.Users
-	u, cmd := users.named(who.User), users.commands.called(args)
+	access := &e.server.access
+	u, cmd := access.users.Named(who.User), access.commands.called(args)
 	switch {
 	case u == nil:
 		return ErrRevoked
@@ -115,7 +115,7 @@ func (e Entrance) Permits(who Credentials, args [][]byte) error {
 	case !cmd.arityOK(len(args)):
 		return errors.New(errArity(cmd.FullName()))
 	}
-	call := users.callOf(cmd, args)
+	call := access.callOf(cmd, args)
 	if why, _ := u.Check(&call); why != acl.Allowed {
 		return errors.New("NOPERM " + describeDenial(why, who.User, cmd.FullName()))
 	}

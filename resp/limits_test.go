@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"shoal/internal/catalog"
 	"shoal/internal/script"
 	"shoal/internal/types"
 	"shoal/internal/wire"
@@ -55,7 +56,7 @@ func TestLoadedScriptsSurviveEvalTraffic(t *testing.T) {
 	c.askArgs("SCRIPT", "LOAD", "return 'loaded'")
 	c.askArgs("EVAL", "return 'sent'", "0")
 	padding := strings.Repeat(" ", 100<<10)
-	for i := range sentScriptBytes / len(padding) {
+	for i := range catalog.SentScriptBytes / len(padding) {
 		c.askArgs("EVAL", fmt.Sprint("return ", i, " --", padding), "0")
 	}
 	got := c.askArgs("SCRIPT", "EXISTS", script.SHA("return 'loaded'"), script.SHA("return 'sent'"))

@@ -103,7 +103,7 @@ func (l *listener) backOff(err error) (retry bool) {
 // admit registers a connection and wraps it for redcon. It returns nil if it has rejected the client.
 func (s *Server) admit(nc net.Conn) net.Conn {
 	settings := s.opts.Settings
-	if s.opts.Users.admitsAll() && settings.ProtectedMode.Load() && !s.opts.IsLoopback(nc.RemoteAddr()) {
+	if s.opts.Users.AdmitsAll() && settings.ProtectedMode.Load() && !s.opts.IsLoopback(nc.RemoteAddr()) {
 		s.stats.Denied.Add(1)
 		reject(nc, textDenied)
 		return nil
@@ -118,7 +118,7 @@ func (s *Server) admit(nc net.Conn) net.Conn {
 		reject(c.socket.conn, textMaxClients)
 		return nil
 	}
-	if !s.opts.Users.admitsAll() { // a password that was set since newConn did not find c in the registry
+	if !s.opts.Users.AdmitsAll() { // a password that was set since newConn did not find c in the registry
 		c.SetAuthenticated(false)
 	}
 	s.stats.Connections.Add(1)
@@ -145,7 +145,7 @@ func (s *Server) newConn(nc net.Conn) *Conn {
 	})
 	c.SetProto(2)
 	c.lastActive.Store(c.created.UnixNano())
-	c.SetAuthenticated(s.opts.Users.admitsAll())
+	c.SetAuthenticated(s.opts.Users.AdmitsAll())
 	return c
 }
 

@@ -104,7 +104,7 @@ func mayReplicate(s *Server, cmd *Command, args [][]byte) bool {
 			flags = p.Flags
 		}
 	case "fcall":
-		_, f, _ := s.opts.Libraries.function(args[1])
+		_, f, _ := s.opts.Libraries.Function(args[1])
 		flags = f.Flags
 	case "pfcount", "publish", "spublish":
 		return true

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"shoal/internal/acl"
+	"shoal/internal/catalog"
 	"shoal/internal/types"
 )
 
@@ -25,14 +26,16 @@ var notAllowedInExec = map[acl.Denial]string{
 // userName returns the name of the connection's user.
 func (c *Conn) userName() string {
 	if a := c.account.Load(); a != nil {
-		return a.name
+		return a.Name()
 	}
 	return acl.Default
 }
 
 // accessControl checks commands against the ACL rules, and records denials for ACL LOG.
 type accessControl struct {
-	users    *Users
+	users    *catalog.Users
+	commands *Table       // with the built-in names, which rules use
+	numbers  *acl.Catalog // of those commands
 	settings *Settings
 	now      func() time.Time
 	log      aclLog
@@ -43,11 +46,11 @@ type accessControl struct {
 func (x *accessControl) restrictedUser(c *Conn) *acl.User {
 	a := c.account.Load()
 	if a == nil {
-		if a = x.users.given.Load(); a == nil {
+		if a = x.users.Default(); a == nil {
 			return nil
 		}
 	}
-	if u := a.is.Load(); !u.Free() {
+	if u := a.User(); !u.Free() {
 		return u
 	}
 	return nil
@@ -55,7 +58,7 @@ func (x *accessControl) restrictedUser(c *Conn) *acl.User {
 
 // check returns Redis's error if a user may not run a command, and logs the denial.
 func (x *accessControl) check(c *Conn, u *acl.User, cmd *Command, args [][]byte) string {
-	call := x.users.callOf(cmd, args)
+	call := x.callOf(cmd, args)
 	context := c.tx.aclContext()
 	why, object := u.Check(&call)
 	if why == acl.NoCommand {
@@ -111,7 +114,7 @@ func (x *accessControl) checkQueued(c *Conn, cmd *Command, args [][]byte) string
 	if u == nil {
 		return ""
 	}
-	call := x.users.callOf(cmd, args)
+	call := x.callOf(cmd, args)
 	why, object := u.Check(&call)
 	if why == acl.Allowed {
 		if why := forbidsSort(u, cmd, &call); why != "" {
@@ -139,10 +142,10 @@ func (x *accessControl) checkScript(name string, command [][]byte, dryRun bool) 
 	if name == emptyNameInScripts {
 		name = ""
 	}
-	cmd, u := x.users.commands.called(command), x.users.named(name)
+	cmd, u := x.commands.called(command), x.users.Named(name)
 	why, object := acl.NoCommand, []byte(nil)
 	if cmd != nil && u != nil {
-		call := x.users.callOf(cmd, command)
+		call := x.callOf(cmd, command)
 		if why, object = u.Check(&call); why == acl.Allowed {
 			return forbidsSort(u, cmd, &call)
 		}
@@ -174,12 +177,13 @@ func (t *Table) called(args [][]byte) *Command {
 	return cmd
 }
 
-func (u *Users) callOf(cmd *Command, args [][]byte) acl.Call {
+// callOf describes a call to the ACL rules.
+func (x *accessControl) callOf(cmd *Command, args [][]byte) acl.Call {
 	named := cmd
 	if cmd.parent != nil && plainToRules(cmd.parent) {
 		named = cmd.parent
 	}
-	call := acl.Call{Command: u.catalog.Number(named.FullName()), Open: cmd.Has(FlagNoAuth), Args: args}
+	call := acl.Call{Command: x.numbers.Number(named.FullName()), Open: cmd.Has(FlagNoAuth), Args: args}
 	switch cmd.Name {
 	case "publish", "spublish":
 		call.Channels = []acl.Channel{{Name: args[1]}}

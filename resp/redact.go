@@ -2,7 +2,6 @@ package resp
 
 import (
 	"bytes"
-	"regexp"
 	"slices"
 
 	"shoal/internal/types"
@@ -60,15 +59,4 @@ func isSecretSetting(name []byte) bool {
 	return slices.ContainsFunc([]string{"pass", "auth", "secret", "user", "rename"}, func(word string) bool {
 		return bytes.Contains(name, []byte(word))
 	})
-}
-
-var commandRule = regexp.MustCompile(`^[+-]@?([a-z_.|-]+|[A-Z_.|-]+)$`)
-
-// quotableRule returns an invalid ACL rule as an error message may quote it. Anything but a command rule may be a
-// mistyped password.
-func quotableRule(rule string) string {
-	if commandRule.MatchString(rule) {
-		return rule
-	}
-	return redactedText
 }

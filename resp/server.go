@@ -13,6 +13,7 @@ import (
 
 	"github.com/tidwall/redcon"
 
+	"shoal/internal/catalog"
 	"shoal/internal/pubsub"
 	"shoal/internal/snapshot/online"
 	"shoal/internal/topkeys"
@@ -27,13 +28,13 @@ type Options struct {
 	Log      *slog.Logger // nil: discarded
 	Loop     *loop.Loop   // serves the sockets that it can, if the Backend is a Starter; nil: each has a goroutine
 
-	Scripts     *Scripts    // nil: this server has its own
-	Libraries   *Libraries  // nil: this server has its own
-	ScriptPeers ScriptPeers // nil: there are none
-	Users       *Users      // nil: this server has its own
-	Saves       *Saves      // nil: this server has its own
-	Policies    *Policies   // nil: this server has its own
-	ACLFile     ACLFile     // nil: there is none
+	Scripts     *catalog.Scripts   // nil: this server has its own
+	Libraries   *catalog.Libraries // nil: this server has its own
+	ScriptPeers ScriptPeers        // nil: there are none
+	Users       *catalog.Users     // nil: this server has its own
+	Saves       *catalog.Saves     // nil: this server has its own
+	Policies    *catalog.Policies  // nil: this server has its own
+	ACLFile     catalog.ACLFile    // nil: there is none
 
 	ScriptControl ScriptControl // nil: there are no other nodes
 
@@ -74,19 +75,19 @@ func (o *Options) fill() {
 		o.Relay = &noRelay{relay: pubsub.NewRelay(0, 0)}
 	}
 	if o.Scripts == nil {
-		o.Scripts = NewScripts()
+		o.Scripts = catalog.NewScripts()
 	}
 	if o.Libraries == nil {
-		o.Libraries = NewLibraries()
+		o.Libraries = catalog.NewLibraries()
 	}
 	if o.Users == nil {
-		o.Users = NewUsers()
+		o.Users = catalog.NewUsers(ACLCommands())
 	}
 	if o.Saves == nil {
-		o.Saves = new(Saves)
+		o.Saves = new(catalog.Saves)
 	}
 	if o.Policies == nil {
-		o.Policies = new(Policies)
+		o.Policies = new(catalog.Policies)
 	}
 	if o.ScriptPeers == nil {
 		o.ScriptPeers = noPeers{}
@@ -103,7 +104,7 @@ func (o *Options) fill() {
 	if o.IsLoopback == nil {
 		o.IsLoopback = isLoopback
 	}
-	o.Users.settings, o.Users.file, o.Users.now, o.Users.log = o.Settings, o.ACLFile, o.Now, o.Log
+	o.Users.Attach(o.Settings, o.ACLFile, o.Now, o.Log)
 	for _, d := range []struct {
 		at  *time.Duration
 		def time.Duration
@@ -152,6 +153,8 @@ type Server struct {
 	topologies   [2]atomic.Pointer[topology] // cached, for clients without TLS and with it
 	changed      changed
 
+	machines       *machinePool
+	sourceFallback sourceFallback
 	clusterScripts chan struct{} // semaphore; see maxClusterScripts
 
 	stats              Stats
@@ -167,7 +170,7 @@ type Server struct {
 // NewServer returns a server. Call Serve to accept clients.
 func NewServer(opts Options) *Server {
 	opts.fill()
-	s := &Server{opts: opts, started: opts.Now(), clients: newClientRegistry()}
+	s := &Server{opts: opts, started: opts.Now(), clients: newClientRegistry(), machines: newMachinePool()}
 	s.clusterScripts = make(chan struct{}, maxClusterScripts)
 	s.sockets = socketConfig{
 		settings: opts.Settings, stats: &s.stats, epoch: time.Now(), stop: s.clients.stop,
@@ -176,13 +179,16 @@ func NewServer(opts Options) *Server {
 	s.budgets.clients.limit, s.budgets.noAuth.limit = &opts.Settings.ClientMemory, new(atomic.Int64)
 	s.budgets.noAuth.limit.Store(noAuthBudget)
 	pusher := &pusher{config: &s.sockets, clients: s.clients, log: opts.Log}
-	s.access = accessControl{users: opts.Users, settings: opts.Settings, now: opts.Now, denied: &s.stats.ACL}
+	s.access = accessControl{
+		users: opts.Users, commands: builtinTable(), numbers: currentCatalog(),
+		settings: opts.Settings, now: opts.Now, denied: &s.stats.ACL,
+	}
 	s.broker = broker{relay: opts.Relay, pusher: pusher, access: &s.access}
 	s.tracking = trackingTable{
 		relay: opts.Relay, pusher: pusher, registry: s.clients, limit: &opts.Settings.TrackedKeys,
 	}
 	s.monitors = monitors{pusher: pusher, now: opts.Now}
-	opts.Libraries.host = s
+	opts.Libraries.Host = s
 	s.timer = commandTimer{settings: opts.Settings, now: opts.Now}
 	return s
 }
@@ -234,10 +240,10 @@ type Usage struct {
 func (s *Server) Usage() Usage {
 	h := Usage{Blocked: int(s.blocked.Load()), Bytes: s.budgets.used() + s.sockets.outboxBytes.Load(),
 		SlowCalls: len(s.timer.slowLog.last(-1))}
-	h.Scripts, h.EvictedScripts = s.opts.Scripts.count()
+	h.Scripts, h.EvictedScripts = s.opts.Scripts.Count()
 	h.BlockedWithTimeout = int(s.blockedWithTimeout.Load())
 	h.TrackedKeys, h.TrackedItems, h.TrackedPrefix, h.Tracking = s.tracking.counts()
-	for _, lib := range s.opts.Libraries.list() {
+	for _, lib := range s.opts.Libraries.List() {
 		h.Libraries++
 		h.Functions += len(lib.Functions)
 	}

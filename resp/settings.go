@@ -101,5 +101,8 @@ func (s *Settings) Password() string {
 	return ""
 }
 
+// NewUsersGetAllChannels is acl-pubsub-default.
+func (s *Settings) NewUsersGetAllChannels() bool { return s.AllChannels.Load() }
+
 // SetPassword changes requirepass. Connections that are authenticated stay so, as in Redis.
 func (s *Settings) SetPassword(p string) { s.password.Store(&p) }

@@ -1,6 +1,7 @@
 package resp
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"shoal/internal/acl"
+	"shoal/internal/catalog"
 	"shoal/test/golden"
 )
 
@@ -33,7 +35,8 @@ type userNode struct {
 
 func (n *userNode) tryStart(t *testing.T) error {
 	n.clock += 1000
-	users, at, now := NewUsers(), n.filesAt, time.UnixMilli(cmdNow.UnixMilli()+n.clock)
+	users := catalog.NewUsers(ACLCommands())
+	at, now := n.filesAt, time.UnixMilli(cmdNow.UnixMilli()+n.clock)
 	if at == 0 {
 		at = now.UnixMilli()
 	}
@@ -173,11 +176,15 @@ func TestChangedRequirePassWinsOverAnEntryThatArrivesLater(t *testing.T) {
 
 // legacyDisk is what the previous release stored, given a file and entries at the time 5000.
 func legacyDisk(fileRules map[string]string, entries map[string]string) []byte {
-	kept := keptUsers{File: &legacyFile{At: 1000, Rules: fileRules}}
+	var users []map[string]any
 	for name, rules := range entries {
-		kept.Users = append(kept.Users, userEntry{Name: []byte(name), Rules: []byte(rules), At: 5000})
+		users = append(users, map[string]any{"Name": []byte(name), "Rules": []byte(rules), "At": 5000})
 	}
-	return encoded(kept)
+	raw, err := json.Marshal(map[string]any{"Users": users, "File": map[string]any{"At": 1000, "Rules": fileRules}})
+	if err != nil {
+		panic(err)
+	}
+	return raw
 }
 
 func TestUsersStoredByThePreviousRelease(t *testing.T) {
@@ -288,14 +295,14 @@ func TestConcurrentChangesToOneUserAreAllKept(t *testing.T) {
 		})
 	}
 	all.Wait()
-	if got := len(n.srv.opts.Users.named("app").Passwords); got != 200 {
+	if got := len(n.srv.opts.Users.Named("app").Passwords); got != 200 {
 		t.Errorf("the user has %d of 200 passwords", got)
 	}
 }
 
 func TestUnconfirmedChangesAreUncertain(t *testing.T) {
 	fail := func([]byte) error { return errors.New("node n2 did not confirm it") }
-	users, libraries := NewUsers(), NewLibraries()
+	users, libraries := catalog.NewUsers(ACLCommands()), catalog.NewLibraries()
 	users.Publish, libraries.Publish = fail, fail
 	_, address := cmdServe(t, scripted(), func(o *Options) {
 		o.Users, o.Libraries, o.ACLFile = users, libraries, &memoryFile{"user a on"}
@@ -321,7 +328,10 @@ func TestAFailedSaveIsRepeated(t *testing.T) {
 		return nil
 	}
 	s := NewServer(Options{Backend: newCmdBackend()})
-	s.opts.Users.keep, s.opts.Libraries.Save = save, save
+	s.opts.Libraries.Save = save
+	if err := s.opts.Users.Keep(nil, save); err != nil {
+		t.Fatal(err)
+	}
 	for _, full = range []bool{true, true, false, false} {
 		usersErr := s.LearnUsers(source.srv.opts.Users.All())
 		librariesErr := s.opts.Libraries.Merge(source.srv.opts.Libraries.All())
@@ -357,9 +367,11 @@ func TestStoredUsersAndLibrariesKeepTheirForm(t *testing.T) {
 		other.wantLogins(t, "app:1", "default:toor", "!default:other")
 	}
 	for _, form := range corpus.Forms("libraries", libraries.All()) {
-		other := NewLibraries()
-		if err := other.Merge(form); err != nil || len(other.list()) != 1 || len(other.entries) != 2 {
-			t.Errorf("%s: %d libraries, %v", form, len(other.list()), err)
+		other := catalog.NewLibraries()
+		var entries []json.RawMessage // one of them is a tombstone
+		err := errors.Join(other.Merge(form), json.Unmarshal(other.All(), &entries))
+		if err != nil || len(other.List()) != 1 || len(entries) != 2 {
+			t.Errorf("%s: %d libraries, %d entries, %v", form, len(other.List()), len(entries), err)
 		}
 	}
 	// Nodes of different releases compare their digests.

@@ -51,10 +51,7 @@ func TestAnEmptiedNodeWithAStalePasswordFileTakesTheClustersPassword(t *testing.
 	a.password = "new"
 	a.start(t)
 	b := (&userNode{password: "old", filesAt: 1}).start(t)
-	a.srv.opts.Users.mu.Lock()
-	entries := a.srv.opts.Users.sorted()
-	a.srv.opts.Users.mu.Unlock()
-	if _, err := b.srv.opts.Users.join(entries, true); err != nil {
+	if err := b.srv.JoinUsers(a.srv.opts.Users.All(), true); err != nil {
 		t.Fatal(err)
 	}
 	b.wantLogins(t, "default:new", "!default:old")

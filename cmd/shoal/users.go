@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"shoal/internal/acl"
+	"shoal/internal/catalog"
 	"shoal/resp"
 )
 
@@ -26,7 +27,7 @@ func (s *settings) users(commands *resp.Table) error {
 		}
 	}
 	// A mistake in a rule is a usage error, and is found before the data directory is opened.
-	users := resp.NewUsers()
+	users := catalog.NewUsers(resp.ACLCommands())
 	resp.NewServer(resp.Options{Users: users, ACLFile: s.ACLFile, Commands: commands})
 	return users.Configure(s.Users, s.UsersAt)
 }

@@ -8,8 +8,6 @@ import (
 	"log/slog"
 	"time"
 
-	"shoal/internal/script"
-	"shoal/resp"
 	"shoal/ring"
 )
 
@@ -20,9 +18,9 @@ type Request struct {
 	Text   []byte `json:"Text,omitempty"`   // load this script
 	Forget bool   `json:"Forget,omitempty"` // flush all scripts
 
-	KillScripts   bool `json:"KillScripts,omitempty"`   // run SCRIPT KILL; the reply is one byte, a resp.KillResult
+	KillScripts   bool `json:"KillScripts,omitempty"`   // run SCRIPT KILL; the reply is one byte, a KillResult
 	KillFunctions bool `json:"KillFunctions,omitempty"` // the same for FUNCTION KILL
-	OldestScript  bool `json:"OldestScript,omitempty"`  // return a resp.ScriptStatus, if a script is running
+	OldestScript  bool `json:"OldestScript,omitempty"`  // return a ScriptStatus, if a script is running
 
 	Libraries      bool   `json:"Libraries,omitempty"` // return all library entries
 	LibraryEntries []byte `json:"News,omitempty"`      // merge these library entries; the reply is empty or a Reply
@@ -74,6 +72,7 @@ type Peers interface {
 // Config is what a catalog needs from its node.
 type Config struct {
 	Self       ring.NodeID
+	Commands   Commands
 	Store      Store
 	Peers      Peers
 	Timeout    time.Duration // of an operation
@@ -89,24 +88,22 @@ type Config struct {
 
 // Catalog is one node's copy. It is safe for concurrent use.
 type Catalog struct {
-	ScriptCache *resp.Scripts
-	Functions   *resp.Libraries
-	Users       *resp.Users
-	Saves       *resp.Saves
-	Policies    *resp.Policies
+	ScriptCache *Scripts
+	Functions   *Libraries
+	Users       *Users
+	Saves       *Saves
+	Policies    *Policies
 
 	ctx  context.Context
 	cfg  Config
 	sync replicator
 }
 
-var _ resp.ScriptPeers = (*Catalog)(nil)
-
 // Open loads the replicated sets from the store. Replication stops when ctx ends.
 func Open(ctx context.Context, cfg Config) (*Catalog, error) {
 	c := &Catalog{
-		ScriptCache: resp.NewScripts(), Functions: resp.NewLibraries(), Users: resp.NewUsers(), Saves: new(resp.Saves),
-		Policies: new(resp.Policies), ctx: ctx, cfg: cfg,
+		ScriptCache: NewScripts(), Functions: NewLibraries(), Users: NewUsers(cfg.Commands), Saves: new(Saves),
+		Policies: new(Policies), ctx: ctx, cfg: cfg,
 	}
 	if err := errors.Join(c.loadLibraries(), c.loadUsers(), c.loadSaves(), c.loadPolicies()); err != nil {
 		return nil, err
@@ -230,22 +227,6 @@ func (r Reply) encode() []byte {
 	}
 	return raw
 }
-
-// Script fetches the text of a script from the other members; nil: none has it.
-func (c *Catalog) Script(sha string) []byte {
-	for _, text := range c.cfg.Broadcast(Request{SHA: sha}) {
-		if script.SHA(text) == sha {
-			return text
-		}
-	}
-	return nil
-}
-
-// LearnScript loads a script on the other members.
-func (c *Catalog) LearnScript(text []byte) { c.cfg.Broadcast(Request{Text: text}) }
-
-// ForgetScripts flushes the script caches of the other members.
-func (c *Catalog) ForgetScripts() { c.cfg.Broadcast(Request{Forget: true}) }
 
 // Libraries fetches the library entries of each other member.
 func (c *Catalog) Libraries() [][]byte { return c.cfg.Broadcast(Request{Libraries: true}) }

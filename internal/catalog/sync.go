@@ -10,7 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"shoal/resp"
 	"shoal/ring"
 )
 
@@ -66,7 +65,7 @@ func newUserSet(users entrySet, merge func([]byte) error) *replicatedSet {
 	}
 }
 
-func newLibrarySet(libraries *resp.Libraries) *replicatedSet {
+func newLibrarySet(libraries *Libraries) *replicatedSet {
 	return &replicatedSet{
 		entrySet: libraries, merge: libraries.Merge, pull: Request{Libraries: true},
 		push:     func(entries []byte) Request { return Request{LibraryEntries: entries} },
@@ -75,7 +74,7 @@ func newLibrarySet(libraries *resp.Libraries) *replicatedSet {
 	}
 }
 
-func newSaveSet(saves *resp.Saves) *replicatedSet {
+func newSaveSet(saves *Saves) *replicatedSet {
 	return &replicatedSet{
 		entrySet: saves, merge: saves.Merge, pull: Request{Saves: true},
 		push:     func(entries []byte) Request { return Request{SaveEntries: entries} },
@@ -84,7 +83,7 @@ func newSaveSet(saves *resp.Saves) *replicatedSet {
 	}
 }
 
-func newPolicySet(policies *resp.Policies) *replicatedSet {
+func newPolicySet(policies *Policies) *replicatedSet {
 	return &replicatedSet{
 		entrySet: policies, merge: policies.Merge, pull: Request{Policies: true},
 		push:     func(entries []byte) Request { return Request{PolicyEntries: entries} },

@@ -10,19 +10,23 @@ import (
 	"testing"
 	"time"
 
-	"shoal/resp"
+	"shoal/internal/acl"
 	"shoal/ring"
 	"shoal/test/bubble"
 )
 
 type userStore struct {
-	*resp.Users
+	*Users
 	Merge func(entries []byte) error
 }
 
 func newUserStore() userStore {
-	users := resp.NewUsers()
-	return userStore{users, resp.NewServer(resp.Options{Users: users}).LearnUsers}
+	commands := acl.NewCatalog([]string{"read"}, []acl.Entry{{Name: "get", Categories: []string{"read"}}})
+	users := NewUsers(Commands{Current: commands, Unmarked: func() *acl.Catalog { return commands }})
+	return userStore{users, func(entries []byte) error {
+		_, err := users.Merge(entries)
+		return err
+	}}
 }
 
 // fakeMember is the one other member of a cluster. It replicates users.

@@ -29,7 +29,7 @@ func (n *Node) assemble() (requester, error) {
 	back, handler, peers := new(backend), new(peerHandler), new(cluster)
 	n.catalog, err = catalog.Open(n.tasks.ctx, catalog.Config{
 		Self: n.self.ID, Store: n.store, Timeout: n.opts.Timeout, PasswordAt: n.opts.PasswordAt, Log: n.log,
-		Peers: peers, Broadcast: peers.broadcast, NameOf: n.book.nameOf,
+		Peers: peers, Broadcast: peers.broadcast, NameOf: n.book.nameOf, Commands: resp.ACLCommands(),
 		LearnUsers: func(entries []byte) error { return n.server.LearnUsers(entries) },
 	})
 	if err != nil {

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"shoal/internal/catalog"
-	"shoal/resp"
 	"shoal/test/golden"
 )
 
@@ -23,5 +22,5 @@ func TestCatalogRequestsKeepTheirJSON(t *testing.T) {
 	pinJSON(t, corpus, "reply", catalog.Reply{Users: "a", Libraries: "b", Error: "c"})
 	pinJSON(t, corpus, "reply with saves", catalog.Reply{Saves: "d"})
 	pinJSON(t, corpus, "reply with policies", catalog.Reply{Policies: "e"})
-	pinJSON(t, corpus, "script", resp.ScriptStatus{Name: "f", Command: [][]byte{[]byte("fcall")}, Millis: 7})
+	pinJSON(t, corpus, "script", catalog.ScriptStatus{Name: "f", Command: [][]byte{[]byte("fcall")}, Millis: 7})
 }

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"time"
 
+	"shoal/internal/catalog"
 	"shoal/internal/script"
 	"shoal/resp"
 	"shoal/ring"
@@ -26,7 +27,7 @@ var scriptLevels = []slog.Level{
 
 // newEvaluator returns the evaluator with which the coordinator runs scripts.
 func newEvaluator(
-	e env, server *resp.Server, scripts *resp.Scripts, shortage func(ring.Slot) script.Shortage,
+	e env, server *resp.Server, scripts *catalog.Scripts, shortage func(ring.Slot) script.Shortage,
 ) *script.Evaluator {
 	var watch resp.Stopwatch // of the running operation
 	stop := func() error {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"shoal/engine"
+	"shoal/internal/catalog"
 	"shoal/internal/causal"
 	"shoal/internal/member"
 	"shoal/internal/pubsub"
@@ -73,7 +74,9 @@ func newExecutor(e env, s *store, book *addressBook, progress *progressKeeper, s
 }
 
 // attach connects the executor to its outputs and creates the state machines.
-func (x *executor) attach(server *resp.Server, t *tcp.Transport, scripts *resp.Scripts, acceptor ring.AcceptorState) {
+func (x *executor) attach(
+	server *resp.Server, t *tcp.Transport, scripts *catalog.Scripts, acceptor ring.AcceptorState,
+) {
 	x.server, x.transport = server, t
 	x.meter.server, x.meter.clock = server, x.clock
 

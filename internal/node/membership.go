@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"shoal/internal/admin"
+	"shoal/internal/catalog"
 	"shoal/internal/member"
 	"shoal/internal/transport/tcp"
-	"shoal/resp"
 	"shoal/ring"
 )
 
@@ -23,7 +23,7 @@ type membership struct {
 	exec  *executor
 	book  *addressBook
 	ask   requester
-	users *resp.Users
+	users *catalog.Users
 }
 
 var _ admin.Membership = (*membership)(nil)

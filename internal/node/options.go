@@ -14,6 +14,7 @@ import (
 
 	"shoal/engine"
 	"shoal/internal/admin"
+	"shoal/internal/catalog"
 	"shoal/internal/transport/tcp"
 	"shoal/internal/types"
 	"shoal/resp"
@@ -119,8 +120,8 @@ type Options struct {
 	// Users holds the names and rules from a file, such as alice on >secret ~cart:* +@read. A user that was changed
 	// after the file was written keeps its rules.
 	Users   [][]string
-	UsersAt int64        // when the file was written, unix ms
-	ACLFile resp.ACLFile // for ACL SAVE and ACL LOAD; nil: there is none
+	UsersAt int64           // when the file was written, unix ms
+	ACLFile catalog.ACLFile // for ACL SAVE and ACL LOAD; nil: there is none
 
 	// Renames are the rename-command directives in order: a command's name, and its new name or "" to disable it.
 	Renames [][2]string

@@ -35,8 +35,8 @@ type resolver struct {
 	env
 	data      conflictSource
 	search    resp.Conflicts
-	policies  *resp.Policies
-	libraries *resp.Libraries
+	policies  *catalog.Policies
+	libraries *catalog.Libraries
 	work      chan struct{} // holds a token if a key was queued or the policies have changed
 
 	resolved, failures atomic.Int64 // conflicts, since the start

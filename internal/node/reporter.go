@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"shoal/internal/admin"
+	"shoal/internal/catalog"
 	"shoal/internal/member"
 	"shoal/internal/stats"
 	"shoal/internal/wire"
@@ -136,7 +137,7 @@ func (r *reporter) status() stats.Status {
 		Server: server.Stats(), MaxClients: settings.MaxClients.Load(), MaxMemory: settings.MaxMemory.Load(),
 		Clients: sync.OnceValue(server.Usage), Process: sync.OnceValue(stats.MeasureProcess),
 	}
-	if st.LastBackup, st.BackupAgeMs = server.Saves().Last(resp.SavedBackup), -1; st.LastBackup > 0 {
+	if st.LastBackup, st.BackupAgeMs = server.Saves().Last(catalog.SavedBackup), -1; st.LastBackup > 0 {
 		st.BackupAgeMs = max(0, server.Now().UnixMilli()-st.LastBackup)
 	}
 	st.R, st.W = r.config.tunables.quorums()

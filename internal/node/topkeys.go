@@ -4,16 +4,16 @@ import (
 	"context"
 	"errors"
 
+	"shoal/internal/catalog"
 	"shoal/internal/snapshot/online"
 	"shoal/internal/topkeys"
-	"shoal/resp"
 	"shoal/ring"
 )
 
 // The node's side of the interfaces of package topkeys.
 
 // newTopKeys returns the part that ranks this node's keys, and the one that asks all nodes.
-func newTopKeys(e env, exec *executor, post courier, users *resp.Users) (*topkeys.Responder, *topkeys.Cluster) {
+func newTopKeys(e env, exec *executor, post courier, users *catalog.Users) (*topkeys.Responder, *topkeys.Cluster) {
 	sampler := new(topkeys.Sampler)
 	own := topkeys.NewResponder(rankedNode{snapshotSource{exec}, users}, sampler)
 	return own, &topkeys.Cluster{Members: rankedMembers{memberView{e.self.ID, post}, own}, Sampler: sampler}
@@ -22,7 +22,7 @@ func newTopKeys(e env, exec *executor, post courier, users *resp.Users) (*topkey
 // rankedNode implements topkeys.Node.
 type rankedNode struct {
 	snapshotSource
-	*resp.Users
+	*catalog.Users
 }
 
 func (n rankedNode) Freeze(p ring.Partition) (rows topkeys.Rows, at int64, err error) {

@@ -1,8 +1,9 @@
-package resp
+package catalog
 
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -16,7 +17,29 @@ type ACLFile interface {
 	Write(text string) error
 }
 
-// readFile reads the file: a line for each user. The error names all that is wrong, in Redis's words.
+// LoadFile replaces all users by those of the ACL file, which the node must have.
+func (u *Users) LoadFile(enforce Enforcer) error {
+	declared, err := u.readFile()
+	if err != nil {
+		return err
+	}
+	return u.changeEverywhere(enforce, func() (change, error) { return u.replaceAll(declared), nil })
+}
+
+// SaveFile writes all users to the ACL file, which the node must have.
+func (u *Users) SaveFile() error {
+	var text strings.Builder
+	lines := u.Lines(false)
+	for _, line := range lines {
+		text.WriteString("user " + line + "\n")
+	}
+	if err := u.file.Write(text.String()); err != nil {
+		return err
+	}
+	return u.NoteWritten(lines)
+}
+
+// readFile parses the file, which has a line for each user. The error lists all mistakes, in Redis's words.
 func (u *Users) readFile() (declarations, error) {
 	text, err := u.file.Read()
 	if err != nil {
@@ -75,7 +98,7 @@ func (u *Users) parseLines(lines [][]string) (declarations, error) {
 	return declared, nil
 }
 
-// userOf makes a user of a line, and says what is wrong with it.
+// userOf parses the rules of one line. wrong describes their mistakes.
 func userOf(c *acl.Catalog, rules []string, place string) (u *acl.User, wrong string) {
 	u = acl.New(c)
 	rules, open := acl.Joined(rules)
@@ -97,4 +120,18 @@ func userOf(c *acl.Catalog, rules []string, place string) (u *acl.User, wrong st
 		}
 	}
 	return u, wrong
+}
+
+// redactedText replaces what may be a password in an error.
+const redactedText = "(redacted)"
+
+var commandRule = regexp.MustCompile(`^[+-]@?([a-z_.|-]+|[A-Z_.|-]+)$`)
+
+// quotableRule returns an invalid ACL rule as an error message may quote it. Anything but a command rule may be a
+// mistyped password.
+func quotableRule(rule string) string {
+	if commandRule.MatchString(rule) {
+		return rule
+	}
+	return redactedText
 }

@@ -1,4 +1,4 @@
-package resp
+package catalog
 
 import (
 	"cmp"
@@ -15,7 +15,7 @@ import (
 // Limits of the merge policies. Of the deleted ones, the latest maxPolicyTombstones are remembered.
 const (
 	maxPolicies         = 256
-	maxPolicyPattern    = 256 // bytes
+	MaxPolicyPattern    = 256 // bytes
 	maxPolicyTombstones = 4096
 )
 
@@ -52,8 +52,15 @@ type Policies struct {
 // Current returns the policies in force, without waiting. It returns the same pointer until they change.
 func (p *Policies) Current() *policy.Set { return p.current.Load() }
 
-// set adds or replaces a policy, or deletes it if its action is empty. It returns the entries to send to the other
-// nodes, or nil if nothing has changed. If it returns entries with an error, they are in force but not on disk.
+// Set adds or replaces a policy, or deletes it if its action is empty, and waits until the reachable nodes have the
+// change.
+func (p *Policies) Set(to policy.Policy, now int64) (changed bool, err error) {
+	entries, err := p.set(to, now)
+	return entries != nil, p.Publish.publish(entries, err)
+}
+
+// set is the local part of Set. It returns the entries to send to the other nodes, or nil if nothing has changed. If it
+// returns entries with an error, they are in force but not on disk.
 func (p *Policies) set(to policy.Policy, now int64) (entries []byte, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -1,4 +1,4 @@
-package resp
+package catalog
 
 import (
 	"cmp"
@@ -113,14 +113,15 @@ func (c userConfig) diffApplied(before *appliedConfig) configDiff {
 
 // diffLegacy compares the configuration with an older release's record. Where that is not conclusive, the newer of the
 // file and the entry wins.
-func (c userConfig) diffLegacy(catalog *acl.Catalog, before *legacyFile, entries map[string]userEntry) configDiff {
-	d := configDiff{password: c.passwordLooksNewer(catalog, entries[acl.Default])}
+func (c userConfig) diffLegacy(commands Commands, before *legacyFile, entries map[string]userEntry) configDiff {
+	d := configDiff{password: c.passwordLooksNewer(commands, entries[acl.Default])}
 	overrides := func(name string) bool {
 		e := entries[name]
 		return string(e.Rules) == before.Rules[name] || c.usersAt > e.At || c.usersAt < before.At || c.usersAt == 0
 	}
 	for name, x := range c.users {
-		if text, known := before.Rules[name]; (!known || !declaresSame(x.rules, text)) && overrides(name) {
+		text, known := before.Rules[name]
+		if (!known || !commands.declaresSame(x.rules, text)) && overrides(name) {
 			d.users = append(d.users, name)
 		}
 	}
@@ -133,7 +134,7 @@ func (c userConfig) diffLegacy(catalog *acl.Catalog, before *legacyFile, entries
 }
 
 // diffOrigins compares the configuration with the ones under which the cluster's entries were written.
-func (c userConfig) diffOrigins(catalog *acl.Catalog, entries map[string]userEntry) (d configDiff) {
+func (c userConfig) diffOrigins(commands Commands, entries map[string]userEntry) (d configDiff) {
 	for name, e := range entries {
 		x, declared := c.users[name]
 		switch {
@@ -145,15 +146,15 @@ func (c userConfig) diffOrigins(catalog *acl.Catalog, entries map[string]userEnt
 	if e := entries[acl.Default]; e.Origin != nil {
 		d.password, d.previous = e.Origin.Password != c.passwordHash(), e.Origin.Password
 	} else {
-		d.password = c.passwordLooksNewer(catalog, e)
+		d.password = c.passwordLooksNewer(commands, e)
 	}
 	return d
 }
 
 // passwordLooksNewer decides whether requirepass overrides a default user for which no earlier requirepass is recorded.
 // In doubt it does, because otherwise the node would stay open or keep accepting a retired password.
-func (c userConfig) passwordLooksNewer(catalog *acl.Catalog, e userEntry) bool {
-	user, err := decodeRules(catalog, e.Rules)
+func (c userConfig) passwordLooksNewer(commands Commands, e userEntry) bool {
+	user, err := commands.decodeRules(e.Rules)
 	if err != nil || e.Rules == nil || c.password == "" || slices.Contains(user.Passwords, c.passwordHash()) {
 		return false
 	}
@@ -225,7 +226,7 @@ func (u *Users) Configure(lines [][]string, at int64) error {
 	case u.applied != nil:
 		d = c.diffApplied(u.applied)
 	case u.legacy != nil:
-		d = c.diffLegacy(u.catalog, u.legacy, u.entries)
+		d = c.diffLegacy(u.commands, u.legacy, u.entries)
 	}
 	initial := change{}
 	for name, x := range declared {
@@ -261,7 +262,7 @@ func (u *Users) apply(d configDiff) []userEntry {
 		stored = a.is.Load()
 	}
 	d = u.withoutStale(d, stored)
-	ch := u.startup.plan(u.catalog, d, stored)
+	ch := u.startup.plan(u.commands.Current, d, stored)
 	if len(ch) > 0 {
 		names := slices.Sorted(maps.Keys(ch))
 		u.log.Info("the changed configuration overrides stored ACL users on all nodes",
@@ -279,7 +280,7 @@ func (u *Users) apply(d configDiff) []userEntry {
 func (u *Users) warnIfPasswordUnused() {
 	if hash := u.startup.passwordHash(); hash != "" && !slices.Contains(u.current(acl.Default).Passwords, hash) {
 		u.log.Warn("requirepass is not in force: a user line, the ACL file or ACL SETUSER overrides it for the "+
-			"default user", "password_required", !u.admitsAll())
+			"default user", "password_required", !u.AdmitsAll())
 	}
 }
 
@@ -304,7 +305,7 @@ func (u *Users) join(cluster []userEntry, replaces bool) (changed []userEntry, e
 			theirs[string(e.Name)], changed = e, append(changed, e)
 		}
 	}
-	if theirs[acl.Default].Rules != nil && !u.admitsAll() {
+	if theirs[acl.Default].Rules != nil && !u.AdmitsAll() {
 		// Users that clients created before the join, without the cluster's password, must not spread.
 		for _, e := range u.sorted() {
 			name := string(e.Name)
@@ -319,7 +320,7 @@ func (u *Users) join(cluster []userEntry, replaces bool) (changed []userEntry, e
 			changed = append(changed, e)
 		}
 	}
-	if d := u.startup.diffOrigins(u.catalog, theirs); replaces {
+	if d := u.startup.diffOrigins(u.commands, theirs); replaces {
 		changed = append(changed, u.apply(d)...)
 	} else if len(d.users) > 0 || d.password && theirs[acl.Default].Rules != nil && u.startup.password != "" {
 		u.log.Warn("this node's requirepass or users differ from the cluster's; a new member takes the cluster's")
@@ -340,9 +341,9 @@ func (u *Users) replaceAll(declared declarations) change {
 	return ch
 }
 
-// noteWritten records that the node itself wrote users to its configuration (ACL SAVE, CONFIG REWRITE), so that the
-// next start does not mistake them for an edit. lines is a result of Users.lines.
-func (u *Users) noteWritten(lines []string) error {
+// NoteWritten records that the node itself wrote users to its configuration (ACL SAVE, CONFIG REWRITE), so that the
+// next start does not mistake them for an edit. lines is a result of Users.Lines.
+func (u *Users) NoteWritten(lines []string) error {
 	written := make(map[string]string, len(lines))
 	for _, line := range lines {
 		words := strings.Split(line, " ")

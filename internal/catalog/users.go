@@ -1,4 +1,4 @@
-package resp
+package catalog
 
 import (
 	"bytes"
@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -24,18 +23,17 @@ type Users struct {
 	Publish    Publisher // nil: there are no other nodes
 	PasswordAt int64     // modification time of the file that holds requirepass, unix ms; 0: unknown
 
-	commands *Table
-	catalog  *acl.Catalog
-	settings *Settings // this field and the next three come from the server's options
-	file     ACLFile   // nil: there is none
+	commands Commands
+	settings UserSettings // this field and the next three are set by Attach
+	file     ACLFile      // nil: there is none
 	now      func() time.Time
 	log      *slog.Logger
 
-	given atomic.Pointer[account] // the default user, if it has an entry
+	given atomic.Pointer[Account] // the default user, if it has an entry
 
 	mu       sync.Mutex
 	entries  map[string]userEntry
-	accounts map[string]*account
+	accounts map[string]*Account
 	digest   string                 // of entries; "" if it must be computed again
 	keep     func(raw []byte) error // stores keptUsers; nil: nothing is stored
 	unsaved  bool                   // the disk lacks a change
@@ -51,11 +49,17 @@ type keptUsers struct {
 	Config *appliedConfig `json:"Config,omitempty"`
 }
 
-// account links connections to their user, so that they see changes to it.
-type account struct {
+// Account links connections to their user, so that they see changes to it.
+type Account struct {
 	name string
 	is   atomic.Pointer[acl.User]
 }
+
+// Name returns the name of the user.
+func (a *Account) Name() string { return a.name }
+
+// User returns the user's present state. A removed user has no rights.
+func (a *Account) User() *acl.User { return a.is.Load() }
 
 // userEntry is one user, on disk and between nodes.
 type userEntry struct {
@@ -76,56 +80,50 @@ const (
 
 var errManyUsers = errors.New("the users would exceed 10000 users or 16 MiB of rules: remove some with ACL DELUSER")
 
-// usersTable is the table without rename-command: ACL rules always use the built-in names.
-var usersTable = sync.OnceValue(Commands)
-
-// NewUsers returns a set that holds only the default user.
-func NewUsers() *Users {
-	t := usersTable()
-	return &Users{
-		commands: t, catalog: catalogOf(t, func(c *Command) []string { return c.Categories }),
-		entries: map[string]userEntry{}, accounts: map[string]*account{},
-	}
+// NewUsers returns a set that holds only the default user. It can load, merge and list entries at once. Everything else
+// needs Attach first.
+func NewUsers(commands Commands) *Users {
+	return &Users{commands: commands, entries: map[string]userEntry{}, accounts: map[string]*Account{}}
 }
 
-// catalogOf lists the commands that ACL rules may name: those of the table and the unsupported ones.
-func catalogOf(t *Table, categories func(*Command) []string) *acl.Catalog {
-	var entries func(list []*Command) []acl.Entry
-	entries = func(list []*Command) (out []acl.Entry) {
-		for _, c := range list {
-			e := acl.Entry{Name: c.Name, Categories: categories(c)}
-			if !plainToRules(c) {
-				e.Sub = entries(c.Subcommands)
-			}
-			out = append(out, e)
-		}
-		return out
-	}
-	list := entries(t.All())
-	for _, c := range unsupportedCommands {
-		container, sub, isSub := strings.Cut(c.name, "|")
-		if !isSub {
-			list = append(list, acl.Entry{Name: c.name, Categories: c.categories})
-			continue
-		}
-		i := slices.IndexFunc(list, func(e acl.Entry) bool { return e.Name == container })
-		list[i].Sub = append(list[i].Sub, acl.Entry{Name: sub, Categories: c.categories})
-	}
-	return acl.NewCatalog(aclOrder, list)
+// UserSettings are the settings of a node that concern users. They may change at any time.
+type UserSettings interface {
+	Password() string             // requirepass; "": none
+	NewUsersGetAllChannels() bool // acl-pubsub-default
 }
 
-// plainToRules reports whether ACL rules treat a command as having no subcommands. In Redis that is so for DEBUG:
-// +debug|object allows a first argument.
-func plainToRules(c *Command) bool { return c.Name == "debug" }
+// Attach gives the users the settings, ACL file, clock and log of their server, before it starts. file may be nil.
+func (u *Users) Attach(settings UserSettings, file ACLFile, now func() time.Time, log *slog.Logger) {
+	u.settings, u.file, u.now, u.log = settings, file, now, log
+}
 
-// find returns the account of a user that has an entry, or nil.
-func (u *Users) find(name string) *account {
+// Default returns the account of the default user, or nil if that user has no entry. It takes no lock.
+func (u *Users) Default() *Account { return u.given.Load() }
+
+// LogIn checks credentials, and if they are valid calls bind with the user's account, which is nil for the default
+// user. No change to the users happens between the two, and bind must not call Users.
+func (u *Users) LogIn(name, passwordHash string, bind func(*Account)) bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if user := u.current(name); user == nil || !user.AcceptsHash(passwordHash) {
+		return false
+	}
+	if name == acl.Default {
+		bind(nil)
+	} else {
+		bind(u.accounts[name])
+	}
+	return true
+}
+
+// Account returns the account of a user that has an entry, or nil.
+func (u *Users) Account(name string) *Account {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	return u.accounts[name]
 }
 
-// All encodes all entries, for Server.LearnUsers on another node.
+// All encodes all entries, for Merge on another node.
 func (u *Users) All() []byte {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -166,15 +164,15 @@ func (u *Users) merge(list []userEntry) (taken []userEntry, err error) {
 		}
 	}
 	if !hadDefault && u.passwordPostdatesDefault() {
-		u.commit(change{acl.Default: withPassword(u.catalog, u.given.Load().is.Load(), u.startup.password)},
-			u.now().UnixMilli())
+		user := withPassword(u.commands.Current, u.Default().User(), u.startup.password)
+		u.commit(change{acl.Default: user}, u.now().UnixMilli())
 	}
 	return taken, u.save()
 }
 
 // adopt stores an entry, unless it has rules that only a later release understands. The lock is held.
 func (u *Users) adopt(e userEntry) bool {
-	user, err := decodeRules(u.catalog, e.Rules)
+	user, err := u.commands.decodeRules(e.Rules)
 	if err == nil {
 		u.put(e, user)
 	}
@@ -186,10 +184,10 @@ func (u *Users) put(e userEntry, user *acl.User) {
 	name := string(e.Name)
 	a := u.accounts[name]
 	if a == nil {
-		a = &account{name: name}
+		a = &Account{name: name}
 	}
 	if e.Rules == nil {
-		a.is.Store(acl.New(u.catalog))
+		a.is.Store(acl.New(u.commands.Current))
 		delete(u.accounts, name)
 	} else {
 		a.is.Store(user)
@@ -289,15 +287,15 @@ func (u *Users) update(plan func() (change, error)) ([]userEntry, error) {
 	return list, u.save()
 }
 
-// touched reports whether any user was ever created or changed.
-func (u *Users) touched() bool {
+// Touched reports whether any user was ever created or changed.
+func (u *Users) Touched() bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	return len(u.entries) > 0
 }
 
-// names returns the names of all users, including the default user.
-func (u *Users) names() []string {
+// Names returns the names of all users, including the default user.
+func (u *Users) Names() []string {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	names := slices.Collect(maps.Keys(u.accounts))
@@ -325,25 +323,25 @@ func (u *Users) Keep(raw []byte, keep func(raw []byte) error) error {
 	return nil
 }
 
-// lines returns the users as ACL LIST shows them, without the word "user". If changed is set, it omits a default user
+// Lines returns the users as ACL LIST shows them, without the word "user". If changed is set, it omits a default user
 // that has no entry.
-func (u *Users) lines(changed bool) (lines []string) {
-	for _, name := range u.names() {
-		if user := u.named(name); user != nil && (!changed || u.find(name) != nil) {
+func (u *Users) Lines(changed bool) (lines []string) {
+	for _, name := range u.Names() {
+		if user := u.Named(name); user != nil && (!changed || u.Account(name) != nil) {
 			lines = append(lines, name+" "+user.Text())
 		}
 	}
 	return lines
 }
 
-// named returns a user, or nil.
-func (u *Users) named(name string) *acl.User {
+// Named returns a user, or nil.
+func (u *Users) Named(name string) *acl.User {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	return u.current(name)
 }
 
-// current is named for callers that hold the lock.
+// current is Named for callers that hold the lock.
 func (u *Users) current(name string) *acl.User {
 	if a := u.accounts[name]; a != nil {
 		return a.is.Load()
@@ -351,17 +349,25 @@ func (u *Users) current(name string) *acl.User {
 	if name != acl.Default {
 		return nil
 	}
-	return acl.Everything(u.catalog, u.settings.Password())
+	return acl.Everything(u.commands.Current, u.settings.Password())
 }
 
 // rules returns the catalog with which new rules are parsed.
-func (u *Users) rules() *acl.Catalog { return u.catalog.Open(u.settings.AllChannels.Load()) }
+func (u *Users) rules() *acl.Catalog {
+	return u.commands.Current.Open(u.settings.NewUsersGetAllChannels())
+}
 
-// admitsAll reports whether clients may act as the default user without AUTH.
-func (u *Users) admitsAll() bool {
+// AdmitsAll reports whether clients may act as the default user without AUTH.
+func (u *Users) AdmitsAll() bool {
 	if a := u.given.Load(); a != nil {
 		is := a.is.Load()
 		return is.On && is.NoPass
 	}
 	return u.settings.Password() == ""
+}
+
+// ReadableBy returns a test of whether a user may read a key. An unknown user may read none.
+func (u *Users) ReadableBy(name string) func(key []byte) bool {
+	user := u.Named(name)
+	return func(key []byte) bool { return user != nil && user.Reads(key) }
 }

@@ -1,4 +1,4 @@
-package resp
+package catalog
 
 import (
 	"encoding/json"
@@ -7,8 +7,6 @@ import (
 	"strconv"
 	"sync"
 	"time"
-
-	"shoal/internal/types"
 )
 
 // SaveKind is a way of saving the whole cluster. The values are stored and sent to other nodes.
@@ -19,9 +17,6 @@ const (
 	SavedBackup SaveKind = "backup" // by shoal backup
 	SavedRDB    SaveKind = "rdb"    // by BGSAVE
 )
-
-// maxBackupAge is the longest that a backup can claim to have taken.
-const maxBackupAge = 365 * 24 * time.Hour
 
 // saveEntry is the last save of one kind. The entry that was recorded last wins, not the one with the latest time, so
 // the next save corrects a time that came from a wrong clock.
@@ -128,35 +123,4 @@ func (s *Saves) MissingFrom(peer []byte) ([]byte, error) {
 		return nil, nil
 	}
 	return missingFrom(s.sorted(), peer)
-}
-
-// Saves returns the times of the cluster's last saves.
-func (s *Server) Saves() *Saves { return s.opts.Saves }
-
-// lastSave is the unix time of the cluster's last backup or BGSAVE. Without either it is the start of this node, as in
-// Redis, so that its age grows.
-func lastSave(s *Server) int64 {
-	if ms := max(s.opts.Saves.Last(SavedBackup), s.opts.Saves.Last(SavedRDB)); ms > 0 {
-		return ms / 1000
-	}
-	return s.started.Unix()
-}
-
-func runLastSave(s *Server, _ *Conn, _ [][]byte, w *Writer) { w.Int(lastSave(s)) }
-
-// runRingBackedUp is RING BACKED-UP age-ms, with which shoal backup reports a backup that began that long ago. It takes
-// an age rather than a time because the clock of the tool's machine may be wrong.
-func runRingBackedUp(s *Server, c *Conn, args [][]byte, w *Writer) {
-	age, ok := types.ParseInt(args[2])
-	if !ok || age < 0 || age > maxBackupAge.Milliseconds() {
-		w.Error(errNotInteger)
-		return
-	}
-	var err error
-	c.outsideLoop(func() { err = s.opts.Saves.Record(SavedBackup, s.Now().Add(-time.Duration(age)*time.Millisecond)) })
-	if err != nil {
-		w.Error(changeErrorText(err))
-		return
-	}
-	w.OK()
 }

@@ -1,4 +1,4 @@
-package resp
+package catalog
 
 import (
 	"errors"
@@ -23,7 +23,7 @@ func TestALaterSaveCorrectsAWrongClock(t *testing.T) {
 func TestSavesAreWrittenAgainAfterADiskFailure(t *testing.T) {
 	var kept []byte
 	s := Saves{Keep: func([]byte) error { return errors.New("the disk is full") }}
-	if err := s.Record(SavedRDB, time.UnixMilli(7)); !errors.As(err, new(uncertainError)) {
+	if err := s.Record(SavedRDB, time.UnixMilli(7)); !errors.As(err, new(UncertainError)) {
 		t.Fatalf("got %v", err)
 	}
 	s.Keep = func(all []byte) error { kept = all; return nil }

@@ -1,10 +1,9 @@
-package resp
+package catalog
 
 import (
 	"bytes"
 	"slices"
 	"strings"
-	"sync"
 
 	"shoal/internal/acl"
 )
@@ -17,17 +16,14 @@ import (
 // formatMarker ends the rules that this release writes. Older releases skip it as an unknown category, and pass it on.
 const formatMarker = " -@format-2"
 
-var unmarkedCatalog = sync.OnceValue(func() *acl.Catalog {
-	return catalogOf(usersTable(), func(c *Command) []string {
-		switch {
-		case c.Data == nil || c.Help.Group != groupScripting:
-			return c.Categories
-		case c.mayWrite():
-			return append(slices.Clone(c.Categories), "write")
-		}
-		return append(slices.Clone(c.Categories), "read")
-	})
-})
+// Commands says which commands and categories the rules of users can name.
+type Commands struct {
+	Current *acl.Catalog
+	// Unmarked returns the catalog with the categories of the releases before formatMarker.
+	Unmarked func() *acl.Catalog
+	// Uncategorized names the commands whose categories those releases lacked.
+	Uncategorized []string
+}
 
 // encodeRules returns the rules of a user as an entry stores them.
 func encodeRules(user *acl.User) []byte {
@@ -35,26 +31,24 @@ func encodeRules(user *acl.User) []byte {
 }
 
 // decodeRules reads the rules of an entry of any release.
-func decodeRules(catalog *acl.Catalog, rules []byte) (*acl.User, error) {
+func (c Commands) decodeRules(rules []byte) (*acl.User, error) {
 	if text, marked := bytes.CutSuffix(rules, []byte(formatMarker)); marked {
-		return acl.Parse(catalog, string(text))
+		return acl.Parse(c.Current, string(text))
 	}
-	user, err := acl.Parse(unmarkedCatalog(), string(rules))
+	user, err := acl.Parse(c.Unmarked(), string(rules))
 	if err != nil {
 		return nil, err
 	}
-	return user.Normalized(catalog), nil
+	return user.Normalized(c.Current), nil
 }
 
 // declaresSame reports whether an older release would have stored the declared rules as text. It disregards the
 // commands whose categories that release lacked.
-func declaresSame(rules []string, text string) bool {
-	catalog, disregard := unmarkedCatalog(), []string{"-debug", "-role", "-command|getkeysandflags"}
-	for _, c := range unsupportedCommands {
-		disregard = append(disregard, "-"+c.name)
-	}
-	for name := range helpCategories {
-		disregard = append(disregard, "-"+name+"|help")
+func (c Commands) declaresSame(rules []string, text string) bool {
+	catalog := c.Unmarked()
+	var disregard []string
+	for _, name := range c.Uncategorized {
+		disregard = append(disregard, "-"+name)
 	}
 	normal := func(rules []string) string {
 		user, err := acl.New(catalog).With(catalog, slices.Concat(rules, disregard))

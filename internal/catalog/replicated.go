@@ -1,4 +1,4 @@
-package resp
+package catalog
 
 import (
 	"bytes"
@@ -7,7 +7,6 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
 )
 
 // Users, function libraries, merge policies and the times of saves are last-writer-wins maps, of which every node holds
@@ -76,31 +75,27 @@ func encoded[T any](x T) []byte {
 // not confirm the change.
 type Publisher func(entries []byte) error
 
-// uncertainError reports a change that is in force on this node, but possibly not on disk or on all other nodes. No
+// UncertainError reports a change that is in force on this node, but possibly not on disk or on all other nodes. No
 // client retries its prefix.
-type uncertainError struct{ cause error }
+type UncertainError struct{ cause error }
 
-func (e uncertainError) Error() string {
+func (e UncertainError) Error() string {
 	return "UNCERTAIN the change is in force on this node, but " + e.cause.Error() +
 		"; it is retried in the background"
 }
 
-// publish completes a change that this node has applied. saveErr is the result of writing it to this node's disk.
+// publish completes a change that this node has applied. saveErr is the result of writing it to this node's disk. If
+// entries is nil, nothing has changed, and saveErr is the reason or nil.
 func (p Publisher) publish(entries []byte, saveErr error) error {
+	if entries == nil {
+		return saveErr
+	}
 	var err error
 	if p != nil {
 		err = p(entries)
 	}
 	if err = cmp.Or(saveErr, err); err != nil {
-		return uncertainError{err}
+		return UncertainError{err}
 	}
 	return nil
-}
-
-// changeErrorText is the reply to a failed change of users, libraries or policies.
-func changeErrorText(err error) string {
-	if errors.As(err, new(uncertainError)) {
-		return err.Error()
-	}
-	return "ERR " + err.Error()
 }

@@ -1,4 +1,4 @@
-package resp
+package catalog
 
 import (
 	"bytes"
@@ -18,9 +18,10 @@ import (
 // Libraries holds the function libraries. Every node stores all of them, and the later of two changes to a library wins
 // (see replicated.go).
 type Libraries struct {
-	// Both fields are set before the server starts.
+	// These fields are set before the server starts.
 	Save    func(all []byte) error // stores a result of All; nil: nothing is stored
 	Publish Publisher              // nil: there are no other nodes
+	Host    script.Host            // of the interpreter that compiles libraries; nil: the default
 
 	mu         sync.Mutex
 	entries    map[string]libraryEntry
@@ -29,8 +30,6 @@ type Libraries struct {
 	machine    *script.Machine
 	digest     string // of entries; "" if it must be computed again
 	unsaved    bool   // the disk lacks a change
-
-	host script.Host // of machine; nil until there is a server
 }
 
 // libraryEntry is one library, on disk and between nodes.
@@ -54,7 +53,7 @@ const (
 var errManyLibraries = errors.New("the function libraries would exceed 10000 libraries, 16 MiB of code or 128 MiB " +
 	"of memory: remove some with FUNCTION DELETE")
 
-// NewLibraries knows none.
+// NewLibraries returns an empty set.
 func NewLibraries() *Libraries {
 	return &Libraries{
 		entries: map[string]libraryEntry{}, loaded: map[string]*script.Library{},
@@ -98,7 +97,7 @@ func (l *Libraries) named(names []string) []libraryEntry {
 	return list
 }
 
-// Merge takes what is newer.
+// Merge takes the newer ones of some encoded entries.
 func (l *Libraries) Merge(raw []byte) error {
 	var list []libraryEntry
 	if err := json.Unmarshal(raw, &list); err != nil {
@@ -115,7 +114,7 @@ func (l *Libraries) Merge(raw []byte) error {
 		if e.Code != nil {
 			var err error
 			if lib, err = l.compile(e.Code); err != nil {
-				continue // of a later version of this program
+				continue // only a later release can compile it
 			}
 		}
 		l.put(e, lib)
@@ -128,8 +127,8 @@ func (l *Libraries) compile(code []byte) (*script.Library, error) {
 	if l.machine == nil {
 		l.machine = script.NewMachine()
 	}
-	if l.host != nil {
-		l.machine.Host = l.host
+	if l.Host != nil {
+		l.machine.Host = l.Host
 	}
 	return l.machine.Library(code)
 }
@@ -182,8 +181,30 @@ func (l *Libraries) save() error {
 	return nil
 }
 
-// load adds a library, and returns its name and the entries to send to the other nodes.
-func (l *Libraries) load(by author, code []byte, replace bool, now int64) (name string, news []byte, err error) {
+// Load adds a library and returns its name. Like Restore, Delete and Flush, it waits until the reachable nodes have the
+// change.
+func (l *Libraries) Load(by Author, code []byte, replace bool, now int64) (name string, err error) {
+	name, entries, err := l.load(by, code, replace, now)
+	return name, l.Publish.publish(entries, err)
+}
+
+// Restore adds all of the libraries or none. With flush it first removes the existing ones.
+func (l *Libraries) Restore(by Author, codes [][]byte, flush, replace bool, now int64) error {
+	return l.Publish.publish(l.restore(by, codes, flush, replace, now))
+}
+
+var errNoLibrary = script.Refusal("Library not found")
+
+// Delete removes a library.
+func (l *Libraries) Delete(by Author, name string, now int64) error {
+	return l.Publish.publish(l.remove(by, name, now))
+}
+
+// Flush removes all libraries.
+func (l *Libraries) Flush(by Author, now int64) error { return l.Restore(by, nil, true, false, now) }
+
+// load is the local part of Load. It returns the library's name, and the results of write.
+func (l *Libraries) load(by Author, code []byte, replace bool, now int64) (name string, entries []byte, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	lib, err := l.compile(bytes.Clone(code))
@@ -193,12 +214,12 @@ func (l *Libraries) load(by author, code []byte, replace bool, now int64) (name 
 	if l.loaded[lib.Name] != nil && !replace {
 		return "", nil, script.Refuse("Library '%s' already exists", lib.Name)
 	}
-	news, err = l.write(by, now, nil, []*script.Library{lib})
-	return lib.Name, news, err
+	entries, err = l.write(by, now, nil, []*script.Library{lib})
+	return lib.Name, entries, err
 }
 
-// restore adds all of the libraries or none. With flush it first removes the existing ones.
-func (l *Libraries) restore(by author, codes [][]byte, flush, replace bool, now int64) (news []byte, err error) {
+// restore is the local part of Restore.
+func (l *Libraries) restore(by Author, codes [][]byte, flush, replace bool, now int64) (entries []byte, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var libs []*script.Library
@@ -219,22 +240,19 @@ func (l *Libraries) restore(by author, codes [][]byte, flush, replace bool, now 
 	return l.write(by, now, gone, libs)
 }
 
-// remove removes a library, or all if name is "". It returns nil if there is no such library.
-func (l *Libraries) remove(by author, name string, now int64) (news []byte, err error) {
+// remove is the local part of Delete.
+func (l *Libraries) remove(by Author, name string, now int64) (entries []byte, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	gone := []string{name}
-	if name == "" {
-		gone = slices.Sorted(maps.Keys(l.loaded))
-	} else if l.loaded[name] == nil {
-		return nil, nil
+	if l.loaded[name] == nil {
+		return nil, errNoLibrary
 	}
-	return l.write(by, now, gone, nil)
+	return l.write(by, now, []string{name}, nil)
 }
 
 // write removes libraries and adds others, unless two would define the same function, and returns the changed entries.
 // If it returns entries with an error, they are in force but not on disk.
-func (l *Libraries) write(by author, now int64, gone []string, libs []*script.Library) (news []byte, err error) {
+func (l *Libraries) write(by Author, now int64, gone []string, libs []*script.Library) (entries []byte, err error) {
 	if err := l.permits(by, gone, libs); err != nil {
 		return nil, err
 	}
@@ -270,17 +288,17 @@ func (l *Libraries) write(by author, now int64, gone []string, libs []*script.Li
 	}
 	for _, lib := range libs {
 		at := max(now, l.entries[lib.Name].At+1)
-		l.put(libraryEntry{Name: lib.Name, Code: lib.Code, At: at, Rights: by.rights}, lib)
+		l.put(libraryEntry{Name: lib.Name, Code: lib.Code, At: at, Rights: by.Rights}, lib)
 		if !slices.Contains(names, lib.Name) {
 			names = append(names, lib.Name)
 		}
 	}
-	news = encoded(l.named(names))
-	return news, l.changed(names)
+	entries = encoded(l.named(names))
+	return entries, l.changed(names)
 }
 
 // permits returns an error if an author may not change one of the libraries that a write removes, replaces or adds.
-func (l *Libraries) permits(by author, gone []string, libs []*script.Library) error {
+func (l *Libraries) permits(by Author, gone []string, libs []*script.Library) error {
 	var touched []*script.Library
 	for _, name := range gone {
 		touched = append(touched, l.loaded[name])
@@ -296,8 +314,8 @@ func (l *Libraries) permits(by author, gone []string, libs []*script.Library) er
 	return nil
 }
 
-// list is all libraries by name.
-func (l *Libraries) list() []*script.Library {
+// List returns all libraries, sorted by name.
+func (l *Libraries) List() []*script.Library {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.SortedFunc(maps.Values(l.loaded), func(a, b *script.Library) int {
@@ -305,16 +323,16 @@ func (l *Libraries) list() []*script.Library {
 	})
 }
 
-// function finds a function.
-func (l *Libraries) function(name []byte) (lib *script.Library, f script.Function, ok bool) {
+// Function finds a function by its case-insensitive name.
+func (l *Libraries) Function(name []byte) (lib *script.Library, f script.Function, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.find(name)
 }
 
-// mergeFunction finds a function for a merge policy, with the rights of the user who loaded it. lib is nil if there is
+// MergeFunction finds a function for a merge policy, with the rights of the user who loaded it. lib is nil if there is
 // no such function.
-func (l *Libraries) mergeFunction(name []byte) (lib *script.Library, f script.Function, rights *acl.KeyRights) {
+func (l *Libraries) MergeFunction(name []byte) (lib *script.Library, f script.Function, rights *acl.KeyRights) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	lib, f, ok := l.find(name)
