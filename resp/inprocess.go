@@ -131,9 +131,9 @@ var connectionBound = map[string]bool{
 	"client|caching": true, "client|no-evict": true, "client|no-touch": true, "debug|sleep": true,
 }
 
-// Standalone returns why a call cannot be the only one of its connection, or nil. An unknown command passes, so that it
-// gets its usual error. A name that rename-command has taken away does not: it stays hidden from every client.
-func (e Entrance) Standalone(args [][]byte) error {
+// CheckOneShot returns why a call cannot be the only one of its connection, or nil. An unknown command passes, and gets
+// its usual error. A name that rename-command has taken away does not: it stays hidden from every client.
+func (e Entrance) CheckOneShot(args [][]byte) error {
 	t := e.server.opts.Commands
 	if t.builtin != nil {
 		if was := t.builtin.Lookup(args[0]); was != nil && was != t.Lookup(args[0]) {

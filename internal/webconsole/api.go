@@ -143,7 +143,7 @@ func (a *api) isAllowed(r *http.Request, q commandRequest) (permissionReply, err
 		return permissionReply{}, err
 	}
 	c := callerOf(r)
-	if err = c.node.Entrance.Standalone(args); err == nil {
+	if err = c.node.Entrance.CheckOneShot(args); err == nil {
 		err = c.node.Entrance.Permits(c.who, args)
 	}
 	if err != nil {

@@ -70,7 +70,7 @@ func (a *api) runCommand(r *http.Request, q commandRequest) (out commandReply, e
 			return out, err
 		}
 	}
-	if err := c.node.Entrance.Standalone(args); err != nil {
+	if err := c.node.Entrance.CheckOneShot(args); err != nil {
 		return out, err
 	}
 	conn, err := c.node.Entrance.Connect(peerOf(r), c.who, q.DB)
