@@ -8,6 +8,14 @@ import (
 
 // Backend is the node that a Server runs commands on. Many connections call its methods concurrently.
 type Backend interface {
+	Starter
+	Waiter
+	Fsyncer
+	Voters
+	Imports
+	ModeSwitcher
+	ClusterConfig
+
 	// Exec executes operations on distinct keys and blocks until out, which is zeroed and as long as ops, has their
 	// results. The operations point into the connection's buffers, so Exec must copy what it retains. The memory that
 	// results point to must never change. The operations on one strong database run in order, and may repeat keys.
@@ -46,7 +54,7 @@ type Backend interface {
 	Info(section string) []InfoField
 }
 
-// Starter is a Backend that an event loop can call without blocking.
+// Starter is the part of a Backend that an event loop calls without blocking.
 type Starter interface {
 	// Start is Exec without blocking. If it returns true, the task must park, and is resumed when the results are
 	// ready.

@@ -9,11 +9,11 @@ import (
 
 	"shoal/internal/wire"
 	"shoal/resp/proto"
-	"shoal/ring"
 )
 
 // noteBackend is a replica that notes the batches it was given.
 type noteBackend struct {
+	stubBackend
 	mu      sync.Mutex
 	rows    rows
 	batches []string
@@ -52,23 +52,7 @@ func (b *noteBackend) Exec(ops []wire.Op, out []wire.Result) {
 	b.batches = append(b.batches, strings.Join(note, ", "))
 }
 
-func (b *noteBackend) Ready() string                            { return b.loading }
-func (b *noteBackend) DBSize(int) (int64, wire.Result)          { return 0, wire.Result{} }
-func (b *noteBackend) Flush([]ring.Partition) wire.Result       { return wire.Result{} }
-func (b *noteBackend) RingCommand([]string) (string, error)     { return "", nil }
-func (b *noteBackend) Repair(int) int                           { return 0 }
-func (b *noteBackend) Links() []Link                            { return nil }
-func (b *noteBackend) Divergence() []PeerDivergence             { return nil }
-func (b *noteBackend) Digests() []PartitionDigest               { return nil }
-func (b *noteBackend) CountSlot(ring.Slot) (int64, wire.Result) { return 0, wire.Result{} }
-func (b *noteBackend) List(_, to ring.Cursor, _ int) (Page, wire.Result) {
-	return Page{Next: to}, wire.Result{}
-}
-func (b *noteBackend) Sample(int) (Page, wire.Result) { return Page{}, wire.Result{} }
-func (b *noteBackend) Ring() *ring.Map                { return nil }
-func (b *noteBackend) Self() ring.NodeID              { return 1 }
-func (b *noteBackend) Live(ring.NodeID) bool          { return true }
-func (b *noteBackend) Info(string) []InfoField        { return nil }
+func (b *noteBackend) Ready() string { return b.loading }
 
 // miniTable has just enough commands to see how a pipeline runs.
 func miniTable() *Table {

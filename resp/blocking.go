@@ -8,7 +8,7 @@ import (
 	"shoal/internal/wire"
 )
 
-// Waiter is a Backend that supports blocking commands. With any other Backend they return immediately.
+// Waiter is the part of a Backend that serves blocking commands.
 type Waiter interface {
 	// Wait registers a client that waits for data in one of the keys. When it is the client's turn for key i, the
 	// backend executes ops[i], or asks the client to if that has no code. what and ops must not change until Leave.
@@ -67,10 +67,10 @@ func runBlocking(s *Server, c *Conn, args [][]byte, w *Writer) {
 	command := s.Commands().Lookup(args[0])
 	cmd := command.Data
 	r := execMultiKey(c, cmd, args)
-	if waiter, ok := c.backend.(Waiter); ok && c.tx.state != executing && r.Missed() {
+	if c.tx.state != executing && r.Missed() {
 		if what := cmd.Wait(args[1:], r.Value); len(what.Keys) > 0 {
 			c.blockedCall.Store(newBlockedCall(command, args))
-			waitForKeys(s, c, waiter, cmd, args[0], what, &r)
+			waitForKeys(s, c, cmd, args[0], what, &r)
 			c.blockedCall.Store(nil)
 		}
 	}
@@ -80,7 +80,7 @@ func runBlocking(s *Server, c *Conn, args [][]byte, w *Writer) {
 }
 
 // waitForKeys blocks until the command finds something or is interrupted, and stores the reply in r.
-func waitForKeys(s *Server, c *Conn, waiter Waiter, cmd *types.Command, name []byte, what types.Wait, r *wire.Result) {
+func waitForKeys(s *Server, c *Conn, cmd *types.Command, name []byte, what types.Wait, r *wire.Result) {
 	again := func(key int) [][]byte { return append([][]byte{name}, what.RetryArgs(what.Keys[key])...) }
 	ops, stored := make([]wire.Op, len(what.Keys)), what
 	stored.Keys = make([][]byte, len(what.Keys))
@@ -106,7 +106,7 @@ func waitForKeys(s *Server, c *Conn, waiter Waiter, cmd *types.Command, name []b
 	defer s.blocked.Add(-1)
 	stop := c.socket.watchDisconnect(func() { c.unblock(clientGone) })
 	defer stop()
-	turns := waiter.Wait(stored, ops) // register inside the event loop, so that clients are served in order
+	turns := c.backend.Wait(stored, ops) // register inside the event loop, so that clients are served in order
 	if turns == nil {
 		*r = wire.Result{Status: wire.Failed, Err: "ERR too many clients are blocked on too many keys"}
 		return

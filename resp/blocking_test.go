@@ -11,24 +11,21 @@ import (
 	"shoal/resp/proto"
 )
 
-// vainWait is a backend at which one client waits, whose turn never comes.
-type vainWait struct {
+// watchedWait is a backend that reports when its one blocked client begins and ends its wait.
+type watchedWait struct {
 	Backend
-	Starter
+	noTurns
 	came, left chan struct{}
 }
 
-func (b *vainWait) Wait(types.Wait, []wire.Op) Waiting { close(b.came); return b }
-func (b *vainWait) Turns() <-chan Turn                 { return nil }
-func (b *vainWait) Missed(bool)                        {}
-func (b *vainWait) Leave() bool                        { close(b.left); return false }
+func (b *watchedWait) Wait(types.Wait, []wire.Op) Waiting { close(b.came); return b }
+func (b *watchedWait) Leave() bool                        { close(b.left); return false }
 
-// Else the next item would be taken for it, and be lost.
-func TestAClientThatIsGoneWaitsNoMoreHoweverLargeItsPipeline(t *testing.T) {
+// Otherwise the next element would be popped for the disconnected client, and be lost.
+func TestDisconnectEndsBlockingCommandOfAnySize(t *testing.T) {
 	for _, keys := range []int{1, proto.PipelineArgs} {
-		b := &vainWait{came: make(chan struct{}), left: make(chan struct{})}
+		b := &watchedWait{came: make(chan struct{}), left: make(chan struct{})}
 		_, address := cmdServe(t, newCmdBackend(), func(o *Options) {
-			b.Starter, _ = o.Backend.(Starter)
 			b.Backend, o.Backend = o.Backend, b
 		})
 		c := cmdDial(t, address)

@@ -96,6 +96,7 @@ func (s *rows) count(now time.Time, counts func(key string) bool) (n int64) {
 
 // cmdBackend is a node with everything in one replica. A key that has a result in fails answers that.
 type cmdBackend struct {
+	stubBackend
 	mu       sync.Mutex
 	rows     rows
 	fails    map[string]wire.Result

@@ -10,7 +10,7 @@ import (
 	"shoal/ring"
 )
 
-// Imports is a Backend that has an import mode. The text of its errors may begin with a prefix for clients.
+// Imports is the part of a Backend that serves IMPORT. The text of its errors may begin with a prefix for clients.
 type Imports interface {
 	// BeginImport puts databases under import, and returns when all members apply that.
 	BeginImport(ring.DatabaseSet) error
@@ -40,8 +40,6 @@ func importCommands() []*Command {
 	}}}
 }
 
-const errNoImports = "ERR this server has no import mode"
-
 // changeImports implements IMPORT BEGIN db [db ...] and IMPORT END [db ...].
 func changeImports(change func(Imports, ring.DatabaseSet) error) Handler {
 	return func(_ *Server, c *Conn, args [][]byte, w *Writer) {
@@ -57,14 +55,12 @@ func changeImports(change func(Imports, ring.DatabaseSet) error) Handler {
 			}
 			dbs |= ring.OneDatabase(db)
 		}
-		callImports(c, w, func(b Imports) error { return change(b, dbs) })
+		writeImportOutcome(w, change(c.backend, dbs))
 	}
 }
 
-func callImports(c *Conn, w *Writer, call func(Imports) error) {
-	if b, ok := c.backend.(Imports); !ok {
-		w.Error(errNoImports)
-	} else if err := call(b); err != nil {
+func writeImportOutcome(w *Writer, err error) {
+	if err != nil {
 		w.Error(failure(err.Error()))
 	} else {
 		w.OK()
@@ -83,10 +79,8 @@ func runImportSettle(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	}
 	c.importer.rest() // its earlier commands have ended, and two calls must not wait for each other
 	defer c.importer.work()
-	callImports(c, w, func(b Imports) error {
-		return b.Settle(time.Duration(ms)*time.Millisecond, c.Name(), c.id,
-			func() bool { return !c.socket.closed.Load() })
-	})
+	wanted := func() bool { return !c.socket.closed.Load() }
+	writeImportOutcome(w, c.backend.Settle(time.Duration(ms)*time.Millisecond, c.Name(), c.id, wanted))
 }
 
 func runImportStatus(_ *Server, c *Conn, _ [][]byte, w *Writer) {
@@ -143,8 +137,8 @@ func (s *Server) DrainImporters(name string, except int64) (done func() bool) {
 
 // keyspaceOf returns the keyspace on which a client lists or flushes some databases.
 func keyspaceOf(c *Conn, dbs ring.DatabaseSet) Keyspace {
-	if b, ok := c.backend.(Imports); ok && c.importer.on.Load() && c.backend.Ring().Imports()&dbs != 0 {
-		return b.ForImporter()
+	if c.importer.on.Load() && c.backend.Ring().Imports()&dbs != 0 {
+		return c.backend.ForImporter()
 	}
 	return c.backend
 }

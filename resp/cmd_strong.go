@@ -2,7 +2,7 @@ package resp
 
 import "shoal/internal/types"
 
-// ModeSwitcher is a Backend whose databases can be switched between merging and strong.
+// ModeSwitcher is the part of a Backend that switches databases between merging and strong.
 type ModeSwitcher interface {
 	// StrongCommand runs a STRONG subcommand, such as [on 1], and returns its output.
 	StrongCommand(words []string) (string, error)
@@ -21,12 +21,7 @@ func strongCommands() []*Command {
 }
 
 func runStrong(_ *Server, c *Conn, args [][]byte, w *Writer) {
-	b, ok := c.backend.(ModeSwitcher)
-	if !ok {
-		w.Error("ERR this server has no strong databases")
-		return
-	}
-	text, err := b.StrongCommand(asStrings(args[1:]))
+	text, err := c.backend.StrongCommand(asStrings(args[1:]))
 	writeOperatorReply(w, text, err)
 }
 

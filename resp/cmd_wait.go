@@ -10,14 +10,14 @@ import (
 	"shoal/ring"
 )
 
-// Fsyncer is a Backend that supports WAITAOF. With any other Backend it confirms nothing.
+// Fsyncer is the part of a Backend that serves WAITAOF.
 type Fsyncer interface {
 	// AwaitFsync has writes fsynced, and reports the progress until stop is called. The first write is at most age old,
 	// from which the backend sets writes.Since.
 	AwaitFsync(writes durable.Writes, age time.Duration) (progress <-chan durable.Progress, stop func())
 }
 
-// Voters is a Backend that has strong databases.
+// Voters is the part of a Backend that tells WAIT and WAITAOF about strong databases.
 type Voters interface {
 	// FewestVoters returns the size of the smallest Raft group among some databases.
 	FewestVoters(dbs ring.DatabaseSet) int
@@ -72,11 +72,10 @@ func strongCopies(c *Conn) (copies int, ok bool) {
 	if dbs == 0 && c.written.empty() && c.inStrongDB() {
 		dbs = ring.OneDatabase(c.DB())
 	}
-	backend, ok := c.backend.(Voters)
-	if !ok || dbs == 0 {
+	if dbs == 0 {
 		return 0, false
 	}
-	return backend.FewestVoters(dbs)/2 + 1, true
+	return c.backend.FewestVoters(dbs)/2 + 1, true
 }
 
 // uncertainWrites records that a write was answered UNCERTAIN since the last call of each command.
@@ -112,14 +111,14 @@ func runWaitAOF(s *Server, c *Conn, args [][]byte, w *Writer) {
 	}
 	enough := func(p durable.Progress) bool { return (p.Local || local == 0) && int64(p.Replicas) >= replicas }
 	var got durable.Progress
-	switch backend, ok := c.backend.(Fsyncer); {
-	case !ok || c.inScript():
+	switch {
+	case c.inScript():
 	case c.uncertain.sinceWaitAOF:
 		c.uncertain.sinceWaitAOF = false
 	case strong && c.written.empty():
 		got = durable.Progress{Local: true, Replicas: copies - 1}
 	default:
-		got, errText = awaitFsync(s, c, backend, enough, timeout)
+		got, errText = awaitFsync(s, c, enough, timeout)
 		if c.closing {
 			return
 		}
@@ -146,7 +145,7 @@ func boolInt(b bool) int64 {
 // awaitFsync blocks until enough copies have fsynced the client's writes, or it is interrupted. In a transaction it
 // returns what is known already.
 func awaitFsync(
-	s *Server, c *Conn, backend Fsyncer, enough func(durable.Progress) bool, timeout time.Duration,
+	s *Server, c *Conn, enough func(durable.Progress) bool, timeout time.Duration,
 ) (got durable.Progress, errText string) {
 	written, mayBlock := &c.written, c.tx.state != executing
 	if got = written.fsynced; !written.empty() && (enough(got) || !mayBlock) {
@@ -157,7 +156,7 @@ func awaitFsync(
 	var stop func()
 	c.outsideLoop(func() {
 		writes := durable.Writes{Partitions: written.partitions(c.backend.Ring()), W: written.quorum}
-		progress, stop = backend.AwaitFsync(writes, began.Sub(written.since))
+		progress, stop = c.backend.AwaitFsync(writes, began.Sub(written.since))
 	})
 	defer stop()
 	take := func(p durable.Progress) { // an earlier call's confirmations stay true

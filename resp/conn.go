@@ -205,7 +205,7 @@ func (c *Conn) send(ops []wire.Op, res []wire.Result) {
 	}
 	if task := c.socket.task; !task.Within() {
 		c.backend.Exec(ops, res)
-	} else if c.backend.(Starter).Start(ops, res, task) {
+	} else if c.backend.Start(ops, res, task) {
 		task.Park()
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// ClusterConfig is a Backend that can run CONFIG on the other nodes.
+// ClusterConfig is the part of a Backend that runs CONFIG on the other nodes.
 type ClusterConfig interface {
 	// ConfigOnPeers has every other member call RunConfig, and returns one result for each.
 	ConfigOnPeers(args []string) []ConfigResult
@@ -98,10 +98,7 @@ func runRingConfig(s *Server, c *Conn, args [][]byte, w *Writer) {
 func withPeers(c *Conn, own ConfigResult, args []string) []ConfigResult {
 	self, _ := c.backend.Ring().Member(c.backend.Self())
 	own.Node = self.Name
-	results := []ConfigResult{own}
-	if peers, ok := c.backend.(ClusterConfig); ok {
-		results = append(results, peers.ConfigOnPeers(args)...)
-	}
+	results := append([]ConfigResult{own}, c.backend.ConfigOnPeers(args)...)
 	slices.SortFunc(results, func(a, b ConfigResult) int { return strings.Compare(a.Node, b.Node) })
 	return results
 }

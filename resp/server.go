@@ -26,7 +26,7 @@ type Options struct {
 	Commands *Table
 	Settings *Settings    // nil: NewSettings()
 	Log      *slog.Logger // nil: discarded
-	Loop     *loop.Loop   // serves the sockets that it can, if the Backend is a Starter; nil: each has a goroutine
+	Loop     *loop.Loop   // serves the sockets that it can; nil: each has a goroutine
 
 	Scripts     *catalog.Scripts   // nil: this server has its own
 	Libraries   *catalog.Libraries // nil: this server has its own
@@ -67,9 +67,6 @@ type Options struct {
 func (o *Options) fill() {
 	if o.Settings == nil {
 		o.Settings = NewSettings()
-	}
-	if _, ok := o.Backend.(Starter); !ok {
-		o.Loop = nil
 	}
 	if o.Relay == nil {
 		o.Relay = &noRelay{relay: pubsub.NewRelay(0, 0)}

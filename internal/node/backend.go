@@ -27,14 +27,7 @@ type backend struct {
 	operator  *admin.Operator
 }
 
-var (
-	_ resp.Backend       = (*backend)(nil)
-	_ resp.Starter       = (*backend)(nil)
-	_ resp.Fsyncer       = (*backend)(nil)
-	_ resp.Voters        = (*backend)(nil)
-	_ resp.Waiter        = (*backend)(nil)
-	_ resp.ClusterConfig = (*backend)(nil)
-)
+var _ resp.Backend = (*backend)(nil)
 
 func (b *backend) Exec(ops []wire.Op, out []wire.Result) { b.exec.run(ops, out) }
 

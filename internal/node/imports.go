@@ -12,8 +12,6 @@ import (
 	"shoal/ring"
 )
 
-var _ resp.Imports = (*backend)(nil)
-
 func (b *backend) BeginImport(dbs ring.DatabaseSet) error {
 	return b.operator.BeginImport(b.tasks.ctx, dbs)
 }

@@ -7,13 +7,10 @@ import (
 
 	"shoal/internal/admin"
 	"shoal/internal/wire"
-	"shoal/resp"
 	"shoal/ring"
 )
 
 // The node's side of the STRONG commands.
-
-var _ resp.ModeSwitcher = (*backend)(nil)
 
 func (b *backend) StrongCommand(args []string) (string, error) {
 	return b.operator.RunStrong(b.tasks.ctx, b.Ring(), args)
