@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"shoal/internal/causal"
+	"shoal/internal/invariant"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -349,6 +350,10 @@ func (m *Collector) collect(
 			kept, ok = m.remainder(ref, expired)
 		}
 		if ok {
+			// Once the row is gone, only the clock rejects a late copy of what the row had replaced.
+			if invariant.Enabled {
+				invariant.Check(rep.Clock.CoversVector(f.over), "a row is collected only under the clock")
+			}
 			m.store.Collect(ref, kept, f.over)
 			m.Stats.Collected++
 		}

@@ -2,6 +2,7 @@ package antientropy
 
 import (
 	"shoal/internal/causal"
+	"shoal/internal/invariant"
 	"shoal/ring"
 )
 
@@ -41,6 +42,10 @@ func (m *Collector) trimOne(now int64, p ring.Partition) {
 		return
 	}
 	if stable, known := m.syncer.peers.Stable(p); known && !rep.Watermark.CoversAll(stable) {
+		// An owner below the GC watermark cannot catch up from the log, and needs a full sync.
+		if invariant.Enabled {
+			m.checkStable(p, stable)
+		}
 		m.store.Trim(p, stable)
 		m.Stats.Trimmed += uint64(n - m.store.Logged(p))
 	}
@@ -63,4 +68,15 @@ func (m *Collector) watermarkLags(p ring.Partition) bool {
 		}
 	}
 	return false
+}
+
+// checkStable asserts that every owner is known to hold all dots up to stable durably.
+func (m *Collector) checkStable(p ring.Partition, stable causal.Vector) {
+	for _, owner := range m.ring.OwnersOf(p) {
+		durable := m.syncer.peers.Durable(p, owner)
+		if owner == m.cfg.Self {
+			durable = m.store.Durable(p)
+		}
+		invariant.Check(durable != nil && durable.CoversVector(stable), "the log keeps what an owner may lack")
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"shoal/internal/causal"
+	"shoal/internal/invariant"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -324,6 +325,10 @@ func (m *Retirer) onKnown(from ring.NodeID, msg *wire.Message) {
 }
 
 func (m *Retirer) retire(p ring.Partition, a *surveyedActor) {
+	// A member that has not answered may hold the only copy of a write, which owners would then drop as void.
+	if invariant.Enabled {
+		invariant.Check(len(a.left) == 0, "an actor is retired only after every member has answered")
+	}
 	for _, o := range m.ring.OwnersOf(p) {
 		dots := a.dots.Clone()
 		m.send(o, wire.Message{Kind: wire.MsgRetireActor, Partition: p, ActorID: a.actor, Digest: a.high, Clock: &dots})

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"shoal/internal/causal"
+	"shoal/internal/invariant"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -30,7 +31,9 @@ func (m *Syncer) onSync(from ring.NodeID, msg *wire.Message) {
 		m.refuse(from, msg, rep)
 		return
 	}
-	clock := rep.Clock.Clone() // before the first row is read
+	// Invariant: the clock is captured before the first row is read. The requester adopts it, and never asks again for
+	// a dot in it, so it must not name a write that the rows lack.
+	clock := rep.Clock.Clone()
 	answer := wire.Message{
 		Kind: wire.MsgSynced, ID: msg.ID, Partition: msg.Partition, ActorID: rep.ActorID,
 		Repair: m.durable(msg.Partition),
@@ -125,6 +128,11 @@ func (m *Syncer) onSynced(now int64, from ring.NodeID, msg *wire.Message) {
 		m.fallBehind(now, e, rep, msg.Watermark)
 		return
 	}
+	// The answer omits what the request's clock contained, so the source's clock may be adopted only if this replica
+	// still has all of that, and has processed all of the answer.
+	if invariant.Enabled {
+		checkAdoption(rep, e, msg)
+	}
 	if !rep.Clock.Covers(msg.Clock) {
 		m.store.AdoptClock(msg.Partition, msg.Clock)
 	}
@@ -148,6 +156,14 @@ func (m *Syncer) onSynced(now int64, from ring.NodeID, msg *wire.Message) {
 	}
 	m.updateInSync(msg.Partition)
 	m.checkReady(msg.Partition)
+}
+
+// checkAdoption asserts that a replica may adopt the clock of an answer.
+func checkAdoption(rep *causal.Replica, e *peerSync, answer *wire.Message) {
+	invariant.Check(rep.Clock.Covers(&e.asked), "a replica's clock never shrinks under one actor ID")
+	for i := range answer.Entries {
+		invariant.Check(rep.Clock.Contains(answer.Entries[i].Dot), "a clock is adopted only after its whole answer")
+	}
 }
 
 // brings reports whether applying an answer would write anything.

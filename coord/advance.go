@@ -3,6 +3,7 @@ package coord
 import (
 	"slices"
 
+	"shoal/internal/invariant"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -155,6 +156,10 @@ func (m *Machine) takeSteps(p *operation, s step) {
 			m.release(p)
 			return
 		case stepRestart, stepCoordinate, stepYield, stepHandOver:
+			// The request is evaluated again, so a stored attempt would take effect twice.
+			if invariant.Enabled {
+				invariant.Check(!p.wrote(), "a request is not rerouted after it has written")
+			}
 			op, to := p.op, p.forward.target
 			m.reroute(op, m.release(p), s, to)
 			return
@@ -227,7 +232,8 @@ func (m *Machine) newOperation(op *wire.Op, o origin) *operation {
 }
 
 // finish delivers the outcome and releases the operation. After a stored attempt the only failure is Uncertain, apart
-// from the error of a script that failed after it had written.
+// from the error of a script that failed after it had written. Clients repeat a refused write, which would then take
+// effect twice.
 func (m *Machine) finish(p *operation) {
 	r := p.outcome
 	if r.Status == wire.OK && missedSwitch(&m.local, p.op) {
@@ -252,6 +258,12 @@ func (m *Machine) finish(p *operation) {
 
 // release ends an operation without a result, and returns where its result must go.
 func (m *Machine) release(p *operation) origin {
+	// Operations are pooled, so a second release would end another request. An unresolved proposal would hold its keys
+	// forever.
+	if invariant.Enabled {
+		invariant.Check(m.ops.find(p.id) == p, "an operation ends once")
+		invariant.Check(p.attempt.proposal == nil, "an operation resolves its proposal before it ends")
+	}
 	m.gate.dropClaim(p)
 	o := p.origin
 	m.ops.remove(p)

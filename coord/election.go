@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"shoal/internal/invariant"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -116,6 +117,10 @@ func (e *Election) review() {
 		}
 		changed, e.votes[p] = changed || vote != e.votes[p], vote
 		s.elected = s.runsIn != 0 && c.elects(s.runsIn, s.elected)
+		// Other owners defer to a candidate for as long as its ballot names it.
+		if invariant.Enabled {
+			invariant.Check(!s.elected || e.votes[p] == e.cfg.Self, "a coordinator votes for itself")
+		}
 		s.route.set(c.route(vote, s.elected, e.resigned), e.now)
 	}
 	if changed {

@@ -175,6 +175,8 @@ func (ls *Leases) onLeased(from ring.NodeID, it *wire.Message) {
 	if l.since == 0 || l.foreign != it.ActorID {
 		l.foreign, l.since = it.ActorID, ls.now
 	}
+	// Invariant: a lease ends before its grant. It counts from the request, which precedes the grant however long the
+	// messages took; counting from this reply would not be safe.
 	l.until = until
 	ls.rows.renew(until)
 	if ls.rows.tags == nil {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"shoal/internal/invariant"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -168,6 +169,9 @@ func (l *lockTable) add(t *ticket) {
 		}
 	}
 	t.granted = t.grantable()
+	if invariant.Enabled {
+		t.checkExclusion()
+	}
 }
 
 func (l *lockTable) queueOf(slot ring.Slot) *lockQueue {
@@ -194,6 +198,20 @@ func (t *ticket) grantable() bool {
 		}
 	}
 	return true
+}
+
+// checkExclusion asserts that no other ticket holds a lock that conflicts with one that t holds. The order of arrival
+// ensures that: the later of the two waits for the earlier, whether that is granted or not.
+func (t *ticket) checkExclusion() {
+	for i := range t.claims {
+		c := &t.claims[i]
+		if t.access != locking || !c.held() {
+			continue
+		}
+		for _, other := range c.queue.locks {
+			invariant.Check(other == c || !other.held() || !c.conflicts(other), "held locks do not conflict")
+		}
+	}
 }
 
 // blocked reports whether a queued claim has to wait.
@@ -282,6 +300,9 @@ func grantWaiting(granted []*ticket, claims []*slotClaim) []*ticket {
 	for _, c := range claims {
 		if t := c.ticket; !t.granted && !c.blocked() && t.grantable() {
 			t.granted, granted = true, append(granted, t)
+			if invariant.Enabled {
+				t.checkExclusion()
+			}
 		}
 	}
 	return granted

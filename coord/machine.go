@@ -2,6 +2,7 @@ package coord
 
 import (
 	"shoal/internal/causal"
+	"shoal/internal/invariant"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -225,6 +226,10 @@ func (m *Machine) Effects() *Effects { return &m.out.Effects }
 
 // Reset empties the effects for the next tick.
 func (m *Machine) Reset() {
+	// Staged rows point into a frame of this tick, and would be stored with the next message.
+	if invariant.Enabled {
+		invariant.Check(len(m.responder.staged) == 0, "every message commits or drops its staged rows")
+	}
 	m.out.reset()
 	m.barrier.requests.sent()
 	m.retains = false

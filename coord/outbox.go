@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"shoal/internal/causal"
+	"shoal/internal/invariant"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -83,6 +84,10 @@ func (s *sender) reset() {
 func (s *sender) send(to ring.NodeID, kind wire.Kind, id uint64) *wire.Message {
 	i := slices.IndexFunc(s.Peers, func(o Outbox) bool { return o.To == to })
 	if i < 0 {
+		// A node has no connection to itself, so the message would be lost.
+		if invariant.Enabled {
+			invariant.Check(to != 0 && to != s.cfg.Self, "a message goes to a peer")
+		}
 		i = len(s.Peers)
 		s.Peers = append(s.Peers, Outbox{To: to})
 	}

@@ -3,6 +3,7 @@ package coord
 import (
 	"slices"
 
+	"shoal/internal/invariant"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 )
@@ -81,6 +82,10 @@ func (x *proposer) resolve(p *operation) (next step, stored bool) {
 	vote, rep := p.attempt.proposal, x.replicaOf(p.op.Partition)
 	p.attempt.proposal = nil
 	x.proposals.remove(vote, p.attempt.rows.list)
+	// Equal counts prove that no owner has the write, but only if no copy is refused twice.
+	if invariant.Enabled {
+		invariant.Check(vote.refusals <= vote.copies, "each copy of a proposal is answered at most once")
+	}
 	accepted := vote.accepted || p.write.state() == roundReached ||
 		rep != nil && slices.ContainsFunc(vote.dots, rep.Clock.Contains)
 	switch {

@@ -7,6 +7,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"shoal/internal/causal"
+	"shoal/internal/invariant"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -41,6 +42,10 @@ type proposalTable struct {
 func (t *proposalTable) add(x *proposal, rows []wire.KeyRow) {
 	if t.byKey == nil {
 		t.byKey, t.byPartition = map[string]*proposal{}, map[ring.Partition][]*proposal{}
+	}
+	// The later of two proposals would claim to have seen the earlier one, whose vote may yet be lost.
+	if invariant.Enabled {
+		invariant.Check(t.holder(nil, rows) == nil, "a key has at most one proposal")
 	}
 	for i := range rows {
 		t.byKey[string(rows[i].Key)] = x

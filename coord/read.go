@@ -3,6 +3,7 @@ package coord
 import (
 	"slices"
 
+	"shoal/internal/invariant"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -138,6 +139,10 @@ func (r *reader) onDown(p *operation, peer ring.NodeID) step {
 // progress ends the round when the quorum has answered or no more answers can come. Without a quorum, and unless
 // Strict, the operation goes on if at least one in-sync owner answered.
 func (r *reader) progress(p *operation) step {
+	if invariant.Enabled {
+		p.read.check(len(p.owners), p.self, p.read.answered)
+		invariant.Check(p.read.inSync&^p.read.answered == 0, "only an owner that has answered counts toward R")
+	}
 	q, inTime := &p.read, r.now < p.origin.deadline
 	if r.replicaOf(p.op.Partition) == nil && !p.onlyCompares(r.store) {
 		return p.yield()

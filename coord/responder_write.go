@@ -64,6 +64,8 @@ func (r *responder) stageCopy(
 }
 
 // settle stores or drops the staged rows of a copy, and answers it.
+//
+// Invariant: a refused copy leaves nothing behind. A coordinator voids a proposal whose copies were all refused.
 func (r *responder) settle(from ring.NodeID, it *wire.Message, result copyResult) {
 	if result.refusal != 0 {
 		r.unstage()

@@ -4,6 +4,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"shoal/internal/invariant"
 	"shoal/ring"
 )
 
@@ -70,7 +71,17 @@ func (r *round) settle(node ring.NodeID, state fallbackState) bool {
 	return true
 }
 
+// check asserts what a round must satisfy to count each replica position at most once. self is this node's, or -1.
+func (r *round) check(owners, self int, counted ownerSet) {
+	invariant.Check(1 <= r.need && r.need <= owners, "a quorum is between one owner and all")
+	invariant.Check((r.asked|counted)>>owners == 0, "only current owners count toward a quorum")
+	invariant.Check(self < 0 || !r.asked.has(self), "a coordinator does not wait for its own reply")
+}
+
 // readRound collects rows, or clocks for a flush, until need in-sync owners have answered.
+//
+// Invariant: only in-sync owners count. R + W > N makes a read meet an owner that acknowledged each earlier write, but
+// a replica that is not in sync may have lost that write since.
 type readRound struct {
 	round
 	answered ownerSet // owners that reported their state
@@ -112,6 +123,8 @@ func (r *readRound) abandonHints() {
 
 // writeRound collects acknowledgements until need replica positions hold the write. A position holds it when its owner
 // does, or a fallback has stored a hint for that owner (sloppy quorum).
+//
+// Invariant: the round counts positions, not replies, so an owner and the hint for it count once.
 type writeRound struct {
 	round
 	acked    ownerSet // owners that hold the write; an owner is removed when it disconnects

@@ -2,6 +2,8 @@ package coord
 
 // opTable holds the waiting operations by ID and in order of arrival. IDs count up and index a ring buffer by their low
 // bits; an ID whose slot is still occupied is skipped.
+//
+// Invariant: a table never uses an ID twice, so a late reply cannot count toward the quorum of another operation.
 type opTable struct {
 	slots          []*operation // the length is a power of two, and at most half are used
 	oldest, newest *operation

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"shoal/internal/causal"
+	"shoal/internal/invariant"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -238,6 +239,9 @@ func (w *writer) onDown(p *operation, peer ring.NodeID) step {
 // progress ends the round when the quorum is reached or out of reach.
 func (w *writer) progress(p *operation) step {
 	w.recruit(p)
+	if invariant.Enabled {
+		p.write.check(len(p.owners), p.self, p.write.held())
+	}
 	switch state := p.write.state(); {
 	case state == roundWaiting:
 		return stepWait
@@ -303,6 +307,11 @@ func (w *writer) recruit(p *operation) {
 
 // onQuorum continues after the quorum has the write.
 func (w *writer) onQuorum(p *operation) step {
+	// A hint is not checked against the owner's row, so it cannot stand for a vote.
+	if invariant.Enabled {
+		voted, majority := p.attempt.conditional && p.phase == phaseWrite, p.write.acked.count() > len(p.owners)/2
+		invariant.Check(!voted || majority, "a conditional write wins by a majority of owners")
+	}
 	switch {
 	case p.write.conflict && p.wrote() && !p.attempt.retried && !p.attempt.conditional:
 		return stepRetry

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"shoal/internal/causal"
+	"shoal/internal/invariant"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -110,6 +111,11 @@ func (m *FullSyncer) takeFlushes(rep *causal.Replica, msg *wire.Message) {
 // Replica.Admit. An unreadable local row is replaced if the source's clock covers this replica's.
 func (m *FullSyncer) takeRow(rep *causal.Replica, f *fullSync, s *sweep, r *wire.KeyRow) {
 	p := f.partition
+	// The sweep searches these keys, and strips each local row that it does not find among them.
+	if invariant.Enabled {
+		inOrder := len(s.keys) == 0 || s.keys[len(s.keys)-1].compare(nameOf(r.Slot, r.Key)) < 0
+		invariant.Check(inOrder, "the rows of a range are sorted")
+	}
 	s.keys = append(s.keys, nameOf(r.Slot, r.Key))
 	f.rows++
 	f.bytes += int64(r.Row.Size() + len(r.Key))

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"shoal/internal/causal"
+	"shoal/internal/invariant"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -42,6 +43,10 @@ func (m *Keeper) keep(now int64, msg *wire.Message) bool {
 	// A leaving node takes no hints, because it would have to deliver them before it can leave.
 	if x, _ := m.ring.Member(m.cfg.Self); x.State != ring.Staying {
 		return false
+	}
+	// A fallback has no row to apply a delta to, and the owner may lack its predecessors too.
+	if invariant.Enabled {
+		invariant.Check(msg.Row.Delta == nil, "a hint holds full state")
 	}
 	if len(msg.Row.Versions) == 0 { // a flush has dropped the write in the meantime
 		return true

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"shoal/internal/causal"
+	"shoal/internal/invariant"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -167,6 +168,9 @@ func (m *Keeper) endFlight(i int, taken bool) {
 	m.inFlight = slices.Delete(m.inFlight, i, i+1)
 	t := m.targetOf(f.peer)
 	t.InFlight--
+	if invariant.Enabled {
+		invariant.Check(t.InFlight >= 0, "each hint in flight ends once")
+	}
 	if f.pass != f.part.pass {
 		return
 	}
@@ -223,6 +227,9 @@ func (m *Keeper) advance(now int64, x *part, limit int) int {
 }
 
 // offer deletes a hint or sends it to the owners that lack it. It reports false if such an owner's window is full.
+//
+// Invariant: a hint is deleted only when the durable clock of every owner contains it. An acknowledgement is not
+// enough: the hint counted toward W, and the owner may lose what it has not fsynced.
 func (m *Keeper) offer(now int64, x *part, h *hint) bool {
 	r, all := x.pass, true
 	m.lack = m.lack[:0]
@@ -269,6 +276,9 @@ func (m *Keeper) offer(now int64, x *part, h *hint) bool {
 		id := m.id()
 		r.open++
 		m.targetOf(o.node).InFlight++
+		if invariant.Enabled {
+			invariant.Check(m.targetOf(o.node).InFlight <= m.cfg.Window, "hints in flight fit the window")
+		}
 		m.inFlight = append(m.inFlight, flight{
 			id: id, peer: o.node, part: x, pass: r, until: now + m.cfg.Timeout + m.cfg.Travel.Time(h.row.Size()),
 		})

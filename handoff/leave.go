@@ -5,6 +5,7 @@ import (
 
 	"shoal/antientropy"
 	"shoal/internal/causal"
+	"shoal/internal/invariant"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -159,6 +160,11 @@ func (m *Leaver) drop() {
 	var gone []ring.Partition
 	for _, o := range m.offers {
 		if !slices.ContainsFunc(o.owners, func(l lacking) bool { return !m.compared(o.partition, l.owner) }) {
+			// The replica may hold the only copy of a write that it acknowledged as an owner.
+			if invariant.Enabled {
+				invariant.Check(!m.ring.Assigned(o.partition, m.cfg.Self), "only a retired replica is deleted")
+				invariant.Check(m.delivered(o), "a replica is deleted only when every owner has its data")
+			}
 			gone = append(gone, o.partition)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"shoal/antientropy"
 	"shoal/internal/causal"
+	"shoal/internal/invariant"
 	"shoal/ring"
 )
 
@@ -43,7 +44,19 @@ func AssignRoles(m *ring.Map, self ring.NodeID, store RoleStore, inSync func(rin
 			return err
 		}
 	}
+	if invariant.Enabled {
+		checkRoles(m, self, store)
+	}
 	return nil
+}
+
+// checkRoles asserts that a node serves no replica without owning it. The position's new owner takes over what the
+// retired replica has, so a write that it acknowledged later could be missed.
+func checkRoles(m *ring.Map, self ring.NodeID, store RoleStore) {
+	for p := range ring.Partition(m.Q) {
+		rep := store.Replica(p)
+		invariant.Check(rep == nil || rep.Syncing || m.Position(p, self) >= 0, "only an owner serves a replica")
+	}
 }
 
 // DowngradeRetired downgrades retired replicas to LearnerReady after a restart that may have lost recent writes. They

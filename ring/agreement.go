@@ -3,6 +3,8 @@ package ring
 import (
 	"errors"
 	"slices"
+
+	"shoal/internal/invariant"
 )
 
 // The reasons why a node cannot propose now.
@@ -122,6 +124,9 @@ func (a *Agreement) receive(now int64, from NodeID, msg *AgreeMsg) {
 }
 
 // answer implements the acceptor. A reply with Kind 0 is not sent.
+//
+// Invariant: a promise reports the last accepted value, and no lower ballot is accepted after it. A proposer with a
+// majority of promises therefore knows every value that a lower ballot can still decide.
 func (a *Agreement) answer(msg *AgreeMsg) AgreeMsg {
 	if msg.Ballot.Compare(a.state.Promised) < 0 {
 		return AgreeMsg{Kind: AgreeRefused, Epoch: msg.Epoch, Ballot: msg.Ballot, Other: a.state.Promised}
@@ -146,6 +151,13 @@ func (a *Agreement) answer(msg *AgreeMsg) AgreeMsg {
 func (a *Agreement) persist(s AcceptorState) {
 	if s.Promised == a.state.Promised && s.Accepted == a.state.Accepted {
 		return // a repeated request: already persisted
+	}
+	// An acceptor that went back to a lower ballot could help two majorities decide different maps.
+	if invariant.Enabled {
+		invariant.Check(s.Epoch == a.state.Epoch, "an acceptor votes only on the epoch after its map")
+		invariant.Check(s.Promised.Compare(a.state.Promised) >= 0, "a promise is never lowered")
+		invariant.Check(s.Accepted.Compare(a.state.Accepted) >= 0, "an accepted ballot is never lowered")
+		invariant.Check(s.Accepted.Compare(s.Promised) <= 0, "accepting a ballot promises it")
 	}
 	a.state = s
 	a.out.Persist = &s

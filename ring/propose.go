@@ -3,6 +3,8 @@ package ring
 import (
 	"bytes"
 	"slices"
+
+	"shoal/internal/invariant"
 )
 
 // A proposer's timeouts, in milliseconds.
@@ -92,6 +94,9 @@ func (a *Agreement) begin(now int64) {
 	t.accepting, t.value, t.best, t.votes = false, nil, Ballot{}, nil
 	t.restartAt, t.resendAt = 0, now+agreeResend
 	a.ask(now)
+	if invariant.Enabled {
+		invariant.Check(a.state.Promised == t.ballot, "a proposer promises its own ballot before it sends it")
+	}
 }
 
 // ask sends the current phase's request to every member that has not answered it, including this node.
@@ -139,6 +144,8 @@ func (a *Agreement) onReply(now int64, from NodeID, msg *AgreeMsg) {
 		a.won()
 		return
 	}
+	// Invariant: the proposer's own map is used only if no promise reported a value. The value of the highest reported
+	// ballot may have been decided already, and any two majorities share an acceptor.
 	if t.value == nil {
 		t.value = t.proposal
 	}
@@ -162,8 +169,12 @@ func (t *attempt) defeated(now int64, msg *AgreeMsg, r *random) {
 // any newer map.
 func (a *Agreement) won() {
 	next, err := a.current.decodeNext(a.attempt.value)
+	if invariant.Enabled {
+		invariant.Check(len(a.attempt.votes) >= a.current.majority(), "only a majority decides a map")
+		invariant.Check(err == nil, "acceptors accept only valid successors")
+	}
 	if err != nil {
-		return // unreachable: acceptors accept only values that decode
+		return
 	}
 	msg := AgreeMsg{Kind: AgreeDecided, Epoch: next.Epoch, Value: a.attempt.value}
 	for _, m := range a.current.Members {

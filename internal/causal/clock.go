@@ -3,6 +3,8 @@ package causal
 import (
 	"cmp"
 	"slices"
+
+	"shoal/internal/invariant"
 )
 
 // Range is an inclusive run of sequence numbers.
@@ -149,6 +151,9 @@ func (e *Entry) add(seq uint64) bool {
 	default:
 		e.Above = slices.Insert(e.Above, i, Range{seq, seq})
 	}
+	if invariant.Enabled {
+		checkEntry(e)
+	}
 	return true
 }
 
@@ -200,6 +205,9 @@ func (e *Entry) union(o *Entry) {
 		}
 	}
 	e.Above = out
+	if invariant.Enabled {
+		checkEntry(e)
+	}
 }
 
 // Covers reports whether every dot of o is in c.

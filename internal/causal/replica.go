@@ -1,9 +1,18 @@
 package causal
 
-import "slices"
+import (
+	"slices"
+
+	"shoal/internal/invariant"
+)
 
 // Replica is the causal state of a partition replica, apart from its rows: its actor ID, and the dots that it has
 // processed, flushed and garbage-collected. The store must change rows, log and clock atomically.
+//
+// Invariants:
+//   - Clock contains the dot of every stored version. A sync skips what the clock contains, and Admit drops it, so the
+//     clock alone keeps a collected version from returning.
+//   - Clock never shrinks under one ActorID. Peers collect garbage on the strength of what it has reported.
 type Replica struct {
 	ActorID Actor  // new at every start, and whenever the replica is created
 	Seq     uint64 // the last seq that ActorID issued
@@ -34,7 +43,8 @@ const (
 // Partial reports whether the replica lacks rows that incremental sync cannot bring.
 func (r *Replica) Partial() bool { return r.Syncing && r.Learner < LearnerReady }
 
-// Next issues a new dot, which is never issued again.
+// Next issues a new dot, which is never issued again: replicas compare rows by their dots alone, so two values with one
+// dot would never be reconciled. Seq may be lost in a crash, which is why every start takes a new ActorID.
 func (r *Replica) Next() Dot {
 	r.Seq++
 	return Dot{r.ActorID, r.Seq}
@@ -156,6 +166,10 @@ func (r *Replica) incoming(in Row) Row {
 
 // admit is Admit, but accepts the versions for which lost returns true even if they are late. lost may be nil.
 func (r *Replica) admit(row, in Row, lost func(Dot) bool) Admitted {
+	if invariant.Enabled {
+		checkRow(&row)
+		checkRow(&in)
+	}
 	var out Admitted
 	kept, back := in.Versions, false
 	follows := !row.Empty() && in.Vector.CoversAll(row.Vector) && !slices.Equal(in.Vector, row.Vector)
@@ -166,7 +180,10 @@ func (r *Replica) admit(row, in Row, lost func(Dot) bool) Admitted {
 			held = held[1:]
 		}
 		has := len(held) > 0 && held[0].Dot == v.Dot
-		seen := has || r.Clock.Contains(v.Dot) // the clock contains every dot of the row
+		if invariant.Enabled {
+			invariant.Check(!has || r.Clock.Contains(v.Dot), "a replica's clock contains the dots of its rows")
+		}
+		seen := has || r.Clock.Contains(v.Dot)
 		if !seen {
 			out.Fresh = append(ReserveDots(out.Fresh, len(in.Versions)-i), v.Dot)
 		}

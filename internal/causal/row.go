@@ -1,6 +1,10 @@
 package causal
 
-import "slices"
+import (
+	"slices"
+
+	"shoal/internal/invariant"
+)
 
 // Row is everything that a replica knows about one key: a dotted causal container. Versions is sorted by dot and has no
 // duplicates, and Vector covers every dot. The zero Row means "no information", never "deleted".
@@ -52,6 +56,9 @@ func Merge(a, b Row) Row {
 }
 
 // join merges two flat rows by their dots alone.
+//
+// Invariant: the result's vector covers both vectors, even if no version is left. The vector is the only record of a
+// removal, so without it the next merge would bring the removed version back.
 func join(a, b Row) Row {
 	if a.Empty() {
 		return b
@@ -85,6 +92,9 @@ func join(a, b Row) Row {
 		}
 	}
 	out.Versions = applyTTL(out.Versions)
+	if invariant.Enabled {
+		checkRow(&out)
+	}
 	return out
 }
 
@@ -169,7 +179,11 @@ func (c Row) Add(v Version) Row {
 	versions := append(make([]Version, 0, len(c.Versions)+1), c.Versions[:i]...)
 	versions = append(append(versions, v), c.Versions[i:]...)
 	vector := append(make(Vector, 0, len(c.Vector)+1), c.Vector...)
-	return Row{Versions: versions, Vector: vector.With(v.Dot), Elements: c.Elements, since: c.since}
+	out := Row{Versions: versions, Vector: vector.With(v.Dot), Elements: c.Elements, since: c.since}
+	if invariant.Enabled {
+		checkRow(&out)
+	}
+	return out
 }
 
 // Context returns the causal context that a client gets by reading the row.

@@ -1,6 +1,10 @@
 package lua
 
-import "fmt"
+import (
+	"fmt"
+
+	"shoal/internal/invariant"
+)
 
 // PCall is Call in protected mode. After an error, the function and its arguments are off the stack, nothing is
 // pushed, and the result is an *Error. A handler other than nil is called with the error value while the failed calls
@@ -45,6 +49,8 @@ func try(s *State, f func()) (err error) {
 			err = r
 		case abort:
 			err = r.reason
+		case invariant.Violation: // of a command that the script called
+			panic(r)
 		case error:
 			err = fmt.Errorf("%w: %w", ErrInternal, r)
 			s.aborted = err

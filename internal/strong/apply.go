@@ -8,6 +8,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"shoal/internal/causal"
+	"shoal/internal/invariant"
 	"shoal/ring"
 )
 
@@ -21,6 +22,11 @@ type applier struct {
 // apply stores an entry's rows together with the applied index. After an error other than errStuck, the replica is
 // lost.
 func (a *applier) apply(e *pb.Entry) (err error) {
+	// Entries hold deltas and removals, which give equal rows on all replicas only in the same order.
+	if invariant.Enabled {
+		invariant.Check(e.GetIndex() == a.state.index+1, "entries are applied in order, once each")
+		invariant.Check(e.GetTerm() >= a.state.term, "terms never decrease along the log")
+	}
 	a.store.Together(func() {
 		allHave, before := uint64(0), a.state
 		var fault error

@@ -7,6 +7,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"shoal/internal/causal"
+	"shoal/internal/invariant"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -72,6 +73,11 @@ func (d *disk) write(key, value []byte) {
 }
 
 func (d *disk) save() {
+	// decodeHeader rejects any other header, so the replica would be lost at the next start.
+	if invariant.Enabled {
+		invariant.Check(d.base <= d.state.index && d.state.index <= d.last, "the applied index is in the log")
+		invariant.Check(d.commit <= d.last, "committed entries are stored")
+	}
 	d.scratch = appendHeader(d.scratch[:0], &d.header, &d.state)
 	d.write(headerKey, d.scratch)
 }

@@ -96,6 +96,9 @@ func (r *router) answer(f *forwarded, encoded []byte) {
 }
 
 // answerFromLog answers a request whose leader cannot, if the log shows the outcome.
+//
+// Invariant: a write that the log lacks counts as unapplied only once a later term is applied. Until then its entry may
+// still be committed, and sending it again would apply it twice.
 func (r *router) answerFromLog(f *forwarded) {
 	if f.log.term > f.term || f.to == 0 && f.allWritesLogged() {
 		r.answer(f, f.logged)

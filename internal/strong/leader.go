@@ -6,6 +6,7 @@ import (
 
 	"go.etcd.io/raft/v3"
 
+	"shoal/internal/invariant"
 	"shoal/internal/wire"
 )
 
@@ -72,6 +73,10 @@ func (l *leadership) serve() {
 
 // evaluate runs a request's operations, as far as they can run now.
 func (l *leadership) evaluate(r *request) {
+	// Until an entry of its own term is applied, a leader's rows may lack writes that its predecessor acknowledged.
+	if invariant.Enabled {
+		invariant.Check(l.disk.state.term == l.term, "a leader evaluates only after all earlier terms are applied")
+	}
 	if l.blocked == needsLongRun {
 		l.run, r.running = l.eval.newLongRun(r), true
 		l.effects.LongRuns = append(l.effects.LongRuns, l.run)
@@ -174,9 +179,17 @@ func (l *leadership) applied(p *proposal) {
 	l.eval.applied(p)
 	l.proposed--
 	l.clearing = l.clearing && !p.clears
+	// Listing and counting read the store alone, so a row that stayed in the overlay could contradict them.
+	if invariant.Enabled {
+		invariant.Check(l.proposed >= 0, "each proposal is applied once")
+		invariant.Check(!l.drained() || len(l.eval.rows) == 0, "the overlay holds only unapplied writes")
+	}
 }
 
 // confirmReads starts a round for the reads that wait for one.
+//
+// Invariant: a read never joins a round that began before it was evaluated. That round's answers may predate the
+// election of another leader, whose writes the read has missed.
 func (l *leadership) confirmReads() {
 	if len(l.reads) > 0 && len(l.rounds) < maxInFlight {
 		l.round++

@@ -8,6 +8,7 @@ import (
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
+	"shoal/internal/invariant"
 	"shoal/internal/wire"
 )
 
@@ -133,6 +134,10 @@ func (d *disk) append(entries []*pb.Entry) {
 
 // dropThrough removes applied entries from the front of the log. The caller saves the header.
 func (d *disk) dropThrough(index uint64) {
+	// After a crash, only the log can supply what the rows lack.
+	if invariant.Enabled {
+		invariant.Check(index <= d.state.index, "only applied entries are dropped")
+	}
 	d.deleteEntries(d.base+1, index)
 	d.baseTerm = d.termOf(index)
 	d.log.keep(int(index-d.base), len(d.log.entries))

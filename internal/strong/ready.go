@@ -6,6 +6,7 @@ import (
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
+	"shoal/internal/invariant"
 	"shoal/ring"
 )
 
@@ -96,6 +97,9 @@ func (r *replica) persist(m *pb.Message) {
 		r.effects.Unsettled |= ring.OneDatabase(d.db)
 		r.stats.SnapshotsReceived++
 	}
+	if invariant.Enabled {
+		r.checkPersist(m.Entries)
+	}
 	if !r.storage.joining {
 		d.commit = max(d.commit, m.GetCommit()) // it is saved with the next write
 	}
@@ -119,6 +123,26 @@ func (r *replica) persist(m *pb.Message) {
 	}
 }
 
+// checkPersist asserts that storing entries and the hard state takes back nothing that this replica has promised. A
+// second vote could give a term two leaders, and a committed entry may have been acknowledged to a client.
+func (r *replica) checkPersist(entries []*pb.Entry) {
+	d := r.disk
+	if r.storage.joining {
+		invariant.Check(len(entries) == 0, "a new replica gets a snapshot before any entry")
+		return
+	}
+	invariant.Check(r.term >= d.term, "a replica's term never decreases")
+	invariant.Check(r.term > d.term || d.vote == 0 || r.vote == d.vote, "a replica votes once in a term")
+	if len(entries) > 0 {
+		invariant.Check(entries[0].GetIndex() > d.commit, "a committed entry is never replaced")
+		invariant.Check(entries[0].GetIndex() <= d.last+1, "the log has no gap")
+	}
+}
+
+// releaseSynced delivers the responses whose fsync has ended.
+//
+// Invariant: no vote or acknowledgement counts before it is on disk, not even the leader's own. A power failure could
+// otherwise remove a committed entry from a majority.
 func (r *replica) releaseSynced() {
 	for len(r.unsynced) > 0 && r.unsynced[0].fsync <= r.fsyncs.ended {
 		for _, m := range r.unsynced[0].messages {
@@ -147,6 +171,10 @@ func (r *replica) apply(m *pb.Message) {
 	}
 	r.applier.catchingUp = r.catchingUp()
 	for _, e := range m.Entries {
+		// The store cannot undo a write, so it gets none that another leader could replace.
+		if invariant.Enabled {
+			invariant.Check(e.GetIndex() <= r.disk.commit, "only committed entries are applied")
+		}
 		own := r.takeProposal(e)
 		if e.GetType() == pb.EntryConfChangeV2 {
 			r.failure = applyChange(r.node, &r.disk.state, e)
@@ -174,6 +202,8 @@ func (r *replica) apply(m *pb.Message) {
 
 // takeProposal returns the proposal of a committed entry, or nil. It returns the requests of the proposals that the
 // entry rules out: those at its index, and those of earlier terms.
+//
+// Invariant: only an index and a term together identify an entry, because a later leader may fill the same index.
 func (r *replica) takeProposal(e *pb.Entry) *proposal {
 	for len(r.proposals) > 0 {
 		p := r.proposals[0]

@@ -8,6 +8,7 @@ import (
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
+	"shoal/internal/invariant"
 	"shoal/ring"
 )
 
@@ -45,6 +46,10 @@ type replica struct {
 // newReplica starts the stored replica or, if joining is set, a new one. That stores nothing before its first snapshot,
 // and is forgotten by a restart.
 func newReplica(d *disk, joining bool) *replica {
+	// It could vote twice in a term, or count toward a majority for entries that it no longer has.
+	if invariant.Enabled {
+		invariant.Check(joining || d.exists && !d.lost, "a replica that has lost state never uses its ID again")
+	}
 	r := &replica{env: d.env, disk: d, storage: &storage{d, joining}, applier: applier{disk: d}}
 	applied := uint64(0)
 	if joining {

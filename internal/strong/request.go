@@ -3,6 +3,7 @@ package strong
 import (
 	"slices"
 
+	"shoal/internal/invariant"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -92,6 +93,11 @@ func (e *env) abandon(r *request) {
 
 // end delivers the final results.
 func (e *env) end(r *request) {
+	// A client's buffers are reused as soon as it has its results.
+	if invariant.Enabled {
+		invariant.Check(!r.ended, "a request ends once")
+		invariant.Check(r.from != 0 || r.done == len(r.ops), "each of a client's operations gets a result")
+	}
 	r.ended, r.ops, r.results = true, nil, r.results[:r.done]
 	switch {
 	case r.from != 0:

@@ -18,7 +18,7 @@ const module = "shoal"
 var floors = [][]string{
 	{"internal/btree", "internal/tally", "internal/loglimit", "internal/lua/libm", "engine/files", "internal/conflict",
 		"internal/tool/backup/store", "internal/tool/progress", "internal/tool/harness", "internal/tool/refusal",
-		"internal/sleep"},
+		"internal/sleep", "internal/invariant"},
 	{"internal/causal", "ring", "internal/rdb", "internal/conf", "internal/lua",
 		"internal/tool/migrate/spool", "internal/tool/verify"},
 	{"internal/types", "internal/lua/stdlib"},
@@ -58,7 +58,7 @@ var pure = []string{
 	"internal/btree", "internal/tally", "internal/causal", "ring", "internal/rdb", "internal/conf", "internal/types",
 	"internal/script", "internal/acl", "internal/wire", "internal/pubsub", "engine/format", "coord", "handoff",
 	"antientropy", "internal/conflict", "internal/member", "internal/evict", "internal/durable", "internal/snapshot",
-	"internal/tool/migrate/rewrite", "internal/conflict/policy", "internal/strong",
+	"internal/tool/migrate/rewrite", "internal/conflict/policy", "internal/strong", "internal/invariant",
 }
 
 // impureImports are the standard packages a pure package must not import, each with everything below it.

@@ -8,6 +8,8 @@ import (
 	"runtime"
 	"sync"
 	"testing"
+
+	"shoal/internal/invariant"
 )
 
 var onlyBug = flag.Int("bug", 0, "plant only this bug")
@@ -137,7 +139,10 @@ func (w *witness) Fatalf(f string, args ...any) { w.said = fmt.Sprintf(f, args..
 func witnessed(t *testing.T, history func(testing.TB)) (said string) {
 	w := &witness{TB: t}
 	defer func() {
-		if r := recover(); r != nil && r != any(w) {
+		r := recover()
+		if violation, ok := r.(invariant.Violation); ok {
+			w.said = violation.Error()
+		} else if r != nil && r != any(w) {
 			panic(r)
 		}
 		said = w.said

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 
+	"shoal/internal/invariant"
 	"shoal/internal/types"
 )
 
@@ -36,6 +37,7 @@ var worldsWith = map[string]func(Config) bool{
 // A world is small and short-lived: collecting less often halves its price.
 func TestMain(m *testing.M) {
 	flag.Parse()
+	invariant.Enabled = true
 	movesShare, compactLogs, watching = *moving, *compact, *watch
 	if *byScript {
 		opDelIfEqual = types.Release

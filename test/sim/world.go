@@ -2,8 +2,10 @@ package sim
 
 import (
 	"fmt"
+	"runtime/debug"
 
 	"shoal/internal/causal"
+	"shoal/internal/invariant"
 	"shoal/internal/types"
 	"shoal/ring"
 
@@ -88,8 +90,23 @@ func (f *Failure) Error() string {
 // line per thing that happens; it may be nil.
 func Run(seed uint64, verbose func(string)) (*Failure, uint64, Stats) {
 	w := newWorld(seed, verbose)
-	w.run()
+	w.runAsserted()
 	return w.broken, w.sum, w.finalStats()
+}
+
+// runAsserted runs the world, and makes a failed assertion of the protocols its Failure, which names the seed.
+func (w *World) runAsserted() {
+	defer func() {
+		switch cause := recover().(type) {
+		case nil:
+		case invariant.Violation:
+			w.trace("%s", debug.Stack())
+			w.fail("%v", cause)
+		default:
+			panic(cause)
+		}
+	}()
+	w.run()
 }
 
 func newWorld(seed uint64, verbose func(string)) *World {

@@ -11,6 +11,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+
+	"shoal/internal/invariant"
 )
 
 var (
@@ -31,6 +33,7 @@ var reached = []string{
 }
 
 func TestMain(m *testing.M) {
+	invariant.Enabled = true
 	debug.SetGCPercent(800) // a run allocates much and keeps little
 	os.Exit(m.Run())
 }

@@ -1,0 +1,10 @@
+// Package invariant asserts the invariants of the protocols while they run in a simulator. An assertion fails at the
+// statement that breaks a rule, whereas a simulator's own checks see the damage later, if at all.
+//
+//	if invariant.Enabled {
+//		invariant.Check(index <= d.state.index, "only applied entries are dropped")
+//	}
+//
+// Always write the guard, so that the program evaluates no condition. A condition must change nothing, and must hold
+// under every fault that the protocol tolerates. Bad input and corrupt data are errors to handle, not violations.
+package invariant
