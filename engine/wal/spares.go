@@ -233,8 +233,8 @@ func (l *Log) CheckSpace(n int64) error {
 	return nil
 }
 
-// problem returns why no segment can be created, or nil. A lack of space no longer counts once a checkpoint has begun or
-// ended, because the next attempt reuses a segment or waits for one.
+// problem returns why no segment can be created, or nil. A lack of space no longer counts once a checkpoint has begun
+// or ended, because the next attempt reuses a segment or waits for one.
 func (p *spares) problem() error {
 	last := p.failed.Load()
 	if last == nil || last.round != p.round.Load() && errors.Is(last.err, files.ErrFull) {
