@@ -17,7 +17,6 @@ import (
 type stockCommand struct {
 	name string
 	line string
-	goal [2]float64 // the most CPU, in terms of Valkey's, without and with pipelining
 }
 
 var limiterScript = redis.NewScript(
@@ -27,11 +26,11 @@ var stockValue = strings.Repeat("v", 32)
 
 // GET follows SET, so that it finds its keys.
 var stockCommands = []stockCommand{
-	{"SET", "SET key:__rand_int__ " + stockValue, [2]float64{1.3, 1.3}},
-	{"GET", "GET key:__rand_int__", [2]float64{1.8, 2.4}},
-	{"HSET", "HSET hash field:__rand_int__ " + stockValue, [2]float64{1.3, 1.3}},
-	{"XADD with MAXLEN ~", "XADD stream MAXLEN ~ 10000 * job " + stockValue, [2]float64{1.6, 1.6}},
-	{"Rate-limiter script", "EVALSHA " + limiterScript.Hash() + " 1 limit:__rand_int__", [2]float64{2, 2}},
+	{"SET", "SET key:__rand_int__ " + stockValue},
+	{"GET", "GET key:__rand_int__"},
+	{"HSET", "HSET hash field:__rand_int__ " + stockValue},
+	{"XADD with MAXLEN ~", "XADD stream MAXLEN ~ 10000 * job " + stockValue},
+	{"Rate-limiter script", "EVALSHA " + limiterScript.Hash() + " 1 limit:__rand_int__"},
 }
 
 // measureCommands compares the CPU time of common commands, sent by redis-benchmark. Both systems keep running and
@@ -49,9 +48,9 @@ func measureCommands(ctx context.Context, b *bench) (findings, error) {
 		}
 		both = append(both, t)
 	}
-	result := table{{"Command", "Pipeline", "shoal CPU µs/op", "Valkey CPU µs/op", "Times Valkey", "Goal"}}
+	result := table{{"Command", "Pipeline", "shoal CPU µs/op", "Valkey CPU µs/op", "Times Valkey"}}
 	for _, c := range stockCommands {
-		for i, pipeline := range []int{1, 16} {
+		for _, pipeline := range []int{1, 16} {
 			if !b.selects(c.name) {
 				continue
 			}
@@ -69,7 +68,7 @@ func measureCommands(ctx context.Context, b *bench) (findings, error) {
 				times = append(times, cpu[0][round]/cpu[1][round])
 			}
 			result.add(c.name, strconv.Itoa(pipeline), significant(spreadOf(cpu[0]).median),
-				significant(spreadOf(cpu[1]).median), spreadOf(times).format(1), fmt.Sprint(c.goal[i]))
+				significant(spreadOf(cpu[1]).median), spreadOf(times).format(1))
 		}
 	}
 	return findings{table: result}, nil

@@ -18,6 +18,6 @@
 // with an epoll loop in this process, and it checks every reply.
 //
 // Servers keep their data in $TMPDIR, which should be a real disk: otherwise appendfsync always costs nothing. The
-// command needs Linux and redis-server. docs/performance.md describes the method, the suites and the columns, and has
-// the command line that regenerates its table.
+// command needs Linux and redis-server. docs/internals/testing.md describes the suites and the columns, and
+// docs/performance.md has the command lines that regenerate its tables.
 package main

@@ -42,7 +42,7 @@ func (t table) markdown() string {
 func (r *results) markdown() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s: %s\n\n%s.\n\n", r.Suite, r.About, r.Machine)
-	fmt.Fprintf(&b, "Suite %s of test/bench; docs/performance.md explains the columns. ", r.Suite)
+	fmt.Fprintf(&b, "Suite %s of test/bench; docs/internals/testing.md explains the columns. ", r.Suite)
 	fmt.Fprintf(&b, "Medians of %d rounds [smallest-largest]. ", r.Rounds)
 	b.WriteString("Ratios are to redis-server (appendfsync everysec, one process, plain clients) in the same round.\n")
 	if all := r.judge(); len(all) > 0 {

@@ -76,7 +76,7 @@ func (w *counters) check(ctx context.Context, node redis.Cmdable) (result, error
 	return checkCounters(w.increments.entries, values), err
 }
 
-// locks competes for a few locks, in the way that docs/commands.md recommends.
+// locks competes for a few locks, in the way that docs/transactions.md recommends.
 type locks struct{ attempts record[lockAttempt] }
 
 func lockKey(i int) string { return "lock:" + strconv.Itoa(i) }
