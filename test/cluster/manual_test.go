@@ -1,0 +1,138 @@
+package cluster
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"shoal/internal/node"
+	"shoal/test/manual"
+	"shoal/test/resptest"
+)
+
+// TestManualTranscripts replays the redis-cli examples of the manual. Package manual describes their form.
+func TestManualTranscripts(t *testing.T) {
+	pages, err := manual.Pages(os.DirFS("../.."))
+	if err != nil {
+		t.Fatal(err)
+	}
+	isTranscript := func(b manual.Block) bool { return b.Language == "console" }
+	pages = slices.DeleteFunc(pages, func(p manual.Page) bool { return !slices.ContainsFunc(p.Blocks, isTranscript) })
+	if len(pages) < 10 {
+		t.Fatalf("only %d pages have transcripts", len(pages))
+	}
+	for _, page := range pages {
+		t.Run(page.Path, func(t *testing.T) {
+			inBubble(t, func(t *testing.T, w *world) {
+				r := &manualReader{t: t, w: w, placeholders: manual.Placeholders{}}
+				for _, block := range page.Blocks {
+					r.follow(block)
+				}
+			})
+		})
+	}
+}
+
+// manualReader tries the examples of one page, from top to bottom.
+type manualReader struct {
+	t            *testing.T
+	w            *world
+	clients      []*resptest.Client // one for each node; nil until the cluster runs
+	placeholders manual.Placeholders
+}
+
+func (r *manualReader) follow(block manual.Block) {
+	switch block.Language {
+	case "lua":
+		load := []string{"FUNCTION", "LOAD", block.Text()}
+		r.check(manual.Exchange{Place: block.Lines[0].Place, Args: load, Reply: []string{`"<library>"`}})
+	case "console":
+		setup, exchanges, err := block.Transcript()
+		if err != nil {
+			r.t.Fatal(err)
+		}
+		for _, step := range setup {
+			r.prepare(step)
+		}
+		for _, e := range exchanges {
+			r.check(e)
+		}
+	}
+}
+
+// prepare does what shoal dev does when it starts, or when the reader types cut or heal.
+func (r *manualReader) prepare(step string) {
+	const aFewSeconds = 5 * time.Second
+	flags, starts := strings.CutPrefix(step, "shoal dev")
+	switch {
+	case starts && r.clients == nil:
+		r.startCluster(strings.Fields(flags))
+	case step == "cut" && r.clients != nil:
+		half := len(r.w.all) / 2
+		for _, left := range r.w.all[:half] {
+			for _, right := range r.w.all[half:] {
+				r.w.net.CutBoth(left.ip, right.ip)
+			}
+		}
+		time.Sleep(aFewSeconds)
+	case step == "heal" && r.clients != nil:
+		r.w.net.HealAll()
+		time.Sleep(aFewSeconds)
+	default:
+		r.t.Fatalf("the step %q is unknown or out of order", step)
+	}
+}
+
+func (r *manualReader) startCluster(args []string) {
+	flags := flag.NewFlagSet("shoal dev", flag.ContinueOnError)
+	nodes, isStandalone := flags.Int("nodes", 3, ""), flags.Bool("standalone", false, "")
+	if err := flags.Parse(args); err != nil {
+		r.t.Fatal(err)
+	}
+	var names []string
+	for i := range *nodes {
+		names = append(names, fmt.Sprint("n", i+1))
+	}
+	for _, name := range names {
+		m := r.w.machine(name, founding(names...), func(o *node.Options) { o.Standalone = *isStandalone })
+		if err := m.start(); err != nil {
+			r.t.Fatal(err)
+		}
+	}
+	for _, m := range r.w.all {
+		m.ready(20 * time.Second)
+	}
+	r.w.together(5*time.Second, r.w.all...)
+	r.w.awaitReadiness(r.w.all...)
+	for _, name := range names {
+		conn, err := r.w.dialer(inside)(r.t.Context(), "tcp", clientAddr(name))
+		if err != nil {
+			r.t.Fatal(err)
+		}
+		c := resptest.NewClient(conn)
+		r.w.atEnd(c.Close)
+		r.clients = append(r.clients, c)
+	}
+}
+
+func (r *manualReader) check(e manual.Exchange) {
+	if r.clients == nil {
+		r.startCluster(nil)
+	}
+	if e.Node < 0 || e.Node >= len(r.clients) {
+		r.t.Fatalf("%s: no node has this port", e.Place)
+	}
+	time.Sleep(100 * time.Millisecond) // a reader types, so each write is newer than the one before
+	reply, err := r.clients[e.Node].Ask(r.placeholders.Fill(e.Args)...)
+	if err != nil {
+		r.t.Fatalf("%s: %v", e.Place, err)
+	}
+	if got := manual.Show(reply); !r.placeholders.Match(e.Reply, got) {
+		r.t.Fatalf("%s: the reply is\n%s\nbut the page shows\n%s",
+			e.Place, strings.Join(got, "\n"), strings.Join(e.Reply, "\n"))
+	}
+}
