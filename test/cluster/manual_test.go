@@ -66,7 +66,7 @@ func (r *manualReader) follow(block manual.Block) {
 
 // prepare does what shoal dev does when it starts, or when the reader types cut or heal.
 func (r *manualReader) prepare(step string) {
-	const aFewSeconds = 5 * time.Second
+	const patience = 5 * time.Second
 	flags, starts := strings.CutPrefix(step, "shoal dev")
 	switch {
 	case starts && r.clients == nil:
@@ -78,10 +78,10 @@ func (r *manualReader) prepare(step string) {
 				r.w.net.CutBoth(left.ip, right.ip)
 			}
 		}
-		time.Sleep(aFewSeconds)
+		time.Sleep(patience)
 	case step == "heal" && r.clients != nil:
 		r.w.net.HealAll()
-		time.Sleep(aFewSeconds)
+		time.Sleep(patience)
 	default:
 		r.t.Fatalf("the step %q is unknown or out of order", step)
 	}
