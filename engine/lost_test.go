@@ -317,6 +317,7 @@ func TestCrashesWhileOpenExaminesCorruption(t *testing.T) {
 		wrote[set(t, s, 0, key, strings.Repeat("v", 500), 0)] = key
 		must(t, s.EndTick())
 		must(t, s.Sync())
+		turned(t, s)
 	}
 	_, end := s.wal.At(0)
 	second, _ := s.wal.At(1)
@@ -444,6 +445,7 @@ func TestCorruptionThatOnlyACheckpointKnows(t *testing.T) {
 		key := fmt.Sprint("key", i)
 		wrote[set(t, s, 0, key, strings.Repeat("v", 500), 0)] = key
 		must(t, s.EndTick())
+		turned(t, s)
 	}
 	second, _ := s.wal.At(1)
 	r := s.newCheckpoint(second)

@@ -265,6 +265,7 @@ func TestATrimWhileACheckpointMeetsCorruption(t *testing.T) {
 	for i := 0; s.wal.Segments() < 2; i++ {
 		set(t, s, 0, fmt.Sprint("key", i), strings.Repeat("v", 500), 0)
 		must(t, s.EndTick())
+		turned(t, s)
 	}
 	s.checkpoint = s.newCheckpoint(1)
 	s.handed = s.gather(s.checkpoint, 1<<62) // to w, not to the store's own spiller
