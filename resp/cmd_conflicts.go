@@ -96,10 +96,7 @@ type conflictScan struct {
 }
 
 func newConflictScan(s *Server, c *Conn, args [][]byte, options *types.KeyScan) conflictScan {
-	from, to := scanRange(options, c.DB())
-	if c.inStrongDB() { // it has no conflicts
-		to = from
-	}
+	from, to := databaseOf(c, c.strong).conflictRange(options)
 	readable := readableBy(s, c, args)
 	return conflictScan{
 		conflicts: s.opts.Conflicts, c: c, from: max(from, options.From), to: to,

@@ -81,7 +81,7 @@ func runFlush(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	if all {
 		res = flushAll(keyspaceOf(c, dbs))
 	} else {
-		res = flushDatabase(keyspaceOf(c, dbs), c.DB())
+		res = flushDatabase(c)
 	}
 	if !writeFailure(w, res) {
 		w.OK()

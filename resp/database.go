@@ -2,169 +2,78 @@ package resp
 
 import (
 	"slices"
-	"sync"
 
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
 
-// Databases 1 to 15 occupy one slot each, so a command on several of their keys is one operation (see ring.InDatabase).
-// An operation is routed by the stored key, but its arguments name keys as the client does (see types.Space). So only
-// replies that list keys need translating.
-
-// usesReservedKey reports whether a command in database 0 names a key that has the stored prefix of another database.
-func usesReservedKey(db int, cmd *Command, args [][]byte) bool {
-	switch {
-	case db != 0 || cmd.FirstKey == 0 && cmd.Data == nil:
-		return false
-	case cmd.Run == nil && cmd.Data.Join == types.Single:
-		return isReservedKey(args[cmd.FirstKey])
-	}
-	return slices.ContainsFunc(args, isReservedKey) && slices.ContainsFunc(cmd.keysOf(args), isReservedKey)
+// database runs the commands on all keys of a client's selected database, which differ between the two modes. Counting
+// is not among them, because Backend.DBSize and Backend.CountSlot serve both modes.
+type database interface {
+	// list returns about count keys in cursor order, from from up to to. If a request fails after the cursor has
+	// advanced, list returns the keys so far, and the next call reports the error.
+	list(from, to ring.Cursor, count int) (Page, wire.Result)
+	// writeKeys writes the reply of KEYS.
+	writeKeys(w *Writer, pattern []byte)
+	// randomKey returns the reply of RANDOMKEY: a key without its database prefix, or null if there is none.
+	randomKey() wire.Result
+	// conflictRange returns the range of cursors in which matching keys can be in conflict.
+	conflictRange(s *types.KeyScan) (from, to ring.Cursor)
+	// flush removes all keys. The node must have a ring map.
+	flush() wire.Result
 }
 
-func isReservedKey(key []byte) bool {
-	if len(key) < 2 || key[0] != '{' || key[1] != 0xff {
-		return false
+// databaseOf returns the selected database of a client, given the set of strong databases.
+func databaseOf(c *Conn, strong ring.DatabaseSet) database {
+	if strong.Has(c.DB()) {
+		return strongDatabase{c}
 	}
-	db, _ := ring.DatabaseOf(key)
-	return db != 0
+	return mergingDatabase{c}
 }
 
-// parseDB parses a database number.
-func parseDB(arg []byte) (db int, errText string) {
-	n, ok := types.ParseInt(arg)
-	switch {
-	case !ok:
-		return 0, errNotInteger
-	case n < 0 || n >= ring.Databases:
-		return 0, errDBIndex
-	}
-	return int(n), ""
-}
-
-func runSelect(_ *Server, c *Conn, args [][]byte, w *Writer) {
-	db, errText := parseDB(args[1])
-	if errText != "" {
-		w.Error(errText)
-		return
-	}
-	c.db.Store(int32(db))
-	w.OK()
-}
-
-// runMove is MOVE key db.
-func runMove(_ *Server, c *Conn, args [][]byte, w *Writer) {
-	db, errText := parseDB(args[2])
-	if errText == "" && db == c.DB() {
-		errText = errSameObject
-	}
-	if errText != "" {
-		w.Error(errText)
-		return
-	}
-	r := transferValue(c, transfer{
-		from: c.storedKey(args[1]), to: ring.InDatabase(db, args[1]),
-		removeEvent: "gmove_from", storeEvent: "gmove_to", onlyIfAbsent: true,
-	})
-	if r.Err == errNoSuchKey {
-		r = wire.Result{Form: types.Int}
-	}
-	writeResult(w, &r)
-}
-
-// runAtomically runs a command such as MSET, whose keys are all in one slot, as one operation.
-func runAtomically(c *Conn, cmd *Command, args [][]byte, w *Writer) {
-	session := c.session()
-	p, errText := session.Plan(cmd.Data, args)
-	if errText != "" {
-		w.Error(errText)
-		return
-	}
-	writeGroupReply(w, cmd.Data.Join, c.execOne(session.Atomic(&p)), p.Len())
-}
-
-// writeGroupReply writes the reply of a command whose steps ran as one operation.
-func writeGroupReply(w *Writer, join types.Join, all wire.Result, steps int) {
-	t := joinedReply{join: join}
-	for range steps {
-		one := all.CutReply()
-		t.add(&one)
-	}
-	t.write(w)
-}
-
-// flushDatabase removes all keys of one database. For a merging one, it flushes the partitions that hold no other
-// database, and removes keys one by one from the others.
-func flushDatabase(backend Keyspace, db int) wire.Result {
-	m := backend.Ring()
+// flushDatabase removes all keys of the selected database. It takes the mode from the current ring map, because the
+// connection's copy is only as recent as the start of the pipeline.
+func flushDatabase(c *Conn) wire.Result {
+	m := c.backend.Ring()
 	if m == nil {
 		return wire.Result{Status: wire.Loading}
 	}
-	if m.RaftDatabases().Has(db) {
-		return flushStrong(backend, ring.OneDatabase(db))
-	}
-	if db > 0 {
-		slot := ring.SlotOfDatabase(db)
-		return dropKeys(backend, db, ring.CursorAt(slot), ring.CursorAt(slot+1))
-	}
-	var shared []ring.Partition
-	for db := 1; db < ring.Databases; db++ {
-		if p := m.PartitionOfSlot(ring.SlotOfDatabase(db)); !slices.Contains(shared, p) {
-			shared = append(shared, p)
-		}
-	}
-	results := make([]wire.Result, 1+len(shared))
-	var all sync.WaitGroup
-	all.Go(func() { results[0] = backend.Flush(shared) })
-	for i, p := range shared {
-		first, last := m.SlotRange(p)
-		all.Go(func() { results[1+i] = dropKeys(backend, 0, ring.CursorAt(first), ring.CursorAt(last+1)) })
-	}
-	all.Wait()
-	for _, r := range results {
-		if r.Status != wire.OK {
-			return r
-		}
-	}
-	return wire.Result{}
+	return databaseOf(c, m.RaftDatabases()).flush()
 }
 
-// dropKeys removes the keys of a database in a range of cursors.
-func dropKeys(backend Keyspace, db int, from, to ring.Cursor) wire.Result {
-	for from < to {
-		page, r := backend.List(from, to, maxScanCount)
-		if r.Status != wire.OK {
-			return r
-		}
-		from = page.Next
-		ops := make([]wire.Op, 0, len(page.Keys))
-		for _, k := range page.Keys {
-			if is, _ := ring.DatabaseOf(k.Name); is == db {
-				ops = append(ops, wire.Op{Code: types.Drop, Key: k.Name})
-			}
-		}
-		for some := range slices.Chunk(ops, batchOps) {
-			res := make([]wire.Result, len(some))
-			backend.Exec(some, res)
-			for _, r := range res {
-				if r.Status != wire.OK {
-					return r
-				}
+// flushAll removes all keys of all databases. It begins with a database that is switching modes, which refuses, because
+// the partitions of the merging databases hold its keys too.
+func flushAll(backend Keyspace) wire.Result {
+	m := backend.Ring()
+	strong := m.RaftDatabases()
+	if strong == 0 {
+		return backend.Flush(nil)
+	}
+	for db, x := range m.Modes() {
+		if x.Mode.Switching() {
+			if r := flushStrong(backend, ring.OneDatabase(db)); r.Status != wire.OK {
+				return r
 			}
 		}
 	}
-	return wire.Result{}
+	r := flushStrong(backend, strong)
+	if r.Status != wire.OK || strong == ring.AllDatabases {
+		return r
+	}
+	return joinFlushes(r, backend.Flush(nil))
 }
 
-// isAtomicInDatabase reports whether a command such as MSET names several keys in a merging database other than 0, and
-// is small enough for runAtomically.
-func isAtomicInDatabase(db int, cmd *Command, args [][]byte) bool {
-	return db != 0 && hasSeveralSteps(cmd, args) && len(args) < maxTransactionArgs
-}
+const errPartlyFlushed = "UNCERTAIN the flush may have reached only some of the databases: repeat it"
 
-// hasSeveralSteps reports whether a command that runs once per key names more than one.
-func hasSeveralSteps(cmd *Command, args [][]byte) bool {
-	return cmd.Data.Join != types.Single && len(args) > cmd.FirstKey+cmd.KeyStep
+// joinFlushes returns the result of several flushes. It is a refusal only if none of them can have taken effect.
+func joinFlushes(results ...wire.Result) wire.Result {
+	failed := slices.IndexFunc(results, func(r wire.Result) bool { return r.Status != wire.OK })
+	switch {
+	case failed < 0:
+		return wire.Result{}
+	case len(results) == 1 || !slices.ContainsFunc(results, func(r wire.Result) bool { return !r.Refused() }):
+		return results[failed]
+	}
+	return wire.Result{Status: wire.Uncertain, Err: errPartlyFlushed}
 }

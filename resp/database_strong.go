@@ -2,20 +2,31 @@ package resp
 
 import (
 	"math/rand/v2"
-	"slices"
 
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
 
-// The commands on a whole strong database. Its leader answers them, so no partition is asked.
+// strongDatabase is a database whose Raft leader answers for all of its keys, so no partition is asked.
+type strongDatabase struct{ c *Conn }
 
-const errPartlyFlushed = "UNCERTAIN the flush may have reached only some of the databases: repeat it"
+func (d strongDatabase) writeKeys(w *Writer, pattern []byte) {
+	writeResult(w, new(d.c.execOne(listingOp(d.c, "keys", [][]byte{pattern}))))
+}
 
-// execOnDatabase executes an operation on the whole selected database.
-func execOnDatabase(c *Conn, code types.Code) wire.Result {
-	return c.execOne(wire.Op{Code: code, Slot: ring.SlotOfDatabase(c.DB())})
+func (d strongDatabase) randomKey() wire.Result {
+	r := d.c.execOne(wire.Op{Code: wire.OpRandomKey, Slot: ring.SlotOfDatabase(d.c.DB())})
+	_, r.Value = ring.DatabaseOf(r.Value)
+	return r
+}
+
+// conflictRange is empty, because a strong database has no conflicts.
+func (d strongDatabase) conflictRange(*types.KeyScan) (from, to ring.Cursor) { return 0, 0 }
+
+func (d strongDatabase) flush() wire.Result {
+	dbs := ring.OneDatabase(d.c.DB())
+	return flushStrong(keyspaceOf(d.c, dbs), dbs)
 }
 
 // flushStrong removes all keys of some strong databases.
@@ -29,51 +40,16 @@ func flushStrong(backend Keyspace, dbs ring.DatabaseSet) wire.Result {
 	return joinFlushes(results...)
 }
 
-// joinFlushes returns the result of several flushes. It is a refusal only if none of them can have taken effect.
-func joinFlushes(results ...wire.Result) wire.Result {
-	failed := slices.IndexFunc(results, func(r wire.Result) bool { return r.Status != wire.OK })
-	switch {
-	case failed < 0:
-		return wire.Result{}
-	case len(results) == 1 || !slices.ContainsFunc(results, func(r wire.Result) bool { return !r.Refused() }):
-		return results[failed]
-	}
-	return wire.Result{Status: wire.Uncertain, Err: errPartlyFlushed}
-}
-
-// flushAll removes all keys of all databases. It begins with a switching one, which refuses, because the partitions of
-// the merging databases hold its keys too.
-func flushAll(backend Keyspace) wire.Result {
-	m := backend.Ring()
-	strong := m.RaftDatabases()
-	if strong == 0 {
-		return backend.Flush(nil)
-	}
-	for db, x := range m.Modes() {
-		if x.Mode.Switching() {
-			if r := flushStrong(backend, ring.OneDatabase(db)); r.Status != wire.OK {
-				return r
-			}
-		}
-	}
-	r := flushStrong(backend, strong)
-	if r.Status != wire.OK || strong == ring.AllDatabases {
-		return r
-	}
-	return joinFlushes(r, backend.Flush(nil))
-}
-
 // maxStrongPages bounds the requests of one SCAN, while they find only the rows of deleted keys.
 const maxStrongPages = 8
 
-// listStrongKeys is listKeys for a strong database.
-func listStrongKeys(c *Conn, from, to ring.Cursor, count int) (out Page, failed wire.Result) {
+func (d strongDatabase) list(from, to ring.Cursor, count int) (out Page, failed wire.Result) {
 	out.Next = from
 	for pages, rows := 0, count; pages < maxStrongPages && len(out.Keys) < count && out.Next < to; pages++ {
-		r := c.execOne(wire.ListDatabase(c.DB(), out.Next, rows))
+		r := d.c.execOne(wire.ListDatabase(d.c.DB(), out.Next, rows))
 		page, ok := r.Page()
 		switch {
-		case r.Status != wire.OK && out.Next > from: // return the keys so far; the next call reports the error
+		case r.Status != wire.OK && out.Next > from:
 			return out, wire.Result{}
 		case r.Status != wire.OK:
 			return out, r
@@ -104,8 +80,9 @@ func listsKeys(cmd *Command) bool {
 	return false
 }
 
-// listingOp returns the operation that runs such a command atomically on a strong database.
+// listingOp returns the operation that runs such a command atomically on a strong database. args are those after
+// the name.
 func listingOp(c *Conn, name string, args [][]byte) wire.Op {
-	code, args := types.KeyListerOp(name, args[1:], rand.Uint64())
+	code, args := types.KeyListerOp(name, args, rand.Uint64())
 	return wire.Op{Code: code, Key: c.storedKey([]byte(name)), Args: args}
 }

@@ -86,7 +86,7 @@ func (e *execution) add(s *Server, c *Conn, cmd *Command, args [][]byte, barrier
 	case call.err != "":
 	case c.inStrongDB() && listsKeys(cmd):
 		call.handler = false
-		e.plan.Add(listingOp(c, cmd.Name, args))
+		e.plan.Add(listingOp(c, cmd.Name, args[1:]))
 	case call.handler:
 		e.scripts.planHandler(s, c, &call)
 	case cmd.Data.Help.Group == groupScripting:

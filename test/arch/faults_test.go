@@ -16,7 +16,7 @@ var boundaries = map[string][]string{
 	},
 	"node.guard": {
 		"internal/node/postpone.go", "internal/node/imports.go", "internal/transport/tcp/accept.go",
-		"internal/transport/tcp/peer.go", "internal/transport/tcp/transport.go", "resp/database.go",
+		"internal/transport/tcp/peer.go", "internal/transport/tcp/transport.go", "resp/database_merging.go",
 	},
 	"the answer to a node's request": {
 		"internal/transport/tcp/request.go", "internal/node/cluster.go", "internal/node/request.go",
