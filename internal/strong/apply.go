@@ -7,6 +7,7 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
+	"shoal/internal/binread"
 	"shoal/internal/causal"
 	"shoal/internal/invariant"
 	"shoal/ring"
@@ -56,43 +57,43 @@ func (a *applier) apply(e *pb.Entry) (err error) {
 }
 
 func (a *applier) applyRecords(data []byte) (allHave uint64, err error) {
-	r, s := reader{b: data}, &a.state
-	for r.more() && err == nil {
-		switch recordKind(r.number()) {
+	r, s := binread.New(data), &a.state
+	for r.More() && err == nil {
+		switch recordKind(r.Uvarint()) {
 		case recordPut:
-			if key, row := readRow(&r, &a.arena); r.err == nil {
+			if key, row := readRow(r, &a.arena); !r.Failed() {
 				err = a.put(key, row)
 			}
 		case recordWriter:
-			a.writer = int64(r.number())
+			a.writer = int64(r.Uvarint())
 		case recordExpire:
 			writer := a.writer
 			a.writer = 0 // every client is told of an expiry
-			a.store.Expire(a.ref(r.bytes()))
+			a.store.Expire(a.ref(r.Bytes()))
 			a.writer = writer
 		case recordCollect:
-			a.store.Delete(a.ref(r.bytes()))
+			a.store.Delete(a.ref(r.Bytes()))
 		case recordClear:
-			dot := causal.Dot{Actor: s.actor, Seq: r.number()}
+			dot := causal.Dot{Actor: s.actor, Seq: r.Uvarint()}
 			a.see(dot.Seq - 1)
 			a.store.Clear(a.rows(), dot, slices.Clone(s.seen))
 		case recordFlushed: // caches get one invalidation, as from Redis
 			a.effects.Unsettled |= ring.OneDatabase(a.db)
 		case recordClocks:
-			a.see(r.number())
-			s.hlc, allHave = r.number(), r.number()
+			a.see(r.Uvarint())
+			s.hlc, allHave = r.Uvarint(), r.Uvarint()
 		case recordResults:
-			if f, results := a.forwarded.find(r.number()), r.sized(); f != nil {
+			if f, results := a.forwarded.find(r.Uvarint()), readSized(r); f != nil {
 				f.logged = results
 			}
 		case recordConfirm:
-			confIndex, open := r.number(), r.flag()
+			confIndex, open := r.Uvarint(), r.Bool()
 			s.confirmed, s.open = s.confirmed || confIndex == s.confIndex, s.open || open
 		default:
-			r.fail()
+			r.Fail()
 		}
 	}
-	return allHave, errors.Join(err, r.err)
+	return allHave, errors.Join(err, r.Err())
 }
 
 func (a *applier) see(seq uint64) {

@@ -3,6 +3,7 @@ package strong
 import (
 	"slices"
 
+	"shoal/internal/binread"
 	"shoal/ring"
 )
 
@@ -46,9 +47,9 @@ func (e *env) release(r *request, applied uint64) {
 	e.settle(r)
 }
 
-func (r *router) onApplied(from ring.NodeID, body *reader) {
-	if f := r.forwarded.find(body.number()); f != nil && f.to == from {
-		f.request.applied = body.number()
+func (r *router) onApplied(from ring.NodeID, body *binread.Reader) {
+	if f := r.forwarded.find(body.Uvarint()); f != nil && f.to == from {
+		f.request.applied = body.Uvarint()
 	}
 }
 

@@ -1,6 +1,9 @@
 package strong
 
-import "shoal/internal/causal"
+import (
+	"shoal/internal/binread"
+	"shoal/internal/causal"
+)
 
 // The data of a log entry is a sequence of records: a kind, followed by its fields. The values are part of the stored
 // format. A replica that meets an unknown kind stops, so a new one needs a feature level.
@@ -25,11 +28,11 @@ func appendRow(b, key []byte, row causal.Row) (_ []byte, rowAt int) {
 }
 
 // readRow reads the output of appendRow. The results alias the reader's bytes and the arena.
-func readRow(r *reader, arena *causal.Arena) (key []byte, row causal.Row) {
-	key = r.bytes()
-	row, err := arena.Decode(r.sized())
+func readRow(r *binread.Reader, arena *causal.Arena) (key []byte, row causal.Row) {
+	key = r.Bytes()
+	row, err := arena.Decode(readSized(r))
 	if err != nil {
-		r.fail()
+		r.Fail()
 	}
 	return key, row
 }

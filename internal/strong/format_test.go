@@ -7,6 +7,7 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
+	"shoal/internal/binread"
 	"shoal/internal/causal"
 	"shoal/internal/types"
 	"shoal/internal/wire"
@@ -98,13 +99,13 @@ func TestAllStoredAndSentFormsAreRead(t *testing.T) {
 		}
 	}
 	for _, form := range c.Forms("adverts", appendAdverts(nil, someAdverts())) {
-		if got := readAdverts(&reader{b: form}); got != *someAdverts() {
+		if got := readAdverts(binread.New(form)); got != *someAdverts() {
 			t.Errorf("got %+v", got)
 		}
 	}
 	full := [ring.Databases]advert{1: {generation: 7, replica: 9, stores: true, full: true, bytes: 1 << 20}}
 	for _, form := range c.Forms("adverts of a full disk", appendAdverts(nil, &full)) {
-		if got := readAdverts(&reader{b: form}); got != full {
+		if got := readAdverts(binread.New(form)); got != full {
 			t.Errorf("got %+v", got)
 		}
 	}
@@ -140,7 +141,7 @@ func FuzzDecoders(f *testing.F) {
 				t.Errorf("the header does not survive a round trip: %v", err)
 			}
 		}
-		if adverts := readAdverts(&reader{b: b}); len(appendAdverts(nil, &adverts)) > len(b) {
+		if adverts := readAdverts(binread.New(b)); len(appendAdverts(nil, &adverts)) > len(b) {
 			t.Error("the adverts have grown")
 		}
 		a, _ := newApplier()

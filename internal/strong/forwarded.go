@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"shoal/internal/binread"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -106,7 +107,7 @@ func (r *router) answerFromLog(f *forwarded) {
 }
 
 func (f *forwarded) allWritesLogged() bool {
-	sent, count := f.request.ops[f.request.done:], (&reader{b: f.logged}).number()
+	sent, count := f.request.ops[f.request.done:], binread.New(f.logged).Uvarint()
 	return count <= uint64(len(sent)) && !slices.ContainsFunc(sent[count:], writes)
 }
 

@@ -8,6 +8,7 @@ import (
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
+	"shoal/internal/binread"
 	"shoal/internal/invariant"
 	"shoal/internal/wire"
 )
@@ -64,11 +65,11 @@ func (d *disk) termOf(index uint64) uint64 {
 
 func (d *disk) readEntry(index uint64) (*pb.Entry, error) {
 	b, err := d.read(entryKey(index))
-	r := reader{b: b}
-	e := &pb.Entry{Index: new(index), Term: new(r.number()), Type: pb.EntryType(r.number()).Enum()}
-	e.Data = r.b
+	r := binread.New(b)
+	e := &pb.Entry{Index: new(index), Term: new(r.Uvarint()), Type: pb.EntryType(r.Uvarint()).Enum()}
+	e.Data = r.Rest()
 	if err == nil {
-		err = r.err
+		err = r.Err()
 	}
 	return e, err
 }

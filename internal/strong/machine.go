@@ -7,6 +7,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
+	"shoal/internal/binread"
 	"shoal/internal/causal"
 	"shoal/internal/types"
 	"shoal/internal/wire"
@@ -209,18 +210,18 @@ func (m *Machine) Step(now int64, from ring.NodeID, msgs []wire.Message) {
 			continue
 		}
 		m.env.now = now
-		body := reader{b: msgs[i].Blob}
-		k, db, generation := kind(body.number()), body.number(), body.number()
-		if at, connected := m.env.findPeer(from); connected && body.err == nil && db < ring.Databases {
-			m.step(m.env.peers[at], k, int(db), generation, &body)
+		body := binread.New(msgs[i].Blob)
+		k, db, generation := kind(body.Uvarint()), body.Uvarint(), body.Uvarint()
+		if at, connected := m.env.findPeer(from); connected && !body.Failed() && db < ring.Databases {
+			m.step(m.env.peers[at], k, int(db), generation, body)
 		}
 	}
 }
 
-func (m *Machine) step(from *peer, k kind, db int, generation uint64, body *reader) {
+func (m *Machine) step(from *peer, k kind, db int, generation uint64, body *binread.Reader) {
 	switch k {
 	case msgAdverts:
-		if adverts := readAdverts(body); body.err == nil {
+		if adverts := readAdverts(body); !body.Failed() {
 			from.adverts = adverts
 			m.env.touched |= m.active
 		}
@@ -240,28 +241,28 @@ func (m *Machine) step(from *peer, k kind, db int, generation uint64, body *read
 	}
 }
 
-func stepGroup(g *group, from ring.NodeID, k kind, body *reader) {
+func stepGroup(g *group, from ring.NodeID, k kind, body *binread.Reader) {
 	switch r := g.replica; {
 	case k == msgDismiss:
-		if index := body.number(); body.more() {
-			g.onReplace(index, body.number())
+		if index := body.Uvarint(); body.More() {
+			g.onReplace(index, body.Uvarint())
 		} else {
 			g.onDismiss(index)
 		}
 	case r == nil:
 	case k == msgNewTerm:
-		r.onNewTerm(from, body.number(), body.flag())
+		r.onNewTerm(from, body.Uvarint(), body.Bool())
 	case k == msgRaft:
-		if m := new(pb.Message); proto.Unmarshal(body.b, m) == nil && m.GetType() != pb.MsgSnap {
+		if m := new(pb.Message); proto.Unmarshal(body.Rest(), m) == nil && m.GetType() != pb.MsgSnap {
 			r.step(from, m)
 		}
 	case k == msgWantRows:
-		id, applied := body.number(), body.number()
+		id, applied := body.Uvarint(), body.Uvarint()
 		r.onWantRows(member{id, from}, applied)
 	case k == msgChunk:
 		r.onChunk(from, body)
 	case k == msgChunked:
-		id, wanted := body.number(), body.number()
+		id, wanted := body.Uvarint(), body.Uvarint()
 		for _, s := range r.senders {
 			if s.id == id {
 				s.onAnswer(wanted)

@@ -9,6 +9,7 @@ import (
 	"go.etcd.io/raft/v3/tracker"
 	"google.golang.org/protobuf/proto"
 
+	"shoal/internal/binread"
 	"shoal/ring"
 )
 
@@ -38,8 +39,8 @@ func applyChange(node *raft.RawNode, s *state, e *pb.Entry) error {
 		return err
 	}
 	var added member
-	if context := (reader{b: change.Context}); context.more() && len(change.Changes) == 1 {
-		added = member{change.Changes[0].GetNodeId(), ring.NodeID(context.number())}
+	if context := binread.New(change.Context); context.More() && len(change.Changes) == 1 {
+		added = member{change.Changes[0].GetNodeId(), ring.NodeID(context.Uvarint())}
 	}
 	s.reconfigure(e.GetIndex(), node.ApplyConfChange(&change), added)
 	return nil

@@ -1,6 +1,7 @@
 package strong
 
 import (
+	"shoal/internal/binread"
 	"shoal/ring"
 )
 
@@ -63,16 +64,18 @@ func appendAdverts(b []byte, adverts *[ring.Databases]advert) []byte {
 	return b
 }
 
-func readAdverts(r *reader) (adverts [ring.Databases]advert) {
-	for r.more() {
-		db, x := r.number(), reader{b: r.bytes()}
-		a := advert{x.number(), x.number(), x.number(), ring.NodeID(x.number()), x.flag(), x.flag(), false, false, 0}
-		a.caching = x.more() && x.flag()
-		if a.full = x.more(); a.full {
-			a.bytes = x.number()
+func readAdverts(r *binread.Reader) (adverts [ring.Databases]advert) {
+	for r.More() {
+		db, x := r.Uvarint(), binread.New(r.Bytes())
+		a := advert{
+			x.Uvarint(), x.Uvarint(), x.Uvarint(), ring.NodeID(x.Uvarint()), x.Bool(), x.Bool(), false, false, 0,
 		}
-		if db >= ring.Databases || x.err != nil {
-			r.fail()
+		a.caching = x.More() && x.Bool()
+		if a.full = x.More(); a.full {
+			a.bytes = x.Uvarint()
+		}
+		if db >= ring.Databases || x.Failed() {
+			r.Fail()
 			break
 		}
 		adverts[db] = a

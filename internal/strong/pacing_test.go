@@ -7,6 +7,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
+	"shoal/internal/binread"
 	"shoal/ring"
 )
 
@@ -36,9 +37,9 @@ func (l pacedLinks) wantSent(to ring.NodeID, want ...uint64) {
 	l.t.Helper()
 	var got []uint64
 	for _, out := range l.out {
-		body, m := reader{b: out.Msg.Blob}, new(pb.Message)
-		_, _, _ = body.number(), body.number(), body.number()
-		if err := proto.Unmarshal(body.b, m); err != nil {
+		body, m := binread.New(out.Msg.Blob), new(pb.Message)
+		_, _, _ = body.Uvarint(), body.Uvarint(), body.Uvarint()
+		if err := proto.Unmarshal(body.Rest(), m); err != nil {
 			l.t.Fatal(err)
 		}
 		if out.To == to {

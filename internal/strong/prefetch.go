@@ -3,6 +3,7 @@ package strong
 import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
+	"shoal/internal/binread"
 	"shoal/internal/wire"
 )
 
@@ -25,21 +26,21 @@ func (d *disk) prefetch(entries []*pb.Entry) {
 		return
 	}
 	for _, e := range entries {
-		for r := (reader{b: e.Data}); e.GetType() == pb.EntryNormal && r.more(); {
-			switch recordKind(r.number()) {
+		for r := binread.New(e.Data); e.GetType() == pb.EntryNormal && r.More(); {
+			switch recordKind(r.Uvarint()) {
 			case recordPut:
-				d.loader.Prefetch(d.ref(r.bytes()))
-				r.sized()
+				d.loader.Prefetch(d.ref(r.Bytes()))
+				readSized(r)
 			case recordFlushed:
 			case recordWriter:
-				r.number()
+				r.Uvarint()
 			case recordResults:
-				r.number()
-				r.sized()
+				r.Uvarint()
+				readSized(r)
 			case recordExpire, recordCollect:
-				d.loader.Prefetch(d.ref(r.bytes()))
+				d.loader.Prefetch(d.ref(r.Bytes()))
 			default: // no key follows
-				r.b = nil
+				r.Fail()
 			}
 		}
 	}

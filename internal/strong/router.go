@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"shoal/internal/binread"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -120,11 +121,11 @@ func (r *router) forward(x *request, to route, local *replica) {
 // maxBudget bounds, in ms, the time that a peer may give a request.
 const maxBudget = 3_600_000
 
-func (r *router) onRequest(from ring.NodeID, db int, generation uint64, body *reader) {
-	x := &request{db: db, from: from, token: body.number(), term: body.number()}
-	x.deadline = r.now + int64(min(body.number(), maxBudget))
+func (r *router) onRequest(from ring.NodeID, db int, generation uint64, body *binread.Reader) {
+	x := &request{db: db, from: from, token: body.Uvarint(), term: body.Uvarint()}
+	x.deadline = r.now + int64(min(body.Uvarint(), maxBudget))
 	var err error
-	if x.ops, err = wire.DecodeOps(bytes.Clone(body.b)); err != nil || body.err != nil {
+	if x.ops, err = wire.DecodeOps(bytes.Clone(body.Rest())); err != nil || body.Failed() {
 		return
 	}
 	for i := range x.ops {
@@ -139,15 +140,15 @@ func (r *router) onRequest(from ring.NodeID, db int, generation uint64, body *re
 	r.add(x)
 }
 
-func (r *router) onResults(from ring.NodeID, body *reader) {
-	if f := r.forwarded.find(body.number()); f != nil && f.to == from && body.more() {
-		r.answer(f, bytes.Clone(body.b))
+func (r *router) onResults(from ring.NodeID, body *binread.Reader) {
+	if f := r.forwarded.find(body.Uvarint()); f != nil && f.to == from && body.More() {
+		r.answer(f, bytes.Clone(body.Rest()))
 	}
 }
 
-func (r *router) onWait(from ring.NodeID, body *reader) {
-	if f := r.forwarded.find(body.number()); f != nil && f.to == from {
-		r.extend(f.request, r.now+int64(min(body.number(), maxBudget))+r.transit())
+func (r *router) onWait(from ring.NodeID, body *binread.Reader) {
+	if f := r.forwarded.find(body.Uvarint()); f != nil && f.to == from {
+		r.extend(f.request, r.now+int64(min(body.Uvarint(), maxBudget))+r.transit())
 	}
 }
 

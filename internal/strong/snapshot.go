@@ -8,6 +8,7 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
+	"shoal/internal/binread"
 	"shoal/internal/causal"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -139,14 +140,14 @@ type receiver struct {
 }
 
 // take handles a chunk for the replica with the given ID. After the last one it returns Raft's snapshot message.
-func (r *receiver) take(from ring.NodeID, replica uint64, body *reader) (complete *pb.Message) {
-	id, number, last, sum := body.number(), body.number(), body.flag(), uint32(body.number())
+func (r *receiver) take(from ring.NodeID, replica uint64, body *binread.Reader) (complete *pb.Message) {
+	id, number, last, sum := body.Uvarint(), body.Uvarint(), body.Bool(), uint32(body.Uvarint())
 	d, known := r.disk, r.from == from && r.id == id
 	answer := func(wanted uint64) {
 		d.send(from, appendNumbers(newMessage(msgChunked, d.db, r.generation, 0), id, wanted))
 	}
 	switch {
-	case body.err != nil || d.health.DiskFull:
+	case body.Failed() || d.health.DiskFull:
 		return nil
 	case known && number < r.wanted:
 		answer(r.wanted)
@@ -161,7 +162,8 @@ func (r *receiver) take(from ring.NodeID, replica uint64, body *reader) (complet
 		}
 		r.from, r.id = from, id
 	}
-	if r.sum = crc32.Update(r.sum, checksums, body.b); number != r.wanted || r.sum != sum || !r.store(replica, body) {
+	r.sum = crc32.Update(r.sum, checksums, body.Rest())
+	if number != r.wanted || r.sum != sum || !r.store(replica, body) {
 		r.abort()
 		answer(0)
 		return nil
@@ -174,18 +176,18 @@ func (r *receiver) take(from ring.NodeID, replica uint64, body *reader) (complet
 	return nil
 }
 
-func (r *receiver) store(replica uint64, content *reader) (ok bool) {
+func (r *receiver) store(replica uint64, content *binread.Reader) (ok bool) {
 	if r.wanted == 0 {
 		r.message = &pb.Message{}
-		err := proto.Unmarshal(content.b, r.message)
-		data := reader{b: r.message.GetSnapshot().GetData()}
-		r.state = readState(&data)
-		return err == nil && data.err == nil && r.message.GetType() == pb.MsgSnap && r.message.GetTo() == replica
+		err := proto.Unmarshal(content.Rest(), r.message)
+		data := binread.New(r.message.GetSnapshot().GetData())
+		r.state = readState(data)
+		return err == nil && !data.Failed() && r.message.GetType() == pb.MsgSnap && r.message.GetTo() == replica
 	}
 	var arena causal.Arena
-	for content.more() {
+	for content.More() {
 		key, row := readRow(content, &arena)
-		if content.err != nil || row.Delta != nil {
+		if content.Failed() || row.Delta != nil {
 			return false
 		}
 		r.disk.store.Keep(wire.Ref{Partition: r.disk.spare(), Slot: ring.SlotOf(key), Key: key}, row)

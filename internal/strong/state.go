@@ -5,6 +5,7 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
+	"shoal/internal/binread"
 	"shoal/internal/causal"
 	"shoal/ring"
 )
@@ -65,17 +66,21 @@ func (s *state) append(b []byte) []byte {
 	return appendList(appendList(appendList(b, s.conf.Voters), s.conf.VotersOutgoing), s.conf.Learners)
 }
 
-func readState(r *reader) (s state) {
-	s.index, s.term, s.actor, s.hlc = r.number(), r.number(), causal.Actor(r.number()), r.number()
-	s.confIndex, s.confirmed, s.open = r.number(), r.flag(), r.flag()
-	var err error
-	if s.seen, r.b, err = causal.DecodeVector(r.b); err != nil {
-		r.fail()
+func readState(r *binread.Reader) (s state) {
+	s.index, s.term, s.actor, s.hlc = r.Uvarint(), r.Uvarint(), causal.Actor(r.Uvarint()), r.Uvarint()
+	s.confIndex, s.confirmed, s.open = r.Uvarint(), r.Bool(), r.Bool()
+	seen, rest, err := causal.DecodeVector(r.Rest())
+	if err != nil {
+		r.Fail()
 	}
-	for range r.count() {
-		s.members = append(s.members, member{r.number(), ring.NodeID(r.number())})
+	s.seen = seen
+	r.Take(r.Len() - len(rest))
+	for range r.Count(1) {
+		s.members = append(s.members, member{r.Uvarint(), ring.NodeID(r.Uvarint())})
 	}
-	s.conf = &pb.ConfState{Voters: r.list(), VotersOutgoing: r.list(), Learners: r.list(), AutoLeave: new(false)}
+	s.conf = &pb.ConfState{
+		Voters: readList(r), VotersOutgoing: readList(r), Learners: readList(r), AutoLeave: new(false),
+	}
 	return s
 }
 
@@ -102,14 +107,14 @@ func appendHeader(b []byte, h *header, s *state) []byte {
 }
 
 func decodeHeader(b []byte) (h header, s state, err error) {
-	r := reader{b: b}
-	format := r.number()
+	r := binread.New(b)
+	format := r.Uvarint()
 	h = header{
-		r.number(), r.number(), r.flag(), r.flag(), r.number(), r.flag(),
-		r.number(), r.number(), r.number(), r.number(), r.number(), r.number(),
+		r.Uvarint(), r.Uvarint(), r.Bool(), r.Bool(), r.Uvarint(), r.Bool(),
+		r.Uvarint(), r.Uvarint(), r.Uvarint(), r.Uvarint(), r.Uvarint(), r.Uvarint(),
 	}
-	if s = readState(&r); format != diskFormat || s.index < h.base || s.index > h.last || h.commit > h.last {
-		r.fail()
+	if s = readState(r); format != diskFormat || s.index < h.base || s.index > h.last || h.commit > h.last {
+		r.Fail()
 	}
-	return h, s, r.err
+	return h, s, r.Err()
 }

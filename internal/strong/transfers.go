@@ -7,6 +7,7 @@ import (
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
+	"shoal/internal/binread"
 	"shoal/internal/causal"
 	"shoal/ring"
 )
@@ -59,7 +60,7 @@ func (r *replica) endTransfers(which func(*sender) bool) {
 }
 
 // onChunk stores a chunk of a snapshot, and uses the snapshot after the last.
-func (r *replica) onChunk(from ring.NodeID, body *reader) {
+func (r *replica) onChunk(from ring.NodeID, body *binread.Reader) {
 	m := r.receiver.take(from, r.id, body)
 	if m == nil {
 		return
