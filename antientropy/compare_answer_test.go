@@ -8,7 +8,7 @@ import (
 )
 
 func TestALongScanForOnePeerDoesNotHoldUpAnother(t *testing.T) {
-	x := newCircle(t, 3, func(c *CompareConfig) { c.Every = 0 })
+	x := newCompareWorld(t, 3, func(c *CompareConfig) { c.Every = 0 })
 	for i := range 1000 {
 		x.write(0, fmt.Sprint("k", i))
 	}

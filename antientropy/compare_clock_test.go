@@ -7,15 +7,15 @@ import (
 	"shoal/internal/wire"
 )
 
-// An owner cannot tell what has expired, as after its boot, and has lost a row. Had it taken the lasting value
-// alone, its row would say that the other was deleted.
-func TestAWrongClockLeavesNothingOutOfARestoredRow(t *testing.T) {
-	mendedWithAnEnd(t, func(s *kept) { s.corrupt["k"] = true })
-	mendedWithAnEnd(t, func(s *kept) { delete(s.rows, "k") })
+// An owner has lost a row, and cannot tell which versions have expired, as after its boot. If it restored only the
+// value without a TTL, its row would say that the other value was deleted.
+func TestASkewedClockRestoresAllVersionsOfARow(t *testing.T) {
+	mendedWithAnEnd(t, func(s *hashStore) { s.corrupt["k"] = true })
+	mendedWithAnEnd(t, func(s *hashStore) { delete(s.rows, "k") })
 }
 
-func mendedWithAnEnd(t *testing.T, lose func(*kept)) {
-	x := newCircle(t, 2, nil)
+func mendedWithAnEnd(t *testing.T, lose func(*hashStore)) {
+	x := newCompareWorld(t, 2, nil)
 	var row causal.Row
 	var dots []causal.Dot
 	for i, expiry := range []int64{0, 1 << 50} {

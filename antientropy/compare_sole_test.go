@@ -11,7 +11,7 @@ import (
 // A sole owner replaces a corrupt row with an older copy, but not a row whose read error is transient.
 func TestASoleOwnerKeepsARowAfterATransientReadError(t *testing.T) {
 	for _, passing := range []error{nil, errors.New("too many open files")} {
-		x := newCircle(t, 1, nil)
+		x := newCompareWorld(t, 1, nil)
 		s, m := x.stores[0], x.comparers[0]
 		x.write(0, "k")
 		older := wire.KeyRow{Slot: 7, Key: []byte("k"), Row: s.rows["k"]}

@@ -10,8 +10,8 @@ import (
 	"shoal/ring"
 )
 
-// kept is memory as a store of a comparer: keys are in slot 7 but for those that name another.
-type kept struct {
+// hashStore extends memory to the store of a Comparer. Keys are in slot 7 unless they name another slot.
+type hashStore struct {
 	memory
 	renewed int
 	actor   causal.Actor
@@ -25,20 +25,20 @@ func slotOf(key []byte) ring.Slot {
 	return 7
 }
 
-func (s *kept) Renew(ring.Partition) error {
+func (s *hashStore) Renew(ring.Partition) error {
 	s.renewed++
 	s.actor += 100
 	s.replica.ActorID, s.replica.Seq = s.actor, 0
 	return nil
 }
 
-func (s *kept) EndDurably() error { return nil }
+func (s *hashStore) EndDurably() error { return nil }
 
-func (s *kept) Trim(_ ring.Partition, to causal.Vector) {
+func (s *hashStore) Trim(_ ring.Partition, to causal.Vector) {
 	s.replica.Watermark = s.replica.Watermark.Join(to)
 }
 
-func (s *kept) Walk(_ ring.Partition, deep bool) Walk {
+func (s *hashStore) Walk(_ ring.Partition, deep bool) Walk {
 	if deep {
 		s.deep++
 	}
@@ -51,7 +51,7 @@ func (s *kept) Walk(_ ring.Partition, deep bool) Walk {
 }
 
 type keptWalk struct {
-	s    *kept
+	s    *hashStore
 	keys []string
 }
 
@@ -64,25 +64,25 @@ func (w *keptWalk) Next(limit int, fn func(ring.Slot, []byte, causal.Row, error)
 	return len(w.keys) == 0
 }
 
-// Put as an engine does: what is written is sound again.
-func (s *kept) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
+// Put clears the corruption of the row that it writes, as an engine does.
+func (s *hashStore) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	delete(s.corrupt, string(ref.Key))
 	s.memory.Put(ref, row, dots)
 }
 
-// circle is owners of one partition that compare; items are delivered by hand.
-type circle struct {
+// compareWorld holds the owners of one partition, with Comparers. The test delivers their messages.
+type compareWorld struct {
 	t         *testing.T
 	now       int64
 	ids       []ring.NodeID
 	comparers []*Comparer
-	stores    []*kept
+	stores    []*hashStore
 	wire      int // items delivered
 	alter     func(from, to int, msg *wire.Message)
 }
 
-func newCircle(t *testing.T, n int, change func(*CompareConfig)) *circle {
-	x := &circle{t: t, now: 1_000_000}
+func newCompareWorld(t *testing.T, n int, change func(*CompareConfig)) *compareWorld {
+	x := &compareWorld{t: t, now: 1_000_000}
 	m := ring.NewMap(ring.ClusterID{1}, [32]byte{}, n, 1, member(1))
 	for id := ring.NodeID(2); int(id) <= n; id++ {
 		next, err := m.WithMember(member(id))
@@ -93,7 +93,7 @@ func newCircle(t *testing.T, n int, change func(*CompareConfig)) *circle {
 	}
 	x.ids = m.OwnersOf(0)
 	for i, id := range x.ids {
-		s := &kept{
+		s := &hashStore{
 			memory: memory{rows: map[string]causal.Row{}, corrupt: map[string]bool{}}, actor: causal.Actor(10 + i),
 		}
 		s.replica.ActorID = s.actor
@@ -119,7 +119,7 @@ func newCircle(t *testing.T, n int, change func(*CompareConfig)) *circle {
 }
 
 // pass lets time pass in steps of 10 ms.
-func (x *circle) pass(ms int64) {
+func (x *compareWorld) pass(ms int64) {
 	for end := x.now + ms; x.now < end; x.now += 10 {
 		for i, c := range x.comparers {
 			c.Tick(x.now)
@@ -138,7 +138,7 @@ func (x *circle) pass(ms int64) {
 }
 
 // write is a plain SET through an owner, known to all.
-func (x *circle) write(at int, key string) causal.Dot {
+func (x *compareWorld) write(at int, key string) causal.Dot {
 	s := x.stores[at]
 	row := s.rows[key]
 	d := s.replica.Next()
@@ -150,7 +150,7 @@ func (x *circle) write(at int, key string) causal.Dot {
 	return d
 }
 
-func (x *circle) fill(n int) (keys []string) {
+func (x *compareWorld) fill(n int) (keys []string) {
 	for i := range n {
 		key := fmt.Sprintf("s%c-%d", 'a'+i%20, i)
 		x.write(i%len(x.stores), key)
@@ -160,11 +160,11 @@ func (x *circle) fill(n int) (keys []string) {
 }
 
 // equal checks that all owners hold the same rows, n of them.
-func (x *circle) equal(n int) {
+func (x *compareWorld) equal(n int) {
 	x.t.Helper()
 	for i, s := range x.stores {
 		if len(s.rows) != n || len(s.corrupt) != 0 {
-			x.t.Fatalf("owner %d has %d rows of %d, %d damaged", i, len(s.rows), n, len(s.corrupt))
+			x.t.Fatalf("owner %d has %d rows of %d, %d corrupt", i, len(s.rows), n, len(s.corrupt))
 		}
 		for key, row := range s.rows {
 			if !causal.Same(row, x.stores[0].rows[key]) {
@@ -177,7 +177,7 @@ func (x *circle) equal(n int) {
 // Rows vanish or are corrupted at each of three owners, but every key survives somewhere. One round repairs them all.
 func TestLostAndCorruptRowsAreRepaired(t *testing.T) {
 	for _, n := range []int{10, 300, 2000} {
-		x := newCircle(t, 3, nil)
+		x := newCompareWorld(t, 3, nil)
 		keys := x.fill(n)
 		for i, key := range keys {
 			switch at := x.stores[i%3]; i % 5 {
@@ -212,11 +212,11 @@ func TestLostAndCorruptRowsAreRepaired(t *testing.T) {
 	}
 }
 
-// A row that ends may be missing because it has ended, and what replaced it, too. Whose clock is off cannot tell, and
-// leaves it to others to bring it back.
+// A row with a TTL may be missing because it has expired, and so may the row that replaced it. An owner with clock skew
+// cannot tell, and leaves the repair to the others.
 func TestASkewedClockRestoresNothingWithATTL(t *testing.T) {
 	for _, off := range []bool{true, false} {
-		x := newCircle(t, 2, nil)
+		x := newCompareWorld(t, 2, nil)
 		for _, key := range []string{"ends", "stays"} {
 			dot := x.write(0, key)
 			for _, s := range x.stores {
@@ -238,14 +238,14 @@ func TestASkewedClockRestoresNothingWithATTL(t *testing.T) {
 // However many keys a slot has, a few lost rows are found by a few walks over it.
 func TestAFewLostRowsOfALargeSlotCostAFewWalks(t *testing.T) {
 	const n = 20_000
-	x := newCircle(t, 2, func(c *CompareConfig) { c.TickRows = 1000 })
+	x := newCompareWorld(t, 2, func(c *CompareConfig) { c.TickRows = 1000 })
 	keys := x.fill(n)
 	for i := range 30 {
 		delete(x.stores[0].rows, keys[i*600])
 	}
 	x.pass(30_000)
 	x.equal(n)
-	if c := x.comparers[0]; c.Stats.Lost != 30 || c.Stats.Rows > 8*n { // for itself, and as many for the other
+	if c := x.comparers[0]; c.Stats.Lost != 30 || c.Stats.Rows > 8*n { // for its own hashes, and as many for the peer's
 		t.Errorf("%+v", c.Stats)
 	}
 }
@@ -254,7 +254,7 @@ func TestAFewLostRowsOfALargeSlotCostAFewWalks(t *testing.T) {
 // that an owner has lost do.
 func TestARetiredReplicaIsComparedOnceIfNothingIsLost(t *testing.T) {
 	for lost, most := range map[bool]uint64{false: 2, true: 3} { // exchanges, with two owners
-		x := newCircle(t, 3, nil)
+		x := newCompareWorld(t, 3, nil)
 		keys := x.fill(20)
 		next := *x.comparers[0].ring
 		next.Epoch++
@@ -283,9 +283,9 @@ func TestARetiredReplicaIsComparedOnceIfNothingIsLost(t *testing.T) {
 	}
 }
 
-// Equal owners say three things per partition and peer in a round, and between rounds nothing.
+// Equal owners send three messages per partition and peer in a round, and none between rounds.
 func TestEqualOwnersAreQuiet(t *testing.T) {
-	x := newCircle(t, 3, nil)
+	x := newCompareWorld(t, 3, nil)
 	x.fill(500)
 	x.pass(900)
 	if x.wire != 0 {
@@ -306,16 +306,16 @@ func TestEqualOwnersAreQuiet(t *testing.T) {
 	}
 }
 
-// With Every 0 nothing is compared until somebody asks.
-func TestNeverMeansOnlyOnDemand(t *testing.T) {
-	x := newCircle(t, 2, func(c *CompareConfig) { c.Every = 0 })
+// With Every 0, owners compare only on request.
+func TestAZeroIntervalComparesOnlyOnDemand(t *testing.T) {
+	x := newCompareWorld(t, 2, func(c *CompareConfig) { c.Every = 0 })
 	keys := x.fill(30)
 	delete(x.stores[0].rows, keys[3])
 	x.pass(200_000)
 	if x.wire != 0 || x.comparers[0].Age(x.now) != -1 {
 		t.Fatalf("%d items", x.wire)
 	}
-	if n := x.comparers[1].Repair(x.now, 0); n != 1 { // the sound one: it tells the other what to look at
+	if n := x.comparers[1].Repair(x.now, 0); n != 1 { // the intact owner tells the other which rows to check
 		t.Fatalf("%d comparisons", n)
 	}
 	x.comparers[1].Tick(x.now)
@@ -331,7 +331,7 @@ func TestNeverMeansOnlyOnDemand(t *testing.T) {
 
 // A corrupt row that no other owner has, because a flush dropped it there, becomes usable again.
 func TestACorruptRowWithoutACopyIsEmptied(t *testing.T) {
-	x := newCircle(t, 2, nil)
+	x := newCompareWorld(t, 2, nil)
 	x.write(0, "sa-1")
 	dropped := x.stores[0].replica.Clock.Clone()
 	for _, s := range x.stores {
@@ -345,9 +345,9 @@ func TestACorruptRowWithoutACopyIsEmptied(t *testing.T) {
 	}
 }
 
-// Two owners that cannot read their rows do not take that for an answer: the third one's row counts.
+// Two owners that cannot read their rows do not accept each other's answers. They use the row of the third.
 func TestCorruptRowsWaitForTheReadableCopy(t *testing.T) {
-	x := newCircle(t, 3, nil)
+	x := newCompareWorld(t, 3, nil)
 	keys := x.fill(6)
 	for _, key := range keys[2:5] {
 		x.stores[0].corrupt[key], x.stores[1].corrupt[key] = true, true
@@ -369,9 +369,9 @@ func TestCorruptRowsWaitForTheReadableCopy(t *testing.T) {
 	x.equal(6)
 }
 
-// What no owner can read is lost, and the key can be used again.
+// A row that no owner can read is lost, and its key can be used again.
 func TestARowCorruptEverywhereIsEmptied(t *testing.T) {
-	x := newCircle(t, 3, nil)
+	x := newCompareWorld(t, 3, nil)
 	keys := x.fill(6)
 	for _, s := range x.stores {
 		s.corrupt[keys[2]] = true
@@ -384,13 +384,13 @@ func TestARowCorruptEverywhereIsEmptied(t *testing.T) {
 	}
 }
 
-// An owner that has not processed all that the asker has is not believed.
-func TestAnOwnerThatIsBehindIsNotBelieved(t *testing.T) {
-	x := newCircle(t, 2, nil)
+// An answer is ignored if its sender has not processed every dot that the requester has.
+func TestAnAnswerFromALaggingOwnerIsIgnored(t *testing.T) {
+	x := newCompareWorld(t, 2, nil)
 	x.write(0, "sa-1")
 	behind := x.stores[1].rows["sa-1"]
 	clock := x.stores[1].replica.Clock.Clone()
-	// Owner 0 deletes, owner 1 does not hear of it, and owner 0 loses the tombstone.
+	// Owner 0 deletes the key, owner 1 misses the deletion, and owner 0 loses the tombstone.
 	x.stores[0].Mark(wire.Ref{Key: []byte("sa-1")}, []causal.Dot{x.stores[0].replica.Next()})
 	delete(x.stores[0].rows, "sa-1")
 	x.pass(30_000)
@@ -410,8 +410,8 @@ func TestAnOwnerThatIsBehindIsNotBelieved(t *testing.T) {
 }
 
 // An answer in flight lacks a row that is written and corrupted meanwhile. It must not bring back the older value.
-func TestAnAnswerOlderThanACorruptWrite(t *testing.T) {
-	x := newCircle(t, 2, nil)
+func TestAnAnswerOlderThanACorruptWriteRestoresNothing(t *testing.T) {
+	x := newCompareWorld(t, 2, nil)
 	x.write(0, "sa-1")
 	old := x.stores[1].rows["sa-1"]
 	delete(x.stores[0].rows, "sa-1") // so that it is asked for
@@ -435,7 +435,7 @@ func TestAnAnswerOlderThanACorruptWrite(t *testing.T) {
 
 // A bound on repairs spreads them over several exchanges.
 func TestRepairsPerExchangeAreBounded(t *testing.T) {
-	x := newCircle(t, 2, func(c *CompareConfig) { c.MaxRepairs = 20 })
+	x := newCompareWorld(t, 2, func(c *CompareConfig) { c.MaxRepairs = 20 })
 	keys := x.fill(50)
 	for _, key := range keys {
 		delete(x.stores[0].rows, key)
@@ -457,8 +457,8 @@ func TestRepairsPerExchangeAreBounded(t *testing.T) {
 }
 
 // An unanswered request does not block the others forever.
-func TestAnAnswerThatDoesNotCome(t *testing.T) {
-	x := newCircle(t, 3, func(c *CompareConfig) { c.Timeout = 400 })
+func TestAnUnansweredRequestTimesOut(t *testing.T) {
+	x := newCompareWorld(t, 3, func(c *CompareConfig) { c.Timeout = 400 })
 	keys := x.fill(40)
 	delete(x.stores[0].rows, keys[0])
 	x.alter = func(from, to int, msg *wire.Message) {
@@ -480,7 +480,7 @@ func TestAnAnswerThatDoesNotCome(t *testing.T) {
 
 // Messages with which a peer could do harm are rejected.
 func TestInvalidMessagesAreIgnored(t *testing.T) {
-	x := newCircle(t, 2, nil)
+	x := newCompareWorld(t, 2, nil)
 	x.fill(10)
 	c, from := x.comparers[0], x.ids[1]
 	for _, msg := range []wire.Message{
@@ -511,7 +511,7 @@ func TestInvalidMessagesAreIgnored(t *testing.T) {
 
 // Both owners use a GC watermark that only one of them has.
 func TestWatermarksAreJoined(t *testing.T) {
-	x := newCircle(t, 2, nil)
+	x := newCompareWorld(t, 2, nil)
 	x.write(0, "sa-1")
 	x.write(1, "sa-1")
 	x.write(0, "sb-2")
@@ -535,7 +535,7 @@ func TestWatermarksAreJoined(t *testing.T) {
 	}
 }
 
-func TestFingerprintsLeaveOutWhatReplicasNeedNotShare(t *testing.T) {
+func TestFingerprintsOmitReplicaSpecificState(t *testing.T) {
 	var rep causal.Replica
 	of := func(c causal.Row) uint64 { return Fingerprint(&rep, []byte("k"), c, 5000, nil) }
 	v := causal.Version{Dot: causal.Dot{Actor: 1, Seq: 2}, Kind: causal.KindString, Payload: []byte("v")}
@@ -562,7 +562,7 @@ func TestFingerprintsLeaveOutWhatReplicasNeedNotShare(t *testing.T) {
 		}
 	}
 	if Fingerprint(&rep, []byte("k"), longer, 0, causal.Vector{{Actor: 9, Seq: 1}}) != of(row) {
-		t.Error("what the horizon covers counts")
+		t.Error("what the GC watermark covers counts")
 	}
 	rep.Flushed.Add(causal.Dot{Actor: 9, Seq: 1})
 	if of(longer) != of(row) {

@@ -10,7 +10,7 @@ import (
 // The peer collects a tombstone whose local copy is corrupt, as late as between its hashes and its rows. The repaired
 // replica must keep evidence of the deletion, or a full sync from it leaves the value alive on a stale learner.
 func TestARowRepairedAfterCollectionIsCoveredByTheWatermark(t *testing.T) {
-	x := newCircle(t, 2, nil)
+	x := newCompareWorld(t, 2, nil)
 	ref, peer := wire.Ref{Slot: 7, Key: []byte("k")}, x.stores[1]
 	dot := peer.replica.Next()
 	for _, s := range x.stores {

@@ -8,14 +8,14 @@ import (
 	"shoal/ring"
 )
 
-func (x *reaping) setImports(dbs ring.DatabaseSet) {
+func (x *gcWorld) setImports(dbs ring.DatabaseSet) {
 	for _, c := range x.collectors {
 		c.Install(x.now, c.ring.AtLevel(ring.Level3).WithImports(dbs))
 	}
 }
 
 func TestAnImportKeepsExpiredRowsUntilItEnds(t *testing.T) {
-	x := newReaping(t, 100)
+	x := newGCWorld(t, 100)
 	x.setImports(ring.OneDatabase(0))
 	expiring := causal.Version{Kind: causal.KindString, Expiry: x.now + 100, Mortal: true}
 	x.put("expired", expiring)
@@ -25,21 +25,21 @@ func TestAnImportKeepsExpiredRowsUntilItEnds(t *testing.T) {
 		x.sync()
 		x.pass(25)
 	}
-	looks := x.graves[0].looks
+	looks := x.gcStores[0].looks
 	x.pass(25)
-	if _, kept := x.graves[0].rows["expired"]; !kept || len(x.graves[0].rows) != 1 || x.graves[0].looks != looks {
-		t.Fatalf("rows %v, examined %d more times", x.graves[0].rows, x.graves[0].looks-looks)
+	if _, kept := x.gcStores[0].rows["expired"]; !kept || len(x.gcStores[0].rows) != 1 || x.gcStores[0].looks != looks {
+		t.Fatalf("rows %v, examined %d more times", x.gcStores[0].rows, x.gcStores[0].looks-looks)
 	}
 	x.setImports(0)
 	x.pass(25)
-	if len(x.graves[0].rows) != 0 {
+	if len(x.gcStores[0].rows) != 0 {
 		t.Fatal("the expired row stays after the import")
 	}
 }
 
 // Outside an import, a missing version that has expired is taken to be garbage-collected.
 func TestAnImportRestoresAnExpiredVersion(t *testing.T) {
-	x := newReaping(t, 100)
+	x := newGCWorld(t, 100)
 	x.put("k", causal.Version{Kind: causal.KindString, Expiry: 5})
 	rep, in := x.stores[0].Replica(0), &wire.KeyRow{Key: []byte("k"), Row: x.stores[0].rows["k"]}
 	for imports, versions := range map[ring.DatabaseSet]int{ring.OneDatabase(0): 1, ring.OneDatabase(1): 0} {

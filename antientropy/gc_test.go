@@ -10,22 +10,22 @@ import (
 	"shoal/ring"
 )
 
-// grave is memory as a store that forgets.
-type grave struct {
+// gcStore extends memory to a store that collects garbage.
+type gcStore struct {
 	*memory
-	reaps, trims, looks int
-	waits               map[string]wait
-	dying               uint64
+	collects, trims, looks int
+	waits                  map[string]wait
+	dying                  uint64
 }
 
-// wait is what a row was said to wait for.
+// wait is the condition that the Collector has set for a row.
 type wait struct {
 	dot   causal.Dot
 	until int64
 }
 
-func (s *grave) Collect(ref wire.Ref, left causal.Row, over causal.Vector) {
-	s.reaps++
+func (s *gcStore) Collect(ref wire.Ref, left causal.Row, over causal.Vector) {
+	s.collects++
 	delete(s.rows, string(ref.Key))
 	if !left.Empty() {
 		s.rows[string(ref.Key)] = left
@@ -33,20 +33,20 @@ func (s *grave) Collect(ref wire.Ref, left causal.Row, over causal.Vector) {
 	s.replica.Watermark = s.replica.Watermark.Join(over)
 }
 
-func (s *grave) Trim(_ ring.Partition, to causal.Vector) {
+func (s *gcStore) Trim(_ ring.Partition, to causal.Vector) {
 	s.trims++
 	s.replica.Watermark = s.replica.Watermark.Join(to)
 	s.log = slices.DeleteFunc(s.log, func(e wire.LogEntry) bool { return to.Covers(e.Dot) })
 }
 
-func (s *grave) Logged(ring.Partition) int { return len(s.log) }
+func (s *gcStore) Logged(ring.Partition) int { return len(s.log) }
 
-func (s *grave) DeadOrExpiring() uint64     { return s.dying }
-func (s *grave) Waiting(ring.Partition) int { return len(s.waits) }
-func (s *grave) Recheck(ring.Partition)     { clear(s.waits) }
+func (s *gcStore) DeadOrExpiring() uint64     { return s.dying }
+func (s *gcStore) Waiting(ring.Partition) int { return len(s.waits) }
+func (s *gcStore) Recheck(ring.Partition)     { clear(s.waits) }
 
-// Dead shows rows in order, but for those that wait.
-func (s *grave) Dead(p ring.Partition, expired int64, stable causal.Vector, limit int, fn DeadRow) bool {
+// Dead visits rows in order, and skips those that wait.
+func (s *gcStore) Dead(p ring.Partition, expired int64, stable causal.Vector, limit int, fn DeadRow) bool {
 	var keys []string
 	for key, row := range s.rows {
 		x, waits := s.waits[key]
@@ -66,29 +66,29 @@ func (s *grave) Dead(p ring.Partition, expired int64, stable causal.Vector, limi
 	return len(keys) > limit
 }
 
-// reaping is two owners with Collectors.
-type reaping struct {
+// gcWorld is two owners with Collectors.
+type gcWorld struct {
 	*owners
-	graves     []*grave
+	gcStores   []*gcStore
 	collectors []*Collector
 }
 
-func newReaping(t *testing.T, rows int) *reaping {
-	x := &reaping{owners: newOwners(t, 2, 2, true, nil)}
+func newGCWorld(t *testing.T, rows int) *gcWorld {
+	x := &gcWorld{owners: newOwners(t, 2, 2, true, nil)}
 	for i, s := range x.stores {
 		s.sync()
-		g := &grave{memory: s, waits: map[string]wait{}}
+		g := &gcStore{memory: s, waits: map[string]wait{}}
 		r := NewCollector(GCConfig{Self: x.ids[i], Every: 100, Partitions: 4, Rows: rows}, g, x.syncers[i])
 		r.Install(x.now, x.syncers[i].ring)
 		r.ClockOff(false)
-		x.graves, x.collectors = append(x.graves, g), append(x.collectors, r)
+		x.gcStores, x.collectors = append(x.gcStores, g), append(x.collectors, r)
 	}
 	x.connect(0, 1)
 	return x
 }
 
 // pass runs the Collectors for the given number of ticks, along with any syncs that are due.
-func (x *reaping) pass(turns int) {
+func (x *gcWorld) pass(turns int) {
 	for range turns {
 		x.now += 100
 		x.settle()
@@ -98,14 +98,14 @@ func (x *reaping) pass(turns int) {
 	}
 }
 
-func (x *reaping) sync() {
+func (x *gcWorld) sync() {
 	for _, s := range x.stores {
 		s.sync()
 	}
 }
 
 // put stores a version over a row at the first owner.
-func (x *reaping) put(key string, v causal.Version) causal.Dot {
+func (x *gcWorld) put(key string, v causal.Version) causal.Dot {
 	s := x.stores[0]
 	v.Dot = s.replica.Next()
 	row := s.rows[key]
@@ -113,39 +113,39 @@ func (x *reaping) put(key string, v causal.Version) causal.Dot {
 	return v.Dot
 }
 
-func TestATombstoneGoesWhenAllHoldItDurably(t *testing.T) {
-	x := newReaping(t, 100)
+func TestATombstoneIsCollectedWhenAllOwnersHoldItDurably(t *testing.T) {
+	x := newGCWorld(t, 100)
 	x.put("k", causal.Version{Kind: causal.KindString})
 	x.put("k", causal.Version{Kind: causal.KindTombstone})
 	kept := x.put("j", causal.Version{Kind: causal.KindString})
 	x.pass(40)
-	if x.graves[0].reaps+x.graves[1].reaps+x.graves[0].trims+x.graves[1].trims != 0 {
+	if x.gcStores[0].collects+x.gcStores[1].collects+x.gcStores[0].trims+x.gcStores[1].trims != 0 {
 		t.Fatal("forgotten before it was durable")
 	}
-	if g := x.graves[0]; len(g.waits) != 1 || g.looks != 1 {
+	if g := x.gcStores[0]; len(g.waits) != 1 || g.looks != 1 {
 		t.Fatalf("%d rows wait, and were looked at %d times", len(g.waits), g.looks)
 	}
 	x.sync()
 	x.pass(25) // a little over two sync intervals
-	for i, g := range x.graves {
+	for i, g := range x.gcStores {
 		if len(g.rows) != 1 || len(g.log) != 0 || g.replica.Watermark.Of(kept.Actor) != 3 {
-			t.Errorf("owner %d: %d rows, %d log entries, horizon %v", i, len(g.rows), len(g.log), g.replica.Watermark)
+			t.Errorf("owner %d: %d rows, %d log entries, watermark %v", i, len(g.rows), len(g.log), g.replica.Watermark)
 		}
 		if s := x.collectors[i].Stats; s.Collected != 1 || s.Trimmed == 0 || len(g.waits) != 0 || s.Blocked == 0 {
 			t.Errorf("owner %d: %+v", i, s)
 		}
 	}
-	pulls, looked := x.syncers[0].Stats.Syncs, x.graves[0].trims
+	pulls, looked := x.syncers[0].Stats.Syncs, x.gcStores[0].trims
 	x.pass(300)
-	if n := x.syncers[0].Stats.Syncs - pulls; n > 6 || x.graves[0].trims != looked { // 30 intervals
-		t.Errorf("%d pulls, trimmed %d times while nothing is to be done", n, x.graves[0].trims-looked)
+	if n := x.syncers[0].Stats.Syncs - pulls; n > 6 || x.gcStores[0].trims != looked { // 30 intervals
+		t.Errorf("%d pulls, trimmed %d times while nothing is to be done", n, x.gcStores[0].trims-looked)
 	}
 }
 
 // A tombstone that is concurrent with a live value is collected, but the row keeps its vector. Otherwise the other
 // owner's copy would bring back the tombstone, or the value that it deleted.
 func TestATombstoneConcurrentWithAValue(t *testing.T) {
-	x := newReaping(t, 100)
+	x := newGCWorld(t, 100)
 	dead := x.put("k", causal.Version{Kind: causal.KindTombstone})
 	s := x.stores[1]
 	v := causal.Version{Dot: s.replica.Next(), Kind: causal.KindString}
@@ -153,7 +153,7 @@ func TestATombstoneConcurrentWithAValue(t *testing.T) {
 	x.pass(20)
 	x.sync()
 	x.pass(25)
-	for i, g := range x.graves {
+	for i, g := range x.gcStores {
 		if row := g.rows["k"]; len(row.Versions) != 1 || row.Versions[0].Dot != v.Dot || !row.Vector.Covers(dead) ||
 			len(row.Vector) != 2 {
 			t.Errorf("owner %d: %+v", i, row)
@@ -161,10 +161,10 @@ func TestATombstoneConcurrentWithAValue(t *testing.T) {
 	}
 }
 
-// The dot of a tombstone is stable, but its vector names a dot that an owner lacks: if the row went, the version of
-// that dot would be new here when it comes at last, and the deleted value back.
+// The dot of a tombstone is stable, but its vector names a dot that an owner lacks. If the row were collected, the
+// version with that dot would look new when it arrives, and would resurrect the deleted value.
 func TestARowWaitsForItsWholeVector(t *testing.T) {
-	x := newReaping(t, 100)
+	x := newGCWorld(t, 100)
 	late := causal.Dot{Actor: 99, Seq: 1}
 	x.put("k", causal.Version{Kind: causal.KindTombstone})
 	row := x.stores[0].rows["k"]
@@ -173,11 +173,11 @@ func TestARowWaitsForItsWholeVector(t *testing.T) {
 	x.pass(20)
 	x.sync()
 	x.pass(30)
-	for i, g := range x.graves {
+	for i, g := range x.gcStores {
 		if len(g.rows) != 1 {
-			t.Errorf("owner %d has reaped it", i)
+			t.Errorf("owner %d has collected it", i)
 		}
-		x.collectors[i].Install(x.now, x.syncers[i].ring) // the store shows the row no more
+		x.collectors[i].Install(x.now, x.syncers[i].ring) // the store stops reporting the row
 		if v := x.collectors[i].Blocking(0); !slices.Equal(v, causal.Vector{late}) {
 			t.Errorf("owner %d: blocked by %v", i, v)
 		}
@@ -187,7 +187,7 @@ func TestARowWaitsForItsWholeVector(t *testing.T) {
 	}
 	x.sync()
 	x.pass(25)
-	for i, g := range x.graves {
+	for i, g := range x.gcStores {
 		if len(g.rows) != 0 || !g.replica.Watermark.Covers(late) || len(x.collectors[i].Blocking(0)) != 0 {
 			t.Errorf("owner %d: %+v, watermark %v, blocked by %v",
 				i, g.rows, g.replica.Watermark, x.collectors[i].Blocking(0))
@@ -195,45 +195,44 @@ func TestARowWaitsForItsWholeVector(t *testing.T) {
 	}
 }
 
-// An expired version counts as a tombstone when every clock agrees that it has expired, and never for a clock that is
-// off.
-func TestAnExpiredVersionGoesWhenAllClocksAgree(t *testing.T) {
-	x := newReaping(t, 100)
+// An expired version counts as a tombstone when every clock agrees that it has expired, and never under clock skew.
+func TestAnExpiredVersionIsCollectedWhenAllClocksAgree(t *testing.T) {
+	x := newGCWorld(t, 100)
 	x.put("k", causal.Version{Kind: causal.KindString, Expiry: x.now + 10_000})
 	x.sync()
 	x.pass(25)
 	x.sync()
 	x.collectors[1].ClockOff(true)
 	x.pass(84) // now 10.9 s
-	if len(x.graves[0].rows) != 1 {
-		t.Fatal("reaped while another clock may show it")
+	if len(x.gcStores[0].rows) != 1 {
+		t.Fatal("collected while another clock may show it")
 	}
 	x.pass(20)
-	if len(x.graves[0].rows) != 0 || len(x.graves[1].rows) != 1 {
-		t.Fatalf("%d and %d rows", len(x.graves[0].rows), len(x.graves[1].rows))
+	if len(x.gcStores[0].rows) != 0 || len(x.gcStores[1].rows) != 1 {
+		t.Fatalf("%d and %d rows", len(x.gcStores[0].rows), len(x.gcStores[1].rows))
 	}
 	x.collectors[1].ClockOff(false)
 	x.pass(20)
-	if len(x.graves[1].rows) != 0 {
-		t.Fatal("never reaped")
+	if len(x.gcStores[1].rows) != 0 {
+		t.Fatal("never collected")
 	}
 }
 
 // Expired elements wait for a sync from every other owner. That sync counts after a corrupt row too, although it no
 // longer shows that the replica is complete.
 func TestExpiredElementsAreCollectedAfterACorruptRow(t *testing.T) {
-	x := newReaping(t, 100)
+	x := newGCWorld(t, 100)
 	x.put("set", causal.Version{Kind: causal.KindSet, Payload: []byte("m"), Expiry: x.now + 10_000})
 	for range 2 {
 		x.sync()
 		x.pass(25)
 	}
-	if len(x.graves[1].rows) != 1 || x.syncers[1].Complete(0, x.ids[0]) == 0 {
+	if len(x.gcStores[1].rows) != 1 || x.syncers[1].Complete(0, x.ids[0]) == 0 {
 		t.Fatal("the second owner has not synced")
 	}
 	x.syncers[1].Renewed(0)
 	x.pass(100)
-	for i, g := range x.graves {
+	for i, g := range x.gcStores {
 		if len(g.rows) != 0 {
 			t.Errorf("owner %d keeps the expired elements", i)
 		}
@@ -243,10 +242,11 @@ func TestExpiredElementsAreCollectedAfterACorruptRow(t *testing.T) {
 	}
 }
 
-// A tombstone is left alone until a time by the clock that wrote it. If that is set back, the time is far away.
-func TestAClockThatIsSetBackHoldsNothingUp(t *testing.T) {
+// A tombstone is kept until a time on the clock that wrote it. If that clock is set back, the time is far in the
+// future.
+func TestAClockThatIsSetBackDoesNotDelayCollection(t *testing.T) {
 	const hour = 3_600_000
-	x := newReaping(t, 100)
+	x := newGCWorld(t, 100)
 	for _, r := range x.collectors {
 		r.Drift(hour)
 	}
@@ -254,21 +254,21 @@ func TestAClockThatIsSetBackHoldsNothingUp(t *testing.T) {
 	x.pass(12)
 	x.sync()
 	x.pass(12)
-	if len(x.graves[0].rows) != 1 {
+	if len(x.gcStores[0].rows) != 1 {
 		t.Fatal("it is not left alone")
 	}
 	for _, r := range x.collectors {
 		r.Drift(0)
 	}
 	x.pass(12)
-	if len(x.graves[0].rows) != 0 {
+	if len(x.gcStores[0].rows) != 0 {
 		t.Fatal("it waits for an hour")
 	}
 }
 
-// A Tick looks at a bounded number of rows, and comes to all of them.
+// A Tick examines a bounded number of rows, and successive ticks reach all of them.
 func TestCollectionIsIncremental(t *testing.T) {
-	x := newReaping(t, 3)
+	x := newGCWorld(t, 3)
 	for i := range 20 {
 		x.put(string(rune('a'+i)), causal.Version{Kind: causal.KindTombstone})
 	}
@@ -277,29 +277,29 @@ func TestCollectionIsIncremental(t *testing.T) {
 	x.pass(12)
 	most := 0
 	for range 200 {
-		before := x.graves[0].reaps
+		before := x.gcStores[0].collects
 		x.pass(1)
-		most = max(most, x.graves[0].reaps-before)
+		most = max(most, x.gcStores[0].collects-before)
 	}
-	if most > 3 || len(x.graves[0].rows) != 0 {
-		t.Fatalf("%d in one Tick, %d rows are left", most, len(x.graves[0].rows))
+	if most > 3 || len(x.gcStores[0].rows) != 0 {
+		t.Fatalf("%d in one Tick, %d rows are left", most, len(x.gcStores[0].rows))
 	}
 }
 
-// However little background work is allowed, the dead do not become more and more: what is written pays for its burial.
+// However little background work is allowed, dead rows do not accumulate, because each write adds to the GC budget.
 func TestCollectionKeepsUpWithDeletes(t *testing.T) {
-	x := newReaping(t, 30)
+	x := newGCWorld(t, 30)
 	for i := range 300 {
 		for j := range 50 {
 			x.put(fmt.Sprint(i, "-", j), causal.Version{Kind: causal.KindTombstone})
 		}
 		for k, r := range x.collectors {
-			x.graves[k].dying += 50
+			x.gcStores[k].dying += 50
 			r.SetRate(1, 64)
 		}
 		x.sync()
 		x.pass(1)
-		if n := len(x.graves[0].rows); n > 50*40 {
+		if n := len(x.gcStores[0].rows); n > 50*40 {
 			t.Fatalf("%d rows are dead after %d turns", n, i)
 		}
 	}
@@ -307,7 +307,7 @@ func TestCollectionKeepsUpWithDeletes(t *testing.T) {
 
 // Rows that wait for more unused actors than can be recorded at once are collected when all those are retired.
 func TestBlockingActorsOverflow(t *testing.T) {
-	x := newReaping(t, 100)
+	x := newGCWorld(t, 100)
 	const actors = 3 * maxBlocking
 	for i := range actors {
 		key := fmt.Sprint("k", i)
@@ -325,7 +325,7 @@ func TestBlockingActorsOverflow(t *testing.T) {
 			}
 		}
 	}
-	for i, g := range x.graves {
+	for i, g := range x.gcStores {
 		if len(g.rows) != 0 {
 			t.Errorf("owner %d: %d rows wait for ever", i, len(g.rows))
 		}
@@ -333,8 +333,8 @@ func TestBlockingActorsOverflow(t *testing.T) {
 }
 
 // A DEL's record of the counts it saw is needed while those counts may still arrive, or they would count in full.
-func TestADeletionOfCountsWaitsForThoseUnderWay(t *testing.T) {
-	x := newReaping(t, 100)
+func TestACounterDeletionWaitsForIncrementsInFlight(t *testing.T) {
+	x := newGCWorld(t, 100)
 	x.put("k", causal.Version{Kind: causal.KindTombstone, Payload: []byte("seen")})
 	x.put("j", causal.Version{Kind: causal.KindTombstone})
 	other := x.stores[1]
@@ -343,29 +343,29 @@ func TestADeletionOfCountsWaitsForThoseUnderWay(t *testing.T) {
 	x.pass(20)
 	x.sync()
 	x.pass(40)
-	for i, g := range x.graves {
+	for i, g := range x.gcStores {
 		if row := g.rows["k"]; len(row.Versions) != 2 || len(g.rows) != 1 {
 			t.Errorf("owner %d: the deletion is forgotten beside a count: %+v", i, g.rows)
 		}
 	}
 	x.put("k", causal.Version{Kind: causal.KindTombstone, Payload: []byte("all of them")})
 	x.pass(20)
-	for _, g := range x.graves {
-		delete(g.waits, "k") // the store shows a row again that is written
+	for _, g := range x.gcStores {
+		delete(g.waits, "k") // the store reports a row again after a write
 	}
 	x.sync()
 	x.pass(40)
-	for i, g := range x.graves {
+	for i, g := range x.gcStores {
 		if len(g.rows) != 0 {
 			t.Errorf("owner %d: never forgotten: %+v", i, g.rows)
 		}
 	}
 }
 
-// Keys that expire are told once, however long their rows stay; one that had expired before anybody wanted to know is
-// not, nor one with a value that goes on.
+// Each expired key is reported once, however long its row stays. A key is not reported if it expired before reports
+// were enabled, or if it has another value that is still live.
 func TestExpiredKeysAreReportedOnce(t *testing.T) {
-	x := newReaping(t, 100)
+	x := newGCWorld(t, 100)
 	ends := func(after int64) causal.Version {
 		return causal.Version{Kind: causal.KindString, Expiry: x.now + after}
 	}
@@ -394,13 +394,13 @@ func TestExpiredKeysAreReportedOnce(t *testing.T) {
 
 // A mortal row is collected on expiry even while an owner is down, and does not raise the watermark. Other rows wait.
 func TestAMortalRowIsCollectedWhileAnOwnerIsDown(t *testing.T) {
-	x := newReaping(t, 100)
+	x := newGCWorld(t, 100)
 	x.pass(5)
 	x.syncers[0].Down(x.now, x.ids[1])
 	x.put("session", causal.Version{Kind: causal.KindString, Expiry: x.now + 2000, Mortal: true})
 	x.put("lock", causal.Version{Kind: causal.KindTombstone, Expiry: x.now + 3000, Mortal: true})
 	x.put("other", causal.Version{Kind: causal.KindString, Expiry: x.now + 2000})
-	r, s := x.collectors[0], x.graves[0]
+	r, s := x.collectors[0], x.gcStores[0]
 	for _, want := range []int{3, 2, 1, 1} { // at 0, 3000, 4000 and 5000
 		r.Tick(x.now + 1)
 		if len(s.rows) != want {
@@ -412,13 +412,13 @@ func TestAMortalRowIsCollectedWhileAnOwnerIsDown(t *testing.T) {
 		}
 	}
 	if _, kept := s.rows["other"]; !kept || len(s.replica.Watermark) != 0 {
-		t.Fatalf("rows %v, horizon %v", s.rows, s.replica.Watermark)
+		t.Fatalf("rows %v, GC watermark %v", s.rows, s.replica.Watermark)
 	}
 }
 
-// The Retirer waits for an actor that blocks without a break, which looking at all rows again must not make.
+// The Retirer waits for an actor that blocks continuously, so a recheck of all rows must not interrupt the blocking.
 func TestAnActorKeepsBlockingDuringARecheck(t *testing.T) {
-	x := newReaping(t, 100)
+	x := newGCWorld(t, 100)
 	x.put("k", causal.Version{Kind: causal.KindTombstone})
 	row := x.stores[0].rows["k"]
 	row.Vector = row.Vector.Join(causal.Vector{{Actor: 1000, Seq: 1}})

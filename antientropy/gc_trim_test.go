@@ -8,13 +8,13 @@ import (
 	"shoal/ring"
 )
 
-// cemetery has partitions with dead rows without end.
-type cemetery struct {
-	*grave
+// endlessGarbage is a store whose partitions have an endless supply of dead rows.
+type endlessGarbage struct {
+	*gcStore
 	trimmed [2]int
 }
 
-func (s *cemetery) Dead(_ ring.Partition, _ int64, _ causal.Vector, limit int, fn DeadRow) bool {
+func (s *endlessGarbage) Dead(_ ring.Partition, _ int64, _ causal.Vector, limit int, fn DeadRow) bool {
 	for range limit {
 		// it waits for a dot that never comes
 		fn(0, []byte("k"), causal.Row{Vector: causal.Vector{{Actor: 99, Seq: 1}}})
@@ -22,15 +22,15 @@ func (s *cemetery) Dead(_ ring.Partition, _ int64, _ causal.Vector, limit int, f
 	return true
 }
 
-func (s *cemetery) Trim(p ring.Partition, to causal.Vector) {
+func (s *endlessGarbage) Trim(p ring.Partition, to causal.Vector) {
 	s.trimmed[p]++
-	s.grave.Trim(p, to)
+	s.gcStore.Trim(p, to)
 }
 
 // onlyOwner returns the Collector of the sole owner of the given number of partitions. It visits one per tick.
-func onlyOwner(partitions int) (*cemetery, *Collector) {
+func onlyOwner(partitions int) (*endlessGarbage, *Collector) {
 	m := ring.NewMap(ring.ClusterID{1}, [32]byte{}, 1, partitions, member(1))
-	s := &cemetery{grave: &grave{memory: &memory{rows: map[string]causal.Row{}, corrupt: map[string]bool{}}}}
+	s := &endlessGarbage{gcStore: &gcStore{memory: &memory{rows: map[string]causal.Row{}, corrupt: map[string]bool{}}}}
 	s.replica.ActorID = 10
 	syncer := New(Config{Self: 1, Every: 1000, Retry: 100, W: 1}, s)
 	syncer.Install(0, m, func(ring.Partition) bool { return true })
@@ -39,8 +39,8 @@ func onlyOwner(partitions int) (*cemetery, *Collector) {
 	return s, r
 }
 
-// However many dead rows wait to be looked at, the logs of all partitions are trimmed in their turn. Held up by them, a
-// log grew as long as more was deleted than could be looked at.
+// However many dead rows wait to be examined, the log of each partition is trimmed in turn. Otherwise a log would grow
+// for as long as deletions outpace GC.
 func TestLogsAreTrimmedWhileCollectionIsBehind(t *testing.T) {
 	s, r := onlyOwner(2)
 	for turn := range int64(100) {
@@ -64,7 +64,7 @@ func TestTheWatermarkRisesOverUnloggedDots(t *testing.T) {
 		r.Tick(turn * 50)
 	}
 	if !s.replica.Watermark.Covers(d) || s.trimmed[0] != 1 {
-		t.Fatalf("horizon %v after %d trims", s.replica.Watermark, s.trimmed[0])
+		t.Fatalf("GC watermark %v after %d trims", s.replica.Watermark, s.trimmed[0])
 	}
 }
 

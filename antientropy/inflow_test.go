@@ -44,7 +44,7 @@ func TestALearnerSyncsAgainAfterSeveralAnswers(t *testing.T) {
 }
 
 func TestARetiredReplicaIsNotComparedWithAnOwnerFarAhead(t *testing.T) {
-	x := newCircle(t, 3, nil)
+	x := newCompareWorld(t, 3, nil)
 	x.fill(20)
 	next := *x.comparers[0].ring
 	next.Epoch++

@@ -9,13 +9,13 @@ import (
 	"shoal/ring"
 )
 
-// closing is a set of members with Retirers, owners first. The test delivers their messages.
-type closing struct {
+// retireWorld is a set of members with Retirers, owners first. The test delivers their messages.
+type retireWorld struct {
 	t        *testing.T
 	now      int64
 	ids      []ring.NodeID
 	retirers []*Retirer
-	stores   []*kept
+	stores   []*hashStore
 	hints    map[ring.NodeID]bool
 	alter    func(from, to int, msg *wire.Message) (lost bool)
 	fenced   [][]causal.Actor
@@ -23,9 +23,9 @@ type closing struct {
 
 const over causal.Actor = 5 // the actor to retire
 
-// newClosing makes n members, of which the first two own the only partition.
-func newClosing(t *testing.T, n int) *closing {
-	x := &closing{t: t, now: 1000, hints: map[ring.NodeID]bool{}}
+// newRetireWorld makes n members, of which the first two own the only partition.
+func newRetireWorld(t *testing.T, n int) *retireWorld {
+	x := &retireWorld{t: t, now: 1000, hints: map[ring.NodeID]bool{}}
 	m := ring.NewMap(ring.ClusterID{1}, [32]byte{}, 2, 1, member(1))
 	for id := ring.NodeID(2); int(id) <= n; id++ {
 		next, err := m.WithMember(member(id))
@@ -36,7 +36,7 @@ func newClosing(t *testing.T, n int) *closing {
 	}
 	x.ids = append(slices.Clone(m.OwnersOf(0)), m.Fallbacks(0)...)
 	for i, id := range x.ids {
-		s := &kept{
+		s := &hashStore{
 			memory: memory{rows: map[string]causal.Row{}, corrupt: map[string]bool{}}, actor: causal.Actor(10 + i),
 		}
 		s.replica.ActorID = s.actor
@@ -70,7 +70,7 @@ func newClosing(t *testing.T, n int) *closing {
 }
 
 // connect tells i of a connection with the present boot of j.
-func (x *closing) connect(i, j int) {
+func (x *retireWorld) connect(i, j int) {
 	if i != j {
 		x.retirers[i].Connected(x.ids[j], x.retirers[j].cfg.Incarnation)
 		x.retirers[i].Up(x.now, x.ids[j])
@@ -78,7 +78,7 @@ func (x *closing) connect(i, j int) {
 }
 
 // pass lets time pass in steps of 10 ms.
-func (x *closing) pass(ms int64) {
+func (x *retireWorld) pass(ms int64) {
 	for end := x.now + ms; x.now < end; x.now += 10 {
 		for i, c := range x.retirers {
 			c.Tick(x.now)
@@ -97,13 +97,13 @@ func (x *closing) pass(ms int64) {
 	}
 }
 
-func (x *closing) hold(i int, seqs ...uint64) {
+func (x *retireWorld) hold(i int, seqs ...uint64) {
 	for _, n := range seqs {
 		x.stores[i].replica.Mark([]causal.Dot{{Actor: over, Seq: n}})
 	}
 }
 
-func (x *closing) bases(want ...uint64) {
+func (x *retireWorld) bases(want ...uint64) {
 	x.t.Helper()
 	for i, n := range want {
 		if got := x.stores[i].replica.Clock.Base(over); got != n {
@@ -113,7 +113,7 @@ func (x *closing) bases(want ...uint64) {
 }
 
 func TestAnActorWithAPermanentGapIsRetired(t *testing.T) {
-	x := newClosing(t, 3)
+	x := newRetireWorld(t, 3)
 	x.hold(0, 1, 4)
 	x.hold(1, 1, 4)
 	x.pass(60)
@@ -134,9 +134,9 @@ func TestAnActorWithAPermanentGapIsRetired(t *testing.T) {
 	}
 }
 
-// A dot that a version had superseded before anybody saw it is in no clock, only in vectors, and holds back the row.
+// A dot that was superseded before any other replica saw it is in vectors but in no clock, and blocks the row's GC.
 func TestAnActorNamedOnlyByAVectorIsRetired(t *testing.T) {
-	x := newClosing(t, 3)
+	x := newRetireWorld(t, 3)
 	dead := causal.Row{}.Add(causal.Version{Dot: causal.Dot{Actor: 77, Seq: 1}, Kind: causal.KindTombstone})
 	dead.Vector = causal.Vector{{Actor: over, Seq: 6}}.Join(dead.Vector)
 	for i := range 10 { // more than a slice
@@ -152,10 +152,10 @@ func TestAnActorNamedOnlyByAVectorIsRetired(t *testing.T) {
 // A dot that only one member holds still exists. An owner that lacks it does not retire the actor, and accepts it
 // later.
 func TestAnOwnerThatLacksAnExistingDotDoesNotRetire(t *testing.T) {
-	x := newClosing(t, 3)
+	x := newRetireWorld(t, 3)
 	x.hold(0, 1, 4)
 	x.hold(1, 1, 2, 4)
-	x.hold(2, 3) // no owner any more, but it has a replica
+	x.hold(2, 3) // not an owner, but it still has a replica
 	x.pass(500)
 	x.bases(1, 2)
 	x.hold(0, 2)
@@ -166,9 +166,9 @@ func TestAnOwnerThatLacksAnExistingDotDoesNotRetire(t *testing.T) {
 	x.bases(4, 4)
 }
 
-// An actor that may still issue dots is not over; its own node knows best.
+// An actor that may still issue dots is not retired. Its own node decides that.
 func TestACurrentActorIsNotRetired(t *testing.T) {
-	x := newClosing(t, 3)
+	x := newRetireWorld(t, 3)
 	x.hold(0, 4)
 	x.stores[1].replica.ActorID = over
 	x.pass(1000)
@@ -184,34 +184,34 @@ func TestACurrentActorIsNotRetired(t *testing.T) {
 	}
 }
 
-// Every member is asked, and every member must answer: one that does not, or that holds a hint, may hold the dot.
+// Every member must answer a survey. A member that does not answer, or that holds a hint, may hold the dot.
 func TestEveryMemberMustAnswer(t *testing.T) {
-	for name, prevent := range map[string]func(x *closing) (undo func()){
-		"down": func(x *closing) func() {
+	for name, prevent := range map[string]func(x *retireWorld) (undo func()){
+		"down": func(x *retireWorld) func() {
 			x.retirers[0].Down(x.now, x.ids[2])
 			x.retirers[1].Down(x.now, x.ids[2])
 			return func() { x.connect(0, 2); x.connect(1, 2) }
 		},
-		"silent": func(x *closing) func() {
+		"silent": func(x *retireWorld) func() {
 			x.alter = func(from, _ int, msg *wire.Message) bool { return from == 2 && msg.Kind == wire.MsgActorKnown }
 			return func() { x.alter = nil }
 		},
-		"hint": func(x *closing) func() {
+		"hint": func(x *retireWorld) func() {
 			x.hints[x.ids[2]] = true
 			return func() { x.hints[x.ids[2]] = false }
 		},
-		"filling": func(x *closing) func() {
+		"filling": func(x *retireWorld) func() {
 			x.stores[2].replica.Syncing = true
 			return func() { x.stores[2].replica.Syncing = false }
 		},
-		"other map": func(x *closing) func() {
+		"other map": func(x *retireWorld) func() {
 			r := *x.retirers[2].ring
 			r.Epoch++
 			x.retirers[2].Install(&r)
 			return func() { x.retirers[2].Install(x.retirers[0].ring) }
 		},
 	} {
-		x := newClosing(t, 3)
+		x := newRetireWorld(t, 3)
 		x.hold(0, 4)
 		undo := prevent(x)
 		x.pass(2500)
@@ -225,10 +225,10 @@ func TestEveryMemberMustAnswer(t *testing.T) {
 	}
 }
 
-// A member that is still connected with an earlier boot may be sent something of the actor in that connection. It does
-// not answer before the connection is gone; then nothing can come of it.
+// A member that is still connected to an earlier boot may receive the actor's dots over that connection. It therefore
+// answers only after the connection has closed.
 func TestAConnectionToAnEarlierBootPreventsRetirement(t *testing.T) {
-	x := newClosing(t, 3)
+	x := newRetireWorld(t, 3)
 	x.hold(0, 4)
 	x.retirers[1].cfg.Incarnation = 201 // it has booted: member 2 has not noticed
 	x.connect(0, 1)
@@ -242,9 +242,9 @@ func TestAConnectionToAnEarlierBootPreventsRetirement(t *testing.T) {
 	x.bases(4)
 }
 
-// A member that boots while it is asked may have lost what it told, or told what it lost.
+// A member that restarts during a survey may have lost dots that it reported.
 func TestASurveyEndsWithAConnection(t *testing.T) {
-	x := newClosing(t, 3)
+	x := newRetireWorld(t, 3)
 	x.hold(0, 4)
 	x.alter = func(from, _ int, msg *wire.Message) bool { return from == 2 }
 	x.pass(150)
@@ -262,7 +262,7 @@ func TestASurveyEndsWithAConnection(t *testing.T) {
 
 // An old actor of a process that is still running is not fenced, because that would cut off its node.
 func TestARenewedActorIsNotFenced(t *testing.T) {
-	x := newClosing(t, 3)
+	x := newRetireWorld(t, 3)
 	x.retirers[1].cfg.Incarnation = over
 	x.connect(0, 1)
 	x.connect(2, 1)
@@ -276,9 +276,9 @@ func TestARenewedActorIsNotFenced(t *testing.T) {
 	}
 }
 
-// Nothing that arrives twice, late or wrong does harm.
+// Duplicate, late and invalid messages do no harm.
 func TestInvalidRetirementMessages(t *testing.T) {
-	x := newClosing(t, 2)
+	x := newRetireWorld(t, 2)
 	dots := causal.Upto(over, 4)
 	x.hold(0, 1, 2, 3, 4, 7)
 	for _, msg := range []wire.Message{

@@ -8,7 +8,7 @@ import (
 	"shoal/internal/wire"
 )
 
-// bytesPulled lets the second of two owners catch up, and is how many bytes of rows it is sent for that.
+// bytesPulled lets the second of two owners catch up, and returns the bytes of the rows that it receives.
 func (x *owners) bytesPulled(t *testing.T) (bytes int) {
 	x.heard = func(msg *wire.Message) {
 		for _, r := range msg.Rows {

@@ -9,7 +9,7 @@ import (
 	"shoal/ring"
 )
 
-// stable is what the first owner takes for stable.
+// stable returns the dots that the first owner considers stable.
 func (x *owners) stable(t *testing.T, known bool) causal.Vector {
 	t.Helper()
 	v, ok := x.syncers[0].PeerClocks().Stable(0)
@@ -35,7 +35,7 @@ func TestStableIsWhatEveryOwnerHoldsDurably(t *testing.T) {
 	x.connect(1, 2)
 	d := x.stores[0].write("k")
 	x.settle()
-	x.stable(t, false) // the third owner was never heard of
+	x.stable(t, false) // the third owner has never reported
 	x.connect(0, 2)
 	x.settle()
 	if v := x.stable(t, true); len(v) != 0 {
@@ -121,7 +121,7 @@ func TestAWatermarkThatRisesDuringASync(t *testing.T) {
 	x.syncers[1].Tick(x.now)
 	question := slices.Clone(x.syncers[1].Outs())
 	x.syncers[1].Reset()
-	x.stores[1].replica.Mark([]causal.Dot{d}) // comes by another way, is durable, is trimmed
+	x.stores[1].replica.Mark([]causal.Dot{d}) // arrives by another route, becomes durable and is trimmed
 	x.stores[0].replica.Watermark = causal.Vector{d}
 	x.syncers[0].Step(x.now, x.ids[1], []wire.Message{question[0].Msg})
 	answer := slices.Clone(x.syncers[0].Outs())

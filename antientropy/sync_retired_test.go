@@ -7,7 +7,7 @@ import (
 	"shoal/ring"
 )
 
-// oneReplica is a store of which only the state of a replica is asked.
+// oneReplica is a store that provides only the state of a replica.
 type oneReplica struct {
 	Store
 	replica causal.Replica

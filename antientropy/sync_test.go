@@ -35,7 +35,7 @@ func (s *memory) Durable(ring.Partition) *causal.Clock {
 	return &s.replica.Clock
 }
 
-// sync makes the clock durable. Before the first time all of it is, always.
+// sync makes the clock durable. Until the first call, the whole clock counts as durable.
 func (s *memory) sync() {
 	c := s.replica.Clock.Clone()
 	s.synced = &c
@@ -106,7 +106,7 @@ type owners struct {
 	ids     []ring.NodeID
 	syncers []*Syncer
 	stores  []*memory
-	heard   func(*wire.Message) // is shown what is delivered; may be nil
+	heard   func(*wire.Message) // sees each delivered message; may be nil
 }
 
 func newOwners(t *testing.T, n, w int, trusted bool, change func(*Config)) *owners {
@@ -141,13 +141,13 @@ func member(id ring.NodeID) ring.Member {
 	}
 }
 
-// connect lets two owners hear each other.
+// connect connects two owners.
 func (x *owners) connect(i, j int) {
 	x.syncers[i].Up(x.now, x.ids[j])
 	x.syncers[j].Up(x.now, x.ids[i])
 }
 
-// settle asks and delivers until nobody says anything.
+// settle sends requests and delivers messages until none is left.
 func (x *owners) settle() {
 	for quiet := false; !quiet; {
 		quiet = true
@@ -170,7 +170,7 @@ func (x *owners) has(i int, key string, d causal.Dot) bool {
 	return x.stores[i].rows[key].Find(d) != nil
 }
 
-func TestAnOwnerTakesWhatItLacks(t *testing.T) {
+func TestAnOwnerFetchesMissedWrites(t *testing.T) {
 	x := newOwners(t, 2, 2, true, nil)
 	old, last, other := x.stores[0].write("k"), x.stores[0].write("k"), x.stores[1].write("j")
 	x.connect(0, 1)
@@ -227,7 +227,7 @@ func TestAnAnswerToAnotherRequestIsDropped(t *testing.T) {
 	}
 }
 
-// answered lets one owner ask another, and gives the answer.
+// answered lets one owner send a request to another, and returns the answer.
 func (x *owners) answered(from, to int) wire.Message {
 	x.syncers[from].Up(x.now, x.ids[to])
 	x.syncers[from].Tick(x.now)
@@ -272,7 +272,7 @@ func TestAFlushIsSynced(t *testing.T) {
 	}
 }
 
-// A row that cannot be read hides its dots: they must not be marked, nor the clock taken over.
+// A row that cannot be read hides its dots: they must not be marked, nor the clock adopted.
 func TestACorruptRowKeepsItsDotsUnmarked(t *testing.T) {
 	x := newOwners(t, 2, 2, false, nil)
 	d, last, other := x.stores[0].write("k"), x.stores[0].write("k"), x.stores[0].write("j")
@@ -285,7 +285,8 @@ func TestACorruptRowKeepsItsDotsUnmarked(t *testing.T) {
 	}
 }
 
-// A log that cannot be read to its end may hide any entry: what was read is used, the clock is not taken over.
+// A log that cannot be read to its end may hide any entry. The entries that were read are used, but the clock is not
+// adopted.
 func TestABrokenLogGivesNoClock(t *testing.T) {
 	x := newOwners(t, 2, 2, false, nil)
 	d := x.stores[0].write("k")
@@ -319,8 +320,8 @@ func TestWhenAReplicaIsInSync(t *testing.T) {
 	}
 }
 
-// Owner 0 acknowledged a write of owner 2, lost it and is back before owner 1 has got its copy. When that has come,
-// owner 2 answers its client: three have acknowledged.
+// Owner 0 acknowledges a write of owner 2, loses it, and restarts before owner 1 has received its copy. When that copy
+// arrives, owner 2 counts three acknowledgements and answers its client.
 func TestAReplicaIsNotInSyncWhileAWriteThatItLostIsInFlight(t *testing.T) {
 	x := newOwners(t, 3, 3, true, nil)
 	x.syncers[0].cfg.Deadline, x.syncers[0].inSync[0] = 1000, false

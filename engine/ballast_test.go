@@ -12,17 +12,17 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// brimful is a disk without a free byte, once it is full: only what the store itself throws out makes room, and
-// whatever else becomes free somebody else takes.
-type brimful struct {
+// fullDisk is a disk that has no free byte once it is full. Only the files that the store deletes make room; other
+// programs take any other space that becomes free.
+type fullDisk struct {
 	vfs.FS
 	full atomic.Bool
 	left atomic.Int64
 }
 
-func (x *brimful) Unwrap() vfs.FS { return x.FS }
+func (x *fullDisk) Unwrap() vfs.FS { return x.FS }
 
-func (x *brimful) GetDiskUsage(string) (vfs.DiskUsage, error) {
+func (x *fullDisk) GetDiskUsage(string) (vfs.DiskUsage, error) {
 	u := vfs.DiskUsage{TotalBytes: 1 << 30, AvailBytes: 1 << 30}
 	if x.full.Load() {
 		u.AvailBytes = uint64(max(0, x.left.Load()))
@@ -30,7 +30,7 @@ func (x *brimful) GetDiskUsage(string) (vfs.DiskUsage, error) {
 	return u, nil
 }
 
-func (x *brimful) Remove(name string) error {
+func (x *fullDisk) Remove(name string) error {
 	err := x.FS.Remove(name)
 	if err == nil && strings.Contains(name, "ballast") {
 		x.left.Store(files.BallastBytes)
@@ -38,14 +38,14 @@ func (x *brimful) Remove(name string) error {
 	return err
 }
 
-func (x *brimful) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error) {
+func (x *fullDisk) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error) {
 	f, err := x.FS.Create(name, c)
 	return brimfulFile{f, x}, err
 }
 
 type brimfulFile struct {
 	vfs.File
-	disk *brimful
+	disk *fullDisk
 }
 
 func (f brimfulFile) Preallocate(at, n int64) error {
@@ -55,7 +55,7 @@ func (f brimfulFile) Preallocate(at, n int64) error {
 	return f.File.Preallocate(at, n)
 }
 
-// Write writes what there is room for.
+// Write writes as many bytes as fit.
 func (f brimfulFile) Write(b []byte) (int, error) {
 	if !f.disk.full.Load() {
 		return f.File.Write(b)
@@ -69,10 +69,10 @@ func (f brimfulFile) Write(b []byte) (int, error) {
 	return done, err
 }
 
-// With no free byte on its disk a store is opened again and again, reads, and keeps the small values that members agree
-// by.
+// On a disk without a free byte, a store can be reopened repeatedly, serves reads, and stores the small values that
+// members need for agreement.
 func TestBallastKeepsANodeGoingWithoutAByteLeft(t *testing.T) {
-	disk := &brimful{FS: vfs.NewMem()}
+	disk := &fullDisk{FS: vfs.NewMem()}
 	o := testOptions(disk, 1, EverySec)
 	s := mustOpen(t, o)
 	must(t, s.Create(0))

@@ -95,7 +95,7 @@ func BenchmarkGet(b *testing.B) {
 	}
 }
 
-// cpuTime is what this process has used, background work included: the machine may be shared.
+// cpuTime returns the CPU time of this process, including background work. Wall time is unreliable on a shared machine.
 func cpuTime() time.Duration {
 	var u syscall.Rusage
 	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u)
@@ -124,8 +124,8 @@ func BenchmarkSpilling(b *testing.B) {
 	}
 }
 
-// BenchmarkVector is the engine's part of a pipeline of 16 writes, 16 of them per tick: Touch, then per key Row, what a
-// coordinator makes of it, and Put. It reports ns per write.
+// BenchmarkVector is the engine's part of a pipeline of 16 writes, 16 of them per tick: Touch, then per key Row, the
+// coordinator's change, and Put. It reports ns per write.
 func BenchmarkVector(b *testing.B) {
 	s, rng, value := benchStoreWith(b, 0, 1<<30), rand.New(rand.NewPCG(1, 1)), make([]byte, 128) // no spilling
 	all := make([]Ref, benchKeys)
@@ -165,7 +165,7 @@ func BenchmarkVector(b *testing.B) {
 		must(b, s.EndTick())
 		s.Recycle()
 	}
-	for range 4 * benchKeys / 256 { // until there is as much garbage as there will be
+	for range 4 * benchKeys / 256 { // until the garbage reaches its steady state
 		tick()
 	}
 	b.ReportAllocs()

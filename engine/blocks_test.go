@@ -51,8 +51,8 @@ func TestALargeValueHasABlockOfItsOwn(t *testing.T) {
 	}
 }
 
-// A wrong bit in a large block is found at once. Left to Pebble, one look at this block takes minutes.
-func TestACorruptLargeBlockHoldsNothingUp(t *testing.T) {
+// A flipped bit in a large block is detected at once. Pebble's own check of this block would take minutes.
+func TestACorruptLargeBlockIsDetectedQuickly(t *testing.T) {
 	fs := vfs.NewMem()
 	s := mustOpen(t, testOptions(fs, 1, EverySec))
 	must(t, s.Create(0))
@@ -70,7 +70,7 @@ func TestACorruptLargeBlockHoldsNothingUp(t *testing.T) {
 	o := testOptions(fs, 2, EverySec)
 	s = mustOpen(t, o)
 	if get(t, s, 0, key, 0) != string(large) || get(t, s, 0, "small1", 0) != string(large[100:200]) {
-		t.Fatal("what is not damaged is not read")
+		t.Fatal("what is not corrupt is not read")
 	}
 	must(t, s.Close())
 	names, err := fs.List("data/rows")
@@ -84,7 +84,7 @@ func TestACorruptLargeBlockHoldsNothingUp(t *testing.T) {
 		}
 		f, err := fs.OpenReadWrite("data/rows/"+name, vfs.WriteCategoryUnspecified)
 		must(t, err)
-		var b [2]byte // two bits: one alone Pebble may find soon
+		var b [2]byte // two bits, because Pebble may locate a single one quickly
 		_, err = f.ReadAt(b[:], info.Size()/2)
 		must(t, err)
 		_, err = f.WriteAt([]byte{b[0] ^ 1, b[1] ^ 1}, info.Size()/2)
@@ -98,7 +98,7 @@ func TestACorruptLargeBlockHoldsNothingUp(t *testing.T) {
 	began := time.Now()
 	s = mustOpen(t, testOptions(fs, 3, EverySec))
 	if _, err := s.Row(refOf(0, key)); !errors.Is(err, ErrUnreadable) {
-		t.Fatalf("the damaged row: %v", err)
+		t.Fatalf("the corrupt row: %v", err)
 	}
 	if took := time.Since(began); took > 10*time.Second {
 		t.Errorf("took %v", took)

@@ -8,7 +8,7 @@ import (
 	"shoal/ring"
 )
 
-// change is a tick under way: whatever it does to the store it does to a next state of the model.
+// change is a tick in progress. It applies each operation to the store and to the next state of the model.
 type change struct {
 	s    *Store
 	rng  *rand.Rand
@@ -38,8 +38,8 @@ func (c *change) each(t testing.TB) {
 	c.next.write("each", set(t, c.s, 0, "each", "tick is another", 0))
 }
 
-// reap garbage-collects a row.
-func (c *change) reap(t testing.TB, key string) {
+// collect garbage-collects a row.
+func (c *change) collect(t testing.TB, key string) {
 	t.Helper()
 	if c.rng.IntN(2) == 0 {
 		key = collectionOf(key)
@@ -51,7 +51,7 @@ func (c *change) reap(t testing.TB, key string) {
 	c.next.raise(row.Vector)
 }
 
-// trim takes the older part of the log away.
+// trim removes the older part of the log.
 func (c *change) trim() {
 	to := bases(&c.s.Replica(0).Clock)
 	for i := range to {
@@ -76,7 +76,7 @@ func (c *change) adopt() bool {
 	return flushes
 }
 
-// flush drops what a clock has.
+// flush drops the versions that a clock covers.
 func (c *change) flush(dropped causal.Clock) {
 	d := c.s.Replica(0).Next()
 	c.s.Flush(0, d, &dropped)
@@ -112,7 +112,7 @@ func (c *change) dropHint(key string) {
 	delete(c.next.hints, key)
 }
 
-// lookForDead asks for rows that may go. None of them is one that shows something.
+// lookForDead asks for collectable rows, and checks that none of them has a visible value.
 func (c *change) lookForDead(t testing.TB) {
 	t.Helper()
 	c.s.Dead(0, 1<<60, nil, 3, func(_ ring.Slot, key []byte, _ causal.Row) (causal.Dot, int64) {

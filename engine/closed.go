@@ -21,7 +21,7 @@ func Peek(o Options, key string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return m.values[key], m.damage[key]
+	return m.values[key], m.corrupt[key]
 }
 
 // SetAside renames the rows and the log of a store that Open found unreadable, replacing what an earlier call set

@@ -13,8 +13,8 @@ import (
 	"shoal/internal/causal"
 )
 
-// Collections of the random tests: elements come, go and are written again as a coordinator does, in the form in which
-// the store hands out the row. The model has each element under the key, a slash and its name.
+// This file adds collections to the random tests. Elements are added, removed and rewritten as a coordinator does it,
+// in the form in which the store returns the row. The model names each element by its key, a slash and its name.
 
 const (
 	elementNames = 12
@@ -103,7 +103,7 @@ func (w *elementWriter) drop(name string) {
 	})
 }
 
-// end is the row, with a tombstone when nothing else says that there was a write.
+// end returns the row, with a tombstone if nothing else records the write.
 func (w *elementWriter) end() (causal.Row, []causal.Dot) {
 	has := func(d causal.Dot) bool {
 		if w.elements == nil {
@@ -125,7 +125,7 @@ func (w *elementWriter) end() (causal.Row, []causal.Dot) {
 	return row, w.dots
 }
 
-// elementValue is the value of an element, which its dot tells.
+// elementValue derives the value of an element from its dot.
 func elementValue(d causal.Dot, size int) []byte {
 	return bytes.Repeat([]byte{byte(d.Seq)}, int(d.Seq)%(size/elementNames+1))
 }
@@ -147,7 +147,7 @@ func showElements(t testing.TB, rows map[string]causal.Dot, key []byte, row caus
 	}
 }
 
-// keysOf is how many keys have what was shown.
+// keysOf returns the number of keys among the visible entries.
 func keysOf(rows map[string]causal.Dot) int {
 	keys := map[string]bool{}
 	for at := range rows {
@@ -157,7 +157,7 @@ func keysOf(rows map[string]causal.Dot) int {
 	return len(keys)
 }
 
-// forget takes a key and its elements out of what is shown.
+// forget removes a key and its elements from the visible entries.
 func (st *state) forget(key string) {
 	maps.DeleteFunc(st.newest, func(at string, _ causal.Dot) bool {
 		return at == key || strings.HasPrefix(at, key+"/")

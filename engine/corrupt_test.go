@@ -77,12 +77,12 @@ func TestFlippedBitsAreNeverData(t *testing.T) {
 			refused++
 			continue
 		}
-		damaged := 0
+		corrupted := 0
 		for i := range 2000 {
 			key := fmt.Sprint("key", i)
 			row, err := s.Row(refOf(0, key))
 			if errors.Is(err, ErrUnreadable) {
-				damaged++
+				corrupted++
 				continue
 			}
 			must(t, err)
@@ -90,15 +90,15 @@ func TestFlippedBitsAreNeverData(t *testing.T) {
 				t.Fatalf("%s reads %+v", key, row)
 			}
 		}
-		if damaged > 0 {
+		if corrupted > 0 {
 			found++
 			if s.Stats().Unreadable == 0 {
-				t.Error("damage was met and not counted")
+				t.Error("corruption was met and not counted")
 			}
 		}
 		must(t, s.Close())
 	}
-	t.Logf("damaged rows in %d stores, %d stores refused", found, refused)
+	t.Logf("corrupt rows in %d stores, %d stores refused", found, refused)
 	if found == 0 {
 		t.Error("no flip hit a row")
 	}
@@ -171,7 +171,7 @@ func TestAFailedFsyncIsFatal(t *testing.T) {
 		if s.EndTick() == nil || s.Sync() == nil || s.SetMeta("a", nil) == nil || len(fatal) != 1 {
 			t.Errorf("%v: the store goes on after a failed fsync", durability)
 		}
-		// It is left open: a process whose disk failed does not close, it stops.
+		// The store is left open, because a process whose disk has failed exits without closing it.
 	}
 }
 

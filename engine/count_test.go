@@ -177,7 +177,7 @@ func TestExpiredKeysAreCountedOnce(t *testing.T) {
 	expired(999, 0)
 	expired(1150, 2)
 	clock = 1350
-	set(t, s, 0, "key2", "again", 5000) // it had ended, and nobody had looked
+	set(t, s, 0, "key2", "again", 5000) // it had expired, unnoticed
 	set(t, s, 0, "key9", "again", 5000) // it had not
 	set(t, s, 0, "key0", "again", 0)    // it was counted before
 	expired(1350, 2)                    // key2 and key3
@@ -279,7 +279,7 @@ func TestACountIsNoSibling(t *testing.T) {
 	}
 }
 
-// What is told from a row's flag must be what its versions say.
+// The answers derived from a row's flag must match its versions.
 func TestAPlainRowIsOneValue(t *testing.T) {
 	kinds := []causal.Kind{causal.KindTombstone, causal.KindString, causal.KindCount, causal.KindHash, causal.KindHash}
 	plain := 0

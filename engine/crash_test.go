@@ -20,7 +20,7 @@ func (m *model) randomTick(t *testing.T, s *Store, rng *rand.Rand, size int) {
 		key := fmt.Sprint("key", rng.IntN(40))
 		switch dice := rng.IntN(30); {
 		case dice == 0:
-			c.reap(t, key)
+			c.collect(t, key)
 		case dice == 1:
 			c.trim()
 		case dice == 2:
@@ -55,7 +55,7 @@ func crashClone(fs *vfs.MemFS, rng *rand.Rand) (*vfs.MemFS, int) {
 func TestPowerCutsLoseASuffixAtMost(t *testing.T) {
 	for _, durability := range []Durability{EverySec, No, One, Always} {
 		for seed := range uint64(12) {
-			// left are large values in a tiny log, and small ones in one that is not
+			// the other runs have large values in a tiny log, or small values in a normal one
 			if testing.Short() && seed%5 != 3 {
 				continue
 			}
@@ -89,7 +89,7 @@ func powerCuts(t *testing.T, seed uint64, durability Durability) {
 			must(t, s.Create(0))
 		} else {
 			m.reopen(t, s, synced)
-			synced = len(m.states) - 1 // Open makes durable what it found
+			synced = len(m.states) - 1 // Open fsyncs the state that it finds
 		}
 		for _, a := range []causal.Actor{s.Incarnation(), s.Replica(0).ActorID} {
 			if actors[a] && boot > 0 {
@@ -120,7 +120,7 @@ func powerCuts(t *testing.T, seed uint64, durability Durability) {
 	}
 }
 
-// Crashes in the middle of anything: at the n-th operation on the disk, also during Open and while log files change.
+// The store crashes at the n-th disk operation, which may be during Open or a log rotation.
 func TestCrashesAtEveryKindOfMoment(t *testing.T) {
 	for seed := range uint64(repeats(12, 3)) {
 		rng := rand.New(rand.NewPCG(seed, 78))

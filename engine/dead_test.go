@@ -14,13 +14,13 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// deadRounds numbers the rounds of all tests: what a round was shown waits for a dot that is stable in the next.
+// deadRounds numbers the rounds of all tests. A row that a round reports waits for a dot that is stable in the next.
 var deadRounds atomic.Uint64
 
 func roundDot(n uint64) causal.Dot { return causal.Dot{Actor: 77, Seq: n} }
 
-// deadRound asks for dead rows until there are no more: how often each key was shown, and in how many calls. What was
-// shown in earlier rounds is shown again.
+// deadRound asks for dead rows until there are no more. It returns how often each key was reported, and the number of
+// calls. Rows from earlier rounds are reported again.
 func deadRound(t *testing.T, s *Store, expired int64, limit int) (keys map[string]int, calls int) {
 	t.Helper()
 	keys = map[string]int{}
@@ -51,7 +51,7 @@ func deadRound(t *testing.T, s *Store, expired int64, limit int) (keys map[strin
 	return keys, calls
 }
 
-// checkDead compares a round with a reading of all rows. What a flush left that was not swept yet need not be shown.
+// checkDead compares a round with a scan of all rows. Flushed rows that are not swept yet need not be reported.
 func checkDead(t *testing.T, s *Store, expired int64, limit int) {
 	t.Helper()
 	deadRound(t, s, expired, limit)
@@ -81,8 +81,8 @@ func checkDead(t *testing.T, s *Store, expired int64, limit int) {
 	}
 }
 
-// After any history, with few or many candidates in memory, after stops and crashes, a round shows what is dead.
-func TestDeadRowsAreThoseOfAReading(t *testing.T) {
+// A round reports the dead rows after any history, with few or many candidates in memory, and after stops and crashes.
+func TestDeadRowsMatchAFullScan(t *testing.T) {
 	for seed := range uint64(repeats(10, 3)) {
 		rng := rand.New(rand.NewPCG(seed, 31))
 		fs := vfs.NewCrashableMem()
@@ -111,7 +111,7 @@ func TestDeadRowsAreThoseOfAReading(t *testing.T) {
 				case 3:
 					checkDead(t, s, now-int64(rng.IntN(50)), 1+rng.IntN(20))
 				case 4:
-					reapOne(t, s, now)
+					collectOne(t, s, now)
 				case 5: // calls with writes between
 					s.Dead(0, now, nil, 1+rng.IntN(3),
 						func(ring.Slot, []byte, causal.Row) (causal.Dot, int64) { return roundDot(1), 0 })
@@ -143,16 +143,16 @@ func TestDeadRowsAreThoseOfAReading(t *testing.T) {
 	}
 }
 
-// reapOne collects the first row that Dead reports.
-func reapOne(t *testing.T, s *Store, now int64) {
+// collectOne collects the first row that Dead reports.
+func collectOne(t *testing.T, s *Store, now int64) {
 	t.Helper()
-	reap := func() {}
+	collect := func() {}
 	s.Dead(0, now, nil, 1, func(slot ring.Slot, key []byte, row causal.Row) (causal.Dot, int64) {
 		key = slices.Clone(key)
-		reap = func() { s.Collect(Ref{Slot: slot, Key: key}, causal.Row{}, row.Vector) }
+		collect = func() { s.Collect(Ref{Slot: slot, Key: key}, causal.Row{}, row.Vector) }
 		return causal.Dot{}, 0
 	})
-	reap()
+	collect()
 }
 
 // waits lets every row wait for a dot that the next round has.
@@ -167,9 +167,9 @@ func del(t *testing.T, s *Store, key string) {
 		row.Discard(row.Context()).Add(causal.Version{Dot: d, Kind: causal.KindTombstone}), []causal.Dot{d})
 }
 
-// Many live keys cost nothing: nothing is looked at, nothing is kept, no walk begins. More dead ones than candidates
-// are kept are shown all the same, each once a round, in slices.
-func TestWhatDeadCosts(t *testing.T) {
+// Live keys cost nothing: Dead examines none, keeps none and begins no walk. If there are more dead rows than
+// candidates fit into memory, each is still reported once per round, in slices.
+func TestTheCostOfDeadDependsOnlyOnDeadRows(t *testing.T) {
 	fs := vfs.NewMem()
 	o := testOptions(fs, 1, EverySec)
 	o.scanAtMost = -1
@@ -221,7 +221,7 @@ func TestWhatDeadCosts(t *testing.T) {
 	}
 }
 
-// An expiry that moves is followed, and a key that goes and comes back a thousand times is one candidate in the end.
+// A candidate follows a changed expiry, and a key that is deleted and recreated a thousand times is one candidate.
 func TestCandidatesFollowTheirRows(t *testing.T) {
 	s := mustOpen(t, testOptions(vfs.NewMem(), 1, EverySec))
 	defer func() { must(t, s.Close()) }()
@@ -250,12 +250,12 @@ func TestCandidatesFollowTheirRows(t *testing.T) {
 	if keys, _ := deadRound(t, s, 1000, 10); len(keys) > 0 {
 		t.Fatalf("%v", keys)
 	}
-	if n := len(s.replicas.of(0).dead.rows); n != 2 { // when the session ends, and when it was to end before
+	if n := len(s.replicas.of(0).dead.rows); n != 2 { // at the session's current expiry, and at its earlier one
 		t.Fatalf("%d candidates", n)
 	}
 }
 
-// A row has ended, was looked at and waits for something that never comes. Then it is written again and ends later.
+// A row has expired, was examined, and waits for a dot that never arrives. Then it is rewritten with a later expiry.
 func TestARowThatExpiresAgainIsACandidateAgain(t *testing.T) {
 	s := mustOpen(t, testOptions(vfs.NewMem(), 1, EverySec))
 	defer func() { must(t, s.Close()) }()
@@ -303,8 +303,8 @@ func TestDeletedAgainBeforeTheSweep(t *testing.T) {
 	}
 }
 
-// Within one round a row is shown for a value that has expired and is deleted; the next one, by a clock that was set
-// back, shows it for the deletion.
+// In one round, a row is reported for an expired value and then deleted. The next round, whose clock was set back,
+// reports it for the deletion.
 func TestDeletedWhileARoundGoesOn(t *testing.T) {
 	s := mustOpen(t, testOptions(vfs.NewMem(), 1, EverySec))
 	defer func() { must(t, s.Close()) }()
@@ -322,7 +322,7 @@ func TestDeletedWhileARoundGoesOn(t *testing.T) {
 	}
 }
 
-// A walk for one partition does not hold up others for ever.
+// A walk for one partition does not block the others forever.
 func TestAnAbandonedWalk(t *testing.T) {
 	s := mustOpen(t, testOptions(vfs.NewMem(), 1, EverySec))
 	defer func() { must(t, s.Close()) }()
@@ -354,8 +354,8 @@ func TestAnAbandonedWalk(t *testing.T) {
 	}
 }
 
-// Rows that wait for dots which some owner lacks cost nothing until it has them, however many they are and however
-// often Dead is asked: also those too many to be noted.
+// Rows that wait for dots which an owner lacks cost nothing until it has them, however often Dead is called. That also
+// holds if there are too many rows to track individually.
 func TestRowsThatWaitAreLeftAlone(t *testing.T) {
 	s := mustOpen(t, testOptions(vfs.NewMem(), 1, EverySec))
 	defer func() { must(t, s.Close()) }()

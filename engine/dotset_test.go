@@ -7,7 +7,7 @@ import (
 	"shoal/internal/causal"
 )
 
-// A set of dots does what a map does, and its encoding comes back, or is refused.
+// A set of dots behaves like a map. Its encoding round-trips, and a malformed one is refused.
 func TestSetsOfDots(t *testing.T) {
 	rng := rand.New(rand.NewPCG(9, 9))
 	for range 300 {

@@ -9,7 +9,7 @@ import (
 )
 
 // With One, a power failure right after EndTick keeps the dots issued here. It may lose others, and Open reports that.
-func TestOneSyncsWhatWasIssuedHere(t *testing.T) {
+func TestDurabilityOneFsyncsLocalDots(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	o := testOptions(fs, 1, One)
 	s := mustOpen(t, o)

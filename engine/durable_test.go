@@ -10,7 +10,7 @@ import (
 
 // The durable clock is never ahead of what survives a power failure, only grows, and equals the clock once everything
 // is fsynced.
-func TestTheDurableClockIsWhatAPowerCutLeaves(t *testing.T) {
+func TestTheDurableClockSurvivesAPowerFailure(t *testing.T) {
 	rng := rand.New(rand.NewPCG(4, 4))
 	fs := vfs.NewCrashableMem()
 	s := mustOpen(t, testOptions(fs, 1, EverySec))

@@ -67,7 +67,7 @@ func refOf(p ring.Partition, key string) Ref {
 	return Ref{Partition: p, Slot: slotOf(key), Key: []byte(key)}
 }
 
-// set writes a value as a coordinator does: everything held is the context.
+// set writes a value as a coordinator does, with all stored versions as the context.
 func set(t testing.TB, s *Store, p ring.Partition, key, value string, expiry int64) causal.Dot {
 	t.Helper()
 	slot := slotOf(key)
@@ -169,7 +169,7 @@ func TestScanIsInTheOrderOfCursors(t *testing.T) {
 	}
 }
 
-func TestNamesKeepTheOrderOfKeysAndComeApart(t *testing.T) {
+func TestNamesPreserveKeyOrderAndDecode(t *testing.T) {
 	rng := rand.New(rand.NewPCG(5, 5))
 	random := func() []byte {
 		b := make([]byte, rng.IntN(5))
@@ -193,7 +193,7 @@ func TestNamesKeepTheOrderOfKeysAndComeApart(t *testing.T) {
 	}
 }
 
-// A disk that cannot be written to is not called another process.
+// A write error on the lock file is not reported as another process that holds the lock.
 func TestALockThatCannotBeWrittenIsNotHeld(t *testing.T) {
 	disk := errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
 		if strings.HasSuffix(op.Path, "LOCK") {
@@ -245,7 +245,7 @@ func TestMetaIsCheckedAndKept(t *testing.T) {
 	}
 }
 
-func TestLogShowsWhatAClockLacks(t *testing.T) {
+func TestLogReturnsDotsMissingFromAClock(t *testing.T) {
 	s := mustOpen(t, testOptions(vfs.NewMem(), 1, EverySec))
 	defer func() { must(t, s.Close()) }()
 	must(t, s.Create(0, 1))
@@ -293,7 +293,7 @@ func TestRenewTakesANewActorID(t *testing.T) {
 	}
 }
 
-func TestALargeTickGoesInPieces(t *testing.T) {
+func TestALargeTickIsWrittenInPieces(t *testing.T) {
 	fs := vfs.NewMem()
 	s := mustOpen(t, testOptions(fs, 1, EverySec))
 	must(t, s.Create(0))
@@ -313,7 +313,7 @@ func TestALargeTickGoesInPieces(t *testing.T) {
 	}
 }
 
-func TestGetAnswersAVector(t *testing.T) {
+func TestGetReadsSeveralKeys(t *testing.T) {
 	s := mustOpen(t, testOptions(vfs.NewMem(), 1, EverySec))
 	defer func() { must(t, s.Close()) }()
 	must(t, s.Create(0))
@@ -335,6 +335,6 @@ func TestMain(m *testing.M) {
 		victim(dir)
 		return
 	}
-	debug.SetGCPercent(400) // thousands of small stores are opened, and next to nothing stays alive
+	debug.SetGCPercent(400) // the tests open thousands of small, short-lived stores
 	os.Exit(m.Run())
 }

@@ -71,7 +71,7 @@ func TestARetriedFullSyncStaysMarkedOnDisk(t *testing.T) {
 	}
 }
 
-// A node goes on when a ring map or a promise meets ErrFull, and ends at any other error.
+// A node continues when storing a ring map or a promise returns ErrFull, and exits on any other error.
 func TestNoRoomToCreateASmallFileIsAFullDisk(t *testing.T) {
 	disk := errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
 		if op.Kind == errorfs.OpCreate && strings.Contains(op.Path, metaSuffix) {

@@ -17,8 +17,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// goldenStore names a file to be made of a small store as this version writes it. Those that are there are never made
-// again.
+// goldenStore names a file to create from a small store in this version's format. Existing files are never regenerated.
 var goldenStore = flag.String("golden-store", "", "write a folder as this version leaves it to testdata/`NAME`.zip")
 
 // fillGolden writes an entry of each kind into the log, and rows into the sorted store.
@@ -111,7 +110,7 @@ func pack(t *testing.T, fs vfs.FS, file string) {
 				add(path)
 				continue
 			}
-			if strings.Contains(path, "ballast") { // room on the disk, and nothing else
+			if strings.Contains(path, "ballast") { // it only reserves disk space
 				continue
 			}
 			f, err := fs.Open(path)

@@ -147,7 +147,7 @@ func TestHintsAreKept(t *testing.T) {
 	}
 }
 
-// With the log going round, values leave memory and are read from the sorted store.
+// As the log rotates, hints leave memory and are read from the sorted store.
 func TestHintsLeaveMemory(t *testing.T) {
 	o := testOptions(vfs.NewMem(), 1, EverySec)
 	o.LogBytes, o.MemoryBytes = 512<<10, 1<<20

@@ -203,7 +203,7 @@ func TestCorruptBlocksStayInAnEarlierFormat(t *testing.T) {
 	must(t, s.Close())
 }
 
-// Neither a peer nor a backup may take what is left for the whole.
+// Neither a peer nor a backup may mistake the remaining rows for a complete replica.
 func TestHolesAreNotPassedOn(t *testing.T) {
 	s := holed(t)
 	early, err := s.TakeSnapshot(0)

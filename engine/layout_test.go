@@ -30,7 +30,7 @@ func TestDecodersSurviveAnyBytes(t *testing.T) {
 	}
 }
 
-func TestReplicaSnapshotsComeBack(t *testing.T) {
+func TestReplicaSnapshotsRoundTrip(t *testing.T) {
 	var c causal.Clock
 	for _, d := range []causal.Dot{{Actor: 1, Seq: 1}, {Actor: 1, Seq: 5}, {Actor: 9, Seq: 2}} {
 		c.Add(d)

@@ -172,10 +172,10 @@ func withSpilledRows(t *testing.T, o Options) *Store {
 	return mustOpen(t, o)
 }
 
-// What was erased long ago needs no room, however long ago that was.
+// Reopening needs no space for a replica that was erased earlier, however long ago.
 func TestAStoreThatOnceDroppedAReplicaOpensOnAFullDisk(t *testing.T) {
 	for _, stop := range []func(*Store) error{closeSpilled, (*Store).Close} {
-		disk := &brimful{FS: vfs.NewMem()}
+		disk := &fullDisk{FS: vfs.NewMem()}
 		o := testOptions(disk, 1, EverySec)
 		s := withSpilledRows(t, o)
 		dropped(t, s, 0)
@@ -189,7 +189,7 @@ func TestAStoreThatOnceDroppedAReplicaOpensOnAFullDisk(t *testing.T) {
 	}
 }
 
-// To erase takes a few bytes, and may take them of what is to stay free. A node ends when SetLearner fails.
+// Erasing needs a few bytes, and may take them from the reserve, because a node exits when SetLearner fails.
 func TestAReplicaThatWasDroppedOnAFullDiskIsMadeAgain(t *testing.T) {
 	disk := &littleLeft{FS: vfs.NewMem()}
 	disk.left.Store(1 << 30)
@@ -207,7 +207,7 @@ func TestAReplicaThatWasDroppedOnAFullDiskIsMadeAgain(t *testing.T) {
 // Without a free byte a drop leaves its rows and log entries to the next Open.
 func TestAStoreOpensOnAFullDiskAfterADropThatErasedNothing(t *testing.T) {
 	fs := vfs.NewCrashableMem()
-	disk := &brimful{FS: fs}
+	disk := &fullDisk{FS: fs}
 	s := withSpilledRows(t, testOptions(disk, 1, EverySec))
 	disk.full.Store(true)
 	dropped(t, s, 0)
@@ -222,11 +222,11 @@ func TestAStoreOpensOnAFullDiskAfterADropThatErasedNothing(t *testing.T) {
 	}
 }
 
-// SetLearner erases what Drop could not, and the sorted store then counts on the log: on no more of it than is on the
-// disk.
+// SetLearner erases the rows that Drop could not. The sorted store then depends on the log, and must depend only on its
+// durable part.
 func TestAPowerCutInALateEraseLeavesTheOtherReplicas(t *testing.T) {
 	fs := vfs.NewCrashableMem()
-	disk := &brimful{FS: fs}
+	disk := &fullDisk{FS: fs}
 	s := withSpilledRows(t, testOptions(disk, 1, EverySec))
 	disk.full.Store(true)
 	dropped(t, s, 0)
@@ -244,9 +244,10 @@ func TestAPowerCutInALateEraseLeavesTheOtherReplicas(t *testing.T) {
 	}
 }
 
-// A node ends when SetLearner fails, so it waits for a checkpoint that keeps it from erasing what Drop could not.
+// A node exits when SetLearner fails. SetLearner therefore waits for a checkpoint that keeps it from erasing the rows
+// that Drop left.
 func TestALateEraseWaitsForACheckpoint(t *testing.T) {
-	disk := &brimful{FS: vfs.NewMem()}
+	disk := &fullDisk{FS: vfs.NewMem()}
 	o := testOptions(disk, 1, EverySec)
 	o.LogBytes = 1 << 20
 	s := withSpilledRows(t, o)

@@ -14,7 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// listed lists partition 0 to its end, by limit, and says how many pages that took.
+// listed lists all of partition 0 in pages of the limit, and also returns the number of pages.
 func listed(t *testing.T, s *Store, limit int, now int64, between func()) (keys []string, pages int) {
 	t.Helper()
 	s.rows.Orders.Drop(s.replicas.of(0).rows)
@@ -43,8 +43,8 @@ func listed(t *testing.T, s *Store, limit int, now int64, between func()) (keys 
 	return keys, pages
 }
 
-// Every key that has a value comes, once while nothing changes, wherever its row is; also from a slot that has nearly
-// all.
+// Every key with a value is listed, wherever its row is, and only once if nothing changes. That includes a slot that
+// holds nearly all keys.
 func TestAListHasEveryLiveKey(t *testing.T) {
 	for _, memory := range []int64{64 << 10, 0}[:repeats(2, 1)] {
 		rng := rand.New(rand.NewPCG(7, 7))
@@ -81,7 +81,7 @@ func TestAListHasEveryLiveKey(t *testing.T) {
 				t.Fatalf("limit %d: %d keys, want %d, in %d pages", limit, len(got), len(want), pages)
 			}
 		}
-		n := 0 // what is there throughout comes while others are written and go
+		n := 0 // keys that exist throughout are listed while others change
 		got, _ := listed(t, s, 50, now, func() {
 			set(t, s, 0, fmt.Sprintf("%08d", 10_000+n), "v", 0)
 			n++
@@ -102,8 +102,8 @@ func TestAListHasEveryLiveKey(t *testing.T) {
 	}
 }
 
-// A page costs what it looks at, not what the slot has, also when nothing in it is alive.
-func TestAListCostsWhatItLooksAt(t *testing.T) {
+// The cost of a page depends on the rows that it examines and not on the size of the slot, even if no key is live.
+func TestAListPageCostsOnlyTheRowsThatItExamines(t *testing.T) {
 	const rows = 30_000
 	s := mustOpen(t, testOptions(vfs.NewMem(), 1, EverySec))
 	must(t, s.Create(0))
@@ -138,7 +138,7 @@ func TestAListNamesCorruptRows(t *testing.T) {
 		}
 	}
 	if n != 2000 || bad != "key7" {
-		t.Fatalf("%d keys, damaged: %s", n, bad)
+		t.Fatalf("%d keys, corrupt: %s", n, bad)
 	}
 	must(t, s.Close())
 }

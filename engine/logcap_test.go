@@ -10,8 +10,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// When the entries of recycled segments take too much, the partitions with most of them are trimmed, not the others,
-// and it is said. Rows stay.
+// When the entries of recycled segments exceed the cap, only the partitions with the most entries are trimmed, and that
+// is logged. Rows stay.
 func TestTheLogIsCapped(t *testing.T) {
 	var said bytes.Buffer
 	o := testOptions(vfs.NewMem(), 1, EverySec)
@@ -45,7 +45,7 @@ func TestTheLogIsCapped(t *testing.T) {
 		t.Fatalf("trimmed at %d entries", st.LogTrimmed)
 	}
 	if len(s.Replica(0).Watermark) == 0 || !strings.Contains(said.String(), "trimmed") {
-		t.Fatalf("horizon %v, said %q", s.Replica(0).Watermark, said.String())
+		t.Fatalf("GC watermark %v, said %q", s.Replica(0).Watermark, said.String())
 	}
 	must(t, s.Close())
 	s = mustOpen(t, o)

@@ -18,9 +18,9 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// sound checks that the replica's rows match its clock: every dot of the clock is in its row, or a later dot of the
-// same key is. wrote holds everything that was written.
-func sound(t *testing.T, s *Store, wrote map[causal.Dot]string) {
+// consistent checks that the replica's rows match its clock: every dot of the clock is in its row, or a later dot of
+// the same key is. wrote holds everything that was written.
+func consistent(t *testing.T, s *Store, wrote map[causal.Dot]string) {
 	t.Helper()
 	r := s.Replica(0)
 	rows := map[string]causal.Row{}
@@ -91,7 +91,7 @@ func TestCorruptionOfALogThatCheckpointsRelyOn(t *testing.T) {
 			must(t, err)
 			return n <= s.rows.SpilledTo() || info.Size() == 0
 		})
-		if name := s.wal.Path(nums[0]); seed%2 == 0 { // what a checkpoint would count on is near the beginning
+		if name := s.wal.Path(nums[0]); seed%2 == 0 { // a checkpoint depends on records near the beginning
 			b := content(t, crashed, name)
 			b[rng.IntN(min(len(b), 8000))] ^= 1 << rng.IntN(8)
 			must(t, files.Replace(crashed, "data/log", wal.Name(nums[0]), b))
@@ -110,7 +110,7 @@ func TestCorruptionOfALogThatCheckpointsRelyOn(t *testing.T) {
 		} else if _, aside := asideOf(t, crashed); aside {
 			kept++
 		}
-		sound(t, s, wrote)
+		consistent(t, s, wrote)
 		again := crashed.CrashClone(vfs.CrashCloneCfg{})
 		must(t, s.Close())
 		for _, disk := range []*vfs.MemFS{again, crashed} {
@@ -120,11 +120,11 @@ func TestCorruptionOfALogThatCheckpointsRelyOn(t *testing.T) {
 				if s.Replica(0).Syncing != lost {
 					t.Fatalf("seed %d: filling %v, was %v", seed, s.Replica(0).Syncing, lost)
 				}
-				sound(t, s, wrote)
+				consistent(t, s, wrote)
 				for range 5 {
 					write(s)
 				}
-				sound(t, s, wrote)
+				consistent(t, s, wrote)
 				must(t, closeSpilled(s))
 			}
 		}
@@ -193,8 +193,8 @@ func TestACorruptClock(t *testing.T) {
 	must(t, s.Close())
 }
 
-// However many clocks are lost, one line says so.
-func TestLostClocksAreToldOfOnce(t *testing.T) {
+// However many clocks are lost, one log line reports them.
+func TestLostClocksAreLoggedOnce(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	s := mustOpen(t, testOptions(fs, 1, EverySec))
 	must(t, s.Create(0, 1, 2))
@@ -259,20 +259,20 @@ func TestAnEmptiedStoreStaysAsItIs(t *testing.T) {
 			set(t, s, 0, fmt.Sprint("key", rng.IntN(1500)), strings.Repeat("v", rng.IntN(500)), 0)
 		}
 		must(t, s.EndTick())
-		turned(t, s) // else there may be no checkpoint, and nothing that counts on the log
+		turned(t, s) // otherwise no checkpoint may depend on the log
 	}
 	settle(t, s, func() bool { return s.checkpoint == nil })
 	set(t, s, 0, "key", "v", 0)
 	must(t, s.EndTick())
 	first, _ := s.wal.At(0)
 	must(t, s.Close())
-	damage := func(num uint32, at int) {
+	corrupt := func(num uint32, at int) {
 		t.Helper()
 		b := content(t, fs, s.wal.Path(num))
 		b[at] ^= 1
 		must(t, files.Replace(fs, "data/log", wal.Name(num), b))
 	}
-	damage(first, 100)
+	corrupt(first, 100)
 
 	s = mustOpen(t, o)
 	if r := s.Replica(0); !r.Syncing || !r.Clock.IsZero() {
@@ -294,7 +294,7 @@ func TestAnEmptiedStoreStaysAsItIs(t *testing.T) {
 		must(t, s.Close())
 	}
 
-	damage(emptied, wal.HeaderSize)
+	corrupt(emptied, wal.HeaderSize)
 	s = mustOpen(t, o)
 	if r := s.Replica(0); !r.Syncing || !r.Clock.IsZero() || s.Count(0, 0) != 0 {
 		t.Fatalf("%+v with %d rows", r, s.Count(0, 0))
@@ -323,26 +323,26 @@ func TestCrashesWhileOpenExaminesCorruption(t *testing.T) {
 	second, _ := s.wal.At(1)
 	r := s.newCheckpoint(second)
 	must(t, s.newSpiller().spill(&checkpoint{segments: r.segments, watermarks: r.watermarks, droppedAt: r.droppedAt}))
-	damaged := fs.CrashClone(vfs.CrashCloneCfg{})
+	corrupted := fs.CrashClone(vfs.CrashCloneCfg{})
 	must(t, s.Close())
-	b := content(t, damaged, onlySegment)
+	b := content(t, corrupted, onlySegment)
 	b[end-1] ^= 1
-	must(t, files.Replace(damaged, "data/log", wal.Name(1), b))
+	must(t, files.Replace(corrupted, "data/log", wal.Name(1), b))
 
 	var mu sync.Mutex
 	var crashes []*vfs.MemFS
-	o.FS = &hookFS{FS: damaged, hook: func() {
+	o.FS = &hookFS{FS: corrupted, hook: func() {
 		mu.Lock()
 		defer mu.Unlock()
 		crashes = append(crashes,
-			damaged.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100 * rng.IntN(2), RNG: rng}))
+			corrupted.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100 * rng.IntN(2), RNG: rng}))
 	}}
 	s = mustOpen(t, o)
 	clock := s.Replica(0).Clock.Clone()
 	if !s.TailMayBeLost() || s.Replica(0).Syncing {
-		t.Fatal("no damage was found")
+		t.Fatal("no corruption was found")
 	}
-	sound(t, s, wrote)
+	consistent(t, s, wrote)
 	mu.Lock()
 	all := crashes[:len(crashes):len(crashes)]
 	mu.Unlock()
@@ -353,7 +353,7 @@ func TestCrashesWhileOpenExaminesCorruption(t *testing.T) {
 		if !s.TailMayBeLost() || !s.Replica(0).Clock.Equal(&clock) {
 			t.Fatalf("tail lost: %v, clock %v", s.TailMayBeLost(), s.Replica(0).Clock.Entries())
 		}
-		sound(t, s, wrote)
+		consistent(t, s, wrote)
 		must(t, s.Close())
 	}
 }
@@ -450,16 +450,16 @@ func TestCorruptionThatOnlyACheckpointKnows(t *testing.T) {
 	second, _ := s.wal.At(1)
 	r := s.newCheckpoint(second)
 	must(t, s.newSpiller().spill(&checkpoint{segments: r.segments, watermarks: r.watermarks, droppedAt: r.droppedAt}))
-	damaged := fs.CrashClone(vfs.CrashCloneCfg{})
+	corrupted := fs.CrashClone(vfs.CrashCloneCfg{})
 	must(t, s.Close())
-	b := content(t, damaged, onlySegment)
+	b := content(t, corrupted, onlySegment)
 	b[3000] ^= 1
-	must(t, files.Replace(damaged, "data/log", wal.Name(1), b))
-	o.FS = damaged
+	must(t, files.Replace(corrupted, "data/log", wal.Name(1), b))
+	o.FS = corrupted
 	s = mustOpen(t, o)
 	if n := s.Count(0, 0); !s.TailMayBeLost() || n == 0 || n >= int64(len(wrote)) {
 		t.Fatalf("tail lost: %v, %d rows", s.TailMayBeLost(), n)
 	}
-	sound(t, s, wrote)
+	consistent(t, s, wrote)
 	must(t, s.Close())
 }

@@ -22,16 +22,16 @@ type metaFiles struct {
 	dir  string
 	turn chan struct{} // semaphore that serializes writers
 
-	mu     sync.Mutex
-	values map[string][]byte
-	damage map[string]error
+	mu      sync.Mutex
+	values  map[string][]byte
+	corrupt map[string]error
 }
 
 const metaSuffix = ".meta"
 
 func openMeta(disk vfs.FS, dir string) (*metaFiles, error) {
 	m := &metaFiles{
-		fs: disk, dir: dir, turn: make(chan struct{}, 1), values: map[string][]byte{}, damage: map[string]error{},
+		fs: disk, dir: dir, turn: make(chan struct{}, 1), values: map[string][]byte{}, corrupt: map[string]error{},
 	}
 	names, err := disk.List(dir)
 	if err != nil {
@@ -66,7 +66,7 @@ func (m *metaFiles) read(key, name string) error {
 		return err
 	}
 	if b, err = format.Unseal(format.AppendMeta(nil, key), b); err != nil {
-		m.damage[key] = err
+		m.corrupt[key] = err
 		return nil
 	}
 	m.values[key] = b
@@ -83,7 +83,7 @@ func (m *metaFiles) write(key string, value []byte) error {
 	}
 	m.mu.Lock()
 	m.values[key] = append([]byte{}, value...) // not b, which vfs.File.Write may modify
-	delete(m.damage, key)
+	delete(m.corrupt, key)
 	m.mu.Unlock()
 	return nil
 }
@@ -92,7 +92,7 @@ func (m *metaFiles) write(key string, value []byte) error {
 // concurrently with the store's caller. The value must not be modified.
 func (s *Store) Meta(key string) ([]byte, error) {
 	s.meta.mu.Lock()
-	v, err := s.meta.values[key], s.meta.damage[key]
+	v, err := s.meta.values[key], s.meta.corrupt[key]
 	s.meta.mu.Unlock()
 	if err != nil {
 		s.sorted.Corruption.Count()

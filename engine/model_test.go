@@ -10,10 +10,11 @@ import (
 	"shoal/ring"
 )
 
-// model is what the store must hold after each tick: per tick the dots by key, clock, log and the rest of the replica.
+// model is the expected contents of the store after each tick: the dots by key, the clock, the log and the rest of the
+// replica's state.
 type model struct {
 	states  []state // states[i]: after i ticks
-	durable int     // the last that a filling made durable
+	durable int     // the last state that a full sync made durable
 	filled  bool    // there was one
 	flushes bool    // rows may be left without versions, until they are swept
 	// bits flipped while the store was open: each makes one log entry unreadable at most, with all its dots
@@ -33,7 +34,7 @@ type state struct {
 	seq       uint64                // of the last record of the log, for tests that need it
 }
 
-// next is a copy to be changed.
+// next returns a copy to be changed.
 func (m *model) next() state {
 	last := m.last()
 	next := *last
@@ -77,7 +78,7 @@ func (st *state) is(r *causal.Replica) bool {
 
 func (m *model) last() *state { return &m.states[len(m.states)-1] }
 
-// reopen goes back to the state that came back after a crash, at least as new as from.
+// reopen rolls back to the state that was recovered after a crash, which is at least as new as from.
 func (m *model) reopen(t testing.TB, s *Store, from int) {
 	t.Helper()
 	m.goBack(m.stored(t, s, from))
@@ -88,7 +89,7 @@ func (m *model) goBack(to int) {
 	m.durable = min(m.durable, to) // a later one is lost with its tick, and another tick will have its number
 }
 
-// find is the newest state from one to another that the replica is in, -1 when it is in none.
+// find returns the newest state in a range that matches the replica, or -1 if none does.
 func (m *model) find(r *causal.Replica, from, to int) int {
 	for i := min(to, len(m.states)-1); i >= from; i-- {
 		if m.states[i].is(r) {
@@ -111,7 +112,7 @@ func (m *model) stored(t testing.TB, s *Store, from int) int {
 	return i
 }
 
-// agrees checks that everything the store says is what the state says.
+// agrees checks that everything the store returns matches the state.
 func (m *model) agrees(t testing.TB, s *Store, want *state) {
 	t.Helper()
 	m.agreesOnLog(t, s, want)
@@ -235,7 +236,7 @@ func (st *state) agreesInRanges(t testing.TB, s *Store) {
 	rows := map[string]causal.Dot{}
 	var last Ref
 	for first, done := true, false; !done; first = false {
-		s.rows.Orders.SortNow(1 << 30) // else Range waits for Maintain, which would change the store that is looked at
+		s.rows.Orders.SortNow(1 << 30) // otherwise Range waits for Maintain, which would change the store
 		var err error
 		done, err = s.Range(0, first, last, 3, 10_000,
 			func(slot ring.Slot, key []byte, row causal.Row, err error) {
@@ -258,7 +259,7 @@ func show(t testing.TB, rows map[string]causal.Dot, key []byte, row causal.Row) 
 	}
 }
 
-// shows compares what was found with what each key shows.
+// shows compares the versions found with the visible version of each key.
 func (st *state) shows(t testing.TB, how string, rows map[string]causal.Dot) {
 	t.Helper()
 	for key, d := range st.newest {
@@ -271,5 +272,5 @@ func (st *state) shows(t testing.TB, how string, rows map[string]causal.Dot) {
 	}
 }
 
-// tiny makes the log go round, rows spill and rows leave memory within a few hundred ticks.
+// tiny makes the log rotate, and rows spill and leave memory, within a few hundred ticks.
 func tiny(o *Options) { o.LogBytes, o.MemoryBytes = 512<<10, 64<<10 }

@@ -65,7 +65,7 @@ func names(rows []Row) (out []string) {
 	return out
 }
 
-// Slices of any size are what a scan shows, wherever the rows are; also where deletions lie between them.
+// Slices of any size together equal a scan, wherever the rows are, and even with deletions between them.
 func TestRangesAreAScanInSlices(t *testing.T) {
 	for _, memory := range []int64{64 << 10, 0}[:repeats(2, 1)] {
 		rng := rand.New(rand.NewPCG(6, 6))
@@ -116,7 +116,7 @@ func TestRangesAreAScanInSlices(t *testing.T) {
 				t.Fatalf("limit %d: %d rows, want %d", limit, len(got), len(want))
 			}
 		}
-		i := 10_000 // with writes between: what was there is shown once, in order
+		i := 10_000 // with writes in between, existing rows come once, in order
 		got := names(ranged(t, s, 50, 1<<20, func() {
 			for range 20 {
 				write(i)
@@ -163,7 +163,7 @@ func TestARangeShowsCorruptRows(t *testing.T) {
 		must(t, err)
 	}
 	if n != 2000 || bad != 1 {
-		t.Fatalf("%d rows, %d damaged", n, bad)
+		t.Fatalf("%d rows, %d corrupt", n, bad)
 	}
 	must(t, s.Close())
 }
@@ -184,9 +184,9 @@ func BenchmarkRange(b *testing.B) {
 	}
 }
 
-// Reading a partition range by range costs what it has, however many rows that are: no range looks at the others' rows.
-// The order that this needs is made in slices, and forgotten when nobody asks any more.
-func TestRangesCostWhatTheyShow(t *testing.T) {
+// Reading a partition range by range takes linear time, because no range examines the rows of another. The necessary
+// order is built in slices, and discarded when it is unused.
+func TestRangesCostOnlyTheRowsThatTheyReturn(t *testing.T) {
 	const rows, limit = 50_000, 100
 	o := testOptions(vfs.NewMem(), 1, EverySec)
 	now := o.Now()
@@ -227,8 +227,8 @@ func TestRangesCostWhatTheyShow(t *testing.T) {
 	must(t, s.Close())
 }
 
-// Each write pays for an order, and in a new cluster every partition is asked for before it has a row.
-func TestWhatIsEmptyNeedsNoOrder(t *testing.T) {
+// An order slows down every write, and a new cluster reads ranges of every partition before it has a row.
+func TestAnEmptyPartitionNeedsNoOrder(t *testing.T) {
 	s := mustOpen(t, testOptions(vfs.NewMem(), 1, EverySec))
 	must(t, s.Create(0))
 	if got := ranged(t, s, 100, 1<<20, func() {}); len(got) > 0 || s.rows.Orders.Len() > 0 {

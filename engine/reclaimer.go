@@ -115,7 +115,7 @@ func (r *reclaimer) due() (due bool) {
 		r.resumeAt, r.backoff = time.Time{}, minBackoff
 		return true
 	case r.rewrite.Postponed() && !time.Now().Before(r.resumeAt):
-		runtime.GC() // only the collector can tell that nobody holds a deleted collection any more
+		runtime.GC() // only the Go collector can tell that a deleted collection is unreferenced
 		r.rewrite.Resume()
 		r.resumeAt, r.backoff = time.Now().Add(r.backoff), min(2*r.backoff, maxBackoff)
 		return true

@@ -63,7 +63,7 @@ func TestRowsOfATickAreReadWithoutAllocations(t *testing.T) {
 	out := make([]Row, keys)
 	s.Recycle()
 	s.Get(refs, out)
-	least := float64(keys) // of several ticks: what the store's goroutines allocate meanwhile is counted too
+	least := float64(keys) // of several ticks, because background allocations count too
 	for try := 0; try < 100 && least > 0; try++ {
 		least = min(least, testing.AllocsPerRun(2, func() { s.Recycle(); s.Get(refs, out) }))
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// roomFS knows what room the files of the log take on the disk: what was allocated for them, too.
+// roomFS measures the disk space of the log's files, including preallocated space.
 type roomFS struct {
 	vfs.FS
 	mu   sync.Mutex
@@ -92,7 +92,7 @@ func (f roomFile) WriteAt(b []byte, at int64) (int, error) {
 	return f.File.WriteAt(b, at)
 }
 
-// A store that is started again and again, and killed or stopped after a few writes, takes no more disk with each time.
+// A store that is repeatedly started, and killed or stopped after a few writes, does not use more disk space each time.
 func TestRestartsTakeNoDisk(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	disk := vfs.NewCrashableMem()
@@ -126,8 +126,8 @@ func TestRestartsTakeNoDisk(t *testing.T) {
 	}
 }
 
-// However much is written, the files of the log take no more than they may.
-func TestTheLogKeepsToItsRoom(t *testing.T) {
+// However much is written, the log's files stay within their limit.
+func TestTheLogStaysWithinItsDiskLimit(t *testing.T) {
 	fs := &roomFS{FS: vfs.NewMem(), room: map[string]int64{}}
 	o := testOptions(fs, 1, EverySec)
 	o.LogBytes, o.MemoryBytes = 1<<20, 4<<20

@@ -10,7 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// sampled is what some samples of a partition show: how idle each key is.
+// sampled returns the idle time of each key in several samples of a partition.
 func sampled(s *Store, expiring bool) map[string]int64 {
 	out := map[string]int64{}
 	for i := range uint64(400) {
@@ -22,7 +22,7 @@ func sampled(s *Store, expiring bool) map[string]int64 {
 	return out
 }
 
-// Samples come to every key that holds a value, and know when it was used last, through writes and moves of its record.
+// Samples reach every key that holds a value, and report its last use, even after its record is rewritten or moved.
 func TestSamplesKnowTheLastUse(t *testing.T) {
 	o := testOptions(vfs.NewMem(), 1, EverySec)
 	now := o.Now()
@@ -50,7 +50,7 @@ func TestSamplesKnowTheLastUse(t *testing.T) {
 	must(t, s.Close())
 }
 
-// Rows that left memory are those that are needed least, and are found.
+// Rows that have left memory are the least used ones, so samples must find them.
 func TestSamplesOfRowsOutOfMemory(t *testing.T) {
 	o := testOptions(vfs.NewMem(), 1, EverySec)
 	s := mustOpen(t, o)
@@ -107,7 +107,7 @@ func TestUsesAreCountedOnALogarithmicScale(t *testing.T) {
 	must(t, s.Close())
 }
 
-// What asks for a key's use is none, and a key can be told one.
+// Reading a key's usage does not count as a use, and the usage can be set.
 func TestUsesAreAskedForAndSet(t *testing.T) {
 	o := testOptions(vfs.NewMem(), 1, EverySec)
 	now := o.Now() / 60_000 * 60_000

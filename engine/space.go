@@ -71,8 +71,8 @@ func (x *space) measure() {
 	if !known {
 		return
 	}
-	// What will be free when the log is in the sorted store, and is down to two files. Unlike the free space of the
-	// moment, that moves smoothly, so equal nodes become low together.
+	// This estimates the free space once the log is in the sorted store, and is down to two files. Unlike the current
+	// free space, it changes smoothly, so equal nodes become low together.
 	free := avail + x.wal.OnDisk() - 2*x.wal.SegmentSpace() - x.logged
 	tables := x.stats.diskBytes.Load()
 	reserve := reserveOf(x.opt, tables)

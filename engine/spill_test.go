@@ -51,7 +51,7 @@ func turnedOrRefuses(t *testing.T, s *Store) {
 	}
 }
 
-// Rows, log, counts and clock are right while most rows are out of memory and the log has gone round many times.
+// Rows, log, counts and clock are right while most rows are out of memory and the log has rotated many times.
 func TestDataLargerThanMemory(t *testing.T) {
 	fs := vfs.NewMem()
 	o := testOptions(fs, 1, EverySec)
@@ -71,7 +71,7 @@ func TestDataLargerThanMemory(t *testing.T) {
 			if before, ok := m.last().newest[k]; ok {
 				m.followed = append(m.followed, before)
 			}
-			m.last().write(k, d) // in place: copies of all keys are dear
+			m.last().write(k, d) // in place, because copying all keys is expensive
 		}
 		must(t, s.EndTick())
 		turned(t, s)
@@ -95,8 +95,8 @@ func TestDataLargerThanMemory(t *testing.T) {
 	must(t, s.Close())
 }
 
-// What is written again before its turn comes never goes to the sorted store, however often the log goes round.
-func TestWhatIsWrittenOftenStaysInTheLog(t *testing.T) {
+// A row that is rewritten before its checkpoint never reaches the sorted store, however often the log rotates.
+func TestFrequentlyWrittenRowsStayInTheLog(t *testing.T) {
 	fs := vfs.NewMem()
 	o := testOptions(fs, 1, EverySec)
 	o.LogBytes = 13 << 17
@@ -161,7 +161,8 @@ func TestAFlushOfRowsOutOfMemory(t *testing.T) {
 	}
 }
 
-// A full disk: writes are refused before anything is done, reads go on, nothing is lost, and it passes.
+// On a full disk, writes are refused before they have any effect, reads continue, and nothing is lost. The store
+// recovers when space is freed.
 func TestAFullDiskRefusesWritesAndRecovers(t *testing.T) {
 	var full atomic.Bool
 	mem := vfs.NewMem()
@@ -185,7 +186,7 @@ func TestAFullDiskRefusesWritesAndRecovers(t *testing.T) {
 			return false
 		}
 		set(t, s, 0, fmt.Sprint("key", i), value, 0)
-		if err := s.EndTick(); err != nil && !errors.Is(err, ErrFull) { // full since it was asked: the tick is kept
+		if err := s.EndTick(); err != nil && !errors.Is(err, ErrFull) { // it filled since the check; the tick is kept
 			t.Fatal(err)
 		}
 		return true
@@ -225,13 +226,13 @@ func TestAFullDiskRefusesWritesAndRecovers(t *testing.T) {
 	}
 }
 
-// littleLeft is a disk that says how much room it has.
+// littleLeft is a disk that reports a given amount of free space.
 type littleLeft struct {
 	vfs.FS
 	left atomic.Uint64
 }
 
-// Files that are made while little is left get no room.
+// Files that are created while space is low are not preallocated.
 func (x *littleLeft) OpenReadWrite(name string, c vfs.DiskWriteCategory, o ...vfs.OpenOption) (vfs.File, error) {
 	f, err := x.FS.OpenReadWrite(name, c, o...)
 	return roomless{f, x}, err
@@ -253,8 +254,8 @@ func (x *littleLeft) GetDiskUsage(string) (vfs.DiskUsage, error) {
 	return vfs.DiskUsage{AvailBytes: x.left.Load(), TotalBytes: 1 << 30, UsedBytes: 1<<30 - x.left.Load()}, nil
 }
 
-// A node that is started while its disk is full reads, refuses writes at once, as often as it is started, and takes
-// them again when there is room. What it had made ready before is still there for writes.
+// Each time that a node starts on a full disk, it serves reads and refuses writes at once. It accepts writes again when
+// there is space, and can still use the segments that it had prepared.
 func TestAStartOnAFullDisk(t *testing.T) {
 	disk := &littleLeft{FS: vfs.NewMem()}
 	disk.left.Store(1 << 30)
@@ -335,7 +336,7 @@ func TestATickThatMetAFullDiskIsTriedAgain(t *testing.T) {
 	}
 }
 
-// While no more files can be opened, the log goes on in the segment that it has: that is no full disk.
+// While no more files can be opened, the log continues in its current segment. That does not count as a full disk.
 func TestWritesGoOnWithoutFiles(t *testing.T) {
 	var none atomic.Bool
 	disk := errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
@@ -380,7 +381,7 @@ func closeSpilled(s *Store) error {
 	return errors.Join(err, s.releaseRun(err == nil))
 }
 
-// A flush counts what it leaves also when the log takes nothing at the moment.
+// A flush counts the remaining rows even while the log refuses writes.
 func TestCountsOfAFlushThatMeetsAFullDisk(t *testing.T) {
 	var full atomic.Bool
 	disk := errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {

@@ -10,7 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Wherever an unreadable row is met, its partition is told, once.
+// Wherever an unreadable row is found, its partition is reported once.
 func TestCorruptPartitionsAreReported(t *testing.T) {
 	fs := vfs.NewMem()
 	o := testOptions(fs, 1, EverySec)
@@ -23,7 +23,7 @@ func TestCorruptPartitionsAreReported(t *testing.T) {
 	must(t, closeSpilled(s))
 	s = mustOpen(t, o)
 	if s.TakeCorrupt() != nil {
-		t.Fatal("told without damage")
+		t.Fatal("told without corruption")
 	}
 	salvaged := func(how, want string) {
 		t.Helper()

@@ -9,7 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Rows that are put together are in one record of the log, also where a tick is as large as to be cut in pieces.
+// Rows that are put together are in one log record, even if the tick is large enough to be split.
 func TestACrashLeavesAllOrNone(t *testing.T) {
 	for _, together := range []bool{true, false} {
 		fs := vfs.NewCrashableMem()

@@ -60,14 +60,14 @@ func with(t *testing.T, fs *vfs.MemFS, b []byte) *vfs.MemFS {
 	clone := fs.CrashClone(vfs.CrashCloneCfg{})
 	f, err := clone.Create(onlySegment, vfs.WriteCategoryUnspecified)
 	must(t, err)
-	_, err = f.Write(bytes.Clone(b)) // under the race detector the file system spoils what it was given
+	_, err = f.Write(bytes.Clone(b)) // under the race detector, the file system overwrites its input
 	must(t, err)
 	must(t, f.Sync())
 	must(t, f.Close())
 	return clone
 }
 
-// A log that ends anywhere opens with the ticks that are whole, and goes on from there.
+// A log that is truncated anywhere opens with its complete ticks, and continues from there.
 func TestALogTornAtEveryByte(t *testing.T) {
 	fs, m, ends, _ := logged(t)
 	b := content(t, fs, onlySegment)
@@ -108,8 +108,8 @@ func TestALogTornAtEveryByte(t *testing.T) {
 	}
 }
 
-// Every single flipped bit of the log is found: the log is cut before the record. When later records knew it to be
-// durable a tail is lost, and the segment is kept aside.
+// Every single flipped bit of the log is detected, and the log is truncated before the record. If later records prove
+// that it was durable, Open reports a lost tail and sets the segment aside.
 func TestEveryFlippedBitOfTheLog(t *testing.T) {
 	fs, m, ends, synced := logged(t)
 	b := content(t, fs, onlySegment)[:ends[len(ends)-1]]
@@ -234,7 +234,7 @@ func TestACheckpointOverACorruptSegment(t *testing.T) {
 			err = s.Log(0, &clock, 0, func(e LogEntry) bool { entries++; clock.Add(e.Dot); return true })
 			if hit {
 				if !errors.Is(err, ErrUnreadable) || entries != 20 {
-					t.Fatalf("%d entries before the damaged one: %v", entries, err)
+					t.Fatalf("%d entries before the corrupt one: %v", entries, err)
 				}
 				clock.Add(causal.Dot{Actor: s.Replica(0).ActorID, Seq: 21})
 				entries, err = entries+1, s.Log(0, &clock, 0, func(LogEntry) bool { entries++; return true })
@@ -273,7 +273,7 @@ func TestATrimWhileACheckpointMeetsCorruption(t *testing.T) {
 	w := s.newSpiller()
 	must(t, w.spill(s.checkpoint))
 	if !s.checkpoint.needsSalvage {
-		t.Fatal("the checkpoint did not meet the damage")
+		t.Fatal("the checkpoint did not meet the corruption")
 	}
 	s.Trim(0, bases(&s.Replica(0).Clock))
 	must(t, s.EndTick())

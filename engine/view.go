@@ -5,7 +5,7 @@ import (
 	"shoal/internal/causal"
 )
 
-// Whatever reads the elements of a stored row may meet a page that cannot be loaded. The functions here turn that into
+// Any reader of the elements of a stored row may meet a page that cannot be loaded. The functions here turn that into
 // the row's error.
 
 // view returns a stored row without its flushed data. A row with a corrupt page is unreadable as a whole.

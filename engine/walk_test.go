@@ -10,7 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// walked collects what a walk shows, and counts how often each key is shown.
+// walked collects the rows that a walk visits, and counts the visits of each key.
 func walked(t *testing.T, w *Walk, step int, between func()) (keys map[string]int, bad map[string]bool) {
 	t.Helper()
 	keys, bad = map[string]int{}, map[string]bool{}
@@ -123,13 +123,13 @@ func TestAWalkMeetsCorruption(t *testing.T) {
 		t.Error("rows that are sound in one place are not what they were")
 	}
 	if _, err := s.Row(in("key2")); !errors.Is(err, ErrUnreadable) {
-		t.Errorf("a row damaged in both places reads with %v", err)
+		t.Errorf("a row corrupt in both places reads with %v", err)
 	}
 	if s.Count(0, 0) != before {
 		t.Errorf("%d keys counted, %d before", s.Count(0, 0), before)
 	}
 	if s.rows.Clean(s.rows.Peek(r.rows, name)) {
-		t.Error("the row damaged in the sorted store was not written again")
+		t.Error("the row corrupt in the sorted store was not written again")
 	}
 }
 

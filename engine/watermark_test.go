@@ -25,8 +25,8 @@ func loggedSeqs(t *testing.T, s *Store) (seqs []uint64) {
 	return seqs
 }
 
-// A trim forgets entries at once, wherever they are: in the tick, in live segments, in the sorted store. Their rows
-// stay, and a clean stop and a crash bring nothing back.
+// A trim removes entries at once, whether they are in the tick, in live segments or in the sorted store. Their rows
+// stay, and neither a clean stop nor a crash restores the entries.
 func TestATrimmedLog(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	o := testOptions(fs, 1, EverySec)
@@ -73,7 +73,7 @@ func TestATrimmedLog(t *testing.T) {
 	for i, disk := range []*vfs.MemFS{fs, crashed} {
 		s = mustOpen(t, testOptions(disk, 5, EverySec))
 		if n := len(loggedSeqs(t, s)); n != 50 || s.Count(0, 0) != 150 || s.Replica(0).Watermark.Of(first) != 60 {
-			t.Fatalf("disk %d: %d entries, %d rows, horizon %v", i, n, s.Count(0, 0), s.Replica(0).Watermark)
+			t.Fatalf("disk %d: %d entries, %d rows, GC watermark %v", i, n, s.Count(0, 0), s.Replica(0).Watermark)
 		}
 		must(t, closeSpilled(s))
 		if n := sortedRows(t, disk, format.SpaceLog, 0); n != 50 {
@@ -97,9 +97,8 @@ func sortedRows(t *testing.T, fs vfs.FS, space byte, p ring.Partition) (n int) {
 	return n
 }
 
-// Entries that were trimmed leave with their segment, which nobody looks at again: forgetting costs nothing per entry.
-// Those of one partition that an owner still lacks are kept, and the segments that have none of them are not read
-// either.
+// Trimmed entries are deleted with their segment, which is not read again, so trimming costs nothing per entry. Entries
+// of a partition that an owner still lacks are kept, and segments without such entries are not read either.
 func TestTrimmedEntriesLeaveWithTheirSegment(t *testing.T) {
 	disk := &readsFS{FS: vfs.NewMem()}
 	o := testOptions(disk, 1, EverySec)
@@ -159,7 +158,7 @@ func (fs *readsFS) Open(name string, o ...vfs.OpenOption) (vfs.File, error) {
 	return fs.FS.Open(name, o...)
 }
 
-// The index of the log's entries takes its part of the memory that rows may have, and gives it back with them.
+// The index of the log's entries counts against the memory budget of rows, and frees its share with the entries.
 func TestTheIndexOfTheLogCountsAsMemory(t *testing.T) {
 	s := mustOpen(t, testOptions(vfs.NewMem(), 1, EverySec))
 	defer func() { must(t, s.Close()) }()
@@ -176,7 +175,7 @@ func TestTheIndexOfTheLogCountsAsMemory(t *testing.T) {
 	}
 }
 
-// The set of logged dots is found again where no snapshot has it, as in stores of old.
+// The set of logged dots is rebuilt if no snapshot has it, as in stores of earlier releases.
 func TestLoggedWithoutItsSnapshot(t *testing.T) {
 	fs := vfs.NewMem()
 	s := mustOpen(t, testOptions(fs, 1, EverySec))
@@ -231,8 +230,8 @@ func TestGarbageCollection(t *testing.T) {
 	}
 }
 
-// What is adopted is there after a reopen; a flush among it drops rows and counts.
-func TestAdopting(t *testing.T) {
+// Adopted state survives a reopen, and an adopted flush drops rows and their counts.
+func TestAnAdoptedClockSurvivesReopening(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	s := mustOpen(t, testOptions(fs, 1, EverySec))
 	must(t, s.Create(0))
@@ -264,7 +263,7 @@ func TestAdopting(t *testing.T) {
 }
 
 // The full sync flag is durable, each change of it takes a new actor ID, and Open preserves it.
-func TestFilling(t *testing.T) {
+func TestTheFullSyncFlagIsDurable(t *testing.T) {
 	fs := vfs.NewCrashableMem()
 	s := mustOpen(t, testOptions(fs, 1, No))
 	must(t, s.Create(0, 1))
@@ -292,14 +291,14 @@ func TestFilling(t *testing.T) {
 	must(t, s.Close())
 }
 
-// Under load the owners' word comes late: when a checkpoint is due, the newest of its segments still has entries that
-// are not trimmed. It is left to the next checkpoint, and no segment is read.
+// Under load, the owners' durable clocks arrive late. When a checkpoint is due, the newest of its segments still has
+// untrimmed entries. That segment is left to the next checkpoint, and no segment is read.
 func TestASegmentThatIsStillNeededIsLeftToTheNextCheckpoint(t *testing.T) { trimsLate(t, 4) }
 
-// Even the oldest one has: the checkpoint waits for as long as one more segment is written.
-func TestACheckpointWaitsForOwnersWhoseWordComesLate(t *testing.T) { trimsLate(t, 5) }
+// If even the oldest segment has untrimmed entries, the checkpoint waits until one more segment is written.
+func TestACheckpointWaitsForLateDurableClocks(t *testing.T) { trimsLate(t, 5) }
 
-// trimsLate trims what was written so many segments before, and fails if a checkpoint reads any segment.
+// trimsLate trims the entries from a given number of segments ago, and fails if a checkpoint reads any segment.
 func trimsLate(t *testing.T, segments uint32) {
 	disk := &readsFS{FS: vfs.NewMem()}
 	o := testOptions(disk, 1, EverySec)
@@ -313,7 +312,7 @@ func trimsLate(t *testing.T, segments uint32) {
 		set(t, s, 0, fmt.Sprint("key", i), strings.Repeat("v", 100), 0)
 		written[s.wal.Segment()] = bases(&s.Replica(0).Clock)
 		s.Trim(0, written[s.wal.Segment()-segments])
-		set(t, s, 1, "early", "v", 0) // of other partitions the word has come
+		set(t, s, 1, "early", "v", 0) // the other partitions can be trimmed already
 		s.Trim(1, bases(&s.Replica(1).Clock))
 		must(t, s.EndTick())
 		turned(t, s)

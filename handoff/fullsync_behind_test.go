@@ -9,7 +9,7 @@ import (
 
 // A replica in a full sync does not sync incrementally, is not in sync, and does not tell others that they are behind.
 func TestIncrementalSyncDuringAFullSync(t *testing.T) {
-	x := newWard(t, 2, nil)
+	x := newSyncWorld(t, 2, nil)
 	x.stores[0].write("k")
 	x.stores[0].trim()
 	x.stores[0].FullSync(0, true)
@@ -31,7 +31,7 @@ func TestIncrementalSyncDuringAFullSync(t *testing.T) {
 
 // The log may be trimmed during a sync. A clock is not adopted if its watermark is above the request's clock.
 func TestAWatermarkAboveTheRequestsClockIsNotAdopted(t *testing.T) {
-	x := newWard(t, 2, nil)
+	x := newSyncWorld(t, 2, nil)
 	p := x.pullers[1]
 	p.Tick(x.now)
 	id := p.Outs()[0].Msg.ID
@@ -53,7 +53,7 @@ func TestAWatermarkAboveTheRequestsClockIsNotAdopted(t *testing.T) {
 
 // A refusal starts no full sync if the gap has been closed in the meantime.
 func TestARefusalOfAnOldClockStartsNoFullSync(t *testing.T) {
-	x := newWard(t, 2, nil)
+	x := newSyncWorld(t, 2, nil)
 	p := x.pullers[1]
 	p.Tick(x.now)
 	id := p.Outs()[0].Msg.ID
@@ -71,7 +71,7 @@ func TestARefusalOfAnOldClockStartsNoFullSync(t *testing.T) {
 // Both sides of a network partition trim their logs at the size limit. Each is then behind the other, and all replicas
 // must get in sync again.
 func TestBothSidesOfANetworkPartitionTakeAFullSync(t *testing.T) {
-	x := newWard(t, 3, nil)
+	x := newSyncWorld(t, 3, nil)
 	x.stores[0].write("k")
 	x.pass(2000)
 	x.part(0, 1, true)
@@ -92,9 +92,10 @@ func TestBothSidesOfANetworkPartitionTakeAFullSync(t *testing.T) {
 	}
 }
 
-// An owner that overwrote and trimmed its own dot has what no other can ever cover: merging asks nobody to.
+// An owner that has overwritten and trimmed its own dot has a watermark that no other owner can cover. Merging does not
+// require that.
 func TestATrimmedDotOfOnesOwnIsNoObstacle(t *testing.T) {
-	x := newWard(t, 3, nil)
+	x := newSyncWorld(t, 3, nil)
 	x.part(0, 1, true)
 	x.part(0, 2, true)
 	x.stores[0].write("k")

@@ -11,7 +11,7 @@ import (
 
 // Rows are merged no faster than the rate limit allows.
 func TestAFullSyncKeepsItsRateLimit(t *testing.T) {
-	x := newWard(t, 2, func(c *FullSyncConfig) { c.MaxRows, c.TickRows = 2, 100 })
+	x := newSyncWorld(t, 2, func(c *FullSyncConfig) { c.MaxRows, c.TickRows = 2, 100 })
 	x.refillers[1].SetRate(1, 100)
 	for i := range 20 {
 		x.stores[0].write(fmt.Sprintf("k%02d", i))
@@ -31,9 +31,9 @@ func TestAFullSyncKeepsItsRateLimit(t *testing.T) {
 	x.equal()
 }
 
-// A source that does not answer gives way to another.
-func TestASilentSourceGivesWay(t *testing.T) {
-	x := newWard(t, 3, nil)
+// A source that does not answer is replaced by another.
+func TestASilentSourceIsReplaced(t *testing.T) {
+	x := newSyncWorld(t, 3, nil)
 	x.stores[0].write("k")
 	x.pass(2000)
 	x.wipe(2)
@@ -48,10 +48,10 @@ func TestASilentSourceGivesWay(t *testing.T) {
 	x.equal()
 }
 
-// A source that falters is waited for about as long as it would take to fetch again what it has sent.
+// A full sync waits for a stalled source about as long as it would take to refetch the rows that it has sent.
 func TestASourceIsGivenUpOnlyWhenThatCostsLess(t *testing.T) {
 	for _, rows := range []int{10, 200} {
-		x := newWard(t, 3, func(c *FullSyncConfig) { c.MaxRows = 2 })
+		x := newSyncWorld(t, 3, func(c *FullSyncConfig) { c.MaxRows = 2 })
 		for i := range rows {
 			x.stores[0].write(fmt.Sprintf("k%03d", i))
 		}
@@ -70,7 +70,7 @@ func TestASourceIsGivenUpOnlyWhenThatCostsLess(t *testing.T) {
 
 // Peers learn which replicas are in a full sync, and when none is any more.
 func TestFullSyncsAreAnnounced(t *testing.T) {
-	x := newWard(t, 2, nil)
+	x := newSyncWorld(t, 2, nil)
 	x.stores[0].write("k")
 	x.pass(1500)
 	var heard [][]byte
@@ -94,7 +94,7 @@ func TestFullSyncsAreAnnounced(t *testing.T) {
 
 // An answer to another request, from another source or for another range is ignored.
 func TestOnlyTheAnswerToTheOpenRequestIsAccepted(t *testing.T) {
-	x := newWard(t, 3, nil)
+	x := newSyncWorld(t, 3, nil)
 	x.stores[0].write("k")
 	x.pass(2000)
 	x.wipe(2)

@@ -8,8 +8,8 @@ import (
 	"shoal/ring"
 )
 
-// shelf is a memory store with a log, which syncs and offers need. All keys are in slot 0.
-type shelf struct {
+// logStore is an in-memory store with the log that incremental and full syncs need. All keys are in slot 0.
+type logStore struct {
 	memory
 	log    []wire.LogEntry
 	syncs  []bool
@@ -18,13 +18,13 @@ type shelf struct {
 	ranges int
 }
 
-func newShelf(actor causal.Actor) *shelf {
-	return &shelf{peers: actor, memory: memory{
-		replica: &causal.Replica{ActorID: actor}, rows: map[string]causal.Row{}, damaged: map[string]bool{},
+func newLogStore(actor causal.Actor) *logStore {
+	return &logStore{peers: actor, memory: memory{
+		replica: &causal.Replica{ActorID: actor}, rows: map[string]causal.Row{}, corrupt: map[string]bool{},
 	}}
 }
 
-func (s *shelf) Range(
+func (s *logStore) Range(
 	_ ring.Partition, first bool, after wire.Ref, limit, maxBytes int,
 	fn func(ring.Slot, []byte, causal.Row, error),
 ) (bool, error) {
@@ -54,51 +54,51 @@ func inOrder(a, b string) int { return nameOf(0, []byte(a)).compare(nameOf(0, []
 // firstRead is the one of "a" and "b" that a range shows first.
 var firstRead = slices.MinFunc([]string{"a", "b"}, inOrder)
 
-func (s *shelf) Adopt(_ ring.Partition, clock, flushed *causal.Clock, watermark causal.Vector) {
+func (s *logStore) Adopt(_ ring.Partition, clock, flushed *causal.Clock, watermark causal.Vector) {
 	s.adopts++
 	s.replica.Clock.Union(clock)
 	s.replica.Flushed.Union(flushed)
 	s.replica.Watermark = s.replica.Watermark.Join(watermark)
 }
 
-func (s *shelf) FullSync(_ ring.Partition, on bool) error {
+func (s *logStore) FullSync(_ ring.Partition, on bool) error {
 	s.syncs = append(s.syncs, on)
 	s.peers++
 	s.replica.Syncing, s.replica.ActorID, s.replica.Seq = on, s.peers, 0
 	return nil
 }
 
-func (s *shelf) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
-	delete(s.damaged, string(ref.Key))
+func (s *logStore) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
+	delete(s.corrupt, string(ref.Key))
 	s.rows[string(ref.Key)] = row
 	s.Mark(ref, dots)
 }
 
-func (s *shelf) Look(ref wire.Ref) (causal.Row, error) { return s.Row(ref) }
+func (s *logStore) Look(ref wire.Ref) (causal.Row, error) { return s.Row(ref) }
 
-func (s *shelf) Durable(ring.Partition) *causal.Clock { return &s.replica.Clock }
+func (s *logStore) Durable(ring.Partition) *causal.Clock { return &s.replica.Clock }
 
-func (s *shelf) Mark(ref wire.Ref, dots []causal.Dot) {
+func (s *logStore) Mark(ref wire.Ref, dots []causal.Dot) {
 	s.replica.Mark(dots)
 	for _, d := range dots {
 		s.log = append(s.log, wire.LogEntry{Dot: d, Slot: ref.Slot, Key: ref.Key})
 	}
 }
 
-func (s *shelf) Flush(_ ring.Partition, dot causal.Dot, dropped *causal.Clock) {
+func (s *logStore) Flush(_ ring.Partition, dot causal.Dot, dropped *causal.Clock) {
 	s.replica.Flush(dropped)
 	s.replica.Mark([]causal.Dot{dot})
 	s.log = append(s.log, wire.LogEntry{Dot: dot, Dropped: dropped})
 }
 
-func (s *shelf) SetLearner(g causal.Learner, _ ...ring.Partition) error {
+func (s *logStore) SetLearner(g causal.Learner, _ ...ring.Partition) error {
 	s.replica.Learner, s.replica.Syncing = g, g != causal.NoLearner
 	return nil
 }
 
-func (s *shelf) AdoptClock(_ ring.Partition, c *causal.Clock) { s.replica.Clock.Union(c) }
+func (s *logStore) AdoptClock(_ ring.Partition, c *causal.Clock) { s.replica.Clock.Union(c) }
 
-func (s *shelf) Log(_ ring.Partition, lacks *causal.Clock, fn func(wire.LogEntry) bool) error {
+func (s *logStore) Log(_ ring.Partition, lacks *causal.Clock, fn func(wire.LogEntry) bool) error {
 	slices.SortFunc(s.log, func(x, y wire.LogEntry) int { return x.Dot.Compare(y.Dot) })
 	for _, e := range s.log {
 		if !lacks.Contains(e.Dot) && !fn(e) {
@@ -109,21 +109,21 @@ func (s *shelf) Log(_ ring.Partition, lacks *causal.Clock, fn func(wire.LogEntry
 }
 
 // write is a plain SET of this replica.
-func (s *shelf) write(key string) causal.Dot {
+func (s *logStore) write(key string) causal.Dot {
 	return s.replace(key, causal.Version{Kind: causal.KindString, Payload: []byte(key)})
 }
 
-func (s *shelf) delete(key string) causal.Dot { return s.replace(key, causal.Version{}) }
+func (s *logStore) delete(key string) causal.Dot { return s.replace(key, causal.Version{}) }
 
-func (s *shelf) replace(key string, v causal.Version) causal.Dot {
+func (s *logStore) replace(key string, v causal.Version) causal.Dot {
 	row := s.rows[key]
 	v.Dot = s.replica.Next()
 	s.Put(wire.Ref{Key: []byte(key)}, row.Discard(row.Context()).Add(v), []causal.Dot{v.Dot})
 	return v.Dot
 }
 
-// trim is what a log at its cap does.
-func (s *shelf) trim() {
+// trim trims the log as if it had reached its cap.
+func (s *logStore) trim() {
 	var to causal.Vector
 	for _, e := range s.replica.Clock.Entries() {
 		to = to.With(causal.Dot{Actor: e.Actor, Seq: e.Base})
@@ -132,8 +132,8 @@ func (s *shelf) trim() {
 	s.log = slices.DeleteFunc(s.log, func(e wire.LogEntry) bool { return to.Covers(e.Dot) })
 }
 
-// reap garbage-collects a row that every owner is assumed to have.
-func (s *shelf) reap(key string) {
+// collect garbage-collects a row that every owner is assumed to have.
+func (s *logStore) collect(key string) {
 	s.replica.Watermark = s.replica.Watermark.Join(s.rows[key].Vector)
 	delete(s.rows, key)
 }

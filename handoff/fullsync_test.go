@@ -11,21 +11,21 @@ import (
 	"shoal/ring"
 )
 
-// ward is the owners of one partition, with Syncers and FullSyncers. The test delivers their messages.
-type ward struct {
+// syncWorld holds the owners of one partition, with Syncers and FullSyncers. The test delivers their messages.
+type syncWorld struct {
 	t         *testing.T
 	now       int64
 	ring      *ring.Map
 	ids       []ring.NodeID
 	pullers   []*antientropy.Syncer
 	refillers []*FullSyncer
-	stores    []*shelf
+	stores    []*logStore
 	parted    map[[2]int]bool
 	alter     func(from, to int, msg *wire.Message) (lost bool)
 }
 
-func newWard(t *testing.T, n int, change func(*FullSyncConfig)) *ward {
-	x := &ward{t: t, now: 1000, parted: map[[2]int]bool{}}
+func newSyncWorld(t *testing.T, n int, change func(*FullSyncConfig)) *syncWorld {
+	x := &syncWorld{t: t, now: 1000, parted: map[[2]int]bool{}}
 	m := ring.NewMap(ring.ClusterID{1}, [32]byte{}, n, 1, member(1))
 	for id := ring.NodeID(2); int(id) <= n; id++ {
 		next, err := m.WithMember(member(id))
@@ -36,7 +36,7 @@ func newWard(t *testing.T, n int, change func(*FullSyncConfig)) *ward {
 	}
 	x.ring, x.ids = m, m.OwnersOf(0)
 	for i, id := range x.ids {
-		s := newShelf(causal.Actor(100 * (i + 1)))
+		s := newLogStore(causal.Actor(100 * (i + 1)))
 		p := antientropy.New(antientropy.Config{
 			Self: id, Every: 1000, Retry: 100, W: n/2 + 1, MaxEntries: 100, MaxBytes: 1 << 20, MaxInFlight: 10,
 		}, s)
@@ -56,12 +56,12 @@ func newWard(t *testing.T, n int, change func(*FullSyncConfig)) *ward {
 	return x
 }
 
-func (x *ward) install(i int, trusted bool) {
+func (x *syncWorld) install(i int, trusted bool) {
 	x.pullers[i].Install(x.now, x.ring, func(ring.Partition) bool { return trusted })
 	x.refillers[i].Install(x.now, x.ring)
 }
 
-func (x *ward) each(f func(i, j int)) {
+func (x *syncWorld) each(f func(i, j int)) {
 	for i := range x.ids {
 		for j := range x.ids {
 			if i != j {
@@ -71,13 +71,13 @@ func (x *ward) each(f func(i, j int)) {
 	}
 }
 
-func (x *ward) up(i, j int) {
+func (x *syncWorld) up(i, j int) {
 	x.pullers[i].Up(x.now, x.ids[j])
 	x.refillers[i].Up(x.now, x.ids[j])
 }
 
 // part takes the connection of two owners down, or up again.
-func (x *ward) part(i, j int, down bool) {
+func (x *syncWorld) part(i, j int, down bool) {
 	x.parted[[2]int{i, j}], x.parted[[2]int{j, i}] = down, down
 	for _, e := range [][2]int{{i, j}, {j, i}} {
 		if !down {
@@ -90,7 +90,7 @@ func (x *ward) part(i, j int, down bool) {
 }
 
 // pass lets time pass in steps of 10 ms.
-func (x *ward) pass(ms int64) {
+func (x *syncWorld) pass(ms int64) {
 	for end := x.now + ms; x.now < end; x.now += 10 {
 		for i := range x.ids {
 			for _, part := range []wire.Part{x.pullers[i], x.refillers[i]} {
@@ -103,7 +103,7 @@ func (x *ward) pass(ms int64) {
 	}
 }
 
-func (x *ward) deliver(from int, out []wire.Out) {
+func (x *syncWorld) deliver(from int, out []wire.Out) {
 	for _, o := range out {
 		to := slices.Index(x.ids, o.To)
 		if x.parted[[2]int{from, to}] || x.alter != nil && x.alter(from, to, &o.Msg) {
@@ -119,9 +119,9 @@ func (x *ward) deliver(from int, out []wire.Out) {
 }
 
 // equal fails unless all owners hold the same versions and are in sync.
-func (x *ward) equal() {
+func (x *syncWorld) equal() {
 	x.t.Helper()
-	dots := func(s *shelf, key string) (out []causal.Dot) {
+	dots := func(s *logStore, key string) (out []causal.Dot) {
 		row, _ := s.Row(wire.Ref{Key: []byte(key)})
 		for i := range row.Versions {
 			if row.Versions[i].Kind != causal.KindTombstone {
@@ -144,15 +144,15 @@ func (x *ward) equal() {
 	}
 }
 
-func (x *ward) wipe(i int) {
+func (x *syncWorld) wipe(i int) {
 	s := x.stores[i]
-	s.rows, s.log, s.replica, s.damaged = map[string]causal.Row{}, nil, new(causal.Replica), map[string]bool{}
+	s.rows, s.log, s.replica, s.corrupt = map[string]causal.Row{}, nil, new(causal.Replica), map[string]bool{}
 	s.FullSync(0, true)
 	x.install(i, false)
 }
 
 func TestOneInSyncSourceSufficesForAnEmptyReplica(t *testing.T) {
-	x := newWard(t, 3, nil)
+	x := newSyncWorld(t, 3, nil)
 	for i := range 9 {
 		x.stores[i%3].write(fmt.Sprint("k", i))
 	}
@@ -168,13 +168,13 @@ func TestOneInSyncSourceSufficesForAnEmptyReplica(t *testing.T) {
 		t.Fatalf("%d rows, %d adoptions, %v", len(s.rows), s.adopts, s.syncs)
 	}
 	if !s.replica.Clock.CoversVector(x.stores[0].replica.Watermark) {
-		t.Fatal("the horizon is not covered")
+		t.Fatal("the GC watermark is not covered")
 	}
 }
 
-// Where ranges take longer on their way than Retry, for their rows are large or the link is slow, more is waited for.
+// If ranges take longer than Retry to arrive, because their rows are large or the link is slow, the timeout grows.
 func TestAFullSyncOverASlowLink(t *testing.T) {
-	x := newWard(t, 3, nil)
+	x := newSyncWorld(t, 3, nil)
 	for i := range 9 {
 		x.stores[i%3].write(fmt.Sprint("k", i))
 	}
@@ -211,7 +211,7 @@ func TestAFullSyncOverASlowLink(t *testing.T) {
 // A rolled-back replica has a value whose tombstone was collected. The value is dropped, and writes that the source
 // never saw are kept.
 func TestAFullSyncDropsWhatTheSourceKnowsToBeDead(t *testing.T) {
-	x := newWard(t, 3, nil)
+	x := newSyncWorld(t, 3, nil)
 	x.stores[0].write("old")
 	x.pass(2000)
 	old := x.stores[2].rows["old"]
@@ -219,7 +219,7 @@ func TestAFullSyncDropsWhatTheSourceKnowsToBeDead(t *testing.T) {
 	x.stores[0].delete("old")
 	x.pass(2000)
 	for _, s := range x.stores {
-		s.reap("old")
+		s.collect("old")
 	}
 	s := x.stores[2] // restored: the row, and the clock as it was
 	s.replica = &causal.Replica{ActorID: 900, Clock: clock}
@@ -241,7 +241,7 @@ func TestAFullSyncDropsWhatTheSourceKnowsToBeDead(t *testing.T) {
 
 // A row that the source has lost without a trace is not taken for a deletion.
 func TestAFullSyncKeepsWhatTheSourceLost(t *testing.T) {
-	x := newWard(t, 2, nil)
+	x := newSyncWorld(t, 2, nil)
 	d := x.stores[0].write("k")
 	x.pass(2000)
 	delete(x.stores[0].rows, "k")
@@ -255,7 +255,7 @@ func TestAFullSyncKeepsWhatTheSourceLost(t *testing.T) {
 // The adopted clock predates the first range, so later writes to a row that was already read arrive by incremental
 // sync.
 func TestTheClockIsTheFirstRanges(t *testing.T) {
-	x := newWard(t, 2, func(c *FullSyncConfig) { c.MaxRows = 1 })
+	x := newSyncWorld(t, 2, func(c *FullSyncConfig) { c.MaxRows = 1 })
 	x.stores[0].write("a")
 	x.stores[0].write("b")
 	x.pass(1500)
@@ -281,16 +281,16 @@ func TestTheClockIsTheFirstRanges(t *testing.T) {
 
 // Changes between two ranges can restart the full sync: see finish.
 func TestAFullSyncRestarts(t *testing.T) {
-	for name, between := range map[string]func(s *shelf){
-		"source reborn":  func(s *shelf) { s.peers++; s.replica.ActorID, s.replica.Seq = s.peers, 0 },
-		"source trimmed": func(s *shelf) { s.write(firstRead); s.trim() },
-		"source flushed": func(s *shelf) {
+	for name, between := range map[string]func(s *logStore){
+		"source reborn":  func(s *logStore) { s.peers++; s.replica.ActorID, s.replica.Seq = s.peers, 0 },
+		"source trimmed": func(s *logStore) { s.write(firstRead); s.trim() },
+		"source flushed": func(s *logStore) {
 			clock := s.replica.Clock.Clone()
 			s.Flush(0, s.replica.Next(), &clock)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			x := newWard(t, 2, func(c *FullSyncConfig) { c.MaxRows = 1 })
+			x := newSyncWorld(t, 2, func(c *FullSyncConfig) { c.MaxRows = 1 })
 			x.stores[0].write("a")
 			x.stores[0].write("b")
 			x.pass(1500)
@@ -314,7 +314,7 @@ func TestAFullSyncRestarts(t *testing.T) {
 
 // Flushes arrive with the first range, including those that other owners will sync from this one.
 func TestAFullSyncBringsTheFlushes(t *testing.T) {
-	x := newWard(t, 2, nil)
+	x := newSyncWorld(t, 2, nil)
 	x.stores[0].write("k")
 	x.pass(1500)
 	clock := x.stores[0].replica.Clock.Clone()
@@ -332,7 +332,7 @@ func TestAFullSyncBringsTheFlushes(t *testing.T) {
 
 // Sources that are not in sync count only when all of them have been merged.
 func TestAFullSyncWithoutAnInSyncSourceMergesAll(t *testing.T) {
-	x := newWard(t, 3, nil)
+	x := newSyncWorld(t, 3, nil)
 	v := x.stores[0].write("k")
 	x.pass(2000)
 	// lost its tail
@@ -357,33 +357,33 @@ func TestAFullSyncWithoutAnInSyncSourceMergesAll(t *testing.T) {
 
 // A source with a row that it cannot read refuses: a range with a hole would be taken for deletions.
 func TestASourceWithACorruptRowRefuses(t *testing.T) {
-	x := newWard(t, 3, nil)
+	x := newSyncWorld(t, 3, nil)
 	v := x.stores[0].write("k")
 	x.pass(2000)
 	for _, s := range x.stores {
 		s.trim()
 	}
-	x.stores[0].damaged["k"] = true
+	x.stores[0].corrupt["k"] = true
 	x.wipe(1)
 	x.pass(2000)
 	if x.stores[1].replica.Syncing || x.stores[1].rows["k"].Find(v) == nil {
 		t.Fatalf("%v", x.stores[1].rows["k"])
 	}
 	if x.refillers[0].Stats.Unreadable == 0 {
-		t.Fatal("the damaged source was not asked")
+		t.Fatal("the corrupt source was not asked")
 	}
 }
 
-// A row that cannot be read here is replaced by that of a source which knows all that this replica knew.
+// A row that is unreadable here is replaced by that of a source whose clock covers this replica's.
 func TestAFullSyncReplacesACorruptRow(t *testing.T) {
-	x := newWard(t, 2, nil)
+	x := newSyncWorld(t, 2, nil)
 	v := x.stores[0].write("k")
 	x.pass(2000)
-	x.stores[1].damaged["k"] = true
+	x.stores[1].corrupt["k"] = true
 	delete(x.stores[1].rows, "k")
 	x.refillers[1].Behind(x.now, 0, x.ids[0])
 	x.pass(1000)
-	if x.stores[1].replica.Syncing || x.stores[1].damaged["k"] || x.stores[1].rows["k"].Find(v) == nil {
+	if x.stores[1].replica.Syncing || x.stores[1].corrupt["k"] || x.stores[1].rows["k"].Find(v) == nil {
 		t.Fatalf("%v", x.stores[1].rows["k"])
 	}
 }

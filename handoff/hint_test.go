@@ -36,7 +36,7 @@ func TestHintsThatAreRefused(t *testing.T) {
 	if x.hint(d, beyond) {
 		t.Error("a partition that is not")
 	}
-	x.stores[d].damaged["k"] = true
+	x.stores[d].corrupt["k"] = true
 	if x.hint(d, hintItem("k", row)) {
 		t.Error("what is kept of the key cannot be read")
 	}
@@ -50,7 +50,7 @@ func TestHintsThatAreRefused(t *testing.T) {
 	}
 }
 
-// At the cap a hint is refused, whatever it would replace; none that is kept goes for it.
+// At the cap, a hint is refused even if it would replace another, and no stored hint is dropped for it.
 func TestTheCapRefusesAndDropsNothing(t *testing.T) {
 	x := newWorld(t, nil)
 	old := x.value("old")
@@ -100,7 +100,7 @@ func TestAHintIsHandedOver(t *testing.T) {
 	if s.Deleted != 1 || s.Replayed == 0 || s.Rejected != 0 {
 		t.Fatalf("%+v", s)
 	}
-	for _, g := range x.machines[d].Targets() { // what was handed over is told although nothing is left
+	for _, g := range x.machines[d].Targets() { // deliveries are reported even if no hint is left
 		s.Replayed -= g.Replayed
 		if g.Waiting != 0 || g.Replayed == 0 {
 			t.Errorf("%+v", g)
@@ -157,8 +157,8 @@ func TestClocksOfAnEarlierConnectionDoNotCount(t *testing.T) {
 	}
 }
 
-// Few hints are under way to one owner, and the next follow its acknowledgements: nothing of this waits for a tick.
-func TestTheWindow(t *testing.T) {
+// Only a few hints are in flight to one owner. Each acknowledgement releases the next, without waiting for a tick.
+func TestHintsInFlightAreLimited(t *testing.T) {
 	x := newWorld(t, nil)
 	for i := range 9 {
 		x.hint(d, hintItem(fmt.Sprint("k", i), x.value(fmt.Sprint("k", i))))
@@ -188,7 +188,7 @@ func TestTheWindow(t *testing.T) {
 	}
 }
 
-// An owner that refuses holds up nobody else, and is tried again later.
+// An owner that refuses a hint does not delay the others, and is retried later.
 func TestARefusalIsTriedAgain(t *testing.T) {
 	x := newWorld(t, nil)
 	x.refuses[b] = true
@@ -215,7 +215,7 @@ func TestARefusalIsTriedAgain(t *testing.T) {
 	}
 }
 
-// The row of an owner decides what becomes of a hint: a dot that was processed there is not taken back.
+// The owner's replica decides whether a hint applies: a dot that it has already processed is not restored.
 func TestALateHintRevivesNothing(t *testing.T) {
 	x := newWorld(t, nil)
 	row := x.value("k")
@@ -241,14 +241,14 @@ func TestAHintWithoutVersionsIsNotKept(t *testing.T) {
 	}
 }
 
-// The targets of a hint are the owners of the day. A node that has become one takes its own hints by the same rule.
+// The targets of a hint are the current owners. A node that has become an owner applies its own hints by the same rule.
 func TestOwnHintsOfANewOwner(t *testing.T) {
 	x := newWorld(t, nil)
-	kept, reaped := x.value("k"), x.value("j")
+	kept, collected := x.value("k"), x.value("j")
 	x.hint(d, hintItem("k", kept))
-	x.hint(d, hintItem("j", reaped))
+	x.hint(d, hintItem("j", collected))
 	x.stores[d].replica = &causal.Replica{ActorID: 99}
-	x.stores[d].replica.Mark([]causal.Dot{reaped.Versions[0].Dot})
+	x.stores[d].replica.Mark([]causal.Dot{collected.Versions[0].Dot})
 	next := *x.ring
 	next.Epoch++
 	next.Owners = [][]ring.NodeID{{x.ids[a], x.ids[d], x.ids[c]}}
@@ -261,7 +261,7 @@ func TestOwnHintsOfANewOwner(t *testing.T) {
 	x.wait(100)
 	if !x.holds(d, "k", kept) || len(x.stores[d].rows["j"].Versions) != 0 || !x.holds(c, "k", kept) ||
 		x.writes[b] != 0 {
-		t.Fatalf("own row %+v, of a reaped key %+v", x.stores[d].rows["k"], x.stores[d].rows["j"])
+		t.Fatalf("own row %+v, of a collected key %+v", x.stores[d].rows["k"], x.stores[d].rows["j"])
 	}
 	x.stores[a].sync()
 	x.stores[c].sync()
@@ -301,7 +301,7 @@ func TestWhichNodesReportADurableClock(t *testing.T) {
 	}
 }
 
-// While owners stay away, passes over what nobody can take become rare.
+// While owners stay unreachable, passes over undeliverable hints become rare.
 func TestNothingToDoCostsLittle(t *testing.T) {
 	x := newWorld(t, nil)
 	x.hint(d, hintItem("k", x.value("k")))
@@ -374,7 +374,7 @@ func TestUnansweredRequests(t *testing.T) {
 	}
 }
 
-// Where an answer takes longer than a pass waits for it, it counts in the next one: a hint is handed over, and leaves.
+// An answer that arrives after its pass has ended counts in the next pass, so the hint is still delivered and deleted.
 func TestAnswersThatAlwaysComeLate(t *testing.T) {
 	x := newWorld(t, nil)
 	row := x.value("k")
@@ -417,8 +417,8 @@ func TestAnswersThatAlwaysComeLate(t *testing.T) {
 	}
 }
 
-// A late answer counts only in its connection: an owner whose disk was lost meanwhile holds nothing of what it had
-// told.
+// A late answer counts only within its connection, because an owner that has lost its disk since then holds nothing
+// that it reported.
 func TestALateAnswerEndsWithItsConnection(t *testing.T) {
 	x := newWorld(t, nil)
 	row := x.value("k")

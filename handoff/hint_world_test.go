@@ -16,13 +16,13 @@ type memory struct {
 	synced  causal.Clock
 	rows    map[string]causal.Row
 	hints   map[string]causal.Row
-	damaged map[string]bool
+	corrupt map[string]bool
 	shown   int // hints
 	full    bool
 }
 
 func (s *memory) Hint(ref wire.Ref) (causal.Row, error) {
-	if s.damaged[string(ref.Key)] {
+	if s.corrupt[string(ref.Key)] {
 		return causal.Row{}, causal.ErrUnreadable
 	}
 	return s.hints[string(ref.Key)], nil
@@ -81,7 +81,7 @@ func (s *memory) Full() bool { return s.full }
 func (s *memory) Durable(ring.Partition) *causal.Clock { return &s.synced }
 
 func (s *memory) Row(ref wire.Ref) (causal.Row, error) {
-	if s.damaged[string(ref.Key)] {
+	if s.corrupt[string(ref.Key)] {
 		return causal.Row{}, causal.ErrUnreadable
 	}
 	return s.replica.View(s.rows[string(ref.Key)]), nil
@@ -94,8 +94,8 @@ func (s *memory) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 
 func (s *memory) sync() { s.synced = s.replica.Clock.Clone() }
 
-// world is three owners A B C (in the list's order) of one partition and two members D and E that own nothing. Items
-// are delivered by hand; of coordinators only what takes a write in is there.
+// world has three owners A, B and C of one partition, in that order, and two members D and E that own nothing. The test
+// delivers the messages. Of a coordinator, it has only the part that admits a write.
 type world struct {
 	t        *testing.T
 	now      int64
@@ -134,7 +134,7 @@ func newWorld(t *testing.T, change func(*HintConfig)) *world {
 	x.ids = append(append(x.ids, x.ring.OwnersOf(0)...), x.ring.Fallbacks(0)...)
 	for i, id := range x.ids {
 		s := &memory{
-			rows: map[string]causal.Row{}, hints: map[string]causal.Row{}, damaged: map[string]bool{},
+			rows: map[string]causal.Row{}, hints: map[string]causal.Row{}, corrupt: map[string]bool{},
 		}
 		if i <= c {
 			s.replica = &causal.Replica{ActorID: causal.Actor(10 + i)}
@@ -168,7 +168,7 @@ func (x *world) part(i, j int) {
 	x.settle()
 }
 
-// settle delivers items until nobody says anything.
+// settle delivers items until none is left.
 func (x *world) settle() {
 	for quiet := false; !quiet; {
 		quiet = true
@@ -222,7 +222,7 @@ func (x *world) wait(ms int64) {
 	}
 }
 
-// value is a row of one version of owner A's, written over what A holds.
+// value returns a row with one version by owner A, which overwrites A's current row.
 func (x *world) value(key string) causal.Row {
 	s := x.stores[a]
 	row := s.rows[key]

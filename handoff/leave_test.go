@@ -15,7 +15,7 @@ const soleOwner = 1
 
 // former is a retired replica whose sole owner has all its data.
 type former struct {
-	*shelf
+	*logStore
 	leaver  *Leaver
 	peers   *antientropy.PeerClocks
 	ring    *ring.Map
@@ -29,11 +29,11 @@ func (s *former) Drop(...ring.Partition) (bool, error) {
 }
 
 func (s *former) Walk(ring.Partition, bool) antientropy.Walk {
-	return &walk{s.shelf, slices.Sorted(maps.Keys(s.rows))}
+	return &walk{s.logStore, slices.Sorted(maps.Keys(s.rows))}
 }
 
 type walk struct {
-	of   *shelf
+	of   *logStore
 	keys []string
 }
 
@@ -50,7 +50,7 @@ func newFormer(t *testing.T, rows int) *former {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &former{shelf: newShelf(10), ring: r}
+	s := &former{logStore: newLogStore(10), ring: r}
 	for i := range rows {
 		s.write(fmt.Sprint("k", i))
 	}

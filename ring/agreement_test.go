@@ -23,7 +23,7 @@ func TestALoneMemberDecidesAtOnce(t *testing.T) {
 	}
 }
 
-// The founder and the node that admits a member keep the map that they built, and the others decode it.
+// The bootstrapping node and the node that admits a member keep the map that they built, and the others decode it.
 func TestAMapOfMembersWithTLSPortsCanBeFollowed(t *testing.T) {
 	var members []Member
 	for id := range 4 {

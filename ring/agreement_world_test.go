@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// Whatever is lost, doubled, reordered or crashes, with every member proposing a map of its own: no two nodes ever hold
-// different maps of one epoch, and once the faults stop, every node comes to hold the newest.
+// Every member proposes its own map while messages are lost, duplicated and reordered, and nodes crash. No two nodes
+// ever hold different maps of one epoch, and once the faults stop, every node gets the newest.
 func TestAgreementDecidesOneMapPerEpoch(t *testing.T) {
 	seeds := 400
 	if testing.Short() {
@@ -133,7 +133,7 @@ func (w *world) step() {
 	}
 }
 
-// propose has the node propose the joining of a node that nobody else knows of, or that such a node replaces a member.
+// propose makes the node propose that a node unknown to the others joins, or replaces a member.
 func (w *world) propose(n *testNode) {
 	w.joins++
 	fresh := member(NodeID(mix(uint64(w.joins)+1000)), "", 1)

@@ -65,7 +65,7 @@ func TestAssignKeepsItsRulesOverAnyJoins(t *testing.T) {
 	})
 }
 
-// Without zones nothing but the weights decides, so a join may move only little more than the newcomer's share.
+// Without zones only the weights matter, so a join may move little more than the new node's share.
 func TestAssignMovesLittle(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		q, n := 256, rapid.IntRange(1, 5).Draw(t, "N")
@@ -220,8 +220,8 @@ func checkLists(t fataler, what string, members []Member, q, n int, lists [][]No
 	}
 }
 
-// checkWeights checks that of two nodes of one zone the one with more weight per copy is not the emptier one, unless
-// it holds a copy of all that the zone has.
+// checkWeights checks that of two nodes in one zone, the one with more weight per replica does not hold fewer, unless
+// it already holds every partition of the zone.
 func checkWeights(t fataler, what string, members []Member, q, n int, lists [][]NodeID) {
 	t.Helper()
 	load, _ := loads(lists)

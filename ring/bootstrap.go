@@ -20,7 +20,7 @@ import (
 //
 // Times are in milliseconds of a monotonic clock. A Bootstrap is not safe for concurrent use.
 type Bootstrap struct {
-	// Standalone says that the node wants all databases to be strong. The founders must agree on it.
+	// Standalone says that the node wants all databases to be strong. The initial members must agree on it.
 	Standalone bool
 
 	self      Member
@@ -169,7 +169,7 @@ func (f *Bootstrap) Round() []BootstrapMessage { return f.round }
 
 // EndRound finishes a round. If all nodes support this one, it returns the initial members, including itself; the
 // caller must make the map durable and answer with it from then on. Otherwise it returns what the node is waiting for.
-func (f *Bootstrap) EndRound() (founders []Member, waits string) {
+func (f *Bootstrap) EndRound() (members []Member, waits string) {
 	if why := f.conflict(); why != "" {
 		return nil, why
 	}
@@ -193,11 +193,11 @@ func (f *Bootstrap) EndRound() (founders []Member, waits string) {
 		return nil, fmt.Sprintf("bootstrapping the cluster with %s", f.names())
 	}
 	f.chosen = true
-	founders = []Member{f.self}
+	members = []Member{f.self}
 	for _, w := range f.round {
-		founders = append(founders, w.Member)
+		members = append(members, w.Member)
 	}
-	return founders, ""
+	return members, ""
 }
 
 // followed reports whether all peers followed this node in this round and the previous one, during which this node

@@ -2,7 +2,7 @@ package ring
 
 import "testing"
 
-// The order is part of the stored format, and of what nodes and clients tell each other.
+// The order is part of the stored format, the peer protocol and the cursors that clients hold.
 func TestCursorsNeverChange(t *testing.T) {
 	for key, want := range map[string]Cursor{"foo": 6697234773418868, "bar": 2782563808612898, "": 135716343678} {
 		if got := CursorOf(SlotOf([]byte(key)), []byte(key)); got != want {

@@ -20,7 +20,7 @@ func TestAllKeysOfADatabaseAreInOneSlotOfItsOwnSixteenth(t *testing.T) {
 	}
 }
 
-// What merely looks like a tag is a key of database 0, under its own name.
+// A key that merely resembles a database tag belongs to database 0, under its own name.
 func TestKeysOfDatabase0KeepTheirNames(t *testing.T) {
 	for _, key := range []string{
 		"", "{", "{\xff", "{\xff\x01\x43", "{\xff\x01\x44}", "{\xff\x20\x43}k", "{\xff}", "{a}b", "\xff\x01\x43}k",

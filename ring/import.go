@@ -51,7 +51,7 @@ func (m *Map) DatabasesIn(p Partition) DatabaseSet {
 // only while there are any, and only from Level3 on.
 const importsTag = 0x0100
 
-// Imports returns the databases under import. In those nothing expires for the importer, and nobody else writes. m
+// Imports returns the databases under import. In those nothing expires for the importer, and no other client writes. m
 // may be nil.
 func (m *Map) Imports() DatabaseSet {
 	if m == nil {

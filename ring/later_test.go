@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// What a later version of the program has put into a map goes through every change that this version makes, and may
-// change alone.
-func TestAMapKeepsWhatThisVersionDoesNotKnow(t *testing.T) {
+// Data that a later release has added to a map survives every change that this release makes, and may also be the only
+// change.
+func TestAMapKeepsUnknownSections(t *testing.T) {
 	later := grown(t, 3, 64, 4)
 	later.Sections = []Section{{7, "what sites say"}, {900, ""}}
 	later.Members[1].More = "another address"
@@ -45,6 +45,6 @@ func TestAMapKeepsWhatThisVersionDoesNotKnow(t *testing.T) {
 	other := m.successor().tidy()
 	other.OriginID[0]++
 	if m.checkNext(other) == nil {
-		t.Error("a map of another founding follows")
+		t.Error("a map of another origin follows")
 	}
 }

@@ -147,7 +147,7 @@ func TestDecodeMapValidates(t *testing.T) {
 		"weight 0":       func(m *Map) { m.Members[0].Weight = 0 },
 		"owner twice":    func(m *Map) { m.Owners[5][0] = m.Owners[5][1] },
 		"no owner":       func(m *Map) { m.Owners[5] = nil },
-		"no founding id": func(m *Map) { m.OriginID = ClusterID{} },
+		"no origin ID":   func(m *Map) { m.OriginID = ClusterID{} },
 		"section twice":  func(m *Map) { m.Sections = []Section{{3, "a"}, {3, "b"}} },
 		"long sections":  func(m *Map) { m.Sections = []Section{{3, strings.Repeat("a", MaxSections)}} },
 		"long more":      func(m *Map) { m.Members[0].More = strings.Repeat("a", MaxMore+1) },

@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// proceed lets every node take what it is wanted for, and give up what it is not, one after the other.
+// proceed lets each node in turn take the positions that the plan gives it, and give up the others.
 func proceed(t rapid.TB, m *Map) *Map {
 	t.Helper()
 	for range 10_000 {
@@ -113,7 +113,7 @@ func TestCommandsEndWithTheOwnersWanted(t *testing.T) {
 }
 
 // A newcomer takes its share and not more: 3 -> 4 nodes moves a quarter of the copies.
-func TestAJoinMovesWhatTheNewcomerNeeds(t *testing.T) {
+func TestAJoinMovesOnlyTheNewNodesShare(t *testing.T) {
 	m := grown(t, 3, 256, 3)
 	next, err := m.PlanJoin(member(99, "", 1), nil)
 	if err != nil {
@@ -172,7 +172,7 @@ func TestAStagedNodeReplacesAnother(t *testing.T) {
 				}
 			}
 		}
-		if moves < places || moves > places+nodes { // what balance leaves over goes to others
+		if moves < places || moves > places+nodes { // the remainder after balancing goes to other nodes
 			t.Fatalf("%d places change hands for the %d of the node that leaves", moves, places)
 		}
 	})

@@ -69,7 +69,7 @@ func TestWithReplacementRefuses(t *testing.T) {
 	}
 }
 
-// One replacement an epoch: two at once could leave majorities that share no member.
+// An epoch has at most one replacement, because two could leave majorities that share no member.
 func TestTwoReplacementsAreNotOneEpoch(t *testing.T) {
 	m := grown(t, 3, 4, 5)
 	next, err := m.WithReplacement(m.Members[0].ID, member(98, "", 1))

@@ -17,7 +17,7 @@ import (
 //	flush    partition (2 bytes), dots (one), clock of what was dropped
 //	adopt    partition, clock taken over
 //	replica  partition, snapshot of the replica
-//	reap     name, vector that the GC watermark is raised to | value, as in put
+//	collect  name, vector that the GC watermark is raised to | value, as in put
 //	trim     partition, vector that the GC watermark is raised to
 //	join     partition, what was taken over: clock, clock of what flushes dropped, GC watermark
 //	hint     name | value, as in put
@@ -88,7 +88,7 @@ func AppendNamed(b []byte, kind byte, name []byte, dots []causal.Dot) []byte {
 	return b
 }
 
-// AppendCollected appends a garbage-collection (reap) entry, up to its value.
+// AppendCollected appends a garbage-collection entry, up to its value.
 func AppendCollected(b, name []byte, over causal.Vector) []byte {
 	at := len(b)
 	b = BeginEntry(b, EntryCollect)

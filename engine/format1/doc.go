@@ -6,7 +6,7 @@
 //	                    name, so every value is sealed again, and the rows of a slot sort differently (rows.go)
 //	log entries         contain such names and values (log.go)
 //	replica snapshots   encode the set of logged dots differently. It is dropped; the engine rebuilds it (rows.go)
-//	ring map            format 2 adds the founding ID, the site, and an extension field for each member (meta.go)
+//	ring map            format 2 adds the origin ID, the site, and an extension field for each member (meta.go)
 //	acceptor state      may contain a ring map (meta.go)
 //	counts file         is a cache with another layout, and is removed
 //

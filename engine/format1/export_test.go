@@ -22,7 +22,7 @@ func Restamp(disk vfs.FS, dir string) error {
 	return d.writeRun(r)
 }
 
-// MarkKilled makes the run file say what it says after kill -9, and nothing else.
+// MarkKilled changes only the run file, to its state after kill -9.
 func MarkKilled(disk vfs.FS, dir, boot string) error {
 	return directory{disk, dir}.writeRun(run{formatOld, runDeferred, append(make([]byte, 8), boot...)})
 }

@@ -64,14 +64,14 @@ var errShortMap = errors.New("the ring map is truncated")
 //	for each member: ID (8), weight (4), then name, client address, peer address and zone, each after its length (1)
 //	for each partition and owner: the index of the member (2)
 //
-// The founding ID becomes the cluster ID, so the contexts that clients got from VGET stay valid.
+// The origin ID becomes the cluster ID, so the contexts that clients got from VGET stay valid.
 func convertMap(old []byte) ([]byte, error) {
 	const clusterEnd, headerEnd, memberFixed, memberStrings = 17, 63, 12, 4
 	if len(old) < headerEnd {
 		return nil, errShortMap
 	}
 	out := append([]byte{}, old[:clusterEnd]...)
-	out = append(out, old[1:clusterEnd]...) // founding ID
+	out = append(out, old[1:clusterEnd]...) // origin ID
 	out = append(out, 0)                    // site
 	out = append(out, old[clusterEnd:headerEnd]...)
 	rest := old[headerEnd:]

@@ -152,7 +152,7 @@ func (m *migration) remove(name string) error {
 	return files.SyncDir(m.fs, m.fs.PathDir(path))
 }
 
-// room fails if writing so many bytes would leave less than the reserve free.
+// room fails if writing n bytes would leave less than the reserve free.
 func (m *migration) room(bytes int64) error {
 	usage, err := m.fs.GetDiskUsage(m.dir.path)
 	if need := uint64(bytes) + reserveBytes; err == nil && usage.AvailBytes < need {

@@ -10,8 +10,8 @@ import (
 	"shoal/ring"
 )
 
-// Whatever was touched before, and in whatever order rows are asked for, each has its own name.
-func TestNamesThatAreRememberedAreTheirRows(t *testing.T) {
+// Each row gets its own name, whichever rows were touched before and in whatever order they are requested.
+func TestCachedNamesMatchTheirRows(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 3))
 	random := func() wire.Ref {
 		key := make([]byte, rng.IntN(4))

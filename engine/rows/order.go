@@ -24,7 +24,7 @@ type place struct{ slab, off uint32 }
 const (
 	orderPerTurn = 4096   // rows sorted between two calls of Maintain
 	orderKept    = 10_000 // ms after its last use
-	orderLeft    = 1000   // ms after somebody has read the order to its end
+	orderLeft    = 1000   // ms after the order was read to its end
 	orderSize    = 12     // bytes a row, about
 	orderDegree  = 32
 )
@@ -160,7 +160,7 @@ func (x *Orders) Ranged() int { return x.ranged }
 // MaySort reports whether rows may be sorted before the next turn.
 func (x *Orders) MaySort() bool { return x.sorting > 0 }
 
-// SortNow lets so many rows be sorted before the next turn.
+// SortNow lets the given number of rows be sorted before the next turn.
 func (x *Orders) SortNow(rows int) { x.sorting = rows }
 
 // tend renews the sorting budget and drops orders that have not been used recently.

@@ -18,7 +18,7 @@ const (
 	reclaimPerWork = 3 // records looked at per row written
 	reclaimPerRead = 6
 	copyPerRecord  = 1024     // bytes whose copying counts as looking at one more record
-	wasteShare     = 6        // under load, a slab is compacted only if more than one byte in so many is garbage
+	wasteShare     = 6        // under load, a slab is compacted only if more than 1/wasteShare of it is garbage
 	garbageFloor   = 32 << 20 // bytes, and at most an eighth of the budget
 
 	// Rows that are larger than those they displace outrun that pace. So each call looks at one more record per

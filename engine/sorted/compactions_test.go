@@ -64,7 +64,7 @@ func TestCompactions(t *testing.T) {
 		if again, _ := c.TrySchedule(); !ok || again {
 			t.Fatal("one is allowed at a time")
 		}
-		set(&db.waiting, 3) // what Pebble notes when it is refused
+		set(&db.waiting, 3) // as Pebble records when it is refused
 		expect("while the first runs", 0)
 		set(&db.allowed, 2)
 		expect("more are allowed", 1)

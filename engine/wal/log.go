@@ -307,7 +307,7 @@ func (l *Log) Reader(num uint32) (vfs.File, error) {
 // Path is the file of a segment.
 func (l *Log) Path(num uint32) string { return l.fs.PathJoin(l.dir, Name(num)) }
 
-// Close ends the goroutine and closes the files. What was not fsynced stays with the operating system.
+// Close ends the goroutine and closes the files. Data that was not fsynced stays with the operating system.
 func (l *Log) Close() {
 	l.spares.close()
 	l.syncing <- struct{}{}

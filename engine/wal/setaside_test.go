@@ -8,8 +8,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// What is kept aside is bounded.
-func TestWhatIsKeptAside(t *testing.T) {
+// The segments that are set aside are bounded.
+func TestSetAsideSegmentsAreBounded(t *testing.T) {
 	disk := vfs.NewMem()
 	if err := disk.MkdirAll("log", 0o700); err != nil {
 		t.Fatal(err)

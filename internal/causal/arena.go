@@ -2,8 +2,8 @@ package causal
 
 import "slices"
 
-// Arena decodes rows into memory that it allocates in chunks, which amortizes the cost of allocation. What it returns
-// stays valid and unchanged until Reset.
+// Arena decodes rows into memory that it allocates in chunks, which amortizes the cost of allocation. The rows that it
+// returns stay valid and unchanged until Reset.
 //
 // After its first Reset an arena keeps and reuses its chunks, so one that is reset regularly stops allocating. One that
 // is never reset leaves full chunks to the Go garbage collector.

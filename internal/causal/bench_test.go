@@ -78,7 +78,7 @@ func BenchmarkAdmit(b *testing.B) {
 		row, in Row
 	}{
 		{"fresh", &before, old, row}, {"duplicate", &after, row, row},
-		{"late", &after, row, old}, {"late to a reaped row", &after, Row{}, old},
+		{"late", &after, row, old}, {"late to a collected row", &after, Row{}, old},
 	} {
 		b.Run(c.name, func(b *testing.B) {
 			b.ReportAllocs()
@@ -152,7 +152,7 @@ func BenchmarkClockCodec(b *testing.B) {
 	})
 }
 
-// What happens on every message must not allocate when it brings nothing.
+// Admitting a message that brings nothing new must not allocate, because it happens for every message.
 func TestNothingNewAllocatesNothing(t *testing.T) {
 	old, row := benchRow(1_000_000), benchRow(1_000_001)
 	var r Replica
@@ -162,14 +162,14 @@ func TestNothingNewAllocatesNothing(t *testing.T) {
 	other := r.Clock.Clone()
 	buf := make([]byte, 0, row.Size())
 	for name, f := range map[string]func(){
-		"duplicate":             func() { r.Admit(row, row) },
-		"late":                  func() { r.Admit(row, old) },
-		"late to a reaped row":  func() { r.Admit(Row{}, old) },
-		"merge, newer":          func() { Merge(old, row) },
-		"merge, older":          func() { Merge(row, old) },
-		"union":                 func() { r.Clock.Union(&other) },
-		"encode":                func() { buf = row.Append(buf[:0]) },
-		"discard, nothing seen": func() { row.Discard(Context{}) },
+		"duplicate":               func() { r.Admit(row, row) },
+		"late":                    func() { r.Admit(row, old) },
+		"late to a collected row": func() { r.Admit(Row{}, old) },
+		"merge, newer":            func() { Merge(old, row) },
+		"merge, older":            func() { Merge(row, old) },
+		"union":                   func() { r.Clock.Union(&other) },
+		"encode":                  func() { buf = row.Append(buf[:0]) },
+		"discard, nothing seen":   func() { row.Discard(Context{}) },
 	} {
 		if n := testing.AllocsPerRun(100, f); n > 0 {
 			t.Errorf("%s: %v allocations", name, n)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// However many bytes there are, and wherever a piece ends, the copy is what append would have made.
+// A copy equals the result of append, for any size and any boundary between pieces.
 func TestBulkCopiesAreCopies(t *testing.T) {
 	for _, had := range []int{0, 3, piece, 2*piece + 1} {
 		for _, n := range []int{0, 1, piece - 1, piece, piece + 1, 3 * piece, 3*piece + 5} {

@@ -116,7 +116,7 @@ func TestClockCloneIsIndependent(t *testing.T) {
 	})
 }
 
-// What Union copied in must not move when either side goes on.
+// After a Union, changes to either clock must not affect the other.
 func TestClockUnionDoesNotShare(t *testing.T) {
 	a, _ := clockOf([]Dot{{1, 3}, {1, 7}})
 	var b Clock

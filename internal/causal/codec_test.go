@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Any row whose vector covers its dots.
+// The generated rows are arbitrary, except that their vectors cover their dots.
 var genContainer = rapid.Custom(func(t *rapid.T) Row {
 	var c Row
 	for _, d := range rapid.SliceOfN(genDot, 0, 3).Draw(t, "vector") {

@@ -2,8 +2,8 @@ package causal
 
 import "testing"
 
-// TestManyDotsAreDiscardedInOneGo: a claim that was refused may have written all elements of a large collection, and
-// lists their dots as it issued them. If each version is looked for among all of these, this test does not end in time.
+// A refused conditional write may have written all elements of a large collection, and lists their dots in the order of
+// issue. This test times out if each version is searched for in that whole list.
 func TestManyDotsAreDiscardedInOneGo(t *testing.T) {
 	const many = 1 << 20
 	row, dots := Row{Versions: make([]Version, many)}, make([]Dot, 0, many/2)

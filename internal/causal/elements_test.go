@@ -151,7 +151,7 @@ func (s *side) write(r *rand.Rand, at int, kind Kind, now uint64) pair {
 	}
 	flat = slices.DeleteFunc(flat, func(v Version) bool { return v.Kind == KindTombstone })
 	isNew := func(v Version) bool { return v.Dot.Actor == last.Actor && v.Dot.Seq > last.Seq }
-	if !slices.ContainsFunc(flat, isNew) { // that something is gone needs a dot, too
+	if !slices.ContainsFunc(flat, isNew) { // a removal needs a dot too
 		next.Seq++
 		tomb := Version{Dot: next, HLC: now<<16 + next.Seq}
 		flat = append(flat, tomb)
@@ -208,7 +208,7 @@ func value(r *rand.Rand, k Kind) []byte {
 	return bytes.Repeat([]byte{'v'}, r.IntN(30))
 }
 
-// TestMembersAreOrderedByScore: a sorted set's members come in the order of Redis: by score, then by name.
+// A sorted set's members are in Redis's order: by score, then by name.
 func TestMembersAreOrderedByScore(t *testing.T) {
 	type ranked struct {
 		member string
@@ -259,7 +259,7 @@ func TestMembersAreOrderedByScore(t *testing.T) {
 
 // A version that a batch both writes and replaces is never visible, and its dot is reused. The delta lists only what
 // remains.
-func TestADotTakenBackMayGoToAnother(t *testing.T) {
+func TestAReleasedDotIsReused(t *testing.T) {
 	row := Row{
 		Versions: []Version{{Dot: Dot{1, 1}, Kind: KindHash, Payload: ElementPayload([]byte("z"), nil)}},
 		Vector:   Vector{{1, 1}},
@@ -287,7 +287,7 @@ func TestADotTakenBackMayGoToAnother(t *testing.T) {
 }
 
 // A small row that arrives again changes nothing, even if the local row is in the large form.
-func TestWhatALargeRowHasIsNoChange(t *testing.T) {
+func TestRedeliveryDoesNotChangeALargeRow(t *testing.T) {
 	row := Row{
 		Versions: []Version{{Dot: Dot{1, 1}, Kind: KindHash, Payload: ElementPayload([]byte("z"), nil)}},
 		Vector:   Vector{{1, 1}},

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// A decoder answers any bytes without a panic and without asking for more memory than a fixed multiple of them, and
-// what it accepts encodes to the same bytes again.
+// A decoder must not panic on any input, or allocate more than a fixed multiple of its size. Any input that it accepts
+// must encode to the same bytes.
 const (
 	bytesPerByte = 16
 	bytesAlways  = 8 << 10 // the error, and the runtime's own allocations

@@ -69,7 +69,8 @@ func TestMergeLaws(t *testing.T) {
 	})
 }
 
-// What either side has seen stays seen, and what either side has superseded stays superseded.
+// A merge keeps every dot that either side has seen as seen, and every dot that either side has superseded as
+// superseded.
 func TestMergeIsMonotone(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := genContainer.Draw(t, "a"), genContainer.Draw(t, "b")

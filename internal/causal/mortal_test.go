@@ -2,8 +2,9 @@ package causal
 
 import "testing"
 
-// A version is mortal when all that it replaced ends no later; what removes mortal values ends when they would have.
-func TestWhatIsMortal(t *testing.T) {
+// A version is mortal if every version that it replaced expires no later. The tombstone of mortal values expires when
+// they would have.
+func TestWhichVersionsAreMortal(t *testing.T) {
 	str := func(expiry int64) Version { return Version{Kind: KindString, Expiry: expiry} }
 	for _, x := range []struct {
 		what  string
@@ -39,8 +40,8 @@ func TestWhatIsMortal(t *testing.T) {
 	}
 }
 
-// Where a flush took one of two values, the vector still replaces what that one had seen.
-func TestAFlushedRowIsNoMortalOne(t *testing.T) {
+// If a flush dropped one of two values, the vector still supersedes the versions that this value had seen.
+func TestAFlushedRowIsNotMortal(t *testing.T) {
 	r := Replica{ActorID: 7}
 	row := Row{}.Add(Version{Dot: Dot{7, 1}, Kind: KindString, Expiry: 100, Mortal: true})
 	row.Vector = row.Vector.With(Dot{9, 4})

@@ -25,7 +25,7 @@ func TestReplicasFollowExplicitHistories(t *testing.T) {
 			"deliver":      w.deliver,
 			"deliver more": w.deliver,
 			"pull":         func(t *rapid.T) { w.pull(t, w.anyPeer(t), w.anyPeer(t)) },
-			"reap":         func(t *rapid.T) { w.reap(w.anyPeer(t), anyKey(t)) },
+			"collect":      func(t *rapid.T) { w.collect(w.anyPeer(t), anyKey(t)) },
 			"new life":     func(t *rapid.T) { w.newLife(w.anyPeer(t)) },
 			"flush":        w.beginFlush,
 			"flush comes":  w.flushArrives,
@@ -94,7 +94,7 @@ func (w *world) deliver(t *rapid.T) {
 	w.admit(t, w.anyPeer(t), rapid.SampledFrom(w.inFlight).Draw(t, "message"))
 }
 
-// beginFlush fixes what a flush drops: what two replicas have processed by now.
+// beginFlush fixes the dots that a flush drops: those that two replicas have processed so far.
 func (w *world) beginFlush(t *rapid.T) {
 	a, b := w.anyPeer(t), w.anyPeer(t)
 	dropped := a.Clock.Clone()
@@ -110,7 +110,7 @@ func (w *world) flushArrives(t *rapid.T) {
 	w.flush(w.anyPeer(t), rapid.IntRange(0, len(w.flushes)-1).Draw(t, "flush"))
 }
 
-// settle lets everybody hear of everything.
+// settle delivers every write to every replica.
 func (w *world) settle(t *rapid.T) {
 	for _, p := range w.peers {
 		for i := range w.flushes {
@@ -127,8 +127,7 @@ func (w *world) settle(t *rapid.T) {
 	w.check(t)
 }
 
-// checkOutcome: of all events ever written, exactly the values that no event has seen and no flush dropped are there,
-// at every replica.
+// checkOutcome checks that every replica has exactly the values that no event has seen and no flush has dropped.
 func (w *world) checkOutcome(t *rapid.T) {
 	for key, all := range w.all {
 		var want []Dot
@@ -158,8 +157,8 @@ func (w *world) checkOutcome(t *rapid.T) {
 func (w *world) checkNothingComesBack(t *rapid.T) {
 	for _, p := range w.peers {
 		for _, key := range slices.Sorted(maps.Keys(w.all)) {
-			if p.view(key).LiveCount(0) == 0 && !w.reap(p, key) {
-				t.Fatalf("cannot reap %v, everybody's clock has everything", p.view(key))
+			if p.view(key).LiveCount(0) == 0 && !w.collect(p, key) {
+				t.Fatalf("cannot collect %v, everybody's clock has everything", p.view(key))
 			}
 		}
 	}
@@ -195,8 +194,9 @@ func TestOverwriteIsDiscardAndAdd(t *testing.T) {
 	})
 }
 
-// A row that names dots which the replica has not processed does not follow what it has, unless it brings them.
-func TestWhatARowFollows(t *testing.T) {
+// A row that names dots which the replica has not processed does not follow the replica's state, unless it contains
+// those dots.
+func TestWhichRowsFollowAReplica(t *testing.T) {
 	one, two := Row{Versions: []Version{{Dot: Dot{7, 1}}}, Vector: Vector{{7, 2}}}, Row{
 		Versions: []Version{{Dot: Dot{7, 2}}}, Vector: Vector{{7, 2}},
 	}

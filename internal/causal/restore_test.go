@@ -5,7 +5,7 @@ import "testing"
 // restore merges another owner's answer in a comparison.
 func (n *node) restore(in Row) Restored { return n.restoreBy(in, &n.Clock) }
 
-// restoreBy does so when the other's clock is known to be this.
+// restoreBy is restore with a given clock of the other owner.
 func (n *node) restoreBy(in Row, theirs *Clock) Restored {
 	out := n.Restore(n.View(n.row), in, theirs)
 	n.row = out.Row
@@ -13,10 +13,10 @@ func (n *node) restoreBy(in Row, theirs *Clock) Restored {
 	return out
 }
 
-func (n *node) forget() { n.row = Row{} } // the row vanishes behind the replica's back
+func (n *node) forget() { n.row = Row{} } // the row vanishes without the replica noticing
 
-// Lost rows come back by a comparison, and by nothing else.
-func TestStoryALostRowIsPutBack(t *testing.T) {
+// Only a comparison restores lost rows.
+func TestLostRowIsRestored(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	b.take(a.set("v"))
 	b.forget()
@@ -35,8 +35,8 @@ func TestStoryALostRowIsPutBack(t *testing.T) {
 	}
 }
 
-// What a row's vector covers was superseded, however it looks elsewhere.
-func TestStoryAnOverwrittenValueIsNotPutBack(t *testing.T) {
+// A version that a row's vector covers is superseded, even if another owner still has it.
+func TestOverwrittenValueIsNotRestored(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	old := a.set("old")
 	b.take(old)
@@ -55,8 +55,8 @@ func TestStoryAnOverwrittenValueIsNotPutBack(t *testing.T) {
 	expect(t, "a", a.values())
 }
 
-// One sibling is lost from a row that still has another. What is there stays, also when the other owner lacks it.
-func TestStoryALostSiblingIsPutBackBesideTheOther(t *testing.T) {
+// One sibling is lost from a row that still has another. The remaining one stays, even if the other owner lacks it.
+func TestLostSiblingIsRestoredBesideTheOther(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	first := a.put("x", Context{})
 	b.take(first)
@@ -64,7 +64,7 @@ func TestStoryALostSiblingIsPutBackBesideTheOther(t *testing.T) {
 	lost := b.row
 	a.take(b.row)
 	b.row = Row{Versions: lost.Versions[1:], Vector: lost.Vector[1:]} // "x" and its entry are gone
-	expect(t, "b, damaged", b.values(), "y")
+	expect(t, "b, corrupt", b.values(), "y")
 	if out := b.restore(first); out.Lost != 1 { // an owner that never had "y"
 		t.Fatalf("restored: %+v", out)
 	}
@@ -75,7 +75,7 @@ func TestStoryALostSiblingIsPutBackBesideTheOther(t *testing.T) {
 }
 
 // A vector that lost an entry gets it back.
-func TestStoryALostVectorIsPutBack(t *testing.T) {
+func TestLostVectorEntryIsRestored(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	b.take(a.set("old"))
 	a.take(b.set("new"))
@@ -85,8 +85,8 @@ func TestStoryALostVectorIsPutBack(t *testing.T) {
 	}
 }
 
-// What a flush dropped leaves no trace in a row, and is not lost.
-func TestStoryFlushedValuesAreNotPutBack(t *testing.T) {
+// A flushed version leaves no trace in a row, but does not count as lost.
+func TestFlushedValuesAreNotRestored(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	b.take(a.set("v"))
 	dropped := a.Clock.Clone()
@@ -100,7 +100,7 @@ func TestStoryFlushedValuesAreNotPutBack(t *testing.T) {
 
 // Below the watermark, an absent row may have been collected. An answer from before the other owner had the tombstone
 // must not resurrect the value, so nothing of that row is merged.
-func TestStoryAnAnswerOlderThanACollectedDeletion(t *testing.T) {
+func TestAnswerOlderThanACollectedDeletionIsIgnored(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	old := a.set("v")
 	b.take(old)
@@ -121,9 +121,9 @@ func TestStoryAnAnswerOlderThanACollectedDeletion(t *testing.T) {
 	}
 }
 
-// Once the other owner has processed everything that was collected here, what it still holds was lost here. That
-// includes dots below the watermark, which log trimming raises over nearly every dot.
-func TestStoryBelowTheWatermarkALostRowIsPutBack(t *testing.T) {
+// Once the other owner has processed everything that was collected here, any version that it still holds was lost here.
+// That includes dots below the watermark, which log trimming raises over nearly every dot.
+func TestLostRowBelowTheWatermarkIsRestored(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	b.take(a.set("v"))
 	b.Watermark = b.row.Vector // the log was trimmed
@@ -141,7 +141,7 @@ func TestStoryBelowTheWatermarkALostRowIsPutBack(t *testing.T) {
 }
 
 // The whole watermark counts, not just its entry for the version's actor, because another actor may have deleted it.
-func TestStoryTheWholeWatermarkMustBeCovered(t *testing.T) {
+func TestRestoreNeedsTheWholeWatermarkCovered(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	old := a.set("v")
 	b.take(old)
@@ -154,9 +154,9 @@ func TestStoryTheWholeWatermarkMustBeCovered(t *testing.T) {
 	}
 }
 
-// Why the caller must compare clocks: the tombstone is lost too, and the other owner has not heard of it yet. With its
-// answer alone nobody can tell "v" from a lost value; that its clock lacks the tombstone's dot tells.
-func TestStoryAnAnswerOlderThanALostDeletion(t *testing.T) {
+// The caller must compare clocks. Here the tombstone is lost too, and the other owner has not received it yet. Its
+// answer alone makes "v" look like a lost value; only its clock, which lacks the tombstone's dot, shows the difference.
+func TestAnswerOlderThanALostDeletionNeedsAClockCheck(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	b.take(a.set("v"))
 	clockOfA := a.Clock.Clone()
@@ -171,8 +171,8 @@ func TestStoryAnAnswerOlderThanALostDeletion(t *testing.T) {
 	}
 }
 
-// A row that was robbed of its versions deletes nothing elsewhere.
-func TestStoryAVectorAloneDeletesNothing(t *testing.T) {
+// A row that has lost its versions deletes nothing on other owners.
+func TestRestoredVectorAloneDeletesNothing(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	b.take(a.set("v"))
 	b.row.Versions = nil
@@ -182,9 +182,9 @@ func TestStoryAVectorAloneDeletesNothing(t *testing.T) {
 	expect(t, "a", a.values(), "v")
 }
 
-// Two owners have the same element, which ends at different times since one of them had forgotten what said when. The
-// later end counts.
-func TestStoryAnElementExpiresAlike(t *testing.T) {
+// Two owners have the same element with different expiries, because one has collected the version that set the TTL. The
+// later expiry wins.
+func TestRestoreKeepsTheLaterExpiryOfAnElement(t *testing.T) {
 	for _, x := range []struct{ a, b, want int64 }{{100, 200, 200}, {100, 0, 0}, {100, 100, 100}} {
 		a, b := newNode(1), newNode(2)
 		v := Version{Dot: a.Next(), Kind: KindSet, Expiry: x.a, Payload: ElementPayload([]byte("member"), nil)}

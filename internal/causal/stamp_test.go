@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// On both sides of each limit of the short stamp a version is read as it was written, and no part of a stamp is one.
+// On both sides of each limit of the short stamp, a version round-trips, and no prefix of a stamp is a valid stamp.
 func TestStampsKeepAllOfAVersion(t *testing.T) {
 	e, short := newElements(KindHash), 0
 	for life := range Actor(1<<shortActor + 2) {
@@ -35,7 +35,7 @@ func TestStampsKeepAllOfAVersion(t *testing.T) {
 }
 
 // Elements whose positions share a prefix are ordered by name. A cursor between their positions still separates them.
-func TestCursorsPartElementsThatAreKeptTogether(t *testing.T) {
+func TestCursorsSeparateElementsWithASharedPrefix(t *testing.T) {
 	e, seen := newElements(KindSet), map[uint64][]byte{}
 	places := []uint64{0, PositionEnd}
 	for i := uint64(1); e.Len() < 20; i++ {

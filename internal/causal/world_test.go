@@ -27,7 +27,7 @@ type message struct {
 	dead        dots
 }
 
-// saved is a context some client keeps.
+// saved is a context that a client keeps.
 type saved struct {
 	key  string
 	ctx  Context
@@ -36,18 +36,18 @@ type saved struct {
 
 // world is a partition with its clients and its network, in which everything may be late and come twice.
 type world struct {
-	peers    []*peer
-	lives    int
-	all      map[string]events
-	inFlight []message
-	contexts []saved
-	flushes  []Clock
-	flushed  dots // every dot that some flush dropped
-	reaped   dots // every dot that somebody forgot: dead for all, so not compared
+	peers     []*peer
+	lives     int
+	all       map[string]events
+	inFlight  []message
+	contexts  []saved
+	flushes   []Clock
+	flushed   dots // every dot that some flush dropped
+	collected dots // dots that any replica has collected; dead everywhere, so not compared
 }
 
 func newWorld(peers int) *world {
-	w := &world{all: map[string]events{}, flushed: dots{}, reaped: dots{}}
+	w := &world{all: map[string]events{}, flushed: dots{}, collected: dots{}}
 	for range peers {
 		p := &peer{rows: map[string]Row{}, clock: dots{}, flushed: dots{}, dead: dots{},
 			known: map[string]events{}, held: map[string]events{}}
@@ -62,7 +62,7 @@ func (w *world) newLife(p *peer) {
 	p.ActorID, p.Seq = Actor(w.lives), 0
 }
 
-// live is the reference's answer to what the peer's row holds.
+// live returns the versions that the reference expects in the peer's row.
 func (p *peer) live(key string) events {
 	return p.known[key].latest().without(p.gone(p.known[key]))
 }
@@ -100,7 +100,7 @@ func (p *peer) message(key string) message {
 	return m
 }
 
-// admit takes a message in, and compares all that Admit says with the reference.
+// admit delivers a message, and compares all results of Admit with the reference.
 func (w *world) admit(t *rapid.T, p *peer, m message) {
 	before, liveBefore := p.view(m.key), p.live(m.key)
 	out := p.Admit(before, m.row)
@@ -127,8 +127,8 @@ func (w *world) admit(t *rapid.T, p *peer, m message) {
 	uncovered, forgotten := false, false
 	for d, e := range liveBefore {
 		uncovered = uncovered || e.kind != KindTombstone && !m.known.has(d)
-		// the sender has had the flush that drops it, this peer not yet: either answer
-		forgotten = forgotten || w.reaped[d]
+		// the sender has applied the flush that drops it and this peer has not, so either answer is right
+		forgotten = forgotten || w.collected[d]
 	}
 	if out.Uncovered != uncovered && !forgotten {
 		t.Fatalf("Uncovered = %v for %v into %v", out.Uncovered, m.row, before)
@@ -156,8 +156,8 @@ func (w *world) pull(t *rapid.T, to, from *peer) {
 	to.clock.add(from.clock)
 }
 
-// reap collects a row without values, if every clock covers all that its vector represents.
-func (w *world) reap(p *peer, key string) bool {
+// collect removes a row without values, if every clock covers all that its vector represents.
+func (w *world) collect(p *peer, key string) bool {
 	row := p.view(key)
 	for i := range row.Versions {
 		if row.Versions[i].Kind != KindTombstone {
@@ -171,7 +171,7 @@ func (w *world) reap(p *peer, key string) bool {
 	}
 	delete(p.rows, key)
 	for d := range p.known[key] {
-		p.dead[d], w.reaped[d] = true, true
+		p.dead[d], w.collected[d] = true, true
 	}
 	delete(p.held, key)
 	return true
@@ -211,14 +211,14 @@ func (w *world) check(t *rapid.T) {
 
 // compared omits the dots that any replica has collected: they are dead everywhere, and may be dropped at any time.
 func (w *world) compared(list []Dot) []Dot {
-	return slices.DeleteFunc(list, func(d Dot) bool { return w.reaped[d] })
+	return slices.DeleteFunc(list, func(d Dot) bool { return w.collected[d] })
 }
 
 // checkContext checks that a context covers what the row has seen, and no event that has not reached the peer.
 func (w *world) checkContext(t *rapid.T, p *peer, key string) {
 	ctx := p.view(key).Context()
 	for d := range w.all[key] {
-		if p.held[key].has(d) && !ctx.Covers(d) || ctx.Covers(d) && !p.known[key].has(d) && !w.reaped[d] {
+		if p.held[key].has(d) && !ctx.Covers(d) || ctx.Covers(d) && !p.known[key].has(d) && !w.collected[d] {
 			t.Fatalf("context %v covers %v: %v", ctx, d, ctx.Covers(d))
 		}
 	}

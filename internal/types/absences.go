@@ -14,8 +14,8 @@ type Absences struct {
 	recent, older map[uint64]uint64 // tickets by the hash of their key
 }
 
-// maxRecentAbsences is the number of other missing keys that can be watched before a ticket may be forgotten. Nobody
-// returns a ticket, so twice as many are kept, in about 5 MB.
+// maxRecentAbsences is the number of other missing keys that can be watched before a ticket may be forgotten. Tickets
+// are never released, so twice as many are kept, in about 5 MB.
 const maxRecentAbsences = 1 << 16
 
 // AbsencesFrom returns Absences whose tickets follow last. It is for a coordinator that shares its actor ID with its
@@ -53,8 +53,8 @@ func (a *Absences) Written(key []byte) {
 
 // ShareTickets makes a Space that runs on another goroutine get its tickets within calls of exclusive.
 func (s *Space) ShareTickets(exclusive func(f func())) {
-	get := s.picture.Ticket
-	s.picture.Ticket = func(key []byte) (ticket uint64) {
+	get := s.snapshot.Ticket
+	s.snapshot.Ticket = func(key []byte) (ticket uint64) {
 		exclusive(func() { ticket = get(key) })
 		return ticket
 	}

@@ -17,11 +17,11 @@ func (s *Space) Attempt(run func() (stays bool)) {
 	s.scripted, s.ReadsState = true, false
 	s.attempts++
 	if run() {
-		exists := func(x *place) bool { return x.row.LiveCount(s.picture.Now) > 0 }
+		exists := func(x *place) bool { return x.row.LiveCount(s.snapshot.Now) > 0 }
 		creates := !slices.ContainsFunc(s.saved, func(x savedPlace) bool { return exists(&x.place) })
 		removes := !slices.ContainsFunc(s.saved, func(x savedPlace) bool { return exists(&s.places[x.index]) })
 		locks := slices.ContainsFunc(s.saved, func(x savedPlace) bool {
-			return !exists(&x.place) && s.places[x.index].isNewLock(s.picture.Now)
+			return !exists(&x.place) && s.places[x.index].isNewLock(s.snapshot.Now)
 		})
 		s.Conditional = s.Conditional || locks || s.ReadsState && len(s.saved) > 0 && (creates || removes)
 		s.ReadsState = s.ReadsState || readState

@@ -14,7 +14,7 @@ func TestRunningACommandChangesNothing(t *testing.T) {
 	first := *s.try("getset", "k", "w")
 	dot := first.Dots[0]
 	if s.r.Seq != seq || !causal.Same(before, s.rows["k"]) || string(s.rows["k"].Versions[0].Payload) != "v" {
-		t.Fatal("the picture changed")
+		t.Fatal("the snapshot changed")
 	}
 	again := s.try("getset", "k", "w")
 	if again.Dots[0] != dot || !causal.Same(first.After, again.After) || show(again.Reply) != `"v"` {
@@ -30,8 +30,8 @@ func TestCommandsRunOnTheOutcomeOfOthers(t *testing.T) {
 	c := s.try("set", "k", "new")
 	for range 3 {
 		dots = append(dots, c.Dots...)
-		picture := Snapshot{Row: c.After, Now: s.now, HLC: c.Stamp, Last: dots[len(dots)-1], Clock: &s.r.Clock}
-		c.Code, c.Args, c.Snapshot = Named("getset"), [][]byte{[]byte("newer")}, picture
+		snapshot := Snapshot{Row: c.After, Now: s.now, HLC: c.Stamp, Last: dots[len(dots)-1], Clock: &s.r.Clock}
+		c.Code, c.Args, c.Snapshot = Named("getset"), [][]byte{[]byte("newer")}, snapshot
 		c.Run()
 	}
 	c.Dots = append(dots, c.Dots...)
@@ -42,7 +42,7 @@ func TestCommandsRunOnTheOutcomeOfOthers(t *testing.T) {
 }
 
 // A read-modify-write cannot rely on one owner's row. No command declares this: it follows from what the command did.
-func TestAWriteThatLooksSaysSo(t *testing.T) {
+func TestReadModifyWriteAsksForAQuorumRead(t *testing.T) {
 	s := newStore(t)
 	s.do("set", "k", "v")
 	for _, x := range []struct {

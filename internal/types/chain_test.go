@@ -52,7 +52,7 @@ func TestAChainRunsInOrderAndIsWrittenOnce(t *testing.T) {
 }
 
 // A chain that begins with a plain SET does not depend on the previous value, whatever else it contains.
-func TestAChainLooksOnlyAtWhatItDidNotWrite(t *testing.T) {
+func TestAChainReadsOnlyValuesThatItDidNotWrite(t *testing.T) {
 	s := newStore(t)
 	for _, x := range []struct {
 		commands         []string
@@ -86,7 +86,7 @@ func TestAChainOnSiblings(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoChainIsRefused(t *testing.T) {
+func TestInvalidChainIsRefused(t *testing.T) {
 	s := newStore(t)
 	good := Chain{}
 	good.Add(Named("set"), [][]byte{[]byte("v")})
@@ -105,7 +105,7 @@ func TestWhatIsNoChainIsRefused(t *testing.T) {
 	}
 }
 
-func TestWhatAChainAnswersIsBounded(t *testing.T) {
+func TestChainRepliesAreBounded(t *testing.T) {
 	defer func(n int) { maxReplies = n }(maxReplies)
 	maxReplies = 16
 	s := newStore(t)

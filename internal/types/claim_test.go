@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestClaims(t *testing.T) {
+func TestConditionalWrites(t *testing.T) {
 	script(t, `
 		set k one nx => OK
 		set k two nx => (nil)
@@ -28,7 +28,7 @@ func TestClaims(t *testing.T) {
 }
 
 // Each lock holder gets a larger fencing token than the previous one, whether that lock was released or expired.
-func TestFencesGrow(t *testing.T) {
+func TestFencingTokensGrow(t *testing.T) {
 	script(t, `
 		fence k => (nil)
 		set k one nx px 1500 => OK

@@ -187,7 +187,7 @@ func TestLevel2WritesNoOriginAndNoFlag(t *testing.T) {
 }
 
 // A later dot on the key would claim to have seen the proposal.
-func TestAReplicaWithAnUnstoredProposalBuriesNothing(t *testing.T) {
+func TestAReplicaWithAnUnstoredProposalWritesNoTombstone(t *testing.T) {
 	rows, _ := threeSides(t, "set k v", []string{"del k", "expire k 100"})
 	s := newStore(t)
 	s.r.ActorID = 0xf

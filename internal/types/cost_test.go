@@ -58,7 +58,7 @@ func BenchmarkNear(b *testing.B) {
 	}
 }
 
-func TestASearchOfALargeSetFindsWhatIsNear(t *testing.T) {
+func TestAGeoSearchOfALargeSetVisitsOnlyNearbyMembers(t *testing.T) {
 	grid(t).cheap(
 		`geosearch {k}z frommember m1000 byradius 5 km => [m1000]`,
 		`geosearch {k}z fromlonlat 0.02 0 bybox 20 20 km asc => [m0 m1]`,
@@ -79,7 +79,7 @@ func TestAnIntersectionCostsItsSmallestSet(t *testing.T) {
 	)
 }
 
-func TestWhatCarriesNothingCostsNothing(t *testing.T) {
+func TestCommandsThatMoveNoElementsCostNothing(t *testing.T) {
 	grid(t).cheap(`rename {k}z {k}z => OK`, `renamenx {k}z {k}s => 0`, `copy {k}z {k}s => 0`)
 }
 
@@ -93,7 +93,7 @@ func TestAPageThatIsNotSortedCostsThatPage(t *testing.T) {
 }
 
 // An expired value stays in its row for some seconds, or while an owner is down, and must not slow commands down.
-func TestWhatHasExpiredCostsNothing(t *testing.T) {
+func TestExpiredValuesDoNotSlowCommands(t *testing.T) {
 	s := grid(t)
 	s.do("pexpire", "{k}z", "10")
 	s.now += 10

@@ -2,7 +2,7 @@ package types
 
 import "testing"
 
-func TestACountDoesNotEndWithACollectionBesideIt(t *testing.T) {
+func TestACounterDoesNotExpireWithASiblingCollection(t *testing.T) {
 	a, b := sides(t)
 	a.say("hset k f 1; expire k 10")
 	b.now++

@@ -10,7 +10,7 @@ import (
 	"shoal/internal/causal"
 )
 
-func TestCounting(t *testing.T) {
+func TestIncrements(t *testing.T) {
 	script(t, `
 		incr k => 1
 		incr k => 2
@@ -53,7 +53,7 @@ func TestCounting(t *testing.T) {
 	`)
 }
 
-func TestWhatCannotBeCounted(t *testing.T) {
+func TestInvalidIncrementsAreRefused(t *testing.T) {
 	script(t, `
 		set k text => OK
 		incr k => ERR value is not an integer or out of range
@@ -79,7 +79,7 @@ func TestWhatCannotBeCounted(t *testing.T) {
 	`)
 }
 
-func TestCountingFloats(t *testing.T) {
+func TestFloatIncrements(t *testing.T) {
 	script(t, `
 		incrbyfloat k 10.50 => "10.5"
 		incrbyfloat k 0.1 => "10.6"
@@ -99,7 +99,7 @@ func TestCountingFloats(t *testing.T) {
 	`)
 }
 
-func TestACountKeepsItsEnd(t *testing.T) {
+func TestAnIncrementKeepsTheTTL(t *testing.T) {
 	script(t, `
 		set k 5 ex 10 => OK
 		incr k => 6

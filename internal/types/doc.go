@@ -7,7 +7,7 @@
 // it. Running it has no side effects and reads no clock. So a coordinator can discard the outcome, run the command
 // again on a newer snapshot, or run several commands in sequence and store them as one write.
 //
-// What a command reads determines how it is coordinated, and no table row has to declare it: a read-modify-write
+// A command's reads determine how it is coordinated, and no table row has to declare that: a read-modify-write
 // (Call.ReadsState) cannot rely on a single replica.
 //
 // A multi-key command, such as SMOVE, runs on a Space, which holds keys of one slot and stores their writes atomically.

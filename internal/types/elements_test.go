@@ -45,7 +45,7 @@ func fields(s *store, key string) string {
 
 // Additions, changes and removals from both sides of a network partition are merged. A removal affects only what it had
 // seen.
-func TestBothSidesOfACutWriteAHash(t *testing.T) {
+func TestHashMergesAfterNetworkPartition(t *testing.T) {
 	for _, x := range []struct{ before, left, right, want string }{
 		{"hset a 1", "hset b 2", "hset c 3", "a=1 b=2 c=3"},
 		{"hset a 1 b 1", "hdel a", "hset b 2", "b=2"},
@@ -77,7 +77,7 @@ func TestBothSidesOfACutWriteAHash(t *testing.T) {
 
 // A third owner has merged one side's write with the other side's EXPIRE, before that side deleted the key, perhaps in
 // a transaction. The other owners receive the field afterwards, and it expires for them at the same time.
-func TestADeletedHashStillSaysWhenOldFieldsEnd(t *testing.T) {
+func TestADeletedHashKeepsTheExpiryOfOldFields(t *testing.T) {
 	for _, del := range []func(*store){func(s *store) { s.do("del", "k") }, func(s *store) { s.say("del k") }} {
 		a, b := sides(t)
 		c := newStore(t)
@@ -107,7 +107,7 @@ func TestADeletedHashStillSaysWhenOldFieldsEnd(t *testing.T) {
 }
 
 // A hash that replaces one with a TTL does not expire on any owner, although its fields are older.
-func TestAHashThatIsRenamedDoesNotEndWithAnother(t *testing.T) {
+func TestARenamedHashDoesNotInheritTheTargetsTTL(t *testing.T) {
 	for _, within := range []bool{true, false} {
 		a, b := sides(t)
 		a.do("hset", "{k}old", "f", "v")

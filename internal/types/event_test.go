@@ -67,7 +67,7 @@ func TestOnlyWantedEventsAreKept(t *testing.T) {
 }
 
 // If no "expired" event was emitted for a key yet, it is emitted when the next value replaces the key.
-func TestTheEndOfAKeyIsToldOnce(t *testing.T) {
+func TestExpiredEventIsEmittedOnce(t *testing.T) {
 	s := newStore(t)
 	s.call.Rules.Events = ExpiredEvents
 	for _, x := range []struct {

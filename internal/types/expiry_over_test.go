@@ -3,7 +3,7 @@ package types
 import "testing"
 
 // If a collection was written on both sides of a network partition, one part may expire before the other.
-func TestANewEndBringsNoElementBack(t *testing.T) {
+func TestANewTTLRevivesNoExpiredElement(t *testing.T) {
 	for _, large := range []bool{false, true} {
 		a, b := sides(t)
 		a.large, b.large = large, large

@@ -7,7 +7,7 @@ import (
 )
 
 // Two coordinators set a TTL in the same millisecond, and each receives the other's delta.
-func TestEndingsOfOneMomentEndAlikeEverywhere(t *testing.T) {
+func TestTTLsOfTheSameMillisecondConverge(t *testing.T) {
 	for _, seconds := range [][2]string{{"10", "1000"}, {"1000", "10"}} {
 		a, b := sides(t)
 		a.large, b.large = true, true

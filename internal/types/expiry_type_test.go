@@ -2,7 +2,7 @@ package types
 
 import "testing"
 
-func TestANewEndLeavesTheTypeThatIsShown(t *testing.T) {
+func TestANewTTLKeepsTheVisibleType(t *testing.T) {
 	for _, hidden := range []string{"set k v", "incr k", "set k 1; incr k"} {
 		a, b := sides(t)
 		a.say(hidden)

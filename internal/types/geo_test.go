@@ -3,7 +3,7 @@ package types
 import "testing"
 
 // The replies are those of redis-server 7.0.15.
-func TestPlaces(t *testing.T) {
+func TestGeoCommands(t *testing.T) {
 	script(t, `
 		geoadd g 13.361389 38.115556 Palermo 15.087269 37.502669 Catania => 2
 		geoadd g ch 13.5 38.2 Palermo 12.758489 38.788135 edge1 17.241510 38.788135 edge2 => 3
@@ -28,7 +28,7 @@ func TestPlaces(t *testing.T) {
 	`)
 }
 
-func TestSearchingPlaces(t *testing.T) {
+func TestGeoSearch(t *testing.T) {
 	script(t, `
 		geoadd g 13.361389 38.115556 Palermo 15.087269 37.502669 Catania 12.758489 38.788135 edge1 17.241510 38.788135 edge2 => 4
 		geosearch g fromlonlat 15 37 byradius 200 km asc => [Catania Palermo]

@@ -62,7 +62,7 @@ func TestEstimates(t *testing.T) {
 }
 
 // Elements added on both sides of a network partition are counted, before and after the next PFADD.
-func TestBothSidesOfACutAddToAHyperLogLog(t *testing.T) {
+func TestHyperLogLogMergesAfterNetworkPartition(t *testing.T) {
 	a, b := sides(t)
 	a.do("pfadd", "k", "1", "2")
 	meet("k", a, b)

@@ -32,7 +32,7 @@ func refusesWrite(c *Call) bool {
 
 // refusesWrite is refusesWrite for an operation on a Space. A script may run until it calls a write.
 func (s *Space) refusesWrite(code Code) bool {
-	if !s.Rules.Imports.Has(s.database) || !code.Write() || s.picture.behind != 0 {
+	if !s.Rules.Imports.Has(s.database) || !code.Write() || s.snapshot.behind != 0 {
 		return false
 	}
 	cmd := code.Command()

@@ -95,7 +95,7 @@ func (s *Space) currentOverlay() (o *keyOverlay, errText string) {
 	created := o.created.Draft()
 	for _, key := range o.written {
 		x := s.place(key)
-		switch exists := x.row.Visible(s.picture.Now) != nil; {
+		switch exists := x.row.Visible(s.snapshot.Now) != nil; {
 		case x.was && exists:
 			delete(o.deleted, string(key))
 		case x.was:
@@ -185,7 +185,7 @@ func (s *Space) visibleKeys(keys []ListedKey, end ring.Cursor) (visible []Listed
 			continue // the Space was given another row than the replica's, and has created the key again
 		}
 		if x := s.place(k.Name); x != nil && !x.missing {
-			v := x.row.Visible(s.picture.Now)
+			v := x.row.Visible(s.snapshot.Now)
 			if v == nil {
 				continue
 			}

@@ -43,14 +43,14 @@ func TestLists(t *testing.T) {
 }
 
 // A push is written at once. The result of a pop depends on what other replicas may hold.
-func TestPushesNeedNotLook(t *testing.T) {
+func TestPushesNeedNoQuorumRead(t *testing.T) {
 	s := newStore(t)
 	if s.try("rpush", "l", "a").ReadsState || !s.try("lpop", "l").ReadsState || !s.try("rpushx", "l", "a").ReadsState {
 		t.Fatal("who looks?")
 	}
 }
 
-func TestListsTellTheirEvents(t *testing.T) {
+func TestListsEmitTheirEvents(t *testing.T) {
 	s := newStore(t)
 	s.call.Rules.Events = AllEvents
 	for _, x := range []struct {

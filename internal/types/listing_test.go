@@ -7,7 +7,7 @@ import (
 )
 
 // A listing streams the same reply as the command returns at once, even if its key changes between two pieces.
-func TestAListingShowsItsMoment(t *testing.T) {
+func TestAListingStreamsASnapshot(t *testing.T) {
 	s := newStore(t)
 	s.large = true
 	for i := range 600 {

@@ -76,7 +76,7 @@ func (s *Space) renewsLock() bool {
 	for i := range s.places {
 		x := &s.places[i]
 		r := x.renewal
-		if x.written && r.retimed && (r.check == HolderFound || !r.edited) && x.row.LiveCount(s.picture.Now) > 0 {
+		if x.written && r.retimed && (r.check == HolderFound || !r.edited) && x.row.LiveCount(s.snapshot.Now) > 0 {
 			return true
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 // These cases follow the table of merge rules in docs/merging.md. Both sides have seen the commands before the network
 // partition, and the right side writes slightly later.
-func TestWhatMergesHow(t *testing.T) {
+func TestMergeRules(t *testing.T) {
 	for _, x := range []struct{ before, left, right, look, want string }{
 		{"set 1", "del", "set 2", "get", `"2"`},
 		{"hset a 1 b 1", "del", "hset c 2", "hgetall", "[c:2]"},

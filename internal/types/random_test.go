@@ -24,7 +24,7 @@ func TestRandomElements(t *testing.T) {
 }
 
 // Every element is chosen about as often as any other, and none twice in one answer to a positive count.
-func TestChanceIsFair(t *testing.T) {
+func TestRandomElementsAreUniform(t *testing.T) {
 	s := newStore(t)
 	const fields, rounds, some = 20, 2000, 5
 	for i := range fields {

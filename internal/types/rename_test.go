@@ -81,7 +81,7 @@ func TestCopy(t *testing.T) {
 }
 
 // RENAME moves everything that a key holds: siblings, increments, and collections with all their elements.
-func TestEveryTypeIsCarried(t *testing.T) {
+func TestRenameMovesEveryType(t *testing.T) {
 	s := newStore(t)
 	s.vset("", "1")
 	s.vset("", "2")
@@ -107,7 +107,7 @@ func TestEveryTypeIsCarried(t *testing.T) {
 }
 
 // An increment that arrives after a rename applies to the old key name, not to the value that was moved.
-func TestWhatWasCountedStaysOver(t *testing.T) {
+func TestALateIncrementDoesNotFollowARename(t *testing.T) {
 	s := newStore(t)
 	s.dialogue(`
 		incrby {k}n 5 => 5
@@ -163,7 +163,7 @@ func TestLongestCommonSubsequence(t *testing.T) {
 }
 
 // An increment between Fetch and Leave stays under the old name, and nothing else does.
-func TestACounterThatIsCarriedAwayIsCountedOnce(t *testing.T) {
+func TestARenamedCounterIsCountedOnce(t *testing.T) {
 	for _, x := range []struct{ before, between, left string }{
 		{"incrby k 10", "incr k", `"1"`},
 		{"set k 7;incrby k 3", "incr k;incr k", `"2"`},

@@ -2,7 +2,7 @@ package types
 
 import "testing"
 
-func TestANewNameLeavesTheTypeThatIsShown(t *testing.T) {
+func TestRenameKeepsTheVisibleType(t *testing.T) {
 	for _, command := range []string{"rename k {k}x", "copy k {k}x"} {
 		a, b := sides(t)
 		a.say("set k v")

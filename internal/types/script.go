@@ -86,7 +86,7 @@ func (s *Space) Publish(class Events, channel string, message []byte) {
 }
 
 // Wall is the time by the clock of the coordinator, unix ms.
-func (s *Space) Wall() int64 { return s.picture.Wall() }
+func (s *Space) Wall() int64 { return s.snapshot.Wall() }
 
 // Now is the time that decides expiry; see Snapshot.
-func (s *Space) Now() int64 { return s.picture.Now }
+func (s *Space) Now() int64 { return s.snapshot.Now }

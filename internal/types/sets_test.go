@@ -91,7 +91,7 @@ func TestAMemberMovesToAnotherSet(t *testing.T) {
 }
 
 // An existing member is not written again, but one owner's row cannot prove that it exists.
-func TestToAddWhatIsThereWritesNothing(t *testing.T) {
+func TestAddingAnExistingMemberWritesNothing(t *testing.T) {
 	s := newStore(t)
 	if c := s.try("sadd", "s", "a"); c.ReadsState {
 		t.Error("a new member waits for other owners")

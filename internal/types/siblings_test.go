@@ -20,7 +20,7 @@ func (s *store) context() string {
 	return string(context)
 }
 
-func TestWhatVGetShows(t *testing.T) {
+func TestVGetReturnsSiblings(t *testing.T) {
 	s := newStore(t)
 	s.vset("", "older")
 	s.now++
@@ -41,7 +41,7 @@ func TestWhatVGetShows(t *testing.T) {
 	}
 }
 
-func TestAContextReplacesWhatItHasSeen(t *testing.T) {
+func TestAContextReplacesTheVersionsThatItCovers(t *testing.T) {
 	s := newStore(t)
 	s.vset("", "1")
 	s.vset("", "2")
@@ -89,7 +89,7 @@ func TestAnExpiryIsForEachSibling(t *testing.T) {
 }
 
 // PERSIST replies according to the value that GET and TTL show, regardless of its siblings.
-func TestPersistAnswersForWhatIsShown(t *testing.T) {
+func TestPersistRepliesForTheVisibleValue(t *testing.T) {
 	s := newStore(t)
 	s.vset("", "1")
 	s.do("expire", "k", "10")
@@ -122,7 +122,7 @@ func TestAContextBelongsToItsKeyAndCannotBeMadeUp(t *testing.T) {
 }
 
 // A context that names dots which this replica has not processed comes from a client that has seen newer state.
-func TestAContextAheadLooksForMore(t *testing.T) {
+func TestAContextAheadOfTheReplicaAsksForAQuorumRead(t *testing.T) {
 	ahead := newStore(t)
 	ahead.do("set", "k", "v")
 	behind := newStore(t)

@@ -55,7 +55,7 @@ func TestSortedSetsOfSeveralKeys(t *testing.T) {
 	`)
 }
 
-func TestPlacesInSeveralKeys(t *testing.T) {
+func TestGeoCommandsOnSeveralKeys(t *testing.T) {
 	newStore(t).dialogue(`
 		geoadd {k}g 13.361389 38.115556 Palermo 15.087269 37.502669 Catania => 2
 		geosearchstore {k}h {k}g fromlonlat 15 37 byradius 200 km asc => 2

@@ -143,7 +143,7 @@ func TestPopsOfASortedSet(t *testing.T) {
 }
 
 // Ranges of a large set are those of a sorted list, whichever end is nearer.
-func TestOnlyWhatIsAskedForIsSorted(t *testing.T) {
+func TestOnlyTheRequestedRangeIsSorted(t *testing.T) {
 	for _, n := range []int{0, 1, 2, 7, 100} {
 		var all []ranked
 		for i := range n {
@@ -196,9 +196,9 @@ func TestScoresAreReadAsRedisDoes(t *testing.T) {
 	}
 }
 
-// If both sides of a network partition score one member, the newest score wins on both. What the other side had not
-// seen stays.
-func TestBothSidesOfACutWriteASortedSet(t *testing.T) {
+// If both sides of a network partition score one member, the newest score wins on both. Members that the other side had
+// not seen stay.
+func TestSortedSetMergesAfterNetworkPartition(t *testing.T) {
 	for _, x := range []struct{ before, left, right, want string }{
 		{"zadd 1 a", "zadd 2 b", "zadd 3 c", "[a:1 b:2 c:3]"},
 		{"zadd 1 a", "zadd 5 a", "zadd 3 a", "[a:3]"},

@@ -58,16 +58,16 @@ type Space struct {
 	database int
 	name     []byte // stored name of the key being looked up
 
-	slot    ring.Slot
-	last    causal.Dot // the newest dot issued before Begin
-	picture Snapshot   // for the next command; its Row is not used
-	places  []place
-	byKey   map[string]int // index into places, once there are many
-	overlay *keyOverlay    // nil until keys are listed
-	missing [][]byte
-	grown   int  // bytes that writes and published messages have added; see Memory
-	code    Code // of the running command
-	call    Call
+	slot     ring.Slot
+	last     causal.Dot // the newest dot issued before Begin
+	snapshot Snapshot   // for the next command; its Row is not used
+	places   []place
+	byKey    map[string]int // index into places, once there are many
+	overlay  *keyOverlay    // nil until keys are listed
+	missing  [][]byte
+	grown    int  // bytes that writes and published messages have added; see Memory
+	code     Code // of the running command
+	call     Call
 }
 
 // place is a key and its row.
@@ -119,14 +119,14 @@ func (s *Space) Begin(slot ring.Slot, p Snapshot) {
 	clear(s.places)
 	clear(s.missing)
 	*s = Space{
-		Rules: s.Rules, name: s.name[:0], slot: slot, last: p.Last, picture: p, places: s.places[:0],
+		Rules: s.Rules, name: s.name[:0], slot: slot, last: p.Last, snapshot: p, places: s.places[:0],
 		missing: s.missing[:0], saved: s.saved[:0], call: s.call,
 	}
 }
 
 // AddRow adds a key with its row as Replica.View shows it. The key's bytes must not change while the Space is used.
 func (s *Space) AddRow(key []byte, row causal.Row) {
-	s.add(place{key: key, row: row, was: row.LiveCount(s.picture.Now) > 0})
+	s.add(place{key: key, row: row, was: row.LiveCount(s.snapshot.Now) > 0})
 }
 
 // NeedCurrent reports whether the replica has every acknowledged write of the partition, as a command that lists keys
@@ -222,7 +222,7 @@ func (s *Space) on(key []byte, inPlace bool, run func(*Call)) Reply {
 		return Reply{Form: Error, Err: errText}
 	}
 	c := &s.call
-	c.Key, c.Rules, c.Snapshot = key, s.Rules, s.picture
+	c.Key, c.Rules, c.Snapshot = key, s.Rules, s.snapshot
 	if x.written {
 		x.row = x.row.ToEditable()
 	}
@@ -248,7 +248,7 @@ func (s *Space) on(key []byte, inPlace bool, run func(*Call)) Reply {
 		x.renewal.noteWrite(c)
 		x.row, x.written, x.replaced = c.After, true, x.replaced || c.Replaces
 		s.overlay.noteWrite(x.key)
-		s.picture.Last, s.picture.HLC = c.Dots[len(c.Dots)-1], c.Stamp
+		s.snapshot.Last, s.snapshot.HLC = c.Dots[len(c.Dots)-1], c.Stamp
 	}
 	x.draft, c.draft = c.draft, stringDraft{}
 	return c.Reply
@@ -298,7 +298,7 @@ func (s *Space) find(key []byte) (x *place, errText string) {
 		}
 		if s.Row != nil {
 			if row, ok := s.Row(key); ok {
-				s.add(place{key: key, row: row, was: row.LiveCount(s.picture.Now) > 0})
+				s.add(place{key: key, row: row, was: row.LiveCount(s.snapshot.Now) > 0})
 				return &s.places[len(s.places)-1], ""
 			}
 		}
@@ -329,7 +329,8 @@ func (s *Space) Writes() bool {
 
 // Removes reports whether all writes were deletions.
 func (s *Space) Removes() bool {
-	return !slices.ContainsFunc(s.places, func(x place) bool { return x.written && x.row.LiveCount(s.picture.Now) > 0 })
+	keepsValue := func(x place) bool { return x.written && x.row.LiveCount(s.snapshot.Now) > 0 }
+	return !slices.ContainsFunc(s.places, keepsValue)
 }
 
 // Creates reports whether none of the written keys existed before.
@@ -338,7 +339,7 @@ func (s *Space) Creates() bool {
 }
 
 // Stamp returns the newest hybrid logical clock value assigned.
-func (s *Space) Stamp() uint64 { return s.picture.HLC }
+func (s *Space) Stamp() uint64 { return s.snapshot.HLC }
 
 // Changes returns what to store, in dot order. A version that was written and replaced within the Space was never
 // visible and needs no dot, so the remaining versions are renumbered without gaps. Each row's vector covers the dots of

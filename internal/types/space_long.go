@@ -24,7 +24,7 @@ func (s *Space) Attempts() int { return s.attempts }
 // dots since Begin, but under the same actor ID, and for none of the Space's keys. hlc is the newest hybrid
 // logical clock value that the coordinator has issued.
 func (s *Space) Rebase(last causal.Dot, hlc uint64) {
-	s.picture.HLC = max(s.picture.HLC, hlc)
+	s.snapshot.HLC = max(s.snapshot.HLC, hlc)
 	if last == s.last {
 		return
 	}
@@ -35,7 +35,7 @@ func (s *Space) Rebase(last causal.Dot, hlc uint64) {
 			dots = x.row.Renumber(s.last, &next, dots[:0])
 		}
 	}
-	s.last, s.picture.Last = last, next
+	s.last, s.snapshot.Last = last, next
 }
 
 // Fork returns a copy of the rules for another goroutine, with its own arena and random numbers. last is the replica's

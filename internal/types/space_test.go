@@ -91,7 +91,7 @@ func TestCommandsOnKeysOfOneSlot(t *testing.T) {
 
 // Dots have no gap, whatever was written and replaced meanwhile, and no row claims to have seen one that was not
 // issued.
-func TestWhatIsLeftGetsTheNextDots(t *testing.T) {
+func TestRemainingVersionsGetConsecutiveDots(t *testing.T) {
 	s := newStore(t)
 	s.vset("", "1") // of key k
 	s.vset("", "2")
@@ -142,7 +142,7 @@ func TestKeysThatAreComputed(t *testing.T) {
 	}
 }
 
-func TestWhatASpaceRefuses(t *testing.T) {
+func TestSpaceRefusals(t *testing.T) {
 	s := newStore(t)
 	s.together(func(space *Space) {
 		for _, x := range [][2]string{{"get elsewhere", ErrCrossSlot}, {"vget {k}a", errAlone}, {"get {k}a", "(nil)"}} {
@@ -239,7 +239,7 @@ func TestAGroupThatComparesKeys(t *testing.T) {
 }
 
 // A replica that has one of the rows of an atomic write can tell that there are more.
-func TestRowsNameWhatWasWrittenWithThem(t *testing.T) {
+func TestRowsNameTheOtherRowsOfTheirWrite(t *testing.T) {
 	s := newStore(t)
 	s.together(func(x *Space) { run(x, "set {k}a 1"); run(x, "hset {k}b f 1 g 2"); run(x, "sadd {k}c m") })
 	for _, key := range []string{"{k}a", "{k}b", "{k}c"} {

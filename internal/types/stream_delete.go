@@ -33,7 +33,7 @@ var policies = []string{string(keepReferences), string(deleteReferences), string
 // policyOf returns the policy that an argument names, or "".
 func policyOf(arg []byte) referencePolicy { return referencePolicy(wordOf(arg, policies)) }
 
-// What XDELEX and XACKDEL reply for each ID.
+// These are the replies of XDELEX and XACKDEL for each ID.
 const (
 	entryUnknown = -1
 	entryDeleted = 1

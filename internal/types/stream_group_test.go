@@ -14,7 +14,7 @@ const readNew = "xreadgroup group g x streams k >"
 
 // Each case lists what both sides of a network partition do to one stream and its group, and the resulting state on
 // each. Times are omitted, because everything happens at the same instant.
-func TestGroupsOverACut(t *testing.T) {
+func TestConsumerGroupsMergeAfterNetworkPartition(t *testing.T) {
 	const before = "xadd k 1-1 f a; xadd k 2-1 f b; xgroup|create k g 0"
 	for _, x := range []struct{ what, before, left, right, look, want string }{
 		{"an entry that comes late, with an id below what the group was given, is given",
@@ -95,7 +95,7 @@ func (s *store) say(commands string) (got string) {
 
 // However often two coordinators are partitioned and take new actor IDs, every entry is delivered to the group, and at
 // most once by each coordinator.
-func TestNoEntryIsMissedOverCuts(t *testing.T) {
+func TestNoEntryIsMissedAcrossNetworkPartitions(t *testing.T) {
 	for seed := range int64(100) {
 		r := rand.New(rand.NewSource(seed))
 		a, b := sides(t)

@@ -40,7 +40,7 @@ func TestStreams(t *testing.T) {
 	`)
 }
 
-func TestTheStreamGivesIDs(t *testing.T) {
+func TestStreamGeneratesIDs(t *testing.T) {
 	s := newStore(t)
 	first, second := s.do("xadd", "s", "*", "f", "1"), s.do("xadd", "s", "*", "f", "2")
 	s.now -= 10 // a clock that goes back
@@ -80,7 +80,7 @@ func TestRangesOfStreams(t *testing.T) {
 }
 
 // The same ID from both sides of a network partition yields two entries, and the next entry follows both.
-func TestBothSidesOfACutAddToAStream(t *testing.T) {
+func TestStreamMergesAfterNetworkPartition(t *testing.T) {
 	a, b := sides(t)
 	a.do("xadd", "s", "1-1", "f", "before")
 	meet("s", a, b)

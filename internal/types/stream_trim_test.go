@@ -3,7 +3,7 @@ package types
 import "testing"
 
 // A stream's count of entries ever added may be less than its length, or exceed an int64.
-func TestTrimmingInRunsWhateverWasCounted(t *testing.T) {
+func TestApproximateTrimWorksWithAnyEntryCount(t *testing.T) {
 	t.Run("a client has set the number", func(t *testing.T) {
 		s := newStore(t)
 		s.say("xadd k 1 f a; xsetid k 1 entriesadded 9223372036854775807; xadd k 2 f a; xadd k 3 f a")

@@ -146,7 +146,7 @@ func TestWrongType(t *testing.T) {
 }
 
 // An empty argument may be nil, and is no missing option.
-func TestAnEmptyTimeIsNone(t *testing.T) {
+func TestAnEmptyTTLArgumentIsInvalid(t *testing.T) {
 	s := newStore(t)
 	for _, call := range []struct {
 		name string

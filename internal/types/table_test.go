@@ -90,7 +90,7 @@ func TestTheListHasEveryCommand(t *testing.T) {
 	}
 }
 
-func TestEveryRowIsWhole(t *testing.T) {
+func TestEveryTableEntryIsComplete(t *testing.T) {
 	for _, cmd := range Commands {
 		h := &cmd.Help
 		if (cmd.Run == nil) == (cmd.Across == nil) || cmd.Arity == 0 || cmd.Keys == (Keys{}) ||

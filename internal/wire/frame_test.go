@@ -140,12 +140,12 @@ func encode(h Header, msgs []Message, maxBytes int) (frames [][]byte) {
 			return
 		}
 		frames = append(frames, bytes.Clone(unit[room:]))
-		clear(unit[:room]) // the room is emit's to write on
+		clear(unit[:room]) // emit may overwrite the reserved prefix
 	})
 	return frames
 }
 
-func TestEveryItemComesBackAsItWasSent(t *testing.T) {
+func TestEveryItemRoundTrips(t *testing.T) {
 	msgs := oneOfEach()
 	for i := range msgs {
 		msgs[i].Deadline = 1234 // of the frame, so of all its items
@@ -173,7 +173,7 @@ func TestEveryKindIsCovered(t *testing.T) {
 		seen[msg.Kind] = true
 	}
 	for k := MsgInvalid + 1; k < itemKinds; k++ {
-		if !seen[k] && k != MsgUnsupported { // which comes as another: see TestWhatIsNotKnownIsRefused
+		if !seen[k] && k != MsgUnsupported { // which decodes as another kind: see TestUnknownItemsAreRefused
 			t.Errorf("kind %d has no example", k)
 		}
 	}
@@ -237,7 +237,7 @@ func TestAFrameHasABoundedNumberOfItems(t *testing.T) {
 }
 
 // A length is checked against what can follow before anything is allocated for it.
-func TestLengthsAreNotBelieved(t *testing.T) {
+func TestLengthsAreCheckedBeforeAllocating(t *testing.T) {
 	head := someHeader.append(nil)
 	for name, body := range map[string][]byte{
 		"an item of 4 GiB": {byte(MsgMap), 0, 0xff, 0xff, 0xff, 0xff, 1},
@@ -251,7 +251,7 @@ func TestLengthsAreNotBelieved(t *testing.T) {
 		"a kind without a length": {byte(itemKinds), 0, 0, 0},
 	} {
 		frame := append(bytes.Clone(head), body...)
-		allocated := testing.AllocsPerRun(100, func() { // others allocate meanwhile: their part is small
+		allocated := testing.AllocsPerRun(100, func() { // other goroutines allocate a little meanwhile
 			if _, _, err := DecodeFrame(frame); !errors.Is(err, ErrMalformed) {
 				t.Errorf("%s: %v", name, err)
 			}
@@ -262,7 +262,7 @@ func TestLengthsAreNotBelieved(t *testing.T) {
 	}
 }
 
-// Any bytes are decoded without a panic, and what decodes is encoded to something that decodes to the same.
+// Decoding never panics, and any frame that decodes survives a round trip.
 func FuzzDecodeFrame(f *testing.F) {
 	for _, msg := range oneOfEach() {
 		f.Add(encode(someHeader, []Message{msg}, 1<<20)[0])

@@ -76,7 +76,7 @@ func (q *Jobs) Start() (run func()) {
 func (q *Jobs) Finish(now int64) {
 	again := false
 	if !q.dropped {
-		_ = causal.Try(func() { again = q.queue[0].Done(now, q.err) }) // whoever waits for it times out
+		_ = causal.Try(func() { again = q.queue[0].Done(now, q.err) }) // the waiting node times out
 	}
 	if !again {
 		q.queue = slices.Delete(q.queue, 0, 1)

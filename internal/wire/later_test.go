@@ -9,8 +9,8 @@ import (
 	"shoal/internal/causal"
 )
 
-// later is a frame as a later version of the program may send it: behind each item stands one of a kind that there is
-// not today, and each has a field more.
+// later returns a frame as a later release may send it: each item has an extra field, and is followed by an item of an
+// unknown kind.
 func later(frame []byte) []byte {
 	out := bytes.Clone(frame[:headerSize])
 	for b := frame[headerSize:]; len(b) > 0; {
@@ -24,7 +24,7 @@ func later(frame []byte) []byte {
 	return out
 }
 
-func TestWhatALaterVersionSaysLeavesTheRestOfAFrame(t *testing.T) {
+func TestUnknownItemsAndFieldsDoNotAffectTheRestOfAFrame(t *testing.T) {
 	msgs := oneOfEach()
 	_, got, err := DecodeFrame(later(encode(someHeader, msgs, 1<<20)[0]))
 	if err != nil || len(got) != 2*len(msgs) {
@@ -57,7 +57,7 @@ func TestARowOfALaterFormIsUnsupported(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotKnownIsRefused(t *testing.T) {
+func TestUnknownItemsAreRefused(t *testing.T) {
 	for question, answer := range map[Kind]Kind{
 		MsgOp: MsgResult, MsgWrite: MsgAck, MsgHintAll: MsgAck, MsgRead: MsgRow, MsgReadAll: MsgRowAll,
 		MsgClockRead: MsgClock,

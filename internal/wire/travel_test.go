@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Before a large answer, and only before that, goes a frame which says that it is coming, and how large it is.
+// A large answer, and only a large one, is preceded by a frame that announces its size.
 func TestLargeAnswersAreAnnounced(t *testing.T) {
 	const maxBytes = 1000
 	large, small := make([]byte, 5000), make([]byte, 10)
@@ -32,7 +32,7 @@ func TestLargeAnswersAreAnnounced(t *testing.T) {
 	}
 }
 
-func TestLargeMessagesHaveTime(t *testing.T) {
+func TestLargeMessagesGetLongerTimeouts(t *testing.T) {
 	x := Travel{Free: 100, PerMs: 10}
 	for bytes, ms := range map[int]int64{0: 0, 100: 0, 101: 10, 5000: 500} {
 		if got := x.Time(bytes); got != ms {

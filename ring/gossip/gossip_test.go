@@ -20,7 +20,7 @@ import (
 
 var testCluster = ring.ClusterID{1, 2, 3}
 
-// testNode is a Gossip that notes what it is told. Streams come through an ordinary listener at the same port.
+// testNode is a Gossip that records its events. Streams come through an ordinary listener at the same port.
 type testNode struct {
 	*Gossip
 	id ring.NodeID
@@ -222,7 +222,7 @@ func TestSecondNodeWithAKnownIDIsRefused(t *testing.T) {
 	})
 }
 
-// But a node that was away may come back at another address.
+// A node that was down may return at another address.
 func TestDeadNodeMayReturnElsewhere(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		network := simnet.New()
@@ -273,7 +273,7 @@ func TestCloseWhileNothingAnswers(t *testing.T) {
 	})
 }
 
-func TestStartRefusesNonsense(t *testing.T) {
+func TestStartRefusesInvalidConfig(t *testing.T) {
 	packets := func() PacketConn {
 		p, err := simnet.New().Host("10.0.0.1").ListenPacket(":0")
 		if err != nil {
@@ -300,7 +300,7 @@ func TestStartRefusesNonsense(t *testing.T) {
 	}
 }
 
-// Real sockets: what goleak sees there is what a real process would keep.
+// This test uses real sockets, so goleak sees the goroutines that a real process would keep.
 func TestOverUDP(t *testing.T) {
 	var nodes []*testNode
 	var addrs []string

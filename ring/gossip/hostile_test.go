@@ -15,7 +15,7 @@ import (
 	"shoal/test/simnet"
 )
 
-// The label keeps clusters apart; should it ever not, what is announced still does.
+// The label keeps clusters apart. If it ever fails to, the announcement still does.
 func TestDelegateRefuses(t *testing.T) {
 	d := delegate{&Gossip{cfg: Config{Self: 1, Cluster: testCluster}.withDefaults(), view: newView(1)}}
 	node := func(name string, a announcement, ip string) *memberlist.Node {
@@ -36,7 +36,7 @@ func TestDelegateRefuses(t *testing.T) {
 		{"foreign", node(two.String(), announcement{cluster: foreign, node: two}, "127.0.0.1"), errForeign},
 		{"other name", node("n2", good, "127.0.0.1"), errName},
 		{"unheard address", node(two.String(), good, "10.0.0.1"), errAddress},
-		{"damaged", &memberlist.Node{Name: two.String(), Meta: []byte("?")}, ErrMeta},
+		{"corrupt", &memberlist.Node{Name: two.String(), Meta: []byte("?")}, ErrMeta},
 	} {
 		if err := d.NotifyAlive(c.node); !errors.Is(err, c.want) {
 			t.Errorf("alive, %s: %v", c.name, err)

@@ -17,7 +17,7 @@ import (
 
 var background = context.Background()
 
-func init() { redis.SetLogger(silence{}) } // tests look at errors; refused dials are expected
+func init() { redis.SetLogger(silence{}) } // tests check errors themselves; refused dials are expected
 
 type silence struct{}
 
@@ -43,7 +43,7 @@ func (m *machine) client(changes ...func(*redis.Options)) *redis.Client {
 	return c
 }
 
-// atEnd closes what a test opened as a client. Its goroutines may open some, too.
+// atEnd closes a test's client when the test ends. The test's goroutines may call it too.
 func (w *world) atEnd(f func()) {
 	w.opening.Lock()
 	defer w.opening.Unlock()
@@ -54,7 +54,7 @@ func (w *world) atEnd(f func()) {
 func (w *world) clusterClient(seeds ...*machine) *redis.ClusterClient {
 	o := &redis.ClusterOptions{
 		Dialer: w.dialer(inside), DialTimeout: 2 * time.Second, ReadTimeout: 3 * time.Second, DialerRetries: 1,
-		ClusterStateReloadInterval: time.Second, // it hears of a dead node no sooner; the default is a minute
+		ClusterStateReloadInterval: time.Second, // it notices a dead node no sooner; the default is a minute
 		MaintNotificationsConfig:   &maintnotifications.Config{Mode: maintnotifications.ModeDisabled},
 	}
 	for _, m := range seeds {
@@ -88,7 +88,7 @@ func do(t *testing.T, c redis.Cmdable, args ...any) any {
 	return v
 }
 
-// want runs a command that must answer this.
+// want runs a command and checks its reply.
 func want(t *testing.T, c redis.Cmdable, answer any, args ...any) {
 	t.Helper()
 	if got := do(t, c, args...); fmt.Sprint(got) != fmt.Sprint(answer) {
@@ -96,7 +96,7 @@ func want(t *testing.T, c redis.Cmdable, answer any, args ...any) {
 	}
 }
 
-// wantError runs a command that must fail with an error that begins so.
+// wantError runs a command that must fail with an error that has the given prefix.
 func wantError(t *testing.T, c *redis.Client, prefix string, args ...any) {
 	t.Helper()
 	v, err := c.Do(background, args...).Result()

@@ -10,10 +10,9 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// A clock that is wrong, or set while the node runs, must cost nobody anything: causality never goes by it, whatever
-// waits goes by the time that has passed, and what goes by the clock (expiry) is left to the other nodes. So no command
-// fails, not even in the moment when the coordinator changes: nobody's connection goes, and an owner that is passed
-// over hands over what it is still asked.
+// A clock that is wrong, or is set while the node runs, must not affect clients. Causality never depends on it,
+// timeouts use monotonic time, and expiry is left to the other nodes. No command fails, even while the coordinator
+// changes: no connection closes, and the bypassed owner hands over the requests that it still receives.
 
 const (
 	wrong      = 10 * time.Minute
@@ -22,7 +21,7 @@ const (
 	shortLived = 4 * time.Second
 )
 
-// offClock waits until the nodes have judged the clocks: this machine's is off, or none is when it is nil.
+// offClock waits until the nodes report clock skew for this machine, or for none if it is nil.
 func (w *world) offClock(off *machine) {
 	w.t.Helper()
 	w.eventually(1200*time.Millisecond, "the nodes know whose clock is off", func() string {
@@ -51,7 +50,7 @@ func eachJump(t *testing.T, test func(t *testing.T, w *world, ahead time.Duratio
 	}
 }
 
-// agree checks that every node answers what was acknowledged last, in one version.
+// agree checks that every node returns the last acknowledged value, as a single version.
 func (l *load) agree(nodes []*redis.Client) {
 	l.t.Helper()
 	for _, c := range nodes {
@@ -95,7 +94,7 @@ func TestNodeReportsClockSkew(t *testing.T) {
 	})
 }
 
-// The clock is wrong when the node starts: there is nothing that has jumped.
+// The clock is already wrong when the node starts, so the node sees no jump.
 func TestANodeStartsWithAWrongClock(t *testing.T) {
 	eachJump(t, func(t *testing.T, w *world, ahead time.Duration) {
 		n1, n2, n3 := w.three()
@@ -107,7 +106,7 @@ func TestANodeStartsWithAWrongClock(t *testing.T) {
 		w.offClock(n1)
 		nodes := clients(n1, n2, n3)
 		everywhere(t, nodes, "v", "GET", "k")
-		time.Sleep(5 * time.Second) // nothing is reaped
+		time.Sleep(5 * time.Second) // nothing is collected
 		everywhere(t, nodes, "v", "GET", "k")
 		lives(t, nodes, 0)
 		n1.setClock(0)
@@ -147,7 +146,7 @@ func TestClockJumpUnderLoadCausesNoErrors(t *testing.T) {
 	}
 }
 
-// Repair goes on: what a node missed while it was away comes, whatever its clock has shown meanwhile.
+// A node catches up on the writes that it missed while it was down, whatever its clock has shown meanwhile.
 func TestRepairContinuesAfterClockJump(t *testing.T) {
 	for _, how := range [][]time.Duration{{wrong}, {-wrong}, {wrong, 0}, {-wrong, 0}} {
 		t.Run(fmt.Sprint(how), func(t *testing.T) {
@@ -178,7 +177,7 @@ func TestRepairContinuesAfterClockJump(t *testing.T) {
 	}
 }
 
-// ways to give a key an end, each through one client. at is by the right clock.
+// These are the ways to give a key a TTL, each through one client. at is by the correct clock.
 var ways = []func(t *testing.T, c *redis.Client, key string, at time.Time){
 	func(t *testing.T, c *redis.Client, key string, at time.Time) {
 		do(t, c, "SET", key, "v", "PX", time.Until(at).Milliseconds())
@@ -199,8 +198,8 @@ var ways = []func(t *testing.T, c *redis.Client, key string, at time.Time){
 	},
 }
 
-// lives gives keys an end through each node and watches them from every node, with a clock of which somebody thinks
-// that it is right: alive until their time, PTTL right, gone after it.
+// lives sets TTLs through each node and watches the keys from every node, by the correct clock. Each key must exist
+// until its deadline, report the right PTTL, and be gone afterwards.
 func lives(t *testing.T, nodes []*redis.Client, from int) {
 	t.Helper()
 	end := map[string]time.Time{}
@@ -240,11 +239,11 @@ func TestKeysExpireOnTimeDespiteClockSkew(t *testing.T) {
 		n1, n2, n3 := w.three()
 		nodes := clients(n1, n2, n3)
 		for round, set := range []time.Duration{ahead, 0} {
-			n1.setClock(set) // at once: not even the first second after a jump is by a wrong clock
+			n1.setClock(set) // even the first second after a jump must not use the wrong clock
 			lives(t, nodes, round)
 		}
 		for _, m := range w.all {
-			w.eventually(10*time.Second, "what has expired is reaped", func() string {
+			w.eventually(10*time.Second, "what has expired is collected", func() string {
 				if st := m.status(); st.Rows != 0 {
 					return fmt.Sprint(st.Rows, " rows")
 				}
@@ -254,7 +253,7 @@ func TestKeysExpireOnTimeDespiteClockSkew(t *testing.T) {
 	})
 }
 
-// A value must not be reaped by a clock that is ahead, nor outlive its end by one that is behind.
+// A clock that is ahead must not garbage-collect a value, and one that is behind must not keep it past its expiry.
 func TestKeysWithTTLSurviveClockJumps(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
@@ -285,8 +284,8 @@ func TestKeysWithTTLSurviveClockJumps(t *testing.T) {
 	})
 }
 
-// A node that is alone has nobody who agrees with its clock. What it took for expired it must not have forgotten: the
-// others would be told that it was deleted.
+// No peer confirms the clock of an isolated node. The node must not collect the keys that it considers expired, or the
+// others would learn that they were deleted.
 func TestIsolatedNodeDoesNotGarbageCollectExpiredKeys(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()

@@ -77,7 +77,7 @@ func newColdNodes(w *world, nodes int) *coldNodes {
 	for _, name := range names {
 		m := w.machine(name, func(o *node.Options) { o.MemoryBytes = 4 << 20 })
 		if nodes > 1 {
-			founding(names...)(&m.opts)
+			bootstrapping(names...)(&m.opts)
 		}
 		disk := &slowReads{}
 		m.wrapDisk = disk.wrap

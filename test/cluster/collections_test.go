@@ -15,8 +15,8 @@ import (
 	"shoal/internal/node"
 )
 
-// A shopping cart: a hash of amounts and a set of vouchers. Both sides of a cut go on with it, and nothing that anybody
-// put in is lost.
+// A shopping cart is a hash of amounts and a set of vouchers. Both sides of a network partition change it, and no
+// addition is lost.
 func TestCartMergesAfterNetworkPartition(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three(func(o *node.Options) { o.W, o.R = 1, 3 })
@@ -49,8 +49,8 @@ func TestCartMergesAfterNetworkPartition(t *testing.T) {
 	})
 }
 
-// A leaderboard and a queue of thousands, large enough for their differences to travel alone: both sides of a cut go on
-// with them, one node dies and comes back, and in the end every node has all that was written.
+// A leaderboard and a queue have thousands of elements, enough to be replicated as deltas. Both sides of a network
+// partition change them, and one node crashes and restarts. In the end every node has every write.
 func TestLargeCollectionsSurviveNetworkPartitionAndCrash(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three(func(o *node.Options) { o.W, o.R = 1, 3 })
@@ -104,8 +104,8 @@ func TestLargeCollectionsSurviveNetworkPartitionAndCrash(t *testing.T) {
 	})
 }
 
-// DEL, EXPIRE and the like do as little for a collection of tens of thousands as for a small one, at every owner. What
-// the nodes allocate shows it: to list the elements would take megabytes.
+// On every owner, DEL, EXPIRE and the like cost as little for tens of thousands of elements as for a few. Allocations
+// prove it, because listing the elements would take megabytes.
 func TestDeleteCostIsIndependentOfSize(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, _, _ := w.three()
@@ -134,8 +134,8 @@ func TestDeleteCostIsIndependentOfSize(t *testing.T) {
 	})
 }
 
-// A client takes its time over a long reply. No node makes a copy of the hash for it, others delete the key meanwhile,
-// and the reply is all that the hash was.
+// A client reads a long reply slowly, while others delete the key. No node copies the hash, and the reply has all of
+// its fields.
 func TestLongReplyIsWrittenIncrementally(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, _, _ := w.three()

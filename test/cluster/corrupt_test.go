@@ -203,7 +203,7 @@ func TestAStrongReplicaRefreshesItsCorruptRows(t *testing.T) {
 		t.Run(fmt.Sprint(len(names), " voters"), func(t *testing.T) {
 			inBubble(t, func(t *testing.T, w *world) {
 				for _, name := range names {
-					check(t, w.machine(name, leastMemory, standalone, founding(names...)).start())
+					check(t, w.machine(name, leastMemory, standalone, bootstrapping(names...)).start())
 				}
 				w.awaitReadiness(w.all...)
 				w.awaitStrongLeader(0, len(names), w.all...)

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// A counter names each life that has added to it. A survey costs every owner a walk over the partition, and another to
-// find the rows that waited for it: so one survey is to close them all.
+// A counter names each actor that has incremented it. A survey costs every owner one walk over the partition, and
+// another to find the rows that waited for it, so a single survey must retire all of those actors.
 func TestActorIDsOfDeletedCounterAreRetiredTogether(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		const boots = 6

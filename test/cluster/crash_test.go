@@ -13,16 +13,16 @@ import (
 	"shoal/engine"
 )
 
-// book is what was acknowledged, by key.
-type book struct {
+// ackLog holds the acknowledged writes, by key.
+type ackLog struct {
 	mu     sync.Mutex
 	values map[string]string
-	open   map[string]string // asked for, not acknowledged: may have been applied
+	open   map[string]string // sent but not acknowledged; may have been applied
 }
 
 // write writes to all clients at once until f ends, each key once, and returns what was acknowledged.
-func write(nodes []*redis.Client, prefix string, f func()) *book {
-	b := &book{values: map[string]string{}, open: map[string]string{}}
+func write(nodes []*redis.Client, prefix string, f func()) *ackLog {
+	b := &ackLog{values: map[string]string{}, open: map[string]string{}}
 	done := make(chan struct{})
 	var wg sync.WaitGroup
 	for at, c := range nodes {
@@ -53,8 +53,8 @@ func write(nodes []*redis.Client, prefix string, f func()) *book {
 	return b
 }
 
-// kept checks that each node answers everything that was acknowledged.
-func (b *book) kept(t *testing.T, machines ...*machine) {
+// kept checks that each node returns every acknowledged write.
+func (b *ackLog) kept(t *testing.T, machines ...*machine) {
 	t.Helper()
 	if len(b.values) < 100/slowdown {
 		t.Errorf("only %d writes were acknowledged", len(b.values))
@@ -83,9 +83,9 @@ func (b *book) kept(t *testing.T, machines ...*machine) {
 	}
 }
 
-// whole waits until every replica of the machines has made good what it may have lost. Until then each answers reads
-// only together with others that are.
-func (w *world) whole(within time.Duration, machines ...*machine) {
+// inSync waits until every replica of the machines is in sync. Until then, a replica answers reads only together with
+// replicas that are.
+func (w *world) inSync(within time.Duration, machines ...*machine) {
 	w.t.Helper()
 	w.eventually(within, "every replica is whole", func() string {
 		for _, m := range machines {
@@ -108,10 +108,10 @@ func (w *world) restartAll() {
 		m.ready(10 * time.Second)
 	}
 	w.together(15*time.Second, w.all...)
-	w.whole(5*time.Second, w.all...)
+	w.inSync(5*time.Second, w.all...)
 }
 
-// All three processes are killed under load: what they had acknowledged was with their operating systems.
+// All three processes are killed under load. Their operating systems already have every acknowledged write.
 func TestKillingAllNodesLosesNothing(t *testing.T) {
 	for _, d := range []engine.Durability{engine.EverySec, engine.No} {
 		t.Run(d.String(), func(t *testing.T) {
@@ -147,7 +147,7 @@ func TestPowerLossLosesNothingWithFsyncAlways(t *testing.T) {
 	})
 }
 
-// With everysec a power cut everywhere loses the last second at most, and what comes back is the same on each node.
+// With everysec, a power failure on all nodes loses at most the last second, and all nodes recover the same data.
 func TestPowerLossLosesAtMostOneSecondWithFsyncEverysec(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
@@ -176,7 +176,7 @@ func TestPowerLossLosesAtMostOneSecondWithFsyncEverysec(t *testing.T) {
 	})
 }
 
-// One machine loses its tail; the two others have what was acknowledged, and it takes that back by itself.
+// One machine loses the tail of its log. It fetches the acknowledged writes from the other two by itself.
 func TestLostLogTailIsRepairedFromPeers(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
@@ -189,7 +189,7 @@ func TestLostLogTailIsRepairedFromPeers(t *testing.T) {
 			victim.up()
 			w.together(15*time.Second, n1, n2, n3)
 			b.kept(t, n1, n2, n3)
-			w.whole(10*time.Second, victim)
+			w.inSync(10*time.Second, victim)
 		}
 	})
 }

@@ -14,8 +14,7 @@ import (
 
 func database(n int) func(*redis.Options) { return func(o *redis.Options) { o.DB = n } }
 
-// Applications that use the same names in databases of their own know nothing of each other, at whichever nodes they
-// are.
+// Applications that use the same key names in different databases do not see each other's keys, through any node.
 func TestDatabasesAreIsolated(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
@@ -68,7 +67,7 @@ func TestDatabasesAreIsolated(t *testing.T) {
 	})
 }
 
-// Keys of databases lie in slots among those of database 0: a SCAN passes them over and nothing else.
+// The keys of other databases lie in slots among those of database 0. A SCAN skips them and nothing else.
 func TestScanSkipsOnlyOtherDatabases(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
@@ -84,7 +83,7 @@ func TestScanSkipsOnlyOtherDatabases(t *testing.T) {
 	})
 }
 
-// Whoever listens to a database hears of its keys by their own names.
+// A subscriber to a database's events sees its keys under their own names.
 func TestKeyspaceEventsPerDatabase(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
@@ -108,8 +107,8 @@ func TestKeyspaceEventsPerDatabase(t *testing.T) {
 	})
 }
 
-// Workers take jobs by RPOPLPUSH, each to a list of its own, and finish them by a script that computes its keys, while
-// one node after the other dies. Whatever was under way then, no job is lost.
+// Workers move jobs with RPOPLPUSH, each to its own list, and finish them with a script that computes its keys.
+// Meanwhile one node after another is killed. No job is lost.
 func TestAReliableQueueInADatabaseWhileNodesDie(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// One node coordinates all writes, and its peers only take copies, as a newcomer does. That there are clients they are
-// told in the headers of those frames.
+// One node coordinates all writes, and its peers only receive copies, as a new node does. The headers of those frames
+// tell them that clients are active.
 func TestRepairIsThrottledWhilePeerHasClients(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		w.three()

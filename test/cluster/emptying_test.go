@@ -41,7 +41,7 @@ func noise(i int) string {
 func newSmallDisks(w *world, strong bool, room ...int64) *smallDisks {
 	x := &smallDisks{world: w}
 	for i := range room {
-		m := w.machine(fmt.Sprint("n", i+1), smallLog, founding("n1", "n2", "n3"))
+		m := w.machine(fmt.Sprint("n", i+1), smallLog, bootstrapping("n1", "n2", "n3"))
 		disk := quotafs.New(m.disk, 1<<30)
 		m.wrapDisk = func(vfs.FS) vfs.FS { return disk }
 		x.nodes, x.disks = append(x.nodes, m), append(x.disks, disk)

@@ -28,8 +28,7 @@ func (w *world) below(all ...*machine) {
 	})
 }
 
-// A cache that is full goes on taking keys. What is used stays, what was not used for longest goes, and it is gone
-// everywhere.
+// A full cache keeps accepting keys. Recently used keys stay, and the least recently used are evicted from every node.
 func TestEvictedKeysAreGoneEverywhere(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three(limited("allkeys-lru"))
@@ -124,7 +123,7 @@ func TestOnlyExpiringKeysAreEvicted(t *testing.T) {
 	})
 }
 
-// What RESTORE says of a key's use is remembered, and who asks for it does not use the key.
+// RESTORE sets a key's access statistics, and reading them does not count as an access.
 func TestRestoreSetsAccessStatistics(t *testing.T) {
 	for _, c := range []struct{ policy, option, object, other string }{
 		{"allkeys-lru", "IDLETIME", "IDLETIME", "FREQ"}, {"allkeys-lfu", "FREQ", "FREQ", "IDLETIME"},
@@ -150,7 +149,7 @@ func TestRestoreSetsAccessStatistics(t *testing.T) {
 	}
 }
 
-// Keys that were seen as candidates, and have lost their end since, are no candidates any more.
+// A key that was sampled as a candidate is not evicted if it has lost its TTL since.
 func TestKeyWhoseTTLWasRemovedIsNotEvicted(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		c := clients(w.three(limited("volatile-lru")))[0]

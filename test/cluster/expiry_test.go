@@ -104,9 +104,9 @@ func TestTTLSurvivesRestart(t *testing.T) {
 	})
 }
 
-// Sessions and locks leave nothing behind, also while an owner is away: what ended is gone from the disks of the
-// others, whether it was renewed, logged out or released. Only what had replaced a lasting value waits for who may have
-// that still.
+// Sessions and locks leave no garbage, even while an owner is down. An expired one disappears from the other disks,
+// whether it was renewed, logged out or released. Only a row that replaced a value without a TTL waits for the owner
+// that may still have that value.
 func TestSessionsAreGarbageCollectedWhileOwnerIsDown(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()

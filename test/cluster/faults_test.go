@@ -10,7 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// load writes and reads through the clients, all the time, and counts what failed from a moment on.
+// load writes and reads continuously through the clients, and counts the failures from a given moment on.
 type load struct {
 	t       *testing.T
 	wg      sync.WaitGroup
@@ -73,7 +73,7 @@ func (l *load) note(began time.Time, what string, err error) {
 	}
 }
 
-// countFrom forgets what was and counts from then on.
+// countFrom resets the failures, and counts from the given moment on.
 func (l *load) countFrom(at time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -117,7 +117,7 @@ func TestClusterServesWithOneNodeKilled(t *testing.T) {
 	})
 }
 
-// frozen: the machine does not answer, and does not refuse either.
+// A frozen machine neither answers nor refuses connections.
 func TestClusterServesWithOneNodeFrozen(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
@@ -200,7 +200,7 @@ func TestTheLastStrictNodeRefusesReadsToo(t *testing.T) {
 	})
 }
 
-// Written while one node is down, read on it alone with nobody having asked for any of the keys.
+// Keys are written while one node is down, and later read from that node alone, without any read repair in between.
 func TestANodeThatWasDownCatchesUpByItself(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
@@ -234,7 +234,7 @@ func TestANodeThatWasDownCatchesUpByItself(t *testing.T) {
 	})
 }
 
-// How long a cut lasts must not matter: memberlist forgets the dead after half a minute.
+// The duration of a network partition must not matter, although memberlist forgets dead nodes after half a minute.
 func TestNetworkPartitionHealsWithinFifteenSeconds(t *testing.T) {
 	for _, length := range []time.Duration{2 * time.Second, 40 * time.Second, 10 * time.Minute} {
 		t.Run(length.String(), func(t *testing.T) {
@@ -276,7 +276,7 @@ func TestBothSidesOfNetworkPartitionServeTheirKeys(t *testing.T) {
 	})
 }
 
-// One direction of one link: the most confusing cut there is.
+// Only one direction of one link fails, which is the hardest network partition to detect.
 func TestOneWayNetworkPartitionIsTreatedAsTwoWay(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()

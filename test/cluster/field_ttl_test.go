@@ -57,7 +57,7 @@ func TestExpiredFieldsAreReclaimed(t *testing.T) {
 		want(t, c, 0, "HEXISTS", "h", "f2")
 		reclaimed(pagedElements / 2)
 		n3.up()
-		w.whole(10*time.Second, n1, n2, n3)
+		w.inSync(10*time.Second, n1, n2, n3)
 		want(t, n3.client(), pagedElements/2, "HLEN", "h")
 
 		time.Sleep(time.Until(begun.Add(90 * time.Second)))

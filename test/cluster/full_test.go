@@ -34,7 +34,7 @@ func (x fullDisk) GetDiskUsage(path string) (vfs.DiskUsage, error) {
 // smallLog makes the log's segments so small that a test can fill them.
 func smallLog(o *node.Options) { o.MemoryBytes = 16 << 20 }
 
-// fillUp takes the room of a node's disk and writes until it notices.
+// fillUp takes the free space of a node's disk, and writes until the node notices.
 func (w *world) fillUp(m *machine) {
 	w.t.Helper()
 	m.full.Store(true)
@@ -50,8 +50,8 @@ func (w *world) fillUp(m *machine) {
 	})
 }
 
-// With one full disk of three no client notices: whatever node it speaks to, its writes are made by the others, and its
-// reads show them, for as long as it lasts. When there is room again the node has all of it by itself.
+// Clients do not notice one full disk of three. Through any node, their writes are applied by the other two and their
+// reads return them. When there is space again, the node catches up by itself.
 func TestOneFullDiskIsInvisibleToClients(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three(smallLog, strict)
@@ -90,7 +90,7 @@ func TestOneFullDiskIsInvisibleToClients(t *testing.T) {
 	})
 }
 
-// Who adds a node because a disk is full gets room by it: the full node deletes the replicas that it has handed over.
+// Adding a node frees space on a full disk, because the full node deletes the replicas that it has handed over.
 func TestFullNodeDeletesReplicasMovedToNewNode(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three(smallLog)

@@ -13,7 +13,7 @@ import (
 	"shoal/ring"
 )
 
-// five founds a cluster of five nodes with three copies of each key.
+// five bootstraps a cluster of five nodes with three replicas of each key.
 func (w *world) five(changes ...change) []*machine {
 	w.t.Helper()
 	machines := []*machine{w.machine("n1", changes...).up()}
@@ -24,8 +24,7 @@ func (w *world) five(changes ...change) []*machine {
 	return machines
 }
 
-// settled waits until nothing of the past is left anywhere: no hint, no tombstone, no log entry, no replica without a
-// place.
+// settled waits until no node has a hint, a tombstone, a log entry or a retired replica.
 func (w *world) settled(within time.Duration, machines ...*machine) {
 	w.t.Helper()
 	w.eventually(within, "nothing of the past is left", func() string {
@@ -39,7 +38,7 @@ func (w *world) settled(within time.Duration, machines ...*machine) {
 	})
 }
 
-// anyOwns reports whether one of some machines is an owner of a key. Who owns what differs from run to run.
+// anyOwns reports whether one of the machines owns a key. Ownership differs from run to run.
 func anyOwns(machines []*machine, slots []redis.ClusterSlot, key string) bool {
 	slot := int(ring.SlotOf([]byte(key)))
 	at := slices.IndexFunc(slots, func(s redis.ClusterSlot) bool { return s.Start <= slot && slot <= s.End })
@@ -97,7 +96,7 @@ func TestBothSidesOfNetworkPartitionAcceptWrites(t *testing.T) {
 	})
 }
 
-// With --strict the same side refuses what it has too few owners for, and nothing was written.
+// With --strict, the same side refuses writes to keys of which it has too few owners, and applies none of them.
 func TestStrictRefusesWritesThatNeedHints(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		m := w.five(strict)
@@ -115,8 +114,8 @@ func TestStrictRefusesWritesThatNeedHints(t *testing.T) {
 	})
 }
 
-// The owner whose copy is only a hint gets it when it is back, also when the holder and the coordinator were restarted
-// meanwhile and nobody writes or reads.
+// An owner gets its hints when it returns, without any reads or writes, even if the fallback and the coordinator have
+// restarted meanwhile.
 func TestHintsAreReplayedWithoutTraffic(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		m := w.five()
@@ -189,7 +188,7 @@ func TestDeletedDataIsGarbageCollected(t *testing.T) {
 	})
 }
 
-// An owner that was away for longer than the log reaches back is filled again, by itself.
+// An owner that was down for longer than the log reaches back takes a full sync by itself.
 func TestOwnerTooFarBehindGetsFullSync(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three(func(o *node.Options) { o.LogKeepBytes = 1 })
@@ -208,7 +207,7 @@ func TestOwnerTooFarBehindGetsFullSync(t *testing.T) {
 		}
 		n3.up()
 		w.together(15*time.Second, n1, n2, n3)
-		w.digests(clients(n1, n2, n3), 50, 60*time.Second) // a partition is whole until a pull finds it to be behind
+		w.digests(clients(n1, n2, n3), 50, 60*time.Second) // a replica counts as in sync until a sync finds it behind
 		w.filled(60*time.Second, n1, n2, n3)
 		if n3.status().FullSync.Finished == 0 {
 			t.Fatal("no replica was filled: the test shows nothing")

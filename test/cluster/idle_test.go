@@ -7,8 +7,7 @@ import (
 	"time"
 )
 
-// Nodes that nobody asks anything say little, and at moments that they share: what an idle node costs is how often it
-// wakes.
+// Idle nodes send few messages, and at the same moments, because the cost of an idle node is how often it wakes.
 func TestIdleNodesAreQuiet(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		const nodes, forS = 6, 30
@@ -18,11 +17,11 @@ func TestIdleNodesAreQuiet(t *testing.T) {
 		}
 		var all []*machine
 		for _, name := range names {
-			all = append(all, w.machine(name, founding(names...)))
+			all = append(all, w.machine(name, bootstrapping(names...)))
 			if err := all[len(all)-1].start(); err != nil {
 				t.Fatal(err)
 			}
-			time.Sleep(37 * time.Millisecond) // whoever starts together beats together anyway
+			time.Sleep(37 * time.Millisecond) // nodes that start together have aligned heartbeats anyway
 		}
 		for _, m := range all {
 			m.ready(20 * time.Second)

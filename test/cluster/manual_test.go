@@ -14,7 +14,7 @@ import (
 	"shoal/test/resptest"
 )
 
-// TestManualTranscripts replays the redis-cli examples of the manual. Package manual describes their form.
+// This test replays the redis-cli examples of the manual. Package manual describes their form.
 func TestManualTranscripts(t *testing.T) {
 	pages, err := manual.Pages(os.DirFS("../.."))
 	if err != nil {
@@ -98,7 +98,7 @@ func (r *manualReader) startCluster(args []string) {
 		names = append(names, fmt.Sprint("n", i+1))
 	}
 	for _, name := range names {
-		m := r.w.machine(name, founding(names...), func(o *node.Options) { o.Standalone = *isStandalone })
+		m := r.w.machine(name, bootstrapping(names...), func(o *node.Options) { o.Standalone = *isStandalone })
 		if err := m.start(); err != nil {
 			r.t.Fatal(err)
 		}

@@ -17,8 +17,8 @@ import (
 	"shoal/internal/node"
 )
 
-// writers write new keys through some nodes, and read old ones, until they are stopped. Each tries once more what had
-// failed, as clients do. What was acknowledged must be there at any later time.
+// writers write new keys through some nodes, and read old ones, until they are stopped. Each retries a failed
+// operation, as clients do. An acknowledged write must be readable at any later time.
 type writers struct {
 	t     *testing.T
 	mu    sync.Mutex
@@ -63,7 +63,7 @@ func (x *writers) tries(n int) {
 func (x *writers) try(r *rand.Rand, f func(c *redis.Client) error) (err error) {
 	first := r.IntN(1 << 30)
 	x.mu.Lock()
-	at, most := x.at, x.most // as of now: some of its tries may be behind it when fewer are allowed
+	at, most := x.at, x.most // the current limit; some tries may be used up when it is lowered
 	x.mu.Unlock()
 	for n, away := 0, 0; ; {
 		if err = f(at[(first+n+away)%len(at)]); err == nil {
@@ -99,7 +99,7 @@ func (x *writers) step(key string, r *rand.Rand) {
 	}
 }
 
-// end stops them and proves that every node has everything.
+// end stops the writers, and checks that every node has every acknowledged write.
 func (x *writers) end(machines ...*machine) {
 	x.t.Helper()
 	x.stop()
@@ -122,7 +122,7 @@ func (x *writers) end(machines ...*machine) {
 }
 
 // A cluster grows from one node to four and shrinks to three while clients write and read. Nothing fails, nothing is
-// lost, and who has left holds nothing.
+// lost, and the node that has left holds nothing.
 func TestAClusterGrowsAndShrinksWithItsData(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		m := []*machine{w.machine("n1").up()}
@@ -158,7 +158,8 @@ func TestAClusterGrowsAndShrinksWithItsData(t *testing.T) {
 	})
 }
 
-// In its last seconds a node sends away who asks it only for keys that it led, and serves who asks it for all keys.
+// In its last seconds, a leaving node redirects clients that send it only keys that it coordinated, and serves clients
+// that send it any keys.
 func TestLeavingNodeRedirectsClusterClients(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, _ := w.three()
@@ -194,7 +195,7 @@ func TestLeavingNodeRedirectsClusterClients(t *testing.T) {
 	})
 }
 
-// The others take over what a dead node had, each from the owners that are left.
+// The other nodes take over a dead node's partitions, and copy each from its remaining owners.
 func TestADeadNodeIsForgotten(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
@@ -219,7 +220,7 @@ func TestADeadNodeIsForgotten(t *testing.T) {
 	})
 }
 
-// What cannot be is refused with one sentence, and changes nothing.
+// An impossible ring command is refused with one sentence, and changes nothing.
 func TestRingCommandsThatAreRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, _, _ := w.three()
@@ -248,8 +249,8 @@ func TestRingCommandsThatAreRefused(t *testing.T) {
 	})
 }
 
-// A node that was staged holds nothing until it is told to take another's place. Then it has exactly that, and the
-// other one ends.
+// A staged node holds nothing until it is told to replace a member. It then has exactly that member's partitions, and
+// the member exits.
 func TestStagedNodeReplacesMember(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
@@ -278,8 +279,7 @@ func TestStagedNodeReplacesMember(t *testing.T) {
 	})
 }
 
-// Redis's way to join: CLUSTER MEET, typed at an empty node that is a cluster of its own. One that holds keys keeps
-// them.
+// CLUSTER MEET, Redis's way to join, works on an empty node that is its own cluster. A node that holds keys keeps them.
 func TestEmptyNodeJoinsByClusterMeet(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
@@ -290,7 +290,7 @@ func TestEmptyNodeJoinsByClusterMeet(t *testing.T) {
 		wantError(t, n4.client(), "ERR the node at 10.0.0.9:16379 cannot be joined", "CLUSTER", "MEET",
 			"10.0.0.9", port)
 		want(t, n4.client(), 1, "DEL", "mine")
-		time.Sleep(5 * time.Second) // its tombstone is reaped
+		time.Sleep(5 * time.Second) // its tombstone is collected
 		want(t, n4.client(), "OK", "CLUSTER", "MEET", host, port)
 		if err := <-n4.life.node.Failed(); !errors.Is(err, node.ErrReset) {
 			t.Fatal(err)
@@ -330,7 +330,7 @@ func TestStatusReportsWhyMovesWait(t *testing.T) {
 	})
 }
 
-// Who restarts one node after the other waits for "settled" before the next: it must not be said while one is missing.
+// A rolling restart waits for "settled" before each node, so the cluster must not report it while a node is down.
 func TestNotSettledWhileNodeIsDown(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
@@ -347,8 +347,8 @@ func TestNotSettledWhileNodeIsDown(t *testing.T) {
 	})
 }
 
-// A majority is lost for good. Those who are left go on by an operator's word, with everything that they had, and grow
-// again. Who was given up and comes back is told so, and holds up nobody.
+// A majority is lost permanently. After ring force, the survivors continue with all their data, and the cluster grows
+// again. A removed node that returns is told that it was removed, and blocks no other node.
 func TestRingForceRecoversFromLostMajority(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
@@ -422,7 +422,8 @@ func TestARollingUpgrade(t *testing.T) {
 	})
 }
 
-// The founder starts over when the only other member has lost its folder, and must found again: that one waits for it.
+// The first node starts over when the only other member has lost its data directory. It must bootstrap again, because
+// that member waits for it.
 func TestARefusedMeetIsForgotten(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1 := w.machine("n1").up()

@@ -9,7 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// What the caches of web frameworks send: many keys with their expiry in one transaction.
+// The caches of web frameworks send many keys with their TTLs in one transaction.
 func TestATransactionOverManyKeys(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		nodes := clients(w.three())
@@ -35,8 +35,7 @@ func TestATransactionOverManyKeys(t *testing.T) {
 	})
 }
 
-// Each transaction appends a letter twice. Nobody's command ever stands between the two, whichever nodes they come
-// from.
+// Each transaction appends a letter twice. No other command runs between the two, whichever node it comes from.
 func TestTransactionsOnOneKeyDoNotInterleave(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		var all sync.WaitGroup
@@ -70,8 +69,8 @@ func TestTransactionsOnOneKeyDoNotInterleave(t *testing.T) {
 	})
 }
 
-// Optimistic locking: everybody adds to one number by WATCH, GET, MULTI, SET and EXEC, through different nodes. None of
-// what was answered with success is lost, and nobody's turn never comes.
+// Clients on different nodes increment one number with WATCH, GET, MULTI, SET and EXEC. No acknowledged increment is
+// lost, and no client starves.
 func TestWatchLosesNoUpdate(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		var all sync.WaitGroup
@@ -107,8 +106,8 @@ func TestWatchLosesNoUpdate(t *testing.T) {
 	})
 }
 
-// Two accounts of one slot. Everybody moves money by WATCH and MULTI while nodes are killed: whoever reads both at once
-// sees all of it, at any moment and through any node.
+// Clients move money between two accounts of one slot with WATCH and MULTI, while nodes are killed. A read of both
+// accounts sees the same total at any moment, through any node.
 func TestTransfersPreserveTotalBalance(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Whoever adds up the numbers of all nodes, as dashboards do, gets those of the cluster: every key, read and expiry is
-// one node's.
+// The sums of all nodes' statistics, as dashboards compute them, are those of the cluster: each key, read and expiry is
+// counted by one node.
 func TestNodeStatisticsSumToClusterTotals(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
@@ -53,7 +53,7 @@ func TestNodeStatisticsSumToClusterTotals(t *testing.T) {
 		}
 
 		time.Sleep(101 * time.Second)
-		do(t, nodes[0], "SET", "session0", "again") // whoever writes a key again notices that it had expired
+		do(t, nodes[0], "SET", "session0", "again") // rewriting a key detects that it had expired
 		if expired := sum("stats", "expired_keys"); expired != 90 {
 			t.Errorf("%d keys have expired, want 90", expired)
 		}

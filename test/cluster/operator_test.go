@@ -10,17 +10,17 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// operator types commands at random, several on top of each other, at five nodes that have clients.
+// operator sends random, overlapping ring commands to five nodes that have clients.
 type operator struct {
 	*world
 	r     *rand.Rand
 	nodes []*machine
 	to    []*redis.Client // one for each
 	typed int             // commands that were taken
-	left  int             // times that a node left, and came again with an empty folder
+	left  int             // times that a node left and rejoined with an empty directory
 }
 
-// command types one.
+// command sends one random command.
 func (o *operator) command() {
 	at, name := o.r.IntN(len(o.nodes)), o.nodes[o.r.IntN(len(o.nodes))].name
 	words := []any{"RING", "WEIGHT", name, 1 + o.r.IntN(4)}
@@ -37,7 +37,7 @@ func (o *operator) command() {
 	}
 }
 
-// staying is how many members a node knows that are not to leave.
+// staying returns the number of members that are not leaving, as a node sees it.
 func (o *operator) staying(at int) int {
 	text, err := o.to[at].Do(background, "RING", "STATUS").Text()
 	if err != nil {
@@ -46,8 +46,8 @@ func (o *operator) staying(at int) int {
 	return o.nodes[at].status().Members - strings.Count(text, "leaving")
 }
 
-// comeAgain has the nodes that have left begin with empty folders.
-func (o *operator) comeAgain() {
+// rejoin restarts the nodes that have left, with empty data directories.
+func (o *operator) rejoin() {
 	for i, m := range o.nodes {
 		if m.life == nil {
 			continue
@@ -70,8 +70,8 @@ func (o *operator) comeAgain() {
 	}
 }
 
-// Twenty commands in a row, some while a node is killed, end with all nodes there, whole, and with everything that was
-// acknowledged.
+// After twenty commands in a row, some while a node is killed, all nodes are members, are in sync, and have every
+// acknowledged write.
 func TestTwentyConsecutiveRingCommands(t *testing.T) {
 	for _, seed := range variants([]uint64{0}, 1) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -95,7 +95,7 @@ func twentyCommands(w *world, seed uint64) {
 				w.t.Fatal(err)
 			}
 		}
-		o.comeAgain()
+		o.rejoin()
 	}
 	what := "not looked at"
 	for end := time.Now().Add(3 * time.Minute); what != ""; time.Sleep(time.Second) {
@@ -104,14 +104,14 @@ func twentyCommands(w *world, seed uint64) {
 			load.stop()
 			w.t.Fatalf("3 minutes after the last command: %s\n%s", what, status)
 		}
-		o.comeAgain()
+		o.rejoin()
 		what = o.unsettled()
 	}
 	load.end(o.nodes...)
 	w.t.Logf("%d commands, %d times a node left and came again", o.typed, o.left)
 }
 
-// unsettled says what is not as it is to be, "" when all is.
+// unsettled describes why the cluster is not settled, or returns "" if it is.
 func (o *operator) unsettled() string {
 	epoch := o.nodes[0].status().Epoch
 	for i, m := range o.nodes {
@@ -126,7 +126,8 @@ func (o *operator) unsettled() string {
 	return ""
 }
 
-// A map changes one member. Who is left as leaving without a plan stays so, until any later plan sends it away.
+// A map changes only one member. A member that remained marked as leaving without a plan would be removed by any later
+// plan.
 func TestCancelKeepsAllLeavingMembers(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		c := w.five()[0].client()

@@ -43,7 +43,7 @@ func (w *world) pageOut(machines ...*machine) {
 		m.up()
 		w.together(10*time.Second, machines...)
 	}
-	w.whole(10*time.Second, machines...)
+	w.inSync(10*time.Second, machines...)
 }
 
 func leastMemory(o *node.Options) { o.MemoryBytes = 8 << 20 }

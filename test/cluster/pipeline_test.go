@@ -25,7 +25,7 @@ func TestAPipelineOnOneKeyTakesOneRoundTrip(t *testing.T) {
 		for i, c := range clients(n1, n2, n3) {
 			cost := func(writes int) (took time.Duration, sent int64) {
 				took, sent = time.Hour, 1<<30
-				for range 10 { // signs of life and pulls come between, but not each time
+				for range 10 { // heartbeats and syncs add messages, but not every time
 					began, before := time.Now(), messages.Load()
 					_, err := c.Pipelined(background, func(p redis.Pipeliner) error {
 						for n := range writes {

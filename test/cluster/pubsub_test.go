@@ -35,8 +35,8 @@ func subscribed(t *testing.T, s *redis.PubSub, names ...string) *redis.PubSub {
 	return s
 }
 
-// Whoever has been told that he subscribed gets what is published on any node from then on, in the order of each
-// publisher. The publisher is told how many have it.
+// Once a subscription is confirmed, the subscriber gets every message that is published on any node, in each
+// publisher's order. The publisher gets the number of receivers.
 func TestPubSubAcrossNodes(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		all := clients(w.three())
@@ -104,7 +104,7 @@ func TestSubscriptionsAreVisibleOnAllNodes(t *testing.T) {
 	})
 }
 
-// Each side of a cut has its own messages; afterwards there is one again.
+// Each side of a network partition gets only its own messages. After it heals, messages reach all nodes again.
 func TestPubSubDuringNetworkPartition(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
@@ -143,8 +143,8 @@ func TestPubSubDuringNetworkPartition(t *testing.T) {
 	})
 }
 
-// What is done to keys is told on any node, each thing once, whichever node did it; one setting holds for all, also for
-// who comes later.
+// Each keyspace event is delivered once on any node, whichever node caused it. One setting applies to all nodes,
+// including those that join later.
 func TestKeyspaceEvents(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()

@@ -79,7 +79,7 @@ func TestAQueueOfJobs(t *testing.T) {
 	})
 }
 
-// Nodes die and come back meanwhile. With BLMOVE, which keeps a job at hand until it is done, none is ever lost.
+// Nodes are killed and restarted meanwhile. BLMOVE keeps each job in a list until it is done, so none is lost.
 func TestAQueueWhileNodesDie(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		w.three()
@@ -94,7 +94,7 @@ func TestAQueueWhileNodesDie(t *testing.T) {
 					job, err := c.BLMove(background, "{q}", mine, "LEFT", "RIGHT", time.Second).Result()
 					if err == nil {
 						did.done(job)
-						c.LRem(background, mine, 1, job) // else whoever looks after abandoned jobs does it again
+						c.LRem(background, mine, 1, job) // otherwise the recovery of abandoned jobs runs it again
 						continue
 					}
 					select {
@@ -130,7 +130,7 @@ func TestAQueueWhileNodesDie(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		close(ended)
 		consumers.Wait()
-		for n := range 2 { // what a consumer took, and did not hear of
+		for n := range 2 { // jobs that a consumer took without getting the reply
 			for _, job := range do(t, machines[0].client(), "LRANGE", fmt.Sprint("{q}:", n), 0, -1).([]any) {
 				did.done(job.(string))
 			}
@@ -144,7 +144,7 @@ func TestAQueueWhileNodesDie(t *testing.T) {
 	})
 }
 
-// A thousand clients wait at all nodes, and whoever has waited longest is served first.
+// A thousand clients wait at all nodes, and the one that has waited longest is served first.
 func TestThousandBlockedClientsAreServedInOrder(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		w.three()
@@ -203,7 +203,7 @@ func blockedClients(t *testing.T, machines []*machine) (n int) {
 	return n
 }
 
-// Clients that push and pop at the same moment share their quorums. Each push hears a length of its own, and each job
+// Clients that push and pop at the same moment share their quorums. Each push returns a different length, and each job
 // goes to one client.
 func TestClientsOfOneQueueShareQuorums(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {

@@ -2,5 +2,5 @@
 
 package cluster
 
-// slowdown is how many times less load tests make.
+// slowdown is the factor by which tests reduce their load.
 const slowdown = 1

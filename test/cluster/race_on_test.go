@@ -2,5 +2,5 @@
 
 package cluster
 
-// slowdown is how many times less load tests make: under the race detector everything takes much longer.
+// slowdown is the factor by which tests reduce their load, because the race detector makes everything much slower.
 const slowdown = 8

@@ -12,7 +12,7 @@ import (
 	"shoal/internal/node"
 )
 
-// digests waits until all nodes, each an owner of everything, have the same, with so many keys.
+// digests waits until all nodes, which each own every partition, have equal digests and the given number of keys.
 func (w *world) digests(nodes []*redis.Client, keys int64, within time.Duration) {
 	w.t.Helper()
 	w.eventually(within, "all owners have equal digests", func() string {
@@ -46,10 +46,10 @@ func field(t *testing.T, c *redis.Client, section, name string) string {
 	return ""
 }
 
-// Rows vanish on one node and are damaged on another, behind their backs. A repair brings them back, from either side
-// of the difference, and nothing that was deleted.
+// Rows vanish on one node and are corrupted on another, unnoticed. A repair from either side restores them, and
+// restores no deleted row.
 func TestRepairRestoresMissingAndCorruptRows(t *testing.T) {
-	for _, at := range []int{0, 1} { // asked of a sound node, and of the damaged one
+	for _, at := range []int{0, 1} { // requested on an intact node, and on the corrupt one
 		t.Run(fmt.Sprint("asked of node ", at), func(t *testing.T) {
 			inBubble(t, func(t *testing.T, w *world) {
 				n1, n2, n3 := w.three()
@@ -66,7 +66,7 @@ func TestRepairRestoresMissingAndCorruptRows(t *testing.T) {
 				}
 				want(t, nodes[at], 32, "CLUSTER", "REPAIR") // 16 partitions with 2 other owners each
 				if at == 0 {
-					want(t, nodes[2], 32, "CLUSTER", "REPAIR") // what is damaged in memory is found where it is
+					want(t, nodes[2], 32, "CLUSTER", "REPAIR") // corruption in memory is detected locally
 				}
 				if at == 1 {
 					want(t, nodes[2], 2, "CLUSTER", "REPAIR", 0)
@@ -82,7 +82,7 @@ func TestRepairRestoresMissingAndCorruptRows(t *testing.T) {
 					t.Errorf("%s rows repaired", n)
 				}
 				if n := field(t, nodes[2], "stats", "unreadable_rows"); n == "0" {
-					t.Error("no damaged row was counted")
+					t.Error("no corrupt row was counted")
 				}
 				w.eventually(30*time.Second, "the comparisons end", func() string {
 					if due := field(t, nodes[at], "repair", "repair_due"); due != "0" {
@@ -119,7 +119,7 @@ func fillAndDelete(t *testing.T, nodes []*redis.Client, keep, gone int) (keys []
 	return keys
 }
 
-// The schedule compares by itself; rows that were written after a repair keep their place.
+// Anti-entropy runs on its schedule without a request, and keeps rows that were written after a repair.
 func TestAntiEntropyRunsOnSchedule(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three(func(o *node.Options) { o.CompareEvery = time.Minute })
@@ -144,7 +144,7 @@ func TestAntiEntropyRunsOnSchedule(t *testing.T) {
 	})
 }
 
-// While nobody asks, the default schedule does nothing for an hour.
+// Without a request, the default schedule does nothing for an hour.
 func TestIdleClusterSkipsAntiEntropy(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		nodes := clients(w.three())

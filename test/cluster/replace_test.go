@@ -17,10 +17,10 @@ func (m *machine) wipe() {
 	m.disk = vfs.NewCrashableMem()
 }
 
-// filled waits until every replica of the machines is whole and, in the eyes of each, nothing is being filled.
+// filled waits until every replica of the machines is in sync, and no node reports a full sync.
 func (w *world) filled(within time.Duration, machines ...*machine) {
 	w.t.Helper()
-	w.whole(within, machines...)
+	w.inSync(within, machines...)
 	w.eventually(within, "nothing is being filled", func() string {
 		for _, m := range machines {
 			if left := infoField(w.t, m.client(), "ring", "ring_pending_transfers"); left != "0" {
@@ -31,8 +31,8 @@ func (w *world) filled(within time.Duration, machines ...*machine) {
 	})
 }
 
-// A disk is lost: the node comes back under its name with an empty folder, takes the place of what it was, and is
-// filled. Then the others are killed, and it alone answers every key right.
+// A node loses its disk, restarts under its name with an empty data directory, replaces its old identity, and takes a
+// full sync. Then the others are killed, and it answers every key correctly by itself.
 func TestNodeWithLostDiskIsReplacedAndSynced(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
@@ -76,7 +76,7 @@ func TestNodeWithLostDiskIsReplacedAndSynced(t *testing.T) {
 	})
 }
 
-// While the member that has the name is alive, nobody takes its place.
+// A live member cannot be replaced by a node of the same name.
 func TestNameOfLiveMemberIsRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		_, n2, _ := w.three()
@@ -89,7 +89,8 @@ func TestNameOfLiveMemberIsRefused(t *testing.T) {
 	})
 }
 
-// A member that is only cut off keeps its place: its address does not refuse. Once it does, the place is free.
+// A member that is only cut off is not replaced, because its address does not refuse connections. Once it does, the
+// member can be replaced.
 func TestUnreachableMemberIsNotReplaced(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
@@ -116,7 +117,7 @@ func TestUnreachableMemberIsNotReplaced(t *testing.T) {
 	})
 }
 
-// Who was replaced while it was away is told so, and ends: it must not answer from its old rows.
+// A node that was replaced while it was down exits when it reconnects. It must not answer from its old rows.
 func TestReplacedNodeShutsDown(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
@@ -135,15 +136,15 @@ func TestReplacedNodeShutsDown(t *testing.T) {
 			if !strings.Contains(err.Error(), "no longer a member") {
 				t.Fatalf("ends with: %v", err)
 			}
-		case <-time.After(500 * time.Millisecond): // what it answers until then may be old
+		case <-time.After(500 * time.Millisecond): // its replies until then may be stale
 			t.Fatal("goes on")
 		}
 		n2.stop()
 	})
 }
 
-// A folder that was put back from a copy knows an old map. Who took a member's place since is not told by it that he is
-// none.
+// A data directory that was restored from a copy has an old map. It must not tell a node that has since replaced a
+// member that it is not a member.
 func TestStaleCopyDoesNotExpelMembers(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
@@ -173,7 +174,7 @@ func TestStaleCopyDoesNotExpelMembers(t *testing.T) {
 	})
 }
 
-// A store that cannot be read at all is put aside, and the node, which keeps its identity, is filled from the others.
+// An unreadable store is set aside. The node keeps its identity, and takes a full sync from the others.
 func TestCorruptStoreIsRebuiltByFullSync(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
@@ -186,15 +187,15 @@ func TestCorruptStoreIsRebuiltByFullSync(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		damaged := 0
+		corrupted := 0
 		for _, name := range names {
 			if strings.HasPrefix(name, "MANIFEST") || strings.HasSuffix(name, ".sst") {
 				n2.overwrite("/data/rows/" + name)
-				damaged++
+				corrupted++
 			}
 		}
-		if damaged == 0 {
-			t.Fatalf("nothing to damage among %v", names)
+		if corrupted == 0 {
+			t.Fatalf("nothing to corrupt among %v", names)
 		}
 		n2.up()
 		w.together(5*time.Second, n1, n2, n3)
@@ -211,7 +212,7 @@ func TestCorruptStoreIsRebuiltByFullSync(t *testing.T) {
 	})
 }
 
-// overwrite puts other bytes in the place of a file.
+// overwrite replaces the contents of a file.
 func (m *machine) overwrite(name string) {
 	f, err := m.disk.Create(name, vfs.WriteCategoryUnspecified)
 	if err == nil {

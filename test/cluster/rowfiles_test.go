@@ -71,7 +71,7 @@ func TestWholeCollectionsAreWrittenOutsideTheTick(t *testing.T) {
 		inBubble(t, func(t *testing.T, w *world) {
 			var largest largestWrite
 			for _, name := range []string{"n1", "n2", "n3"} {
-				m := w.machine(name, founding("n1", "n2", "n3"))
+				m := w.machine(name, bootstrapping("n1", "n2", "n3"))
 				m.wrapDisk = func(disk vfs.FS) vfs.FS { return meteredLogDisk{disk, &largest} }
 			}
 			w.restartAll()
@@ -84,7 +84,7 @@ func TestWholeCollectionsAreWrittenOutsideTheTick(t *testing.T) {
 				time.Sleep(3 * time.Second)
 				largest.take()
 				run()
-				w.whole(30*time.Second, w.all...)
+				w.inSync(30*time.Second, w.all...)
 				time.Sleep(3 * time.Second)
 				if bytes := largest.take(); bytes == 0 || bytes > mostLogged {
 					t.Errorf("%d fields, %s: the largest log record has %d bytes", fields, name, bytes)

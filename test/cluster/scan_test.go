@@ -62,8 +62,8 @@ func fill(t *testing.T, c *redis.Client, n int, format, value string) (keys []st
 	return keys
 }
 
-// A scan goes from node to node with one cursor, and shows every key although nodes restart meanwhile, others write and
-// delete, and most rows are on disk only. What was deleted before it began never comes.
+// A scan moves from node to node with one cursor, and returns every key although nodes restart, other clients write and
+// delete, and most rows are only on disk. It never returns a key that was deleted before it began.
 func TestScanReturnsEveryKeyAcrossRestarts(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three(func(o *node.Options) { o.MemoryBytes = 256 << 10 })
@@ -109,7 +109,7 @@ func TestScanReturnsEveryKeyAcrossRestarts(t *testing.T) {
 		if seen := scanned(t, all[1:], "{tag}*", 50, nil); len(seen) != 500 {
 			t.Fatalf("%d keys of one hash tag", len(seen))
 		}
-		// What one owner alone has says nothing of what there is.
+		// One owner alone cannot tell which keys exist.
 		n2.kill()
 		time.Sleep(3 * time.Second)
 		wantError(t, all[2], "CLUSTERDOWN ", "SCAN", "0")
@@ -148,7 +148,7 @@ func TestScanForStringsReturnsCounters(t *testing.T) {
 	})
 }
 
-// Who visits every node and adds up has each key once from each.
+// A client that scans every node gets each key once from each.
 func TestClusterClientsScanEachNode(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()

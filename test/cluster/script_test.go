@@ -93,8 +93,8 @@ func TestApplicationScripts(t *testing.T) {
 	})
 }
 
-// What one node knows, or was told by SCRIPT LOAD, the others find. What a script had written before it failed stays,
-// and its error is the answer: also where it only created keys, or only removed some, which the owners vote on.
+// Every node finds a script that one node has run or loaded. The writes of a script before its failure stay, and its
+// error is the reply. That also holds if it only created keys or only removed some, which the owners vote on.
 func TestAScriptFailsAfterItHasWritten(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n := clients(w.three())
@@ -204,7 +204,8 @@ func TestLongScriptsUseConditionalWrites(t *testing.T) {
 	})
 }
 
-// A claim that ended in doubt may stand beside the holder's, and be shown. Whoever cleans up after it leaves the lock.
+// A conditional write with an uncertain outcome may be a sibling of the holder's value, and may be the visible one. The
+// client that cleans up after it must leave the holder's lock.
 func TestLockReleaseKeepsSibling(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n := clients(w.three())
@@ -220,7 +221,7 @@ func TestLockReleaseKeepsSibling(t *testing.T) {
 	})
 }
 
-// What a script publishes comes when it has ended, wherever it ran.
+// A script's messages are delivered after it ends, wherever it ran.
 func TestScriptsPublish(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n := clients(w.three())
@@ -243,8 +244,7 @@ func TestScriptsPublish(t *testing.T) {
 	})
 }
 
-// Functions are on every node and its disk. What was loaded while a node was away, or cut off, it takes when it is
-// back.
+// Every node stores the functions on its disk. A node that was down or cut off fetches the missed ones when it returns.
 func TestFunctionsAreOnAllNodes(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()

@@ -153,12 +153,12 @@ func TestManySiblingsAreReported(t *testing.T) {
 	})
 }
 
-// Each side of a cut has written a large value: together they are more than either could have been sent at once, and
-// both are on both nodes afterwards.
+// Each side of a network partition has written a large value. Together they exceed the size of one message, and both
+// nodes have both afterwards.
 func TestLargeSiblingsConverge(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		one := func(o *node.Options) { o.R, o.W = 1, 1 }
-		all := founding("n1", "n2")
+		all := bootstrapping("n1", "n2")
 		n1, n2 := w.machine("n1", all, one), w.machine("n2", all, one)
 		for _, m := range []*machine{n1, n2} {
 			if err := m.start(); err != nil {

@@ -41,7 +41,7 @@ func (s *stallingDisk) stall(t *testing.T) (release func()) {
 func (w *world) threeWithStallingDisks(changes ...change) (all []*machine, disks map[*machine]*stallingDisk) {
 	names, disks := []string{"n1", "n2", "n3"}, map[*machine]*stallingDisk{}
 	for _, name := range names {
-		m := w.machine(name, append(changes, founding(names...))...)
+		m := w.machine(name, append(changes, bootstrapping(names...))...)
 		disks[m] = new(stallingDisk)
 		m.wrapDisk = disks[m].wrap
 		if err := m.start(); err != nil {

@@ -217,7 +217,7 @@ func TestStandaloneRunsALongScriptBesideWriters(t *testing.T) {
 
 func TestStandaloneIsDecidedAtBootstrap(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
-		n1, n2 := w.machine("n1", founding("n1", "n2"), standalone), w.machine("n2", founding("n1", "n2"))
+		n1, n2 := w.machine("n1", bootstrapping("n1", "n2"), standalone), w.machine("n2", bootstrapping("n1", "n2"))
 		for _, m := range []*machine{n1, n2} {
 			if err := m.start(); err != nil {
 				t.Fatal(err)

@@ -86,8 +86,8 @@ func TestAStreamOfJobs(t *testing.T) {
 	})
 }
 
-// Both sides of a cut write to a stream and read it as one group. Afterwards the group is given what it lacks, whatever
-// its id, and what was acknowledged on either side is not given again.
+// Both sides of a network partition write to a stream and read it as one group. Afterwards the group gets the entries
+// that it missed, whatever their IDs, and none that either side acknowledged.
 func TestConsumerGroupMissesNothingAcrossNetworkPartition(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three(func(o *node.Options) { o.W, o.R = 1, 3 })

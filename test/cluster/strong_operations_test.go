@@ -31,7 +31,7 @@ func (w *world) awaitStrongLeader(db, voters int, all ...*machine) (leader *mach
 	return leader
 }
 
-// threeStandalone founds a standalone cluster, and waits for all its databases.
+// threeStandalone bootstraps a standalone cluster, and waits for all its databases.
 func (w *world) threeStandalone(changes ...change) []*machine {
 	w.t.Helper()
 	n1, n2, n3 := w.three(append(changes, standalone)...)
@@ -145,7 +145,7 @@ func TestANodeWithoutAReplicaReportsAStrongDatabase(t *testing.T) {
 		names := []string{"n1", "n2", "n3", "n4", "n5"}
 		var all []*machine
 		for _, name := range names {
-			m := w.machine(name, standalone, founding(names...))
+			m := w.machine(name, standalone, bootstrapping(names...))
 			if err := m.start(); err != nil {
 				t.Fatal(err)
 			}

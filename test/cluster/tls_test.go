@@ -30,8 +30,8 @@ func (w *world) certificates() *secure.Certificates {
 	return certs
 }
 
-// sealed connects from a host of the network and speaks TLS, with a certificate.
-func (w *world) sealed(certs *secure.Certificates) func(context.Context, string, string) (net.Conn, error) {
+// tlsDialer connects from a host of the network over TLS, with a client certificate.
+func (w *world) tlsDialer(certs *secure.Certificates) func(context.Context, string, string) (net.Conn, error) {
 	w.t.Helper()
 	cfg, err := secure.Client(certs.Files())
 	if err != nil {
@@ -49,8 +49,8 @@ func (w *world) sealed(certs *secure.Certificates) func(context.Context, string,
 	}
 }
 
-// A cluster without a plain port, and whose nodes speak TLS with each other, is a cluster as any other. Plain and
-// cluster clients find every node.
+// A cluster without a plain port, whose nodes use TLS with each other, works like any other. Plain and cluster clients
+// find every node.
 func TestTLSOnlyCluster(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		certs := w.certificates()
@@ -59,7 +59,7 @@ func TestTLSOnlyCluster(t *testing.T) {
 			o.Listen = host + ":0"
 			o.TLS = node.TLS{Certificates: certs, Port: 6379, Cluster: tcp.Required}
 		})
-		dial := w.sealed(certs)
+		dial := w.tlsDialer(certs)
 		w.eventually(5*time.Second, "each node knows the ports of the others", func() string {
 			for _, m := range []*machine{n1, n2, n3} {
 				c := m.client(func(o *redis.Options) { o.Dialer = dial })
@@ -85,8 +85,8 @@ func TestTLSOnlyCluster(t *testing.T) {
 	})
 }
 
-// From plain to TLS between nodes, and no moment without a cluster: each node is started again as one that can, and
-// then as one that insists.
+// A cluster moves to TLS between nodes without downtime: each node restarts first with optional TLS, and then with
+// required TLS.
 func TestNodesAreMovedToTLSOneByOne(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		certs := w.certificates()

@@ -10,7 +10,7 @@ import (
 	"shoal/test/resptest"
 )
 
-// cacher is a client that keeps what it has read until it is told that it changed.
+// cacher is a client that caches the values that it reads until they are invalidated.
 type cacher struct {
 	t    *testing.T
 	conn *resptest.Client
@@ -65,13 +65,13 @@ func plainValue(reply resptest.Reply) any {
 	return list
 }
 
-// get reads a key, from what it has kept if it can.
+// get reads a key, from the cache if possible.
 func (c *cacher) get(key string) string {
 	value, ok := c.kept[key]
 	if !ok {
 		value = fmt.Sprint(c.ask("GET " + key))
 		c.kept[key] = value
-		c.ask("PING") // what was told right after the value
+		c.ask("PING") // reads invalidations that followed the value
 	}
 	return value
 }
@@ -88,7 +88,7 @@ func (c *cacher) invalidate(push resptest.Reply) {
 	}
 }
 
-// What clients keep is what is there, a moment after each write, whichever nodes they and the writers use.
+// A moment after each write, clients' caches match the stored data, whichever nodes they and the writers use.
 func TestClientSideCaching(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
@@ -128,7 +128,8 @@ func TestClientSideCaching(t *testing.T) {
 	})
 }
 
-// Who cannot reach an owner any more lets nobody keep anything: that owner may be writing. Afterwards all is as before.
+// A node that cannot reach an owner lets its clients cache nothing, because that owner may be writing. Caching resumes
+// when the network partition heals.
 func TestClientSideCachingDuringNetworkPartition(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
@@ -170,7 +171,7 @@ func TestClientSideCachingDuringNetworkPartition(t *testing.T) {
 	})
 }
 
-// A node that does not own a key hears nothing of it, so that what it reads is no sooner there than changed.
+// A node sees no writes to a key that it does not own, so it invalidates such a key as soon as it is read.
 func TestKeysOwnedByOtherNodesAreNotCached(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		small := func(o *node.Options) { o.N, o.R, o.W = 1, 1, 1 }

@@ -25,7 +25,7 @@ func TestUsersAreKnownToAllNodes(t *testing.T) {
 		wantError(t, shop, "NOPERM User shop has no permissions to run the 'flushall' command", "FLUSHALL")
 		wantError(t, as(n3, "shop", "wrong"), "WRONGPASS ", "PING")
 
-		// A script is bound by the rules of who calls it, on whichever node its keys are.
+		// A script is bound by its caller's rules, on whichever node its keys are.
 		do(t, n[0], "SET", "{1}hidden", 1)
 		for _, m := range []*machine{n1, n2, n3} {
 			c := as(m, "shop", "secret")
@@ -34,7 +34,7 @@ func TestUsersAreKnownToAllNodes(t *testing.T) {
 				"return redis.call('get', '{1}hidden')", 1, "cart:{1}")
 		}
 
-		// Who was cut off hears of it afterwards, and throws out who may not be there any more.
+		// A node that was cut off learns of the change afterwards, and disconnects the clients that have lost access.
 		w.net.Cut(n3.ip, n1.ip)
 		w.net.Cut(n3.ip, n2.ip)
 		time.Sleep(3 * time.Second)
@@ -60,8 +60,7 @@ func TestUsersAreKnownToAllNodes(t *testing.T) {
 	})
 }
 
-// A node that comes lets nobody in whom the others would not, from its first moment on, and neither does one that is
-// started again.
+// From its first moment, a new or restarted node admits no client that the others would refuse.
 func TestANewNodeHasTheUsersBeforeItServes(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
@@ -84,7 +83,7 @@ func TestANewNodeHasTheUsersBeforeItServes(t *testing.T) {
 	})
 }
 
-// Each node has a file that names users. What an operator has changed since it was written stays.
+// Each node has a file of users. Changes that an operator has made since the file was written stay.
 func TestUsersFromFileChangeOnlyWhenFileChanges(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		written := time.Now().UnixMilli()

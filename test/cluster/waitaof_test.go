@@ -176,7 +176,7 @@ func TestWaitAOFWithAnOwnerDownAmongFiveNodes(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		var all []*machine
 		for _, name := range []string{"n1", "n2", "n3", "n4", "n5"} {
-			all = append(all, w.machine(name, durability(engine.No), founding("n1", "n2", "n3", "n4", "n5")))
+			all = append(all, w.machine(name, durability(engine.No), bootstrapping("n1", "n2", "n3", "n4", "n5")))
 		}
 		w.restartAll()
 		all[4].stop()

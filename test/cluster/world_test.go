@@ -30,7 +30,7 @@ type world struct {
 	net      *simnet.Network
 	machines map[string]*machine
 	all      []*machine // in the order in which they were made
-	burials  sync.WaitGroup
+	cleanups sync.WaitGroup
 	opening  sync.Mutex
 	calls    []func() // close what tests opened as clients
 	logs     logs
@@ -64,11 +64,11 @@ type machine struct {
 // life is one run of a node.
 type life struct {
 	node *node.Node
-	dead atomic.Bool // killed: nothing that it still does may reach anybody
+	dead atomic.Bool // killed: none of its further output may reach another host
 }
 
-// inBubble runs a test in virtual time and ends whatever it left running. That nothing is left then is checked by the
-// bubble itself: it panics when its last goroutines wait for ever.
+// inBubble runs a test in virtual time, and stops whatever the test left running. The bubble itself checks for leaks:
+// it panics if its last goroutines block forever.
 func inBubble(t *testing.T, test func(t *testing.T, w *world)) {
 	t.Helper()
 	// Libraries keep timers and channels in global pools, which must not carry them from bubble to bubble.
@@ -97,7 +97,7 @@ func (w *world) end() {
 			m.stop()
 		}
 	}
-	w.burials.Wait()
+	w.cleanups.Wait()
 	time.Sleep(2 * time.Minute) // goroutines of memberlist and go-redis wait for their last timers
 }
 
@@ -116,7 +116,7 @@ func durability(d engine.Durability) change { return func(o *node.Options) { o.D
 
 func strict(o *node.Options) { o.Strict = true }
 
-// The machines n1, n2 ... are one room to each other, whose addresses count as loopback; 192.168.0.0/16 is outside.
+// The machines n1, n2 ... treat each other's addresses as loopback; 192.168.0.0/16 is external.
 func ipOf(name string) string {
 	var i int
 	if _, err := fmt.Sscanf(name, "n%d", &i); err != nil {
@@ -216,8 +216,8 @@ func reseed(t *testing.T) {
 	chance.source, chance.draws = mrand.NewChaCha8(sha256.Sum256(fmt.Append(nil, t.Name(), *seed))), 0
 }
 
-// random does not repeat its lowest 18 bits, the chance in an incarnation, for as long as can be: in virtual time all
-// nodes boot in one millisecond, and two with the same incarnation refuse each other.
+// random repeats its lowest 18 bits, the random part of an incarnation, as late as possible. In virtual time all nodes
+// boot in the same millisecond, and two with the same incarnation refuse each other.
 func random() uint64 {
 	const low, odd = 1<<18 - 1, 162_013
 	chance.Lock()
@@ -258,10 +258,10 @@ func (m *machine) stop() {
 	m.life = nil
 }
 
-// kill ends the node as SIGKILL does: what it gave to its operating system stays, the rest is gone.
+// kill stops the node as SIGKILL does: data that it passed to its operating system stays, and the rest is lost.
 func (m *machine) kill() { m.crash(vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rng()}) }
 
-// cutPower ends the node and its machine: what was not synced is gone, or torn.
+// cutPower stops the node and its machine. Data that was not fsynced is lost or torn.
 func (m *machine) cutPower(percentLeft int) {
 	m.crash(vfs.CrashCloneCfg{UnsyncedDataPercent: percentLeft, RNG: rng()})
 	m.boot++
@@ -272,20 +272,20 @@ func rng() *mrand.Rand { return mrand.New(mrand.NewPCG(random(), random())) }
 func (m *machine) crash(how vfs.CrashCloneCfg) {
 	m.silence()
 	m.disk = m.disk.CrashClone(how)
-	m.bury()
+	m.cleanUp()
 }
 
-// silence cuts the node off; from here on nobody learns anything from it.
+// silence isolates the node, so that nothing more from it reaches another host.
 func (m *machine) silence() {
 	m.life.dead.Store(true)
 	m.w.net.Host(m.ip).Crash()
 }
 
-// bury ends the goroutines of a dead node, which works on a disk that is nobody's any more.
-func (m *machine) bury() {
+// cleanUp stops the goroutines of a killed node, which by then writes to a detached disk.
+func (m *machine) cleanUp() {
 	l := m.life
 	m.life = nil
-	m.w.burials.Go(func() {
+	m.w.cleanups.Go(func() {
 		ctx, cancel := context.WithCancel(context.Background())
 		cancel()
 		_ = l.node.Close(ctx)
@@ -300,22 +300,22 @@ func powerCut(percentLeft int, machines ...*machine) {
 	for _, m := range machines {
 		m.disk = m.disk.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: percentLeft, RNG: rng()})
 		m.boot++
-		m.bury()
+		m.cleanUp()
 	}
 }
 
-// founding has nodes found their cluster together.
-func founding(all ...string) change {
+// bootstrapping makes nodes bootstrap their cluster together.
+func bootstrapping(all ...string) change {
 	return func(o *node.Options) {
 		joining(all...)(o)
 		o.Expect = len(all)
 	}
 }
 
-// three founds a cluster of n1, n2 and n3 and waits until all see each other.
+// three bootstraps a cluster of n1, n2 and n3, and waits until all see each other.
 func (w *world) three(changes ...change) (n1, n2, n3 *machine) {
 	w.t.Helper()
-	changes = append(changes, founding("n1", "n2", "n3"))
+	changes = append(changes, bootstrapping("n1", "n2", "n3"))
 	n1, n2, n3 = w.machine("n1", changes...), w.machine("n2", changes...), w.machine("n3", changes...)
 	for _, m := range []*machine{n1, n2, n3} {
 		if err := m.start(); err != nil {
@@ -329,7 +329,7 @@ func (w *world) three(changes ...change) (n1, n2, n3 *machine) {
 	return n1, n2, n3
 }
 
-// together waits until each of the machines sees all of them, on one map, and every partition is where it is to be.
+// together waits until the machines see each other and have the same map, and no partition is moving.
 func (w *world) together(within time.Duration, machines ...*machine) {
 	w.t.Helper()
 	w.eventually(within, "all see each other on one map", func() string {
@@ -347,7 +347,7 @@ func (w *world) together(within time.Duration, machines ...*machine) {
 
 func (m *machine) status() stats.Status { return m.life.node.Status() }
 
-// eventually waits until the check finds nothing wrong.
+// eventually waits until the check passes.
 func (w *world) eventually(within time.Duration, what string, check func() string) {
 	w.t.Helper()
 	began := time.Now()

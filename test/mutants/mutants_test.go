@@ -169,7 +169,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"a collection keeps the segment of its last write", "engine/rows/large.go",
 		"segment = m.FirstWrite(rec)", "segment = m.segment",
-		"./engine", "TestRuins",
+		"./engine", "TestRandomDiskFaults",
 	},
 	{
 		"a merge changes a score and not the rank", "internal/causal/elements.go",
@@ -351,7 +351,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"a node with a wrong clock restores a row without versions that have a TTL", "antientropy/compare_restore.go",
 		"if !r.clockOff {", "if in = unexpired(r.rep, row, in, never); !r.clockOff {",
-		"./antientropy", "TestAWrongClockLeavesNothingOutOfARestoredRow",
+		"./antientropy", "TestASkewedClockRestoresAllVersionsOfARow",
 	},
 	{
 		"a counter's tombstone is collected before hints are delivered", "antientropy/gc.go",

@@ -146,7 +146,7 @@ func field(name string) conflict.Conflict {
 	return conflict.Conflict{Kind: conflict.Field, Element: []byte(name)}
 }
 
-func TestWhatEachActionWrites(t *testing.T) {
+func TestEachActionWritesItsResolution(t *testing.T) {
 	merger := luaWith(t, "return table.concat(keys) .. table.concat(values)")
 	for kind := conflict.Value; kind <= conflict.Delete; kind++ {
 		want := map[Action]string{Newest: "[ctx 1]"}

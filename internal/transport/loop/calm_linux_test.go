@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// The runtime's poller watches the sockets only while little happens: each event wakes one of its threads, too.
-func TestNobodyElseIsWokenWhileMuchHappens(t *testing.T) {
+// The runtime's poller watches the sockets only at low load, because each event also wakes one of its threads.
+func TestPollerIsNotWokenUnderLoad(t *testing.T) {
 	epoll, err := syscall.EpollCreate1(syscall.EPOLL_CLOEXEC)
 	if err != nil {
 		t.Fatal(err)

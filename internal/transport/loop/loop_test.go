@@ -92,7 +92,7 @@ func TestTaskReadsAndSends(t *testing.T) {
 	}
 }
 
-// While one task has endless work that gives way, and another does not get its bytes off, a third is served.
+// While one task has endless work and yields, and another is blocked on sending, a third is served.
 func TestTasksTakeTurns(t *testing.T) {
 	l := begin(t)
 	busy, _ := pair(t, l)
@@ -147,9 +147,9 @@ func TestDeadlinesEndWaits(t *testing.T) {
 	}
 }
 
-// Whoever holds up the loop must not make the others look silent: what came meanwhile is read before a deadline ends
-// the wait, whether the wait begins after the delay or was there before.
-func TestOwnDelayIsNoSilence(t *testing.T) {
+// A task that stalls the loop must not make other peers look silent. Bytes that arrived meanwhile are read before a
+// deadline ends the wait, whether the wait began before or after the stall.
+func TestLoopDelayDoesNotExpireReadDeadlines(t *testing.T) {
 	l := begin(t)
 	c, client := pair(t, l)
 	delay := func() { // until the deadline has passed, and the next byte has come
@@ -181,7 +181,7 @@ func TestOwnDelayIsNoSilence(t *testing.T) {
 	}
 }
 
-// Others than the task write, and wait for room.
+// Goroutines other than the task write, and wait for buffer space.
 func TestWriteFromOutside(t *testing.T) {
 	l := begin(t)
 	c, client := pair(t, l)
@@ -204,7 +204,7 @@ func TestWriteFromOutside(t *testing.T) {
 	}
 }
 
-// What waits runs outside, without holding up the loop; what it panics with reaches the task.
+// A blocking function runs outside the loop without stalling it, and its panic reaches the task.
 func TestOutside(t *testing.T) {
 	l := begin(t)
 	c, _ := pair(t, l)

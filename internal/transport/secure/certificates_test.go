@@ -20,7 +20,7 @@ func issue(t *testing.T) Files {
 	return files
 }
 
-// Whoever renews certificates writes one file after the other, and perhaps a wrong one.
+// A renewal writes the certificate files one after the other, and may write an invalid one.
 func TestRenewedCertificatesAreUsedAndBrokenOnesAreNot(t *testing.T) {
 	files, renewed := issue(t), issue(t)
 	var log bytes.Buffer
@@ -66,7 +66,7 @@ func TestRenewedCertificatesAreUsedAndBrokenOnesAreNot(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeUsedIsRefusedWithTheReason(t *testing.T) {
+func TestUnusableCertificatesAreRefusedWithTheReason(t *testing.T) {
 	good, other := issue(t), issue(t)
 	encrypted := filepath.Join(t.TempDir(), "key")
 	if err := os.WriteFile(encrypted, []byte("-----BEGIN ENCRYPTED PRIVATE KEY-----\n"), 0o600); err != nil {
@@ -95,7 +95,7 @@ func TestWhatCannotBeUsedIsRefusedWithTheReason(t *testing.T) {
 	}
 }
 
-func TestWhatIsAskedOfClientsIsRead(t *testing.T) {
+func TestClientAuthSettingIsParsed(t *testing.T) {
 	const v12, v13 = tls.VersionTLS12, tls.VersionTLS13
 	for _, x := range []struct {
 		auth, protocols string

@@ -15,7 +15,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// server accepts what shakes hands and sends it back. With room for so many it ends with the test.
+// server echoes on each connection that completes a handshake. It takes a limit of connections, and ends with the test.
 func server(t *testing.T, files Files, auth string, room int) (addr string) {
 	t.Helper()
 	var ask Clients
@@ -86,7 +86,7 @@ func client(t *testing.T, files Files, showing bool) *tls.Config {
 	return cfg
 }
 
-func TestClientsShowWhatIsAskedOfThem(t *testing.T) {
+func TestClientsMustPresentRequiredCertificates(t *testing.T) {
 	ours, others := issue(t), issue(t)
 	known, stranger, nobody := client(t, ours, true), client(t, ours, false), client(t, ours, false)
 	stranger.Certificates = client(t, others, true).Certificates
@@ -104,7 +104,7 @@ func TestClientsShowWhatIsAskedOfThem(t *testing.T) {
 			}{"known": {known, x.known}, "stranger": {stranger, x.stranger}, "nobody": {nobody, x.nobody}} {
 				cfg := c.cfg.Clone()
 				cfg.MinVersion, cfg.MaxVersion = version, version
-				// A certificate of an unknown authority is not even shown unless it is forced on the server.
+				// A client does not even present a certificate of an unknown authority, unless the test forces it to.
 				if certs := cfg.Certificates; len(certs) > 0 {
 					cfg.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 						return &certs[0], nil
@@ -123,9 +123,9 @@ func TestClientsShowWhatIsAskedOfThem(t *testing.T) {
 	}
 }
 
-// Who connects and then says nothing, or half a greeting, is closed when there are too many such, the oldest first, and
-// keeps nobody out.
-func TestHalfOpenConnectionsKeepNobodyOut(t *testing.T) {
+// Connections that send nothing, or half a ClientHello, are closed when there are too many, oldest first. They do not
+// keep other clients out.
+func TestHalfOpenConnectionsDoNotBlockClients(t *testing.T) {
 	files := issue(t)
 	addr := server(t, files, "yes", 3)
 	first := connect(t, addr)

@@ -10,9 +10,9 @@ import (
 	"shoal/test/simnet"
 )
 
-// Nodes that were started at any moments soon give their signs of life at one: who is idle wakes for all of them
-// together.
-func TestNodesBeatTogether(t *testing.T) {
+// Nodes that started at different times soon send their heartbeats at the same moment, so that an idle node wakes once
+// for all of them.
+func TestHeartbeatsAreAligned(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		netw := simnet.New()
 		var nodes []*testNode

@@ -10,7 +10,7 @@ import (
 	"shoal/ring"
 )
 
-// cpu is what this process has used of the processors, in ns.
+// cpu returns the CPU time of this process, in ns.
 func cpu(b *testing.B) int64 {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {

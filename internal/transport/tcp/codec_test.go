@@ -52,7 +52,7 @@ func FuzzReader(f *testing.F) {
 		if !errors.Is(err, io.EOF) && !errors.Is(err, ErrProtocol) {
 			t.Fatal(err)
 		}
-		// However the bytes are cut, they say the same.
+		// The result does not depend on how the bytes are split.
 		split, err2 := frames(int(piece) + 1)
 		if len(whole) != len(split) || errors.Is(err, io.EOF) != errors.Is(err2, io.EOF) {
 			t.Fatalf("%d frames, %v; split %d, %v", len(whole), err, len(split), err2)

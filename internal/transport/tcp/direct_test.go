@@ -31,7 +31,7 @@ func narrow(c *Config) {
 
 func linkTo(n *testNode, id ring.NodeID) *link { return (*n.table.Load())[id].link.Load() }
 
-// numbered is a frame of n bytes, at least 12, that says who sent it, as which of his frames, and can be checked.
+// numbered returns a verifiable frame of n bytes, at least 12, that holds its sender and its sequence number.
 func numbered(sender, seq uint32, n int) []byte {
 	b := make([]byte, n)
 	binary.BigEndian.PutUint32(b, sender)
@@ -54,7 +54,7 @@ type ledger struct {
 func (l *ledger) take(f []byte) {
 	sender, seq := binary.BigEndian.Uint32(f), binary.BigEndian.Uint32(f[4:])
 	if !bytes.Equal(f, numbered(sender, seq, int(binary.BigEndian.Uint32(f[8:])))) {
-		l.t.Errorf("frame %d of %d is damaged", seq, sender)
+		l.t.Errorf("frame %d of %d is corrupt", seq, sender)
 	}
 	if seq != l.next[sender] {
 		l.t.Errorf("frame %d of %d, want %d", seq, sender, l.next[sender])
@@ -172,7 +172,7 @@ func TestFailedWriteIsTheCauseOfDown(t *testing.T) {
 	l := linkTo(a, 2)
 	// It is written at once: behind a writer that is still busy, the next would be queued.
 	a.Send(2, unitOf(make([]byte, gatherBelow)))
-	<-stuck // the other end does not see that nothing more will come, and does not answer it by closing
+	<-stuck // the other end sees no EOF, so it does not close in response
 	if err := l.conn.(interface{ CloseWrite() error }).CloseWrite(); err != nil {
 		t.Fatal(err)
 	}
@@ -204,11 +204,11 @@ func pair(t *testing.T) (x, y net.Conn) {
 	return x, y
 }
 
-func TestDirectTakesWhatFits(t *testing.T) {
+func TestDirectWritesAsMuchAsFits(t *testing.T) {
 	x, _ := pair(t)
 	write := newDirect(x)
 	chunk := make([]byte, 64<<10)
-	for full := false; !full; { // nobody reads: it ends, if it does not wait
+	for full := false; !full; { // the peer does not read, so this ends only if the write never blocks
 		n, err := write(chunk)
 		if err != nil {
 			t.Fatal(err)

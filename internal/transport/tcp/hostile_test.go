@@ -15,7 +15,7 @@ import (
 	"shoal/test/simnet"
 )
 
-// raw connects to a node as somebody who writes what he likes.
+// raw opens a plain connection to a node, on which the test can write any bytes.
 func raw(t *testing.T, network *simnet.Network, to *testNode) net.Conn {
 	t.Helper()
 	c, err := network.Host("10.0.0.200").Dial(t.Context(), to.addr)
@@ -25,7 +25,7 @@ func raw(t *testing.T, network *simnet.Network, to *testNode) net.Conn {
 	return c
 }
 
-func TestWhoeverSaysNothingIsClosedSoon(t *testing.T) {
+func TestSilentConnectionIsClosedSoon(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		network := simnet.New()
 		a := simNode(t, network, 1)
@@ -42,7 +42,7 @@ func TestWhoeverSaysNothingIsClosedSoon(t *testing.T) {
 	})
 }
 
-// Idle connections of anybody do not keep a peer out for longer than a handshake may take.
+// Idle connections do not keep a peer out for longer than the handshake timeout.
 func TestManyIdleConnections(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		network := simnet.New()
@@ -89,8 +89,8 @@ func TestGarbageNeverPanics(t *testing.T) {
 	})
 }
 
-// The acceptor's nonce is new each time, so what a dialler once said is worth nothing later; and a dialler knows the
-// acceptor by the answer to its own nonce.
+// The acceptor's nonce is new each time, so a recorded handshake of a dialler cannot be replayed. The dialler
+// authenticates the acceptor by the answer to its own nonce.
 func TestReplayedHandshakeIsRefused(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		network := simnet.New()
@@ -138,7 +138,7 @@ func TestReplayedHandshakeIsRefused(t *testing.T) {
 		}
 		want(t, "events", len(b.history()), 2)
 
-		// And the other way round: somebody plays the acceptor.
+		// Conversely, the test replays the acceptor's side.
 		go func() {
 			in, err := ln.Accept()
 			if err == nil {
@@ -156,7 +156,7 @@ func TestReplayedHandshakeIsRefused(t *testing.T) {
 	})
 }
 
-// member connects as node 1 with the right secret and then writes what it likes.
+// member connects as node 1 with the right secret, and can then write any bytes.
 func member(t *testing.T, network *simnet.Network, to *testNode) net.Conn {
 	t.Helper()
 	n := testNode{id: 1}
@@ -174,8 +174,8 @@ func TestHostileFramesCloseTheConnection(t *testing.T) {
 		binary.BigEndian.PutUint32(b, n)
 		return b
 	}
-	damaged := appendUnit(nil, typeData, 0, false, []byte("x"))
-	damaged[len(damaged)-1]++
+	corrupt := appendUnit(nil, typeData, 0, false, []byte("x"))
+	corrupt[len(corrupt)-1]++
 	manyStreams := []byte{}
 	for i := range maxStreams + 1 {
 		manyStreams = appendUnit(manyStreams, typeData, uint16(i+1), true, []byte("x"))
@@ -187,7 +187,7 @@ func TestHostileFramesCloseTheConnection(t *testing.T) {
 		"ping with a payload":  appendUnit(nil, typePing, 0, false, []byte("x")),
 		"more without stream":  appendUnit(nil, typeData, 0, true, []byte("x")),
 		"empty fragment":       appendUnit(nil, typeData, 1, true, nil),
-		"damaged payload":      damaged,
+		"corrupt payload":      corrupt,
 		"too many streams":     manyStreams,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -208,8 +208,8 @@ func TestHostileFramesCloseTheConnection(t *testing.T) {
 	}
 }
 
-// Memory follows what arrived, not what might come.
-func TestOpenStreamsCostWhatTheySent(t *testing.T) {
+// Memory use depends on the bytes received, not on the announced size.
+func TestOpenStreamsUseMemoryOnlyForReceivedBytes(t *testing.T) {
 	a := assembly{max: 64 << 20}
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)

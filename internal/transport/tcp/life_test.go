@@ -70,7 +70,7 @@ func TestCloseTellsBothEnds(t *testing.T) {
 	})
 }
 
-// A cut that swallows bytes shows only as silence.
+// A network partition that drops packets shows only as silence.
 func TestSilenceForDownAfterIsDown(t *testing.T) {
 	for _, c := range []struct {
 		name string
@@ -173,7 +173,7 @@ func TestRemovedPeerIsDisconnected(t *testing.T) {
 	})
 }
 
-// Who may not be a peer is told why, in few lines.
+// A refused peer is told the reason, and only a few lines are logged.
 func TestRefusedPeers(t *testing.T) {
 	identity := func(f func(*Identity)) func(*Config) {
 		return func(c *Config) {

@@ -78,7 +78,7 @@ func TestMoreMeansNoRead(t *testing.T) {
 	}
 }
 
-// However much arrives, a read takes as much as a quarter of a megabyte once reads were seen to fill the buffer.
+// Once reads have filled the buffer, it grows until a read takes up to a quarter of a megabyte.
 func TestReadBufferGrowsWithWhatArrives(t *testing.T) {
 	data := bytes.Repeat(appendUnit(nil, typeData, 0, false, make([]byte, 1000)), 4000)
 	in := &reads{scripted: scripted{data: data, piece: len(data)}}

@@ -9,7 +9,7 @@ import (
 	"shoal/test/simnet"
 )
 
-// A name may be that of many nodes, of the dialling one among them: the peer is found all the same.
+// A host name may resolve to many nodes, including the dialling one. The peer is still found.
 func TestAPeerIsFoundBehindAName(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		netw := simnet.New()

@@ -13,7 +13,7 @@ import (
 	"shoal/test/bubble"
 )
 
-// socket is a connection that notes what is written, at once or by the writer.
+// socket is a connection that records both direct writes and those of the writer.
 type socket struct {
 	net.Conn
 	mu      sync.Mutex // the writer's goroutine writes while a test looks
@@ -85,7 +85,7 @@ func sameFrames(t *testing.T, got, want [][]byte) {
 	}
 }
 
-func TestWhatTheConnectionDoesNotTakeFollows(t *testing.T) {
+func TestRestOfAPartialWriteIsSentLater(t *testing.T) {
 	frames := [][]byte{pattern(5, 1), {}, pattern(300, 2), pattern(40, 3)}
 	total := 0
 	for _, f := range frames {
@@ -235,8 +235,8 @@ func TestPingOnlyAfterSilence(t *testing.T) {
 	})
 }
 
-// A frame that came in pieces stays as it is when the next one has come: whoever took it keeps it without a copy.
-func TestLargeFramesAreTheTakers(t *testing.T) {
+// A frame that arrived in pieces is not overwritten by the next one, so the receiver can keep it without a copy.
+func TestLargeFramesBelongToTheReceiver(t *testing.T) {
 	s := &socket{}
 	box, w := newSending(s)
 	frames := [][]byte{pattern(3*FragmentSize, 1), pattern(2*FragmentSize+5, 2), pattern(4*FragmentSize, 3)}

@@ -9,7 +9,7 @@ import (
 	"shoal/test/simnet"
 )
 
-// A probe says who answers, member or not; and it is the living process that does.
+// A probe returns the identity of the running process, whether or not it is a member.
 func TestProbe(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		netw := simnet.New()

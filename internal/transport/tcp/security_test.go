@@ -32,7 +32,7 @@ func underTLS(t testing.TB, s Security) func(*Config) {
 	return with(s, certificates(t))
 }
 
-// with has a node answer strangers, too.
+// with makes a node answer non-members too.
 func with(s Security, certs *secure.Certificates) func(*Config) {
 	return func(c *Config) {
 		c.Security, c.Certificates = s, certs
@@ -40,7 +40,7 @@ func with(s Security, certs *secure.Certificates) func(*Config) {
 	}
 }
 
-// A cluster is moved from plain to TLS node by node, by way of optional: at no moment do two nodes not meet.
+// A cluster moves from plain TCP to TLS node by node, by way of optional TLS. Any two nodes can connect at every stage.
 func TestNodesMeetUnlessOneWantsTLSAndTheOtherHasNone(t *testing.T) {
 	certs := certificates(t)
 	for _, dials := range []Security{Plain, Optional, Required} {
@@ -74,9 +74,9 @@ func TestNodesOfAnotherAuthorityAreRefused(t *testing.T) {
 	}
 }
 
-// Whoever has a certificate of the cluster's authority, but not its secret, can have both ends speak TLS with him. The
-// proofs that he passes on are good for no other connection.
-func TestNobodyCanStandBetweenNodes(t *testing.T) {
+// An attacker who has a certificate of the cluster's authority, but not its secret, can complete TLS with both ends.
+// The proofs that it relays are not valid on any other connection.
+func TestManInTheMiddleIsRefused(t *testing.T) {
 	certs := certificates(t)
 	a, b := realNode(t, 1, with(Required, certs)), realNode(t, 2, with(Required, certs))
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
@@ -85,7 +85,7 @@ func TestNobodyCanStandBetweenNodes(t *testing.T) {
 	}
 	defer ln.Close()
 	done := make(chan error, 1)
-	go func() { done <- standBetween(t.Context(), ln, b.addr, certs) }()
+	go func() { done <- relay(t.Context(), ln, b.addr, certs) }()
 	if _, err := a.Probe(t.Context(), ln.Addr().String()); !errors.Is(err, ErrSecret) {
 		t.Errorf("through somebody else: %v", err)
 	}
@@ -97,8 +97,8 @@ func TestNobodyCanStandBetweenNodes(t *testing.T) {
 	}
 }
 
-// standBetween passes on what one end says to the other until one of them ends.
-func standBetween(ctx context.Context, ln net.Listener, to string, certs *secure.Certificates) error {
+// relay forwards bytes between two ends until one of them closes.
+func relay(ctx context.Context, ln net.Listener, to string, certs *secure.Certificates) error {
 	x, err := ln.Accept()
 	if err != nil {
 		return err

@@ -66,7 +66,7 @@ func TestSmallFramesPassALargeOne(t *testing.T) {
 	for _, f := range b.received() {
 		if len(f) == len(large) {
 			if !bytes.Equal(f, large) {
-				t.Fatal("damaged")
+				t.Fatal("corrupt")
 			}
 			break
 		}
@@ -119,7 +119,7 @@ func TestLargeFramesAtOnceAllArrive(t *testing.T) {
 		for _, f := range b.received() {
 			i := len(f)/FragmentSize - 2
 			if !bytes.Equal(f, pattern((i+2)*FragmentSize+i, uint64(i))) {
-				t.Fatalf("frame %d damaged", i)
+				t.Fatalf("frame %d corrupt", i)
 			}
 		}
 		a.Close()
@@ -155,7 +155,7 @@ func TestFullQueueDropsTheConnection(t *testing.T) {
 	})
 }
 
-// However much passed, the count of what waits comes back to nothing.
+// After any amount of traffic, the count of queued bytes returns to zero.
 func TestQueueIsCountedRight(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		net := simnet.New()
@@ -199,7 +199,8 @@ func TestFrameAboveTheLimitIsNotSent(t *testing.T) {
 	})
 }
 
-// A handler that takes long is no silence: the other end's pings wait in the socket, and this end's own go on.
+// A slow handler does not count as silence: the other end's pings wait in the socket, and this end keeps sending its
+// own.
 func TestSlowHandlerIsNotDown(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		net := simnet.New()

@@ -19,7 +19,7 @@ import (
 
 var testCluster = ring.ClusterID{1, 2, 3}
 
-// testNode is a Transport that notes what it is told.
+// testNode is a Transport that records its events.
 type testNode struct {
 	*Transport
 	id   ring.NodeID
@@ -211,7 +211,7 @@ func (n *testNode) stir() {
 	}
 }
 
-// eventually waits until something holds that only the two nodes' events can make true.
+// eventually waits for a condition that only the two nodes' events can make true.
 func eventually(t testing.TB, what string, a, b *testNode, holds func() bool) {
 	t.Helper()
 	late := time.After(30 * time.Second)

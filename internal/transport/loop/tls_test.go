@@ -15,8 +15,8 @@ import (
 	"shoal/internal/transport/secure"
 )
 
-// sealedPair is pair under TLS. The client's bytes pass through wrap, if there is one.
-func sealedPair(t *testing.T, l *Loop, wrap func(net.Conn) net.Conn) (*Conn, *tls.Conn) {
+// tlsPair is pair under TLS. The client's bytes pass through wrap, if there is one.
+func tlsPair(t *testing.T, l *Loop, wrap func(net.Conn) net.Conn) (*Conn, *tls.Conn) {
 	t.Helper()
 	files, err := secure.Issue(t.TempDir(), "127.0.0.1")
 	if err != nil {
@@ -60,11 +60,11 @@ func sealedPair(t *testing.T, l *Loop, wrap func(net.Conn) net.Conn) (*Conn, *tl
 }
 
 // As without TLS: more is sent than the sockets hold, and read late.
-func TestSealedTaskReadsAndSends(t *testing.T) {
+func TestTLSTaskReadsAndSends(t *testing.T) {
 	l := begin(t)
 	sent := bytes.Repeat([]byte("0123456789abcdef"), 1<<20)
 	for _, size := range []int{1, 1 << 10, 1 << 20} { // a record is larger than the buffer, or smaller
-		c, client := sealedPair(t, l, nil)
+		c, client := tlsPair(t, l, nil)
 		sent := sent[:min(len(sent), size<<12)]
 		end := echo(c, make([]byte, size))
 		go func() {
@@ -93,10 +93,10 @@ func (d drip) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// A record that comes in pieces keeps nobody waiting but its reader.
-func TestSealedRecordsInPieces(t *testing.T) {
+// A record that arrives in pieces delays only its reader.
+func TestTLSRecordsInPieces(t *testing.T) {
 	l := begin(t)
-	c, client := sealedPair(t, l, func(nc net.Conn) net.Conn {
+	c, client := tlsPair(t, l, func(nc net.Conn) net.Conn {
 		nc.(*net.TCPConn).SetNoDelay(true)
 		return drip{nc}
 	})
@@ -109,10 +109,11 @@ func TestSealedRecordsInPieces(t *testing.T) {
 	}
 }
 
-// Others than the task write under TLS, too, and wait for room; what was cut off by a deadline is an error.
-func TestSealedWriteFromOutside(t *testing.T) {
+// Under TLS too, goroutines other than the task write, and wait for buffer space. A write that a deadline cuts off is
+// an error.
+func TestTLSWriteFromOutside(t *testing.T) {
 	l := begin(t)
-	c, client := sealedPair(t, l, nil)
+	c, client := tlsPair(t, l, nil)
 	end := echo(c, make([]byte, 10))
 	sent := bytes.Repeat([]byte("fedcba9876543210"), 1<<20)
 	go c.Write(sent)
@@ -130,10 +131,10 @@ func TestSealedWriteFromOutside(t *testing.T) {
 	}
 }
 
-// The other end is told that a connection ends, and need not take it for cut off.
-func TestSealedEnd(t *testing.T) {
+// The peer is notified of the close, so that it does not mistake it for a truncation.
+func TestTLSCloseNotifiesThePeer(t *testing.T) {
 	l := begin(t)
-	c, client := sealedPair(t, l, nil)
+	c, client := tlsPair(t, l, nil)
 	c.Go(func() { c.Close() })
 	if _, err := client.Read(make([]byte, 1)); err != io.EOF {
 		t.Errorf("the client hears %v", err)

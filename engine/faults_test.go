@@ -22,29 +22,29 @@ import (
 )
 
 var (
-	ruins    = flag.Int("ruins", 0, "how many seeds TestRuins runs; 0: ten, or three with -short")
-	ruinSeed = flag.Int64("ruin-seed", -1, "run only this seed of TestRuins")
+	faultSeeds = flag.Int("fault-seeds", 0, "how many seeds TestRandomDiskFaults runs; 0: ten, or three with -short")
+	faultSeed  = flag.Int64("fault-seed", -1, "run only this seed of TestRandomDiskFaults")
 )
 
-// A store whose disk is ruined in every way that it must survive, again and again: power cuts in the middle of
-// anything, bits of the log that flip while it is open and while it is not, and a disk that is full for a while.
-// Whatever comes back is one state of the model, with its rows, log, hints and counters, and no older than what was
-// promised (promise).
+// This test subjects a store repeatedly to every disk fault that it must survive: power failures at any moment, flipped
+// bits in the log while the store is open or closed, and a temporarily full disk. Each recovery must yield one state of
+// the model, with its rows, log, hints and counters, that is no older than the durability guarantee allows (see
+// promise).
 //
-// A seed decides everything but how the store's goroutines follow each other, so one that failed may hold when it is
-// run again: run it a few times. Time is virtual (testing/synctest): no pause of the store takes any.
-func TestRuins(t *testing.T) {
-	first, n := uint64(1), *ruins
+// A seed decides everything except the scheduling of the store's goroutines, so run a failed seed a few times. Time is
+// virtual (testing/synctest), so the store's pauses take no real time.
+func TestRandomDiskFaults(t *testing.T) {
+	first, n := uint64(1), *faultSeeds
 	if n == 0 {
 		n = repeats(10, 3)
 	}
-	if *ruinSeed >= 0 {
-		first, n = uint64(*ruinSeed), 1
+	if *faultSeed >= 0 {
+		first, n = uint64(*faultSeed), 1
 	}
 	met := map[string]int{}
 	for seed := first; seed < first+uint64(n) && !t.Failed(); seed++ {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
-			bubble.Test(t, func(t *testing.T) { newRuin(t, seed, met).run() })
+			bubble.Test(t, func(t *testing.T) { newFaultRun(t, seed, met).run() })
 		})
 	}
 	t.Log(met)
@@ -60,8 +60,8 @@ func TestRuins(t *testing.T) {
 	}
 }
 
-// ruin is one seed.
-type ruin struct {
+// faultRun is the run of one seed.
+type faultRun struct {
 	model
 	t    testing.TB // says seed and boot
 	rng  *rand.Rand
@@ -71,7 +71,7 @@ type ruin struct {
 
 	durability Durability
 	size, keys int
-	rests      int                            // one in so many ticks lets the store's goroutines come to rest
+	rests      int                            // one in this many ticks waits for the store's goroutines
 	flipping   bool                           // bits flip
 	syncing    bool                           // the disk is full now and then
 	offered    map[string]map[causal.Dot]bool // all hints ever put
@@ -88,12 +88,12 @@ type ruin struct {
 	owes promise
 }
 
-// promise is what the next Open owes: a state of the model from one to another, or one of the last before a flipped
-// bit.
+// promise is the range of model states that the next Open may recover. After a flipped bit, it may also recover one of
+// the last states before that bit.
 type promise struct {
 	from, to int
 	before   []int // -1: before there was a replica
-	ended    int   // the last tick that ended without an error: Open must say when it lacks that
+	ended    int   // the last successful tick; Open must report its loss
 	lost     bool  // Open must say so anyway
 	proofs   int   // flipped bits that hit a record after a corrupt one
 }
@@ -114,9 +114,9 @@ const (
 	anyState = math.MaxInt
 )
 
-func newRuin(t *testing.T, seed uint64, met map[string]int) *ruin {
+func newFaultRun(t *testing.T, seed uint64, met map[string]int) *faultRun {
 	rng := rand.New(rand.NewPCG(seed, 1234))
-	x := &ruin{
+	x := &faultRun{
 		t: t, rng: rng, seed: seed, met: met,
 		disk:       vfs.NewCrashableMem(),
 		durability: []Durability{EverySec, Always, No, One}[rng.IntN(4)],
@@ -131,7 +131,7 @@ func newRuin(t *testing.T, seed uint64, met map[string]int) *ruin {
 	return x
 }
 
-func (x *ruin) run() {
+func (x *faultRun) run() {
 	defer func() {
 		if x.s != nil {
 			_ = x.s.Close() // after a failure: its goroutines must end before the bubble can
@@ -152,7 +152,7 @@ func (x *ruin) run() {
 	}
 }
 
-// placed says with each failure where it is.
+// placed adds the position in the run to each failure.
 type placed struct {
 	testing.TB
 	place string
@@ -165,7 +165,7 @@ func (p placed) Fatalf(format string, args ...any) {
 	p.TB.Fatalf("%s: %s", p.place, fmt.Sprintf(format, args...))
 }
 
-func (x *ruin) options() Options {
+func (x *faultRun) options() Options {
 	o := testOptions(errorfs.Wrap(&hookFS{FS: x.disk, hook: x.operation}, errorfs.InjectorFunc(x.refuse)), x.seed,
 		x.durability)
 	o.Random, o.MachineBoot = x.rng.Uint32, fmt.Sprint(x.boot)
@@ -176,8 +176,8 @@ func (x *ruin) options() Options {
 	return o
 }
 
-// operation comes before each operation on the disk.
-func (x *ruin) operation() {
+// operation is called before each disk operation.
+func (x *faultRun) operation() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.left--
@@ -194,8 +194,8 @@ func (x *ruin) operation() {
 	x.cut.owes.before = slices.Clone(x.owes.before)
 }
 
-// refuse is the full disk. What Pebble itself and the run file need is what the store leaves free (ReserveBytes).
-func (x *ruin) refuse(op errorfs.Op) error {
+// refuse simulates the full disk. Pebble and the run file use the space that the store leaves free (ReserveBytes).
+func (x *faultRun) refuse(op errorfs.Op) error {
 	if !x.full.Load() || !strings.Contains(op.Path, "data/log") && !strings.Contains(op.Path, "data/spill") {
 		return nil
 	}
@@ -207,7 +207,7 @@ func (x *ruin) refuse(op errorfs.Op) error {
 }
 
 // open opens the store and rolls the model back to the recovered state.
-func (x *ruin) open() {
+func (x *faultRun) open() {
 	owed := x.owes
 	x.mu.Lock()
 	x.cut, x.left = nil, x.rng.IntN(700)
@@ -242,7 +242,7 @@ func (x *ruin) open() {
 }
 
 // opened records what Open found. A power failure during Open changes nothing: the next Open finds the same.
-func (x *ruin) opened(now promise) {
+func (x *faultRun) opened(now promise) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.cut != nil {
@@ -254,14 +254,14 @@ func (x *ruin) opened(now promise) {
 }
 
 // begin creates the replica where there is none.
-func (x *ruin) begin() {
+func (x *faultRun) begin() {
 	x.states, x.durable = []state{{}}, 0
 	must(x.t, x.s.Create(0))
 	x.ended(true)
 }
 
 // back rolls the model back to the state that Open found, and returns that state.
-func (x *ruin) back(owed promise) int {
+func (x *faultRun) back(owed promise) int {
 	r := x.s.Replica(0)
 	if r == nil {
 		if !slices.Contains(owed.before, never) {
@@ -280,7 +280,7 @@ func (x *ruin) back(owed promise) int {
 	}
 	if len(owed.before) > 0 && (&state{syncing: true}).is(r) &&
 		(i < 0 || !maps.Equal(readHints(x.t, x.s), x.states[i].hints)) {
-		return x.emptied() // it may be a second time, from another end of the log
+		return x.emptied() // possibly a second time, from a different end of the log
 	}
 	if i < 0 {
 		x.t.Fatalf("clock %v, filling %v, is that of no state from %d to %d, nor of %v, which flipped bits left; "+
@@ -294,9 +294,9 @@ func (x *ruin) back(owed promise) int {
 	return i
 }
 
-// emptied takes in that the store gave up a replica whose clock says more than its rows hold. What it keeps of the
-// hints, which have no clock, is not known: some that were put once.
-func (x *ruin) emptied() int {
+// emptied records that the store discarded a replica whose clock covers more than its rows hold. Hints have no clock,
+// so any subset of the hints that were ever stored may remain.
+func (x *faultRun) emptied() int {
 	x.met["emptied"]++
 	hints := readHints(x.t, x.s)
 	for key, d := range hints {
@@ -309,14 +309,14 @@ func (x *ruin) emptied() int {
 	return 0
 }
 
-func (x *ruin) promise(change func(*promise)) {
+func (x *faultRun) promise(change func(*promise)) {
 	x.mu.Lock()
 	change(&x.owes)
 	x.mu.Unlock()
 }
 
-// ended notes that the tick of the last state is in the log.
-func (x *ruin) ended(durably bool) {
+// ended records that the tick of the last state is in the log.
+func (x *faultRun) ended(durably bool) {
 	x.ticking, x.durably = false, false
 	x.last().seq = x.s.wal.Seq()
 	x.promise(func(p *promise) {
@@ -328,7 +328,7 @@ func (x *ruin) ended(durably bool) {
 }
 
 // stop closes the store and continues with what the power failure left, if there was one.
-func (x *ruin) stop() {
+func (x *faultRun) stop() {
 	full := x.full.Load() && x.rng.IntN(3) == 0
 	if !full {
 		x.awaitRoom()
@@ -347,8 +347,8 @@ func (x *ruin) stop() {
 	}
 }
 
-// close closes the store. A tick that finds a full disk still is lost, as its EndTick said.
-func (x *ruin) close(full bool) {
+// close closes the store. A tick that still finds the disk full is lost, as its EndTick reported.
+func (x *faultRun) close(full bool) {
 	if full {
 		x.met["stopped with a full disk"]++
 	}

@@ -13,10 +13,10 @@ import (
 	"shoal/internal/node"
 )
 
-// Nodes come back as systemd or Kubernetes start them: always with the same command line, whatever became of their
-// folders and of the others.
+// These tests restart nodes as systemd or Kubernetes do: always with the same command line, whatever has happened to
+// their data directories and to the other nodes.
 
-// waits checks that the node answers LOADING with these words, and looks for a while whether it changes its mind.
+// waits checks that the node answers LOADING with the given text, and keeps doing so for a while.
 func (m *machine) waits(words ...string) {
 	m.w.t.Helper()
 	for range 20 {
@@ -74,7 +74,7 @@ func TestWipedNodeNeverBootstrapsSecondCluster(t *testing.T) {
 
 func TestTwoOfThreeNodesDoNotBootstrap(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
-		all := founding("n1", "n2", "n3")
+		all := bootstrapping("n1", "n2", "n3")
 		n1, n2, n3 := w.machine("n1", all), w.machine("n2", all), w.machine("n3", all)
 		for _, m := range []*machine{n1, n2} {
 			if err := m.start(); err != nil {
@@ -90,7 +90,7 @@ func TestTwoOfThreeNodesDoNotBootstrap(t *testing.T) {
 // The machines go down when the map is on their disks, and their replicas may not be.
 func TestClusterSurvivesPowerLossDuringBootstrap(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
-		all := founding("n1", "n2", "n3")
+		all := bootstrapping("n1", "n2", "n3")
 		machines := []*machine{w.machine("n1", all), w.machine("n2", all), w.machine("n3", all)}
 		start := func() {
 			for _, m := range machines {
@@ -112,7 +112,8 @@ func TestClusterSurvivesPowerLossDuringBootstrap(t *testing.T) {
 	})
 }
 
-// A cluster that was begun by a node of its own has lost that node's folder. Its command line names nobody.
+// A cluster was bootstrapped by a single node, which has lost its data directory. That node's command line names no
+// peer.
 func TestWipedSeedNodeRejoinsItsCluster(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1 := w.machine("n1").up()
@@ -121,7 +122,7 @@ func TestWipedSeedNodeRejoinsItsCluster(t *testing.T) {
 		do(t, n1.client(), "SET", "k", "v")
 
 		n1.wipe()
-		n1.up() // it hears of the others before it founds anything
+		n1.up() // it hears from the others before it bootstraps
 		w.together(5*time.Second, n1, n2, n3)
 		w.filled(20*time.Second, n1, n2, n3)
 		want(t, n1.client(), "v", "GET", "k")
@@ -159,7 +160,8 @@ func TestWipedSeedNodeRejoinsItsCluster(t *testing.T) {
 	})
 }
 
-// It has heard that it is remembered, but not all are there to take it in. After that it knows, also when it is alone.
+// A wiped node has learned that the cluster lists it, but too few members are up to admit it. It remembers that, even
+// when it is alone later.
 func TestKnownMemberNeverBootstrapsAgain(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1 := w.machine("n1").up()
@@ -250,7 +252,7 @@ func (m *machine) move(ip string) {
 	m.opts.Listen, m.opts.Peer = ip+":6379", ip+":16379"
 }
 
-// Whoever dials whom: each of the members moves once.
+// Each member moves once, so that both directions of dialling are covered.
 func TestAMemberAtANewAddressIsConnectedAtOnce(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()
@@ -263,7 +265,7 @@ func TestAMemberAtANewAddressIsConnectedAtOnce(t *testing.T) {
 			m.up()
 			w.together(2*time.Second, all...)
 		}
-		// All have moved by now. Nobody is told anybody's address, and the ring map has none that is right.
+		// All members have moved. No node is given another's address, and every address in the ring map is stale.
 		for _, m := range all {
 			m.stop()
 		}
@@ -281,8 +283,8 @@ func TestAMemberAtANewAddressIsConnectedAtOnce(t *testing.T) {
 	})
 }
 
-// Two members have moved at the same time, and the only place where both look is that of the third, which has lost its
-// folder.
+// Two members have moved at the same time. The only address that both know is that of the third, which has lost its
+// data directory.
 func TestMovedMembersReconnectThroughEmptyNode(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three()

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// hit kills a node in the middle of what goes on, and starts it again.
+// hit kills a node under load, and restarts it.
 func (m *machine) hit(after time.Duration) {
 	m.w.t.Helper()
 	time.Sleep(after)
@@ -30,9 +30,9 @@ func (m *machine) gone(within time.Duration) {
 	m.stop()
 }
 
-// A cluster grows from one node to three and to five, shrinks to four, loses a disk and has it replaced, and shrinks to
-// three, under load. In each move somebody who takes or gives is killed. Nothing that was acknowledged is lost; with
-// three nodes and more nobody fails twice.
+// Under load, a cluster grows from one node to three and to five, shrinks to four, replaces a lost disk, and shrinks to
+// three. Each move has its source or its target killed. No acknowledged write is lost, and with three or more nodes no
+// operation fails twice.
 func TestClusterLifecycle(t *testing.T) {
 	for _, seed := range variants([]uint64{0}, 1, 2) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { inBubble(t, func(t *testing.T, w *world) { wholeLife(w, seed) }) })

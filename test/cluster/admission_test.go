@@ -47,7 +47,7 @@ func TestClientsWithPasswordAreServed(t *testing.T) {
 	})
 }
 
-// Without a secret nothing tells a member from anybody else: a node that comes from elsewhere is no peer.
+// Without a secret, members cannot be authenticated, so a node on another host is refused as a peer.
 func TestOnlyLocalPeersAreAcceptedWithoutSecret(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		open := func(o *node.Options) { o.Secret = nil }
@@ -61,7 +61,7 @@ func TestOnlyLocalPeersAreAcceptedWithoutSecret(t *testing.T) {
 	})
 }
 
-// Clients get what the disk and the peers leave of the files that the process may have open, and the operator is told.
+// Clients get the file descriptors that storage and peers leave over, and the limit is logged.
 func TestClientLimitReservesFileDescriptors(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1 := w.machine("n1")

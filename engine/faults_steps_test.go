@@ -11,14 +11,14 @@ import (
 	"shoal/internal/causal"
 )
 
-// What happens to the store of TestRuins between an Open and the next.
+// This file holds the operations and faults of TestRandomDiskFaults between one Open and the next.
 
-// live is one turn of the node that has the store.
-func (x *ruin) live() {
+// live runs one turn of the node that uses the store.
+func (x *faultRun) live() {
 	if x.syncing && x.rng.IntN(60) == 0 {
 		x.full.Store(!x.full.Load())
 	}
-	if x.s.Full() != nil && x.rng.IntN(3) > 0 { // else it had room when the node asked
+	if x.s.Full() != nil && x.rng.IntN(3) > 0 { // otherwise the disk had room when the node checked
 		x.maintain()
 		time.Sleep(time.Duration(x.rng.IntN(400)) * time.Millisecond)
 		return
@@ -45,11 +45,11 @@ func (x *ruin) live() {
 	x.s.Recycle()
 }
 
-// tick does a few things in one tick. One that met a full disk goes on: the two end as one.
-func (x *ruin) tick() {
+// tick runs a few operations in one tick. A tick that met a full disk continues, and both end as one.
+func (x *faultRun) tick() {
 	c := x.change(x.s, x.rng)
 	if x.rng.IntN(200) == 0 {
-		// Alone: to count what it leaves, a flush may read the log, and for that the tick so far goes there by itself.
+		// A flush gets its own tick. It may read the log to count the remaining rows, which writes out the tick so far.
 		x.flush(c)
 	} else {
 		for range 1 + x.rng.IntN(6) {
@@ -70,10 +70,10 @@ func (x *ruin) tick() {
 	}
 }
 
-func (x *ruin) act(c *change, key string) {
+func (x *faultRun) act(c *change, key string) {
 	switch dice := x.rng.IntN(60); {
 	case dice < 2:
-		c.reap(x.t, key)
+		c.collect(x.t, key)
 	case dice == 2:
 		c.trim()
 	case dice == 3:
@@ -96,21 +96,21 @@ func (x *ruin) act(c *change, key string) {
 	}
 }
 
-func (x *ruin) offer(key string, d causal.Dot) {
+func (x *faultRun) offer(key string, d causal.Dot) {
 	if x.offered[key] == nil {
 		x.offered[key] = map[causal.Dot]bool{}
 	}
 	x.offered[key][d] = true
 }
 
-// flush drops everything, or what there was a few ticks ago.
-func (x *ruin) flush(c *change) {
+// flush drops everything, or the versions from a few ticks ago.
+func (x *faultRun) flush(c *change) {
 	c.flush(x.states[len(x.states)-1-x.rng.IntN(min(4, len(x.states)))].clock.Clone())
 	x.durably = true
 }
 
 // endTick returns false if the disk is full, in which case the tick stays pending.
-func (x *ruin) endTick() bool {
+func (x *faultRun) endTick() bool {
 	err := x.s.EndTick()
 	if x.syncing && errors.Is(err, ErrFull) {
 		return false
@@ -124,14 +124,14 @@ func (x *ruin) endTick() bool {
 }
 
 // maintain is a slice of background work, and the tick that it makes.
-func (x *ruin) maintain() bool {
+func (x *faultRun) maintain() bool {
 	_, err := x.s.Maintain([]int{1, 64, 1000}[x.rng.IntN(3)])
 	must(x.t, err)
 	return x.endTick()
 }
 
-// rest gives the store's goroutines time: none, until they can do no more, or so much that one that waits goes on.
-func (x *ruin) rest() {
+// rest gives the store's goroutines no time, or time until they block, or enough time for a sleeping one to continue.
+func (x *faultRun) rest() {
 	if x.rng.IntN(x.rests) == 0 {
 		synctest.Wait()
 	}
@@ -140,8 +140,8 @@ func (x *ruin) rest() {
 	}
 }
 
-// awaitRoom waits until a disk that has room again is known to have it.
-func (x *ruin) awaitRoom() {
+// awaitRoom waits until the store notices that the disk has space again.
+func (x *faultRun) awaitRoom() {
 	x.full.Store(false)
 	for range 100 {
 		if x.endTick() && x.s.Full() == nil {
@@ -153,7 +153,7 @@ func (x *ruin) awaitRoom() {
 }
 
 // flipInTheOpen flips a bit of a record in a live segment. The store need not notice before the next Open.
-func (x *ruin) flipInTheOpen() {
+func (x *faultRun) flipInTheOpen() {
 	num, end := x.s.wal.At(x.rng.IntN(x.s.wal.Segments()))
 	if end > 0 {
 		x.met["flips in the open"]++
@@ -163,9 +163,9 @@ func (x *ruin) flipInTheOpen() {
 }
 
 // flipOffline flips a bit of a segment while no store is open.
-func (x *ruin) flipOffline() {
+func (x *faultRun) flipOffline() {
 	nums, err := wal.List(x.disk, "data/log")
-	if errors.Is(err, fs.ErrNotExist) || len(nums) == 0 { // the first Open had come to nothing
+	if errors.Is(err, fs.ErrNotExist) || len(nums) == 0 { // the first Open did not complete
 		return
 	}
 	must(x.t, err)
@@ -176,14 +176,14 @@ func (x *ruin) flipOffline() {
 	}
 }
 
-// flip flips a bit of a segment. Where that hits a record the log may end before it: if Pebble has the record the store
-// does not notice, and if Pebble counts on it the store begins empty.
-func (x *ruin) flip(num uint32, at int64) {
+// flip flips a bit of a segment. If that hits a record, the log may end before it. The store does not notice if Pebble
+// has the record, and starts empty if Pebble depends on it.
+func (x *faultRun) flip(num uint32, at int64) {
 	path := "data/log/" + wal.Name(num)
 	b := content(x.t, x.disk, path)
 	if seq := recordOver(b, num, at); seq > 0 {
 		x.promise(func(p *promise) { p.before = append(p.before, x.lastBefore(seq)) })
-	} else if proves(b, num, at) { // then nobody can tell any more, unless an Open that knew it has ended
+	} else if proves(b, num, at) { // then the loss is undetectable, unless an Open that saw it finished
 		x.promise(func(p *promise) { p.proofs, p.lost = p.proofs+1, false })
 	}
 	flipBit(x.t, x.disk, path, at, x.rng)
@@ -215,7 +215,7 @@ func recordOver(b []byte, num uint32, at int64) uint64 {
 }
 
 // lastBefore returns the last state in the log before a record.
-func (x *ruin) lastBefore(seq uint64) int {
+func (x *faultRun) lastBefore(seq uint64) int {
 	i := len(x.states) - 1
 	for i >= 0 && x.states[i].seq >= seq {
 		i--

@@ -81,7 +81,7 @@ func TestAJoiningNodeMayStartBeforeTheClusterExists(t *testing.T) {
 	})
 }
 
-// refused starts a node that must end itself with such a reason.
+// refused starts a node that must exit with the given reason.
 func (m *machine) refused(words ...string) {
 	m.w.t.Helper()
 	err := m.start()
@@ -134,7 +134,7 @@ func TestASmallNIsKept(t *testing.T) {
 	})
 }
 
-// copies is how many rows all nodes hold together.
+// copies returns the total number of rows on all nodes.
 func (w *world) copies() (rows int64) {
 	for _, m := range w.all {
 		rows += m.status().OwnKeys
@@ -142,7 +142,7 @@ func (w *world) copies() (rows int64) {
 	return rows
 }
 
-// neverJoins starts a node that must not become a member, and looks for a while.
+// neverJoins starts a node, and checks for a while that it does not become a member.
 func (m *machine) neverJoins() {
 	m.w.t.Helper()
 	if err := m.start(); err != nil {
@@ -186,7 +186,7 @@ func TestARestartNeedsNoJoinAddress(t *testing.T) {
 	})
 }
 
-// A folder that holds data, and not whose or of which cluster, is not taken for an empty one.
+// A data directory that holds data, but no identity or ring map, is not treated as empty.
 func TestDataDirectoryWithoutIdentityOrMapIsRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1 := w.machine("n1").up()

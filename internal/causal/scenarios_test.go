@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Directed stories: the known ways in which stores of this family lose or revive data, each told step by step.
+// These scenarios replay, step by step, the known ways in which Dynamo-style stores lose or resurrect data.
 
 // node is a replica with one key.
 type node struct {
@@ -63,7 +63,7 @@ func expect(t *testing.T, who string, got []string, want ...string) {
 }
 
 // The worked example of dotted version vector sets: two clients, contexts that go stale, two coordinators.
-func TestStoryTwoClientsTwoCoordinators(t *testing.T) {
+func TestTwoClientsTwoCoordinators(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	x := a.put("v1", Context{}).Context()
 	both := a.put("v2", Context{}).Context()
@@ -86,7 +86,7 @@ func TestStoryTwoClientsTwoCoordinators(t *testing.T) {
 }
 
 // Plain writes through all coordinators at once leave one sibling each at most, and the next write replaces them all.
-func TestStoryBlindLoadDoesNotPileUpSiblings(t *testing.T) {
+func TestBlindWritesDoNotAccumulateSiblings(t *testing.T) {
 	nodes := []*node{newNode(1), newNode(2), newNode(3)}
 	for range 100 {
 		for _, n := range nodes {
@@ -107,7 +107,7 @@ func TestStoryBlindLoadDoesNotPileUpSiblings(t *testing.T) {
 
 // A tombstone is collected, the key is recreated, and an old copy of the tombstone arrives (a "doomstone"). With a
 // counter per key, the new value would get an old dot and be deleted. Here seq counts per replica and never restarts.
-func TestStoryLateTombstoneDoesNotKillARecreatedKey(t *testing.T) {
+func TestLateTombstoneDoesNotDeleteARecreatedKey(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	b.take(a.set("old"))
 	doomstone := a.del()
@@ -122,7 +122,7 @@ func TestStoryLateTombstoneDoesNotKillARecreatedKey(t *testing.T) {
 }
 
 // Conversely, after collection a late copy of the deleted value must neither resurrect it nor leave anything behind.
-func TestStoryLateValueAfterCollection(t *testing.T) {
+func TestLateValueIsNotResurrectedAfterCollection(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	late := a.set("deleted")
 	b.take(late)
@@ -137,7 +137,7 @@ func TestStoryLateValueAfterCollection(t *testing.T) {
 }
 
 // The rule works dot by dot: a frame that carries one old dot and one new one loses the old one only.
-func TestStoryLateDotAndFreshDotInOneRow(t *testing.T) {
+func TestLateDotAndFreshDotInOneRow(t *testing.T) {
 	a, b, c := newNode(1), newNode(2), newNode(3)
 	old := a.set("old")
 	c.take(old)
@@ -156,7 +156,7 @@ func TestStoryLateDotAndFreshDotInOneRow(t *testing.T) {
 
 // A replica that loses its last writes and keeps its actor ID issues the same dots again, and others mistake its
 // acknowledged write for one that was overwritten long ago. A new actor ID prevents that.
-func TestStoryActorUsedAgainLosesAnAcknowledgedWrite(t *testing.T) {
+func TestReusedActorIDLosesAnAcknowledgedWrite(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	b.take(a.set("v1"))
 	b.set("v2") // has seen and replaced (1,1)
@@ -173,7 +173,7 @@ func TestStoryActorUsedAgainLosesAnAcknowledgedWrite(t *testing.T) {
 
 // A bare delta, a dot and context without the rest of the row, says (1,2) and cannot say "but not (1,1)". If it arrives
 // first, the concurrent (1,1) looks seen. The full state does not have that fault in either order.
-func TestStoryBareDeltaLosesAnAcknowledgedWrite(t *testing.T) {
+func TestBareDeltaLosesAnAcknowledgedWrite(t *testing.T) {
 	a := newNode(1)
 	first := a.put("first", Context{})
 	second := a.put("second", Context{}) // concurrent: its client had seen nothing
@@ -192,10 +192,10 @@ func TestStoryBareDeltaLosesAnAcknowledgedWrite(t *testing.T) {
 	}
 }
 
-// Two writes that are still pending are both told "I have seen something you have not" and extend their own contexts
-// by it. Then each covers the other's overwriter and all four acknowledged values vanish. A second attempt must be a
-// new dot, whose context nobody knows yet.
-func TestStoryExtendedContextsEatEachOther(t *testing.T) {
+// Two writes that are still pending are both told "I have seen something you have not" and extend their own contexts by
+// it. Then each covers the other's overwriter and all four acknowledged values vanish. A second attempt must be a new
+// dot, which no context covers yet.
+func TestExtendedContextsSupersedeEachOther(t *testing.T) {
 	one := func(d Dot, seen ...Dot) Row {
 		v := Vector{}.With(d)
 		for _, s := range seen {
@@ -219,8 +219,8 @@ func TestStoryExtendedContextsEatEachOther(t *testing.T) {
 	expect(t, "contexts extended", valuesOf(mergeAll(one(a, b), overB, one(y, z), overZ)))
 }
 
-// A client that keeps writing under the context it was given replaces its own writes and nobody else's.
-func TestStoryContextOfAVSETCoversItsOwnDotAlone(t *testing.T) {
+// A client that keeps writing under the context it was given replaces only its own writes.
+func TestContextOfAVSETCoversOnlyItsOwnDot(t *testing.T) {
 	a := newNode(1)
 	ctx := Context{}
 	for _, value := range []string{"mine 1", "mine 2", "mine 3"} {
@@ -231,9 +231,10 @@ func TestStoryContextOfAVSETCoversItsOwnDotAlone(t *testing.T) {
 	expect(t, "a", a.values(), "mine 3", "other mine 1", "other mine 2", "other mine 3")
 }
 
-// A context that is ahead of the coordinator: Discard does not raise the vector by it, so what the client has seen and
-// the coordinator has not comes as a false sibling. That is why the coordinator reads a quorum first. Nothing is lost.
-func TestStoryContextAheadOfTheCoordinator(t *testing.T) {
+// Discard does not raise the vector to a context that is ahead of the coordinator. A version that the client has seen
+// and the coordinator has not therefore arrives as a false sibling, which is why the coordinator reads a quorum first.
+// Nothing is lost.
+func TestContextAheadOfTheCoordinatorLosesNothing(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	ctx := a.set("seen by the client").Context()
 	if b.Clock.CoversVector(ctx.Vector) {
@@ -252,7 +253,7 @@ func TestStoryContextAheadOfTheCoordinator(t *testing.T) {
 }
 
 // An EXPIRE replaces each live value with a new version of its own. A concurrent SET stays as a sibling.
-func TestStoryNewExpiryReplacesOnlyItsOwnVersion(t *testing.T) {
+func TestNewExpiryReplacesOnlyItsOwnVersion(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	b.take(a.set("v"))
 	a.write(Version{Kind: KindString, Payload: []byte("v until 9"), Expiry: 9}, Context{}.With(Dot{1, 1}))
@@ -264,9 +265,9 @@ func TestStoryNewExpiryReplacesOnlyItsOwnVersion(t *testing.T) {
 	}
 }
 
-// A flush drops what it names, also when it arrives later; what it does not name stays; and the vector stays, because
-// what a dropped value had superseded is still superseded.
-func TestStoryFlush(t *testing.T) {
+// A flush drops the dots that it names, even if they arrive later, and no others. The vector stays, because the
+// versions that a dropped value had superseded are still superseded.
+func TestFlushDropsOnlyTheDotsThatItNames(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	first := a.set("first")
 	b.take(first)
@@ -293,7 +294,7 @@ func TestStoryFlush(t *testing.T) {
 
 // A flushed row's vector must be kept until every clock covers it. Otherwise a value that a dropped version had
 // superseded survives on a replica that never got the dropped one.
-func TestStoryFlushedRowForgottenTooEarly(t *testing.T) {
+func TestCollectingAFlushedRowEarlyResurrectsAValue(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	b.take(a.set("old"))
 	b.set("new")
@@ -312,7 +313,7 @@ func TestStoryFlushedRowForgottenTooEarly(t *testing.T) {
 
 // A row that is lost here while the clock remembers it must stay "no information". A vector without the versions would
 // be sent on as "superseded" and delete the value where it is still safe.
-func TestStoryLostRowDoesNotDeleteElsewhere(t *testing.T) {
+func TestLostRowDoesNotDeleteElsewhere(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	b.take(a.set("safe"))
 	b.row = Row{} // bit rot
@@ -324,8 +325,8 @@ func TestStoryLostRowDoesNotDeleteElsewhere(t *testing.T) {
 	expect(t, "a", a.values(), "safe")
 }
 
-// One dot names one value for ever. Two values are an alarm; nobody's row changes because of it.
-func TestStoryTwoValuesUnderOneDot(t *testing.T) {
+// One dot names one value forever. A second value is reported as a violation, and changes no row.
+func TestTwoValuesUnderOneDotAreReported(t *testing.T) {
 	a, sibling, b := newNode(1), newNode(1), newNode(2)
 	b.take(a.set("one"))
 	out := b.take(sibling.set("another"))
@@ -339,7 +340,7 @@ func TestStoryTwoValuesUnderOneDot(t *testing.T) {
 }
 
 // An ack says whether the replica held a value that the write had not seen. Tombstones do not count.
-func TestStoryAckReportsUncoveredValues(t *testing.T) {
+func TestAckReportsUncoveredValues(t *testing.T) {
 	a, b := newNode(1), newNode(2)
 	b.set("unseen")
 	if out := b.take(a.set("v")); !out.Uncovered {
