@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"shoal/internal/invariant"
+	"shoal/internal/runner"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -280,7 +281,7 @@ func (m *Machine) deliver(o origin, r wire.Result) {
 	switch {
 	case o.orphan || !o.known && m.Grants.withholdResult(o, &r):
 	case o.from == 0:
-		m.out.Done = append(m.out.Done, Done{Token: o.token, Index: o.index, Result: r})
+		m.out.Done = append(m.out.Done, runner.Done{Token: o.token, Index: o.index, Result: r})
 	default:
 		m.out.answer(o.from, wire.MsgResult, o.reply, &r)
 	}

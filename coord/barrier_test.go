@@ -36,7 +36,7 @@ func (x *cluster) countScripts() *countedScripts {
 		Scripts: &script.Evaluator{Compile: script.Compile, Limits: script.Limits{Steps: 1000, Bytes: 1 << 20}},
 	}
 	for _, m := range x.machines {
-		m.Eval.space.Rules.Scripts = scripts
+		m.Eval.runner.Rules.Scripts = scripts
 	}
 	return scripts
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"shoal/internal/runner"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 )
@@ -168,7 +169,7 @@ func (c *Combiner) Batch() (token uint64, ops []wire.Op) {
 }
 
 // Split calls put with the result of each client operation that d stands for. d's token must have CombinedToken.
-func (c *Combiner) Split(d *Done, put func(token uint64, index int, r wire.Result)) {
+func (c *Combiner) Split(d *runner.Done, put func(token uint64, index int, r wire.Result)) {
 	x := c.all[d.Token&^CombinedToken]
 	x.left--
 	if x.left == 0 {

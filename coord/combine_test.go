@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"shoal/internal/runner"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 )
@@ -23,7 +24,8 @@ func (x *cluster) together(at int, c *Combiner, commands ...string) (results []w
 	token, ops := c.Batch()
 	results = make([]wire.Result, len(commands))
 	for i := len(ops) - 1; i >= 0; i-- { // results come in any order
-		c.Split(&Done{token, i, x.do(at, ops[i])}, func(client uint64, _ int, r wire.Result) { results[client] = r })
+		done := runner.Done{Token: token, Index: i, Result: x.do(at, ops[i])}
+		c.Split(&done, func(client uint64, _ int, r wire.Result) { results[client] = r })
 	}
 	c.Reset()
 	return results, len(ops)
@@ -81,7 +83,8 @@ func TestAClientsOwnChainOfOneCommandIsCombinedAndStaysInOnePiece(t *testing.T) 
 	}
 	token, ops := c.Batch()
 	var lengths [4][]int64
-	c.Split(&Done{token, 0, x.do(a, ops[0])}, func(client uint64, _ int, r wire.Result) {
+	done := runner.Done{Token: token, Index: 0, Result: x.do(a, ops[0])}
+	c.Split(&done, func(client uint64, _ int, r wire.Result) {
 		if client == 1 {
 			lengths[client] = []int64{r.Int}
 		}
@@ -126,7 +129,7 @@ func TestACombinerAllocatesNothingAfterABurst(t *testing.T) {
 			tokens = append(tokens, token)
 		}
 		for _, token := range tokens {
-			c.Split(&Done{Token: token, Result: status(wire.NoReplicas)}, func(uint64, int, wire.Result) {})
+			c.Split(&runner.Done{Token: token, Result: status(wire.NoReplicas)}, func(uint64, int, wire.Result) {})
 		}
 		c.Reset()
 	}

@@ -2,10 +2,10 @@ package coord
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"shoal/internal/causal"
+	"shoal/internal/runner"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -15,12 +15,10 @@ import (
 // other nodes: the Machine decides when a command may run and who must receive the result.
 type Evaluator struct {
 	*local
+	runner runner.Runner
 	events *[]types.KeyEvent // of this tick
 	hlc    uint64
-	uses   Uses        // nil: usage is not tracked
-	call   types.Call  // see run
-	space  types.Space // see evaluate
-	loader groupLoader // likewise
+	loader groupLoader // see evaluate
 	disk   Disk        // set during DiskWaiter.evaluate
 	writer int64       // see Writer
 
@@ -34,20 +32,9 @@ type Evaluator struct {
 // run runs an operation's command on a row at the wall-clock time now. It stores nothing; commit does. The call is
 // valid until the next run.
 func (e *Evaluator) run(now int64, op *wire.Op, row causal.Row) *types.Call {
-	c := &e.call
-	c.Code, c.Key, c.Args, c.Streams = op.Code, op.Key, op.Args, op.Streams
-	c.Snapshot = e.snapshot(now, op)
-	c.Row = row
-	if e.uses != nil && op.Code.ReadsUse() {
-		c.Used = e.uses.Of(op.Ref())
-	}
-	e.contain(op, c.Run, func(errText string) {
-		*c = types.Call{Rules: c.Rules, Snapshot: c.Snapshot, Reply: types.Reply{Form: types.Error, Err: errText}}
-	})
-	if text := e.tooLarge(c); text != "" {
-		c.Reply, c.Dots = types.Reply{Form: types.Error, Err: text}, c.Dots[:0]
-	}
-	return c
+	snapshot := e.snapshot(now, op)
+	snapshot.Row = row
+	return e.runner.Run(op, op.Ref(), &snapshot)
 }
 
 // snapshot is the state of an operation's replica, without a row, at the wall-clock time now.
@@ -62,31 +49,6 @@ func (e *Evaluator) snapshot(now int64, op *wire.Op) types.Snapshot {
 		return s.ForImporter()
 	}
 	return s
-}
-
-const errPanicked = "ERR the command met a defect in shoal and wrote nothing: please report it, with the log of the " +
-	"key's coordinator"
-
-// contain runs a command and abandons it if it panics. A command changes only its own snapshot, so the node can go on.
-// If the node crashed instead, a retrying client would crash the next owner too. A page that cannot be loaded is no
-// defect, and is left to tryPages.
-func (e *Evaluator) contain(op *wire.Op, run func(), abandon func(errText string)) {
-	defer func() {
-		cause := recover()
-		if cause == nil {
-			return
-		}
-		if fault, ok := cause.(causal.PageFault); ok {
-			abandon(fault.Error())
-			panic(causal.PageFault{Err: unwritten{fault.Err}})
-		}
-		if e.cfg.Panicked == nil {
-			panic(cause)
-		}
-		e.cfg.Panicked(op.Code, cause)
-		abandon(errPanicked)
-	}()
-	run()
 }
 
 // evalRead is a read's result on a row at the wall-clock time now.
@@ -139,29 +101,29 @@ func (e *Evaluator) loadKey(key []byte) (causal.Row, bool) {
 }
 
 // evaluate runs a multi-key operation on the current rows of its keys, and adds any other keys that it touches to the
-// group. The outcome is in e.space.
+// group. The outcome is in the runner's Space.
 func (e *Evaluator) evaluate(now int64, op *wire.Op, g *group) error {
 	l := &e.loader
-	*l = groupLoader{op: op, group: g, usual: min(e.space.Keys(), maxUsualKeys), row: l.row}
+	*l = groupLoader{op: op, group: g, usual: min(e.runner.Space.Keys(), maxUsualKeys), row: l.row}
 	if l.row == nil {
 		l.row = e.loadKey
 	}
-	e.space.Begin(op.Slot, e.snapshot(now, op))
+	space := e.runner.BeginGroup(op.Slot, e.snapshot(now, op))
 	for i := range g.keys {
 		row, err := e.loadRow(op, g, i)
 		if err != nil {
 			return err
 		}
-		e.space.AddRow(g.keys[i].Key, row)
+		space.AddRow(g.keys[i].Key, row)
 	}
-	e.space.Row, e.space.Current, e.space.Keyspace = l.row, g.current, e.keyspace(now, op, &l.keys)
-	e.space.Hurried, e.space.HeavyFrom = e.hasLongRuns(), e.cfg.HeavyFrom
-	e.contain(op, func() { e.space.Run(op.Code, op.Key, op.Args) }, e.space.Abandon)
+	space.Row, space.Current, space.Keyspace = l.row, g.current, e.keyspace(now, op, &l.keys)
+	space.Hurried = e.hasLongRuns()
+	e.runner.RunGroup(op)
 	return l.err
 }
 
-// commitAll atomically stores what ran in e.space. It returns res and the written rows, or an error if they are too
-// large.
+// commitAll atomically stores what evaluate has run. It returns res and the written rows, or an error if they are
+// too large.
 func (e *Evaluator) commitAll(op *wire.Op, g *group, res wire.Result) (_ wire.Result, written []wire.KeyRow) {
 	res, changes := e.issueAll(op, g, res)
 	if len(changes) == 0 {
@@ -180,7 +142,7 @@ func (e *Evaluator) storeAll(op *wire.Op, changes []types.Change) {
 	} else {
 		e.putAll(op, changes)
 	}
-	*e.events = append(*e.events, e.space.Events...)
+	*e.events = append(*e.events, e.runner.Space.Events...)
 }
 
 func (e *Evaluator) putAll(op *wire.Op, changes []types.Change) {
@@ -197,21 +159,21 @@ func changedRows(op *wire.Op, changes []types.Change) []wire.KeyRow {
 	return rows
 }
 
-// issueAll issues the dots of what ran in e.space, and stores nothing. It returns res and the changes, or an error if
-// they are too large.
+// issueAll issues the dots of what evaluate has run, and stores nothing. It returns res and the changes, or an error
+// if they are too large.
 func (e *Evaluator) issueAll(op *wire.Op, g *group, res wire.Result) (wire.Result, []types.Change) {
-	changes := e.space.Changes()
+	changes := e.runner.Space.Changes()
 	if len(changes) == 0 {
-		*e.events = append(*e.events, e.space.Events...)
+		*e.events = append(*e.events, e.runner.Space.Events...)
 		return res, nil
 	}
-	if text := e.tooLargeTogether(changes); text != "" {
+	if text := e.runner.TooLarge(changes, nil); text != "" {
 		return wire.Result{Status: wire.Failed, Err: text}, nil
 	}
 	rep := e.store.Replica(op.Partition)
-	g.dots, g.creates = g.dots[:0], e.space.Creates()
-	if e.space.SettledDots != nil { // too many to copy in the tick
-		g.dots = e.space.SettledDots
+	g.dots, g.creates = g.dots[:0], e.runner.Space.Creates()
+	if e.runner.Space.SettledDots != nil { // too many to copy in the tick
+		g.dots = e.runner.Space.SettledDots
 	} else {
 		for i := range changes {
 			g.dots = append(g.dots, changes[i].Dots...)
@@ -226,50 +188,31 @@ func (e *Evaluator) issueAll(op *wire.Op, g *group, res wire.Result) (wire.Resul
 			next++
 		}
 	}
-	e.hlc = e.space.Stamp()
+	e.hlc = e.runner.Space.Stamp()
 	return res, changes
-}
-
-// tooLarge returns an error if a write would make a key's values exceed one owner's share of MaxRow. In a network
-// partition each owner may write alone, and afterward all their values are siblings: beyond MaxRow they could never be
-// replicated. A write that only removes is allowed.
-func (e *Evaluator) tooLarge(c *types.Call) (errText string) {
-	if len(c.Dots) == 0 || e.cfg.MaxRow == 0 {
-		return ""
-	}
-	most, bytes := e.cfg.MaxRow/max(1, e.ring.N), c.After.Bytes()
-	if bytes <= most || len(c.After.Find(c.Dots[0]).Payload) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("ERR the values of the key would total %d bytes, and the limit is %d: write less, or "+
-		"remove siblings (VGET, VDEL)", bytes, most)
-}
-
-// tooLargeTogether is tooLarge for rows that are sent in one message.
-func (e *Evaluator) tooLargeTogether(changes []types.Change) (errText string) {
-	most, bytes := e.cfg.MaxRow/max(1, e.ring.N), 0
-	for i := range changes {
-		bytes += changes[i].After.Bytes()
-	}
-	if bytes <= most || e.cfg.MaxRow == 0 {
-		return ""
-	}
-	return fmt.Sprintf(
-		"ERR the values of the keys would total %d bytes, and the limit is %d: write less at once", bytes, most)
 }
 
 // Notify sets which keyspace events are wanted. An event is published when the coordinator has stored its write,
 // because every later read asks the coordinator too. It is published even if a stored write then loses its vote.
 // expiryReported supplies types.Snapshot.ExpiryReported.
 func (e *Evaluator) Notify(wanted types.Events, expiryReported func(ring.Partition) int64) {
-	e.call.Rules.Events, e.expiryReported = wanted, expiryReported
+	e.runner.Rules.Events, e.expiryReported = wanted, expiryReported
 }
 
 // Writer is the client, by Op.ClientID, whose write is being stored, or 0 if it is unknown. The Store may call it
 // during Put.
 func (e *Evaluator) Writer() int64 { return e.writer }
 
-// DropRows forgets the rows of the last commands. A large one would keep its disk space after its deletion.
-func (e *Evaluator) DropRows() {
-	e.call, e.space = types.Call{Rules: e.call.Rules}, types.Space{Rules: e.space.Rules}
+// DropRows is runner.Runner.DropRows.
+func (e *Evaluator) DropRows() { e.runner.DropRows() }
+
+// TrackUses sets the usage tracker; nil turns tracking off.
+func (e *Evaluator) TrackUses(u runner.Uses) { e.runner.Uses = u }
+
+// setUse gives a key the initial usage that its command specifies. Reading the row to replicate it counts as a use, so
+// this is repeated when the operation finishes.
+func (e *Evaluator) setUse(op *wire.Op) {
+	if u, ok := e.runner.InitialUse(op); ok {
+		e.runner.Uses.Set(op.Ref(), u)
+	}
 }

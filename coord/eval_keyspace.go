@@ -28,14 +28,12 @@ func (r replicaKeys) List(from ring.Cursor, limit int) (types.KeyPage, error) {
 }
 
 func (r replicaKeys) Count(db int) (int64, error) {
-	if r.cfg.miscounts(r.partition) {
+	if r.cfg.Miscounted(r.partition) {
 		return 0, types.ErrCorruptKeys
 	}
 	keys, _, _ := r.store.CountDatabase(r.partition, db, r.now)
 	return keys, nil
 }
-
-func (c *Config) miscounts(p ring.Partition) bool { return c.Miscounts != nil && c.Miscounts(p) }
 
 // isCount reports whether an operation counts the keys of its coordinator's replica.
 func isCount(op *wire.Op) bool {

@@ -51,7 +51,7 @@ func (d *decider) answerWithRow(
 // has touched one key, and created that with one dot. An earlier release would continue it as a single command.
 func (d *decider) delegatesVote(p *operation, row causal.Row) bool {
 	g := p.group
-	return len(g.keys) == 1 && len(g.dots) == 1 && g.creates && !d.eval.space.Compares && !row.HasTrees() &&
+	return len(g.keys) == 1 && len(g.dots) == 1 && g.creates && !d.eval.runner.Space.Compares && !row.HasTrees() &&
 		p.op.Lock == 0 && !p.origin.long.known && d.Levels.Supports(p.origin.from, ring.Level3)
 }
 
@@ -106,7 +106,7 @@ func (f *forwarder) onWritten(p *operation, it *wire.Message) step {
 	if it.Has(wire.FlagShared) && len(in.Versions) == 1 {
 		v := in.Versions[0]
 		v.Payload = op.Args[0]
-		in.Versions = append(f.eval.call.Rules.Arena.Versions(1), v)
+		in.Versions = append(f.eval.runner.Rules.Arena.Versions(1), v)
 	}
 	if vote {
 		if !p.moved && f.responder.vote(rep, op.Ref(), it.ActorID, row, in) {

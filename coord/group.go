@@ -112,7 +112,7 @@ func (d *decider) startGroup(p *operation) step {
 
 // decideGroup evaluates a group after the barrier or a read round.
 func (d *decider) decideGroup(p *operation) step {
-	g, s := p.group, &d.eval.space
+	g, s := p.group, &d.eval.runner.Space
 	read := len(g.keys)
 	if next := d.evaluateGroup(p); next != stepDecide {
 		return next
@@ -156,7 +156,7 @@ func (d *decider) evaluateGroup(p *operation) step {
 		return stepDisk
 	case err != nil:
 		return d.corruptGroup(p, err)
-	case isLong(d.eval.space.Reply.Err):
+	case isLong(d.eval.runner.Space.Reply.Err):
 		return d.long.detected(p)
 	}
 	return stepDecide
@@ -176,7 +176,7 @@ func (d *decider) corruptGroup(p *operation, err error) step {
 
 // readMoreKeys continues a group whose run, with the reply res, used rows that no quorum was asked for.
 func (d *decider) readMoreKeys(p *operation, res wire.Result) step {
-	g, wants := p.group, d.eval.space.WantsCurrent
+	g, wants := p.group, d.eval.runner.Space.WantsCurrent
 	switch {
 	case (wants || g.rounds >= maxKeyRounds/2) && !g.barrier.patient && p.found.overlay == nil &&
 		d.view.barrierWorks(p.op.Partition, p.owners):
@@ -234,7 +234,7 @@ func (d *decider) commitGroup(p *operation, res wire.Result, vote bool) step {
 	if vote {
 		p.attempt.conditional, p.attempt.dot = true, p.group.dots[0]
 	}
-	if vote && d.eval.space.Compares {
+	if vote && d.eval.runner.Space.Compares {
 		d.eval.noteWatched(p)
 	}
 	if vote && d.proposer.defers(p, changes) {
@@ -263,10 +263,10 @@ func (d *decider) concedeGroup(p *operation, rest []wire.KeyRow) step {
 	g.overlay = rest
 	err := d.eval.evaluate(d.evalTime(p), p.op, g)
 	g.overlay = nil
-	if err != nil || isLong(d.eval.space.Reply.Err) || !g.creates || len(d.eval.space.Changes()) > 0 {
+	if err != nil || isLong(d.eval.runner.Space.Reply.Err) || !g.creates || len(d.eval.runner.Space.Changes()) > 0 {
 		return p.finish(status(wire.Uncertain))
 	}
-	res := wire.Reply(d.eval.space.Reply)
+	res := wire.Reply(d.eval.runner.Space.Reply)
 	if len(g.keys) > len(rest) { // the reply depends on keys that no quorum was asked for
 		g.keys, res = g.keys[:len(rest)], status(wire.Uncertain)
 	}
@@ -279,7 +279,7 @@ func (d *decider) concedeGroup(p *operation, rest []wire.KeyRow) step {
 // withdrawGroup is withdraw for several keys. rest is their rows without the group's versions. It reports false
 // if the rows are too large to be written.
 func (d *decider) withdrawGroup(p *operation, rest []wire.KeyRow) bool {
-	s := &d.eval.space
+	s := &d.eval.runner.Space
 	s.Begin(p.op.Slot, d.eval.snapshot(d.wall(), p.op))
 	for i, k := range p.group.keys {
 		if p.group.wrote[i] {

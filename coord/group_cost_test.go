@@ -14,7 +14,7 @@ func TestAScriptUnderALeaseKeepsNothing(t *testing.T) {
 	x := newLeasing(t)
 	m, p := x.machines[a], compiled(t, limiter)
 	m.Levels.Set(x.ids[b], ring.Level3)
-	m.Eval.space.Rules.Scripts = &script.Evaluator{
+	m.Eval.runner.Rules.Scripts = &script.Evaluator{
 		Compile: func([]byte) (*script.Program, error) { return p, nil },
 		Limits:  script.Limits{Steps: 1000, Bytes: 1 << 20},
 	}

@@ -246,7 +246,7 @@ func TestARefusedScriptThatFindsMoreKeysIsTakenBack(t *testing.T) {
 		return redis.call('get', KEYS[1] .. ':holder')`
 	x := newCluster(t)
 	for _, m := range x.machines {
-		m.Eval.space.Rules.Scripts = &script.Evaluator{
+		m.Eval.runner.Rules.Scripts = &script.Evaluator{
 			Compile: script.Compile, Limits: script.Limits{Steps: 1000, Bytes: 1 << 20},
 		}
 	}

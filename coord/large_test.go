@@ -176,6 +176,26 @@ func TestValuesThatCouldNotBeReplicatedAreRefused(t *testing.T) {
 	x.expect(x.do(a, op("del")), wire.OK)
 }
 
+// Each key of a transaction has its own limit. Together they must fit one message.
+func TestATransactionMayWriteSeveralKeysThatAreNearTheirLimit(t *testing.T) {
+	x := newCluster(t)
+	for _, m := range x.machines {
+		m.cfg.MaxRow = 3000
+	}
+	value := strings.Repeat("v", 900)
+	x.group(a, "2 2", "hset {k}a f 1 g "+value, "hset {k}b f 1 g "+value)
+	x.group(a, "1 1", "hdel {k}a f", "hdel {k}b f")
+	for limit, lines := range map[string][]string{
+		"the limit is 1000": {"hdel {k}a g", "hset {k}b f " + value},
+		"the limit is 3000": {"set {k}a " + value, "set {k}b " + value, "set {k}c " + value, "set {k}d " + value},
+	} {
+		if r := x.do(a, groupOp(nil, lines...)); r.Status != wire.Failed || !strings.Contains(r.Err, limit) {
+			t.Errorf("got %q, want an error with %q", replies(r), limit)
+		}
+	}
+	x.group(b, "1 1", "hlen {k}a", "hlen {k}b")
+}
+
 // The others declared A down during its pause, and B has pushed. A's clients arrive before A notices that its
 // connections are gone.
 func TestAResumedNodePushesAfterWhatOthersPushed(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"shoal/internal/runner"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -186,7 +187,7 @@ func (a *lockAcquirer) lost(s *lockSession, t *lockTarget) {
 }
 
 func (a *lockAcquirer) reply(o origin, r wire.Result) {
-	a.out.Done = append(a.out.Done, Done{Token: o.token, Index: o.index, Result: r})
+	a.out.Done = append(a.out.Done, runner.Done{Token: o.token, Index: o.index, Result: r})
 }
 
 // onLocked processes a coordinator's answer.

@@ -10,7 +10,7 @@ import (
 // operation takes these steps instead:
 //
 //  1. It locks its slot, which stops other writes, and passes the read barrier.
-//  2. In phaseLong the driver executes a LongRun, while the Machine goes on.
+//  2. In phaseLong the driver executes a runner.LongRun, while the Machine goes on.
 //  3. It passes the read barrier again, because the first answers are old by now.
 //  4. If the rows that the run has touched are unchanged, it continues like any group that has been evaluated.
 //     Otherwise it runs again: repair, flushes and other coordinators ignore the lock.
@@ -112,7 +112,8 @@ func (l *LongRunner) progress(p *operation) step {
 		l.running++
 		p.origin.long.runs++
 		p.run = l.eval.newLongRun(l.now+p.timer.drift, p)
-		l.out.LongRuns = append(l.out.LongRuns, p.run)
+		p.run.finished = l.finished
+		l.out.LongRuns = append(l.out.LongRuns, p.run.run)
 	}
 	return stepWait
 }
@@ -155,12 +156,12 @@ func (l *LongRunner) ended(p *operation, stopped bool) step {
 		return p.finish(l.corrupt(r.err))
 	case r.stale:
 		return l.rerun(p)
-	case stopped && r.space.Reply.Form == types.Error:
-		return p.finish(wire.Reply(r.space.Reply))
+	case stopped && r.run.Space.Reply.Form == types.Error:
+		return p.finish(wire.Reply(r.run.Space.Reply))
 	case stopped: // the other commands of a transaction remain, but the script must not begin again
 		p.origin.long.runs = maxLongRuns
 	}
-	size := int(r.space.Memory())
+	size := int(r.run.Space.Memory())
 	if !l.out.extend(p, size) {
 		return stepRan
 	}
@@ -184,7 +185,7 @@ func (l *LongRunner) resume(p *operation) {
 // in the Evaluator's Space.
 func (d *decider) evaluateLong(p *operation) step {
 	g, r := p.group, p.run
-	if r == nil || r.space.WantsCurrent && g.current || !r.sameActor() {
+	if r == nil || r.run.Space.WantsCurrent && g.current || !r.sameActor() {
 		return d.long.rerun(p)
 	}
 	if len(g.keys) < len(r.rows) {
@@ -208,8 +209,8 @@ func (d *decider) evaluateLong(p *operation) step {
 	return stepDecide
 }
 
-// Ran reports that a run's Execute has returned. stopped says that a script was killed or has exceeded its limits.
-func (l *LongRunner) Ran(now int64, r *LongRun, stopped bool) {
+// finished continues after a run; see runner.LongRun.Finish.
+func (l *LongRunner) finished(now int64, r *longRun, stopped bool) {
 	l.view.at(now)
 	l.running--
 	p := l.ops.find(r.id)

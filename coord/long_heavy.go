@@ -2,6 +2,7 @@ package coord
 
 import (
 	"shoal/internal/causal"
+	"shoal/internal/runner"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 )
@@ -28,24 +29,24 @@ func (e *Evaluator) runsAsGroup(op *wire.Op) bool {
 // hasLongRuns reports whether the driver executes Effects.LongRuns.
 func (e *Evaluator) hasLongRuns() bool { return e.cfg.Scripts != nil }
 
-// settle converts the heavy collections that the run has written.
-func (r *LongRun) settle(host LongRunHost) {
-	if !r.space.WritesHeavy() {
+// Prepare converts the heavy collections that the run has written.
+func (r *longRun) Prepare(outcome *types.Space, host runner.Host) {
+	if !outcome.WritesHeavy() {
 		return
 	}
 	host.Exclusive(func() {
-		if r.mayRead() {
-			seq := r.store.Replica(r.Op.Partition).Seq + dotsAhead*uint64(r.cfg.HeavyFrom.Elements())
+		if r.MayRead() {
+			seq := r.store.Replica(r.run.Op.Partition).Seq + dotsAhead*uint64(r.cfg.HeavyFrom.Elements())
 			r.skipTo = causal.Dot{Actor: r.last.Actor, Seq: seq}
 		}
 	})
 	if r.skipTo.Seq == 0 {
 		return
 	}
-	r.space.Settle(r.skipTo)
-	for _, c := range r.space.Changes() {
+	outcome.Settle(r.skipTo)
+	for _, c := range outcome.Changes() {
 		if r.cfg.Prewrite != nil && c.After.Large() {
-			r.cfg.Prewrite(r.Op.Ref().WithKey(c.Key), c.After)
+			r.cfg.Prewrite(r.run.Op.Ref().WithKey(c.Key), c.After)
 		}
 	}
 }

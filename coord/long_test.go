@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"testing"
 
+	"shoal/internal/runner"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -34,6 +35,7 @@ func (x appender) Call(s *types.Space, args [][]byte, readOnly bool) types.Reply
 type directHost struct{}
 
 func (directHost) Exclusive(f func()) { f() }
+func (directHost) Prefetch(wire.Ref)  {}
 func (directHost) Pause() error       { return nil }
 
 // longCluster is a cluster in which every script is long-running.
@@ -45,7 +47,7 @@ type longCluster struct {
 func newLongCluster(t *testing.T) *longCluster {
 	x := &longCluster{cluster: newCluster(t)}
 	for _, m := range x.machines {
-		m.cfg.Travel, m.Eval.space.Rules.Scripts = wire.UsualTravel, appender{hurried: true, calls: &x.shortRuns}
+		m.cfg.Travel, m.Eval.runner.Rules.Scripts = wire.UsualTravel, appender{hurried: true, calls: &x.shortRuns}
 	}
 	x.group(a, "OK", "set {k}a v")
 	return x
@@ -57,7 +59,7 @@ func scriptOn(key string) wire.Op {
 }
 
 // execute executes the only run that has been emitted.
-func (x *longCluster) execute() *LongRun {
+func (x *longCluster) execute() *runner.LongRun {
 	x.t.Helper()
 	if len(x.runs) != 1 {
 		x.t.Fatalf("%d runs have been emitted", len(x.runs))
@@ -68,8 +70,8 @@ func (x *longCluster) execute() *LongRun {
 	return r
 }
 
-func (x *longCluster) ran(at int, r *LongRun) {
-	x.machines[at].Long.Ran(x.now, r, false)
+func (x *longCluster) ran(at int, r *runner.LongRun) {
+	r.Finish(x.now, false)
 	x.settle()
 }
 

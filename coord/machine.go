@@ -3,6 +3,7 @@ package coord
 import (
 	"shoal/internal/causal"
 	"shoal/internal/invariant"
+	"shoal/internal/runner"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -48,6 +49,7 @@ type Store interface {
 
 // Config is a machine's settings. Times are in ms.
 type Config struct {
+	runner.Config
 	Self       ring.NodeID
 	R, W       int   // each is capped at the number of owners
 	Strict     bool  // no sloppy quorums: refuse reads without R owners and writes without W owners
@@ -58,10 +60,6 @@ type Config struct {
 	SiblingMax int   // VSET is refused if it would leave more live values
 	MaxPending int   // new operations are refused while this many are waiting
 	Travel     wire.Travel
-	MaxRow     int // bytes that a key's siblings may total; 0: no limit. See Evaluator.tooLarge
-	HeavyFrom  causal.HeavyFrom
-	PatchFrom  int                   // bytes from which a string is changed in place; 0: causal.LargeString
-	Scripts    types.Scripts         // nil: scripts do not run
 	Keys       ListStore             // nil: scripts cannot list keys
 	Lacks      func(types.Code) bool // see types.Rules
 	Lease      int64                 // the length of a read lease; 0: no leases
@@ -69,14 +67,9 @@ type Config struct {
 	LeaseKeys  int                   // the size of the cache of rows that R owners hold; a power of two
 	LongRuns   int                   // how many long-running scripts may run at once; 0: one
 	Others     Others                // required with leases
-	// Panicked is called on the panicking stack when a command panics; the command then returns an error. If it is
-	// nil, the panic propagates.
-	Panicked func(code types.Code, cause any)
 	// Prewrite, if set, is told of a heavy collection that will probably be stored, so that Store.Put has less to do.
 	// It is called outside the tick, and changes no outcome.
 	Prewrite func(ref wire.Ref, row causal.Row)
-	// Miscounts, if set, reports whether corruption has made a partition's counts of keys wrong.
-	Miscounts func(p ring.Partition) bool
 	// Proposed, if set, is told of each row that is sent to a vote before it is stored, with its new dots.
 	Proposed func(ref wire.Ref, row causal.Row, dots []causal.Dot)
 }
@@ -137,9 +130,6 @@ type Machine struct {
 // New makes a machine without a ring map; until Install, every request fails with Loading. inSync reports whether this
 // node's replica of a partition counts toward a read quorum.
 func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
-	// The arena is never reset, because a store may keep rows.
-	rules := &types.Rules{Siblings: cfg.SiblingMax, Arena: new(causal.Arena), Scripts: cfg.Scripts, Lacks: cfg.Lacks}
-	rules.LargeString = cfg.PatchFrom
 	m := &Machine{
 		local:  local{cfg: cfg, store: store, inSync: inSync},
 		hedger: hedger{budget: maxHedgeBudget},
@@ -149,7 +139,8 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 	m.prefetch = prefetcher{local: l, ops: &m.ops}
 	m.Election = Election{local: l, view: view, out: out, work: &m.gate}
 	election, mail := &m.Election, &lockMail{view: view, out: out}
-	m.Eval = Evaluator{local: l, events: &out.Events, call: types.Call{Rules: rules}, space: types.Space{Rules: rules}}
+	m.Eval = Evaluator{local: l, events: &out.Events}
+	m.Eval.runner = runner.New(&l.cfg.Config, types.Rules{Siblings: cfg.SiblingMax, Lacks: cfg.Lacks})
 	m.Eval.ticket = m.Eval.absences.Ticket
 	m.Grants = Grants{
 		local: l, view: view, out: out, to: map[ring.NodeID]grant{}, quiet: map[ring.Partition]quietPeriod{},

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"shoal/internal/causal"
+	"shoal/internal/runner"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -28,7 +29,7 @@ type cluster struct {
 	bytes    int // of rows in them
 	acks     []ack
 	notes    uint64
-	runs     []*LongRun // emitted and not executed yet
+	runs     []*runner.LongRun // emitted and not executed yet
 }
 
 const a, b, c, d = 0, 1, 2, 3

@@ -26,7 +26,7 @@ type operation struct {
 	read    readRound  // phaseRead, phaseBarrier and phaseClocks
 	write   writeRound // phaseWrite and phaseWriteBack
 	lock    lockWait   // phaseLocked
-	run     *LongRun   // from phaseLong until it is evaluated
+	run     *longRun   // from phaseLong until it is evaluated
 	attempt attempt
 	found   findings
 	group   *group // nil unless the operation has several keys

@@ -5,7 +5,7 @@ import (
 
 	"shoal/internal/causal"
 	"shoal/internal/invariant"
-	"shoal/internal/types"
+	"shoal/internal/runner"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -23,20 +23,10 @@ func (o *Outbox) empty() {
 	o.Items, o.awaited = o.Items[:0], false
 }
 
-// Done is the result of one client operation: the Index-th of the batch named Token.
-type Done struct {
-	Token  uint64
-	Index  int
-	Result wire.Result
-}
-
 // Effects is what the caller must send once the store's tick has ended. The slices are reused after Reset.
 type Effects struct {
-	Peers  []Outbox
-	Done   []Done
-	Events []types.KeyEvent // of the writes that this node coordinated, in order; see Evaluator.Notify
-
-	LongRuns []*LongRun // to execute
+	runner.Effects
+	Peers []Outbox
 }
 
 // awaitedBy reports whether this tick has a message for a peer that cannot be delayed.
@@ -72,12 +62,10 @@ func (s *sender) reset() {
 	for i := range s.Peers {
 		s.Peers[i].empty()
 	}
-	clear(s.Done)
-	clear(s.Events)
+	s.Effects.Reset()
 	clear(s.results)
-	s.LongRuns = nil
 	s.large, s.flattened = causal.Row{}, causal.Row{}
-	s.Done, s.Events, s.results = s.Done[:0], s.Events[:0], s.results[:0]
+	s.results = s.results[:0]
 }
 
 // send appends a message to a peer's outbox and returns it for the caller to fill in.
@@ -172,7 +160,7 @@ func (s *sender) sendRead(p *operation, to ring.NodeID) {
 	if p.summarizes() && slices.Contains(p.owners, to) {
 		it.Flags |= wire.FlagSummary
 	}
-	if isNoUse(p.op) {
+	if runner.IsNoUse(p.op) {
 		it.Flags |= wire.FlagNoTouch
 	}
 }

@@ -4,17 +4,13 @@ import (
 	"errors"
 
 	"shoal/internal/causal"
+	"shoal/internal/runner"
 	"shoal/internal/wire"
 )
 
 // A paged row loads its pages when they are read, which can fail anywhere in the handling of a request or a message;
 // see causal.Try. That handling then stops. It has stored nothing in part, because rows are evaluated or merged in full
 // before they are stored. From then on the store reports a corrupt row as unreadable, so the usual rules apply.
-
-// unwritten is the error of a page that a command could not load. Its evaluation was discarded.
-type unwritten struct{ error }
-
-func (e unwritten) Unwrap() error { return e.error }
 
 // tryPages runs f, and returns the error of a page that has ended it. It discards what f had half built.
 func (m *Machine) tryPages(f func()) error {
@@ -63,7 +59,7 @@ func (m *Machine) failOperation(p *operation, err error) {
 
 // failedWrite is the result of a write that could not read a page.
 func (m *Machine) failedWrite(op *wire.Op, err error) wire.Result {
-	if res := m.corrupt(err); errors.As(err, new(unwritten)) {
+	if res := m.corrupt(err); errors.As(err, new(runner.Unwritten)) {
 		return res
 	}
 	return uncertain(1, quorum(m.cfg.W, m.ring.OwnersOf(op.Partition)))

@@ -13,7 +13,7 @@ import (
 func patched(t *testing.T, size int) *cluster {
 	x := newCluster(t)
 	for _, m := range x.machines {
-		m.Eval.call.Rules.Level = ring.Level3
+		m.Eval.runner.Rules.Level = ring.Level3
 	}
 	x.expect(x.do(a, plainSet(strings.Repeat("v", size))), wire.OK)
 	x.expect(x.do(a, op("setrange", "0", "first")), wire.OK)

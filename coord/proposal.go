@@ -40,7 +40,7 @@ type proposer struct {
 //
 // A compare-and-swap is always deferred: its clients expect contention, and rely on a loser leaving nothing.
 func (x *proposer) defers(p *operation, changes []types.Change) bool {
-	s := &x.eval.space
+	s := &x.eval.runner.Space
 	if s.Swaps {
 		return true
 	}
@@ -68,7 +68,7 @@ func (x *proposer) hold(p *operation, changes []types.Change) []wire.KeyRow {
 		}
 	}
 	rows := changedRows(p.op, changes)
-	g.events = x.eval.space.Events
+	g.events = x.eval.runner.Space.Events
 	p.attempt.proposal = &proposal{partition: p.op.Partition, dots: g.dots}
 	x.proposals.add(p.attempt.proposal, rows)
 	return rows

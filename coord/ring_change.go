@@ -3,7 +3,6 @@ package coord
 import (
 	"slices"
 
-	"shoal/internal/types"
 	"shoal/ring"
 )
 
@@ -18,10 +17,8 @@ func (m *Machine) Install(now int64, r *ring.Map) {
 	m.ring, m.View.fallbacks = r, nil
 	m.Leases.install()
 	m.Grants.install(was)
-	m.Eval.call.Rules.Signer = types.ContextSigner{OriginID: r.OriginID[:], Secret: r.ContextKey[:]}
-	m.Eval.call.Rules.Level = r.Level()
+	m.Eval.runner.Install(r)
 	m.imports, m.strong, m.modes = r.Imports(), r.RaftDatabases(), r.Modes()
-	m.Eval.call.Rules.Imports = m.imports
 	m.View.at(now)
 	m.View.installedAt = now
 	m.keeper.install(was)

@@ -1,6 +1,7 @@
 package coord
 
 import (
+	"shoal/internal/runner"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -81,7 +82,7 @@ func (m *Machine) coordinate(op *wire.Op, o origin) {
 		m.deliver(o, wire.Result{Status: wire.TryAgain, Err: "this owner has no replica of the partition yet"})
 	case !m.View.serves(op, o):
 		m.reroute(op, o, stepYield, 0)
-	case isCount(op) && m.cfg.miscounts(op.Partition):
+	case isCount(op) && m.cfg.Miscounted(op.Partition):
 		m.deliver(o, wire.Result{Status: wire.TryAgain, Err: errMiscounted})
 	case op.Code == wire.OpCount:
 		m.deliver(o, wire.Result{Form: types.Int, Int: m.store.Count(op.Partition, now)})
@@ -125,9 +126,9 @@ func (m *Machine) follow(op *wire.Op, o origin, r route) {
 
 // coordinateRead starts a read, or hands it over if this node's clock or full disk would distort the result.
 func (m *Machine) coordinateRead(op *wire.Op, o origin) {
-	if m.Eval.uses != nil && isNoUse(op) {
-		m.Eval.uses.Overlook(true)
-		defer m.Eval.uses.Overlook(false)
+	if m.Eval.runner.Uses != nil && runner.IsNoUse(op) {
+		m.Eval.runner.Uses.Overlook(true)
+		defer m.Eval.runner.Uses.Overlook(false)
 	}
 	switch preferred, _ := m.View.Preferred(op.Partition); {
 	case preferred != m.cfg.Self && !o.handedOver && m.View.unfitToRead(op):

@@ -113,7 +113,7 @@ func (m *Machine) startGroup(op *wire.Op, o origin) {
 	}
 	g := &group{current: true}
 	missed, err := m.Disk.evaluate(m.wall(), op, g, &o)
-	switch res := wire.Reply(m.Eval.space.Reply); {
+	switch res := wire.Reply(m.Eval.runner.Space.Reply); {
 	case missed:
 		g.restarts = o.claim == nil // a restart would give the claim up
 		p := m.begin(op, o)

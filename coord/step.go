@@ -225,9 +225,9 @@ func (m *Machine) tickOperation(p *operation) {
 
 // answerRead has the responder answer a request for rows.
 func (m *Machine) answerRead(from ring.NodeID, it *wire.Message) {
-	if m.Eval.uses != nil && it.Has(wire.FlagNoTouch) {
-		m.Eval.uses.Overlook(true)
-		defer m.Eval.uses.Overlook(false)
+	if m.Eval.runner.Uses != nil && it.Has(wire.FlagNoTouch) {
+		m.Eval.runner.Uses.Overlook(true)
+		defer m.Eval.runner.Uses.Overlook(false)
 	}
 	m.respondGuarded(func() { m.responder.onRead(from, it) })
 }

@@ -9,8 +9,7 @@ import (
 func newStrong(cfg *Config, m *Member) *strong.Machine {
 	c, from := cfg.Strong, &cfg.Coord
 	c.Self, c.Travel, c.Random = cfg.Self, cfg.Travel, cfg.Random
-	c.MaxPending, c.MaxRow, c.HeavyFrom, c.PatchFrom = from.MaxPending, from.MaxRow, from.HeavyFrom, from.PatchFrom
-	c.Scripts, c.Panicked, c.Miscounts = from.Scripts, from.Panicked, from.Miscounts
+	c.Config, c.MaxPending = from.Config, from.MaxPending
 	return strong.New(c, cfg.StrongStore, &m.Jobs)
 }
 

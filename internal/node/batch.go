@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"shoal/coord"
+	"shoal/internal/runner"
 	"shoal/internal/transport/loop"
 	"shoal/internal/wire"
 )
@@ -88,7 +89,7 @@ func (x *batches) addPart(whole uint64, ops []wire.Op, belongs func(*wire.Op) bo
 }
 
 // done records the results of a tick.
-func (x *batches) done(list []coord.Done) {
+func (x *batches) done(list []runner.Done) {
 	for i := range list {
 		if d := &list[i]; d.Token&coord.CombinedToken == 0 {
 			x.put(d.Token, d.Index, &d.Result)

@@ -3,10 +3,10 @@ package node
 import (
 	"slices"
 
-	"shoal/coord"
 	"shoal/engine"
 	"shoal/internal/evict"
 	"shoal/internal/member"
+	"shoal/internal/runner"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/resp"
@@ -243,7 +243,7 @@ func (x *evictor) refusesScriptWrite(slot ring.Slot) bool {
 
 // trackUses has the store record what the eviction policy needs: the last use of each key, its frequency, or nothing.
 func (x *evictor) trackUses() {
-	var tracker coord.Uses
+	var tracker runner.Uses
 	switch by := x.settings.MemoryPolicy.Load().By; {
 	case by == resp.LeastUsed:
 		x.store.SetAccessStat(engine.UseRate)

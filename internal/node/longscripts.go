@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"shoal/engine"
+	"shoal/internal/runner"
 	"shoal/internal/script"
 	"shoal/internal/types"
 	"shoal/internal/wire"
@@ -28,54 +29,35 @@ type longScripts struct {
 	running   sync.WaitGroup
 }
 
-// longRunHost is the coord.LongRunHost of one run.
+// longRunHost is the runner.Host of one run.
 type longRunHost struct {
-	locked func(func())
-	check  func() error // returns an error if the script must end
+	loads loadWaiter
+	check func() error // returns an error if the script must end
 }
 
-func (h longRunHost) Exclusive(f func()) { h.locked(f) }
+func (h longRunHost) Exclusive(f func()) { h.loads.locked(f) }
+
+func (h longRunHost) Prefetch(ref wire.Ref) {
+	h.loads.await(func(l *engine.Loader, w *engine.Wait) { l.Prefetch(w, ref) })
+}
 
 func (h longRunHost) Pause() error {
 	time.Sleep(time.Millisecond)
 	return h.check()
 }
 
-// longRun is a long-running script of a coordinator or of a leader.
-type longRun struct {
-	execute func(types.Scripts, longRunHost)
-	void    func() bool                   // called under the lock
-	ran     func(now int64, stopped bool) // called in a tick
-}
-
 // startLongRuns starts the runs that were emitted in this tick. The lock is held.
-func (x *executor) startLongRuns() {
-	start := func(run longRun) {
+func (x *executor) startLongRuns(runs []*runner.LongRun) {
+	for _, run := range runs {
 		if !x.tasks.stopping() {
 			evaluator := x.long.evaluator.Fork()
 			x.long.running.Go(func() { x.runLong(run, evaluator) })
 		}
 	}
-	for _, run := range x.member.Coord.Effects().LongRuns {
-		loads := x.newLoadWaiter()
-		run.Prefetch = func(ref wire.Ref) {
-			loads.await(func(l *engine.Loader, w *engine.Wait) { l.Prefetch(w, ref) })
-		}
-		start(longRun{
-			execute: func(scripts types.Scripts, host longRunHost) { run.Execute(scripts, host) }, void: run.Void,
-			ran: func(now int64, stopped bool) { x.member.Coord.Long.Ran(now, run, stopped) },
-		})
-	}
-	for _, run := range x.member.Strong.Effects().LongRuns {
-		start(longRun{
-			execute: func(scripts types.Scripts, host longRunHost) { run.Execute(scripts, host) }, void: run.Void,
-			ran: func(now int64, stopped bool) { x.member.Strong.Ran(now, run, stopped) },
-		})
-	}
 }
 
 // runLong executes a run and reports its end.
-func (x *executor) runLong(run longRun, evaluator *script.Evaluator) {
+func (x *executor) runLong(run *runner.LongRun, evaluator *script.Evaluator) {
 	checked := time.Now()
 	evaluator.Shortage = func(slot ring.Slot) (shortage script.Shortage) {
 		x.locked(func() { shortage = x.evictor.scriptShortage(slot) })
@@ -85,7 +67,7 @@ func (x *executor) runLong(run longRun, evaluator *script.Evaluator) {
 		if now.Sub(checked) >= voidCheckEvery {
 			checked = now
 			x.locked(func() {
-				if run.void() || x.tasks.stopping() {
+				if run.Void() || x.tasks.stopping() {
 					err = errVoidRun
 				}
 			})
@@ -93,11 +75,11 @@ func (x *executor) runLong(run longRun, evaluator *script.Evaluator) {
 		return err
 	}
 	stopped := x.server.RunLongScript(evaluator, void, func(scripts types.Scripts, check func() error) {
-		run.execute(scripts, longRunHost{locked: x.locked, check: check})
+		run.Execute(scripts, longRunHost{loads: x.newLoadWaiter(), check: check})
 	})
 	x.tick(func(now int64) {
 		if !x.tasks.stopping() {
-			run.ran(now, stopped)
+			run.Finish(now, stopped)
 		}
 	})
 }

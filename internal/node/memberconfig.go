@@ -13,6 +13,7 @@ import (
 	"shoal/internal/causal"
 	"shoal/internal/loglimit"
 	"shoal/internal/member"
+	"shoal/internal/runner"
 	"shoal/internal/strong"
 	"shoal/internal/transport/tcp"
 	"shoal/internal/types"
@@ -67,7 +68,8 @@ func memberConfig(e env, incarnation causal.Actor, nameOf func(ring.NodeID) stri
 			Strict: o.Strict, Timeout: timeout, Hedge: max(1, timeout/10),
 			Silence: assumedDownAfter.Milliseconds(),
 			Lease:   o.ReadLease.Milliseconds(), LeaseFrom: leaseFrom, LeaseKeys: leaseKeys,
-			SiblingMax: o.SiblingMax, MaxPending: maxPending, MaxRow: wire.MaxRow, Lacks: o.Lacks,
+			SiblingMax: o.SiblingMax, MaxPending: maxPending, Lacks: o.Lacks,
+			Config: runner.Config{MaxRow: wire.MaxRow},
 		},
 		Sync: antientropy.Config{
 			Every: syncEvery.Milliseconds(), Retry: syncRetry.Milliseconds(),

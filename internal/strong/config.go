@@ -1,14 +1,14 @@
 package strong
 
 import (
-	"shoal/internal/causal"
-	"shoal/internal/types"
+	"shoal/internal/runner"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
 
 // Config is a Machine's settings. Times are in ms.
 type Config struct {
+	runner.Config
 	Self    ring.NodeID
 	Timeout int64 // from a request's arrival to its deadline; Travel adds time for large values
 	Travel  wire.Travel
@@ -16,14 +16,7 @@ type Config struct {
 	Limits  Limits        // zero: DefaultLimits
 	Copy    Copy          // zero: the data directory is no copy with a ring map of one member
 
-	// These are as in coord.Config.
-	MaxPending int
-	MaxRow     int
-	HeavyFrom  causal.HeavyFrom
-	PatchFrom  int
-	Scripts    types.Scripts
-	Miscounts  func(ring.Partition) bool
-	Panicked   func(code types.Code, cause any)
+	MaxPending int // new requests are refused while this many are in progress
 
 	// Notify is told of the events that an operator should see. It may be nil.
 	Notify func(Notice)
@@ -66,30 +59,6 @@ type Health struct {
 }
 
 func (h Health) fit() bool { return h == Health{} }
-
-// Uses tracks how keys are used, for eviction; see coord.Uses.
-type Uses interface {
-	Of(ref wire.Ref) types.Use
-	Set(ref wire.Ref, u types.Use)
-	Overlook(bool)
-}
-
-// Done is the result of one operation of Machine.Exec.
-type Done struct {
-	Token  uint64
-	Index  int
-	Result wire.Result
-}
-
-// Effects is what a tick has produced, apart from messages.
-type Effects struct {
-	Done     []Done
-	Events   []types.KeyEvent // of writes that were committed under this node's leadership
-	LongRuns []*LongRun
-	// Unsettled holds the databases in which any key may have changed without a call of Store.Put, or whose leader has
-	// changed. Their cached keys must be invalidated, and their blocked clients must look again.
-	Unsettled ring.DatabaseSet
-}
 
 // Stats counts events since the Machine was created.
 type Stats struct {

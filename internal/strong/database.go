@@ -16,11 +16,11 @@ type keyspace struct {
 	store     Store
 	partition ring.Partition
 	reads     *rowReads
-	miscounts func(ring.Partition) bool // Config.Miscounts
+	cfg       *Config
 }
 
 func (e *evaluator) keyspace(reads *rowReads) keyspace {
-	return keyspace{e.store, e.disk.rows(), reads, e.cfg.Miscounts}
+	return keyspace{e.store, e.disk.rows(), reads, &e.cfg}
 }
 
 func (k keyspace) List(from ring.Cursor, limit int) (types.KeyPage, error) {
@@ -39,7 +39,7 @@ func (k keyspace) Count(db int) (int64, error) {
 
 func (k keyspace) size(db int) (keys, expires, left int64) {
 	k.reads.listed = true
-	if k.miscounts != nil && k.miscounts(k.partition) {
+	if k.cfg.Miscounted(k.partition) {
 		k.reads.err = cmp.Or(k.reads.err, types.ErrCorruptKeys)
 	}
 	return k.store.CountDatabase(k.partition, db, k.reads.now)

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"shoal/internal/types"
+	"shoal/internal/runner"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -16,8 +16,7 @@ type env struct {
 	store  Store
 	jobs   *wire.Jobs
 	stats  *Stats
-	rules  types.Rules
-	uses   Uses   // nil: usage is not tracked
+	runner runner.Runner
 	loader Loader // may be nil
 
 	closeHoles func(ring.Partition) bool // may be nil
@@ -38,7 +37,7 @@ type env struct {
 	waiting   [ring.Databases][]*request // for a leader
 	forwarded forwards
 	held      [ring.Databases][]heldReply
-	effects   Effects
+	effects   runner.Effects
 	out       []wire.Out
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"shoal/internal/causal"
+	"shoal/internal/runner"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -20,8 +21,6 @@ type evaluator struct {
 	written int   // rows since the last sweep
 	corrupt error // of the first unreadable row
 
-	call  types.Call
-	space types.Space
 	reads rowReads
 
 	absences types.Absences          // they last for one term, in which every write passes through commit
@@ -30,7 +29,6 @@ type evaluator struct {
 
 func newEvaluator(d *disk) *evaluator {
 	e := &evaluator{env: d.env, overlay: newOverlay(d), last: d.state.lastDot(), hlc: d.state.hlc}
-	e.call.Rules, e.space.Rules = &d.rules, &d.rules
 	e.absences = types.AbsencesFrom(e.newID())
 	e.ticket = e.absences.Ticket
 	e.reads.look = func(key []byte) (causal.Row, error) { return e.look(d.ref(key)) }
@@ -68,8 +66,6 @@ const (
 	errSwitching = "the database is switching between the merging and the strong mode"
 	errNoRoom    = "the disks of the strong database's leader or of too many replicas are full: free disk space"
 	errDots      = "ERR a strong database has no siblings and no causal contexts: use the ordinary commands"
-	errPanicked  = "ERR the command met a defect in shoal and wrote nothing: please report it, with the log of the " +
-		"database's leader"
 )
 
 var siblingCommands = []types.Code{types.Named("vget"), types.Named("vset"), types.Named("vdel")}
@@ -100,9 +96,9 @@ func (e *evaluator) run(op *wire.Op, drained bool) (res wire.Result, why obstacl
 	if !op.Code.Keyed() && !op.Code.Write() && !drained {
 		return res, needsDrain
 	}
-	if e.uses != nil && (op.NoTouch || op.Code.ReadsUse()) {
-		e.uses.Overlook(true)
-		defer e.uses.Overlook(false)
+	if e.runner.Uses != nil && runner.IsNoUse(op) {
+		e.runner.Uses.Overlook(true)
+		defer e.runner.Uses.Overlook(false)
 	}
 	l := &e.reads
 	*l = rowReads{look: l.look, now: e.snapshot(op).Now, expired: l.expired[:0]}
@@ -146,7 +142,7 @@ func (e *evaluator) snapshot(op *wire.Op) types.Snapshot {
 	return s
 }
 
-func (e *evaluator) importing() bool { return e.rules.Imports.Has(e.disk.db) }
+func (e *evaluator) importing() bool { return e.runner.Rules.Imports.Has(e.disk.db) }
 
 func (e *evaluator) runOnKey(op *wire.Op) wire.Result {
 	row, ok := e.reads.row(op.Key)
@@ -161,16 +157,9 @@ func (e *evaluator) runOnKey(op *wire.Op) wire.Result {
 }
 
 func (e *evaluator) runOnRow(op *wire.Op, row causal.Row) wire.Result {
-	c := &e.call
-	c.Code, c.Key, c.Args, c.Snapshot = op.Code, op.Key, op.Args, e.snapshot(op)
-	c.Row = row
-	if e.uses != nil && op.Code.ReadsUse() {
-		c.Used = e.uses.Of(e.disk.ref(op.Key))
-	}
-	if !contain(e.cfg.Panicked, op.Code, c.Run) {
-		*c = types.Call{Rules: c.Rules}
-		return failure(errPanicked)
-	}
+	snapshot := e.snapshot(op)
+	snapshot.Row = row
+	c := e.runner.Run(op, e.disk.ref(op.Key), &snapshot)
 	if len(c.Dots) == 0 {
 		return wire.Reply(c.Reply)
 	}
@@ -180,47 +169,26 @@ func (e *evaluator) runOnRow(op *wire.Op, row causal.Row) wire.Result {
 	for _, event := range c.Events {
 		e.emit(op.Key, event)
 	}
-	if e.uses != nil {
-		if use := op.Code.RestoredUse(op.Args); use.By != types.Unused {
-			e.open.uses = append(e.open.uses, keyUse{string(op.Key), use})
-		}
+	if use, ok := e.runner.InitialUse(op); ok {
+		e.open.uses = append(e.open.uses, keyUse{string(op.Key), use})
 	}
 	return wire.Reply(c.Reply)
 }
 
-// contain runs a command, and reports whether it has ended without a panic. A command changes only its own snapshot,
-// so the node can go on. A page that cannot be loaded is no defect, and is left to causal.Try.
-func contain(panicked func(types.Code, any), code types.Code, run func()) (ok bool) {
-	defer func() {
-		if cause := recover(); cause != nil {
-			if _, fault := cause.(causal.PageFault); fault || panicked == nil {
-				panic(cause)
-			}
-			panicked(code, cause)
-		}
-	}()
-	run()
-	return true
-}
-
-// begin prepares a Space for an operation.
-func (e *evaluator) begin(s *types.Space, op *wire.Op) {
-	slot := types.AnySlot
-	if e.disk.db > 0 {
-		slot = ring.SlotOfDatabase(e.disk.db)
+// slot is the slot of the database's keys.
+func (e *evaluator) slot() ring.Slot {
+	if e.disk.db == 0 {
+		return types.AnySlot
 	}
-	s.Begin(slot, e.snapshot(op))
-	s.HeavyFrom = e.cfg.HeavyFrom
+	return ring.SlotOfDatabase(e.disk.db)
 }
 
 func (e *evaluator) runOnSpace(op *wire.Op, drained bool) (wire.Result, obstacle) {
-	s := &e.space
-	e.begin(s, op)
+	s := e.runner.BeginGroup(e.slot(), e.snapshot(op))
 	s.Row, s.Keyspace = e.reads.row, e.keyspace(&e.reads)
 	s.Current, s.Hurried = drained, true
-	switch ok := contain(e.cfg.Panicked, op.Code, func() { s.Run(op.Code, op.Key, op.Args) }); {
-	case !ok:
-		return failure(errPanicked), noObstacle
+	e.runner.RunGroup(op)
+	switch {
 	case e.reads.err != nil:
 		return wire.Result{}, noObstacle
 	case s.WantsCurrent:
@@ -232,7 +200,11 @@ func (e *evaluator) runOnSpace(op *wire.Op, drained bool) (wire.Result, obstacle
 }
 
 func (e *evaluator) commitSpace(op *wire.Op, s *types.Space) wire.Result {
-	if text := e.commit(op, s.Changes(), s.Stamp()); text != "" {
+	changes := s.Changes()
+	if text := e.runner.TooLarge(changes, e.rowBefore); text != "" {
+		return failure(text)
+	}
+	if text := e.commit(op, changes, s.Stamp()); text != "" {
 		return failure(text)
 	}
 	if s.Flushed {
@@ -244,16 +216,19 @@ func (e *evaluator) commitSpace(op *wire.Op, s *types.Space) wire.Result {
 	return wire.Reply(s.Reply)
 }
 
-// commit adds the changes of an operation to the open entry, unless they are too large.
+// rowBefore returns the row that a change replaces. The operation has read it without an error.
+func (e *evaluator) rowBefore(key []byte) causal.Row {
+	row, _ := e.reads.look(key)
+	return row
+}
+
+// commit adds the changes of an operation to the open entry, unless that would not fit a frame.
 func (e *evaluator) commit(op *wire.Op, changes []types.Change, hlc uint64) (errText string) {
 	if len(changes) == 0 {
 		return ""
 	}
 	dots := 0
 	for i := range changes {
-		if errText = e.tooLarge(&changes[i]); errText != "" {
-			return errText
-		}
 		dots += len(changes[i].Dots)
 	}
 	if !e.put(changes, op.ClientID) {
@@ -264,16 +239,4 @@ func (e *evaluator) commit(op *wire.Op, changes []types.Change, hlc uint64) (err
 	}
 	e.last.Seq, e.hlc, e.written = e.last.Seq+uint64(dots), hlc, e.written+len(changes)
 	return ""
-}
-
-// tooLarge applies the limit of merging databases, so that every key can switch back. It never prevents a removal.
-func (e *evaluator) tooLarge(c *types.Change) (errText string) {
-	most, bytes := e.cfg.MaxRow/e.ring.N, c.After.Bytes()
-	if bytes <= most || e.cfg.MaxRow == 0 {
-		return ""
-	}
-	if before, _ := e.reads.look(c.Key); bytes <= before.Bytes() {
-		return ""
-	}
-	return fmt.Sprintf("ERR the values of the key would total %d bytes, and the limit is %d: write less", bytes, most)
 }

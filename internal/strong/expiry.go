@@ -61,7 +61,7 @@ func (e *evaluator) expireSome(key []byte, now int64) (again bool) {
 	}
 	if at := row.ExpiresAt(); at != 0 && at <= now {
 		e.remove(recordExpire, key)
-		if e.rules.Events&types.ExpiredEvents != 0 {
+		if e.runner.Rules.Events&types.ExpiredEvents != 0 {
 			e.emit(key, types.Event{Class: types.ExpiredEvents, Name: "expired"})
 		}
 		e.stats.Expired++
@@ -87,9 +87,9 @@ func (e *evaluator) removeDue(now int64) (more bool) {
 	if e.keepExpired || e.modes[e.disk.db].Mode.Switching() {
 		return false
 	}
-	if e.uses != nil {
-		e.uses.Overlook(true)
-		defer e.uses.Overlook(false)
+	if e.runner.Uses != nil {
+		e.runner.Uses.Overlook(true)
+		defer e.runner.Uses.Overlook(false)
 	}
 	limit := sweepRows + 2*e.written
 	var due [][]byte

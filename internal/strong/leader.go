@@ -21,7 +21,7 @@ type leadership struct {
 
 	queue    []*request
 	blocked  obstacle // of the next operation of the queue's first request
-	run      *LongRun
+	run      *longRun
 	proposed int  // entries that are not applied yet
 	clearing bool // an entry that removes all keys is not applied yet
 	sweeping bool // more rows are due
@@ -79,7 +79,7 @@ func (l *leadership) evaluate(r *request) {
 	}
 	if l.blocked == needsLongRun {
 		l.run, r.running = l.eval.newLongRun(r), true
-		l.effects.LongRuns = append(l.effects.LongRuns, l.run)
+		l.effects.LongRuns = append(l.effects.LongRuns, l.run.run)
 		l.stats.LongScripts++
 		return
 	}

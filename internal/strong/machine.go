@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"shoal/internal/binread"
-	"shoal/internal/causal"
+	"shoal/internal/runner"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -47,7 +47,7 @@ func New(cfg Config, store Store, jobs *wire.Jobs) *Machine {
 	}
 	m := &Machine{}
 	m.env = &env{cfg: cfg, store: store, jobs: jobs, stats: &m.Stats}
-	m.env.rules = types.Rules{Arena: new(causal.Arena), Scripts: cfg.Scripts, LargeString: cfg.PatchFrom, Strong: true}
+	m.env.runner = runner.New(&m.env.cfg.Config, types.Rules{Strong: true})
 	m.router = router{env: m.env, lastID: m.env.newID()}
 	return m
 }
@@ -56,8 +56,7 @@ func New(cfg Config, store Store, jobs *wire.Jobs) *Machine {
 func (m *Machine) Install(now int64, r *ring.Map) {
 	e, first := m.env, m.env.ring == nil
 	e.now, e.ring, e.modes = now, r, r.Modes()
-	e.rules.Level, e.rules.Imports = r.Level(), r.Imports()
-	e.rules.Signer = types.ContextSigner{OriginID: r.OriginID[:], Secret: r.ContextKey[:]}
+	e.runner.Install(r)
 	if first {
 		m.stateLost = e.store.StateLost()
 	}
@@ -291,14 +290,14 @@ func (m *Machine) Tick(now int64) {
 func (m *Machine) Outs() []wire.Out { return m.env.out }
 
 // Effects returns the other output since the last Reset.
-func (m *Machine) Effects() *Effects { return &m.env.effects }
+func (m *Machine) Effects() *runner.Effects { return &m.env.effects }
 
 // Reset empties Outs and Effects.
 func (m *Machine) Reset() {
 	e := m.env
 	clear(e.out)
-	clear(e.effects.Done)
-	e.out, e.effects = e.out[:0], Effects{Done: e.effects.Done[:0]}
+	e.out = e.out[:0]
+	e.effects.Reset()
 }
 
 // BeginSync reports whether the driver must now start an fsync of the store, and call Synced when that has ended. It is
@@ -313,16 +312,6 @@ func (m *Machine) Synced(now int64) {
 		if g != nil && g.replica != nil && len(g.replica.unsynced) > 0 {
 			e.touch(db)
 		}
-	}
-}
-
-// Ran reports that a run's Execute has returned. stopped says that a script was killed or has exceeded its limits.
-func (m *Machine) Ran(now int64, run *LongRun, stopped bool) {
-	m.env.now, run.ended, run.stopped = now, true, stopped
-	m.env.touch(run.request.db)
-	if run.void {
-		run.request.running = false
-		m.env.giveBack(run.request)
 	}
 }
 

@@ -3,6 +3,7 @@ package strong
 import (
 	"slices"
 
+	"shoal/internal/runner"
 	"shoal/internal/types"
 	"shoal/ring"
 )
@@ -25,10 +26,10 @@ func (m *Machine) SetHealth(now int64, h Health) {
 }
 
 // Notify sets which keyspace events are wanted.
-func (m *Machine) Notify(wanted types.Events) { m.env.rules.Events = wanted }
+func (m *Machine) Notify(wanted types.Events) { m.env.runner.Rules.Events = wanted }
 
 // TrackUses sets the usage tracker; nil turns tracking off.
-func (m *Machine) TrackUses(u Uses) { m.env.uses = u }
+func (m *Machine) TrackUses(u runner.Uses) { m.env.runner.Uses = u }
 
 // KeepExpired sets whether expired keys stay until a client touches them, for DEBUG SET-ACTIVE-EXPIRE. Expired hash
 // fields then stay even when touched, as in a merging database, so a leader with a slower clock could show them again.
@@ -96,12 +97,5 @@ func (m *Machine) Statuses() (list []Status) {
 	return list
 }
 
-// DropRows forgets the rows of the last commands. A large one would keep its disk space after its deletion.
-func (m *Machine) DropRows() {
-	for _, g := range m.groups {
-		if r := g.live(); r != nil && r.lead != nil && r.lead.eval != nil {
-			e := r.lead.eval
-			e.call, e.space = types.Call{Rules: e.call.Rules}, types.Space{Rules: e.space.Rules}
-		}
-	}
-}
+// DropRows is runner.Runner.DropRows.
+func (m *Machine) DropRows() { m.env.runner.DropRows() }

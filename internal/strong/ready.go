@@ -227,8 +227,8 @@ func (r *replica) committed(p *proposal) {
 		r.lead.applied(p)
 	}
 	for _, u := range p.uses {
-		if r.uses != nil {
-			r.uses.Set(r.disk.ref([]byte(u.key)), u.use)
+		if r.runner.Uses != nil {
+			r.runner.Uses.Set(r.disk.ref([]byte(u.key)), u.use)
 		}
 	}
 	r.effects.Events = append(r.effects.Events, p.events...)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"shoal/internal/invariant"
+	"shoal/internal/runner"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -28,7 +29,7 @@ type request struct {
 	term  uint64      // the only term in which a peer's request may run
 
 	queued  bool // in the leadership's queue
-	running bool // a LongRun reads its operations, so it cannot end
+	running bool // a long run reads its operations, so it cannot end
 	ended   bool
 }
 
@@ -116,10 +117,10 @@ func (e *env) end(r *request) {
 }
 
 // reply gives a local client its results.
-func (r *request) reply(effects *Effects, stats *Stats) {
+func (r *request) reply(effects *runner.Effects, stats *Stats) {
 	for i := range r.results {
 		result := &r.results[i]
-		effects.Done = append(effects.Done, Done{r.token, r.first + i, *result})
+		effects.Done = append(effects.Done, runner.Done{Token: r.token, Index: r.first + i, Result: *result})
 		stats.Refused += bit(result.Refused())
 		stats.Uncertain += bit(result.Status == wire.Uncertain)
 	}

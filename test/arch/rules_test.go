@@ -26,10 +26,10 @@ var floors = [][]string{
 	{"internal/wire", "internal/script", "internal/acl", "internal/transport/secure", "internal/snapshot",
 		"internal/tool/migrate/rewrite"},
 	{"internal/transport/loop", "internal/pubsub", "engine/format", "resp/plan", "resp/proto", "internal/topkeys",
-		"internal/evict", "internal/durable", "internal/snapshot/online", "internal/conflict/policy", "internal/strong",
+		"internal/evict", "internal/durable", "internal/snapshot/online", "internal/conflict/policy", "internal/runner",
 		"internal/tool/migrate/aof", "internal/tool/remote"},
 	{"engine/wal", "engine/sorted", "engine/pages", "internal/catalog", "internal/statushttp", "ring/gossip",
-		"internal/tool/migrate/apply", "internal/tool/migrate/psync", "internal/tool/backup"},
+		"internal/tool/migrate/apply", "internal/tool/migrate/psync", "internal/tool/backup", "internal/strong"},
 	{"engine/rows", "engine/rowfiles", "engine/format1", "internal/transport/tcp", "coord", "antientropy",
 		"resp", "internal/tool/migrate/load"},
 	{"engine", "handoff", "internal/webconsole", "internal/tool/migrate/compare", "internal/tool/migrate/scan"},
@@ -60,6 +60,7 @@ var pure = []string{
 	"internal/script", "internal/acl", "internal/wire", "internal/pubsub", "engine/format", "coord", "handoff",
 	"antientropy", "internal/conflict", "internal/member", "internal/evict", "internal/durable", "internal/snapshot",
 	"internal/tool/migrate/rewrite", "internal/conflict/policy", "internal/strong", "internal/invariant",
+	"internal/runner",
 }
 
 // impureImports are the standard packages a pure package must not import, each with everything below it.

@@ -181,7 +181,7 @@ func (c *singleCopy) run(op *operation, now int64) types.Reply {
 	return s.Reply
 }
 
-// accessCounts is the coord.Uses of a node. It has a frequency for the keys for which RESTORE has set one.
+// accessCounts is the runner.Uses of a node. It has a frequency for the keys for which RESTORE has set one.
 type accessCounts map[string]types.Use
 
 func (a accessCounts) Of(ref wire.Ref) types.Use     { return a[string(ref.Key)] }

@@ -5,6 +5,7 @@ import (
 
 	"shoal/coord"
 	"shoal/internal/causal"
+	"shoal/internal/runner"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -101,7 +102,7 @@ func (n *node) execCombined(now int64) {
 }
 
 // deliverCombined splits the result of one of the combiner's operations among its clients.
-func (n *node) deliverCombined(d *coord.Done) {
+func (n *node) deliverCombined(d *runner.Done) {
 	at := batchIndex{d.Token, d.Index}
 	if chain := n.front.chains[at]; chain != nil {
 		delete(n.front.chains, at)

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"shoal/coord"
 	"shoal/internal/causal"
+	"shoal/internal/runner"
 	"shoal/internal/script"
 	"shoal/internal/wire"
 )
@@ -14,7 +14,7 @@ import (
 // longRun is a long-running script on a simulated node. It reads all its rows at one moment, and takes virtual time
 // before and after that.
 type longRun struct {
-	run             *coord.LongRun
+	run             *runner.LongRun
 	executeAt, ends int64
 	executed        bool
 	stopped         bool
@@ -45,7 +45,7 @@ func (n *node) continueLongRuns(now int64) {
 		}
 		ended := now >= r.ends || r.run.Void()
 		if ended {
-			n.Coord.Long.Ran(now, r.run, r.stopped)
+			r.run.Finish(now, r.stopped)
 		}
 		return ended
 	})
@@ -75,8 +75,9 @@ func (n *node) unvalidatedRow(ref wire.Ref) (row causal.Row, ok bool) {
 	return row, ok
 }
 
-// longRunHost is a coord.LongRunHost for a run that has its node to itself.
+// longRunHost is a runner.Host for a run that has its node to itself.
 type longRunHost struct{}
 
 func (longRunHost) Exclusive(f func()) { f() }
+func (longRunHost) Prefetch(wire.Ref)  {}
 func (longRunHost) Pause() error       { return nil } // disk.List is ready after a few tries

@@ -8,6 +8,7 @@ import (
 	"shoal/handoff"
 	"shoal/internal/causal"
 	"shoal/internal/member"
+	"shoal/internal/runner"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -208,7 +209,7 @@ func (n *node) coordinator() coord.Config {
 		Self: n.id, R: n.w.cfg.r, W: n.w.cfg.w, Strict: n.w.cfg.strict, Timeout: n.w.cfg.timeout, Hedge: n.w.cfg.hedge,
 		SiblingMax: 20, MaxPending: 1000, Travel: n.w.cfg.travel(), Lease: n.w.cfg.lease, LeaseFrom: 1, LeaseKeys: 8,
 		Silence: 700, Proposed: n.proposed, NoElection: n.w.cfg.noElection,
-		HeavyFrom: causal.HeavyFrom(n.w.cfg.heavy), PatchFrom: n.w.cfg.patchFrom(),
+		Config: runner.Config{HeavyFrom: causal.HeavyFrom(n.w.cfg.heavy), PatchFrom: n.w.cfg.patchFrom()},
 	}
 	if n.w.workload != nil {
 		cfg.Scripts, cfg.Keys = n.w.newScripts(n), n.disk

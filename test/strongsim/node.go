@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"shoal/internal/causal"
+	"shoal/internal/runner"
 	"shoal/internal/script"
 	"shoal/internal/strong"
 	"shoal/internal/wire"
@@ -76,7 +77,7 @@ func (n *node) start() {
 	n.caching = w.random.percent(30)
 	n.machine = strong.New(strong.Config{
 		Self: n.id, Timeout: w.config.timeout, Random: w.random.Uint64, Limits: w.config.limits, MaxPending: 100,
-		Copy: n.disk.copied, PatchFrom: 32, Scripts: w.newScripts(true),
+		Copy: n.disk.copied, Config: runner.Config{PatchFrom: 32, Scripts: w.newScripts(true)},
 		Notify: n.notice,
 	}, n.disk, n.jobs)
 	n.reportHealth()
@@ -247,12 +248,12 @@ func (n *node) remove() {
 }
 
 // runLong executes a long script at one moment, with some time before and after it.
-func (n *node) runLong(run *strong.LongRun) {
+func (n *node) runLong(run *runner.LongRun) {
 	w := n.w
 	n.later(w.random.delay(10), func() {
 		run.Execute(w.newScripts(false), longRunHost{})
 		n.later(w.random.ms(0, pick(w.random, 20, 20, 20, 1500)), func() {
-			n.post(func(now int64) { n.machine.Ran(now, run, false) })
+			n.post(func(now int64) { run.Finish(now, false) })
 		})
 	})
 }
@@ -260,6 +261,7 @@ func (n *node) runLong(run *strong.LongRun) {
 type longRunHost struct{}
 
 func (longRunHost) Exclusive(f func()) { f() }
+func (longRunHost) Prefetch(wire.Ref)  {}
 func (longRunHost) Pause() error       { return nil }
 
 // interpreter is shared by the nodes of a world, and by one world after another, because creating one is expensive.

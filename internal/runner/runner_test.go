@@ -1,0 +1,78 @@
+package runner
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"shoal/internal/causal"
+	"shoal/internal/types"
+	"shoal/internal/wire"
+)
+
+var clock causal.Clock
+
+// run evaluates a command on the row of the key k.
+func run(r *Runner, row causal.Row, command string, args ...string) *types.Call {
+	op := &wire.Op{Code: types.Named(command), Key: []byte("k")}
+	for _, arg := range args {
+		op.Args = append(op.Args, []byte(arg))
+	}
+	last := causal.Dot{Actor: 1, Seq: 1000}
+	return r.Run(op, op.Ref(), &types.Snapshot{Row: row, Now: 1, Last: last, Clock: &clock})
+}
+
+func stringRow(size int) causal.Row {
+	return causal.Row{}.Add(causal.Version{
+		Dot: causal.Dot{Actor: 1, Seq: 1}, Kind: causal.KindString, HLC: 1, Payload: make([]byte, size),
+	})
+}
+
+func TestLimitOfOneKey(t *testing.T) {
+	for name, x := range map[string]struct {
+		before          int
+		command         []string
+		merging, strong bool // the write is allowed
+	}{
+		"at the limit":            {0, []string{"set", strings.Repeat("v", 100)}, true, true},
+		"over the limit":          {0, []string{"set", strings.Repeat("v", 101)}, false, false},
+		"growing an oversize key": {200, []string{"append", "v"}, false, false},
+		"deleting it":             {200, []string{"del"}, true, true},
+		"rewriting it":            {200, []string{"set", strings.Repeat("v", 150)}, false, true},
+	} {
+		for strong, allowed := range map[bool]bool{false: x.merging, true: x.strong} {
+			r := New(&Config{MaxRow: 100}, types.Rules{Strong: strong})
+			var row causal.Row
+			if x.before > 0 {
+				row = stringRow(x.before)
+			}
+			c := run(&r, row, x.command[0], x.command[1:]...)
+			refused := strings.Contains(c.Reply.Err, "the limit is 100")
+			if refused == allowed || len(c.Dots) > 0 != allowed {
+				t.Errorf("%s, strong=%v: %q, with %d dots", name, strong, c.Reply.Err, len(c.Dots))
+			}
+		}
+	}
+}
+
+func panicking(cause any) types.Rules {
+	return types.Rules{Lacks: func(types.Code) bool { panic(cause) }}
+}
+
+func TestAPanickingCommandWritesNothing(t *testing.T) {
+	var reported any
+	r := New(&Config{Panicked: func(_ types.Code, cause any) { reported = cause }}, panicking("a defect"))
+	if c := run(&r, causal.Row{}, "set", "v"); c.Reply.Err != ErrPanicked || len(c.Dots) > 0 || reported != "a defect" {
+		t.Errorf("%q, with %d dots; reported: %v", c.Reply.Err, len(c.Dots), reported)
+	}
+}
+
+func TestAPageFaultIsNoDefect(t *testing.T) {
+	unreadable := errors.New("unreadable")
+	cfg := &Config{Panicked: func(types.Code, any) { t.Error("reported") }}
+	r := New(cfg, panicking(causal.PageFault{Err: unreadable}))
+	err := causal.Try(func() { run(&r, causal.Row{}, "set", "v") })
+	if !errors.Is(err, unreadable) || !errors.As(err, new(Unwritten)) {
+		t.Errorf("got %v", err)
+	}
+}
