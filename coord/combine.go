@@ -152,6 +152,9 @@ func (x *combined) join(at int, op *wire.Op, code types.Code) bool {
 	return true
 }
 
+// Open reports whether this tick's batch has any operations.
+func (c *Combiner) Open() bool { return c.open != nil }
+
 // Batch closes this tick's batch and returns it, to be passed to Machine.Exec before the tick ends. It may be empty.
 func (c *Combiner) Batch() (token uint64, ops []wire.Op) {
 	x := c.open

@@ -9,6 +9,7 @@ import (
 	"shoal/handoff"
 	"shoal/internal/causal"
 	"shoal/internal/strong"
+	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -62,6 +63,9 @@ type Config struct {
 	Acceptor ring.AcceptorState // as last stored
 	Random   func() uint64      // source of jitter for proposals
 
+	// Combined, if set, is told of each batch that StartCombined starts.
+	Combined func(now int64, token uint64, ops []wire.Op)
+
 	Installed func(was, now *ring.Map)        // a new ring map was installed; was is nil at startup
 	Removed   func(now *ring.Map)             // a newer map does not list this member; called once
 	Malformed func(from ring.NodeID, e error) // a peer's ring map or agreement message is invalid
@@ -95,6 +99,8 @@ type Member struct {
 	Abandoned   func(error) // if not nil, reports a page that has cut background work short
 
 	cfg         Config
+	ops         operations
+	events      types.Events // as last configured
 	reminders   reminders
 	store       *notifyingStore
 	parts       []wire.Part // all state machines except the coordinator, in calling order
@@ -116,6 +122,7 @@ func New(cfg Config, store Store) *Member {
 		Roster: newRoster(cfg.Self, cfg.AwayAfter),
 		Moves:  Moves{cfg: cfg.Moves, random: cfg.Random},
 		cfg:    cfg,
+		ops:    operations{parts: map[uint64]*batchPart{}},
 	}
 	m.Disks = Disks{
 		self: cfg.Self, after: cfg.SpaceAfter, w: cfg.Coord.W, sloppy: !cfg.Coord.Strict,
@@ -322,6 +329,17 @@ func (m *Member) Tick(now int64) {
 func (m *Member) Busy(now int64) bool {
 	return m.Comparer.Busy(now) || m.Keeper.Busy(now) || m.FullSyncer.Busy() || m.Retirer.Busy() ||
 		m.Collector.Busy() || m.reminders.busy()
+}
+
+// Hurried reports whether Tick should be called often, although no operation of the coordinator may be waiting.
+func (m *Member) Hurried(now int64) bool { return m.Busy(now) || m.Strong != nil && m.Strong.Busy() }
+
+// IdleTickEvery returns the longest interval between Ticks, in ms, or 0 if the member has no such limit.
+func (m *Member) IdleTickEvery() int64 {
+	if m.Strong != nil && m.Strong.Active() {
+		return strong.IdleTickEvery
+	}
+	return 0
 }
 
 // CaughtUp reports whether all of this member's replicas are in sync, so that any writes its disk lost no longer

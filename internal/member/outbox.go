@@ -70,6 +70,7 @@ func (x *outbox) forget(peer ring.NodeID) {
 
 // Reset ends the tick, after all messages have been sent.
 func (m *Member) Reset() {
+	m.ops.combiner.Reset()
 	m.Coord.Reset()
 	for _, part := range m.parts {
 		part.Reset()

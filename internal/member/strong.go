@@ -1,6 +1,7 @@
 package member
 
 import (
+	"shoal/antientropy"
 	"shoal/internal/strong"
 	"shoal/ring"
 )
@@ -30,4 +31,20 @@ func (m *Member) NextGenerations(now int64) *ring.Map {
 		return nil
 	}
 	return m.Strong.NextMap(now)
+}
+
+// UseLoader lets the member read rows in the background; see strong.Loader.
+func (m *Member) UseLoader(l strong.Loader) { m.Strong.UseLoader(l) }
+
+// UseHoles gives the member the store's record of corrupt blocks. giveUp is as for strong.Machine.UseHoles.
+func (m *Member) UseHoles(holes antientropy.Holes, giveUp func(ring.Partition) bool) {
+	m.Comparer.Refills.Holes = holes
+	m.Strong.UseHoles(giveUp)
+}
+
+// OnCorrupt reports corrupt rows in a partition of the store. A strong database replaces its own rows. It reports
+// whether the partition holds nothing that has yet to be repaired, so that its corrupt blocks can be given up.
+func (m *Member) OnCorrupt(p ring.Partition) (restored bool) {
+	m.Strong.OnCorrupt(p)
+	return strong.IsLog(m.Map().Q, p) && !m.Full() // the replica has stored again what it needs
 }

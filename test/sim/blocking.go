@@ -293,7 +293,7 @@ func (n *node) takeTurns(now int64) bool {
 		x.client.waiting++
 		n.w.trace("client %d has its turn: op %d on key %s", x.client.index, op.id, op.key)
 		token, ops := n.batch([]*operation{op})
-		n.Coord.Exec(now, token, ops)
+		n.Exec(now, token, ops)
 	}
 	return len(turns) > 0
 }

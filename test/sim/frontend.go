@@ -5,6 +5,7 @@ import (
 
 	"shoal/coord"
 	"shoal/internal/causal"
+	"shoal/internal/member"
 	"shoal/internal/runner"
 	"shoal/internal/types"
 	"shoal/internal/wire"
@@ -14,9 +15,8 @@ import (
 // frontend holds the parts that package node puts between its clients and the coordinator, and drives them in the same
 // order. Only the nodes of a world with a workload have one. It lasts for one boot.
 type frontend struct {
-	combiner coord.Combiner
-	lister   *coord.Lister
-	waiters  *coord.Waiters
+	lister  *coord.Lister
+	waiters *coord.Waiters
 
 	chains  map[batchIndex]*operation // stand for combined operations in the oracle
 	pages   map[uint64]func(coord.Page)
@@ -44,14 +44,11 @@ func (n *node) startFrontend() {
 		inSync = func(ring.Partition) bool { return true }
 	}
 	f.lister = coord.NewLister(list, n.disk, inSync)
-	f.waiters = coord.NewWaiters(n.id, n.disk.Look, func(ref wire.Ref) ring.NodeID {
-		nearest, _ := n.Coord.Election.Nearest(ref.Partition)
-		return nearest
-	})
+	f.waiters = coord.NewWaiters(n.id, n.disk.Look, n.Nearest)
 	n.AddPart(f.lister)
 	n.AddPart(f.waiters)
 	if _, ok := n.w.workload.(*commands); ok {
-		n.Coord.Eval.TrackUses(accessCounts{})
+		n.Configure(n.now(), member.Settings{Uses: accessCounts{}})
 	}
 	n.front = f
 }
@@ -66,7 +63,8 @@ func (n *node) endFrontendTick(now int64) {
 	f := n.front
 	n.continueLongRuns(now)
 	for more := true; more && n.w.broken == nil; more = n.takeTurns(now) {
-		n.execCombined(now)
+		n.StartCombined(now)
+		n.Flush(now)
 		n.endStoreTick()
 		n.deliver()
 		f.waiters.Settle()
@@ -76,14 +74,12 @@ func (n *node) endFrontendTick(now int64) {
 			delete(f.pages, page.Token)
 		}
 		n.takeLongRuns(now)
-		f.combiner.Reset()
 		n.reset()
 	}
 }
 
-// execCombined gives the coordinator the operations that the combiner has collected in this tick.
-func (n *node) execCombined(now int64) {
-	token, ops := n.front.combiner.Batch()
+// noteCombined tells the oracle of the operations that the member has combined in this tick.
+func (n *node) noteCombined(now int64, token uint64, ops []wire.Op) {
 	for i := range ops {
 		x := &ops[i]
 		if len(x.Key) == 0 || len(x.Args) == len(n.opOf(x.Key).wire(now, false).Args) {
@@ -96,13 +92,10 @@ func (n *node) execCombined(now int64) {
 		n.w.stats.combined++
 		n.w.trace("  node %d combines operations on %s into op %d", n.index, x.Key, chain.id)
 	}
-	if len(ops) > 0 {
-		n.Coord.Exec(now, token, ops)
-	}
 }
 
-// deliverCombined splits the result of one of the combiner's operations among its clients.
-func (n *node) deliverCombined(d *runner.Done) {
+// endChain tells the oracle of the result of a combined operation.
+func (n *node) endChain(d *runner.Done) {
 	at := batchIndex{d.Token, d.Index}
 	if chain := n.front.chains[at]; chain != nil {
 		delete(n.front.chains, at)
@@ -113,7 +106,6 @@ func (n *node) deliverCombined(d *runner.Done) {
 			d.Result.Value = slices.Concat(rest, d.Result.Value[:len(d.Result.Value)-len(rest)])
 		}
 	}
-	n.front.combiner.Split(d, n.deliverOne)
 }
 
 // crashFrontend ends what clients were waiting for at a node that has stopped.

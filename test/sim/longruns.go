@@ -25,7 +25,7 @@ var longLimits = script.Limits{Steps: 10_000, Bytes: 1 << 20}
 
 // takeLongRuns schedules the runs that the coordinator has emitted in this tick.
 func (n *node) takeLongRuns(now int64) {
-	for _, run := range n.Coord.Effects().LongRuns {
+	for _, run := range n.Effects().LongRuns {
 		takes := n.w.rand.between(0, 60)
 		if n.w.cfg.waits && n.w.rand.percent(5) { // only these worlds can extend a deadline
 			takes += 3 * int(n.w.cfg.timeout) / 2

@@ -196,7 +196,7 @@ func (n *node) settings() member.Config {
 		Clock:      member.ClockConfig{Manual: !w.cfg.judges, Changed: n.clockJudged},
 		Moves:      member.MovesConfig{Every: 100, Drain: timerEvery, Announce: 50},
 		SpaceAfter: w.cfg.roomAfter, AwayAfter: 300,
-		Acceptor: n.disk.acceptor, Random: w.rand.uint64,
+		Acceptor: n.disk.acceptor, Random: w.rand.uint64, Combined: n.noteCombined,
 		Installed: n.installed, Removed: n.goes, Failed: func(err error) { panic(err) },
 		Malformed: func(from ring.NodeID, err error) {
 			w.fail("frame: node %d cannot read what node %d says of ring maps: %v", n.index, w.byID(from), err)
@@ -377,8 +377,11 @@ func (n *node) input(now int64, in *input) {
 }
 
 func (n *node) exec(now int64, list []*operation) {
-	if token, ops := n.batch(list); n.front == nil || !n.front.combiner.Add(token, ops) {
-		n.Coord.Exec(now, token, ops)
+	token, ops := n.batch(list)
+	if n.front == nil {
+		n.Exec(now, token, ops)
+	} else {
+		n.Combine(now, token, ops)
 	}
 }
 
@@ -516,12 +519,11 @@ func (n *node) emit(to ring.NodeID, frame []byte) {
 }
 
 func (n *node) deliver() {
-	for _, d := range n.Coord.Effects().Done {
+	for _, d := range n.Effects().Done {
 		if d.Token&coord.CombinedToken != 0 {
-			n.deliverCombined(&d)
-		} else {
-			n.deliverOne(d.Token, d.Index, d.Result)
+			n.endChain(&d)
 		}
+		n.Split(&d, n.deliverOne)
 	}
 }
 

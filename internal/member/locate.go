@@ -1,0 +1,157 @@
+package member
+
+import (
+	"slices"
+
+	"shoal/internal/strong"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// A shard is a merging partition or a strong database. Its number is the same on all nodes: a partition's own, or Q
+// plus the number of the database. The store keeps a strong database in partitions that differ from node to node,
+// beside others with Raft logs and unfinished snapshots.
+
+// Replica is a partition of the store that holds keys of clients.
+type Replica struct {
+	Stored ring.Partition
+	Shard  ring.Partition
+}
+
+// strongDatabase returns the database of a stored key, and whether Raft keeps it.
+func (m *Member) strongDatabase(key []byte) (db int, ok bool) {
+	databases := m.Map().RaftDatabases()
+	if databases == 0 {
+		return 0, false
+	}
+	db, _ = ring.DatabaseOf(key)
+	return db, databases.Has(db)
+}
+
+// Locate returns where this member would store a key. ok is false if it has no ring map, or no replica of the key's
+// strong database.
+func (m *Member) Locate(key []byte) (ref wire.Ref, ok bool) {
+	if m.Map() == nil {
+		return ref, false
+	}
+	ref, ok = wire.RefOf(m.Map(), key), true
+	if db, isStrong := m.strongDatabase(key); isStrong {
+		ref.Partition, ok = m.Strong.Rows(db)
+	}
+	return ref, ok
+}
+
+// LocateShard returns the partition in which this member would store a shard. ok is as for Locate.
+func (m *Member) LocateShard(shard ring.Partition) (stored ring.Partition, ok bool) {
+	if m.Map() == nil {
+		return 0, false
+	}
+	switch db := int(shard) - m.Map().Q; {
+	case db < 0:
+		return shard, true
+	case db < ring.Databases && m.Strong != nil:
+		return m.Strong.Rows(db)
+	}
+	return 0, false
+}
+
+// HomeSlot returns the slot whose owners store a key. All keys of a strong database have the slot of their database.
+func (m *Member) HomeSlot(key []byte) ring.Slot {
+	if db, isStrong := m.strongDatabase(key); isStrong {
+		return ring.SlotOfDatabase(db)
+	}
+	return ring.SlotOf(key)
+}
+
+// Nearest returns the coordinator or the leader of a key or, if that is not connected, a node that hears it.
+func (m *Member) Nearest(ref wire.Ref) ring.NodeID {
+	if db, isStrong := m.strongDatabase(ref.Key); isStrong {
+		return m.Strong.Nearest(db)
+	}
+	nearest, _ := m.Coord.Election.Nearest(ref.Partition)
+	return nearest
+}
+
+// Coordinator returns the node that sees every use of a shard's keys, or 0 if none is known.
+func (m *Member) Coordinator(shard ring.Partition) ring.NodeID {
+	if db := int(shard) - m.Map().Q; db >= 0 {
+		return m.Strong.Leader(db)
+	}
+	nearest, _ := m.Coord.Election.Nearest(shard)
+	return nearest
+}
+
+// MergingPartitions removes those of strong databases from an ordered list of the store's partitions.
+func (m *Member) MergingPartitions(all []ring.Partition) []ring.Partition {
+	if m.Map() == nil {
+		return all
+	}
+	end, _ := slices.BinarySearch(all, ring.Partition(m.Map().Q))
+	return all[:end]
+}
+
+// Replicas returns the member's replicas in the order of their shards, given the store's partitions in order.
+func (m *Member) Replicas(all []ring.Partition) (list []Replica) {
+	for _, p := range m.MergingPartitions(all) {
+		list = append(list, Replica{p, p})
+	}
+	for _, db := range m.Map().RaftDatabases().List() {
+		if rows, ok := m.Strong.Rows(db); ok {
+			list = append(list, Replica{rows, ring.Partition(m.Map().Q + db)})
+		}
+	}
+	return list
+}
+
+// Overhead returns how many bytes the store holds outside of Replicas, given the size of each partition.
+func (m *Member) Overhead(sizeOf func(ring.Partition) int64) (bytes int64) {
+	if m.Strong == nil || !m.Strong.Active() {
+		return 0
+	}
+	for i := range strong.Partitions {
+		bytes += sizeOf(ring.Partition(m.Map().Q + i))
+	}
+	for db := range ring.Databases {
+		if rows, live := m.Strong.Rows(db); live {
+			bytes -= sizeOf(rows)
+		}
+	}
+	return bytes
+}
+
+// ShardOf returns the shard of a stored key. The member must have a ring map.
+func (m *Member) ShardOf(key []byte) ring.Partition {
+	if db, isStrong := m.strongDatabase(key); isStrong {
+		return ring.Partition(m.Map().Q + db)
+	}
+	return m.Map().PartitionOfSlot(ring.SlotOf(key))
+}
+
+// SeesAllWrites reports whether this member stores every write to a shard, at the latest shortly after the write is
+// acknowledged.
+func (m *Member) SeesAllWrites(shard ring.Partition) bool {
+	if db := int(shard) - m.Map().Q; db >= 0 {
+		return m.Strong.Follows(db)
+	}
+	replica := m.store.Replica(shard)
+	if replica == nil || replica.Syncing || m.Full() || m.Map().Position(shard, m.cfg.Self) < 0 ||
+		!m.Syncer.InSync(shard) || !m.Syncer.Current(shard) {
+		return false
+	}
+	return !slices.ContainsFunc(m.Map().OwnersOf(shard), func(o ring.NodeID) bool {
+		return o != m.cfg.Self && !m.Connected(o)
+	})
+}
+
+// DiskShortage is Disks.Shortage for the keys of a home slot.
+func (m *Member) DiskShortage(slot ring.Slot) wire.DiskSpace {
+	r := m.Map()
+	if r == nil || !m.Disks.AnyShort() {
+		return wire.SpaceAmple
+	}
+	isStrong := false
+	for db := range ring.Databases {
+		isStrong = isStrong || ring.SlotOfDatabase(db) == slot && r.RaftDatabases().Has(db)
+	}
+	return m.Disks.Shortage(r.PartitionOfSlot(slot), isStrong)
+}
