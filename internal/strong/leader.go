@@ -90,7 +90,7 @@ func (l *leadership) evaluate(r *request) {
 			if r.results[r.next], l.blocked = l.eval.run(&r.ops[r.next], drained); l.blocked != noObstacle {
 				break
 			}
-			replies += len(r.results[r.next].Value)
+			replies += valueBytes(r.results[r.next : r.next+1])
 			r.next++
 			l.split(r, replies)
 		}
@@ -153,6 +153,9 @@ func (l *leadership) hold(r *request, evaluate func()) {
 func valueBytes(results []wire.Result) (n int) {
 	for i := range results {
 		n += len(results[i].Value)
+		if l := results[i].Listing; l != nil {
+			n += l.Size()
+		}
 	}
 	return n
 }

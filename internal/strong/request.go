@@ -28,9 +28,10 @@ type request struct {
 	from  ring.NodeID // 0: a local client
 	term  uint64      // the only term in which a peer's request may run
 
-	queued  bool // in the leadership's queue
-	running bool // a long run reads its operations, so it cannot end
-	ended   bool
+	queued   bool // in the leadership's queue
+	running  bool // a long run reads its operations, so it cannot end
+	encoding bool // a job encodes its results; see env.complete
+	ended    bool
 }
 
 const (
@@ -45,7 +46,7 @@ func (e *env) settle(r *request) {
 	switch r.done, r.inDoubt = r.next, false; {
 	case r.ended:
 	case r.done == len(r.ops):
-		e.end(r)
+		e.complete(r)
 	case !r.queued:
 		e.giveBack(r)
 	}
@@ -102,11 +103,8 @@ func (e *env) end(r *request) {
 	r.ended, r.ops, r.results = true, nil, r.results[:r.done]
 	switch {
 	case r.from != 0:
-		size := 0
-		for i := range r.results {
-			size += len(r.results[i].Value) + len(r.results[i].Err) + 8
-		}
-		e.send(r.from, wire.AppendResults(appendNumbers(newMessage(msgResults, r.db, 0, size), r.token), r.results))
+		// The peer sends the operations without a result again. A request with listings has only reads.
+		e.send(r.from, resultsMessage(r.db, r.token, r.results[:firstListing(r.results)]))
 		r.results = nil
 	case r.applied != 0:
 		e.held[r.db] = append(e.held[r.db], heldReply{r, e.now + holdAtMost})

@@ -137,6 +137,7 @@ func (r *router) onRequest(from ring.NodeID, db int, generation uint64, body *bi
 		r.end(x)
 		return
 	}
+	allowListings(x.ops)
 	r.add(x)
 }
 
@@ -206,7 +207,7 @@ func (r *router) deservesTime(x *request, stalled bool) bool {
 		return false
 	case stalled && x.from == 0: // the answer may be waiting to be read
 		return true
-	case r.now < r.slowUntil:
+	case r.now < r.slowUntil || x.encoding:
 		return true
 	}
 	// The client of a blocking pop expects to wait, and -UNCERTAIN could drop the element that it has taken.

@@ -29,8 +29,17 @@ func (c *Call) listing(l Listing) {
 		*c.Reply.Listing = l
 		return
 	}
-	c.Reply.Value = l.Append(make([]byte, 0, replySize(n, n*(l.of.Bytes()/max(1, all)))), asTree, 0, nil)
+	c.Reply.Value = l.Encode()
 }
+
+// Size estimates the length of the encoded reply.
+func (l *Listing) Size() int {
+	n := l.to - l.from
+	return replySize(n, n*(l.of.Bytes()/max(1, l.of.Len())))
+}
+
+// Encode returns the Value that the reply would have had without Call.Streams.
+func (l *Listing) Encode() []byte { return l.Append(make([]byte, 0, l.Size()), asTree, 0, nil) }
 
 // replySize estimates the size of a reply, given the number of elements and their total size.
 func replySize(elements, bytes int) int { return bytes + 16*(elements+1) }

@@ -137,46 +137,91 @@ func TestDeleteCostIsIndependentOfSize(t *testing.T) {
 // A client reads a long reply slowly, while others delete the key. No node copies the hash, and the reply has all of
 // its fields.
 func TestLongReplyIsWrittenIncrementally(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
-		n1, _, _ := w.three()
-		c := n1.client()
-		const many = 8000
-		value, command := strings.Repeat("v", 1000), []any{"HSET", "hash"}
-		for i := range many {
-			command = append(command, 1000+i, value)
-		}
-		do(t, c, command...)
-		time.Sleep(3 * time.Second)
-		slow, err := c.Options().Dialer(t.Context(), "tcp", c.Options().Addr)
-		if err != nil {
+	t.Run("merging", func(t *testing.T) {
+		inBubble(t, func(t *testing.T, w *world) {
+			n1, _, _ := w.three()
+			readLongReplySlowly(t, n1.client())
+		})
+	})
+	t.Run("strong", func(t *testing.T) {
+		inBubble(t, func(t *testing.T, w *world) {
+			machines := standaloneCluster(w)
+			time.Sleep(3 * time.Second) // the preferred owner takes over
+			leader := slices.IndexFunc(machines, func(m *machine) bool { return m.status().Strong[0].Serving })
+			readLongReplySlowly(t, machines[leader].client())
+		})
+	})
+}
+
+func readLongReplySlowly(t *testing.T, c *redis.Client) {
+	const many = 8000
+	value, command := strings.Repeat("v", 1000), []any{"HSET", "hash"}
+	for i := range many {
+		command = append(command, 1000+i, value)
+	}
+	do(t, c, command...)
+	time.Sleep(3 * time.Second)
+	slow, err := c.Options().Dialer(t.Context(), "tcp", c.Options().Addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer slow.Close()
+	read := func(n int) []byte {
+		b := make([]byte, n)
+		if _, err := io.ReadFull(slow, b); err != nil {
 			t.Fatal(err)
 		}
-		defer slow.Close()
-		read := func(n int) []byte {
-			b := make([]byte, n)
-			if _, err := io.ReadFull(slow, b); err != nil {
-				t.Fatal(err)
+		return b
+	}
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	fmt.Fprint(slow, "HGETALL hash\r\n")
+	head := read(len("*16000\r\n"))
+	runtime.ReadMemStats(&after)
+	if n := after.TotalAlloc - before.TotalAlloc; string(head) != "*16000\r\n" || n > many*1000/2 {
+		t.Errorf("the reply begins with %q, for which %d bytes were allocated", head, n)
+	}
+	do(t, c, "HSET", "hash", 1007, "new")
+	do(t, c, "DEL", "hash")
+	fields, tail := map[string]bool{}, []byte("\r\n$1000\r\n"+value+"\r\n")
+	for range many {
+		if field, ok := bytes.CutSuffix(read(len("$4\r\n1000")+len(tail)), tail); ok {
+			fields[string(field)] = true
+		}
+	}
+	if len(fields) != many {
+		t.Errorf("%d fields of %d", len(fields), many)
+	}
+}
+
+// The leader encodes the listings for other nodes' clients outside its tick. Those that are pipelined with a write show
+// the collection as it was at their place in the pipeline.
+func TestEveryNodeListsALargeHashOfAStrongDatabase(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		const many = 3000
+		for i, m := range standaloneCluster(w) {
+			c, key := m.client(), "hash"+m.name
+			command := []any{"HSET", key}
+			for field := range many {
+				command = append(command, field, field+i)
 			}
-			return b
-		}
-		var before, after runtime.MemStats
-		runtime.ReadMemStats(&before)
-		fmt.Fprint(slow, "HGETALL hash\r\n")
-		head := read(len("*16000\r\n"))
-		runtime.ReadMemStats(&after)
-		if n := after.TotalAlloc - before.TotalAlloc; string(head) != "*16000\r\n" || n > many*1000/2 {
-			t.Errorf("the reply begins with %q, for which %d bytes were allocated", head, n)
-		}
-		do(t, c, "HSET", "hash", 1007, "new")
-		do(t, c, "DEL", "hash")
-		fields, tail := map[string]bool{}, []byte("\r\n$1000\r\n"+value+"\r\n")
-		for range many {
-			if field, ok := bytes.CutSuffix(read(len("$4\r\n1000")+len(tail)), tail); ok {
-				fields[string(field)] = true
+			do(t, c, command...)
+			reads, mixed := c.Pipeline(), c.Pipeline()
+			all := reads.HGetAll(background, key)
+			size := reads.HLen(background, key)
+			names := reads.HKeys(background, key)
+			before := mixed.HVals(background, key)
+			mixed.HDel(background, key, "7")
+			after := mixed.HVals(background, key)
+			for _, pipeline := range []redis.Pipeliner{reads, mixed} {
+				if _, err := pipeline.Exec(background); err != nil {
+					t.Fatal(err)
+				}
 			}
-		}
-		if len(fields) != many {
-			t.Errorf("%d fields of %d", len(fields), many)
+			got := []int{len(all.Val()), int(size.Val()), len(names.Val()), len(before.Val()), len(after.Val())}
+			if !slices.Equal(got, []int{many, many, many, many, many - 1}) || all.Val()["7"] != fmt.Sprint(7+i) {
+				t.Errorf("through %s: sizes %v, and field 7 is %q", m.name, got, all.Val()["7"])
+			}
 		}
 	})
 }
