@@ -1,16 +1,17 @@
 package engine
 
 import (
-	"bytes"
 	"container/heap"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 
 	"shoal/engine/files"
 	"shoal/engine/format"
+	"shoal/internal/binread"
 	"shoal/ring"
 )
 
@@ -135,85 +136,60 @@ func (s *opening) readCounts(seq uint64) (*savedCounts, error) {
 	return decodeCounts(b)
 }
 
-// countReader reads varints. After the first error every read returns zero.
-type countReader struct {
-	r   *bytes.Reader
-	err error
-}
+// readNumber reads a number that fits into an int64.
+func readNumber(r *binread.Reader) int64 { return int64(r.UvarintUpTo(math.MaxInt64)) }
 
-func (r *countReader) next() int64 {
-	if r.err != nil {
-		return 0
-	}
-	n, err := binary.ReadUvarint(r.r)
-	if err != nil || int64(n) < 0 {
-		r.err = errCounts
-		return 0
-	}
-	return int64(n)
-}
-
-// many reads the length of a list whose items take at least two bytes each.
-func (r *countReader) many() int64 {
-	n := r.next()
-	if n > int64(r.r.Len()/2) {
-		r.err = errCounts
-		return 0
-	}
-	return n
-}
+// minItemBytes is the size of the smallest item of any list in the file: a pair of numbers.
+const minItemBytes = 2
 
 func decodeCounts(b []byte) (*savedCounts, error) {
-	r := &countReader{r: bytes.NewReader(b)}
-	out := &savedCounts{seq: uint64(r.next())}
-	for range r.many() {
-		p := savedPartition{p: ring.Partition(r.next()), sweeps: r.next() == 1}
+	r := binread.New(b)
+	out := &savedCounts{seq: uint64(readNumber(r))}
+	for range r.Count(minItemBytes) {
+		p := savedPartition{p: ring.Partition(readNumber(r)), sweeps: readNumber(r) == 1}
 		p.counts.read(r)
 		out.partitions = append(out.partitions, p)
 	}
-	if r.r.Len() > 0 {
-		r.err = errCounts
-	}
-	if r.err != nil {
-		return nil, fmt.Errorf("engine: %w: %w", ErrUnreadable, r.err)
+	if !r.Done() {
+		return nil, fmt.Errorf("engine: %w: %w", ErrUnreadable, errCounts)
 	}
 	return out, nil
 }
 
-func (c *counts) read(r *countReader) {
-	c.rows, c.bytes, c.tombstones, c.data = r.next(), r.next(), r.next(), r.next()
-	if n := r.many(); n > 0 {
+func (c *counts) read(r *binread.Reader) {
+	c.rows, c.bytes, c.tombstones, c.data = readNumber(r), readNumber(r), readNumber(r), readNumber(r)
+	if n := r.Count(minItemBytes); n > 0 {
 		c.values = make(map[int]int64, n)
 		for range n {
-			values := int(r.next())
-			c.values[values] = r.next()
+			values := int(readNumber(r))
+			c.values[values] = readNumber(r)
 		}
 	}
 	c.liveCounts.read(r)
-	if n := r.many(); n > 0 {
+	if n := r.Count(minItemBytes); n > 0 {
 		c.databases = make(map[int]*liveCounts, n)
 		for range n {
-			db, x := int(r.next()), new(liveCounts)
+			db, x := int(readNumber(r)), new(liveCounts)
 			x.read(r)
 			c.databases[db] = x
 		}
 	}
 	for _, m := range []*byDatabase{&c.fieldTTLs, &c.conflicts} {
-		for range r.many() {
-			m.add(int(r.next()), r.next())
+		for range r.Count(minItemBytes) {
+			m.add(int(readNumber(r)), readNumber(r))
 		}
 	}
 }
 
-func (c *liveCounts) read(r *countReader) {
-	c.settled, c.lasting = r.next(), r.next()
-	n := r.many()
+func (c *liveCounts) read(r *binread.Reader) {
+	c.settled, c.lasting = readNumber(r), readNumber(r)
+	n := r.Count(minItemBytes)
 	if n == 0 {
 		return
 	}
 	c.at, c.times = make(map[int64]int32, n), make(timeHeap, 0, n)
 	for range n {
-		at, rows := c.settled+r.next(), r.next()
+		at, rows := c.settled+readNumber(r), readNumber(r)
 		c.at[at] = int32(rows)
 		c.times = append(c.times, at)
 		c.expiring += rows

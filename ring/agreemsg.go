@@ -3,6 +3,8 @@ package ring
 import (
 	"encoding/binary"
 	"fmt"
+
+	"shoal/internal/binread"
 )
 
 // AgreeKind is the type of an AgreeMsg.
@@ -45,12 +47,14 @@ func (m AgreeMsg) Append(b []byte) []byte {
 // DecodeAgreeMsg is the inverse of Append. It accepts arbitrary bytes and keeps no reference to them. The error wraps
 // ErrCorrupt. Value is validated later, by Agreement.
 func DecodeAgreeMsg(b []byte) (AgreeMsg, error) {
-	r := &reader{b: b}
-	if f := r.u8(); f != agreeFormat {
+	r := binread.New(b)
+	if f := r.Uint8(); f != agreeFormat {
 		return AgreeMsg{}, fmt.Errorf("%w: agreement message format %d", ErrCorrupt, f)
 	}
-	m := AgreeMsg{Kind: AgreeKind(r.u8()), Epoch: r.u64(), Ballot: r.ballot(), Other: r.ballot(), Value: r.value()}
-	if !r.done() || !m.wellFormed() {
+	m := AgreeMsg{
+		Kind: AgreeKind(r.Uint8()), Epoch: r.Uint64(), Ballot: readBallot(r), Other: readBallot(r), Value: readValue(r),
+	}
+	if !r.Done() || !m.wellFormed() {
 		return AgreeMsg{}, fmt.Errorf("%w: agreement message", ErrCorrupt)
 	}
 	return m, nil

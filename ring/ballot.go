@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"encoding/binary"
 	"fmt"
+
+	"shoal/internal/binread"
 )
 
 // Ballot numbers one attempt of one proposer. Ballots are totally ordered and no two attempts share one. The zero
@@ -46,13 +48,13 @@ func (s AcceptorState) Append(b []byte) []byte {
 // DecodeAcceptorState is the inverse of Append. It accepts arbitrary bytes and keeps no reference to them. The error
 // wraps ErrCorrupt.
 func DecodeAcceptorState(b []byte) (AcceptorState, error) {
-	r := &reader{b: b}
-	if f := r.u8(); f != stateFormat {
+	r := binread.New(b)
+	if f := r.Uint8(); f != stateFormat {
 		return AcceptorState{}, fmt.Errorf("%w: acceptor state format %d", ErrCorrupt, f)
 	}
-	s := AcceptorState{Epoch: r.u64(), Promised: r.ballot(), Accepted: r.ballot(), Value: r.value()}
+	s := AcceptorState{Epoch: r.Uint64(), Promised: readBallot(r), Accepted: readBallot(r), Value: readValue(r)}
 	accepted := s.Accepted != Ballot{}
-	if !r.done() || s.Promised.Compare(s.Accepted) < 0 || accepted != (s.Value != nil) {
+	if !r.Done() || s.Promised.Compare(s.Accepted) < 0 || accepted != (s.Value != nil) {
 		return AcceptorState{}, fmt.Errorf("%w: acceptor state", ErrCorrupt)
 	}
 	return s, nil
@@ -62,19 +64,19 @@ func appendBallot(b []byte, x Ballot) []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, x.Round), uint64(x.Node))
 }
 
-func (r *reader) ballot() Ballot { return Ballot{Round: r.u64(), Node: NodeID(r.u64())} }
+func readBallot(r *binread.Reader) Ballot { return Ballot{Round: r.Uint64(), Node: NodeID(r.Uint64())} }
 
 func appendValue(b, value []byte) []byte {
 	return append(binary.BigEndian.AppendUint32(b, uint32(len(value))), value...)
 }
 
-// value reads a copy of an encoded map, nil when it is empty.
-func (r *reader) value() []byte {
-	n := r.u32()
+// readValue reads a copy of an encoded map, nil when it is empty.
+func readValue(r *binread.Reader) []byte {
+	n := r.Uint32()
 	if n > MaxMapBytes {
-		r.bad = true
+		r.Fail()
 	}
-	if v := r.take(int(n)); len(v) > 0 {
+	if v := r.Take(int(n)); len(v) > 0 {
 		return bytes.Clone(v)
 	}
 	return nil

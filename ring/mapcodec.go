@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"shoal/internal/binread"
 )
 
 // The first byte of an encoded map. A map in which no replica position ever changed hands uses mapFormat.
@@ -87,36 +89,38 @@ func DecodeMap(b []byte) (*Map, error) {
 	if len(b) > MaxMapBytes {
 		return nil, fmt.Errorf("%w: a map of %d bytes", ErrCorrupt, len(b))
 	}
-	r := &reader{b: b}
-	format := r.u8()
+	r := binread.New(b)
+	format := r.Uint8()
 	if format != mapFormat && format != mapFormatMoving {
 		return nil, fmt.Errorf("%w: map format %d, this version knows %d and %d",
 			ErrCorrupt, format, mapFormat, mapFormatMoving)
 	}
 	m := &Map{}
-	copy(m.Cluster[:], r.take(len(m.Cluster)))
-	copy(m.OriginID[:], r.take(len(m.OriginID)))
-	m.Site = r.u8()
-	m.Epoch = r.u64()
-	copy(m.ContextKey[:], r.take(len(m.ContextKey)))
-	m.N, m.Q, m.Step = int(r.u8()), int(r.u16()), r.u8()
-	m.Members = r.members(format)
-	if r.bad {
+	copy(m.Cluster[:], r.Take(len(m.Cluster)))
+	copy(m.OriginID[:], r.Take(len(m.OriginID)))
+	m.Site = r.Uint8()
+	m.Epoch = r.Uint64()
+	copy(m.ContextKey[:], r.Take(len(m.ContextKey)))
+	m.N, m.Q, m.Step = int(r.Uint8()), int(r.Uint16()), r.Uint8()
+	m.Members = readMembers(r, format)
+	if r.Failed() {
 		return nil, fmt.Errorf("%w: truncated map", ErrCorrupt)
 	}
 	if err := m.validateHead(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
 	if format == mapFormat {
-		m.Owners = r.owners(m)
+		m.Owners = readOwners(r, m)
 	} else {
-		r.lists(m)
-		r.bad = r.bad || !m.moved() // the encoding is canonical, so such a map must use mapFormat
+		readLists(r, m)
+		if !m.moved() { // the encoding is canonical, so such a map must use mapFormat
+			r.Fail()
+		}
 	}
-	for !r.bad && len(r.b) > 0 {
-		m.Sections = append(m.Sections, Section{Tag: r.u16(), Body: string(r.take(int(r.u32())))})
+	for r.More() {
+		m.Sections = append(m.Sections, Section{Tag: r.Uint16(), Body: string(r.Take(int(r.Uint32())))})
 	}
-	if r.bad {
+	if r.Failed() {
 		return nil, fmt.Errorf("%w: map of wrong length", ErrCorrupt)
 	}
 	if err := errors.Join(m.validateOwners(), m.validateSections()); err != nil {
@@ -125,37 +129,38 @@ func DecodeMap(b []byte) (*Map, error) {
 	return m, nil
 }
 
-func (r *reader) members(format byte) []Member {
-	n := int(r.u16())
+func readMembers(r *binread.Reader, format byte) []Member {
+	n := int(r.Uint16())
 	if n == 0 || n > MaxMembers {
-		r.bad = true
+		r.Fail()
 		return nil
 	}
 	var out []Member
-	for i := 0; i < n && !r.bad; i++ {
+	for i := 0; i < n && !r.Failed(); i++ {
 		out = append(out, Member{
-			ID: NodeID(r.u64()), Weight: r.u32(),
-			Name: r.str(), Client: r.str(), Peer: r.str(), Zone: r.str(), More: string(r.take(int(r.u16()))),
+			ID: NodeID(r.Uint64()), Weight: r.Uint32(),
+			Name: readStr(r), Client: readStr(r), Peer: readStr(r), Zone: readStr(r),
+			More: string(r.Take(int(r.Uint16()))),
 		})
 		if format == mapFormatMoving {
-			out[i].State = MemberState(r.u8())
+			out[i].State = MemberState(r.Uint8())
 		}
 	}
 	return out
 }
 
-// owners reads the owner lists of a map with a valid head. The lists share one array.
-func (r *reader) owners(m *Map) [][]NodeID {
+// readOwners reads the owner lists of a map with a valid head. The lists share one array.
+func readOwners(r *binread.Reader, m *Map) [][]NodeID {
 	width := min(m.N, len(m.Members))
-	if len(r.b) < m.Q*width*2 {
-		r.bad = true
+	if r.Len() < m.Q*width*2 {
+		r.Fail()
 		return nil
 	}
 	all := make([]NodeID, m.Q*width)
 	for i := range all {
-		x := int(r.u16())
+		x := int(r.Uint16())
 		if x >= len(m.Members) {
-			r.bad = true
+			r.Fail()
 			return nil
 		}
 		all[i] = m.Members[x].ID
@@ -163,33 +168,33 @@ func (r *reader) owners(m *Map) [][]NodeID {
 	return slices.Collect(slices.Chunk(all, width))
 }
 
-// lists reads the four lists of each partition.
-func (r *reader) lists(m *Map) {
+// readLists reads the four lists of each partition.
+func readLists(r *binread.Reader, m *Map) {
 	m.Owners, m.Next, m.Prior, m.Left = make([][]NodeID, m.Q), make([][]NodeID, m.Q), make([][]NodeID, m.Q),
 		make([][]NodeID, m.Q)
 	for p := range m.Q {
 		for _, lists := range [][][]NodeID{m.Owners, m.Next, m.Prior, m.Left} {
-			lists[p] = r.list(m)
+			lists[p] = readList(r, m)
 		}
 	}
 	m.tidy()
 }
 
-func (r *reader) list(m *Map) []NodeID {
-	n := int(r.u8())
-	if n > MaxMembers || 2*n > len(r.b) {
-		r.bad = true
+func readList(r *binread.Reader, m *Map) []NodeID {
+	n := int(r.Uint8())
+	if n > MaxMembers || 2*n > r.Len() {
+		r.Fail()
 	}
-	if n == 0 || r.bad {
+	if n == 0 || r.Failed() {
 		return nil
 	}
 	out := make([]NodeID, n)
 	for i := range out {
-		x := int(r.u16())
+		x := int(r.Uint16())
 		if x < len(m.Members) {
 			out[i] = m.Members[x].ID
 		} else if x != noMember {
-			r.bad = true
+			r.Fail()
 		}
 	}
 	return out

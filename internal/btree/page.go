@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math"
+
+	"shoal/internal/binread"
 )
 
 // A page is a stored node. A page of height 0 holds up to 16 leaves, and any other holds the IDs of up to 16 pages
@@ -130,58 +132,32 @@ func DecodePage(b []byte, r Ref) (Page, error) {
 	var room [kidsMost]kid
 	var stubs []node
 	var last []byte // key
-	kids, in, entries := room[:b[1]], reader{b: b[2:]}, 0
+	kids, in, entries := room[:b[1]], binread.New(b[2:]), 0
 	if r.Height > 0 {
 		stubs = make([]node, len(kids))
 	}
 	for i := range kids {
 		k := &kids[i]
-		k.n = int(in.number(math.MaxInt32))
+		k.n = int(in.UvarintUpTo(math.MaxInt32))
 		if i > 0 {
-			k.from = boundOf(in.counted())
+			k.from = boundOf(in.Bytes())
 		}
 		entries += k.n
 		if r.Height > 0 {
-			stubs[i] = stubOf(Ref{in.number(math.MaxUint64), r.Height - 1, k.n})
+			stubs[i] = stubOf(Ref{in.Uvarint(), r.Height - 1, k.n})
 			k.node = &stubs[i]
-		} else if k.leaf = bytes.Clone(in.counted()); k.leaf.check(math.MaxUint8, last) && k.leaf.count() == k.n {
+		} else if k.leaf = bytes.Clone(in.Bytes()); k.leaf.check(math.MaxUint8, last) && k.leaf.count() == k.n {
 			x := k.leaf.at(k.n - 1)
 			last = x.Key()
 		} else {
-			in.bad = true
+			in.Fail()
 		}
-		if in.bad || k.n == 0 {
+		if in.Failed() || k.n == 0 {
 			return Page{}, errMalformed
 		}
 	}
-	if len(in.b) > 0 || entries != r.Entries {
+	if in.More() || entries != r.Entries {
 		return Page{}, errMalformed
 	}
 	return Page{above(kids).node}, nil
-}
-
-// reader reads from the front of b. After an error it returns zero values.
-type reader struct {
-	b   []byte
-	bad bool
-}
-
-func (r *reader) number(most uint64) uint64 {
-	x, size := binary.Uvarint(r.b)
-	if size <= 0 || x > most {
-		r.b, r.bad = nil, true
-		return 0
-	}
-	r.b = r.b[size:]
-	return x
-}
-
-func (r *reader) counted() (x []byte) {
-	n := r.number(math.MaxInt32)
-	if n > uint64(len(r.b)) {
-		r.b, r.bad = nil, true
-		return nil
-	}
-	x, r.b = r.b[:n], r.b[n:]
-	return x
 }

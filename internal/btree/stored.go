@@ -5,6 +5,8 @@ import (
 	"maps"
 	"math"
 	"slices"
+
+	"shoal/internal/binread"
 )
 
 // Source is where the tree's pages come from, or nil if all of it is in memory.
@@ -63,18 +65,18 @@ func DecodeRoot(b []byte, src Source) (Tree, []byte, error) {
 	if len(b) == 0 {
 		return Tree{}, nil, errMalformed
 	}
-	in := reader{b: b[1:]}
-	t := Tree{Share: b[0], n: int(in.number(math.MaxInt32))}
+	in := binread.New(b[1:])
+	t := Tree{Share: b[0], n: int(in.UvarintUpTo(math.MaxInt32))}
 	if t.n > 0 {
-		t.size = int(in.number(math.MaxInt))
-		height := int(in.number(maxHeight))
-		t.root = new(stubOf(Ref{in.number(math.MaxUint64), height, t.n}))
+		t.size = int(in.UvarintUpTo(math.MaxInt))
+		height := int(in.UvarintUpTo(maxHeight))
+		t.root = new(stubOf(Ref{in.Uvarint(), height, t.n}))
 		t.source, t.stored = src, t.size
 	}
-	if in.bad || t.size < t.n {
+	if in.Failed() || t.size < t.n {
 		return Tree{}, nil, errMalformed
 	}
-	return t, in.b, nil
+	return t, in.Rest(), nil
 }
 
 // Plan says how a tree replaces a stored one. Its methods are called in order: Unused, Write, Adopt.

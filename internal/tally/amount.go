@@ -6,6 +6,8 @@ import (
 	"math/big"
 	"strconv"
 	"strings"
+
+	"shoal/internal/binread"
 )
 
 // Amount is an exact decimal number with up to 17 decimals, as many as Redis prints: whole, or where that is not enough
@@ -94,28 +96,20 @@ func (a Amount) encode(b []byte) []byte {
 	return append(binary.AppendUvarint(b, size), p...)
 }
 
-func (r *tallyReader) amount() (a Amount) {
-	size := r.uvarint()
+func readAmount(r *binread.Reader) Amount {
+	size := r.Uvarint()
 	if size == 0 {
-		n, used := binary.Varint(r.b)
-		if used <= 0 {
-			r.fail()
-			return a
-		}
-		r.b = r.b[used:]
-		return Amount{whole: n}
+		return Amount{whole: r.Varint()}
 	}
-	n := size / 2
-	if n > uint64(len(r.b)) {
-		r.fail()
-		return a
+	if size/2 > uint64(r.Len()) {
+		r.Fail()
+		return Amount{}
 	}
-	a.parts = new(big.Int).SetBytes(r.b[:n])
+	parts := new(big.Int).SetBytes(r.Take(int(size / 2)))
 	if size&1 != 0 {
-		a.parts.Neg(a.parts)
+		parts.Neg(parts)
 	}
-	r.b = r.b[n:]
-	return a
+	return Amount{parts: parts}
 }
 
 // Redis adds with an x86 long double.

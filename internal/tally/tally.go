@@ -3,6 +3,8 @@ package tally
 import (
 	"encoding/binary"
 	"slices"
+
+	"shoal/internal/binread"
 )
 
 // Tally is what has been added to a key: a cell for each life that has, and how much of that a write or a DEL has done
@@ -36,16 +38,16 @@ func (x *cell) counts() Amount {
 
 // Join takes in a tally's encoding, in a version that was written by a life, and returns what is behind it.
 func (t *Tally) Join(b []byte, by uint64) (rest []byte, ok bool) {
-	r := tallyReader{b: b}
-	t.Until = r.uvarint()
-	for n := r.uvarint(); n > 0 && !r.bad; n-- {
-		x := r.cell()
+	r := binread.New(b)
+	t.Until = r.Uvarint()
+	for n := r.Uvarint(); n > 0 && !r.Failed(); n-- {
+		x := readCell(r)
 		if x.life == by {
 			x.known = x.steps
 		}
 		t.take(x)
 	}
-	return r.b, !r.bad
+	return r.Rest(), !r.Failed()
 }
 
 func (t *Tally) take(x cell) {
@@ -117,34 +119,11 @@ func (t *Tally) Encode() []byte {
 	return b
 }
 
-type tallyReader struct {
-	b   []byte
-	bad bool
-}
-
-func (r *tallyReader) fail() { r.b, r.bad = nil, true }
-
-func (r *tallyReader) uvarint() uint64 {
-	x, n := binary.Uvarint(r.b)
-	if n <= 0 {
-		r.fail()
-		return 0
-	}
-	r.b = r.b[n:]
-	return x
-}
-
-func (r *tallyReader) cell() (x cell) {
-	if len(r.b) < 8 {
-		r.fail()
-		return x
-	}
-	x.life = binary.BigEndian.Uint64(r.b)
-	r.b = r.b[8:]
-	x.begun, x.steps = r.uvarint(), r.uvarint()
-	x.sum = r.amount()
-	if x.past = r.uvarint(); x.past != 0 {
-		x.gone = r.amount()
+func readCell(r *binread.Reader) (x cell) {
+	x.life, x.begun, x.steps = r.Uint64(), r.Uvarint(), r.Uvarint()
+	x.sum = readAmount(r)
+	if x.past = r.Uvarint(); x.past != 0 {
+		x.gone = readAmount(r)
 	}
 	return x
 }
@@ -154,14 +133,14 @@ func (t *Tally) Reset() { t.cells, t.Until = t.cells[:0], 0 }
 
 // Begun returns the timestamp of the oldest addition in an encoded tally, and the bytes after the tally.
 func Begun(b []byte) (hlc uint64, rest []byte) {
-	r := tallyReader{b: b}
-	r.uvarint()
-	for n := r.uvarint(); n > 0 && !r.bad; n-- {
-		if x := r.cell(); hlc == 0 || x.begun < hlc {
+	r := binread.New(b)
+	r.Uvarint()
+	for n := r.Uvarint(); n > 0 && !r.Failed(); n-- {
+		if x := readCell(r); hlc == 0 || x.begun < hlc {
 			hlc = x.begun
 		}
 	}
-	return hlc, r.b
+	return hlc, r.Rest()
 }
 
 // Cancelled reports whether End has cancelled any addition.

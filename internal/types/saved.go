@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"shoal/internal/binread"
 	"shoal/internal/causal"
 )
 
@@ -116,61 +117,42 @@ func loadRow(b []byte) ([]causal.Version, error) {
 	if b[0] != savedFormat {
 		return nil, ErrNewerRow
 	}
-	r := savedReader{rest: b[1:end]}
-	n := r.number(uint64(end / leastSavedVersion))
+	r := binread.New(b[1:end])
+	n := r.UvarintUpTo(uint64(end / leastSavedVersion))
 	if n > maxSavedVersions {
 		return nil, errSavedSize
 	}
 	versions := make([]causal.Version, 0, min(n, 1<<16))
-	for ; n > 0 && !r.bad; n-- {
-		v := r.version()
+	for ; n > 0 && !r.Failed(); n-- {
+		v := readSavedVersion(r)
 		if !v.Kind.Known() {
 			return nil, ErrNewerRow
 		}
 		versions = append(versions, v)
 	}
-	if r.bad || len(r.rest) > 0 || len(versions) == 0 {
+	if !r.Done() || len(versions) == 0 {
 		return nil, ErrSavedRow
 	}
 	return versions, nil
 }
 
-// savedReader reads the versions of a saved row. After an error, it returns zero values.
-type savedReader struct {
-	rest []byte
-	bad  bool
-}
-
-func (r *savedReader) number(most uint64) int64 {
-	n, size := binary.Uvarint(r.rest)
-	if r.bad = r.bad || size <= 0 || n > most; r.bad {
-		return 0
-	}
-	r.rest = r.rest[size:]
-	return int64(n)
-}
-
-func (r *savedReader) bytes() (b []byte) {
-	n := r.number(math.MaxInt32)
-	if r.bad = r.bad || n > int64(len(r.rest)); !r.bad {
-		b, r.rest = r.rest[:n:n], r.rest[n:]
-	}
-	return b
-}
-
-func (r *savedReader) version() causal.Version {
-	v := causal.Version{Kind: causal.Kind(r.number(math.MaxInt8)), Expiry: r.number(math.MaxInt64)}
+func readSavedVersion(r *binread.Reader) causal.Version {
+	v := causal.Version{Kind: causal.Kind(r.UvarintUpTo(math.MaxInt8)), Expiry: int64(r.UvarintUpTo(math.MaxInt64))}
 	if !v.Kind.Element() {
-		v.Payload = r.bytes()
-		r.bad = r.bad || v.Kind != causal.KindString
+		v.Payload = r.Bytes()
+		if v.Kind != causal.KindString {
+			r.Fail()
+		}
 		return v
 	}
-	name, record := r.bytes(), []byte(nil)
+	name, record := r.Bytes(), []byte(nil)
 	if v.Kind == causal.KindHash {
-		record = causal.ValueRecord(r.number(causal.MaxFieldDeadline))
+		record = causal.ValueRecord(int64(r.UvarintUpTo(causal.MaxFieldDeadline)))
 	}
-	value := r.bytes()
-	r.bad = r.bad || !wellFormed(v.Kind, name, value)
+	value := r.Bytes()
+	if !r.Failed() && !wellFormed(v.Kind, name, value) {
+		r.Fail()
+	}
 	v.Payload = causal.CountedPayload(name, record, value)
 	return v
 }
@@ -196,18 +178,18 @@ func wellFormedInStream(part byte, name, value []byte) bool {
 	case streamHead:
 		return len(name) == actorBytes && len(value) >= 2*streamIDBytes
 	case streamEntry:
-		fields, n := savedReader{rest: value}, 0
-		for ; len(fields.rest) > 0 && !fields.bad; n++ {
-			fields.bytes()
+		fields, n := binread.New(value), 0
+		for ; fields.More(); n++ {
+			fields.Bytes()
 		}
-		return len(name) == streamIDBytes+actorBytes && !fields.bad && n%2 == 0
+		return len(name) == streamIDBytes+actorBytes && !fields.Failed() && n%2 == 0
 	}
-	r := savedReader{rest: name}
-	prefix := groupPrefix(r.bytes())
-	if part != streamGroup || r.bad || len(r.rest) == 0 || len(prefix)-1 != len(name)-len(r.rest) {
+	r := binread.New(name)
+	prefix := groupPrefix(r.Bytes())
+	if part != streamGroup || !r.More() || len(prefix)-1 != len(name)-r.Len() {
 		return false
 	}
-	switch part, name := r.rest[0], r.rest[1:]; part {
+	switch part, name := r.Rest()[0], r.Rest()[1:]; part {
 	case groupCursor:
 		return len(name) == actorBytes && len(value) > 8+streamIDBytes && hasVarints(value[8+streamIDBytes:], 1)
 	case groupConsumer:
