@@ -60,7 +60,7 @@ func (x *accessControl) logDenial(c *Conn, cmd *Command, user, reason, context, 
 		}
 		r.client = strings.TrimSuffix(clientLine(info, r.at), "\n")
 	}
-	l, most := &x.log, int(x.settings.ACLLogMost.Load())
+	l, limit := &x.log, int(x.settings.ACLLogMaxLen.Load())
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	r.id, r.created = l.made, r.at
@@ -74,7 +74,7 @@ func (x *accessControl) logDenial(c *Conn, cmd *Command, user, reason, context, 
 	}
 	l.made = max(l.made, r.id+1)
 	l.list = slices.Insert(l.list, 0, r)
-	l.list = l.list[:min(len(l.list), most)]
+	l.list = l.list[:min(len(l.list), limit)]
 }
 
 func (l *aclLog) last(n int) []denial {

@@ -8,7 +8,7 @@ import (
 	"shoal/internal/wire"
 )
 
-// Commands on more keys than a batch holds answer like those on few, repeated keys included.
+// Commands on more keys than a batch holds reply like those on few keys, even with repeated keys.
 func TestCommandsOnManyKeys(t *testing.T) {
 	b := newCmdBackend()
 	c := cmdConnect(t, b)

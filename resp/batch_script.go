@@ -9,7 +9,7 @@ import (
 // A script may touch any key of its slot, so it never shares a batch with a plain command of that slot. Consecutive
 // scripts of one slot become one types.Group, which runs them in order. Between slots, plan.Rounds orders them.
 
-// maxGroupedScripts bounds the scripts in one group, which its coordinator runs without serving anybody else.
+// maxGroupedScripts bounds the scripts in one group, which its coordinator runs without serving any other client.
 const maxGroupedScripts = 16
 
 // batchableScript reports whether a command calls a script whose slot is known without running it.

@@ -117,7 +117,7 @@ func TestPipelineRunsAsBatches(t *testing.T) {
 			[]string{"several a"}},
 		{"repeated reads of different parts are not", "set a xyz\ngetrange a 0 0\ngetrange a 1 1\n", "+OK $1 x $1 y",
 			[]string{"several a"}},
-		{"contexts are of what is stored", "set a 1\nvdel a \"\"\nget a\nset a 2\n", "+OK :0 $1 1 +OK",
+		{"contexts describe stored versions", "set a 1\nvdel a \"\"\nget a\nset a 2\n", "+OK :0 $1 1 +OK",
 			[]string{"set a", "vdel a", "several a"}},
 		{"payloads are stored before their IDs are pushed", "hset j1 f v\nrpush q 1\nhset j2 f v\nrpush q 2\n",
 			":1 :1 :1 :2", []string{"hset j1, hset j2", "several q"}},
@@ -186,7 +186,8 @@ func TestBatchesAreBounded(t *testing.T) {
 	})
 }
 
-// Values may be large, so a connection starts with few reads per batch; small values earn more, large ones fewer.
+// Values may be large, so a connection starts with few reads per batch; the limit rises after small values and falls
+// after large ones.
 func TestReadsPerBatchFollowTheSizeOfValues(t *testing.T) {
 	b := newNoteBackend()
 	for i := range 400 {

@@ -39,8 +39,8 @@ func (b *blockedCall) denial(s *Server, c *Conn) (errText string) {
 	return cmp.Or(errText, "NOPERM the user lost the permission for this command while it was blocked")
 }
 
-// whileBlocked calls wait outside the event loop, while the client counts as blocked. Its channel tells of the timeout,
-// unless that is 0, of CLIENT UNBLOCK and of a disconnection. If wait returns clientGone, the connection closes.
+// whileBlocked calls wait outside the event loop, while the client counts as blocked. Its channel reports the timeout
+// (unless that is 0), CLIENT UNBLOCK and a disconnection. If wait returns clientGone, the connection closes.
 func (s *Server) whileBlocked(
 	c *Conn, timeout time.Duration, wait func(interrupted <-chan unblockReason) unblockReason,
 ) (why unblockReason) {

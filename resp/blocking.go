@@ -28,9 +28,9 @@ type Waiting interface {
 
 // Turn is the result of a blocked client's operation, or a request that the client run it.
 type Turn struct {
-	Key    int
-	Mine   bool // the client must run the operation itself
-	Result wire.Result
+	Key        int
+	ClientRuns bool // the client must run the operation itself
+	Result     wire.Result
 }
 
 // unblockReason says why a blocked command ends without a result.
@@ -134,7 +134,7 @@ func awaitTurn(
 	for {
 		select {
 		case turn := <-turns.Turns():
-			if !turn.Mine {
+			if !turn.ClientRuns {
 				*r = turn.Result
 				return
 			}

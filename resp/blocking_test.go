@@ -15,22 +15,22 @@ import (
 type watchedWait struct {
 	Backend
 	noTurns
-	came, left chan struct{}
+	began, left chan struct{}
 }
 
-func (b *watchedWait) Wait(types.Wait, []wire.Op) Waiting { close(b.came); return b }
+func (b *watchedWait) Wait(types.Wait, []wire.Op) Waiting { close(b.began); return b }
 func (b *watchedWait) Leave() bool                        { close(b.left); return false }
 
 // Otherwise the next element would be popped for the disconnected client, and be lost.
 func TestDisconnectEndsBlockingCommandOfAnySize(t *testing.T) {
 	for _, keys := range []int{1, proto.PipelineArgs} {
-		b := &watchedWait{came: make(chan struct{}), left: make(chan struct{})}
+		b := &watchedWait{began: make(chan struct{}), left: make(chan struct{})}
 		_, address := cmdServe(t, newCmdBackend(), func(o *Options) {
 			b.Backend, o.Backend = o.Backend, b
 		})
 		c := cmdDial(t, address)
 		io.WriteString(c.conn, "BLPOP"+strings.Repeat(" k", keys)+" 0\n")
-		<-b.came
+		<-b.began
 		c.conn.Close()
 		select {
 		case <-b.left:

@@ -19,8 +19,8 @@ func setRequest(key string, size int) string {
 	return fmt.Sprintf("*3\r\n$3\r\nset\r\n$%d\r\n%s\r\n$%d\r\n%s\r\n", len(key), key, size, strings.Repeat("v", size))
 }
 
-// One client holds most of the memory while the backend works for it. Another that needs as much waits, and is served
-// when the first is done, or refused when that takes too long. Who needs little notices nothing.
+// One client holds most of the memory while the backend runs its command. Another that needs as much waits, and is
+// served when the first is done, or refused if that takes too long. A client that needs little memory is not affected.
 func TestClientsShareABudget(t *testing.T) {
 	for _, c := range []struct {
 		name string
@@ -72,15 +72,15 @@ func TestClientsShareABudget(t *testing.T) {
 					time.Sleep(time.Second) // virtual
 				}
 				if used := s.budgets.clients.used.Load(); used != 0 {
-					t.Errorf("%d bytes counted when everybody has gone", used)
+					t.Errorf("%d bytes counted after all clients have disconnected", used)
 				}
 			})
 		})
 	}
 }
 
-// Very many connections that have not said the password send half requests and wait. They use up a small share of their
-// own: who knows the password gets in, and finds all of the clients' memory there.
+// Many unauthenticated connections send incomplete requests and wait. They exhaust a small budget of their own, so a
+// client that has the password can still log in and use the whole budget of the clients.
 func TestUnauthenticatedClientsHaveTheirOwnBudget(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		set := NewSettings()
@@ -100,7 +100,7 @@ func TestUnauthenticatedClientsHaveTheirOwnBudget(t *testing.T) {
 				if want := "-ERR Protocol error: " + errNoAuthMemory + "\r\n"; string(reply) == want {
 					refused.Add(1)
 				} else if len(reply) > 0 {
-					t.Errorf("a stranger was told %q", reply)
+					t.Errorf("an unauthenticated client got %q", reply)
 				}
 			}()
 		}
@@ -117,7 +117,7 @@ func TestUnauthenticatedClientsHaveTheirOwnBudget(t *testing.T) {
 		in := bufio.NewReader(client)
 		for range 2 {
 			if line, err := in.ReadString('\n'); line != "+OK\r\n" || time.Since(begin) > 0 {
-				t.Errorf("who knows the password: %q, %v after %v", line, err, time.Since(begin))
+				t.Errorf("the client with the password: %q, %v after %v", line, err, time.Since(begin))
 			}
 		}
 		for _, conn := range append(unauthenticated, client) {
@@ -127,7 +127,7 @@ func TestUnauthenticatedClientsHaveTheirOwnBudget(t *testing.T) {
 			time.Sleep(time.Second) // virtual
 		}
 		if used := s.budgets.used(); used != 0 {
-			t.Errorf("%d bytes counted when everybody has gone", used)
+			t.Errorf("%d bytes counted after all clients have disconnected", used)
 		}
 	})
 }
@@ -152,7 +152,7 @@ func TestWatchedKeysCountAsMemoryOfTheirClient(t *testing.T) {
 	t.Error("none is refused")
 }
 
-func TestKeysOfSeveralSlotsAreGatheredWithinTheMemoryOfClients(t *testing.T) {
+func TestCrossSlotCopiesCountAgainstClientMemory(t *testing.T) {
 	b := newCmdBackend()
 	s, address := cmdServe(t, b)
 	c, keys := cmdDial(t, address), ""
@@ -163,7 +163,7 @@ func TestKeysOfSeveralSlotsAreGatheredWithinTheMemoryOfClients(t *testing.T) {
 	s.budgets.clients.limit.Store(1 << 20)
 	before := len(b.seen)
 	c.dialogue([]cmdCase{{"SUNIONSTORE all" + keys, "-" + errClientMemory}, {"SUNIONSTORE all k1 k2", ":1"}})
-	// What a command holds is given back after its answer, and so is the buffer that its request had needed.
+	// A command's memory is released after its reply, and so is the buffer of its request.
 	left := s.budgets.clients.used.Load()
 	for try := 0; try < 1000 && left != 0; try++ {
 		c.ask("PING")

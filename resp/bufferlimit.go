@@ -11,7 +11,7 @@ import (
 // bufferLimit is one class of client-output-buffer-limit.
 type bufferLimit struct {
 	hard, soft int64         // bytes, 0: none
-	time       time.Duration // for which more than soft may wait
+	time       time.Duration // for which the queued bytes may exceed soft
 }
 
 func (l *bufferLimit) String() string { return fmt.Sprint(l.hard, l.soft, int64(l.time/time.Second)) }

@@ -20,7 +20,7 @@ type topology struct {
 	live   map[ring.NodeID]bool
 	ranges []slotRange
 
-	derive  sync.Once // makes what follows, which costs a walk over all ranges for every member
+	derive  sync.Once // computes the following fields, which costs a walk over all ranges for every member
 	primary map[ring.NodeID][][2]ring.Slot
 	nodes   string // CLUSTER NODES
 	owning  int    // members that own at least one partition

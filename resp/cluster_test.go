@@ -145,7 +145,7 @@ func TestTopologyMergesOnlyNeighbours(t *testing.T) {
 	}
 }
 
-func TestCommandsAboutRepair(t *testing.T) {
+func TestRepairCommands(t *testing.T) {
 	b := newCmdBackend()
 	c := cmdConnect(t, b)
 	for _, x := range []struct{ ask, want string }{

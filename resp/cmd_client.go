@@ -97,7 +97,7 @@ func parseClientFilter(args [][]byte) (show func(*ConnInfo) bool, errText string
 	return nil, errSyntax
 }
 
-// parseClientType knows Redis's types. Every client here is of type normal or pubsub.
+// parseClientType accepts Redis's client types. Every client here is of type normal or pubsub.
 func parseClientType(arg []byte) (show func(*ConnInfo) bool, errText string) {
 	normal, listens := types.Is(arg, "normal"), types.Is(arg, "pubsub")
 	if !normal && !listens && !types.Is(arg, "master") && !types.Is(arg, "replica") && !types.Is(arg, "slave") {

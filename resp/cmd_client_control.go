@@ -17,7 +17,7 @@ func clientControls() []*Command {
 			Run: clientSwitch(func(c *Conn) *atomic.Bool { return &c.noEvict })},
 		{Name: "no-touch", Arity: 3, Flags: own, Run: clientSwitch(func(c *Conn) *atomic.Bool { return &c.noTouch })},
 		{Name: "pause", Arity: -3, Flags: own | FlagAdmin, Run: runClientPause},
-		// EXEC's reply has one of each command
+		// the reply to EXEC must have one element for each command
 		{Name: "reply", Arity: 3, Flags: own | FlagNoMulti, Run: runClientReply, nonBlocking: true},
 		{Name: "unblock", Arity: -3, Flags: own | FlagAdmin, Run: runClientUnblock},
 		{Name: "unpause", Arity: 2, Flags: own | FlagAdmin, Run: runClientUnpause},

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// awaitBlocked waits until so many clients count as blocked.
+// awaitBlocked waits until the given number of clients count as blocked.
 func awaitBlocked(t *testing.T, s *Server, n int) {
 	t.Helper()
 	for deadline := time.Now().Add(10 * time.Second); s.Usage().Blocked != n; runtime.Gosched() {

@@ -85,7 +85,7 @@ func writeKeyRange(w *Writer, flags []string, first, last, step int) {
 	writeNumber(w, "limit", 0)
 }
 
-// writeKeySpec writes a specification up to the map that says what the way to find the keys needs.
+// writeKeySpec writes a key specification up to the map with the parameters of its search for keys.
 func writeKeySpec(w *Writer, flags []string, index int, find string) {
 	w.Map(3)
 	w.BulkString("flags")

@@ -111,7 +111,7 @@ func changeMergePolicy(s *Server, c *Conn, to policy.Policy) (changed bool, err 
 }
 
 // runConflictsPolicies is CONFLICTS POLICY LIST for users who are not administrators. A pattern can reveal the name of
-// a key, so it is shown only to those who may read a key of that name.
+// a key, so it is shown only to users who may read a key of that name.
 func runConflictsPolicies(s *Server, c *Conn, args [][]byte, w *Writer) {
 	var shown []policy.Policy
 	readable := readableBy(s, c, args)

@@ -37,7 +37,7 @@ func runPing(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	switch {
 	case len(args) > 2:
 		w.Error(errArity("ping"))
-	case c.inSubscriberMode(): // the answer is to look like a message
+	case c.inSubscriberMode(): // the reply has the form of a message
 		w.Array(2)
 		w.BulkString("pong")
 		w.Bulk(bytes.Join(args[1:], nil))
@@ -103,7 +103,7 @@ func authenticate(s *Server, c *Conn, user, password []byte) bool {
 
 // helloOptions are the options of HELLO after the protocol version.
 type helloOptions struct {
-	proto          int // 0: as it is
+	proto          int // 0: unchanged
 	auth, setName  bool
 	user, password []byte
 	name           []byte

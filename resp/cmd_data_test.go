@@ -39,7 +39,8 @@ func TestStrings(t *testing.T) {
 	})
 }
 
-// What a command does is tested in package types. Here: that it gets there and back, and errors with it.
+// Package types tests the commands themselves. These tests check that commands reach the backend, and that their
+// replies and errors reach the client.
 func TestDataCommandsAreForwarded(t *testing.T) {
 	cmdConnect(t, newCmdBackend()).dialogue([]cmdCase{
 		{"SET k v EX 10", "+OK"}, {"PTTL k", ":10000"},
@@ -70,7 +71,7 @@ func TestReadOnlyAsksOneOwner(t *testing.T) {
 	}
 }
 
-// One failing key fails the command with its error; an uncertain write goes before a refused one.
+// One failing key fails the command with its error; an uncertain write takes precedence over a refused one.
 func TestFailures(t *testing.T) {
 	b := newCmdBackend()
 	b.fails["none"] = wire.Result{Status: wire.NoReplicas}

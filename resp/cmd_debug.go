@@ -101,7 +101,7 @@ func runDebugClockOffset(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	w.OK()
 }
 
-// activeExpireVerb carries DEBUG SET-ACTIVE-EXPIRE to the other nodes' RunConfig. It is no subcommand of CONFIG.
+// activeExpireVerb carries DEBUG SET-ACTIVE-EXPIRE to the other nodes' RunConfig. It is not a subcommand of CONFIG.
 const activeExpireVerb = "set-active-expire"
 
 // runDebugSetActiveExpire stops or resumes the reclaiming of expired data. It applies to all nodes, because every owner
@@ -116,7 +116,7 @@ func runDebugSetActiveExpire(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	writeOutcome(w, unconfirmed(withPeers(c, ConfigResult{}, []string{activeExpireVerb, itoa(on)})))
 }
 
-// runDebugProtocol answers something of each type that there is, for those who write clients.
+// runDebugProtocol replies with a value of any RESP type, for authors of client libraries.
 func runDebugProtocol(_ *Server, _ *Conn, args [][]byte, w *Writer) {
 	switch strings.ToLower(string(clip(args[2], 10))) {
 	case "string":
@@ -187,7 +187,7 @@ func runDebugObject(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	}
 	res := make([]wire.Result, len(ops))
 	c.exec(ops, res)
-	for i := range res[:2] { // idle times are not kept where the policy goes by use
+	for i := range res[:2] { // idle times are not tracked under an LFU policy
 		switch {
 		case writeFailure(w, res[i]):
 			return
@@ -200,7 +200,8 @@ func runDebugObject(_ *Server, c *Conn, args [][]byte, w *Writer) {
 		res[0].Value, len(res[1].Value), res[2].Int))
 }
 
-// runDebugPopulate is DEBUG POPULATE count [prefix [size]]: it makes keys "prefix:0" and so on that are not there.
+// runDebugPopulate is DEBUG POPULATE count [prefix [size]]: it creates those of the keys "prefix:0", "prefix:1", ...
+// that do not exist.
 func runDebugPopulate(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	count, ok := types.ParseInt(args[2])
 	prefix, size, sized := "key", int64(0), true

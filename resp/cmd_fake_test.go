@@ -16,7 +16,7 @@ import (
 	"shoal/ring"
 )
 
-// cmdNow is the time of every command test. It is in the future: the deadlines of real connections are set by it.
+// cmdNow is the time of every command test. It is in the future: the deadlines of real connections derive from it.
 var cmdNow = time.UnixMilli(4_000_000_000_000)
 
 // rows is one replica that runs commands on its own.
@@ -94,7 +94,7 @@ func (s *rows) count(now time.Time, counts func(key string) bool) (n int64) {
 	return n
 }
 
-// cmdBackend is a node with everything in one replica. A key that has a result in fails answers that.
+// cmdBackend is a node with everything in one replica. A key that has a result in fails returns that result.
 type cmdBackend struct {
 	stubBackend
 	mu       sync.Mutex
@@ -164,7 +164,7 @@ func (b *cmdBackend) CountSlot(slot ring.Slot) (int64, wire.Result) {
 	return b.rows.count(b.now(), func(key string) bool { return ring.SlotOf([]byte(key)) == slot }), wire.Result{}
 }
 
-// List shows keys that begin with "unsure" as such.
+// List reports keys that begin with "unsure" with Key.Sure unset.
 func (b *cmdBackend) List(from, to ring.Cursor, count int) (Page, wire.Result) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

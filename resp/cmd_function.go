@@ -19,7 +19,7 @@ func functionCommands() []*Command {
 			{Name: "restore", Arity: -3, Flags: FlagWrite | FlagDenyOOM | FlagNoscript, Run: runFunctionRestore},
 			{Name: "stats", Arity: 2, Flags: FlagNoscript | FlagAllowBusy, Run: runFunctionStats},
 			{Name: "kill", Arity: 2, Flags: FlagNoscript | FlagAllowBusy, nonBlocking: true,
-				Run: killer(errBusyFunction)},
+				Run: killHandler(errBusyFunction)},
 		}},
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 // Imports is the part of a Backend that serves IMPORT. The text of its errors may begin with a prefix for clients.
 type Imports interface {
-	// BeginImport puts databases under import, and returns when all members apply that.
+	// BeginImport puts databases under import, and returns when all members have applied that change.
 	BeginImport(ring.DatabaseSet) error
 	EndImport(ring.DatabaseSet) error
 	// Settle returns when no write that was sent earlier can still appear. It calls DrainImporters on every member for

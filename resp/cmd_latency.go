@@ -153,7 +153,7 @@ func runLatencyGraph(s *Server, _ *Conn, args [][]byte, w *Writer) {
 
 func runLatencyDoctor(s *Server, c *Conn, _ [][]byte, w *Writer) {
 	var b strings.Builder
-	switch limit, names := c.settings.LatencyFrom.Load(), s.timer.latency.names(); {
+	switch limit, names := c.settings.LatencyThreshold.Load(), s.timer.latency.names(); {
 	case limit == 0:
 		b.WriteString("Latency monitoring is disabled. Set the threshold in ms, for instance: CONFIG SET " +
 			"latency-monitor-threshold 100\n")

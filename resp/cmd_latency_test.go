@@ -8,7 +8,7 @@ import (
 	"shoal/ring"
 )
 
-func TestClassesOfTimes(t *testing.T) {
+func TestDurationBuckets(t *testing.T) {
 	last := -1
 	for micros := int64(0); micros < 1<<20; micros += 1 + micros/64 {
 		c := classOf(micros)
@@ -50,7 +50,7 @@ func TestLatencySamples(t *testing.T) {
 	}
 }
 
-// What redis-server 7.0.15 drew of the same samples.
+// The expected graph is the one that redis-server 7.0.15 drew for the same samples.
 func TestLatencyGraph(t *testing.T) {
 	var samples []latencySample
 	for _, x := range [][2]int64{{246, 2}, {247, 50}, {248, 20}, {249, 94}, {250, 50}, {252, 10}, {253, 71}} {
@@ -100,7 +100,7 @@ func TestEveryCallIsTimed(t *testing.T) {
 }
 
 // Scripts choose the first words of their errors.
-func TestKindsOfErrorsAreBounded(t *testing.T) {
+func TestErrorPrefixCountsAreBounded(t *testing.T) {
 	var e errorCounts
 	for i := range 3 * errorKinds {
 		e.add("KIND" + strings.Repeat("A", i) + " text")
@@ -138,7 +138,7 @@ func TestTheSlowLogNamesCalls(t *testing.T) {
 	})
 }
 
-func TestWhatToolsAsk(t *testing.T) {
+func TestIntrospectionCommands(t *testing.T) {
 	c := cmdConnect(t, newCmdBackend())
 	c.dialogue([]cmdCase{
 		{"LATENCY GRAPH command", "-ERR No samples available for event 'command'"},

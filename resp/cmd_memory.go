@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// memoryCommands are those of MEMORY's that are about the node and no key.
+// memoryCommands are the subcommands of MEMORY that concern the node rather than a key.
 func memoryCommands() []*Command {
 	return []*Command{
 		{Name: "doctor", Arity: 2, Run: runMemoryDoctor},
@@ -22,8 +22,8 @@ func memoryCommands() []*Command {
 	}
 }
 
-// figures are the numbers of a section of INFO.
-func (s *Server) figures(section string) map[string]float64 {
+// infoNumbers returns the numeric fields of a section of INFO.
+func (s *Server) infoNumbers(section string) map[string]float64 {
 	out := map[string]float64{}
 	for _, f := range s.Backend().Info(section) {
 		if x, err := strconv.ParseFloat(f.Value, 64); err == nil {
@@ -33,9 +33,9 @@ func (s *Server) figures(section string) map[string]float64 {
 	return out
 }
 
-// runMemoryStats answers what Redis does where it has a meaning here.
+// runMemoryStats replies with those of Redis's fields that have a meaning here.
 func runMemoryStats(s *Server, _ *Conn, _ [][]byte, w *Writer) {
-	m, keys := s.figures("memory"), s.figures("repair")["replica_keys"]
+	m, keys := s.infoNumbers("memory"), s.infoNumbers("repair")["replica_keys"]
 	used, peak, data := m["used_memory"], m["used_memory_peak"], m["used_memory_dataset"]
 	whole := []struct {
 		name  string
@@ -58,24 +58,24 @@ func runMemoryStats(s *Server, _ *Conn, _ [][]byte, w *Writer) {
 
 // Thresholds of MEMORY DOCTOR.
 const (
-	sparse    = 1.5       // memory that objects lie in, to that which they take
-	sparseMin = 256 << 20 // ... and what that wastes, bytes
-	nearlyAll = 0.9       // of the machine's memory
+	highFragmentation = 1.5       // memory reserved for objects, divided by their size
+	minWastedBytes    = 256 << 20 // and the least memory that this must waste, in bytes
+	highMemoryShare   = 0.9       // of the machine's memory
 )
 
 func runMemoryDoctor(s *Server, c *Conn, _ [][]byte, w *Writer) {
-	m := s.figures("memory")
+	m := s.infoNumbers("memory")
 	size := func(name string) string { return humanBytes(int64(m[name])) }
 	var b strings.Builder
 	fmt.Fprintf(&b,
 		"This node uses %s of memory (peak %s, resident %s). Its data takes %s, including what is only on disk.\n",
 		size("used_memory"), size("used_memory_peak"), size("used_memory_rss"), size("used_memory_dataset"))
 	healthy := b.Len()
-	if all := m["total_system_memory"]; all > 0 && m["used_memory_rss"] > nearlyAll*all {
+	if all := m["total_system_memory"]; all > 0 && m["used_memory_rss"] > highMemoryShare*all {
 		fmt.Fprintf(&b, "* That is nearly all of the machine's %s: lower --memory, which limits the rows in memory.\n",
 			size("total_system_memory"))
 	}
-	if m["mem_fragmentation_ratio"] > sparse && m["mem_fragmentation_bytes"] > sparseMin {
+	if m["mem_fragmentation_ratio"] > highFragmentation && m["mem_fragmentation_bytes"] > minWastedBytes {
 		fmt.Fprintf(&b,
 			"* %s are lost to fragmentation. MEMORY PURGE releases free pages; a restart compacts the rest.\n",
 			size("mem_fragmentation_bytes"))

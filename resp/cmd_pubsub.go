@@ -63,7 +63,7 @@ func subscribe(k pubsub.Kind, word string) Handler {
 		}
 		if len(added) > 0 {
 			s.opts.Relay.Listen(k, added, 1)
-			c.outsideLoop(s.opts.Relay.Tell)
+			c.outsideLoop(s.opts.Relay.Confirm)
 		}
 		for i := range names {
 			confirmSubscription(w, word, &names[i], counts[i])

@@ -7,7 +7,7 @@ import (
 	"shoal/internal/wire"
 )
 
-// writeFailure answers a result that is not OK.
+// writeFailure writes the error of a result that is not OK, and reports whether it did.
 func writeFailure(w *Writer, r wire.Result) bool {
 	text := errOfResult(&r)
 	if text != "" {

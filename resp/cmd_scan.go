@@ -8,7 +8,8 @@ import (
 	"shoal/ring"
 )
 
-// The commands that look for keys in the whole cluster, whichever node is asked. They see those of their database.
+// The commands that look for keys in the whole cluster, whichever node is asked. They see the keys of the selected
+// database.
 
 func scanCommands() []*Command {
 	return []*Command{

@@ -11,7 +11,7 @@ import (
 	"shoal/ring"
 )
 
-// scanAll follows the cursor to its end and returns what came, sorted, and in how many pages.
+// scanAll follows the cursor to its end, and returns the sorted keys and the number of pages.
 func (c *cmdClient) scanAll(options string) (keys []string, pages int) {
 	c.t.Helper()
 	for cursor := "0"; pages == 0 || cursor != "0"; pages++ {
@@ -119,7 +119,7 @@ func TestKeysAndRandomKey(t *testing.T) {
 	}
 }
 
-func TestThePatternsThatKnowTheirSlot(t *testing.T) {
+func TestSlotOfAScanPattern(t *testing.T) {
 	for pattern, key := range map[string]string{
 		"foo": "foo", "{a}*": "{a}", "x{a}?[b]": "{a}", "{a*": "", "*{a}": "", "{}*": "", "f*": "", `{a\}b`: "",
 	} {

@@ -13,7 +13,7 @@ func scriptingCommands() []*Command {
 			{Name: "exists", Arity: -3, Flags: FlagNoscript, Run: runScriptExists},
 			{Name: "flush", Arity: -2, Flags: FlagNoscript, Run: runScriptFlush},
 			{Name: "kill", Arity: 2, Flags: FlagNoscript | FlagAllowBusy, nonBlocking: true,
-				Run: killer(errBusyScript)},
+				Run: killHandler(errBusyScript)},
 			{Name: "show", Arity: 3, Flags: FlagNoscript, Run: runScriptShow},
 			{Name: "debug", Arity: 3, Flags: FlagNoscript, Run: runScriptDebug, nonBlocking: true},
 		}},
@@ -68,7 +68,7 @@ func runScriptFlush(s *Server, c *Conn, args [][]byte, w *Writer) {
 	w.OK()
 }
 
-// runScriptShow answers a script's text, as SCRIPT SHOW of Valkey does.
+// runScriptShow replies with a script's text, as SCRIPT SHOW of Valkey does.
 func runScriptShow(s *Server, c *Conn, args [][]byte, w *Writer) {
 	p, err := findScript(s, c, args[2])
 	if err != nil {

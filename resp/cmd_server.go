@@ -41,7 +41,7 @@ func runTime(s *Server, _ *Conn, _ [][]byte, w *Writer) {
 	w.BulkString(strconv.FormatInt(us%1e6, 10))
 }
 
-// runSelfTest answers whether estimates of HyperLogLogs are as good as they should be.
+// runSelfTest checks the accuracy of HyperLogLog estimates.
 func runSelfTest(s *Server, _ *Conn, _ [][]byte, w *Writer) {
 	if failure := types.CheckHyperLogLog(uint64(s.Now().UnixNano())); failure != "" {
 		w.Error(failure)
@@ -62,7 +62,7 @@ func writeCount(w *Writer, n int64, res wire.Result) {
 }
 
 // runFlush drops every key of the cluster, or of the database. ASYNC and SYNC are accepted and mean the same: the keys
-// are gone when the answer comes, and the rows behind them go in the background.
+// are gone when the reply is sent, and their rows are deleted in the background.
 func runFlush(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	if len(args) > 2 || len(args) == 2 && !types.Is(args[1], "async") && !types.Is(args[1], "sync") {
 		w.Error(errSyntax)
@@ -88,7 +88,7 @@ func runFlush(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	}
 }
 
-// runLolwut is LOLWUT [VERSION n ...], as Redis answers where a version has no drawing.
+// runLolwut is LOLWUT [VERSION n ...], with Redis's reply for a version that has no drawing.
 func runLolwut(s *Server, _ *Conn, args [][]byte, w *Writer) {
 	if len(args) > 2 && types.Is(args[1], "version") {
 		if _, ok := types.ParseInt(args[2]); !ok {

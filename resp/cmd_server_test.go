@@ -205,7 +205,7 @@ func TestInfo(t *testing.T) {
 	}
 }
 
-func TestConfigRewriteWritesWhatWasSet(t *testing.T) {
+func TestConfigRewriteWritesChangedParameters(t *testing.T) {
 	var written [][]InfoField
 	var full error
 	_, address := cmdServe(t, newCmdBackend(), func(o *Options) {

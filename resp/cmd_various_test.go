@@ -8,7 +8,7 @@ import (
 	"shoal/internal/wire"
 )
 
-// The replies are those of Redis 7.0.15, but for numbers that say how shoal keeps a value.
+// The replies are those of Redis 7.0.15, except for numbers that describe how shoal stores a value.
 func TestObjectAndMemory(t *testing.T) {
 	b := newCmdBackend()
 	cmdConnect(t, b).dialogue([]cmdCase{
@@ -39,7 +39,7 @@ func TestEveryContainerHasHelp(t *testing.T) {
 		got := c.ask(cmd.Name + " HELP")
 		for _, sub := range cmd.Subcommands {
 			if !strings.Contains(got, "+"+strings.ToUpper(sub.Name)) || sub.Help.Summary == "" {
-				t.Errorf("%s HELP does not tell of %s: %s", cmd.Name, sub.Name, got)
+				t.Errorf("%s HELP does not list %s: %s", cmd.Name, sub.Name, got)
 			}
 		}
 	}
@@ -48,7 +48,7 @@ func TestEveryContainerHasHelp(t *testing.T) {
 	}
 }
 
-func TestFunctionsAndOthers(t *testing.T) {
+func TestFunctionLolwutWaitAndShutdownArguments(t *testing.T) {
 	cmdConnect(t, newCmdBackend()).dialogue([]cmdCase{
 		{"FUNCTION FLUSH", "+OK"}, {"FUNCTION FLUSH ASYNC", "+OK"},
 		{"FUNCTION FLUSH FOO", "-ERR FUNCTION FLUSH only supports SYNC|ASYNC option"},
@@ -143,7 +143,7 @@ func TestClientSwitches(t *testing.T) {
 	})
 }
 
-// What is held up by a pause is answered after it, in order.
+// Commands that a pause delays are answered after it, in order.
 func TestClientPause(t *testing.T) {
 	_, address := cmdServe(t, newCmdBackend())
 	operator, writer, reader := cmdDial(t, address), cmdDial(t, address), cmdDial(t, address)
@@ -162,5 +162,5 @@ func TestClientPause(t *testing.T) {
 		t.Error(got)
 	}
 	operator.ask("CLIENT PAUSE 9223372036854775807")
-	io.WriteString(reader.conn, "get k\n") // the server closes all the same
+	io.WriteString(reader.conn, "get k\n") // the server closes the connection anyway
 }

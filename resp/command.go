@@ -6,10 +6,10 @@ import (
 	"shoal/internal/types"
 )
 
-// Flags say what a command is like. They steer dispatch and are shown by COMMAND INFO.
+// Flags are the properties of a command. They control dispatch and are shown by COMMAND INFO.
 type Flags uint32
 
-// The flags. FlagLoading and FlagNoAuth open a command before the node has its map and before AUTH.
+// The flags. FlagLoading and FlagNoAuth allow a command before the node has its map and before AUTH.
 const (
 	FlagWrite           Flags = 1 << iota // may change data
 	FlagReadonly                          // reads keys, changes nothing

@@ -33,12 +33,12 @@ func (s *Settings) nodeParameter(name string) *Parameter {
 	return nil
 }
 
-// setter checks a new value and returns how to put it into force, or the reason why not in Redis's words.
+// setter checks a new value and returns the function that applies it, or Redis's error text.
 type setter func(s *Settings, value string) (change func(), reason string)
 
 type parameterList []parameter
 
-// fixedParameters are the values that hold for every shoal. Clients and tools read them at connect; the ones that
+// fixedParameters are the values that are the same on every node. Clients and tools read them at connect; the ones that
 // describe Redis's encodings of collections are there because test harnesses save and restore them.
 var fixedParameters = []struct{ name, value string }{
 	{"activedefrag", "no"},
@@ -97,13 +97,13 @@ func changeable(srv *Server) parameterList {
 	s := srv.Settings()
 	return append(parameterList{
 		{"acl-pubsub-default", pubsubDefaults[s.AllChannels.Load()], setPubsubDefault},
-		{"acllog-max-len", strconv.FormatInt(s.ACLLogMost.Load(), 10), setNumber(0, 100_000, s.ACLLogMost.Store)},
+		{"acllog-max-len", strconv.FormatInt(s.ACLLogMaxLen.Load(), 10), setNumber(0, 100_000, s.ACLLogMaxLen.Store)},
 		{"client-output-buffer-limit", bufferLimits(s), setBufferLimits},
 		{"client-query-buffer-limit", strconv.FormatInt(s.QueryBuffer.Load(), 10),
 			setBytes(1<<20, 4<<30, s.QueryBuffer.Store)},
 		{"enable-debug-command", debugNames[s.Debug.Load()], setDebug},
-		{"latency-monitor-threshold", strconv.FormatInt(s.LatencyFrom.Load(), 10),
-			setNumber(0, math.MaxInt64, s.LatencyFrom.Store)},
+		{"latency-monitor-threshold", strconv.FormatInt(s.LatencyThreshold.Load(), 10),
+			setNumber(0, math.MaxInt64, s.LatencyThreshold.Store)},
 		{"busy-reply-threshold", strconv.FormatInt(s.LuaTimeLimit.Load(), 10),
 			setNumber(0, math.MaxInt32, s.LuaTimeLimit.Store)},
 		{"lua-time-limit", strconv.FormatInt(s.LuaTimeLimit.Load(), 10),
@@ -125,7 +125,8 @@ func changeable(srv *Server) parameterList {
 			setNumber(1, math.MaxInt32, s.ScriptTime.Store)},
 		{"slowlog-log-slower-than", strconv.FormatInt(s.SlowerThan.Load(), 10),
 			setNumber(-1, math.MaxInt64, s.SlowerThan.Store)},
-		{"slowlog-max-len", strconv.FormatInt(s.SlowMost.Load(), 10), setNumber(0, 100_000, s.SlowMost.Store)},
+		{"slowlog-max-len", strconv.FormatInt(s.SlowLogMaxLen.Load(), 10),
+			setNumber(0, 100_000, s.SlowLogMaxLen.Store)},
 		{"tracking-table-max-keys", strconv.FormatInt(s.TrackedKeys.Load(), 10),
 			setNumber(0, math.MaxInt64, srv.tracking.setLimit)},
 		{"timeout", strconv.FormatInt(s.IdleTimeout.Load(), 10), setNumber(0, math.MaxInt32, s.IdleTimeout.Store)},
@@ -216,7 +217,7 @@ func setYesNo(store func(bool)) setter {
 	}
 }
 
-// pubsubDefaults are Redis's words for whether new users may use all channels.
+// pubsubDefaults are Redis's values for whether new users may use all channels.
 var pubsubDefaults = map[bool]string{true: "allchannels", false: "resetchannels"}
 
 func setPubsubDefault(s *Settings, value string) (func(), string) {

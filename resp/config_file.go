@@ -31,7 +31,7 @@ func (s *Server) RewriteConfig() error {
 	}
 	s.changed.Lock()
 	defer s.changed.Unlock()
-	var values []InfoField // a name may stand there several times; one without a value is to go
+	var values []InfoField // a name may occur several times; one without a value is removed
 	for _, p := range parameters(s) {
 		if slices.Contains(s.changed.names, p.name) {
 			values = append(values, InfoField{p.name, p.value})
@@ -56,7 +56,7 @@ func (s *Server) RewriteConfig() error {
 	return nil
 }
 
-// configError is an error in Redis's words, which begin with a capital letter.
+// configError is an error with Redis's text, which begins with a capital letter.
 type configError string
 
 func (e configError) Error() string { return string(e) }
@@ -69,7 +69,7 @@ func Changeable() (list []InfoField) {
 	return list
 }
 
-// Configure does what CONFIG SET does, before the server serves. The error says why not, in Redis's words.
+// Configure does what CONFIG SET does, before the server serves. An error has Redis's text.
 func (s *Server) Configure(name, value string) error {
 	p, ok := changeable(s).find(name)
 	if !ok {

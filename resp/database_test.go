@@ -7,7 +7,7 @@ import (
 	"shoal/ring"
 )
 
-// Database 1 does what a single Redis does, with keys of any names. The replies are those of Redis 7.0.15.
+// Database 1 behaves like a single Redis, whatever its keys are named. The replies are those of Redis 7.0.15.
 func TestADatabaseIsLikeOneRedis(t *testing.T) {
 	c := cmdConnect(t, newCmdBackend())
 	c.dialogue([]cmdCase{
@@ -106,7 +106,7 @@ func TestFlushLeavesOtherDatabases(t *testing.T) {
 		cmdCase{"FLUSHALL", "+OK"}, cmdCase{"DBSIZE", ":0"}, cmdCase{"SELECT 1", "+OK"}, cmdCase{"DBSIZE", ":0"}))
 }
 
-// No name that a client of database 0 thinks of is that of another database's key.
+// A client of database 0 cannot reach a key of another database by any name.
 func TestDatabase0CannotNameKeysOfOthers(t *testing.T) {
 	c := cmdConnect(t, newCmdBackend())
 	c.dialogue([]cmdCase{{"SELECT 1", "+OK"}, {"SET a 1", "+OK"}, {"SELECT 0", "+OK"}})
@@ -137,7 +137,7 @@ func TestDatabase0CannotNameKeysOfOthers(t *testing.T) {
 	c.dialogue([]cmdCase{{"SET x " + key, "+OK"}, {`SET "{\xff\x01" 1`, "+OK"}, {`GET "{\xff\x01"`, `"1"`}})
 }
 
-func TestTheDatabaseIsTheConnections(t *testing.T) {
+func TestTheSelectedDatabaseIsConnectionState(t *testing.T) {
 	_, address := cmdServe(t, newCmdBackend())
 	c, watcher := cmdDial(t, address), cmdDial(t, address)
 	watcher.ask("MONITOR")

@@ -2,7 +2,7 @@ package resp
 
 import "shoal/internal/types"
 
-// What the documentation of many commands has in common.
+// Values that the documentation of many commands shares.
 const (
 	constant = "O(1)"
 

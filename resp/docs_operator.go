@@ -2,7 +2,7 @@ package resp
 
 import "shoal/internal/types"
 
-// operatorDocs documents what operators and their tools ask.
+// operatorDocs documents the commands for operators and their tools.
 var operatorDocs = map[string]types.Help{
 	"monitor": {Summary: "Streams every command that this node's clients send", Since: "1.0.0", Group: groupServer,
 		Complexity: constant},

@@ -2,7 +2,7 @@ package resp
 
 import "shoal/internal/types"
 
-// docs documents the commands that are no data commands, by their full names.
+// docs documents the commands that are not data commands, by their full names.
 var docs = map[string]types.Help{
 	"ping": {Summary: "Returns PONG, or the given message", Since: "1.0.0", Group: groupConnection,
 		Complexity: constant,
@@ -336,8 +336,8 @@ var docs = map[string]types.Help{
 		Complexity: constant, ACL: aclDangerous,
 		Tips: []string{"nondeterministic_output", "request_policy:all_shards", "response_policy:special"},
 		Args: []types.Argument{{Name: "section", Kind: "string", Flags: []string{"optional", "multiple"}}}},
-	// SCAN, KEYS, RANDOMKEY, DBSIZE and FLUSHALL speak of the whole cluster, so unlike in Redis they carry no tip to
-	// ask every shard: the sum would count each key several times.
+	// SCAN, KEYS, RANDOMKEY, DBSIZE and FLUSHALL cover the whole cluster, so unlike in Redis they carry no tip to ask
+	// every shard: the sum would count each key several times.
 	"scan": {Summary: "Iterates over the keys of the whole cluster", Since: "2.8.0",
 		Group:      groupGeneric,
 		Complexity: "O(COUNT) for each call", ACL: aclKeyspace, Tips: tipsVaries, Args: []types.Argument{

@@ -8,8 +8,8 @@ import (
 	"shoal/internal/wire"
 )
 
-// Error texts of Redis 7.4, without the leading dash. Clients match some of them literally. What a
-// client sent is repeated as it came: Writer.Error turns line ends into spaces.
+// Error texts of Redis 7.4, without the leading dash. Clients match some of them literally. A client's input is quoted
+// unchanged: Writer.Error turns line ends into spaces.
 const (
 	errSyntax     = "ERR syntax error"
 	errNotInteger = "ERR value is not an integer or out of range"
@@ -109,7 +109,7 @@ func errOfResult(r *wire.Result) string {
 		if strings.HasPrefix(r.Err, "UNCERTAIN ") { // a command of several steps says which may have been applied
 			return r.Err
 		}
-		if r.Wanted == 0 { // it is no matter of counting copies
+		if r.Wanted == 0 { // the failure is not about the number of copies
 			return "UNCERTAIN the outcome of the write is not known; it may or may not be applied"
 		}
 		return fmt.Sprintf("UNCERTAIN write reached %d of %d replicas; it may or may not be applied",
@@ -133,7 +133,7 @@ func withDetail(text, detail string) string {
 	return prefix + " " + detail
 }
 
-// failure gives an error its ERR prefix unless it brought one of its own.
+// failure gives an error its ERR prefix unless it has one of its own.
 func failure(text string) string {
 	switch {
 	case text == "":

@@ -37,8 +37,8 @@ func busyError(r *catalog.RunningScript) string {
 	return errBusyScript
 }
 
-// killer returns the handler of SCRIPT KILL or FUNCTION KILL, whichever the BUSY error names.
-func killer(busy string) Handler {
+// killHandler returns the handler of SCRIPT KILL or FUNCTION KILL, whichever the BUSY error names.
+func killHandler(busy string) Handler {
 	functions, otherKind := busy == errBusyFunction, errBusyFunction
 	if functions {
 		otherKind = errBusyScript

@@ -69,7 +69,7 @@ func routeScript(s *Server, c *Conn, e *evaluation, command [][]byte) (key []byt
 type dryRun struct {
 	commands script.Commands
 	mayList  bool
-	strong   bool // the database is
+	strong   bool // the database is strong
 
 	key          []byte // the first one that the script has declared or used
 	listsCluster bool

@@ -24,7 +24,7 @@ func serveServerScripts(t *testing.T) *cmdClient {
 }
 
 // A script may call exactly the commands that lack Redis's noscript flag, apart from a few that explain why not.
-func TestScriptsMayCallWhatRedisAllows(t *testing.T) {
+func TestScriptsMayCallTheCommandsThatRedisAllows(t *testing.T) {
 	text, err := os.ReadFile("testdata/redis-7.4-flags")
 	if err != nil {
 		t.Fatal(err)

@@ -50,7 +50,7 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// A script that declares no keys goes to where the first one is that it uses.
+// A script that declares no keys is routed by the first key that it uses.
 func TestScriptsWithoutDeclaredKeys(t *testing.T) {
 	c := cmdConnect(t, scripted())
 	c.dialogue([]cmdCase{
@@ -78,7 +78,7 @@ func TestScriptsThatMayNotWrite(t *testing.T) {
 }
 
 // Redis keeps what a script wrote before its error. The search for a script's first key has a time limit.
-func TestWhatScriptsLeaveBehind(t *testing.T) {
+func TestAFailedScriptKeepsItsWritesAndADryRunTimesOut(t *testing.T) {
 	c := cmdConnect(t, scripted())
 	c.dialogue([]cmdCase{
 		{"EVAL " + lua(`redis.call('set', KEYS[1], 1) return redis.pcall('hget', KEYS[1], 'x')`) + " 1 k",
@@ -90,9 +90,9 @@ func TestWhatScriptsLeaveBehind(t *testing.T) {
 	}
 }
 
-// The usual scripts that release a lock run without the interpreter, and answer what it answers, which an argument more
-// brings in. Scripts that are only like them are left to it.
-func TestReleasesAnswerAsInterpreted(t *testing.T) {
+// The common scripts that release a lock run without the interpreter, and give the same replies as with it. An extra
+// argument forces the interpreter. Scripts that only resemble them are interpreted.
+func TestLockReleasesReplyLikeTheInterpreter(t *testing.T) {
 	c := cmdConnect(t, scripted())
 	const usual = "if redis.call('get',KEYS[1]) == ARGV[1] then return redis.call('del',KEYS[1]) else return 0 end"
 	like := func(a, b string) string { return strings.Replace(usual, a, b, 1) }
@@ -124,8 +124,8 @@ func TestReleasesAnswerAsInterpreted(t *testing.T) {
 	}
 }
 
-// Where an operator asks for it, clients are told of a script that takes long, and of the command that ends it.
-func TestBusyIsAnsweredBelowTheBudget(t *testing.T) {
+// If the settings ask for it, clients get BUSY during a slow script, with the name of the command that ends it.
+func TestClientsGetBusyBeforeTheScriptTimeLimit(t *testing.T) {
 	_, address := cmdServe(t, scripted())
 	c, other := cmdDial(t, address), cmdDial(t, address)
 	c.dialogue([]cmdCase{{"CONFIG SET busy-reply-threshold 1", "+OK"},
@@ -150,7 +150,7 @@ func TestBusyIsAnsweredBelowTheBudget(t *testing.T) {
 	}
 }
 
-// However many scripts run for long before they use a key, half of the processors are left to everybody else.
+// However many scripts run for a long time before they use a key, half of the processors are left to other clients.
 func TestLongScriptsTakeTurns(t *testing.T) {
 	s, address := cmdServe(t, scripted())
 	known, other := s.opts.Scripts, cmdDial(t, address)

@@ -43,7 +43,7 @@ func TestFunctions(t *testing.T) {
 	})
 }
 
-// A dump that redis-server 7.0.15 made, compressed, is taken; and one that was made here.
+// FUNCTION RESTORE accepts a compressed dump of redis-server 7.0.15, and a dump of this server.
 func TestFunctionsAreRestored(t *testing.T) {
 	dump, err := os.ReadFile("testdata/functions.dump")
 	if err != nil {

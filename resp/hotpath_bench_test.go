@@ -31,7 +31,8 @@ func (quickBackend) List(_, to ring.Cursor, _ int) (Page, wire.Result) {
 }
 func (quickBackend) Sample(int) (Page, wire.Result) { return Page{}, wire.Result{} }
 
-// repeatConn is a client that sends the same pipeline count times, takes all replies, and goes. It costs nothing.
+// repeatConn is a client that sends the same pipeline count times, reads all replies, and disconnects. It costs
+// nothing.
 type repeatConn struct {
 	net.Conn
 	pipeline []byte
@@ -85,8 +86,8 @@ func cpuTime() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// BenchmarkServe is the whole way of a command through the RESP server but for the socket and the backend. One op is
-// one command.
+// BenchmarkServe measures a command's path through the RESP server, without the socket and the backend. One op is one
+// command.
 func BenchmarkServe(b *testing.B) {
 	ln := newPipeListener()
 	s := NewServer(Options{Backend: quickBackend{newNoteBackend()}, Commands: Commands()})
@@ -101,8 +102,8 @@ func BenchmarkServe(b *testing.B) {
 	})
 }
 
-// BenchmarkLoopback is the same over TCP with 8 connections. The client's share is in its figures: two system calls
-// per pipeline, and nothing else to speak of.
+// BenchmarkLoopback is the same over TCP with 8 connections. Its figures include the client's cost, which is
+// essentially two system calls per pipeline.
 func BenchmarkLoopback(b *testing.B) {
 	const conns = 8
 	ln, err := net.Listen("tcp", "127.0.0.1:0")

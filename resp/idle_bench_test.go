@@ -16,7 +16,7 @@ import (
 )
 
 // BenchmarkIdle connects 9,900 clients (both ends take a descriptor, and 20,000 is a usual limit) that have each run a
-// pipeline and then say nothing, and reports what one of them costs: resident memory, heap and stack, in bytes, and the
+// pipeline and then stay idle, and reports what one of them costs: resident memory, heap and stack, in bytes, and the
 // processor's time in ns per second of idling. A client here is a bare descriptor, so that the memory is the server's
 // (the kernel's for both sockets is not in it).
 func BenchmarkIdle(b *testing.B) {
@@ -62,7 +62,7 @@ type memory struct{ rss, heap, stack int }
 
 func memoryNow() (m memory) {
 	debug.FreeOSMemory()
-	debug.FreeOSMemory() // the first empties the pools into their victims only
+	debug.FreeOSMemory() // the first collection only moves the pools to their victim caches
 	var ms runtime.MemStats
 	runtime.ReadMemStats(&ms)
 	m.heap, m.stack = int(ms.HeapAlloc), int(ms.StackInuse)

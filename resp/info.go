@@ -17,7 +17,7 @@ type infoSection struct {
 	fields      func(s *Server) []InfoField
 }
 
-// infoSections stand in the order in which they are shown.
+// infoSections are in the order in which they are shown.
 var infoSections = []infoSection{
 	{name: "server", title: "Server", fields: serverFields},
 	{name: "clients", title: "Clients"},
@@ -26,7 +26,7 @@ var infoSections = []infoSection{
 	{name: "stats", title: "Stats", fields: statsFields},
 	{name: "replication", title: "Replication", fields: replicationFields},
 	{name: "cpu", title: "CPU", fields: func(*Server) []InfoField {
-		// there are none
+		// a node has no child processes
 		return []InfoField{{"used_cpu_sys_children", "0.000000"}, {"used_cpu_user_children", "0.000000"}}
 	}},
 	{name: "modules", title: "Modules"},
@@ -86,7 +86,7 @@ func (i *infoSection) wantedBy(names [][]byte) bool {
 	return false
 }
 
-// mergeFields puts the node's numbers over the default ones.
+// mergeFields replaces default fields with the node's fields of the same name, and appends the others.
 func mergeFields(fields, over []InfoField) []InfoField {
 	for _, f := range over {
 		replaced := false
@@ -148,7 +148,7 @@ func clientPort(b Backend) int64 {
 	return port
 }
 
-// memoryFields are those that are no numbers. The rest is the backend's.
+// memoryFields are the non-numeric fields. The backend supplies the rest.
 func memoryFields(s *Server) []InfoField {
 	return []InfoField{
 		{"maxmemory_policy", s.Settings().MemoryPolicy.Load().Name},
@@ -161,7 +161,7 @@ func memoryFields(s *Server) []InfoField {
 	}
 }
 
-// withHuman adds the fields that show sizes to people.
+// withHuman adds the human-readable forms of sizes.
 func withHuman(fields []InfoField) (out []InfoField) {
 	used := int64(0)
 	for _, f := range fields {
@@ -215,7 +215,7 @@ func persistenceFields(s *Server) []InfoField {
 	}...)
 }
 
-// statsFields count what cannot happen here. The rest is the backend's.
+// statsFields count events that cannot happen here. The backend supplies the rest.
 func statsFields(*Server) (fields []InfoField) {
 	for _, name := range []string{"sync_full", "sync_partial_ok", "sync_partial_err", "evicted_clients",
 		"latest_fork_usec", "total_forks",
@@ -227,7 +227,7 @@ func statsFields(*Server) (fields []InfoField) {
 	return fields
 }
 
-// replicationFields call every node a master: there is no other role, and ioredis waits for a replica's link.
+// replicationFields report every node as a master: there is no other role, and ioredis waits for a replica's link.
 func replicationFields(s *Server) []InfoField {
 	return []InfoField{
 		{"role", "master"},

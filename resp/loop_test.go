@@ -24,7 +24,7 @@ var looping bool
 type twice struct{ m *testing.M }
 
 func (t twice) Run() int {
-	// The fuzzer's workers speak with their coordinator through pipes that the first run closes.
+	// The fuzzer's workers communicate with their coordinator through pipes that the first run closes.
 	if code := t.m.Run(); code != 0 || flag.Lookup("test.fuzz").Value.String() != "" {
 		return code
 	}
@@ -75,8 +75,8 @@ func (b *loopedBackend) endRound() time.Duration {
 	return -1
 }
 
-// While a command with very many arguments is planned and answered, others are served.
-func TestLongCommandsHoldNobodyUp(t *testing.T) {
+// While a command with very many arguments is planned and answered, other clients are served.
+func TestLargeCommandsDoNotDelayOtherClients(t *testing.T) {
 	begun, proceed := make(chan bool), make(chan bool)
 	long := &Command{Name: "long", Arity: -2, Flags: FlagFast, Run: func(_ *Server, _ *Conn, args [][]byte, w *Writer) {
 		begun <- true

@@ -10,26 +10,26 @@ import (
 type Policy struct {
 	Name     string
 	By       Choice
-	Expiring bool // only keys that expire may go
+	Expiring bool // only keys with a TTL may be evicted
 }
 
 // Choice is how eviction selects keys.
 type Choice uint8
 
-// The choices. Nothing is evicted with Refuse: then writes that may make the data larger are refused.
+// The choices. Nothing is evicted with Refuse: then writes that may add data are refused.
 const (
-	Refuse    Choice = iota
-	LongIdle         // those that were not used for longest
-	LeastUsed        // those that are used least often
+	Refuse Choice = iota
+	LRU           // the least recently used keys
+	LFU           // the least frequently used keys
 	AnyKey
-	SoonOver // those that expire first
+	SoonestExpiry // the keys that expire first
 )
 
 // policies are maxmemory-policy's values, in the order in which Redis lists them.
 var policies = []*Policy{
-	{"volatile-lru", LongIdle, true}, {"volatile-lfu", LeastUsed, true}, {"volatile-random", AnyKey, true},
-	{"volatile-ttl", SoonOver, true},
-	{"allkeys-lru", LongIdle, false}, {"allkeys-lfu", LeastUsed, false}, {"allkeys-random", AnyKey, false}, noEviction,
+	{"volatile-lru", LRU, true}, {"volatile-lfu", LFU, true}, {"volatile-random", AnyKey, true},
+	{"volatile-ttl", SoonestExpiry, true},
+	{"allkeys-lru", LRU, false}, {"allkeys-lfu", LFU, false}, {"allkeys-random", AnyKey, false}, noEviction,
 }
 
 var noEviction = &Policy{Name: "noeviction"}

@@ -6,8 +6,8 @@ import (
 	"shoal/ring"
 )
 
-// Where an owner of a key holds more than maxmemory, what would make its data larger is refused, as in Redis 7.0.15,
-// and nothing else.
+// When an owner of a key exceeds maxmemory, exactly the commands that would add to its data are refused, as in Redis
+// 7.0.15.
 func TestWritesAreRefusedWithoutMemory(t *testing.T) {
 	s, address := cmdServe(t, newCmdBackend())
 	full := ring.SlotOf([]byte("full"))
@@ -26,8 +26,8 @@ func TestWritesAreRefusedWithoutMemory(t *testing.T) {
 	})
 }
 
-// The keys of databases 1 to 15 are where their database is, whatever their names are.
-func TestMemoryIsAskedForWhereADatabaseIs(t *testing.T) {
+// The keys of databases 1 to 15 belong to the owners of their database, whatever their names are.
+func TestMemoryIsCheckedAtTheOwnersOfADatabase(t *testing.T) {
 	s, address := cmdServe(t, newCmdBackend())
 	s.Settings().OutOfMemory = func(key []byte) bool {
 		slot := ring.SlotOf(key)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// The lines are Redis's: a transaction shows what it runs when it does, and nobody sees a password.
+// The lines are Redis's: a transaction's commands are shown when they run, and passwords are never shown.
 func TestMonitor(t *testing.T) {
 	s, address := cmdServe(t, newCmdBackend())
 	m, c := cmdDial(t, address), cmdDial(t, address)

@@ -10,8 +10,8 @@ import (
 	"shoal/internal/wire"
 )
 
-// withLargeKeys has, under names that begin with a prefix, a set and a sorted set of 1,000, a set of 500 of these, and
-// small keys.
+// withLargeKeys stores, under names that begin with a prefix, a set and a sorted set of 1,000, a set of 500 of these,
+// and small keys.
 func withLargeKeys(t *testing.T, prefix string) (ask func(string) string, b *cmdBackend) {
 	b = newCmdBackend()
 	c := cmdConnect(t, b)
@@ -27,7 +27,7 @@ func withLargeKeys(t *testing.T, prefix string) (ask func(string) string, b *cmd
 	return ask, b
 }
 
-func TestALargeKeyIsNotCopiedForWhatNeedsLittleOfIt(t *testing.T) {
+func TestALargeKeyIsNotCopiedForACommandThatReadsLittleOfIt(t *testing.T) {
 	together, _ := withLargeKeys(t, "{k}")
 	apart, b := withLargeKeys(t, "")
 	for _, line := range []string{

@@ -10,7 +10,7 @@ import (
 	"shoal/internal/wire"
 )
 
-// The replies are those of Redis 7.0.15, which is no cluster. Keys of one slot are one operation.
+// The replies are those of Redis 7.0.15, without cluster mode. Keys of one slot are one operation.
 func TestCommandsOnSeveralKeys(t *testing.T) {
 	for name, tags := range map[string][3]string{
 		"one slot": {"{k}a", "{k}b", "{k}c"}, "several slots": {"a", "b", "c"},
@@ -122,7 +122,7 @@ func TestSeveralKeysInAPipeline(t *testing.T) {
 	}
 }
 
-// Commands on keys of one slot are one operation, and others are not held up by it.
+// Commands on keys of one slot are one operation, which does not delay other commands.
 func TestATransactionIsOneOperationPerSlot(t *testing.T) {
 	b := newCmdBackend()
 	c := cmdConnect(t, b)
@@ -136,8 +136,8 @@ func TestATransactionIsOneOperationPerSlot(t *testing.T) {
 	}
 }
 
-// What a group was given it is not given again: so it is answered, and the next call says what is wrong.
-func TestEntriesThatWereTakenAreAnsweredWhenAnotherStreamFails(t *testing.T) {
+// A group is never given an entry twice, so the entries that it took are returned, and the next call reports the error.
+func TestDeliveredEntriesAreReturnedWhenAnotherStreamFails(t *testing.T) {
 	b := newCmdBackend()
 	b.fails["k"] = wire.Result{Status: wire.NoReplicas}
 	const read, failed = "XREADGROUP GROUP g c NOACK STREAMS ", "-NOREPLICAS Not enough good replicas to write."

@@ -7,7 +7,7 @@ import (
 	"shoal/internal/types"
 )
 
-// A command that stores must not let who may only write read its sources, nor who may only read write its target.
+// A command that stores must not let a write-only user read its sources, or a read-only user write its destination.
 func TestACommandThatStoresReadsOneKeyAndWritesAnother(t *testing.T) {
 	for _, cmd := range types.Commands {
 		if cmd.Flags&types.Stores == 0 {

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// CONFIG says up to which size a collection counts as small, for the clients of this node. Replies are those of Redis
-// 7.4.
+// CONFIG sets the size up to which a collection counts as small, for the clients of this node. Replies are those of
+// Redis 7.4.
 func TestEncodingsFollowTheConfiguration(t *testing.T) {
 	cmdConnect(t, newCmdBackend()).dialogue([]cmdCase{
 		{"HSET h a 1 b 2", ":2"}, {"SADD s 1 2", ":2"}, {"SADD t a", ":1"}, {"ZADD z 1 a", ":1"},

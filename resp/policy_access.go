@@ -8,7 +8,8 @@ import (
 	"shoal/internal/script"
 )
 
-// Who may change merge policies and function libraries. catalog.Author gives the rules and their reason.
+// The permission checks for changes of merge policies and function libraries. catalog.Author gives the rules and their
+// reason.
 
 // keyRightsOf returns the keys to which a connection's user has access with a command.
 func keyRightsOf(s *Server, c *Conn, args [][]byte) *acl.KeyRights {

@@ -13,13 +13,13 @@ import (
 )
 
 // Relay tracks the subscriptions of the whole cluster and forwards messages to other nodes. Many connections call it
-// concurrently. All methods except Tell may be called from an event loop.
+// concurrently. All methods except Confirm may be called from an event loop.
 type Relay interface {
 	// Listen changes the number of this node's subscribers to each of the names.
 	Listen(k pubsub.Kind, names []string, by int)
 
-	// Tell waits until the other nodes have confirmed the changes so far, or an operation would time out.
-	Tell()
+	// Confirm waits until the other nodes have confirmed the changes so far, or an operation would time out.
+	Confirm()
 
 	// Publish copies a message to the other nodes that have subscribers for it, and returns the number of those.
 	Publish(m pubsub.Message) (receivers int)
@@ -28,8 +28,8 @@ type Relay interface {
 	Events() types.Events
 	SetEvents(e types.Events)
 
-	// Unheard returns those of the keys for which this node may not see every write.
-	Unheard(keys [][]byte) [][]byte
+	// Uncacheable returns those of the keys for which this node may not see every write.
+	Uncacheable(keys [][]byte) [][]byte
 
 	Topics
 }
@@ -139,7 +139,7 @@ func (b *broker) hasForbidden(c *Conn, u *acl.User) (found bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.index.Of(c, func(k pubsub.Kind, name string, _ int) {
-		found = found || !u.Hears(acl.Channel{Name: []byte(name), Pattern: k == pubsub.Pattern})
+		found = found || !u.MaySubscribe(acl.Channel{Name: []byte(name), Pattern: k == pubsub.Pattern})
 	})
 	return found
 }
@@ -151,17 +151,19 @@ func (b *broker) deliver(m pubsub.Message) (receivers int) {
 	if m.Kind == pubsub.Shard {
 		word = "smessage"
 	}
-	receivers = b.fanOut(b.entitled(b.index.Exactly(m.Kind, m.Channel), m), word, m.Channel, m.Body)
+	receivers = b.fanOut(b.permittedSubscribers(b.index.Exactly(m.Kind, m.Channel), m), word, m.Channel, m.Body)
 	if m.Kind == pubsub.Channel {
 		b.index.Matching(m.Channel, func(pattern string, subscribers []pubsub.Listener[*Conn]) {
-			receivers += b.fanOut(b.entitled(subscribers, m), "pmessage", []byte(pattern), m.Channel, m.Body)
+			permitted := b.permittedSubscribers(subscribers, m)
+			receivers += b.fanOut(permitted, "pmessage", []byte(pattern), m.Channel, m.Body)
 		})
 	}
 	return receivers
 }
 
-// entitled returns the subscribers that may get a message. The announcement of a conflict needs read access to its key.
-func (b *broker) entitled(subscribers []pubsub.Listener[*Conn], m pubsub.Message) []pubsub.Listener[*Conn] {
+// permittedSubscribers returns the subscribers that may get a message. The announcement of a conflict needs read access
+// to its key.
+func (b *broker) permittedSubscribers(subscribers []pubsub.Listener[*Conn], m pubsub.Message) []pubsub.Listener[*Conn] {
 	key, ok := conflictedKey(m.Channel)
 	if !ok {
 		return subscribers
@@ -210,10 +212,10 @@ type noRelay struct {
 	relay *pubsub.Relay
 }
 
-func (a *noRelay) Tell()                      {}
+func (a *noRelay) Confirm()                   {}
 func (a *noRelay) Publish(pubsub.Message) int { return 0 }
 
-func (a *noRelay) Unheard([][]byte) [][]byte { return nil }
+func (a *noRelay) Uncacheable([][]byte) [][]byte { return nil }
 
 func (a *noRelay) Events() types.Events {
 	a.Lock()

@@ -79,8 +79,8 @@ func TestSubscribers(t *testing.T) {
 	b.dialogue([]cmdCase{{"PUBSUB CHANNELS", "[]"}, {"PUBLISH x y", ":0"}})
 }
 
-// In RESP3 messages can be told from replies, so that anything may be sent meanwhile. They come after the reply of the
-// command that they are from.
+// In RESP3 a client can distinguish messages from replies, so a subscriber may send any command. A message follows the
+// reply of the command that published it.
 func TestSubscribersInRESP3(t *testing.T) {
 	_, a, b := pubsubClients(t)
 	a.ask("HELLO 3")
@@ -97,7 +97,7 @@ func TestSubscribersInRESP3(t *testing.T) {
 	b.dialogue([]cmdCase{{"PUBLISH news 2", ":0"}})
 }
 
-func TestSubscriptionsAreToldWithoutReplies(t *testing.T) {
+func TestSubscriptionsAreConfirmedWithRepliesOff(t *testing.T) {
 	_, a, b := pubsubClients(t)
 	a.conn.Write([]byte("CLIENT REPLY OFF\r\nPING\r\n"))
 	a.dialogue([]cmdCase{{"SUBSCRIBE a", `["subscribe" "a" :1]`}})
@@ -108,8 +108,8 @@ func TestSubscriptionsAreToldWithoutReplies(t *testing.T) {
 	a.dialogue([]cmdCase{{"CLIENT REPLY ON", "+OK"}})
 }
 
-// Messages of one publisher come in order, whatever their size, also while the client is busy with commands.
-func TestMessagesComeInOrder(t *testing.T) {
+// Messages of one publisher arrive in order, whatever their size, also while the client is busy with commands.
+func TestMessagesArriveInOrder(t *testing.T) {
 	_, a, b := pubsubClients(t)
 	a.ask("HELLO 3")
 	a.dialogue([]cmdCase{{"SUBSCRIBE n", `>["subscribe" "n" :1]`}})
@@ -134,7 +134,7 @@ func TestMessagesComeInOrder(t *testing.T) {
 	}
 }
 
-// A client that takes nothing is closed at its limit, and nobody waits for it.
+// A subscriber that does not read is disconnected at its limit, and no publisher waits for it.
 func TestASubscriberThatDoesNotRead(t *testing.T) {
 	s, a, b := pubsubClients(t)
 	b.dialogue([]cmdCase{
@@ -150,11 +150,11 @@ func TestASubscriberThatDoesNotRead(t *testing.T) {
 	message := "PUBLISH n " + strings.Repeat("x", 1<<20)
 	for i := 0; b.ask(message) == ":1"; i++ {
 		if i > 200 {
-			t.Fatal("it is never closed")
+			t.Fatal("the subscriber is never disconnected")
 		}
 	}
 	if s.Stats().CutOff.Load() != 1 {
-		t.Error("nobody was cut off")
+		t.Error("no client was disconnected")
 	}
 	if got := b.ask("PUBSUB NUMSUB n"); got != `["n" :0]` {
 		t.Error(got)
@@ -164,7 +164,7 @@ func TestASubscriberThatDoesNotRead(t *testing.T) {
 	}
 }
 
-// All feeds together are bounded: the largest goes first.
+// All outboxes together are bounded, and the client with the largest is disconnected first.
 func TestOutboxesShareMaxmemoryClients(t *testing.T) {
 	s, address := cmdServe(t, newCmdBackend())
 	s.Settings().ClientMemory.Store(6 << 20)
@@ -176,7 +176,7 @@ func TestOutboxesShareMaxmemoryClients(t *testing.T) {
 		b.ask(message)
 		quick.conn.SetDeadline(time.Now().Add(5 * time.Second))
 		if !strings.HasPrefix(quick.read(), `["message" "n"`) {
-			t.Fatalf("who reads has not got message %d", i)
+			t.Fatalf("the subscriber that reads has not received message %d", i)
 		}
 	}
 	if n := s.Stats().CutOff.Load(); n != 1 {
@@ -205,7 +205,7 @@ func TestOutboxSoftLimit(t *testing.T) {
 	}
 }
 
-func TestPublishFromElsewhere(t *testing.T) {
+func TestPublishOutsideACommand(t *testing.T) {
 	s, a, _ := pubsubClients(t)
 	a.ask("SUBSCRIBE n")
 	if n := s.Publish(pubsub.Message{Channel: []byte("n"), Body: []byte("by a script")}); n != 1 {

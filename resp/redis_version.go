@@ -7,7 +7,7 @@ import (
 	"shoal/ring"
 )
 
-// The versions of Redis that a node can report. Clients choose by the version what they send.
+// The versions of Redis that a node can report. Clients choose their commands by the version.
 var (
 	redis74 = script.LatestVersion
 	redis70 = script.Version{Major: 7, Minor: 0, Patch: 15}

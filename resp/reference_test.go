@@ -12,7 +12,7 @@ import (
 
 var update = flag.Bool("update", false, "write docs/reference/commands.md")
 
-// redisCommand is a line of testdata/redis-7.4, what a Redis server tells of one command.
+// redisCommand is a line of testdata/redis-7.4: a Redis server's description of one command.
 type redisCommand struct {
 	name                     string
 	arity, first, last, step int
@@ -47,7 +47,7 @@ func ours() map[string]*Command {
 }
 
 // Cluster clients find a command's keys by these numbers.
-func TestKeysStandWhereRedisHasThem(t *testing.T) {
+func TestKeyPositionsMatchRedis(t *testing.T) {
 	have := ours()
 	for _, r := range redisCommands(t) {
 		c := have[r.name]

@@ -208,7 +208,7 @@ func (s *Server) Started() time.Time { return s.started }
 // Stats are the live counters.
 func (s *Server) Stats() *Stats { return &s.stats }
 
-// ResetStats zeroes the counters of commands and errors, and lets the backend's start over (CONFIG RESETSTAT).
+// ResetStats zeroes the counters of commands and errors, and resets those of the backend (CONFIG RESETSTAT).
 func (s *Server) ResetStats() {
 	for _, c := range s.opts.Commands.All() {
 		c.resetStats()

@@ -79,7 +79,8 @@ func converse(t *testing.T, addr, request string) string {
 	return string(reply)
 }
 
-// Each of these harmed a server whose parser met the network unguarded. Each gets Redis's answer, and the node lives.
+// Each of these inputs harmed a server that passed it to an unguarded parser. Each gets Redis's reply, and the node
+// keeps running.
 func TestHostileBytes(t *testing.T) {
 	s, addr := serveLoopback(t, Options{})
 	for request, want := range map[string]string{
@@ -176,15 +177,15 @@ func TestMaxClients(t *testing.T) {
 	}
 }
 
-// A client that pipelines large reads and takes no answer makes the pipeline wait: only the first batch was read.
-func TestReplyThatIsNeverReadHoldsThePipeline(t *testing.T) {
+// A client that pipelines large reads and reads no reply makes the pipeline wait: only the first batch was read.
+func TestAnUnreadReplyBlocksThePipeline(t *testing.T) {
 	b := newNoteBackend()
 	b.rows.set("large", strings.Repeat("v", 1<<20))
 	ln := newPipeListener()
 	startServer(t, Options{Backend: b, IsLoopback: func(net.Addr) bool { return true }}, ln)
 	conn, writes := ln.connect(t)
 	io.WriteString(conn, "mget large large large\n"+strings.Repeat("get large\n", 100)+"quit\n")
-	<-writes // the first write has begun, and nothing takes it
+	<-writes // the first write has begun, and the client does not read it
 	b.mu.Lock()
 	gets := b.gets
 	b.mu.Unlock()
@@ -193,11 +194,11 @@ func TestReplyThatIsNeverReadHoldsThePipeline(t *testing.T) {
 	}
 	n, err := io.Copy(io.Discard, conn)
 	if want := int64(103*(len("$1048576\r\n")+1<<20+2) + len("*3\r\n+OK\r\n")); n != want || err != nil {
-		t.Errorf("then %d bytes of %d came, %v", n, want, err)
+		t.Errorf("then %d bytes of %d arrived, %v", n, want, err)
 	}
 }
 
-func TestCloseLetsTheRunningPipelineAnswer(t *testing.T) {
+func TestCloseLetsTheRunningPipelineReply(t *testing.T) {
 	b := newNoteBackend()
 	running, proceed := make(chan bool), make(chan bool)
 	b.onExec = func([]wire.Op) { running <- true; <-proceed }
@@ -227,7 +228,7 @@ func TestCloseLetsTheRunningPipelineAnswer(t *testing.T) {
 	}
 }
 
-// Out of descriptors: accepting pauses instead of spinning, and goes on.
+// When file descriptors run out, the server pauses accepting instead of spinning, and then continues.
 func TestAcceptErrorsAreSurvived(t *testing.T) {
 	ln := newPipeListener()
 	for range 3 {
@@ -319,7 +320,7 @@ func (l *pipeListener) connect(t *testing.T) (net.Conn, <-chan bool) {
 	near, far := net.Pipe()
 	t.Cleanup(func() { near.Close() })
 	writes := make(chan bool, 1)
-	l.conns <- &writeNoticing{Conn: far, writes: writes}
+	l.conns <- &writeNotifier{Conn: far, writes: writes}
 	return near, writes
 }
 
@@ -344,13 +345,13 @@ type pipeAddr struct{}
 func (pipeAddr) Network() string { return "pipe" }
 func (pipeAddr) String() string  { return "pipe" }
 
-// writeNoticing tells when a write begins; notices nobody waits for are dropped.
-type writeNoticing struct {
+// writeNotifier signals when a write begins. It drops a signal that no goroutine waits for.
+type writeNotifier struct {
 	net.Conn
 	writes chan bool
 }
 
-func (w *writeNoticing) Write(b []byte) (int, error) {
+func (w *writeNotifier) Write(b []byte) (int, error) {
 	select {
 	case w.writes <- true:
 	default:

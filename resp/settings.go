@@ -31,12 +31,12 @@ type Settings struct {
 	ClockOffset atomic.Int64 // ms: see DEBUG CLOCK-OFFSET
 	KeepExpired atomic.Bool  // expired data is not reclaimed in the background: see DEBUG SET-ACTIVE-EXPIRE
 
-	SlowerThan  atomic.Int64 // slowlog-log-slower-than, µs; negative: no call is logged
-	SlowMost    atomic.Int64 // slowlog-max-len
-	ACLLogMost  atomic.Int64 // acllog-max-len
-	AllChannels atomic.Bool  // acl-pubsub-default: new users may use all channels
-	LatencyFrom atomic.Int64 // latency-monitor-threshold, ms; 0: not watched
-	ListDepth   atomic.Int64 // list-compress-depth; has no effect, and exists for tools that save and restore it
+	SlowerThan       atomic.Int64 // slowlog-log-slower-than, µs; negative: no call is logged
+	SlowLogMaxLen    atomic.Int64 // slowlog-max-len
+	ACLLogMaxLen     atomic.Int64 // acllog-max-len
+	AllChannels      atomic.Bool  // acl-pubsub-default: new users may use all channels
+	LatencyThreshold atomic.Int64 // latency-monitor-threshold, ms; 0: not watched
+	ListDepth        atomic.Int64 // list-compress-depth; has no effect, and exists for tools that save and restore it
 
 	MaxMemory     atomic.Int64           // maxmemory, bytes of data that the node holds; 0: no bound
 	MemorySamples atomic.Int64           // maxmemory-samples: keys that are compared for each one that is evicted
@@ -87,8 +87,8 @@ func NewSettings() *Settings {
 	s.ProtectedMode.Store(true)
 	s.TrackedKeys.Store(1_000_000)
 	s.SlowerThan.Store(10_000)
-	s.SlowMost.Store(128)
-	s.ACLLogMost.Store(128)
+	s.SlowLogMaxLen.Store(128)
+	s.ACLLogMaxLen.Store(128)
 	s.PubsubBuffer.Store(&bufferLimit{hard: 32 << 20, soft: 8 << 20, time: time.Minute})
 	return s
 }

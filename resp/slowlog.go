@@ -21,13 +21,13 @@ type slowCall struct {
 	client, name string
 }
 
-// What is kept of a call, as in Redis.
+// The limits on the logged arguments of a call, as in Redis.
 const (
 	slowArgs   = 32
 	slowLength = 128
 )
 
-func (l *slowLog) add(now time.Time, d time.Duration, args [][]byte, c namedClient, most int) {
+func (l *slowLog) add(now time.Time, d time.Duration, args [][]byte, c namedClient, limit int) {
 	call := slowCall{
 		unix: now.Unix(), micros: d.Microseconds(), args: shortened(args), client: c.RemoteAddr(), name: c.Name(),
 	}
@@ -36,13 +36,13 @@ func (l *slowLog) add(now time.Time, d time.Duration, args [][]byte, c namedClie
 	call.id = l.next
 	l.next++
 	l.list = append(l.list, call)
-	if over := len(l.list) - most; over > 0 {
+	if over := len(l.list) - limit; over > 0 {
 		clear(l.list[:over])
 		l.list = l.list[over:] // append reallocates once the capacity is used up
 	}
 }
 
-// shortened copies arguments, long ones and many of them in part.
+// shortened copies arguments, and truncates long ones and long lists of them.
 func shortened(args [][]byte) []string {
 	out := make([]string, 0, min(len(args), slowArgs))
 	for i, arg := range args {

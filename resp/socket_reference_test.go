@@ -62,7 +62,7 @@ func referenceMultibulk(data string, maxBulk int, noAuth bool) (args []string, r
 		return nil, "", false, proto.ErrMultibulkNoAuth
 	}
 	if noAuth {
-		maxBulk = math.MaxInt // the stricter limit speaks for both
+		maxBulk = math.MaxInt // the stricter limit covers both
 	}
 	for i := 0; i < n; i++ {
 		if data == "" {

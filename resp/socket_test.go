@@ -137,7 +137,8 @@ func TestSocketIsStrictBeforeAuth(t *testing.T) {
 	}
 }
 
-// Before AUTH commands come one by one, so that AUTH lifts the limits for what follows it in the same packet.
+// Before AUTH, commands are parsed one at a time, so that AUTH lifts the limits for the commands that follow it in the
+// same packet.
 func TestSocketStopsAfterEachCommandBeforeAuth(t *testing.T) {
 	g := newTestSocket(&scriptConn{pieces: []string{"*2\r\n$4\r\nAUTH\r\n$1\r\np\r\n*11\r\n"}}, true)
 	if err := g.nextPipeline(); err != nil {
@@ -175,7 +176,7 @@ func endless(first, rest string, n int) []string {
 }
 
 // An announced length takes no memory: the buffer stays within twice what has arrived.
-func TestSocketGrowsByWhatArrived(t *testing.T) {
+func TestSocketBufferGrowsWithReceivedBytes(t *testing.T) {
 	const arrived = 100 << 10
 	g := newTestSocket(&scriptConn{pieces: []string{"*1\r\n$60000000\r\n" + strings.Repeat("x", arrived)}}, false)
 	if err := g.nextPipeline(); err != io.EOF {
@@ -186,7 +187,7 @@ func TestSocketGrowsByWhatArrived(t *testing.T) {
 	}
 }
 
-// One byte at a time is the worst case of parsers that start over: here it costs a look per byte.
+// One byte at a time is the worst case of parsers that start over: this one examines each byte about once.
 func TestSocketIsLinear(t *testing.T) {
 	value := strings.Repeat("v", 300<<10)
 	data := fmt.Sprintf("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$%d\r\n%s\r\n", len(value), value)
@@ -197,7 +198,7 @@ func TestSocketIsLinear(t *testing.T) {
 }
 
 // A command of very many short arguments is moved to a larger buffer a few times only, not once per few kilobytes.
-func TestSocketGrowsInGreatSteps(t *testing.T) {
+func TestSocketBufferGrowsInLargeSteps(t *testing.T) {
 	const args = 300_000
 	conn := &scriptConn{pieces: []string{fmt.Sprintf("*%d\r\n", args) + strings.Repeat("$6\r\nabcdef\r\n", args)}}
 	g := newTestSocket(conn, false)
@@ -209,7 +210,7 @@ func TestSocketGrowsInGreatSteps(t *testing.T) {
 	}
 }
 
-// The property that makes the parser safe to reason about: what it finds depends on the bytes only.
+// The parser's result depends only on the bytes, not on how they are split. That makes it safe to reason about.
 func TestSocketIsSplitInvariant(t *testing.T) {
 	skipBulkTest(t)
 	if looping {

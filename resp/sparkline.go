@@ -9,7 +9,7 @@ import (
 const (
 	graphColumns = 80
 	graphRows    = 4
-	graphSteps   = "_o#" // a column ends in one of these, and stands on bars
+	graphSteps   = "_o#" // a column ends in one of these, on top of bars
 )
 
 // latencyGraph is LATENCY GRAPH as Redis draws it: a column for each second that had such an event, and below it how

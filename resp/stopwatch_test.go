@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// A script is ended for what it does, and not because the machine was busy with something else.
-func TestAStandstillIsNoRunningTime(t *testing.T) {
+// A script is stopped for its own running time, and not because the machine was busy with something else.
+func TestStopwatchExcludesTimeWithoutACPU(t *testing.T) {
 	now := time.Unix(0, 0)
 	s := NewStopwatch(now)
 	now = now.Add(time.Minute)

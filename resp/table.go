@@ -49,13 +49,13 @@ func Commands() *Table {
 	return t
 }
 
-// addTo gives a data command that has subcommands those that are no data commands.
+// addTo adds subcommands that are not data commands to a data command that has subcommands.
 func addTo(commands []*Command, name string, subcommands []*Command) {
 	i := slices.IndexFunc(commands, func(c *Command) bool { return c.Name == name })
 	commands[i].Subcommands = append(commands[i].Subcommands, subcommands...)
 }
 
-// describe fills in what the documentation says of a command. A data command has brought its own.
+// describe fills in a command's documentation. A data command already has its own.
 func describe(c *Command) {
 	if c.Name == "help" {
 		c.Help = types.Help{

@@ -106,7 +106,7 @@ func (t *commandTimer) record(c namedClient, cmd *Command, args [][]byte, d time
 
 // isSlow reports whether a duration reaches the threshold of SLOWLOG or of LATENCY.
 func (t *commandTimer) isSlow(d time.Duration) bool {
-	limit, from := t.settings.SlowerThan.Load(), t.settings.LatencyFrom.Load()
+	limit, from := t.settings.SlowerThan.Load(), t.settings.LatencyThreshold.Load()
 	return limit >= 0 && d.Microseconds() >= limit || from > 0 && d.Milliseconds() >= from
 }
 
@@ -116,9 +116,9 @@ func (t *commandTimer) logsAll() bool { return t.settings.SlowerThan.Load() == 0
 // logSlow adds a call to the logs whose threshold it reaches.
 func (t *commandTimer) logSlow(c namedClient, cmd *Command, args [][]byte, d time.Duration) {
 	if limit := t.settings.SlowerThan.Load(); limit >= 0 && d.Microseconds() >= limit && !cmd.Has(FlagSkipSlowlog) {
-		t.slowLog.add(t.now(), d, redacted(cmd, args), c, int(t.settings.SlowMost.Load()))
+		t.slowLog.add(t.now(), d, redacted(cmd, args), c, int(t.settings.SlowLogMaxLen.Load()))
 	}
-	if from := t.settings.LatencyFrom.Load(); from > 0 && d.Milliseconds() >= from {
+	if from := t.settings.LatencyThreshold.Load(); from > 0 && d.Milliseconds() >= from {
 		event := "command"
 		if cmd.Has(FlagFast) {
 			event = "fast-command"

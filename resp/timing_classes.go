@@ -30,7 +30,7 @@ func (c *Command) Class() string {
 type Duration struct {
 	Calls   uint64
 	Seconds float64            // all together
-	UpTo    map[float64]uint64 // calls that took at most so many seconds, among them those of lesser ones
+	UpTo    map[float64]uint64 // calls that took at most the given seconds, cumulatively
 }
 
 // Durations returns the call durations by command class, since the start or the last ResetStats. It omits blocking

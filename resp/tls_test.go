@@ -10,8 +10,8 @@ import (
 	"shoal/internal/transport/secure"
 )
 
-// cmdSealed opens a port with TLS beside the one that a server has.
-func cmdSealed(t *testing.T, s *Server) (address string) {
+// cmdServeTLS opens a TLS port beside a server's plain one.
+func cmdServeTLS(t *testing.T, s *Server) (address string) {
 	t.Helper()
 	files, err := secure.Issue(t.TempDir(), "127.0.0.1")
 	if err != nil {
@@ -29,7 +29,7 @@ func cmdSealed(t *testing.T, s *Server) (address string) {
 	return ln.Addr().String()
 }
 
-func cmdDialSealed(t *testing.T, address string) *cmdClient {
+func cmdDialTLS(t *testing.T, address string) *cmdClient {
 	t.Helper()
 	c := cmdDial(t, address)
 	c.conn = tls.Client(c.conn, &tls.Config{InsecureSkipVerify: true})
@@ -38,12 +38,12 @@ func cmdDialSealed(t *testing.T, address string) *cmdClient {
 }
 
 // Node 1 takes clients with TLS and without, node 2 only those without, node 3 only those with.
-func TestClientsAreToldThePortsThatTheyCanUse(t *testing.T) {
+func TestTopologyListsThePortsThatAClientCanUse(t *testing.T) {
 	b := newCmdBackend()
 	b.ring = threeNodes(t)
 	b.ring.Members[0].TLS, b.ring.Members[2].TLS = 6380, 6379
 	s, address := cmdServe(t, b)
-	plain, tls := cmdDial(t, address), cmdDialSealed(t, cmdSealed(t, s))
+	plain, tls := cmdDial(t, address), cmdDialTLS(t, cmdServeTLS(t, s))
 	for _, x := range []struct {
 		c          *cmdClient
 		ask, wants string
@@ -76,23 +76,23 @@ func TestClientsAreToldThePortsThatTheyCanUse(t *testing.T) {
 	}
 }
 
-// What no owner can serve to a client, the node that it is connected with does: any node answers any command.
-func TestWithoutAnOwnerOfTheirKindClientsStayWhereTheyAre(t *testing.T) {
+// If no owner of a slot has a port for a client, the client's own node serves the slot: any node answers any command.
+func TestANodeServesSlotsWhoseOwnersHaveNoPortForTheClient(t *testing.T) {
 	b := newCmdBackend()
 	b.ring = threeNodes(t)
 	b.ring.Members[0].TLS = 6380
 	s, _ := cmdServe(t, b)
 	const one = `["10.0.0.1" :6380 "one" []]`
-	if got := named(cmdDialSealed(t, cmdSealed(t, s)).ask("CLUSTER SLOTS")); got != "[[:0 :16383 "+one+"]]" {
+	if got := named(cmdDialTLS(t, cmdServeTLS(t, s)).ask("CLUSTER SLOTS")); got != "[[:0 :16383 "+one+"]]" {
 		t.Errorf("got %s", got)
 	}
 }
 
-// A connection under TLS is a client as any other: pipelines, large values, errors, and its limits.
-func TestClientsUnderTLS(t *testing.T) {
+// A TLS connection behaves like any other in pipelines, large values, errors and limits.
+func TestTLSClients(t *testing.T) {
 	s, _ := cmdServe(t, newCmdBackend())
-	address := cmdSealed(t, s)
-	c := cmdDialSealed(t, address)
+	address := cmdServeTLS(t, s)
+	c := cmdDialTLS(t, address)
 	large := strings.Repeat("x", 3<<20)
 	c.dialogue([]cmdCase{
 		{"SET k " + large, "+OK"},
@@ -106,8 +106,8 @@ func TestClientsUnderTLS(t *testing.T) {
 		}
 	}
 	s.Settings().MaxClients.Store(1)
-	if got := cmdDialSealed(t, address).read(); got != "-ERR max number of clients reached" {
-		t.Errorf("one too many is told %s", got)
+	if got := cmdDialTLS(t, address).read(); got != "-ERR max number of clients reached" {
+		t.Errorf("the client beyond the limit got %s", got)
 	}
 	if got := c.ask("QUIT") + c.read(); got != "+OKclosed" {
 		t.Errorf("QUIT: %s", got)

@@ -198,7 +198,7 @@ func (x *trackingTable) invalidateUnobserved(c *Conn) {
 	if len(t.read) == 0 {
 		return
 	}
-	if keys := x.relay.Unheard(t.read); len(keys) > 0 {
+	if keys := x.relay.Uncacheable(t.read); len(keys) > 0 {
 		x.mu.Lock()
 		x.send(c, keys)
 		x.mu.Unlock()

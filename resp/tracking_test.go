@@ -20,7 +20,7 @@ func (c *cmdClient) pushed(want string) {
 	}
 }
 
-// Who has read a key is told once when it changes, after the reply that has the value.
+// A client that has read a key gets one invalidation when it changes, after the reply that has the value.
 func TestTracking(t *testing.T) {
 	s, a, _ := pubsubClients(t)
 	a.ask("HELLO 3")
@@ -36,7 +36,7 @@ func TestTracking(t *testing.T) {
 	}
 	s.ChangedAll()
 	a.pushed(`>["invalidate" nil]`)
-	s.ChangedAll() // there is nothing left that it could have
+	s.ChangedAll() // the client has nothing cached any more
 	a.dialogue([]cmdCase{{"PING", "+PONG"}, {"GET y", "nil"}, {"CLIENT TRACKING OFF", "+OK"}})
 	s.Changed(written(0, "y"))
 	a.dialogue([]cmdCase{{"PING", "+PONG"}})
@@ -88,8 +88,8 @@ func TestTrackingOptions(t *testing.T) {
 	a.pushed(`>["invalidate" ["c1"]]`)
 }
 
-// A client of RESP2 names another one that listens for it.
-func TestTrackingByAnother(t *testing.T) {
+// A RESP2 client redirects its invalidations to another client.
+func TestTrackingRedirect(t *testing.T) {
 	s, a, b := pubsubClients(t)
 	id := strings.TrimPrefix(b.ask("CLIENT ID"), ":")
 	b.dialogue([]cmdCase{{"SUBSCRIBE __redis__:invalidate", `["subscribe" "__redis__:invalidate" :1]`}})
@@ -112,7 +112,7 @@ func TestTrackingByAnother(t *testing.T) {
 	}
 }
 
-// Who falls out of a full table is told as if the key had changed.
+// A client whose key is evicted from a full table gets an invalidation, as if the key had changed.
 func TestTrackingTableIsBounded(t *testing.T) {
 	s, a, b := pubsubClients(t)
 	a.ask("HELLO 3")

@@ -17,7 +17,7 @@ const (
 	maxWatchedKeys      = batchOps
 )
 
-// transactionState is where a connection stands between MULTI and the end of EXEC.
+// transactionState is the state of a connection between MULTI and the end of EXEC.
 type transactionState uint8
 
 const (

@@ -50,7 +50,7 @@ func TestTransactions(t *testing.T) {
 			{"EXEC", "[-ERR syntax error -ERR value is not an integer or out of range -ERR wrong number of arguments " +
 				"for 'mset' command +OK]"}, {"GET e", `"5"`},
 		},
-		"what is for the connection": {
+		"connection commands": {
 			{"MULTI", "+OK"}, {"PING", "+QUEUED"}, {"CLIENT SETNAME x", "+QUEUED"}, {"CLIENT GETNAME", "+QUEUED"},
 			{"GET nosuch", "+QUEUED"},
 			{"SELECT 0", "+QUEUED"}, {"EXEC", `[+PONG +OK "x" nil +OK]`},
@@ -75,7 +75,7 @@ func TestTransactions(t *testing.T) {
 	}
 }
 
-// A transaction may come in many pieces: nothing of it may point into the buffer that they were read into.
+// A transaction may arrive in many pieces, so it must not point into the buffer that they were read into.
 func TestATransactionInPieces(t *testing.T) {
 	b := newCmdBackend()
 	c := cmdConnect(t, b)
@@ -97,8 +97,8 @@ func TestATransactionInPieces(t *testing.T) {
 	}
 }
 
-// Commands on one key are one operation however many they are and whatever stands between them.
-func TestNobodysCommandComesBetween(t *testing.T) {
+// Commands on one key are one operation however many they are and whatever commands lie between them.
+func TestATransactionsCommandsOnOneKeyAreOneOperation(t *testing.T) {
 	b := newCmdBackend()
 	c := cmdConnect(t, b)
 	var all strings.Builder
@@ -126,8 +126,8 @@ func TestNobodysCommandComesBetween(t *testing.T) {
 	}
 }
 
-// What fails on one key does so for all of its commands, and for no others. Clients send a transaction again as a whole
-// when its first command answers NOREPLICAS and the like: so that is answered only if nothing of it is written.
+// A failure on one key fails all commands on that key, and no others. Clients resend a whole transaction when its first
+// command replies NOREPLICAS or a similar error, so that reply is given only if none of the transaction is written.
 func TestAKeyOfATransactionFails(t *testing.T) {
 	b := newCmdBackend()
 	b.fails["k"] = wire.Result{Status: wire.NoReplicas}
@@ -140,7 +140,7 @@ func TestAKeyOfATransactionFails(t *testing.T) {
 	})
 }
 
-// What one connection queues is bounded, and given back at its end.
+// The memory that one connection queues is bounded, and released when the connection ends.
 func TestATransactionIsBounded(t *testing.T) {
 	s, address := cmdServe(t, newCmdBackend())
 	s.Settings().QueryBuffer.Store(minQueryBuffer)
@@ -152,7 +152,7 @@ func TestATransactionIsBounded(t *testing.T) {
 			refused++
 		}
 	}
-	nothingHeld := func() bool { // what a command held is given back after its reply
+	nothingHeld := func() bool { // a command's memory is released after its reply
 		for limit := time.Now().Add(5 * time.Second); s.budgets.clients.used.Load() != 0 && time.Now().Before(limit); {
 			runtime.Gosched()
 		}
@@ -186,8 +186,8 @@ func TestClientListShowsTransactions(t *testing.T) {
 	}
 }
 
-// A command on keys of several slots runs by itself, between those before and behind it.
-func TestNoTransactionIsSentAgainOfWhichAPartIsWritten(t *testing.T) {
+// A command on keys of several slots runs by itself, between those before and after it.
+func TestAPartlyWrittenTransactionGetsNoRetryableError(t *testing.T) {
 	b := newCmdBackend()
 	b.fails["k"] = wire.Result{Status: wire.ClusterDown}
 	const failed = "CLUSTERDOWN The cluster is down"
@@ -201,7 +201,7 @@ func TestNoTransactionIsSentAgainOfWhichAPartIsWritten(t *testing.T) {
 	})
 }
 
-// A message tells of what its transaction did, and must not come twice when a client sends that again.
+// A message announces its transaction's writes, and must not be published twice when a client resends the transaction.
 func TestATransactionThatIsRefusedPublishesNothing(t *testing.T) {
 	b := newCmdBackend()
 	b.fails["k"] = wire.Result{Status: wire.NoReplicas}

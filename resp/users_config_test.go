@@ -145,7 +145,7 @@ func TestChangedUsersWinAndUnchangedOnesDoNot(t *testing.T) {
 			declare("a on >1", "b on >3", "c on >1")
 			n.start(t).wantLogins(t, "a:2", "b:3", "!b:2", "!c:1", "!d:1", "manual:1")
 
-			// What the node wrote itself is not an edit, and does not hide a changed requirepass.
+			// A file that the node wrote itself is not an edit, and does not hide a changed requirepass.
 			n.run(t, "ACL SETUSER default -flushall", save, "ACL DELUSER manual", "ACL SETUSER a resetpass >4")
 			n.password = "toor"
 			n.start(t).wantLogins(t, "a:4", "!manual:1", "default:toor", "!default:root")

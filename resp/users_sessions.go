@@ -77,7 +77,7 @@ func (s *Server) enforce(by *Conn, changed []catalog.ChangedUser, validUntil fun
 		}
 		switch user := users.Named(name); {
 		case user == nil || a != nil && users.Account(name) != a || s.broker.hasForbidden(c, user):
-			expel(by, c)
+			disconnect(by, c)
 		case l.at > at && !user.AcceptsHash(l.passwordHash):
 			c.logOut()
 		case c.blockedCall.Load().forbidden(&s.access, user):
@@ -95,8 +95,8 @@ func (c *Conn) logOut() {
 	}
 }
 
-// expel closes a connection. If it is by, the one that runs the command, it gets its reply first.
-func expel(by, c *Conn) {
+// disconnect closes a connection. If it is by, the one that runs the command, it gets its reply first.
+func disconnect(by, c *Conn) {
 	c.authed.Store(false)
 	if c == by {
 		c.CloseAfterReply()

@@ -61,8 +61,9 @@ func TestWatch(t *testing.T) {
 	c.dialogue([]cmdCase{{"MULTI", "+OK"}, {"SET g 2", "+QUEUED"}, {"EXEC", "nil"}, {"GET g", `"1"`}})
 }
 
-// Nobody's write can come between the two.
-func TestWatchedKeysAreComparedWhereTheyAreWrittenWhateverIsReadBehind(t *testing.T) {
+// The check of the watched key and its write are one operation even if a barrier follows, so no other write can come
+// between them.
+func TestAWatchedKeyIsCheckedWithItsWriteDespiteALaterBarrier(t *testing.T) {
 	b := newCmdBackend()
 	cmdConnect(t, b).dialogue([]cmdCase{
 		{"WATCH k", "+OK"}, {"MULTI", "+OK"}, {"SET k 1", "+QUEUED"}, {"DBSIZE", "+QUEUED"}, {"EXEC", "[+OK :1]"},

@@ -100,7 +100,7 @@ func TestPermissions(t *testing.T) {
 		}
 	}
 	if !u.Accepts([]byte("right")) || u.Accepts([]byte("wrong")) || u.Free() || !Everything(c, "").Free() {
-		t.Error("who is let in?")
+		t.Error("Accepts or Free returns a wrong result")
 	}
 	if off, _ := u.With(c, []string{"off"}); off.Accepts([]byte("right")) {
 		t.Error("a user that is off is let in")

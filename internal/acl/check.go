@@ -113,8 +113,8 @@ func hasChannel(patterns []string, ch Channel) bool {
 	})
 }
 
-// Hears reports whether the user may subscribe to a channel.
-func (u *User) Hears(ch Channel) bool {
+// MaySubscribe reports whether the user may subscribe to a channel.
+func (u *User) MaySubscribe(ch Channel) bool {
 	patterns, all := u.Channels()
 	return all || hasChannel(patterns, ch)
 }

@@ -15,7 +15,7 @@ import (
 // prefix that clients see.
 var ErrTimeout = errors.New("TIMEOUT")
 
-// BeginImport puts databases under import, and returns when every member applies that.
+// BeginImport puts databases under import, and returns when every member has applied that ring map.
 func (o *Operator) BeginImport(ctx context.Context, dbs ring.DatabaseSet) error {
 	if level := o.Membership.Map().Level(); level < ring.Level3 {
 		return fmt.Errorf("an import needs feature level %d, and the cluster is at level %d: upgrade every member, "+
@@ -72,7 +72,7 @@ func (o *Operator) awaitMap(ctx context.Context, needed func(ring.Member) bool) 
 	}
 }
 
-// SettleStep is what a member is asked to wait for. The values are part of the peer protocol.
+// SettleStep is a condition that a member is asked to wait for. The values are part of the peer protocol.
 type SettleStep uint8
 
 // The steps.
@@ -93,7 +93,7 @@ type SettleRequest struct {
 	WaitMs int64      `json:"WaitMs"` // how long it may take
 	Fence  Fence      `json:"Fence"`  // with SettleClients
 
-	// These are for SettleSyncs.
+	// These fields apply to SettleSyncs.
 	Databases ring.DatabaseSet `json:"Databases,omitempty"` // only their partitions are synced; 0: all
 	Fsync     bool             `json:"Fsync,omitempty"`     // afterwards the member fsyncs its log
 }

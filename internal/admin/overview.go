@@ -22,7 +22,7 @@ const (
 type Vitals struct {
 	Reaches []string `json:"reaches"` // the names of the members with which it has a direct connection
 
-	// These cover the commands on keys that its clients have sent in the last one to two seconds.
+	// These fields cover the commands on keys that the member's clients have sent in the last one to two seconds.
 	OpsPerSecond float64 `json:"ops_per_second"`
 	P50          int64   `json:"p50_us"`
 	P99          int64   `json:"p99_us"`
@@ -34,7 +34,7 @@ type Vitals struct {
 	MaxMemory   int64 `json:"max_memory"`
 	Hints       int   `json:"hints"`
 
-	// These cover the partitions that it leads.
+	// These fields cover the partitions that the member leads.
 	Conflicts         int64 `json:"conflicts"`
 	ConflictsDetected int64 `json:"conflicts_detected"`
 

@@ -36,7 +36,7 @@ func TestOverviewWithAnOlderAndASilentNode(t *testing.T) {
 	sameAfterDecoding(t, golden.Open(t, "testdata/overview.golden"), "overview", *v)
 }
 
-func TestMovesSayWhatTheyWaitFor(t *testing.T) {
+func TestMovesReportTheirWaitReasons(t *testing.T) {
 	m := threeMembers()
 	m.Members = append(m.Members, ring.Member{ID: 4, Name: "n4", Weight: 1})
 	m.Next = [][]ring.NodeID{nil, {2, 3, 4}}

@@ -34,7 +34,7 @@ func (l *problemList) add(s severity, node, sentence string) {
 	*l = append(*l, problem{s, node, sentence + "."})
 }
 
-// problems lists what is wrong, errors first.
+// problems lists the cluster's problems, errors first.
 func (v *overview) problems() []problem {
 	list := problemList{}
 	list.addOfData(v)

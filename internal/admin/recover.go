@@ -15,8 +15,9 @@ import (
 
 // RecoverRequest asks a member to start a new generation of a strong database. Its JSON is a wire format.
 type RecoverRequest struct {
-	DB         int    `json:"DB"`
-	Generation uint64 `json:"Generation"` // that has lost its majority; the member refuses if its map has another
+	DB int `json:"DB"`
+	// Generation is the one that has lost its majority. The member refuses if its map has another.
+	Generation uint64 `json:"Generation"`
 }
 
 // Recovery is what STRONG RECOVER would do. Its JSON form is public: keys may be added, but not changed.

@@ -30,7 +30,7 @@ type ringStatus struct {
 	zoned bool // the members are in several zones
 }
 
-// memberStatus is one node of a ringStatus. What only the node itself knows is null if it did not say.
+// memberStatus is one node of a ringStatus. Fields that only the node itself knows are null if it did not answer.
 type memberStatus struct {
 	Name        string                 `json:"name"`
 	ID          string                 `json:"id"`
@@ -100,7 +100,8 @@ func (st *ringStatus) json() (string, error) {
 	return string(raw) + "\n", err
 }
 
-// text is the status for people. Scripts read its columns by position, so new ones go to the end and have no blanks.
+// text is the human-readable status. Scripts read its columns by position, so new ones go to the end and have no
+// blanks.
 func (st *ringStatus) text() string {
 	var b strings.Builder
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)

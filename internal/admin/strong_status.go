@@ -38,7 +38,7 @@ type DatabaseStatus struct {
 	Keys        int64           `json:"keys"`
 	Switch      *SwitchProgress `json:"switch,omitempty"` // the current or last one
 
-	// Without a majority among the nodes that answer, these say why the database may have one elsewhere.
+	// Without a majority among the nodes that answer, these fields say why the database may have one elsewhere.
 	Silent      []string `json:"silent_nodes,omitempty"`
 	Unconfirmed bool     `json:"unconfirmed,omitempty"` // its only node was restored, and the cluster may have grown
 }
@@ -95,7 +95,7 @@ func (g group) newest() replica {
 	return g.replicas[max(0, slices.IndexFunc(g.replicas, func(r replica) bool { return !g.lapsed(r) }))]
 }
 
-// intactVoters counts the voters that answer and still have all that they acknowledged.
+// intactVoters counts the voters that answer and still have every entry that they acknowledged.
 func (g group) intactVoters() (n int) {
 	voters := g.newest().Voters
 	for _, r := range g.replicas {
@@ -261,7 +261,7 @@ func describeProblems(list []DatabaseStatus) (lines string) {
 	return lines
 }
 
-// problem says what is most wrong with a database, as the predicate of a sentence; "" if nothing.
+// problem describes a database's worst problem, as the predicate of a sentence; "" if it has none.
 func (d DatabaseStatus) problem() (severity, string) {
 	switch strongNow := d.Mode == ring.Strong.String(); {
 	case d.Unconfirmed:

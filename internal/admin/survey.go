@@ -19,10 +19,10 @@ type Report struct {
 	Syncing int            `json:"Filling"` // the number of those replicas
 	Lacking int            `json:"Lacking"` // replicas of partitions that it owns which are not in sync
 	Epoch   uint64         `json:"Epoch"`   // of its ring map; 0 from a version that does not send it
-	Rate    int64          `json:"Rate"`    // keys per second that full syncs bring
+	Rate    int64          `json:"Rate"`    // keys per second that full syncs copy
 	Waits   []handoff.Wait `json:"Waits"`
 
-	// Versions before 0.3.0 do not send these.
+	// Versions before 0.3.0 do not send these fields.
 	Version   string                 `json:"Version,omitempty"`
 	DiskBytes *int64                 `json:"DiskBytes,omitempty"`
 	Settings  stats.SharedSettings   `json:"Settings,omitempty"`
@@ -226,7 +226,7 @@ type waitText struct {
 
 func inState(state string) waitText { return waitText{"are " + state, state, "is"} }
 
-// sentence says it of a number of partitions.
+// sentence returns the reason as a sentence about a number of partitions.
 func (w waitText) sentence(partitions int) string {
 	if partitions == 1 {
 		return "1 partition " + w.verb + " " + w.ofOne
@@ -234,7 +234,7 @@ func (w waitText) sentence(partitions int) string {
 	return fmt.Sprintf("%d partitions %s", partitions, w.ofMany)
 }
 
-// describeWait words a reason. awaited is 0 if the wait is for no member in particular.
+// describeWait returns the text of a reason. awaited is 0 if the wait is for no member in particular.
 func (s *survey) describeWait(why handoff.WaitReason, awaited ring.NodeID) waitText {
 	whom := s.nameOf(awaited)
 	if awaited != 0 && s.of[awaited] == nil {

@@ -152,7 +152,8 @@ func (a *attempt) settle(ctx context.Context, fsync bool) error {
 	return a.await(ctx, func() string { return a.Operator.Settler.settleDatabase(a.db, fsync) })
 }
 
-// await repeats a check until it names nothing to wait for. An operator sees that text, and may cancel the switch.
+// await repeats a check until it reports nothing to wait for. An operator sees the check's text, and may cancel the
+// switch.
 func (a *attempt) await(ctx context.Context, check func() (waitsFor string)) error {
 	began := time.Now()
 	for ctx.Err() == nil {
@@ -227,7 +228,7 @@ func (a *attempt) giveUp(ctx context.Context, cause error) bool {
 	return true
 }
 
-// noteStep and noteProblem leave the cause of a cancellation in view while the rest is deleted.
+// noteStep and noteProblem keep the cause of a cancellation visible while the remaining keys are deleted.
 func (a *attempt) noteStep(step SwitchStep) {
 	a.note(a.db, func(p *SwitchProgress) {
 		if p.Step != StepFailed {

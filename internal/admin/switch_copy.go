@@ -19,7 +19,7 @@ import (
 
 // RowStore is a Switcher's access to the keys.
 type RowStore interface {
-	// Exec executes operations as for a client, but whatever maxmemory says: the keys briefly exist twice.
+	// Exec executes operations as for a client, but ignores maxmemory: the keys briefly exist twice.
 	Exec(ops []wire.Op) []wire.Result
 	// Merging takes a snapshot of this node's replica of the partition that holds a database.
 	Merging(db int) (Snapshot, error)

@@ -12,7 +12,7 @@ import (
 	"shoal/ring"
 )
 
-// SwitchStep says how far a switch is. The values are public.
+// SwitchStep is the current step of a switch. The values are public.
 type SwitchStep string
 
 // The steps.
@@ -32,7 +32,7 @@ type SwitchProgress struct {
 	Copied    int64      `json:"copied"`
 	Keys      int64      `json:"keys"`
 	Collapsed int64      `json:"collapsed"`         // copied keys that have lost conflicting values
-	Problem   string     `json:"problem,omitempty"` // what holds it up
+	Problem   string     `json:"problem,omitempty"` // why the switch is delayed
 }
 
 // Switcher carries out the switches that the ring map asks of this node. The map is their only durable state, so a

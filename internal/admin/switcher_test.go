@@ -21,7 +21,7 @@ import (
 
 const switchedDB = 1
 
-// switchFault is what happens at one of a Switcher's calls.
+// switchFault is the fault injected into one of a Switcher's calls.
 type switchFault string
 
 const (
@@ -84,7 +84,7 @@ func newSwitchWorld(t *testing.T, mode ring.Mode, fault switchFault, at int) *sw
 	return w
 }
 
-// start runs a new Switcher. The ring map is all that it has of the previous one.
+// start runs a new Switcher. It inherits only the ring map from the previous one.
 func (w *switchWorld) start() {
 	ctx, stop := context.WithCancel(w.t.Context())
 	w.stop = stop
@@ -101,7 +101,7 @@ func (w *switchWorld) start() {
 
 func (w *switchWorld) mode() ring.DatabaseMode { return w.ring.Modes()[switchedDB] }
 
-// call notes a call, and returns what becomes of it: noFault, refusedOnce, lostAnswer or delayedWrite.
+// call records a call, and returns its fault: noFault, refusedOnce, lostAnswer or delayedWrite.
 func (w *switchWorld) call(kind string) switchFault {
 	w.calls = append(w.calls, kind)
 	if len(w.calls) != w.faultAt {

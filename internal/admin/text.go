@@ -23,7 +23,7 @@ func byName(members []ring.Member) []ring.Member {
 	return list
 }
 
-// owned counts, what a member owns now, and what it will own once all moves are done.
+// owned counts the replicas that a member owns now, and those that it will own once all moves are done.
 func (s *survey) owned(m *ring.Map, id ring.NodeID) (has, will owned) {
 	for i := range m.Q {
 		p := ring.Partition(i)

@@ -12,8 +12,8 @@ import (
 
 // Author is a user who changes function libraries. The zero value may change any.
 //
-// A merge policy reads and writes keys for no user in particular. So whoever decides what it does must have read and
-// write access to its keys:
+// A merge policy reads and writes keys for no user in particular. So a user who controls its behavior must have read
+// and write access to its keys:
 //   - A user may set or delete a policy, or change a library that defines its function, only with access to all keys of
 //     its pattern.
 //   - A library records the key rights of the user who loaded it, and merges no other key. That covers a library which

@@ -113,7 +113,7 @@ func (p *Policies) adopt(list []policyEntry) error {
 	return nil
 }
 
-// rebuild replaces the current set, and forgets the oldest tombstones.
+// rebuild replaces the current set, and drops the oldest tombstones.
 func (p *Policies) rebuild() {
 	var live []policy.Policy
 	var deleted []policyEntry

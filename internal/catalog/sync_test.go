@@ -102,7 +102,7 @@ func addUsers(t *testing.T, to userStore, prefix string, count, size int) []byte
 	return raw
 }
 
-func TestPublishDeliversOrSaysWhyNot(t *testing.T) {
+func TestPublishDeliversOrReturnsAnError(t *testing.T) {
 	busy := errors.New("busy")
 	alwaysBusy := make([]error, 100)
 	for i := range alwaysBusy {

@@ -39,7 +39,7 @@ func (u *Users) SaveFile() error {
 	return u.NoteWritten(lines)
 }
 
-// readFile parses the file, which has a line for each user. The error lists all mistakes, in Redis's words.
+// readFile parses the file, which has a line for each user. The error lists all mistakes, with Redis's texts.
 func (u *Users) readFile() (declarations, error) {
 	text, err := u.file.Read()
 	if err != nil {

@@ -65,7 +65,7 @@ func (b *blockedClients) runTurns(now int64) bool {
 			continue
 		}
 		if c.ops[t.Key].Code == 0 {
-			c.turns <- resp.Turn{Key: t.Key, Mine: true}
+			c.turns <- resp.Turn{Key: t.Key, ClientRuns: true}
 			continue
 		}
 		v := batchPool.Get().(*batch)

@@ -245,10 +245,10 @@ func (x *evictor) refusesScriptWrite(slot ring.Slot) bool {
 func (x *evictor) trackUses() {
 	var tracker runner.Uses
 	switch by := x.settings.MemoryPolicy.Load().By; {
-	case by == resp.LeastUsed:
+	case by == resp.LFU:
 		x.store.SetAccessStat(engine.UseRate)
 		tracker = uses{x.store.Store, types.Rate}
-	case by == resp.LongIdle || x.settings.MaxMemory.Load() > 0:
+	case by == resp.LRU || x.settings.MaxMemory.Load() > 0:
 		x.store.SetAccessStat(engine.LastUse)
 		tracker = uses{x.store.Store, types.Idle}
 	default:

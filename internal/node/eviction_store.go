@@ -104,7 +104,7 @@ func (v *policyView) Sample(number ring.Partition, random uint64, offer func(evi
 			return
 		}
 		c := evict.Candidate{Ref: wire.Ref{Partition: number, Slot: s.Slot, Key: s.Key}, Score: s.Idle, Bytes: s.Bytes}
-		if policy.By == resp.SoonOver {
+		if policy.By == resp.SoonestExpiry {
 			c.Score = -s.Until
 		} else if s.Idle == engine.NotInMemory {
 			c.Score = evict.BestScore

@@ -60,7 +60,7 @@ func (r *relay) publishEvents() {
 		r.server.Deliver(m)
 	}
 	r.conflicts.announce(r.topics, send)
-	if len(events) == 0 || r.topics.Deaf() {
+	if len(events) == 0 || r.topics.NoSubscribers() {
 		return
 	}
 	publish := func(channel string, body []byte) { send(pubsub.Message{Channel: []byte(channel), Body: body}) }
@@ -90,7 +90,7 @@ func (r *relay) behindBrokenLink(id ring.NodeID) bool {
 
 // releaseConfirmed closes the barriers that all peers have confirmed.
 func (r *relay) releaseConfirmed() {
-	for _, token := range r.topics.Known() {
+	for _, token := range r.topics.Confirmed() {
 		close(r.barriers[token])
 		delete(r.barriers, token)
 	}
@@ -120,11 +120,11 @@ func (s pubsubService) Listen(k pubsub.Kind, names []string, by int) {
 	})
 }
 
-func (s pubsubService) Tell() {
+func (s pubsubService) Confirm() {
 	r, barrier := s.relay, make(chan struct{})
 	s.exec.soon(func(now int64) {
 		r.lastBarrier++
-		if s.exec.service.closed || r.topics.Tell(r.lastBarrier, now+r.opts.Timeout.Milliseconds()) {
+		if s.exec.service.closed || r.topics.Confirm(r.lastBarrier, now+r.opts.Timeout.Milliseconds()) {
 			close(barrier)
 			return
 		}
@@ -143,7 +143,7 @@ func (s pubsubService) SetEvents(e types.Events) {
 		s.relay.topics.Set(s.relay.clock.wall(), e)
 		s.relay.applyEventSetting()
 	})
-	s.Tell()
+	s.Confirm()
 }
 
 // Publish needs a tick only if another node has a subscriber.
@@ -180,7 +180,7 @@ func (s pubsubService) Count(k pubsub.Kind) (n int) {
 	return n
 }
 
-func (s pubsubService) Unheard(keys [][]byte) (uncacheable [][]byte) {
+func (s pubsubService) Uncacheable(keys [][]byte) (uncacheable [][]byte) {
 	s.exec.locked(func() { uncacheable = s.relay.uncacheable(keys) })
 	return uncacheable
 }

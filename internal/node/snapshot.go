@@ -24,7 +24,7 @@ func (x *executor) fillStatus(st *stats.Status) {
 	st.DiskFull = m.Disks.Own() > wire.SpaceAmple
 	st.DiskStalled = m.Disks.Stall.Stalled()
 	st.Unsupported, st.FramesSent, st.Combined = m.Unsupported, x.ticks.framesSent, x.batches.combiner.Saved
-	st.Pending, st.PacePercent, st.MindsClients = m.Coord.Pending(), m.RatePercent(), m.Throttled(now)
+	st.Pending, st.PacePercent, st.RepairThrottled = m.Coord.Pending(), m.RatePercent(), m.Throttled(now)
 	st.Coord, st.Sync, st.Compare = m.Coord.Stats, m.Syncer.Stats, m.Comparer.Stats
 	st.Handoff, st.GC, st.Close = m.Keeper.Stats, m.Collector.Stats, m.Retirer.Stats
 	st.CompareAgeMs, st.CompareDue = m.Comparer.Age(now), m.Comparer.Due(now)

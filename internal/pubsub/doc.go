@@ -6,7 +6,7 @@
 //
 // As in Redis, delivery is at most once, and the messages of one publisher arrive in order. A client whose subscription
 // was confirmed receives everything published afterwards on any node, because the other nodes have acknowledged the
-// subscription by then (Relay.Tell). This holds while there is a route between the nodes: their own connection, or a
+// subscription by then (Relay.Confirm). This holds while there is a route between the nodes: their own connection, or a
 // third node that is connected to both (see router.go). A change of route loses nothing (see session.go). A node that
 // cannot keep up loses messages, and publishers never wait for it.
 //

@@ -38,7 +38,7 @@ type history struct {
 	published []int        // by node, across its boots
 	last      map[path]int // the number of the last message received
 	lossless  bool         // no message may be missed
-	confirmed []uint64     // by node, the last token that Known returned
+	confirmed []uint64     // by node, the last token that Confirmed returned
 }
 
 // path leads from a boot of a node to a node. Publishers are clients, whose connections end with the boot.
@@ -104,7 +104,7 @@ func (h *history) endTick(i int) {
 			}
 		}
 	}
-	for _, token := range r.Known() {
+	for _, token := range r.Confirmed() {
 		h.confirmed[i] = token
 	}
 	r.Reset()
@@ -202,7 +202,7 @@ func (h *history) checkSettled() {
 		name := fmt.Sprint("own", i, "-", h.published[i])
 		r.Listen(Pattern, name, 1)
 		token := h.confirmed[i] + 1
-		alone, receivers := r.Tell(token, 1), h.publish(i)
+		alone, receivers := r.Confirm(token, 1), h.publish(i)
 		h.settle()
 		if !alone && h.confirmed[i] != token {
 			h.t.Fatalf("seed %d: the subscription of node %d is not confirmed", h.seed, i)

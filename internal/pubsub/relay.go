@@ -91,8 +91,8 @@ func (r *Relay) Set(now int64, e types.Events) {
 	}
 }
 
-// Deaf reports whether no client on any node has a subscription.
-func (r *Relay) Deaf() bool {
+// NoSubscribers reports whether no client on any node has a subscription.
+func (r *Relay) NoSubscribers() bool {
 	return r.index.Count(Channel)+r.index.Count(Pattern)+r.index.Count(Shard) == 0 &&
 		!slices.ContainsFunc(r.peers, func(p *peer) bool { return p.everything })
 }
@@ -131,9 +131,9 @@ func (r *Relay) announceAll(p *peer) {
 	r.index.Of(r.self, func(k Kind, name string, n int) { f.push(subscriptionRecord(k, name, n)) })
 }
 
-// Tell reports whether all reachable nodes have acknowledged the announcements so far. If not, the token appears in
-// Known once they have all acknowledged or become unreachable, or the deadline has passed.
-func (r *Relay) Tell(token uint64, until int64) bool {
+// Confirm reports whether all reachable nodes have acknowledged the announcements so far. If not, the token appears in
+// Confirmed once they have all acknowledged or become unreachable, or the deadline has passed.
+func (r *Relay) Confirm(token uint64, until int64) bool {
 	w := wait{token: token, until: until}
 	for _, p := range r.peers {
 		if f := &p.out[control]; f.taken < f.pushed {
@@ -158,8 +158,8 @@ func (r *Relay) settle(now int64) {
 	r.waits = slices.Delete(r.waits, 0, n)
 }
 
-// Known returns the tokens of completed waits. The slice is valid until Reset.
-func (r *Relay) Known() []uint64 { return r.known }
+// Confirmed returns the tokens of completed waits. The slice is valid until Reset.
+func (r *Relay) Confirmed() []uint64 { return r.known }
 
 // Publish sends a message to the peers that have subscribers for it, and returns the number of those subscribers as
 // announced. It copies the message's bytes.
@@ -279,7 +279,7 @@ func (r *Relay) applyRecord(p *peer, b []byte) (ok bool) {
 // Tick completes the waits whose deadline has passed.
 func (r *Relay) Tick(now int64) { r.settle(now) }
 
-// Reset empties Outs and Known.
+// Reset empties Outs and Confirmed.
 func (r *Relay) Reset() {
 	clear(r.router.outs)
 	r.router.outs, r.known = r.router.outs[:0], r.known[:0]

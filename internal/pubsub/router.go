@@ -113,8 +113,8 @@ func (r *router) sendNote(to *link, encoded []byte) {
 	r.outs = append(r.outs, wire.Out{To: to.id, Msg: wire.Message{Kind: wire.MsgStream, ID: notes, Blob: encoded}})
 }
 
-// arrival is what a wire message means to the user of a router: a segment from a process, or that the route to a
-// process may have changed. The zero value means nothing.
+// arrival is the result of a wire message for the user of a router: a segment from a process, or a notice that the
+// route to a process may have changed. The zero value is neither.
 type arrival struct {
 	process  process
 	segment  segment

@@ -66,7 +66,7 @@ func (w *world) endTick(i int) []uint64 {
 		}
 		w.links[link] = append(w.links[link], msgs...)
 	}
-	known := append([]uint64(nil), r.Known()...)
+	known := append([]uint64(nil), r.Confirmed()...)
 	r.Reset()
 	return known
 }
@@ -120,8 +120,8 @@ func TestNothingIsMissedAfterSubscribing(t *testing.T) {
 		for step := range 400 {
 			if step == 50 {
 				w.nodes[listener].Listen([]Kind{Channel, Pattern}[w.rng.IntN(2)], "news", 1)
-				if w.nodes[listener].Tell(7, 1) {
-					t.Fatal("known before it was said")
+				if w.nodes[listener].Confirm(7, 1) {
+					t.Fatal("the subscription is confirmed before it was announced")
 				}
 			}
 			i := w.rng.IntN(4)
@@ -139,7 +139,7 @@ func TestNothingIsMissedAfterSubscribing(t *testing.T) {
 		}
 		w.settle()
 		if since < 0 {
-			t.Fatalf("seed %d: nobody was told", seed)
+			t.Fatalf("seed %d: the subscription was never confirmed", seed)
 		}
 		next := make([]int, 4)
 		for _, m := range w.got[listener] {
@@ -158,7 +158,7 @@ func TestNothingIsMissedAfterSubscribing(t *testing.T) {
 		}
 		for i := range w.got {
 			if i != listener && len(w.got[i]) > 0 {
-				t.Errorf("seed %d: node %d was sent what nobody listens to there", seed, i)
+				t.Errorf("seed %d: node %d got a message for which it has no subscriber", seed, i)
 			}
 		}
 	}
@@ -205,14 +205,14 @@ func TestMessagesGoOnlyToNodesWithSubscribers(t *testing.T) {
 }
 
 // A disconnected node's subscriptions are dropped, and it receives all announcements again when it reconnects.
-func TestConnectionsComeAndGo(t *testing.T) {
+func TestPeersDisconnectAndReconnect(t *testing.T) {
 	w := newWorld(t, 1, 2)
 	w.nodes[0].Listen(Channel, "a", 1)
 	w.settle()
 	w.nodes[1].Publish(text(Channel, "a", "lost"))
 	w.endTick(1)
 	w.nodes[0].Listen(Channel, "b", 1)
-	if w.nodes[0].Tell(1, 1000) {
+	if w.nodes[0].Confirm(1, 1000) {
 		t.Error("known at once")
 	}
 	w.cut(0, 1)
@@ -232,7 +232,7 @@ func TestConnectionsComeAndGo(t *testing.T) {
 }
 
 // A node with too many subscriptions does not announce them individually, and is sent every message.
-func TestALotOfChannels(t *testing.T) {
+func TestTooManySubscriptionsToAnnounce(t *testing.T) {
 	w := newWorld(t, 1, 2)
 	const many = maxAnnouncedBytes/(nameCost+6) + 1000
 	for i := range many {
@@ -291,7 +291,7 @@ func TestASlowNode(t *testing.T) {
 }
 
 // A malformed record breaks the stream but does not crash the node.
-func TestNonsense(t *testing.T) {
+func TestMalformedRecords(t *testing.T) {
 	w := newWorld(t, 1, 2)
 	for _, b := range []string{
 		"\x00", "\x01\x09", "\x02\x00\x07", "\x03\x03\x01\x00", "\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01",

@@ -45,7 +45,7 @@ type clusterRun struct {
 	failed     string   // the error of a queued deletion
 }
 
-// metadataCommands tell nothing about a key's value, so a script may decide by them what to delete.
+// metadataCommands reveal nothing about a key's value, so a script may use them to decide what to delete.
 var metadataCommands = map[string]bool{
 	"exists": true, "type": true, "ttl": true, "pttl": true, "expiretime": true, "pexpiretime": true,
 	"object|idletime": true, "object|freq": true, "object|encoding": true, "memory|usage": true,

@@ -145,7 +145,7 @@ func TestListingReadsOnlyWhatItReturns(t *testing.T) {
 	}
 }
 
-func TestAListingThatCannotBeExactVoidsTheRun(t *testing.T) {
+func TestAnInexactListingDiscardsTheRun(t *testing.T) {
 	const text = `call('set', 'a', 1) redis.pcall('keys', '*') return 'caught'`
 	stored := storeKeys(3)
 	s := stored.space()

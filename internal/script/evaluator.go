@@ -10,11 +10,11 @@ import (
 
 // Evaluator runs the scripts of a coordinator, one at a time: it is the types.Scripts of a node.
 type Evaluator struct {
-	Compile func(text []byte) (*Program, error) // which remembers programs
-	// Named returns the program with a SHA1 if Compile remembers it, and otherwise nil. It may be nil itself.
+	Compile func(text []byte) (*Program, error) // it caches programs
+	// Named returns the program with a SHA1 if Compile has cached it, and otherwise nil. It may be nil itself.
 	Named  func(sha []byte) *Program
 	Limits Limits
-	// Hurried says that other clients wait for the script. If it exceeds Limits, it ends with ErrTooLong.
+	// Hurried means that other clients wait for the script. If it exceeds Limits, it ends with ErrTooLong.
 	Hurried bool
 	// Stop is called when a run begins, and returns the run's Run.Stop. It may be nil. If Hurried is set, the
 	// scripts of one operation share the result of the first call.
@@ -22,7 +22,7 @@ type Evaluator struct {
 	Log      func(level int, text string)
 	Shortage func(slot ring.Slot) Shortage // nil: there is always room for more data
 
-	// says why a script that a user with rules calls may not run a command
+	// returns why the ACL rules of a script's caller forbid a command
 	Forbids func(user string, command [][]byte, asks bool) string
 
 	BuiltinName func(name []byte) []byte // see Commands
@@ -30,12 +30,12 @@ type Evaluator struct {
 	Host        Host                     // of the Machine; may be nil
 
 	Machine *Machine // nil: the first run makes one
-	// Ended says that Stop or a limit ended the last run, so that its writes were discarded.
+	// Ended means that Stop or a limit ended the last run, so that its writes were discarded.
 	Ended bool
 
 	libraries    map[string]*Library // by their SHA1
-	libraryBytes int                 // memory of those
-	runs         int64               // so that each has other random numbers
+	libraryBytes int                 // memory of those libraries
+	runs         int64               // so that each run gets different random numbers
 	commands     Commands
 	guard        guard
 	stop         func() error // the last result of Stop
@@ -44,10 +44,11 @@ type Evaluator struct {
 	checkCommands, checkGuard func() error // methods of commands and guard, bound once
 }
 
-// ErrTooLong ends a script that takes longer than a coordinator lets it.
+// ErrTooLong ends a script that runs longer than a coordinator allows.
 const ErrTooLong Refusal = types.ErrLongScript
 
-// Counted takes the arguments of EVAL behind the text apart: how many keys there are, the keys, and the arguments.
+// Counted splits the arguments of EVAL after the script's text, which are the number of keys, the keys, and the
+// arguments.
 func Counted(args [][]byte) (keys, rest [][]byte, errText string) {
 	n, ok := types.ParseInt(args[0])
 	switch {
@@ -61,7 +62,7 @@ func Counted(args [][]byte) (keys, rest [][]byte, errText string) {
 	return args[1 : 1+n], args[1+n:], ""
 }
 
-// Eval is types.Scripts.
+// Eval implements types.Scripts.
 func (e *Evaluator) Eval(s *types.Space, args [][]byte, readOnly bool) types.Reply {
 	source := DecodeSource(args[0])
 	p, err := e.program(source)
@@ -71,7 +72,7 @@ func (e *Evaluator) Eval(s *types.Space, args [][]byte, readOnly bool) types.Rep
 	return e.run(s, Run{Program: p}, args[1:], p.Flags, readOnly, source)
 }
 
-// Call is types.Scripts, too.
+// Call implements types.Scripts.
 func (e *Evaluator) Call(s *types.Space, args [][]byte, readOnly bool) types.Reply {
 	source := DecodeSource(args[0])
 	lib, err := e.library(source)
@@ -172,7 +173,7 @@ func (e *Evaluator) run(
 		return refuse(why)
 	}
 	if !s.Has(r.Keys...) {
-		return refuse(types.ErrCrossSlot) // or their rows are missing, and nothing of this counts
+		return refuse(types.ErrCrossSlot) // or their rows are missing, in which case this result is discarded
 	}
 	e.ready()
 	e.runs++
@@ -198,14 +199,14 @@ func (e *Evaluator) run(
 	e.commands.Server, e.commands.Seed, e.commands.Stop = e.Server, uint64(r.Seed), e.stop
 	e.guard.stop, r.Stop = e.checkCommands, e.checkGuard
 	if shared {
-		_ = e.guard.check() // a script without commands might never ask; the guard keeps the error
+		_ = e.guard.check() // a script without commands might never call the guard, which keeps the error
 	}
 	var cause error
 	s.Attempt(func() bool {
 		if reply, e.Ended = e.Machine.Run(r); e.Ended {
 			cause = e.Machine.ended
 		}
-		if e.guard.err != nil { // even if the script has returned without asking
+		if e.guard.err != nil { // even if the script has returned without calling the guard
 			reply, e.Ended, cause = refuse(errText(e.guard.err)), true, e.guard.err
 		}
 		if e.commands.overfills && !e.Ended {

@@ -21,11 +21,11 @@ func (v Version) String() string { return fmt.Sprintf("%d.%d.%d", v.Major, v.Min
 // LatestVersion is the version of Redis whose behavior scripts get.
 var LatestVersion = Version{7, 4, 1}
 
-// timeless is the default Host. It reports LatestVersion, and os.clock always returns 0.
-type timeless struct{}
+// defaultHost is the default Host. It reports LatestVersion, and os.clock always returns 0.
+type defaultHost struct{}
 
-func (timeless) RedisVersion() Version { return LatestVersion }
-func (timeless) Uptime() float64       { return 0 }
+func (defaultHost) RedisVersion() Version { return LatestVersion }
+func (defaultHost) Uptime() float64       { return 0 }
 
 // osTable returns the table os, which has only the function clock.
 func (m *Machine) osTable() *lua.Table {

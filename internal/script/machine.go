@@ -37,7 +37,7 @@ const (
 
 // NewMachine makes an interpreter, which takes about 0.1 ms and 50 KB.
 func NewMachine() *Machine {
-	m := &Machine{Host: timeless{}, state: lua.NewState(), libraries: map[*Library]callbacks{}}
+	m := &Machine{Host: defaultHost{}, state: lua.NewState(), libraries: map[*Library]callbacks{}}
 	m.stdlib = stdlib.Open(m.state)
 	m.state.Globals().SetString("os", m.osTable().Value())
 	m.sandbox = newSandbox(m.state, m.redisTable(), m.redisTableForLoading())

@@ -62,7 +62,7 @@ func TestShortStringsDoNotKeepLongOnesAlive(t *testing.T) {
 	}
 }
 
-func TestNothingRemainsOfARun(t *testing.T) {
+func TestARunLeavesNoStateForTheNext(t *testing.T) {
 	const observe = `return {cjson.encode({1/3, {z = {}}}), cjson.encode_max_depth(), collectgarbage('setpause', 200),
 		math.random(1e9), #KEYS, #ARGV, type(redis.call('get', KEYS[1])), ('a'):upper(), (pcall(loadstring('return g')))}`
 	m := NewMachine()
@@ -159,7 +159,7 @@ func TestACommandTakesFewAllocations(t *testing.T) {
 		Space:   spaceFunc(func([][]byte) types.Reply { return list }),
 		Keys:    keysGiven, Args: argsGiven, Limits: smallMemory,
 	}
-	// Two for the arguments, two for the table and one for its strings.
+	// The allocations are two for the arguments, two for the table and one for its strings.
 	if n := testing.AllocsPerRun(5, func() { m.Run(run) }); n > 100*5+10 {
 		t.Errorf("100 commands take %v allocations", n)
 	}

@@ -20,7 +20,7 @@ type SettingDifference struct {
 	Values  map[string]string `json:"values"` // by node name
 }
 
-// Differences compares the settings of nodes, given by name. A node that does not report a setting has no say in it.
+// Differences compares the settings of nodes, given by name. A node that does not report a setting is ignored for it.
 func Differences(nodes map[string]SharedSettings) []SettingDifference {
 	bySetting := map[string]map[string]string{}
 	for node, settings := range nodes {
@@ -67,7 +67,7 @@ func PlacementOf(x ring.Member) Placement {
 	return Placement{"zone": x.Zone, "weight": strconv.Itoa(int(x.Weight))}
 }
 
-// IgnoredBy lists what the ring's entry for the node contradicts.
+// IgnoredBy lists the settings that the ring's entry for the node contradicts.
 func (p Placement) IgnoredBy(x ring.Member) []IgnoredSetting {
 	list, inRing := []IgnoredSetting{}, PlacementOf(x)
 	for _, name := range slices.Sorted(maps.Keys(p)) {

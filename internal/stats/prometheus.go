@@ -64,7 +64,7 @@ func (c collector) Describe(ch chan<- *prometheus.Desc) {
 	describeLegacy(ch)
 }
 
-// desc describes the number. Those that there are several of have a label.
+// desc describes the metric. A metric with several values has a label.
 func (x *metric) desc() *prometheus.Desc {
 	var labels []string
 	if l := x.label(); l != "" {

@@ -111,8 +111,8 @@ type Status struct {
 	Moving           int // partitions that are moving to other owners
 	Retired          int // retired replicas, kept until every owner has their data
 
-	PacePercent  int  // current rate limit of repair, as a share of its maximum
-	MindsClients bool // repair takes small steps because this node or a peer has clients
+	PacePercent     int  // current rate limit of repair, as a share of its maximum
+	RepairThrottled bool // repair is throttled because this node or a peer has clients
 
 	Peers []PeerStatus
 

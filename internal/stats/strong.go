@@ -83,7 +83,7 @@ func eachStrong(known func(*StrongStatus) bool, read func(*StrongStatus) any) fu
 	}
 }
 
-// strongInfo returns the section "strong" of INFO. The line of a database begins with what is not a number.
+// strongInfo returns the section "strong" of INFO. The line of a database begins with its non-numeric fields.
 func strongInfo(st *Status, since *Baseline) []resp.InfoField {
 	fields := infoOf("strong", st, since)
 	for _, d := range st.Strong {

@@ -6,7 +6,7 @@ import (
 )
 
 // table declares every metric of a node. Names that Redis also has keep Redis's meaning. Package resp adds the INFO
-// fields that are not numbers, or that count what cannot happen here.
+// fields that are not numbers, or that count events that cannot happen here.
 var table = slices.Concat(generalMetrics, strongMetrics)
 
 var generalMetrics = []metric{
@@ -318,7 +318,7 @@ var generalMetrics = []metric{
 		func(s *Status) any { return s.PacePercent }},
 	{"repair", "repair_minds_clients", boolean,
 		"1 if repair takes small steps because this node or a peer is serving clients.",
-		func(s *Status) any { return s.MindsClients }},
+		func(s *Status) any { return s.RepairThrottled }},
 	{"repair", "repair_filling", gauge, "Replicas of this node that are in a full sync.",
 		func(s *Status) any { return s.FullSync.Syncing }},
 	{"repair", "repair_filled", counter, "Full syncs completed.", func(s *Status) any { return s.FullSync.Finished }},

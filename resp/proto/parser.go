@@ -76,11 +76,11 @@ func (p *Parser) Take() Pipeline {
 
 // Parse finds complete commands until the input ends, the pipeline is full, or there is a protocol error.
 func (p *Parser) Parse(l Limits) {
-	most := pipelineCommands
+	limit := pipelineCommands
 	if l.NoAuth {
-		most = 1
+		limit = 1
 	}
-	for p.err == "" && len(p.ends) < most && (p.left > 0 || len(p.args) < PipelineArgs) {
+	for p.err == "" && len(p.ends) < limit && (p.left > 0 || len(p.args) < PipelineArgs) {
 		if p.left > 0 {
 			if !p.argument(l) {
 				return

@@ -66,7 +66,7 @@ func TestWriterFlushesAsItGrows(t *testing.T) {
 	}
 	w.Flush()
 	if got.String() != want {
-		t.Error("what arrived is not what was written")
+		t.Error("the received bytes differ from the written ones")
 	}
 	if most > FlushSize {
 		t.Errorf("%d bytes were gathered", most)
@@ -110,7 +110,7 @@ func TestWriterIsUnderstoodByClients(t *testing.T) {
 	}
 }
 
-// askClient returns what go-redis makes of a reply.
+// askClient returns a reply as go-redis decodes it.
 func askClient(t *testing.T, reply []byte) any {
 	t.Helper()
 	client := redis.NewClient(&redis.Options{

@@ -22,7 +22,7 @@ func TestRepairIsThrottledWhilePeerHasClients(t *testing.T) {
 			}
 			mind := 0
 			for _, m := range w.all {
-				if m.status().MindsClients {
+				if m.status().RepairThrottled {
 					mind++
 				}
 			}

@@ -25,7 +25,7 @@ type batch struct {
 	bytes   int
 }
 
-// written says what became of a batch's keys.
+// written is the outcome for a batch's keys.
 type written struct {
 	restored  int64
 	found     int64    // see Report.Found
@@ -91,7 +91,7 @@ func (c *Cluster) write(ctx context.Context, b batch, replace bool) (done writte
 				if mayBeApplied(err) {
 					e.uncertain, unsettled = true, !strong
 				}
-				if failure == nil || mayPass(failure) && !mayPass(err) {
+				if failure == nil || isTransient(failure) && !isTransient(err) {
 					failure = fmt.Errorf("key %.100q of database %d: %w", e.Key, b.db, err)
 				}
 				pending = append(pending, e)

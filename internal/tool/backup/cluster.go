@@ -116,7 +116,7 @@ func (c *Cluster) retry(ctx context.Context, try func(node remote.Options) error
 			return nil
 		case ctx.Err() != nil:
 			return ctx.Err()
-		case !mayPass(err):
+		case !isTransient(err):
 			return err
 		case attempt >= minAttempts && time.Since(firstFailure) >= c.patience:
 			return fmt.Errorf("%w (tried %d times in %s)", err, attempt, time.Since(firstFailure).Round(time.Second))
@@ -150,8 +150,8 @@ func hasCode(err error, codes ...string) bool {
 	return slices.Contains(codes, code)
 }
 
-// mayPass reports whether a later attempt can succeed.
-func mayPass(err error) bool {
+// isTransient reports whether a later attempt can succeed.
+func isTransient(err error) bool {
 	if isReply(err) {
 		return hasCode(err, "NOREPLICAS", "CLUSTERDOWN", "TRYAGAIN", "LOADING", "BUSY", "UNCERTAIN", "TIMEOUT")
 	}

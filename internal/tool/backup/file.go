@@ -21,7 +21,7 @@ const window = 1 << 20
 
 var errChecksum = errors.New("its checksum does not match")
 
-// corruptError reports a file that is not what was written.
+// corruptError reports a file that is not as it was written.
 type corruptError struct {
 	location string
 	cause    error
@@ -48,7 +48,8 @@ func (t *tally) Write(p []byte) (int, error) {
 
 func (t *tally) sum() string { return hex.EncodeToString(t.hash.Sum(nil)) }
 
-// watchedReader remembers why reading failed, so that a failure of the source can be told from a bad content.
+// watchedReader remembers why reading failed, so that a failure of the source can be distinguished from corrupt
+// content.
 type watchedReader struct {
 	io.Reader
 	err error

@@ -80,7 +80,7 @@ func compressed(t testing.TB, content []byte, window int) []byte {
 	return file.Bytes()
 }
 
-func TestAbsurdFilesAreRefusedWithLittleMemory(t *testing.T) {
+func TestOversizedFilesAreRefusedWithLittleMemory(t *testing.T) {
 	longKey := binary.AppendUvarint([]byte{0}, 1<<30)
 	bomb := append(bytes.Clone(longKey), make([]byte, 32<<20)...)
 	for name, x := range map[string]struct {

@@ -19,12 +19,12 @@ import (
 // MaxConnections is the most connections on which a restore writes.
 const MaxConnections = 64
 
-// A batch is sent when it has batchKeys keys or batchBytes bytes. A row of loneBytes gets a batch of its own, because a
-// node may restore it slowly in the background, and the rest of the pipeline would wait.
+// A batch is sent when it has batchKeys keys or batchBytes bytes. A row of largeRowBytes gets a batch of its own,
+// because a node may restore it slowly in the background, and the rest of the pipeline would wait.
 const (
-	batchKeys  = 500
-	batchBytes = 1 << 20
-	loneBytes  = 16 << 10
+	batchKeys     = 500
+	batchBytes    = 1 << 20
+	largeRowBytes = 16 << 10
 )
 
 // Selection chooses keys, and the databases that they go to. Its zero value chooses all keys where they are.
@@ -79,7 +79,7 @@ type RestoreOptions struct {
 	Progress    io.Writer
 }
 
-// Count says what became of the keys, the libraries, the policies or the users of a restore.
+// Count is the outcome for the keys, the libraries, the policies or the users of a restore.
 type Count struct {
 	Restored int64
 	Kept     int64  // those that exist, and were left as they are
@@ -93,7 +93,7 @@ func (c *Count) keep(name []byte) {
 	}
 }
 
-// Report says what a restore has done.
+// Report is the outcome of a restore.
 type Report struct {
 	Keys, Libraries, Policies, Users Count
 	// Found counts the keys that existed when their write was repeated after a failure. The first attempt may have
@@ -247,7 +247,7 @@ func (r *restorer) readBatches(ctx context.Context, p Partition, out chan<- batc
 			meter.Add(1)
 			return nil
 		}
-		if len(e.Row) >= loneBytes {
+		if len(e.Row) >= largeRowBytes {
 			return send(&batch{db: db, entries: []snapshot.Entry{e}})
 		}
 		b := &open[db]

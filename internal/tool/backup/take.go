@@ -111,7 +111,7 @@ type writerFunc func([]byte) (int, error)
 
 func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 
-// writeManifest completes the backup, after making sure that it can be read and that nobody has removed a file.
+// writeManifest completes the backup, after making sure that it can be read and that none of its files was removed.
 func (b *Backup) writeManifest(ctx context.Context) error {
 	if err := b.check(); err != nil {
 		return fmt.Errorf("the manifest would be unreadable: %w", err)

@@ -95,7 +95,7 @@ func TestAFailedBackupLeavesNothing(t *testing.T) {
 	}
 }
 
-func TestAPartialBackupGoesOnWithoutOwners(t *testing.T) {
+func TestAPartialBackupContinuesWithoutOwners(t *testing.T) {
 	f := newFakeCluster(t)
 	f.plan(map[string][]string{"SNAPSHOT OPEN": slices.Repeat([]string{"TRYAGAIN no owner"}, minAttempts)})
 	to := store.Directory(t.TempDir())
@@ -132,7 +132,7 @@ func TestOpenChoosesTheNewestCompleteBackup(t *testing.T) {
 	wantError(t, err, "is a backup itself")
 }
 
-func TestWhatIsPruned(t *testing.T) {
+func TestPruneSelectsBackups(t *testing.T) {
 	now := time.Date(2030, 1, 20, 0, 0, 0, 0, time.UTC)
 	var all []Listed
 	var want []string

@@ -8,7 +8,7 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// codes begin the errors that make the promise. -UNCERTAIN promises nothing.
+// codes are the prefixes of the errors that guarantee that a write was not applied. -UNCERTAIN guarantees nothing.
 var codes = []string{"NOREPLICAS ", "CLUSTERDOWN ", "LOADING ", "TRYAGAIN ", "MISCONF "}
 
 // Is reports whether a server has answered with a refusal.

@@ -35,7 +35,7 @@ func (s Snapshots) Open(ctx context.Context, partition int, partial bool) (*Snap
 		args = append(args, "PARTIAL")
 	}
 	if err := decodeReply(r.conn.Do(ctx, args...), &r.Header); err != nil {
-		_ = r.Close() // the first error says more
+		_ = r.Close() // the first error is more useful
 		return nil, err
 	}
 	return r, nil

@@ -15,7 +15,7 @@ type serverError string
 func (e serverError) Error() string { return string(e) }
 func (serverError) RedisError()     {}
 
-func TestOnlyAPromiseCountsAsARefusal(t *testing.T) {
+func TestOnlyAGuaranteedFailureCountsAsARefusal(t *testing.T) {
 	for err, want := range map[error]outcome{
 		nil:                                   acknowledged,
 		serverError("NOREPLICAS too few"):     refused,

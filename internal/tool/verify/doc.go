@@ -2,7 +2,7 @@
 // while it partitions the network, kills nodes and erases a disk, and then checks every operation against
 // docs/guarantees.md. It can put a Redis Cluster through the same network partitions at the same time.
 //
-// The clients record what they were told (workloads.go). The checks are functions of that record and of what a node
-// returns in the end (checks.go). A seed fixes the faults and the clients' choices but not their timing, so a run
-// cannot be replayed exactly.
+// The clients record their replies (workloads.go). The checks are functions of that record and of what a node returns
+// in the end (checks.go). A seed fixes the faults and the clients' choices but not their timing, so a run cannot be
+// replayed exactly.
 package verify

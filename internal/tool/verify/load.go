@@ -44,7 +44,7 @@ type client struct {
 	random *rand.Rand
 }
 
-// workload is one kind of application, with the record of what its clients were told.
+// workload is one kind of application, with the record of its clients' replies.
 type workload interface {
 	// step performs and records one operation. Several clients call it at once.
 	step(c client)

@@ -23,7 +23,7 @@ var errInconclusive = errors.New("the run proves nothing")
 // report is everything that a run found.
 type report struct {
 	faults  faultCounts
-	strong  bool // the database is, so the results' anomalies are among their violations
+	strong  bool // the database is strong, so the results' anomalies are among their violations
 	shoal   []result
 	crashes []string
 	redis   *comparison // nil without --against

@@ -26,7 +26,7 @@ func printed(r *report) string {
 	return b.String()
 }
 
-func TestTheTable(t *testing.T) {
+func TestReportTable(t *testing.T) {
 	const want = `
 After 3 network partitions, 1 kill and 1 lost disk:
 
@@ -51,7 +51,7 @@ Redis 7.4.1 ran as a cluster of 3 masters and 3 replicas.`
 	}
 }
 
-func TestARunFailsOrProvesNothing(t *testing.T) {
+func TestFailedAndInconclusiveRuns(t *testing.T) {
 	for _, c := range []struct {
 		change       func(r *report)
 		says, prints string

@@ -47,7 +47,7 @@ func WriteFile(path string, write func(io.Writer) error) error {
 		err = os.Rename(f.Name(), path)
 	}
 	if err != nil {
-		_ = os.Remove(f.Name()) // the first error says more
+		_ = os.Remove(f.Name()) // the first error is more useful
 		return err
 	}
 	return syncDirectory(dir)

@@ -17,13 +17,13 @@ import (
 
 const amazonEndpoint = "https://s3.amazonaws.com"
 
-// S3Options says how to reach an S3 service. What is left empty comes from the AWS_ variables and files.
+// S3Options says how to reach an S3 service. Empty fields come from the AWS_ variables and files.
 type S3Options struct {
 	Endpoint        string // a URL, or a host that speaks HTTPS
 	Region          string
 	CredentialsFile string
 	Profile         string
-	// Role takes credentials from the role of the machine, task or pod. It is never tried unasked, because it sends
+	// Role takes credentials from the role of the machine, task or pod. It is used only on request, because it sends
 	// requests to the instance metadata service.
 	Role bool
 }

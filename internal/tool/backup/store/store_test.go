@@ -23,7 +23,7 @@ func writing(text string, err error) func(io.Writer) error {
 	}
 }
 
-func TestADirectoryHasWholePrivateFiles(t *testing.T) {
+func TestADirectoryHasCompletePrivateFiles(t *testing.T) {
 	ctx, d := t.Context(), Directory(filepath.Join(t.TempDir(), "new"))
 	if err := d.Put(ctx, "a/b", writing("old", nil)); err != nil {
 		t.Fatal(err)
@@ -61,7 +61,7 @@ func useStaticKeys(t *testing.T) {
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
 }
 
-func TestWhereS3CredentialsComeFrom(t *testing.T) {
+func TestS3CredentialSources(t *testing.T) {
 	var signature atomic.Value
 	mockS3(t, func(w http.ResponseWriter, r *http.Request) {
 		signature.Store(r.URL.Path + " " + r.Header.Get("Authorization"))

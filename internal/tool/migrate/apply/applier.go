@@ -22,7 +22,8 @@ type Config struct {
 	Map    func(source int) (target int)
 	Skip   []rewrite.Class
 
-	// Claim puts a target database into import mode. It precedes each batch, so it must remember its work.
+	// Claim puts a target database into import mode. It precedes each batch, so it must skip a database that it has
+	// already claimed.
 	Claim func(ctx context.Context, db int) error
 	// Claimed returns the target databases of the import.
 	Claimed func() []int

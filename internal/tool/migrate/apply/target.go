@@ -98,7 +98,7 @@ func (t *Target) settle(ctx context.Context) error {
 	return err
 }
 
-// final is an error that another attempt cannot cure.
+// final is an error that another attempt cannot fix.
 type final struct{ error }
 
 func (f final) Unwrap() error { return f.error }

@@ -32,7 +32,7 @@ type Options struct {
 	// Exact includes the delivery counts of pending entries and the entries that a group has read. Redis does not send
 	// all changes of these to its replicas.
 	Exact bool
-	// Compared, if set, is told how many keys of the source have been compared so far.
+	// Compared, if set, is called with the number of the source's keys that have been compared so far.
 	Compared func(keys int64)
 }
 

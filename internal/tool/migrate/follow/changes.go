@@ -62,9 +62,10 @@ func (c *changes) observe(a *rewrite.Action) {
 	}
 }
 
-// maxStrikes is in how many consecutive comparisons a key must differ, without changing, to count as different. After
-// the first, the write that explains it may not have arrived yet. After the second, it may just have expired.
-const maxStrikes = 3
+// maxDiffering is the number of consecutive comparisons in which a key must differ, without changing, to count as
+// different. After the first, the write that explains it may not have arrived yet. After the second, it may just have
+// expired.
+const maxDiffering = 3
 
 // suspects counts for each key in how many comparisons it has differed since it last changed.
 type suspects map[compare.Key]suspect
@@ -87,13 +88,13 @@ func (s suspects) next(changed changeSet, differing map[compare.Key]string) susp
 	return next
 }
 
-// convicted returns the keys that really differ.
-func (s suspects) convicted() suspects {
-	convicted := suspects{}
+// confirmed returns the keys that really differ.
+func (s suspects) confirmed() suspects {
+	confirmed := suspects{}
 	for k, suspect := range s {
-		if suspect.strikes >= maxStrikes {
-			convicted[k] = suspect
+		if suspect.strikes >= maxDiffering {
+			confirmed[k] = suspect
 		}
 	}
-	return convicted
+	return confirmed
 }

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// The freeze is asked for once a comparison of the changed keys is this short, or after this many comparisons.
+	// The freeze is requested once a comparison of the changed keys is this short, or after this many comparisons.
 	shortRound, maxRoundsBeforeFreeze = 300 * time.Millisecond, 10
 	// maxFrozenRounds bounds the comparisons in the freeze, during which keys still expire.
 	maxFrozenRounds = 30
@@ -58,16 +58,16 @@ func (c *cutover) verify(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		switch convicted := c.suspects.convicted(); {
-		case len(convicted) > 0:
-			return differences(convicted)
+		switch confirmed := c.suspects.confirmed(); {
+		case len(confirmed) > 0:
+			return differences(confirmed)
 		case frozen && len(c.suspects) == 0:
 			return c.comparer.libraries(ctx)
 		case frozen && frozenRounds == maxFrozenRounds:
 			return fmt.Errorf("the source is still changing, so %w", differences(c.suspects))
 		case frozen:
 			frozenRounds++
-		case !asked && (round >= maxStrikes && time.Since(began) < shortRound || round >= maxRoundsBeforeFreeze):
+		case !asked && (round >= maxDiffering && time.Since(began) < shortRound || round >= maxRoundsBeforeFreeze):
 			asked = true
 			if c.request() == Freeze {
 				c.display.say("No differences so far. Freezing the source.")
@@ -86,7 +86,7 @@ func (c *cutover) verify(ctx context.Context) error {
 	}
 }
 
-// isFrozen ignores a source that does not tell, until the importer has frozen it itself.
+// isFrozen ignores a source that does not report its state, until the importer has frozen it itself.
 func (c *cutover) isFrozen(ctx context.Context) (bool, error) {
 	if c.request() == Frozen {
 		return true, nil

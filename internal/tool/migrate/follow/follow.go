@@ -105,7 +105,7 @@ func Run(ctx context.Context, o Options) error {
 		return err
 	}
 	defer answer.Close()
-	defer func() { _ = removeRequest(o.Dir) }() // an asker also notices the end of the lock
+	defer func() { _ = removeRequest(o.Dir) }() // a requesting process also notices that the lock is released
 	var verifiedBy *cutover
 	if s.get().Phase == following {
 		if verifiedBy, err = i.follow(ctx, answer); err != nil {

@@ -110,7 +110,7 @@ func (s *scripted) some(_ context.Context, keys []compare.Key, report func(compa
 
 func (s *scripted) libraries(context.Context) error { return nil }
 
-func TestCutoverTellsChangingKeysFromDifferentOnes(t *testing.T) {
+func TestCutoverDistinguishesChangingKeysFromDifferentOnes(t *testing.T) {
 	for script, want := range map[string]string{
 		"":                 "all <nil>",
 		" a,ab b,c b,b":    "all 2 2 1 <nil>",

@@ -41,7 +41,7 @@ type generation struct {
 	loaded bool             // an earlier process has loaded the snapshot
 }
 
-// discard deletes a generation that a newer one has replaced, and that nobody uses any more.
+// discard deletes a generation that a newer one has replaced, and that is not in use.
 func (g *generation) discard() error {
 	if g == nil {
 		return nil

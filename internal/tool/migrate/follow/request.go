@@ -17,7 +17,8 @@ import (
 
 // The process that follows the source also performs the cut-over, because a source keeps too little of its stream for
 // another process to take over. That process asks by writing requestFile, and reads the answer from answerFile. The
-// follower removes the request when the cut-over has succeeded or failed, and the asker removes it to cancel.
+// follower removes the request when the cut-over has succeeded or failed, and the requesting process removes it to
+// cancel.
 const (
 	requestFile     = "finish"
 	answerFile      = "finish.log"

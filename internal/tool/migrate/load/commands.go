@@ -79,7 +79,7 @@ func afterPieces(k *key) (list []command) {
 		list = append(list, command{
 			"XSETID", k.Name, streamID(s.Last), "ENTRIESADDED", s.Added, "MAXDELETEDID", streamID(s.Deleted),
 		})
-		// A group takes entries that were added after it was positioned for new, if another node coordinated them.
+		// A group treats entries that were added after it was positioned as new, if another node coordinated them.
 		for _, g := range s.Groups {
 			list = append(list, command{"XGROUP", "SETID", k.Name, g.Name, streamID(g.Last), "ENTRIESREAD", g.Read})
 		}

@@ -27,7 +27,7 @@ type Options struct {
 
 	// Claim is called once for each target database, before its first key is written.
 	Claim func(ctx context.Context, db int) error
-	// Progress is told how many bytes have been read.
+	// Progress is called with the number of bytes read.
 	Progress func(offset int64)
 	// Waiting is called, perhaps concurrently, when a write has failed and will be repeated.
 	Waiting func(cause error)

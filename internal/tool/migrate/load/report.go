@@ -28,12 +28,12 @@ type Report struct {
 	Aux map[string]string // facts about an RDB file, such as repl-stream-db
 	End int64             // the offset after an RDB file's checksum
 
-	// What the commands do besides writing keys.
+	// These fields record the effects of the commands besides writing keys.
 	flushes                            map[rewrite.Flush]bool
 	changesLibraries, flushesLibraries bool
 }
 
-// Refusals is what cannot be imported of one class.
+// Refusals lists the items of one class that cannot be imported.
 type Refusals struct {
 	Count int64
 	First []string

@@ -32,7 +32,7 @@ func RDB(ctx context.Context, in *io.SectionReader, o Options) (*Report, error) 
 	return s.report, s.out.close(s.read(ctx, in))
 }
 
-// snapshot decides what becomes of each record of an RDB file.
+// snapshot decides how to handle each record of an RDB file.
 type snapshot struct {
 	Options
 	report *Report
@@ -133,13 +133,13 @@ func (s *snapshot) key(ctx context.Context, k *key) error {
 	return nil
 }
 
-// key is the key at which a file stands.
+// key is the current key of a file.
 type key struct {
 	rdb.Record
 	file   *rdb.File
 	target int
 
-	// measure sets these.
+	// measure sets these fields.
 	pieces  int
 	last    rdb.Value // the last piece, which is all of most keys
 	bytes   int

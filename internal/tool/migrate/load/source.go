@@ -9,7 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// These functions ask a running source about itself, for those who read it with ordinary commands.
+// These functions query a running source, for the packages that read it with ordinary commands.
 
 // Source returns the source database of a target database.
 func (d Databases) Source(target int) int {

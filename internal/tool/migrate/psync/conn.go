@@ -29,7 +29,7 @@ const (
 	tooManyClients = "max number of clients"
 )
 
-// Errors that another attempt does not cure.
+// Errors that another attempt does not fix.
 var (
 	ErrForbidden   = errors.New("the source does not allow PSYNC")
 	ErrCredentials = errors.New("the source refuses the user or password")
@@ -42,10 +42,10 @@ type Conn struct {
 	stop func() bool
 }
 
-// patientReader fails once its connection has been silent for too long.
-type patientReader struct{ net.Conn }
+// timeoutReader fails once its connection has been silent for too long.
+type timeoutReader struct{ net.Conn }
 
-func (r patientReader) Read(p []byte) (int, error) {
+func (r timeoutReader) Read(p []byte) (int, error) {
 	if err := r.SetReadDeadline(time.Now().Add(silence)); err != nil {
 		return 0, err
 	}
@@ -73,7 +73,7 @@ func Dial(ctx context.Context, o remote.Options) (*Conn, error) {
 
 func newConn(ctx context.Context, conn net.Conn) *Conn {
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() }) // the pending read reports it
-	return &Conn{conn: conn, in: bufio.NewReaderSize(patientReader{conn}, bufferSize), stop: stop}
+	return &Conn{conn: conn, in: bufio.NewReaderSize(timeoutReader{conn}, bufferSize), stop: stop}
 }
 
 // Close ends the link.

@@ -146,7 +146,7 @@ func TestEachSlotHasItsMark(t *testing.T) {
 }
 
 // However the batches of an earlier run were cut, and whichever of their units were stored, a replay adds the rest.
-func TestUnitsLeaveOutWhatMarksCover(t *testing.T) {
+func TestUnitsOmitWritesThatMarksCover(t *testing.T) {
 	var b Batch
 	a, other := []byte("a"), []byte("b")
 	b.Add(10, write(0, "INCR", a))

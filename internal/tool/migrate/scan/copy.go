@@ -133,7 +133,7 @@ func (c *copier) write(ctx context.Context, db int, dumps []dump) error {
 	var written []string
 	var others []dump
 	for _, d := range dumps {
-		if !c.isNews(key{db, d.name}, d) {
+		if !c.needsCopy(key{db, d.name}, d) {
 			continue
 		}
 		written = append(written, d.name)
@@ -161,8 +161,8 @@ func (c *copier) write(ctx context.Context, db int, dumps []dump) error {
 	return err
 }
 
-// isNews reports false for a stream that has not changed since its last copy. The caller must copy any other key.
-func (c *copier) isNews(k key, d dump) bool {
+// needsCopy reports false for a stream that has not changed since its last copy. The caller must copy any other key.
+func (c *copier) needsCopy(k key, d dump) bool {
 	if !rdb.IsStreamDump(d.payload) {
 		delete(c.streams, k)
 		return true
