@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"os/exec"
+	"runtime"
 	"strings"
 	"syscall"
 )
@@ -15,6 +16,11 @@ type Process struct {
 	Args          []string
 	Env           []string // nil: that of this process
 	Log           string   // file that takes both outputs, of all runs
+	Dir           string   // the working directory; "": that of this process
+	Stdin         string   // what each run reads from its standard input
+	// OwnGroup gives the process a process group, on Linux. Ctrl-C then reaches only this program, and Kill also ends
+	// the children of the process.
+	OwnGroup bool
 
 	Cmd    *exec.Cmd
 	Exited chan struct{} // closed once this run has ended
@@ -28,39 +34,56 @@ func (p *Process) Start() error {
 		return err
 	}
 	defer log.Close()
-	p.Cmd = exec.Command(p.Program, p.Args...)
-	p.Cmd.Env, p.Cmd.Stdout, p.Cmd.Stderr = p.Env, log, log
-	p.Cmd.SysProcAttr = EndWithParent()
-	if err := p.Cmd.Start(); err != nil {
+	cmd := exec.Command(p.Program, p.Args...)
+	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = p.Dir, p.Env, log, log
+	if p.Stdin != "" {
+		cmd.Stdin = strings.NewReader(p.Stdin)
+	}
+	cmd.SysProcAttr = attributes(p.OwnGroup)
+	started, exited := make(chan error), make(chan struct{})
+	go func() {
+		// Linux kills the process when the thread that started it ends, so no other goroutine may get that thread.
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
+		err := cmd.Start()
+		started <- err
+		if err == nil {
+			p.Err = cmd.Wait()
+			close(exited)
+		}
+	}()
+	if err := <-started; err != nil {
 		return err
 	}
-	p.Exited = make(chan struct{})
-	go func(cmd *exec.Cmd, exited chan struct{}) {
-		p.Err = cmd.Wait()
-		close(exited)
-	}(p.Cmd, p.Exited)
+	p.Cmd, p.Exited = cmd, exited
 	return nil
 }
+
+// PID is the process ID of the last run.
+func (p *Process) PID() int { return p.Cmd.Process.Pid }
 
 // Signal sends a signal to a running process.
 func (p *Process) Signal(s syscall.Signal) error { return p.Cmd.Process.Signal(s) }
 
 // Kill ends the process with SIGKILL, if it runs, and waits until it is gone.
 func (p *Process) Kill() {
-	if p.Exited == nil || !p.Running() {
+	if !p.Running() {
 		return
+	}
+	if p.OwnGroup {
+		killGroup(p.PID())
 	}
 	_ = p.Signal(syscall.SIGKILL) // also when it has just ended by itself
 	<-p.Exited
 }
 
-// Running reports whether the process has not ended since it was last started.
+// Running reports whether the process was started, and has not ended since.
 func (p *Process) Running() bool {
 	select {
 	case <-p.Exited:
 		return false
 	default:
-		return true
+		return p.Exited != nil
 	}
 }
 
