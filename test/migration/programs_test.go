@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"shoal/test/compat/server"
+	"shoal/test/launch"
 )
 
 // program is an outside program that tests need.
@@ -50,7 +50,7 @@ func (p program) path(t testing.TB) string {
 // buildDir holds the shoal program for all tests.
 var buildDir string
 
-var build = sync.OnceValues(func() (string, error) { return server.Build(context.Background(), buildDir) })
+var build = sync.OnceValues(func() (string, error) { return launch.Build(context.Background(), buildDir) })
 
 // shoalPath returns the shoal program of this tree, which is built once.
 func shoalPath(t testing.TB) string {

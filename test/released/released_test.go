@@ -14,7 +14,7 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 
 	"shoal/resp"
-	"shoal/test/compat/server"
+	"shoal/test/launch"
 )
 
 var (
@@ -70,7 +70,7 @@ func without(a, b []string) []string {
 }
 
 func TestReleasedNamesRemain(t *testing.T) {
-	built, err := server.Build(t.Context(), t.TempDir())
+	built, err := launch.Build(t.Context(), t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ import (
 
 	"shoal/test/apps/drivers"
 	"shoal/test/apps/jobs"
-	"shoal/test/compat/server"
+	"shoal/test/launch"
 )
 
 // runs are the libraries and the databases in which they must work.
@@ -28,7 +28,6 @@ var (
 	count   = flag.Int("jobs", 50_000, "jobs in each run")
 	clients = flag.Int("clients", 50, "number of producers, and of workers")
 	only    = flag.String("only", "", "regular expression that selects runs by LIBRARY/DATABASE, such as bullmq/1")
-	port    = flag.Int("port", 7841, "first of three client ports; peers listen 10000 higher")
 	program = flag.String("shoal", "", "a built shoal to test (default: build ./cmd/shoal)")
 	redis   = flag.Bool("redis", false, "run against one redis-server instead")
 )
@@ -55,7 +54,7 @@ func runAll(ctx context.Context) error {
 		return err
 	}
 	if *program == "" && !*redis {
-		if *program, err = server.Build(ctx, dir); err != nil {
+		if *program, err = launch.Build(ctx, dir); err != nil {
 			return err
 		}
 	}
@@ -81,19 +80,22 @@ func runAll(ctx context.Context) error {
 }
 
 func runOne(ctx context.Context, dir, name string, library *drivers.Library, database int) (err error) {
-	var group *server.Group
-	if *redis {
-		group, err = server.RedisGroup(ctx, dir, *port)
-	} else {
-		group, err = server.ShoalGroup(ctx, dir, *program, *port)
-	}
+	group, err := launch.NewGroup(dir)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, group.Stop()) }()
+	if *redis {
+		_, err = group.StartRedis(ctx, launch.Place{}, "redis-server", launch.AppendOnly...)
+	} else {
+		_, err = group.StartCluster(ctx, *program, 3)
+	}
+	if err != nil {
+		return err
+	}
 	began := time.Now()
 	err = jobs.Run(ctx, dir, jobs.Load{
-		Library: library, Ports: group.Ports, Database: database, Clients: *clients, Jobs: jobs.Mixed(*count),
+		Library: library, Ports: group.ClientPorts(), Database: database, Clients: *clients, Jobs: jobs.Mixed(*count),
 	})
 	if err != nil {
 		return err

@@ -14,13 +14,12 @@ import (
 	"syscall"
 	"time"
 
-	"shoal/test/compat/server"
+	"shoal/test/launch"
 )
 
 var (
 	rounds  = flag.Int("rounds", 3, "measurements of each workload and system")
 	only    = flag.String("only", "", "regular expression that selects workloads by name")
-	port    = flag.Int("port", 7851, "first of seven client ports; peers listen 10000 higher")
 	program = flag.String("shoal", "", "a built shoal to measure (default: build ./cmd/shoal)")
 	before  = flag.String("before", "", "an earlier build of shoal to compare with")
 )
@@ -50,7 +49,7 @@ func run(ctx context.Context) (err error) {
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	if *program == "" {
-		if *program, err = server.Build(ctx, dir); err != nil {
+		if *program, err = launch.Build(ctx, dir); err != nil {
 			return err
 		}
 	}
@@ -68,28 +67,27 @@ func run(ctx context.Context) (err error) {
 
 // system is a group of servers and its measurements, in µs per operation by round.
 type system struct {
-	*server.Group
+	*launch.Group
 	cpu []float64
 }
 
 // compare measures a workload on new servers, and prints a row of the table.
 func compare(ctx context.Context, dir string, w workload) (err error) {
 	var shoal, redis, earlier system
-	defer func() {
-		for _, s := range []system{shoal, redis, earlier} {
-			if s.Group != nil {
-				err = errors.Join(err, s.Stop())
-			}
+	for _, s := range []*system{&shoal, &redis, &earlier} {
+		if s.Group, err = launch.NewGroup(dir); err != nil {
+			return err
 		}
-	}()
-	if shoal.Group, err = server.ShoalGroup(ctx, dir, *program, *port); err != nil {
+		defer func() { err = errors.Join(err, s.Stop()) }()
+	}
+	if _, err := shoal.StartCluster(ctx, *program, 3); err != nil {
 		return err
 	}
-	if redis.Group, err = server.RedisGroup(ctx, dir, *port+3); err != nil {
+	if _, err := redis.StartRedis(ctx, launch.Place{}, "redis-server", launch.AppendOnly...); err != nil {
 		return err
 	}
 	if *before != "" {
-		if earlier.Group, err = server.ShoalGroup(ctx, dir, *before, *port+4); err != nil {
+		if _, err := earlier.StartCluster(ctx, *before, 3); err != nil {
 			return err
 		}
 	}
@@ -98,7 +96,7 @@ func compare(ctx context.Context, dir string, w workload) (err error) {
 		if err := errors.Join(shoal.measure(ctx, dir, w), redis.measure(ctx, dir, w)); err != nil {
 			return err
 		}
-		if earlier.Group == nil || len(earlier.cpu) < round {
+		if *before == "" || len(earlier.cpu) < round {
 			continue
 		}
 		againstEarlier = "it fails"
@@ -117,7 +115,7 @@ func (s *system) measure(ctx context.Context, dir string, w workload) error {
 	if err != nil {
 		return err
 	}
-	if err := w.run(ctx, dir, s.Ports, w.operations); err != nil {
+	if err := w.run(ctx, dir, s.ClientPorts(), w.operations); err != nil {
 		return err
 	}
 	to, err := s.CPU()

@@ -14,7 +14,7 @@ import (
 
 	"shoal/test/apps/drivers"
 	"shoal/test/apps/jobs"
-	"shoal/test/compat/server"
+	"shoal/test/launch"
 )
 
 // workload runs a number of operations against the servers at some ports.
@@ -53,7 +53,7 @@ func calls(clients, database int, f call) func(context.Context, string, []int, i
 		for i := range clients {
 			wg.Go(func() {
 				c := redis.NewClient(&redis.Options{
-					Addr: server.Address(ports[i%len(ports)]), DB: database, PoolSize: 1, MaxRetries: -1,
+					Addr: launch.Address(ports[i%len(ports)]), DB: database, PoolSize: 1, MaxRetries: -1,
 				})
 				for n := i; n < operations && errs[i] == nil; n += clients {
 					errs[i] = f(ctx, c)

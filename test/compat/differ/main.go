@@ -10,17 +10,17 @@ import (
 	"syscall"
 	"time"
 
-	"shoal/test/compat/server"
+	"shoal/test/launch"
 	"shoal/test/resptest"
 )
 
 type options struct {
-	commands, worlds, port, mismatches int
-	seed, from                         uint64
-	nodes                              int
-	standalone                         bool
-	shoal, redis                       string
-	reference                          references // what redis turned out to be
+	commands, worlds, mismatches int
+	seed, from                   uint64
+	nodes                        int
+	standalone                   bool
+	shoal, redis                 string
+	reference                    references // what redis turned out to be
 }
 
 func main() {
@@ -47,8 +47,6 @@ func worldsCommand(ctx context.Context) error {
 	flag.Uint64Var(&o.from, "from", 0, "the first world")
 	flag.IntVar(&o.worlds, "worlds", 1<<30, "the most worlds")
 	flag.IntVar(&o.mismatches, "mismatches", 1, "go on until so many were found")
-	flag.IntVar(&o.port, "port", 7901,
-		"redis-server listens there, shoal on the ports that follow, and on those 10000 higher")
 	flag.StringVar(&o.shoal, "shoal", "", "a built shoal (default: build ./cmd/shoal)")
 	flag.StringVar(&o.redis, "redis", "redis-server", "the reference: a redis-server or valkey-server program")
 	flag.Parse()
@@ -62,16 +60,17 @@ func run(ctx context.Context, o options) (err error) {
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	if o.shoal == "" {
-		if o.shoal, err = server.Build(ctx, dir); err != nil {
+		if o.shoal, err = launch.Build(ctx, dir); err != nil {
 			return err
 		}
 	}
-	redis, err := server.RedisProgram(ctx, dir, o.redis, o.port)
+	group := &launch.Group{Dir: dir}
+	defer func() { err = errors.Join(err, group.Stop()) }()
+	redis, err := group.StartRedis(ctx, launch.Place{}, o.redis)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, redis.Stop()) }()
-	if o.reference, err = identify(ctx, server.Address(o.port)); err != nil {
+	if o.reference, err = identify(ctx, redis.Addr); err != nil {
 		return err
 	}
 	sizes := []int{1, 3}
@@ -80,7 +79,7 @@ func run(ctx context.Context, o options) (err error) {
 	}
 	found := 0
 	for _, nodes := range sizes {
-		n, err := o.against(ctx, dir, nodes, o.commands/len(sizes))
+		n, err := o.against(ctx, dir, redis.Addr, nodes, o.commands/len(sizes))
 		if err != nil {
 			return err
 		}
@@ -98,13 +97,17 @@ func run(ctx context.Context, o options) (err error) {
 }
 
 // against compares redis-server with a cluster of so many nodes, and returns how many replies differ.
-func (o options) against(ctx context.Context, dir string, nodes, commands int) (found int, err error) {
-	shoal, err := server.Shoal(ctx, dir, o.shoal, o.port+1, nodes, server.Mode(o.standalone)...)
+func (o options) against(ctx context.Context, dir, redisAddr string, nodes, commands int) (found int, err error) {
+	group, err := launch.NewGroup(dir)
 	if err != nil {
 		return 0, err
 	}
-	defer func() { err = errors.Join(err, shoal.Stop()) }()
-	matches, err := o.connect(ctx, nodes)
+	defer func() { err = errors.Join(err, group.Stop()) }()
+	shoal, err := group.StartDev(ctx, o.shoal, nodes, o.standalone)
+	if err != nil {
+		return 0, err
+	}
+	matches, err := o.connect(ctx, redisAddr, shoal.Port(), nodes)
 	if err != nil {
 		return 0, err
 	}
@@ -140,14 +143,14 @@ func (o options) against(ctx context.Context, dir string, nodes, commands int) (
 }
 
 // connect makes the match in RESP2 and that in RESP3.
-func (o options) connect(ctx context.Context, nodes int) (matches [2]*match, err error) {
+func (o options) connect(ctx context.Context, redisAddr string, firstPort, nodes int) (matches [2]*match, err error) {
 	for i := range matches {
 		m := &match{reference: o.reference}
-		if m.redis, err = resptest.Dial(ctx, server.Address(o.port), 2+i); err != nil {
+		if m.redis, err = resptest.Dial(ctx, redisAddr, 2+i); err != nil {
 			return matches, err
 		}
 		for node := range nodes {
-			c, err := resptest.Dial(ctx, server.Address(o.port+1+node), 2+i)
+			c, err := resptest.Dial(ctx, launch.Address(firstPort+node), 2+i)
 			if err != nil {
 				return matches, err
 			}

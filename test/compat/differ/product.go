@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"shoal/test/compat/server"
+	"shoal/test/launch"
 	"shoal/test/smalldisk"
 )
 
@@ -84,7 +84,7 @@ func (c *campaign) run(ctx context.Context) (err error) {
 	program := c.shoal
 	if program == "" {
 		c.lowered = true
-		if program, err = server.Build(ctx, c.dir, "lowered"); err != nil {
+		if program, err = launch.Build(ctx, c.dir, "lowered"); err != nil {
 			return err
 		}
 		defer func() { err = errors.Join(err, os.Remove(program)) }()

@@ -12,13 +12,13 @@ import (
 	"strings"
 	"syscall"
 
-	"shoal/test/compat/server"
+	"shoal/test/launch"
 	"shoal/test/resptest"
 )
 
 type options struct {
 	from, programs uint64
-	port, shrink   int
+	shrink         int
 	shoal          string
 	print          bool
 }
@@ -28,7 +28,6 @@ func main() {
 	flag.Uint64Var(&o.from, "from", 0, "the first seed")
 	flag.Uint64Var(&o.programs, "programs", 100_000, "how many programs to compare")
 	flag.IntVar(&o.shrink, "shrink", 20, "how many differences to shrink; later ones are printed with their seed only")
-	flag.IntVar(&o.port, "port", 7911, "the port of redis-server; shoal uses the next port, and the one 10000 above it")
 	flag.StringVar(&o.shoal, "shoal", "", "a shoal binary (default: build ./cmd/shoal)")
 	flag.BoolVar(&o.print, "print", false, "print the program of the first seed, and run nothing")
 	flag.Parse()
@@ -56,29 +55,29 @@ func run(ctx context.Context, o options, out io.Writer) (err error) {
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	if o.shoal == "" {
-		if o.shoal, err = server.Build(ctx, dir); err != nil {
+		if o.shoal, err = launch.Build(ctx, dir); err != nil {
 			return err
 		}
 	}
 	if err := os.Setenv("LC_ALL", "C"); err != nil { // Redis compares Lua strings by the locale that it inherits
 		return err
 	}
-	redis, err := server.Redis(ctx, dir, o.port)
+	group := &launch.Group{Dir: dir}
+	defer func() { err = errors.Join(err, group.Stop()) }()
+	redis, err := group.StartRedis(ctx, launch.Place{}, "redis-server")
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, redis.Stop()) }()
-	shoal, err := server.Shoal(ctx, dir, o.shoal, o.port+1, 1)
+	shoal, err := group.StartDev(ctx, o.shoal, 1, false)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, shoal.Stop()) }()
 	var c comparer
-	if c.redis, err = resptest.Dial(ctx, server.Address(o.port), 2); err != nil {
+	if c.redis, err = resptest.Dial(ctx, redis.Addr, 2); err != nil {
 		return err
 	}
 	defer c.redis.Close()
-	if c.shoal, err = resptest.Dial(ctx, server.Address(o.port+1), 2); err != nil {
+	if c.shoal, err = resptest.Dial(ctx, shoal.Addr, 2); err != nil {
 		return err
 	}
 	defer c.shoal.Close()

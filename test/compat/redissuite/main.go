@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"shoal/test/compat/server"
+	"shoal/test/launch"
 )
 
 type options struct {
@@ -31,7 +31,7 @@ func main() {
 	flag.BoolVar(&o.redis, "redis", false, "test the redis-server in PATH instead, to check the runner and the totals")
 	flag.BoolVar(&o.standalone, "standalone", false, "test a cluster that was started with --standalone")
 	flag.StringVar(&o.logs, "logs", "", "directory in which to keep the output of each unit")
-	flag.IntVar(&o.port, "port", 7951, "the first of 140 ports to use")
+	flag.IntVar(&o.port, "port", 7951, "the first of 140 ports for the suite and the servers that it starts itself")
 	flag.IntVar(&o.attempts, "attempts", 1, "runs of a unit that is worse than expected; some tests depend on timing")
 	flag.DurationVar(&o.replyTime, "reply-timeout", 20*time.Second, "longest wait for one reply")
 	flag.DurationVar(&o.testTime, "test-timeout", 10*time.Minute, "longest time for one test")
@@ -81,24 +81,27 @@ func (o options) newRunner(ctx context.Context, sources, dir string) (*runner, e
 	if err != nil {
 		return nil, err
 	}
-	r := &runner{suite: s, logs: cmp.Or(o.logs, dir), port: o.port, replyTime: o.replyTime, testTime: o.testTime}
+	r := &runner{
+		suite: s, dir: dir, logs: cmp.Or(o.logs, dir), port: o.port, replyTime: o.replyTime, testTime: o.testTime,
+	}
 	if err := os.MkdirAll(r.logs, 0o700); err != nil {
 		return nil, err
 	}
 	r.isRedis = o.redis
 	if o.redis {
-		r.start = func(ctx context.Context) (*server.Server, error) {
-			return server.Redis(ctx, dir, o.port, "--enable-debug-command", "local")
+		r.start = func(ctx context.Context, g *launch.Group) error {
+			_, err := g.StartRedis(ctx, launch.Place{}, "redis-server", "--enable-debug-command", "local")
+			return err
 		}
 		return r, s.link(sources, "redis-server")
 	}
 	if o.shoal == "" {
-		if o.shoal, err = server.Build(ctx, dir); err != nil {
+		if o.shoal, err = launch.Build(ctx, dir); err != nil {
 			return nil, err
 		}
 	}
-	r.start = func(ctx context.Context) (*server.Server, error) {
-		return startCluster(ctx, dir, o.shoal, o.port, server.Mode(o.standalone))
+	r.start = func(ctx context.Context, g *launch.Group) error {
+		return startCluster(ctx, g, o.shoal, o.standalone)
 	}
 	return r, s.useShoal(o.shoal)
 }

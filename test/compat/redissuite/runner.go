@@ -13,8 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"shoal/test/compat/server"
-	"shoal/test/resptest"
+	"shoal/test/launch"
 )
 
 // excludedTags mark the tests that need Redis's DEBUG internals, its replication protocol or its snapshot files.
@@ -32,14 +31,15 @@ const maxHangs = 5
 // runner runs units of a suite.
 type runner struct {
 	suite     suite
+	dir       string // for the servers
 	logs      string // directory for the output of each unit
 	port      int
 	replyTime time.Duration
 	testTime  time.Duration
 	isRedis   bool // the server is a redis-server
-	start     func(context.Context) (*server.Server, error)
+	start     func(context.Context, *launch.Group) error
 
-	unused *server.Server // a server on which no test has run, or nil
+	unused *launch.Group // one server on which no test has run, or nil
 }
 
 // unit runs one unit. A test that hangs in spite of the harness ends the run, so the unit is run again without it.
@@ -72,7 +72,8 @@ func (r *runner) attempt(ctx context.Context, name string, hung []string) (resul
 	if err := r.startServer(ctx); err != nil {
 		return result{}, err
 	}
-	res, err := r.runTests(ctx, name, append(args, "--host", "127.0.0.1", "--port", strconv.Itoa(r.port),
+	port := strconv.Itoa(r.unused.Processes[0].Port())
+	res, err := r.runTests(ctx, name, append(args, "--host", "127.0.0.1", "--port", port,
 		"--singledb", "--ignore-encoding", "--ignore-digest"))
 	if res.ran() > 0 || !res.done {
 		err = errors.Join(err, r.stopServer())
@@ -81,10 +82,13 @@ func (r *runner) attempt(ctx context.Context, name string, hung []string) (resul
 }
 
 func (r *runner) startServer(ctx context.Context) (err error) {
-	if r.unused == nil {
-		r.unused, err = r.start(ctx)
+	if r.unused != nil {
+		return nil
 	}
-	return err
+	if r.unused, err = launch.NewGroup(r.dir); err != nil {
+		return err
+	}
+	return r.start(ctx, r.unused)
 }
 
 func (r *runner) stopServer() (err error) {
@@ -115,22 +119,11 @@ func (r *runner) runTests(ctx context.Context, name string, args []string) (res 
 }
 
 // startCluster starts three nodes, and allows DEBUG as the suite's own configuration does.
-func startCluster(ctx context.Context, dir, shoal string, port int, flags []string) (*server.Server, error) {
-	s, err := server.Shoal(ctx, dir, shoal, port, 3, flags...)
+func startCluster(ctx context.Context, g *launch.Group, shoal string, standalone bool) error {
+	dev, err := g.StartDev(ctx, shoal, 3, standalone)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	c, err := resptest.Dial(ctx, server.Address(port), 2)
-	if err != nil {
-		return nil, errors.Join(err, s.Stop())
-	}
-	defer c.Close()
-	replies, err := c.Do([][]string{{"ring", "config", "set", "enable-debug-command", "local"}})
-	if err == nil && replies[0].Failed() {
-		err = errors.New(replies[0].Text)
-	}
-	if err != nil {
-		return nil, errors.Join(err, s.Stop())
-	}
-	return s, nil
+	_, err = dev.Ask(ctx, "ring", "config", "set", "enable-debug-command", "local")
+	return err
 }
