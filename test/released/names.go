@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"shoal/test/launch"
 )
 
 // names is a set of lines of the form "kind name ...".
@@ -23,15 +25,20 @@ func Record(ctx context.Context, program, dir string) ([]string, error) {
 	if err := found.commandLine(ctx, program, dir); err != nil {
 		return nil, err
 	}
-	c, err := startCluster(ctx, program, dir)
-	if err != nil {
+	g := &launch.Group{Dir: dir}
+	defer g.Close()
+	if err := startCluster(ctx, g, program); err != nil {
 		return nil, err
 	}
-	defer c.stop()
+	m := connect(g.Processes[0])
+	defer m.client.Close()
+	if err := m.showOptionalNames(ctx, g.Processes[2]); err != nil {
+		return nil, err
+	}
 	for _, read := range []func(context.Context, *member) error{
 		found.settings, found.commands, found.info, found.metrics, found.status, found.routes,
 	} {
-		if err := read(ctx, c[0]); err != nil {
+		if err := read(ctx, m); err != nil {
 			return nil, err
 		}
 	}

@@ -141,7 +141,7 @@ func (n names) routes(ctx context.Context, m *member) error {
 }
 
 func (m *member) get(ctx context.Context, path string) (status int, body []byte, err error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+m.http+path, nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+m.HTTP+path, nil)
 	if err != nil {
 		return 0, nil, err
 	}

@@ -10,9 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/redis/go-redis/v9"
-	"github.com/redis/go-redis/v9/logging"
-
 	"shoal/resp"
 	"shoal/test/launch"
 )
@@ -36,7 +33,6 @@ func listOf(version string) string { return filepath.Join("testdata", version+".
 
 func record(t *testing.T, program string) []string {
 	t.Helper()
-	redis.SetLogger(&logging.VoidLogger{}) // nodes refuse connections while they start
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	found, err := Record(ctx, program, t.TempDir())
