@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -10,61 +11,43 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
-	"syscall"
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"shoal/test/launch"
 )
 
 // process is one node. Every version is started with the same command line, which is that of the release.
 type process struct {
-	address
-	dir    string
-	args   []string
-	extra  []string // further arguments for the next start
+	*launch.Process
+	args   []string // for every start
 	client *redis.Client
-	cmd    *exec.Cmd // nil while it is stopped
+	up     bool // it was started, and not stopped since
 }
 
-func (p *process) start(program string) error {
-	log, err := os.OpenFile(p.dir+".log", os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
-	if err != nil {
-		return err
-	}
-	defer log.Close()
-	cmd := exec.Command(program, append(p.args, p.extra...)...)
-	cmd.Stdout, cmd.Stderr = log, log
-	if err := cmd.Start(); err != nil {
-		return err
-	}
-	p.cmd = cmd
-	return nil
+func (p *process) start(program string, extra ...string) error {
+	p.Program, p.Args, p.up = program, slices.Concat(p.args, extra), true
+	return p.Start()
 }
 
 // stop ends the process with SIGTERM, or with SIGKILL, and waits for it.
 func (p *process) stop(kill bool) error {
-	cmd := p.cmd
-	if cmd == nil {
-		return nil
+	wasUp := p.up
+	p.up = false
+	if wasUp && !kill {
+		return p.Terminate(time.Minute)
 	}
-	p.cmd = nil
-	if kill {
-		err := cmd.Process.Kill()
-		_ = cmd.Wait() // it reports the signal
-		return err
-	}
-	defer time.AfterFunc(time.Minute, func() { _ = cmd.Process.Kill() }).Stop()
-	if err := errors.Join(cmd.Process.Signal(syscall.SIGTERM), cmd.Wait()); err != nil {
-		return fmt.Errorf("stop %s: %w", p.name, err)
-	}
+	p.Kill()
 	return nil
 }
 
 func (p *process) awaitReady() error {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
 	client := http.Client{Timeout: 5 * time.Second}
-	return eventually(p.name+" is ready", func() error {
-		reply, err := client.Get("http://" + p.http + "/readyz")
+	return p.Await(ctx, "is ready", func() error {
+		reply, err := client.Get("http://" + p.HTTP + "/readyz")
 		if err != nil {
 			return err
 		}
@@ -85,20 +68,19 @@ func newCluster(r release, s scenario, dir string, firstPort int) cluster {
 		peers = append(peers, addressOf(firstPort, i).peer)
 	}
 	var c cluster
+	g := &launch.Group{Dir: dir}
 	for i := range s.nodes {
-		p := &process{address: addressOf(firstPort, i)}
-		p.dir, p.client = filepath.Join(dir, p.name), redis.NewClient(clientOptions(p.address.client))
+		a := addressOf(firstPort, i)
 		// So little memory makes a node move rows from its log to its sorted store.
-		p.args = []string{
-			"serve", "--name", p.name, "--listen", p.address.client, "--http", p.http, "--dir", p.dir,
-			"--n", strconv.Itoa(s.copies), "--memory", "16mb",
-		}
+		n := g.NodeAt(launch.Place{Addr: a.client, HTTP: a.http}, a.name, "", "--n", strconv.Itoa(s.copies),
+			"--memory", "16mb")
+		p := &process{Process: n, args: n.Args, client: redis.NewClient(clientOptions(n.Addr))}
 		if s.standalone {
 			p.args = append(p.args, "--standalone")
 		}
 		switch {
 		case r.rolling() && s.nodes > 1:
-			p.args = append(p.args, "--join", strings.Join(peers, ","), "--expect", strconv.Itoa(s.nodes))
+			p.args = append(p.args, launch.Founding(peers)...)
 		case !r.rolling():
 			p.args = append(p.args, "--timeout", "5s")
 			if i > 0 {
@@ -192,19 +174,19 @@ func (c cluster) fillAndStop(program string, s scenario, data *dataset) error {
 
 func (c cluster) hasRowFile() bool {
 	return slices.ContainsFunc(c, func(p *process) bool {
-		files, _ := fs.Glob(os.DirFS(p.dir), "log/*.row") // the pattern is valid
+		files, _ := fs.Glob(os.DirFS(p.Data), "log/*.row") // the pattern is valid
 		return len(files) > 0
 	})
 }
 
 // restamp adds the marker file to a directory of the first release and lets a190762 fail on it.
 func (p *process) restamp(program string) error {
-	if err := os.WriteFile(filepath.Join(p.dir, "shoal"), nil, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(p.Data, "shoal"), nil, 0o600); err != nil {
 		return err
 	}
 	// It panics, and its exit status after that varies.
-	exit := exec.Command(program, "serve", "--listen", p.address.client, "--dir", p.dir).Run()
-	if run, _ := os.ReadFile(filepath.Join(p.dir, "run")); len(run) == 0 || run[0] != 2 {
+	exit := exec.Command(program, "serve", "--listen", p.Addr, "--dir", p.Data).Run()
+	if run, _ := os.ReadFile(filepath.Join(p.Data, "run")); len(run) == 0 || run[0] != 2 {
 		return fmt.Errorf("a190762 did not restamp the directory (error: %v)", exit)
 	}
 	return nil

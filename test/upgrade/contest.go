@@ -46,7 +46,7 @@ func newContest(c cluster, db int, g game) (*contest, error) {
 	x := &contest{game: g, name: fmt.Sprintf("%s in database %d", g.key(), db), nodes: c}
 	x.wins = make([]atomic.Int64, len(c))
 	for _, p := range c {
-		o := clientOptions(p.address.client)
+		o := clientOptions(p.Addr)
 		o.DB = db
 		x.clients = append(x.clients, redis.NewClient(o))
 	}
@@ -84,8 +84,8 @@ func (x *contest) awaitProgress() error {
 	}
 	err := eventually("a client of every node wins", func() error {
 		for i, p := range x.nodes {
-			if p.cmd != nil && x.wins[i].Load() < goals[i] && x.firstViolation() == nil {
-				return fmt.Errorf("that of %s does not", p.name)
+			if p.up && x.wins[i].Load() < goals[i] && x.firstViolation() == nil {
+				return fmt.Errorf("that of %s does not", p.Name)
 			}
 		}
 		return nil

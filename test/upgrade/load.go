@@ -71,7 +71,7 @@ func (w *writer) round(i int) ([]command, []check) {
 func (l *load) run(w *writer, c cluster) error {
 	rng := rand.New(rand.NewPCG(uint64(w.id), 0))
 	for at := w.id; !l.stopped.Load(); at++ {
-		client := redis.NewClient(clientOptions(c[at%len(c)].address.client))
+		client := redis.NewClient(clientOptions(c[at%len(c)].Addr))
 		var err error
 		for ; err == nil && !l.stopped.Load(); time.Sleep(loadPause) {
 			if err = w.step(client, rng); err == nil {

@@ -23,9 +23,9 @@ func (c cluster) recordDirectories(program string, s scenario, data *dataset, fi
 	}
 	var names []string
 	for _, p := range c {
-		names = append(names, p.name)
+		names = append(names, p.Name)
 	}
-	return archive(file, os.DirFS(filepath.Dir(c[0].dir)), names...)
+	return archive(file, os.DirFS(filepath.Dir(c[0].Data)), names...)
 }
 
 // backupDir is the directory of the backup in its zip file.
@@ -39,8 +39,8 @@ func (c cluster) recordBackup(program string, s scenario, data *dataset, file st
 	if err := writeAll(c[0].client, data.late); err != nil {
 		return err
 	}
-	destination := filepath.Join(filepath.Dir(c[0].dir), "backups")
-	take := exec.Command(program, "backup", destination, "--at", c[0].address.client, "--users", "--verify")
+	destination := filepath.Join(filepath.Dir(c[0].Data), "backups")
+	take := exec.Command(program, "backup", destination, "--at", c[0].Addr, "--users", "--verify")
 	if out, err := take.CombinedOutput(); err != nil {
 		return fmt.Errorf("shoal backup: %w\n%s", err, out)
 	}

@@ -110,8 +110,7 @@ func (u rollingUpgrade) roll(p pass, l *load) error {
 		if err := node.stop(false); err != nil {
 			return err
 		}
-		node.extra = p.flags
-		if err := errors.Join(l.awaitProgress(), node.start(p.program)); err != nil {
+		if err := errors.Join(l.awaitProgress(), node.start(p.program, p.flags...)); err != nil {
 			return err
 		}
 		if err := node.awaitReady(); err != nil {
@@ -137,7 +136,7 @@ func (u rollingUpgrade) roll(p pass, l *load) error {
 // extendCatalog adds a user and a function through every node, and adds the checks for them to the dataset.
 func (u rollingUpgrade) extendCatalog(prefix string) error {
 	for _, through := range u.nodes {
-		name := prefix + "_" + through.name
+		name := prefix + "_" + through.Name
 		library := fmt.Sprintf("#!lua name=%s\nredis.register_function('%[1]s', function() return 1 end)", name)
 		additions := []command{words("ACL SETUSER %s on +ping", name), {"FUNCTION", "LOAD", library}}
 		if err := writeAll(through.client, additions); err != nil {
@@ -156,7 +155,7 @@ func verifyNoWayBack(c cluster, old string) error {
 		return err
 	}
 	join := []string{
-		"serve", "--name", "newcomer", "--listen", p.address.client, "--dir", p.dir + "-newcomer", "--join", c[1].peer,
+		"serve", "--name", "newcomer", "--listen", p.Addr, "--dir", p.Data + "-newcomer", "--join", c[1].Peer,
 	}
 	return errors.Join(
 		wantRefusal(old, p.args, fmt.Sprint("has format ", ring.LatestLevel)),
