@@ -38,8 +38,8 @@ func s3Place(t testing.TB) backupPlace {
 	root, addr, keys := t.TempDir(), freeAddress(t), filepath.Join(t.TempDir(), "credentials")
 	must(t, os.Mkdir(filepath.Join(root, "bucket"), 0o700))
 	must(t, os.WriteFile(keys, []byte("[test]\naws_access_key_id = tester\naws_secret_access_key = secret\n"), 0o600))
-	newProcess(t, rclone.path(t), "serve", "s3", root, "--addr", addr, "--auth-key", "tester,secret",
-		"--config", "").start()
+	startProcess(t, rclone.path(t), "serve", "s3", root, "--addr", addr, "--auth-key", "tester,secret",
+		"--config", "")
 	eventually(t, "rclone", func() error {
 		conn, err := net.Dial("tcp", addr)
 		if err != nil {
@@ -86,7 +86,7 @@ func checkBackupUnderFaults(t *testing.T, place backupPlace, megabytes int, targ
 		t.Error("the cluster has not recorded the backup")
 	}
 	for _, n := range source.nodes {
-		n.kill()
+		n.Kill()
 	}
 	wantOutput(t, runShoal(t, 0, place.args("backup", "verify")...), "is intact")
 
@@ -101,9 +101,9 @@ func checkBackupUnderFaults(t *testing.T, place backupPlace, megabytes int, targ
 			"HPEXPIRETIME", "hash", "FIELDS", 2, "a", "b")
 		for _, n := range target.nodes {
 			if keys := n.info("siblings", "siblings_keys"); keys != "0" && keys != "1" {
-				t.Errorf("the restore has left %s keys with siblings on %s", keys, n.name)
+				t.Errorf("the restore has left %s keys with siblings on %s", keys, n.Name)
 			}
-			n.kill()
+			n.Kill()
 		}
 	}
 }
@@ -113,11 +113,11 @@ func backUpUnderFaults(t *testing.T, c *cluster, place backupPlace, serveArgs []
 		files, _ := filepath.Glob(filepath.Join(place.dir, "*", pattern)) // the pattern is valid
 		return len(files) > 0
 	}
-	c.join(serveArgs...).awaitUp()
-	tool := startShoal(t, place.args("backup", "--at", c.nodes[1].addr)...)
+	must(t, c.join(serveArgs...).AwaitUp(t.Context()))
+	tool := startShoal(t, place.args("backup", "--at", c.nodes[1].Addr)...)
 	eventually(t, "the first partitions", func() error {
 		if !written("partition-00005.zst") {
-			return fmt.Errorf("the tool says %q", tool.output())
+			return fmt.Errorf("the tool says %q", tool.Output())
 		}
 		return nil
 	})
@@ -126,21 +126,21 @@ func backUpUnderFaults(t *testing.T, c *cluster, place backupPlace, serveArgs []
 		t.Log("the backup has ended before the node was killed")
 	}
 	t.Logf("%s partitions are moving when the node is killed", c.info("ring", "ring_moving"))
-	c.nodes[1].kill()
+	c.nodes[1].Kill()
 	tool.signal(syscall.SIGCONT)
 	if status := tool.wait(); status != 0 {
 		t.Fatalf("the backup ends with status %d", status)
 	}
-	return tool.output()
+	return tool.Output()
 }
 
 // restoreUnderFaults restarts a node during the restore, unless it is the only one.
 func restoreUnderFaults(t *testing.T, c *cluster, place backupPlace) (output string) {
-	tool := startShoal(t, place.args("restore", "--at", c.addr)...)
+	tool := startShoal(t, place.args("restore", "--at", c.Addr)...)
 	if len(c.nodes) > 1 {
 		eventually(t, "the first keys", func() error {
 			if c.do(0, "DBSIZE").(int64) == 0 {
-				return fmt.Errorf("the tool says %q", tool.output())
+				return fmt.Errorf("the tool says %q", tool.Output())
 			}
 			return nil
 		})
@@ -149,7 +149,7 @@ func restoreUnderFaults(t *testing.T, c *cluster, place backupPlace) (output str
 	if status := tool.wait(); status != 0 {
 		t.Fatalf("the restore ends with status %d", status)
 	}
-	return tool.output()
+	return tool.Output()
 }
 
 func TestBackupAndRestoreThroughS3(t *testing.T) {
@@ -159,7 +159,7 @@ func TestBackupAndRestoreThroughS3(t *testing.T) {
 	users := fmt.Sprint(c.do(0, "ACL", "LIST"))
 	run := func(status int, args ...string) string {
 		t.Helper()
-		return runShoal(t, status, place.args(append(args, "--at", c.addr)...)...)
+		return runShoal(t, status, place.args(append(args, "--at", c.Addr)...)...)
 	}
 	const interrupted = "2001-01-01T00-00-00.000Z"
 	must(t, os.MkdirAll(filepath.Join(place.dir, interrupted), 0o700))
@@ -186,8 +186,8 @@ func TestBackupAndRestoreThroughS3(t *testing.T) {
 	source, err := filepath.Abs(golden)
 	must(t, err)
 	c.do(0, "FLUSHALL")
-	wantOutput(t, runShoal(t, 1, "restore", source, "--at", c.addr), "add --partial")
-	wantOutput(t, runShoal(t, 0, "restore", source, "--at", c.addr, "--partial"), "Restored 10 keys")
+	wantOutput(t, runShoal(t, 1, "restore", source, "--at", c.Addr), "add --partial")
+	wantOutput(t, runShoal(t, 0, "restore", source, "--at", c.Addr, "--partial"), "Restored 10 keys")
 	checkSiblings(t, c.instance)
 	wantSaved(t, c.instance, 0, "[a b c]", "LRANGE", "list", 0, -1)
 	wantSaved(t, c.instance, 15, "other", "GET", "counter")
@@ -201,9 +201,9 @@ func TestExportsLoadInOtherServers(t *testing.T) {
 	if *standalone {
 		siblings = "0 siblings."
 	}
-	wantOutput(t, runShoal(t, 0, "export", exported, "--at", c.addr), "1 library. Left out "+siblings)
+	wantOutput(t, runShoal(t, 0, "export", exported, "--at", c.Addr), "1 library. Left out "+siblings)
 
-	host, port, _ := strings.Cut(c.addr, ":")
+	host, port, _ := strings.Cut(c.Addr, ":")
 	cli := filepath.Join(filepath.Dir(redis70.path(t)), "redis-cli")
 	if output, err := exec.Command(cli, "-h", host, "-p", port, "--rdb", synced).CombinedOutput(); err != nil {
 		t.Fatalf("redis-cli --rdb: %v: %s", err, output)
@@ -211,7 +211,7 @@ func TestExportsLoadInOtherServers(t *testing.T) {
 
 	c.do(0, "BGSAVE")
 	eventually(t, "BGSAVE", func() error {
-		_, err := os.Stat(filepath.Join(c.dir, "dump.rdb"))
+		_, err := os.Stat(filepath.Join(c.Data, "dump.rdb"))
 		return err
 	})
 	load := func(t *testing.T, p program, file string) *instance {
@@ -221,12 +221,12 @@ func TestExportsLoadInOtherServers(t *testing.T) {
 	}
 	for _, p := range []program{redis70, redis88, valkey} {
 		t.Run(p.name, func(t *testing.T) {
-			for _, file := range []string{exported, synced, filepath.Join(c.dir, "dump.rdb")} {
+			for _, file := range []string{exported, synced, filepath.Join(c.Data, "dump.rdb")} {
 				s := load(t, p, file)
 				if found := differencesOf(t, comparisonOf(c, nil, s)); len(found) > 0 {
 					t.Errorf("%s differs: %.200v", file, found)
 				}
-				s.kill()
+				s.Kill()
 			}
 		})
 	}
@@ -234,9 +234,9 @@ func TestExportsLoadInOtherServers(t *testing.T) {
 	t.Run("field TTLs from a backup", func(t *testing.T) {
 		c.do(0, "HPEXPIREAT", "hash", savedExpiry, "FIELDS", 1, "b")
 		place := directoryPlace(t)
-		runShoal(t, 0, place.args("backup", "--at", c.addr)...)
+		runShoal(t, 0, place.args("backup", "--at", c.Addr)...)
 		for form, p := range map[string]program{"redis": redis88, "valkey": valkey, "drop": redis70} {
-			runShoal(t, 0, "export", exported, "--from", place.location, "--field-ttls", form, "--at", c.addr)
+			runShoal(t, 0, "export", exported, "--from", place.location, "--field-ttls", form, "--at", c.Addr)
 			s := load(t, p, exported)
 			data.check(t, s)
 			if form != "drop" {
@@ -263,8 +263,8 @@ func BenchmarkLatencyDuringBackup(b *testing.B) {
 		return time.Since(began)
 	}
 	for b.Loop() {
-		tool := startShoal(b, directoryPlace(b).args("backup", "--at", c.nodes[1].addr)...)
-		for tool.running() {
+		tool := startShoal(b, directoryPlace(b).args("backup", "--at", c.nodes[1].Addr)...)
+		for tool.Running() {
 			with = append(with, request(len(with)+len(without)))
 		}
 		if status := tool.wait(); status != 0 {

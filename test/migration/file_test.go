@@ -8,8 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/redis/go-redis/v9"
-
 	"shoal/internal/rdb"
 )
 
@@ -19,9 +17,9 @@ func TestImportFiles(t *testing.T) {
 	run := func(name string, test func(*testing.T, *cluster)) {
 		t.Run(name, func(t *testing.T) {
 			// This view of the first node reports failures to the subtest.
-			view := instance{process: &process{t: t}, addr: c.addr, clients: map[int]*redis.Client{}}
-			emptyCluster(&view)
-			test(t, &cluster{instance: &view, nodes: c.nodes})
+			view := newInstance(t, c.Process)
+			emptyCluster(view)
+			test(t, &cluster{instance: view, nodes: c.nodes, group: c.group})
 		})
 	}
 	for _, p := range []program{redis70, redis88, valkey} {
@@ -40,7 +38,7 @@ func emptyCluster(s *instance) { runLines(s, 0, "FLUSHALL\nFUNCTION FLUSH") }
 // importFile runs shoal import, and checks its exit status and that its output has all the given parts.
 func importFile(t *testing.T, c *cluster, status int, args string, parts ...string) {
 	t.Helper()
-	out := runShoal(t, status, append([]string{"import", "--at", c.addr}, strings.Fields(args)...)...)
+	out := runShoal(t, status, append([]string{"import", "--at", c.Addr}, strings.Fields(args)...)...)
 	for _, part := range parts {
 		if !strings.Contains(out, part) {
 			t.Errorf("the output lacks %q:\n%s", part, out)
@@ -55,7 +53,7 @@ func startLogging(t *testing.T, p program, args ...string) *instance {
 
 func saved(s *instance) string {
 	s.do(0, "SAVE")
-	return filepath.Join(s.dir, "dump.rdb")
+	return filepath.Join(s.Data, "dump.rdb")
 }
 
 func rewriteLog(s *instance) {
@@ -104,7 +102,7 @@ func importEveryEncoding(t *testing.T, c *cluster, p program) {
 	runLines(source, 0, laterWrites)
 	source.do(0, "EVAL", "redis.call('SET', 'session', 1, 'PX', 1); redis.call('INCR', 'session'); "+
 		"redis.call('PERSIST', 'session')", 0)
-	importFile(t, c, 0, filepath.Join(source.dir, "appendonlydir"), "Imported 39 keys, 1 function library, ")
+	importFile(t, c, 0, filepath.Join(source.Data, "appendonlydir"), "Imported 39 keys, 1 function library, ")
 	same(false)
 	c.do(0, "SET", "import-mode", "has ended")
 }
@@ -118,7 +116,7 @@ func importSingleFile(t *testing.T, c *cluster) {
 		runLines(source, 0, "INCR n\nRPUSH list c")
 		var content []byte
 		for _, pattern := range []string{"*.2.base.*", "*.2.incr.aof"} {
-			paths, _ := filepath.Glob(filepath.Join(source.dir, "appendonlydir", pattern))
+			paths, _ := filepath.Glob(filepath.Join(source.Data, "appendonlydir", pattern))
 			part, err := os.ReadFile(strings.Join(paths, ""))
 			must(t, err)
 			content = append(content, part...)
@@ -209,7 +207,7 @@ func importReplace(t *testing.T, c *cluster) {
 	source := startLogging(t, redis70)
 	runLines(source, 0, "RPUSH list a\nINCR n")
 	runLines(c.instance, 0, "RPUSH list old\nSET other kept")
-	log := filepath.Join(source.dir, "appendonlydir")
+	log := filepath.Join(source.Data, "appendonlydir")
 	for _, path := range []string{saved(source), log, log} {
 		importFile(t, c, 1, path, "database 0 of the cluster is not empty")
 		importFile(t, c, 0, path+" --replace")

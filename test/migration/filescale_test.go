@@ -29,10 +29,10 @@ func importThroughFailures(t *testing.T, c *cluster) {
 		source.do(db, "EVAL", "for i = 1, 30000 do redis.call('RPUSH', 'list', i) end", 0)
 		source.do(db, "EVAL", "for i = 1, 100 do redis.call('RPUSH', 'small' .. i, 1, 2) end", 0)
 	}
-	importer := startShoal(t, "import", saved(source), "--at", c.addr)
+	importer := startShoal(t, "import", saved(source), "--at", c.Addr)
 	for db := range min(*fileKills, 16) {
 		eventually(t, "the start of a list", func() error {
-			if c.client(db).LLen(t.Context(), "list").Val() == 0 && importer.running() {
+			if c.client(db).LLen(t.Context(), "list").Val() == 0 && importer.Running() {
 				return errors.New("it is empty")
 			}
 			return nil
@@ -42,7 +42,7 @@ func importThroughFailures(t *testing.T, c *cluster) {
 	if status := importer.wait(); status != 0 {
 		t.Fatalf("exit status %d", status)
 	}
-	t.Log(strings.Count(importer.output(), "Waiting for the cluster"), "writes were repeated")
+	t.Log(strings.Count(importer.Output(), "Waiting for the cluster"), "writes were repeated")
 	for db := range min(*fileKills, 16) {
 		requireSameContent(t, source, db, c, db, false)
 	}
@@ -89,12 +89,12 @@ func TestImportScales(t *testing.T) {
 		t.Run(fmt.Sprint(megabytes, "MB"), func(t *testing.T) {
 			path, keys := writeLargeFile(t, megabytes)
 			c := startCluster(t, 1, "--memory", "256mb")
-			importer := startShoal(t, "import", path, "--at", c.addr)
+			importer := startShoal(t, "import", path, "--at", c.Addr)
 			if status := importer.wait(); status != 0 || c.do(0, "DBSIZE") != int64(keys) {
 				t.Fatalf("exit status %d, %d keys of %d", status, c.do(0, "DBSIZE"), keys)
 			}
-			c.kill()
-			peak := importer.cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss >> 10
+			c.Kill()
+			peak := importer.Cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss >> 10
 			t.Logf("importer: %d MiB, CPU %v; node: CPU %v", peak, importer.cpuTime(), c.cpuTime())
 			if peak > 300 {
 				t.Errorf("the importer took %d MiB", peak)

@@ -52,7 +52,7 @@ func TestLiveImportRewritesCommands(t *testing.T) {
 			target.do(9, "SET", "other", "application")
 			source := startRedis(t, p, "--repl-diskless-sync", map[bool]string{true: "no", false: "yes"}[p == redis70])
 			source.do(0, "SET", "flushed", 1)
-			l := startLiveImport(t, "redis://"+source.addr, target, "--db", "1=3,2=4")
+			l := startLiveImport(t, "redis://"+source.Addr, target, "--db", "1=3,2=4")
 			l.catchUp(source.client(0), 0)
 			source.do(0, "FLUSHALL")
 			for _, name := range []string{"1", "2"} {
@@ -94,14 +94,14 @@ func asImporter(t *testing.T, target *cluster, args ...any) {
 func TestLiveImportStopsAndRecovers(t *testing.T) {
 	const secret = "s3cr3t"
 	source, target := startRedis(t, redis88, "--user", "mover", "on", ">"+secret, "~*", "+@all"), startCluster(t, 1)
-	url := "redis://mover:" + secret + "@" + source.addr
+	url := "redis://mover:" + secret + "@" + source.Addr
 	source.do(0, "SET", "early", 1)
 	l := startLiveImport(t, url, target)
 	l.catchUp(source.client(0), 0)
 	if err := target.client(0).Set(t.Context(), "k", 1, 0).Err(); !redis.HasErrorPrefix(err, "READONLY") {
 		t.Errorf("another client's write during the import: %v", err)
 	}
-	requireText(t, runShoal(t, 1, l.args...), "another shoal import is using")
+	requireText(t, runShoal(t, 1, l.Args...), "another shoal import is using")
 
 	// A source that has lost its data sends a new snapshot, which replaces the first.
 	source.restart()
@@ -113,8 +113,8 @@ func TestLiveImportStopsAndRecovers(t *testing.T) {
 	// A command of a class that shoal lacks stops the import, until the user skips the class.
 	source.do(0, "ARSET", "array", 0, "x")
 	l.wait()
-	requireText(t, l.output(), `cannot apply ARSET to key "array"`, "--skip arrays")
-	l.args = append(l.args, "--skip", "arrays")
+	requireText(t, l.Output(), `cannot apply ARSET to key "array"`, "--skip arrays")
+	l.Args = append(l.Args, "--skip", "arrays")
 	l.start()
 	l.catchUp(source.client(0), 0)
 
@@ -126,14 +126,14 @@ func TestLiveImportStopsAndRecovers(t *testing.T) {
 	// A command that fails in the target has used up its mark, so a restart must not pass over it.
 	source.do(0, "RPUSH", "stray", 1)
 	l.wait()
-	requireText(t, runShoal(t, 1, l.args...), `cannot apply RPUSH to key "stray": WRONGTYPE`, "--abort")
-	runShoal(t, 0, "import", "--abort", "--state", l.state, "--at", target.addr)
+	requireText(t, runShoal(t, 1, l.Args...), `cannot apply RPUSH to key "stray": WRONGTYPE`, "--abort")
+	runShoal(t, 0, "import", "--abort", "--state", l.state, "--at", target.Addr)
 	l.requireNoTraces()
-	requireText(t, runShoal(t, 1, l.args...), "database 0 of the cluster is not empty")
+	requireText(t, runShoal(t, 1, l.Args...), "database 0 of the cluster is not empty")
 
 	// The operator freezes the source when told to.
 	target.do(0, "FLUSHDB")
-	l.args = append(l.args, "--finish")
+	l.Args = append(l.Args, "--finish")
 	l.start()
 	l.await("CONFIG SET min-replicas-to-write 99", 1)
 	source.do(0, "SET", "last", 1)
@@ -141,27 +141,27 @@ func TestLiveImportStopsAndRecovers(t *testing.T) {
 	if status := l.wait(); status != 0 || target.do(0, "INCR", "last") != int64(2) {
 		t.Errorf("exit status %d, or the last write is missing", status)
 	}
-	requireText(t, runShoal(t, 0, l.args...), "already finished")
+	requireText(t, runShoal(t, 0, l.Args...), "already finished")
 
 	state, err := os.ReadFile(filepath.Join(l.state, "state.json"))
 	must(t, err)
-	wrong := runShoal(t, 1, "import", "redis://mover:x"+secret+"@"+source.addr, "--at", target.addr)
-	malformed := runShoal(t, 2, "import", "redis://mover:"+secret+"%@"+source.addr, "--at", target.addr)
+	wrong := runShoal(t, 1, "import", "redis://mover:x"+secret+"@"+source.Addr, "--at", target.Addr)
+	malformed := runShoal(t, 2, "import", "redis://mover:"+secret+"%@"+source.Addr, "--at", target.Addr)
 	requireText(t, wrong, "refuses the user or password")
-	if all := string(state) + l.output() + wrong + malformed; strings.Contains(all, secret) {
+	if all := string(state) + l.Output() + wrong + malformed; strings.Contains(all, secret) {
 		t.Errorf("the password shows in:\n%s", all)
 	}
 }
 
 func TestLiveImportFromAReplica(t *testing.T) {
 	primary, target := startRedis(t, valkey), startCluster(t, 1)
-	host, port, _ := strings.Cut(primary.addr, ":")
+	host, port, _ := strings.Cut(primary.Addr, ":")
 	replica := startRedis(t, valkey, "--replicaof", host, port)
 	primary.do(5, "SET", "k", 0)
 	primary.do(5, "WAIT", 1, 0)
 
 	// A replica passes on its primary's stream, which does not select database 5 again.
-	l := startLiveImport(t, "redis://"+replica.addr, target, "--spool-size", "1MiB")
+	l := startLiveImport(t, "redis://"+replica.Addr, target, "--spool-size", "1MiB")
 	l.await("Loaded the snapshot", 1)
 	target.signal(syscall.SIGSTOP)
 	for range 30 {

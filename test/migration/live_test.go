@@ -30,7 +30,7 @@ type liveImport struct {
 func startLiveImport(t *testing.T, url string, target *cluster, args ...string) *liveImport {
 	t.Helper()
 	state := filepath.Join(t.TempDir(), "state")
-	args = slices.Concat([]string{"import", url, "--state", state}, args, []string{"--at", target.addr})
+	args = slices.Concat([]string{"import", url, "--state", state}, args, []string{"--at", target.Addr})
 	return &liveImport{process: startShoal(t, args...), t: t, state: state, target: target}
 }
 
@@ -38,8 +38,8 @@ func startLiveImport(t *testing.T, url string, target *cluster, args ...string) 
 func (l *liveImport) await(text string, n int) {
 	l.t.Helper()
 	eventually(l.t, text, func() error {
-		running := l.running()
-		if strings.Count(l.output(), text) >= n {
+		running := l.Running()
+		if strings.Count(l.Output(), text) >= n {
 			return nil
 		} else if !running {
 			l.t.Fatalf("the importer has ended without saying %q", text)
@@ -49,13 +49,13 @@ func (l *liveImport) await(text string, n int) {
 }
 
 // restartAt kills the importer, and starts it again as a client of the given node.
-func (l *liveImport) restartAt(n *node) {
+func (l *liveImport) restartAt(n *instance) {
 	l.t.Helper()
-	if !l.running() {
+	if !l.Running() {
 		l.t.Fatal("the importer has ended")
 	}
-	l.kill()
-	l.args[len(l.args)-1] = n.addr
+	l.Kill()
+	l.Args[len(l.Args)-1] = n.Addr
 	l.start()
 }
 
@@ -65,7 +65,7 @@ func (l *liveImport) catchUp(source redis.UniversalClient, db int) {
 	n, err := source.Incr(l.t.Context(), "probe").Result()
 	must(l.t, err)
 	eventually(l.t, "the importer to catch up", func() error {
-		if !l.running() {
+		if !l.Running() {
 			l.t.Fatal("the importer has ended")
 		}
 		if got, err := l.target.client(db).Get(l.t.Context(), "probe").Int64(); got != n {
@@ -111,7 +111,7 @@ func (l *liveImport) strandBatch(source redis.UniversalClient) {
 	}
 	time.Sleep(300 * time.Millisecond)
 	for _, n := range l.target.nodes {
-		n.kill()
+		n.Kill()
 	}
 	for _, n := range others {
 		n.restart()
@@ -145,7 +145,7 @@ func underFaults(t *testing.T, addr string, source redis.UniversalClient, crossS
 	for i := range nodeKills {
 		l.catchUp(source, 0)
 		n := target.nodes[(i+1)%3]
-		n.kill()
+		n.Kill()
 		time.Sleep(time.Duration(random.IntN(2000)) * time.Millisecond)
 		n.restart()
 	}
@@ -158,7 +158,7 @@ func underFaults(t *testing.T, addr string, source redis.UniversalClient, crossS
 	t.Log(l.finish("--freeze"))
 	app.stop()
 	app.requireEqual(t, target.client(0))
-	if strings.Contains(l.output(), "imported again") {
+	if strings.Contains(l.Output(), "imported again") {
 		t.Error("a second snapshot has hidden what the faults did")
 	}
 }
@@ -174,13 +174,13 @@ func TestLiveImportUnderFaults(t *testing.T) {
 	for _, p := range sources {
 		t.Run(p.name, func(t *testing.T) {
 			source := startRedis(t, p, roomyBacklog...)
-			underFaults(t, source.addr, source.client(0), true)
+			underFaults(t, source.Addr, source.client(0), true)
 		})
 	}
 	if *liveFull {
 		t.Run("cluster", func(t *testing.T) {
 			shards, client := startRedisCluster(t, redis74)
-			underFaults(t, shards[0].addr, client, false)
+			underFaults(t, shards[0].Addr, client, false)
 		})
 	}
 }
@@ -192,7 +192,7 @@ func startRedisCluster(t *testing.T, p program) (shards []*instance, _ *redis.Cl
 		s := startRedis(t, p, append([]string{"--cluster-enabled", "yes", "--cluster-port", bus}, roomyBacklog...)...)
 		s.do(0, "CLUSTER", "ADDSLOTSRANGE", slots[0], slots[1])
 		s.do(0, "CLUSTER", "SET-CONFIG-EPOCH", i+1)
-		host, port, _ := strings.Cut(s.addr, ":")
+		host, port, _ := strings.Cut(s.Addr, ":")
 		for _, earlier := range shards {
 			earlier.do(0, "CLUSTER", "MEET", host, port, bus)
 		}
@@ -206,7 +206,7 @@ func startRedisCluster(t *testing.T, p program) (shards []*instance, _ *redis.Cl
 			return nil
 		})
 	}
-	client := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{shards[0].addr}, MaxRetries: -1})
+	client := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{shards[0].Addr}, MaxRetries: -1})
 	t.Cleanup(func() { _ = client.Close() }) // nothing is pending
 	return shards, client
 }
@@ -220,7 +220,7 @@ func TestLiveImportOfACluster(t *testing.T) {
 		}
 	}
 	fill()
-	l := startLiveImport(t, "redis://"+shards[1].addr, target, "--db", "0=1")
+	l := startLiveImport(t, "redis://"+shards[1].Addr, target, "--db", "0=1")
 	l.await("Loaded the snapshot", 3)
 	fill()
 	shards[0].do(0, "FLUSHALL") // removes only its own keys
@@ -232,17 +232,17 @@ func TestLiveImportOfACluster(t *testing.T) {
 		t.Errorf("a key of the flushed shard and one of another are %v", got)
 	}
 
-	l = startLiveImport(t, "redis://"+shards[1].addr, target)
+	l = startLiveImport(t, "redis://"+shards[1].Addr, target)
 	l.await("Loaded the snapshot", 3)
 	fill()
 	l.catchUp(client, 0)
 	for _, s := range []*instance{shards[2], shards[0]} {
 		s.do(0, "CLUSTER", "SETSLOT", 7, "NODE", shards[2].do(0, "CLUSTER", "MYID"))
 	}
-	if status := l.wait(); status != 1 || !strings.Contains(l.output(), "slots are moving") {
+	if status := l.wait(); status != 1 || !strings.Contains(l.Output(), "slots are moving") {
 		t.Errorf("exit status %d after a slot has moved", status)
 	}
-	runShoal(t, 0, "import", "--abort", "--state", l.state, "--at", target.addr)
+	runShoal(t, 0, "import", "--abort", "--state", l.state, "--at", target.Addr)
 	l.requireNoTraces()
 }
 
@@ -254,12 +254,12 @@ func TestLiveFreezeIsShort(t *testing.T) {
 	source, target := startRedis(t, redis88, roomyBacklog...), startCluster(t, 3)
 	source.do(0, "DEBUG", "POPULATE", 1_000_000)
 	app := startApplication(t, source.client(0), true)
-	l := startLiveImport(t, "redis://"+source.addr, target)
-	for l.running() && !strings.Contains(l.output(), "Loaded the snapshot") { // may take longer than patience
+	l := startLiveImport(t, "redis://"+source.Addr, target)
+	for l.Running() && !strings.Contains(l.Output(), "Loaded the snapshot") { // may take longer than patience
 		time.Sleep(time.Second)
 	}
 	out := l.finish("--freeze")
-	t.Log(l.output())
+	t.Log(l.Output())
 	seconds, err := strconv.ParseFloat(regexp.MustCompile(`lasted ([\d.]+) s`).FindStringSubmatch(out)[1], 64)
 	app.stop()
 	if err != nil || seconds >= 2 {

@@ -23,7 +23,7 @@ func TestScanImportUnderFaults(t *testing.T) {
 		t.Run(p.name, func(t *testing.T) {
 			source := startRedis(t, p)
 			forbid(source)
-			underFaults(t, source.addr, source.client(0), true)
+			underFaults(t, source.Addr, source.client(0), true)
 		})
 	}
 	t.Run("cluster", func(t *testing.T) {
@@ -31,7 +31,7 @@ func TestScanImportUnderFaults(t *testing.T) {
 		for _, s := range shards {
 			forbid(s)
 		}
-		underFaults(t, shards[0].addr, client, false)
+		underFaults(t, shards[0].Addr, client, false)
 	})
 }
 
@@ -56,7 +56,7 @@ func TestScanImportFollowsUnreportedChanges(t *testing.T) {
 			runScript(source, 0, "doomed", "SET K 1")
 			runScript(source, 2, "flushed", "SET K 1")
 			source.do(0, "FUNCTION", "LOAD", "#!lua name=old\nredis.register_function('f', function() return 1 end)")
-			l := startLiveImport(t, "redis://"+source.addr, target, "--db", "2=5")
+			l := startLiveImport(t, "redis://"+source.Addr, target, "--db", "2=5")
 			l.await(followsByScan, 1)
 			l.catchUp(source.client(0), 0)
 			awaitKeys := func(db int, want string) {
@@ -70,7 +70,7 @@ func TestScanImportFollowsUnreportedChanges(t *testing.T) {
 			}
 			awaitKeys(5, "[flushed]")
 
-			l.kill()
+			l.Kill()
 			source.do(0, "DEL", "doomed")
 			l.start()
 			awaitKeys(0, "[]")
@@ -103,12 +103,12 @@ func TestScanImportRefusesWhatItCannotCopy(t *testing.T) {
 	source, target := startRedis(t, redis88), startCluster(t, 1)
 	fails := func(l *liveImport, text string) {
 		t.Helper()
-		if status := l.wait(); status != 1 || !strings.Contains(l.output(), text) {
-			t.Fatalf("exit status %d, want 1 and %q in:\n%s", status, text, l.output())
+		if status := l.wait(); status != 1 || !strings.Contains(l.Output(), text) {
+			t.Fatalf("exit status %d, want 1 and %q in:\n%s", status, text, l.Output())
 		}
 	}
 	forbid(source, "-client|tracking")
-	l := startLiveImport(t, "redis://"+source.addr, target)
+	l := startLiveImport(t, "redis://"+source.Addr, target)
 	fails(l, "allows neither PSYNC nor CLIENT TRACKING")
 
 	source.do(0, "ARSET", "array", 0, "v")
@@ -118,7 +118,7 @@ func TestScanImportRefusesWhatItCannotCopy(t *testing.T) {
 	forbid(source, "+dump")
 	l.start()
 	fails(l, "shoal does not have the array type")
-	l.args = append(l.args, "--skip", "arrays")
+	l.Args = append(l.Args, "--skip", "arrays")
 	l.start()
 	l.await("The source has arrays, which --skip leaves out", 1)
 	l.finish("--frozen")

@@ -26,8 +26,8 @@ func differencesOf(t *testing.T, o compare.Options) map[string]string {
 
 func comparisonOf(target *cluster, databases load.Databases, source *instance) compare.Options {
 	return compare.Options{
-		Options: load.Options{Target: remote.Options{Addr: target.addr}, Databases: databases},
-		Source:  []compare.Shard{{Options: remote.Options{Addr: source.addr}}}, Exact: true,
+		Options: load.Options{Target: remote.Options{Addr: target.Addr}, Databases: databases},
+		Source:  []compare.Shard{{Options: remote.Options{Addr: source.Addr}}}, Exact: true,
 	}
 }
 
