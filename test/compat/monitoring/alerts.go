@@ -122,9 +122,11 @@ func (v *verdict) rings(w *watcher) {
 
 // trouble kills two nodes, and works with the third.
 func (v *verdict) trouble(w *watcher, c *cluster) error {
-	c.nodes[1].kill()
-	c.nodes[2].kill()
-	conn, err := redis.Dial("tcp", c.nodes[0].client)
+	c.killed = c.nodes[1:]
+	for _, n := range c.killed {
+		n.Kill()
+	}
+	conn, err := redis.Dial("tcp", c.nodes[0].Addr)
 	if err != nil {
 		return err
 	}

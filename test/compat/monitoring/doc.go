@@ -7,7 +7,6 @@
 // deploy/grafana/shoal.json, and every alert of the exporter and of deploy/prometheus/alerts.yml. It fails if a panel
 // has no data, if an alert fires in a healthy cluster, or if an alert does not fire when it should.
 //
-// It is a separate Go module, so that shoal does not share its dependencies. Two environment variables configure it:
-// SHOAL, the binary to test (default: build one), and PORT, the first of six ports (default 7821; peer ports are 10000
-// higher).
+// It is a separate Go module, so that shoal does not share its dependencies. The environment variable SHOAL names
+// the binary to test (default: build one).
 package main

@@ -10,7 +10,10 @@ require (
 	github.com/prometheus/common v0.72.1
 	github.com/prometheus/prometheus v0.316.0
 	github.com/sirupsen/logrus v1.10.2
+	shoal v0.0.0
 )
+
+replace shoal => ../../..
 
 require (
 	github.com/beorn7/perks v1.0.1 // indirect

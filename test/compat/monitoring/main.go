@@ -2,14 +2,17 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"os"
-	"strconv"
+	"slices"
 	"strings"
 
 	"github.com/oliver006/redis_exporter/exporter"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/sirupsen/logrus"
+
+	"shoal/test/launch"
 )
 
 func main() {
@@ -26,17 +29,9 @@ func main() {
 }
 
 func run(dir string) error {
-	port := 7821
-	if p := os.Getenv("PORT"); p != "" {
-		var err error
-		if port, err = strconv.Atoi(p); err != nil {
-			return fmt.Errorf("PORT: %w", err)
-		}
-	}
-	c, err := start(dir, port)
-	if c != nil {
-		defer c.stop()
-	}
+	g := &launch.Group{Dir: dir}
+	defer g.Close()
+	c, err := start(context.Background(), g)
 	if err != nil {
 		return err
 	}
@@ -83,7 +78,7 @@ func newWatcher(c *cluster) (*watcher, error) {
 	for _, n := range c.nodes {
 		r := prometheus.NewRegistry()
 		// Its own defaults, and what can be asked for beside them.
-		_, err := exporter.NewRedisExporter("redis://"+n.client, exporter.Options{
+		_, err := exporter.NewRedisExporter("redis://"+n.Addr, exporter.Options{
 			Namespace: "redis", ConfigCommandName: "CONFIG", Registry: r, ConnectionTimeouts: 15e9, SetClientName: true,
 			PingOnConnect: true,
 			CountKeys:     "db0=lasting:*", CheckKeysBatchSize: 1000, ExportClientList: true, InclSystemMetrics: true,
@@ -102,18 +97,18 @@ func (w *watcher) scrape() error {
 	w.now += scrapeEvery.Milliseconds()
 	for i, n := range w.cluster.nodes {
 		up := 0.0
-		if families, err := n.metrics(); err == nil {
+		if families, err := metrics(n); err == nil {
 			up = 1
-			w.take(families, "shoal", n.http)
-		} else if n.process.ProcessState == nil {
-			return fmt.Errorf("%s: /metrics: %w", n.name, err)
+			w.take(families, "shoal", n.HTTP)
+		} else if !slices.Contains(w.cluster.killed, n) {
+			return fmt.Errorf("%s: /metrics: %w", n.Name, err)
 		}
-		w.add("up", up, "job", "shoal", "instance", n.http)
+		w.add("up", up, "job", "shoal", "instance", n.HTTP)
 		families, err := w.exporters[i].Gather()
 		if err != nil {
 			return fmt.Errorf("redis_exporter: %w", err)
 		}
-		w.take(families, "redis", n.client)
+		w.take(families, "redis", n.Addr)
 	}
 	return nil
 }

@@ -23,7 +23,7 @@ const expiry = 100 * time.Millisecond
 func (w *work) more(c *cluster) error {
 	w.rounds++
 	for i, n := range c.nodes {
-		conn, err := redis.Dial("tcp", n.client)
+		conn, err := redis.Dial("tcp", n.Addr)
 		if err != nil {
 			return err
 		}
