@@ -204,14 +204,14 @@ func noSiblings(ctx context.Context, c *cluster, s stage) error {
 	if c.route == nil || slices.ContainsFunc(s.cellsOf("shoal"), func(x cell) bool { return shapes[x.Shape].stops }) {
 		return nil
 	}
-	for _, p := range c.procs {
-		err := p.ask(func(r *redis.Client) error {
+	for _, p := range c.Processes {
+		err := ask(p, func(r *redis.Client) error {
 			info, err := r.Info(ctx, "siblings").Result()
 			if err != nil {
 				return err
 			}
 			if n := resptest.InfoField(info, "siblings_keys"); n != "" && n != "0" {
-				return fmt.Errorf("%s has %s keys with siblings", p.name, n)
+				return fmt.Errorf("%s has %s keys with siblings", p.Name, n)
 			}
 			return nil
 		})

@@ -123,8 +123,8 @@ func limitMemory(ctx context.Context, t *target, megabytes int) error {
 	if limit == 0 {
 		policy = "noeviction"
 	}
-	for _, p := range t.procs[:len(t.addrs)] {
-		err = errors.Join(err, p.ask(func(r *redis.Client) error {
+	for _, p := range t.Processes[:len(t.addrs)] {
+		err = errors.Join(err, ask(p, func(r *redis.Client) error {
 			return r.Do(ctx, "CONFIG", "SET", "maxmemory-policy", policy, "maxmemory", limit).Err()
 		}))
 	}

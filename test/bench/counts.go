@@ -34,16 +34,16 @@ func (c counts) since(from counts, ops int) counts {
 
 // counts asks the kernel and the servers. Switches of threads that have ended are not counted; neither server ends any.
 func (c *cluster) counts(ctx context.Context) (n counts, err error) {
-	for _, p := range c.procs {
-		files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/status", p.pid())) // the pattern is well-formed
-		for _, file := range append(files, fmt.Sprintf("/proc/%d/io", p.pid())) {
+	for _, p := range c.Processes {
+		files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/status", p.PID())) // the pattern is well-formed
+		for _, file := range append(files, fmt.Sprintf("/proc/%d/io", p.PID())) {
 			text, err := os.ReadFile(file)
 			if err != nil {
 				return n, err
 			}
 			n.add(string(text))
 		}
-		err := p.ask(func(r *redis.Client) error {
+		err := ask(p, func(r *redis.Client) error {
 			info, err := r.Info(ctx, "all").Result()
 			n.add(info)
 			return err

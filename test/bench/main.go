@@ -20,9 +20,11 @@ import (
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"shoal/test/launch"
 )
 
-// The main thread starts all servers, and they end with it (start); it also is the load generator's.
+// The load generator keeps the main thread.
 func init() { runtime.LockOSThread() }
 
 func main() {
@@ -46,7 +48,6 @@ type options struct {
 	valkey      string
 	out         string
 	pages       []string
-	port        int
 	shoal       string
 	before      string
 	bench       bench
@@ -82,7 +83,6 @@ func parse(args []string, stderr io.Writer) (options, error) {
 		"share of the machine's CPU time that others may take: a measurement with more is repeated")
 	f.StringVar(&o.out, "out", "", "`directory` for SUITE.md, SUITE.json and SUITE.svg (default: print only)")
 	pages := f.String("pages", "", "comma-separated Markdown `files` whose bench blocks get a summary of the suite")
-	f.IntVar(&o.port, "port", 17000, "first port to try; peers listen 10000 higher")
 	f.StringVar(&o.shoal, "shoal", "", "a built shoal (default: build ./cmd/shoal)")
 	f.StringVar(&o.before, "before", "", "an earlier shoal, built, for the suites before and types")
 	f.StringVar(&o.valkey, "valkey", "valkey-server", "the `program` for the suites valkey, cliffs and strong")
@@ -162,12 +162,12 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (err erro
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	if o.shoal == "" {
-		if o.shoal, err = build(ctx, dir); err != nil {
+		if o.shoal, err = launch.Build(ctx, dir); err != nil {
 			return err
 		}
 	}
 	o.bench.launcher = &launcher{dir: dir, redis: server, valkey: o.valkey, shoal: o.shoal, before: o.before,
-		ports: ports{next: o.port}, http: o.bench.profiles != ""}
+		http: o.bench.profiles != ""}
 	o.bench.machine = describe(ctx, server, dir)
 	o.bench.progress = stderr
 	for _, s := range o.suites {
@@ -190,16 +190,6 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (err erro
 		}
 	}
 	return nil
-}
-
-// build compiles shoal from the module that the working directory is in.
-func build(ctx context.Context, dir string) (string, error) {
-	program := filepath.Join(dir, "shoal")
-	out, err := exec.CommandContext(ctx, "go", "build", "-o", program, "shoal/cmd/shoal").CombinedOutput()
-	if err != nil {
-		return "", fmt.Errorf("building shoal: %w\n%s", err, out)
-	}
-	return program, nil
 }
 
 // publish prints a suite's figures and, unless out is empty, writes them into that directory.

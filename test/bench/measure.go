@@ -97,7 +97,7 @@ func newMeter(ctx context.Context, c *cluster, d dataset) (*meter, loaded, error
 	defer l.close()
 	tally, err := l.run(ctx)
 	if err != nil {
-		return nil, loaded{}, errors.Join(c.check(), fmt.Errorf("loading: %w", err))
+		return nil, loaded{}, errors.Join(c.Check(), fmt.Errorf("loading: %w", err))
 	}
 	if tally.ops != d.Keys {
 		return nil, loaded{}, fmt.Errorf("loading: %d of %d keys", tally.ops, d.Keys)
@@ -181,7 +181,7 @@ func (m *meter) measure(ctx context.Context, x cell, seed uint64) (sample, error
 	tally, err := l.run(ctx)
 	stop()
 	if err != nil {
-		return sample{}, errors.Join(m.c.check(), err)
+		return sample{}, errors.Join(m.c.Check(), err)
 	}
 	after, err := m.c.usage()
 	if err != nil {
@@ -219,7 +219,7 @@ func (c *cluster) standStill() (stop func()) {
 		every = time.Second
 		still = 100 * time.Millisecond
 	)
-	pid := c.procs[len(c.procs)-1].pid()
+	pid := c.Processes[len(c.Processes)-1].PID()
 	over, ended := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(ended)

@@ -13,9 +13,6 @@ import (
 	"sync"
 )
 
-// httpOffset is what is added to a node's client port for its profiles.
-const httpOffset = 5000
-
 // profile begins a CPU profile of each node of a cluster, if profiles are wanted and it has any. The function that it
 // returns waits until they are written: to SYSTEM-...-OPERATION-...-NODE.pprof, of which the last try stays.
 func (b *bench) profile(c *cluster, x cell) (end func() error) {
@@ -23,12 +20,12 @@ func (b *bench) profile(c *cluster, x cell) (end func() error) {
 		return func() error { return nil }
 	}
 	name := strings.NewReplacer(" ", "-", ",", "", "/", "-").Replace(c.name + " " + x.label())
-	errs := make([]error, len(c.procs))
+	errs := make([]error, len(c.Processes))
 	var all sync.WaitGroup
-	for i, p := range c.procs {
+	for i, p := range c.Processes {
 		all.Go(func() {
-			url := fmt.Sprintf("http://%s/debug/pprof/profile?seconds=%d", p.profiles, max(1, int(b.seconds.Seconds())))
-			errs[i] = download(url, filepath.Join(b.profiles, name+"-"+p.name+".pprof"))
+			url := fmt.Sprintf("http://%s/debug/pprof/profile?seconds=%d", p.HTTP, max(1, int(b.seconds.Seconds())))
+			errs[i] = download(url, filepath.Join(b.profiles, name+"-"+p.Name+".pprof"))
 		})
 	}
 	return func() error {

@@ -69,8 +69,8 @@ func measureStrong(ctx context.Context, b *bench) (findings, error) {
 
 // newScriptedMeter loads the data, and limiterScript.
 func newScriptedMeter(ctx context.Context, c *cluster) (*meter, error) {
-	for _, p := range c.procs[:len(c.addrs)] {
-		if err := p.ask(func(r *redis.Client) error { return limiterScript.Load(ctx, r).Err() }); err != nil {
+	for _, p := range c.Processes[:len(c.addrs)] {
+		if err := ask(p, func(r *redis.Client) error { return limiterScript.Load(ctx, r).Err() }); err != nil {
 			return nil, err
 		}
 	}
@@ -131,12 +131,11 @@ func startStandalone(ctx context.Context, l *launcher, s system, c *cluster) err
 	if err := c.awaitMembers(ctx); err != nil {
 		return err
 	}
-	return c.procs[0].until(ctx, func(*redis.Client) error {
-		for _, p := range c.procs {
-			r := newClient(p.addr)
-			line := resptest.InfoField(r.Info(ctx, "strong").Val(), "strong_db0")
-			if err := r.Close(); err != nil || strings.Contains(line, "serving=1,settled=1") {
-				return err
+	return c.Processes[0].Await(ctx, "belongs to a settled database", func() error {
+		for _, p := range c.Processes {
+			info, _ := p.Ask(ctx, "INFO", "strong")
+			if strings.Contains(resptest.InfoField(info.Text, "strong_db0"), "serving=1,settled=1") {
+				return nil
 			}
 		}
 		return errors.New("database 0 has no leader whose replicas are settled")

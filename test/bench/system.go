@@ -8,14 +8,12 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"path/filepath"
-	"strconv"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
 	"shoal/ring"
-	"shoal/test/resptest"
+	"shoal/test/launch"
 )
 
 // system is something that can be measured.
@@ -62,18 +60,14 @@ type launcher struct {
 	valkey string // program
 	shoal  string // program
 	before string // program
-	ports  ports
-	http   bool // shoal's nodes serve profiles
-	count  int
+	http   bool   // profiles of shoal's nodes are wanted
 }
 
 // cluster is a running system.
 type cluster struct {
-	name     string // of the system
-	dir      string
-	procs    []*process
-	addrs    []string   // of the nodes that clients talk to; the first of procs
-	seed     string     // peer address of the first shoal node
+	*launch.Group
+	name     string     // of the system
+	addrs    []string   // of the nodes that clients talk to; the first of Processes
 	route    *slotTable // nil when it is no cluster
 	profiled bool       // its processes serve profiles
 }
@@ -82,13 +76,13 @@ type cluster struct {
 func (l *launcher) launch(ctx context.Context, s system) (*cluster, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	l.count++
-	c := &cluster{name: s.name, dir: filepath.Join(l.dir, strconv.Itoa(l.count))}
-	if err := os.Mkdir(c.dir, 0o700); err != nil {
+	group, err := launch.NewGroup(l.dir)
+	if err != nil {
 		return nil, err
 	}
+	c := &cluster{Group: group, name: s.name}
 	if err := s.start(ctx, l, s, c); err != nil {
-		err = errors.Join(c.check(), err) // that a server has ended is the better reason
+		err = errors.Join(c.Check(), err) // that a server has ended is the better reason
 		c.stop()
 		return nil, fmt.Errorf("%s does not start: %w", s.name, err)
 	}
@@ -97,52 +91,15 @@ func (l *launcher) launch(ctx context.Context, s system) (*cluster, error) {
 
 // stop ends all servers and removes their data.
 func (c *cluster) stop() {
-	for _, p := range c.procs {
-		p.kill()
-	}
-	_ = os.RemoveAll(c.dir) // what is left goes with the launcher's directory
+	c.Close()
+	_ = os.RemoveAll(c.Dir) // what is left goes with the launcher's directory
 }
-
-// check fails when a server has ended.
-func (c *cluster) check() error {
-	var all []error
-	for _, p := range c.procs {
-		all = append(all, p.check())
-	}
-	return errors.Join(all...)
-}
-
-// add starts a server on a free port and waits until it answers PING. args makes its arguments from its name, its
-// directory and its ports.
-func (c *cluster) add(
-	ctx context.Context, l *launcher, program string, args func(name, dir string, port int) []string,
-) error {
-	port, err := l.ports.take()
-	if err != nil {
-		return err
-	}
-	name := "n" + strconv.Itoa(len(c.procs))
-	dir := filepath.Join(c.dir, name)
-	if err := os.Mkdir(dir, 0o700); err != nil {
-		return err
-	}
-	p, err := start(c.dir, name, address(port), program, args(name, dir, port)...)
-	if err != nil {
-		return err
-	}
-	c.procs = append(c.procs, p)
-	return p.until(ctx, func(r *redis.Client) error { return r.Ping(ctx).Err() })
-}
-
-const host = "127.0.0.1"
-
-func address(port int) string { return net.JoinHostPort(host, strconv.Itoa(port)) }
 
 func startRedis(ctx context.Context, l *launcher, s system, c *cluster) error {
 	if err := c.addRedis(ctx, l, s); err != nil {
 		return err
 	}
-	c.addrs = addrsOf(c.procs)
+	c.addrs = addrsOf(c.Processes)
 	return nil
 }
 
@@ -150,11 +107,11 @@ func startReplicated(ctx context.Context, l *launcher, s system, c *cluster) err
 	if err := c.addRedis(ctx, l, s, "--repl-diskless-sync-delay", "0"); err != nil {
 		return err
 	}
-	c.addrs = addrsOf(c.procs)
-	_, port, err := net.SplitHostPort(c.addrs[0])
+	c.addrs = addrsOf(c.Processes)
+	host, port, err := net.SplitHostPort(c.addrs[0])
 	for i := 1; i <= 2 && err == nil; i++ {
 		if err = c.addRedis(ctx, l, s, "--replicaof", host, port); err == nil {
-			err = c.procs[i].untilSays(ctx, "master_link_status:up", "INFO", "replication")
+			err = c.Processes[i].AwaitReply(ctx, "master_link_status:up", "INFO", "replication")
 		}
 	}
 	return err
@@ -166,10 +123,9 @@ func (c *cluster) addRedis(ctx context.Context, l *launcher, s system, more ...s
 	if s.name == valkeyReplicas {
 		program = l.valkey
 	}
-	return c.add(ctx, l, program, func(_, dir string, port int) []string {
-		return append([]string{"--bind", host, "--port", strconv.Itoa(port), "--dir", dir,
-			"--save", "", "--appendonly", "yes", "--appendfsync", s.fsync}, more...)
-	})
+	args := append([]string{"--appendonly", "yes", "--appendfsync", s.fsync}, more...)
+	_, err := c.StartRedis(ctx, launch.Place{}, program, args...)
+	return err
 }
 
 // redisCluster starts masters with so many replicas each.
@@ -187,10 +143,10 @@ func startRedisCluster(ctx context.Context, l *launcher, s system, c *cluster, r
 			return err
 		}
 	}
-	c.addrs = addrsOf(c.procs[:masters])
+	c.addrs = addrsOf(c.Processes[:masters])
 	ids := make([]string, masters)
-	for i, p := range c.procs {
-		err := p.ask(func(r *redis.Client) (err error) {
+	for i, p := range c.Processes {
+		err := ask(p, func(r *redis.Client) (err error) {
 			if i < masters {
 				first, last := i*ring.Slots/masters, (i+1)*ring.Slots/masters-1
 				if err := r.ClusterAddSlotsRange(ctx, first, last).Err(); err != nil {
@@ -213,21 +169,20 @@ func startRedisCluster(ctx context.Context, l *launcher, s system, c *cluster, r
 			return err
 		}
 	}
-	if err := c.known(ctx, len(c.procs)); err != nil {
+	if err := c.known(ctx, len(c.Processes)); err != nil {
 		return err
 	}
-	for i, p := range c.procs[masters:] {
-		err := p.until(ctx, func(r *redis.Client) error { return r.ClusterReplicate(ctx, ids[i%masters]).Err() })
-		if err != nil {
+	for i, p := range c.Processes[masters:] {
+		if err := p.AwaitReply(ctx, "OK", "CLUSTER", "REPLICATE", ids[i%masters]); err != nil {
 			return err
 		}
 	}
-	for _, p := range c.procs[masters:] {
-		if err := p.untilSays(ctx, "master_link_status:up", "INFO", "replication"); err != nil {
+	for _, p := range c.Processes[masters:] {
+		if err := p.AwaitReply(ctx, "master_link_status:up", "INFO", "replication"); err != nil {
 			return err
 		}
 	}
-	return c.clustered(ctx, len(c.procs))
+	return c.clustered(ctx, len(c.Processes))
 }
 
 // startShoal starts nodes that join one after the other.
@@ -242,28 +197,19 @@ func startShoal(ctx context.Context, l *launcher, s system, c *cluster) error {
 
 // addShoal starts a node, which joins the first one if there is one.
 func (c *cluster) addShoal(ctx context.Context, l *launcher, s system) error {
-	program, profiles := l.shoal, ""
+	program := l.shoal
 	if s.name == earlier {
 		program = l.before
 	}
-	err := c.add(ctx, l, program, func(name, dir string, port int) []string {
-		peer := address(port + peerOffset)
-		args := append([]string{"serve", "--name", name, "--listen", address(port), "--peer", peer,
-			"--dir", dir, "--appendfsync", s.fsync}, s.more...)
-		if l.http {
-			profiles = address(port + httpOffset)
-			args = append(args, "--http", profiles)
-		}
-		if c.seed != "" {
-			return append(args, "--join", c.seed)
-		}
-		c.seed = peer
-		return args
-	})
-	if err == nil && l.http {
-		c.profiled, c.procs[len(c.procs)-1].profiles = true, profiles
+	n, err := c.Node(program, append([]string{"--appendfsync", s.fsync}, s.more...)...)
+	if err != nil {
+		return err
 	}
-	return err
+	if first := c.Processes[0]; n != first {
+		n.Args = append(n.Args, "--join", first.Peer)
+	}
+	c.profiled = l.http
+	return n.Restart(ctx)
 }
 
 // awaitRing waits for the members, and reads where keys go.
@@ -271,45 +217,27 @@ func (c *cluster) awaitRing(ctx context.Context) error {
 	if err := c.awaitMembers(ctx); err != nil {
 		return err
 	}
-	return c.clustered(ctx, len(c.procs))
+	return c.clustered(ctx, len(c.Processes))
 }
 
-// awaitMembers waits until all processes are members and no partition moves.
+// awaitMembers waits until all processes are members and no partition moves. Before that, clients would go on asking
+// nodes that have given up their keys.
 func (c *cluster) awaitMembers(ctx context.Context) error {
-	c.addrs = addrsOf(c.procs)
-	for _, p := range c.procs {
-		if err := p.untilSays(ctx, fmt.Sprintf("ring_live:%d", len(c.procs)), "INFO", "ring"); err != nil {
-			return err
-		}
-	}
-	for _, p := range c.procs {
-		if err := p.until(ctx, func(r *redis.Client) error { return settled(ctx, r) }); err != nil {
-			return err
-		}
-	}
-	return nil
+	c.addrs = addrsOf(c.Processes)
+	return launch.AwaitSettled(ctx, c.Processes)
 }
 
-// settled fails while partitions move: clients would go on asking nodes that own their keys no more.
-func settled(ctx context.Context, r *redis.Client) error {
-	info, err := r.Info(ctx, "ring").Result()
-	if n := resptest.InfoField(info, "ring_moving"); n != "" && n != "0" {
-		return fmt.Errorf("%s partitions move", n)
-	}
-	return err
-}
-
-func addrsOf(procs []*process) (addrs []string) {
+func addrsOf(procs []*launch.Process) (addrs []string) {
 	for _, p := range procs {
-		addrs = append(addrs, p.addr)
+		addrs = append(addrs, p.Addr)
 	}
 	return addrs
 }
 
 // known waits until every process knows so many nodes.
 func (c *cluster) known(ctx context.Context, nodes int) error {
-	for _, p := range c.procs {
-		if err := p.untilSays(ctx, fmt.Sprintf("cluster_known_nodes:%d", nodes), "CLUSTER", "INFO"); err != nil {
+	for _, p := range c.Processes {
+		if err := p.AwaitReply(ctx, fmt.Sprintf("cluster_known_nodes:%d", nodes), "CLUSTER", "INFO"); err != nil {
 			return err
 		}
 	}
@@ -321,12 +249,12 @@ func (c *cluster) clustered(ctx context.Context, nodes int) error {
 	if err := c.known(ctx, nodes); err != nil {
 		return err
 	}
-	for _, p := range c.procs {
-		if err := p.untilSays(ctx, "cluster_state:ok", "CLUSTER", "INFO"); err != nil {
+	for _, p := range c.Processes {
+		if err := p.AwaitReply(ctx, "cluster_state:ok", "CLUSTER", "INFO"); err != nil {
 			return err
 		}
 	}
-	return c.procs[0].ask(func(r *redis.Client) error {
+	return ask(c.Processes[0], func(r *redis.Client) error {
 		//lint:ignore SA1019 most clients ask CLUSTER SLOTS, so it is what has to be measured
 		slots, err := r.ClusterSlots(ctx).Result()
 		if err != nil {

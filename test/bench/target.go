@@ -101,7 +101,7 @@ func (t *target) cost(ctx context.Context, work func() (int, error)) (c unitCost
 	ops, err3 := work()
 	after, err4 := t.usage()
 	if err := errors.Join(err1, err2, err3, err4); err != nil {
-		return c, errors.Join(t.check(), err)
+		return c, errors.Join(t.Check(), err)
 	}
 	later, err1 := t.quiet(ctx, after, idle)
 	written, err2 := t.written()
@@ -110,8 +110,8 @@ func (t *target) cost(ctx context.Context, work func() (int, error)) (c unitCost
 }
 
 func (t *target) written() (total int64, err error) {
-	for _, p := range t.procs {
-		n, err := bytesWritten(p.pid())
+	for _, p := range t.Processes {
+		n, err := bytesWritten(p.PID())
 		if err != nil {
 			return 0, err
 		}

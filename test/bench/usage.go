@@ -20,7 +20,7 @@ func (c *cluster) usage() (u usage, err error) {
 	if u.servers, err = c.cpu(); err != nil {
 		return u, err
 	}
-	if u.first, err = processCPU(c.procs[0].pid()); err != nil {
+	if u.first, err = processCPU(c.Processes[0].PID()); err != nil {
 		return u, err
 	}
 	if u.generator, err = selfCPU(); err != nil {
@@ -33,11 +33,11 @@ func (c *cluster) usage() (u usage, err error) {
 
 // cpu is the CPU time of all the cluster's processes.
 func (c *cluster) cpu() (total time.Duration, err error) {
-	if err := c.check(); err != nil {
+	if err := c.Check(); err != nil {
 		return 0, err
 	}
-	for _, p := range c.procs {
-		used, err := processCPU(p.pid())
+	for _, p := range c.Processes {
+		used, err := processCPU(p.PID())
 		if err != nil {
 			return 0, err
 		}
@@ -123,8 +123,8 @@ func (c *cluster) window(ctx context.Context) (float64, error) {
 }
 
 func (c *cluster) hasChildren() bool {
-	for _, p := range c.procs {
-		if hasChildren(p.pid()) {
+	for _, p := range c.Processes {
+		if hasChildren(p.PID()) {
 			return true
 		}
 	}
@@ -133,8 +133,8 @@ func (c *cluster) hasChildren() bool {
 
 // resetPeaks makes memory start again from what is resident now.
 func (c *cluster) resetPeaks() error {
-	for _, p := range c.procs {
-		if err := resetPeak(p.pid()); err != nil {
+	for _, p := range c.Processes {
+		if err := resetPeak(p.PID()); err != nil {
 			return err
 		}
 	}
@@ -143,8 +143,8 @@ func (c *cluster) resetPeaks() error {
 
 // peak is the sum of the processes' peaks, in bytes. They need not have been at the same moment.
 func (c *cluster) peak() (total int64, err error) {
-	for _, p := range c.procs {
-		n, err := peakRSS(p.pid())
+	for _, p := range c.Processes {
+		n, err := peakRSS(p.PID())
 		if err != nil {
 			return 0, err
 		}
