@@ -34,7 +34,7 @@ func commandCosts(ctx context.Context, h *house) error {
 	}
 	conns := make([]*bare, costClients)
 	for i := range conns {
-		if conns[i], err = dialBare(ctx, nodes[i%len(nodes)].addr); err != nil {
+		if conns[i], err = dialBare(ctx, nodes[i%len(nodes)].Addr); err != nil {
 			return err
 		}
 	}
@@ -101,7 +101,8 @@ func cpuOfEach(
 ) (float64, error) {
 	spent := func() (all time.Duration) {
 		for _, n := range nodes {
-			all += usedExactly(n.Cmd.Process.Pid)
+			ran, _ := n.CPU() // the commands fail if a node has ended
+			all += ran
 		}
 		return all
 	}

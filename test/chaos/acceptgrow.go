@@ -91,7 +91,7 @@ func stock(ctx context.Context, keys int, nodes ...*node) (*shelf, error) {
 
 // operate runs `shoal ring` and shows its lines as they come, to see as well unless that is nil.
 func (h *house) operate(ctx context.Context, at *node, see func(line string), words ...string) error {
-	cmd := exec.CommandContext(ctx, h.shoal, append([]string{"ring", "--at", at.addr}, words...)...)
+	cmd := exec.CommandContext(ctx, h.shoal, append([]string{"ring", "--at", at.Addr}, words...)...)
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		return err

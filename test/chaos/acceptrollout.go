@@ -79,7 +79,7 @@ func (h *house) restartEmpty(n *node) error {
 func (n *node) ready(ctx context.Context) bool {
 	ctx, stop := context.WithTimeout(ctx, 2*time.Second)
 	defer stop()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+n.http+"/readyz", nil)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+n.HTTP+"/readyz", nil)
 	if err != nil {
 		return false
 	}

@@ -30,7 +30,7 @@ func hostileScripts(ctx context.Context, h *house) error {
 	if err := c.Do(ctx, "CONFIG", "SET", "script-time-limit", budget, "lua-time-limit", budget).Err(); err != nil {
 		return err
 	}
-	w, err := watch(nodes[0].addr, nodes[1].addr, nodes[2].addr)
+	w, err := watch(nodes[0].Addr, nodes[1].Addr, nodes[2].Addr)
 	if err != nil {
 		return err
 	}

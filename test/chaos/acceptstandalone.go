@@ -48,7 +48,7 @@ func standaloneWithoutFaults(ctx context.Context, h *house) error {
 		return err
 	}
 	load := &scriptLoad{house: h}
-	joiner.Args = append(joiner.Args, "--join", founders[0].peer)
+	joiner.Args = append(joiner.Args, "--join", founders[0].Peer)
 	err = errors.Join(
 		load.during(ctx, "alone", founders, func() error { sleep.For(ctx, h.round); return nil }),
 		load.during(ctx, "beside long scripts", founders, func() error { return runSlowScripts(ctx, h, founders[0]) }),

@@ -26,7 +26,7 @@ func manySubscribers(ctx context.Context, h *house) error {
 	}
 	conns := make([]*bare, subscribers+1+costClients)
 	for i := range conns {
-		if conns[i], err = dialBare(ctx, nodes[i%len(nodes)].addr); err != nil {
+		if conns[i], err = dialBare(ctx, nodes[i%len(nodes)].Addr); err != nil {
 			return err
 		}
 	}

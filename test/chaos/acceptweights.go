@@ -53,7 +53,7 @@ func weights(ctx context.Context, h *house) error {
 	for i, n := range nodes {
 		before[i] = n.info(ctx, "everything")
 	}
-	c := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{nodes[1].addr}})
+	c := redis.NewClusterClient(&redis.ClusterOptions{Addrs: []string{nodes[1].Addr}})
 	defer c.Close()
 	for batch := range slices.Chunk(upTo(len(s.tried)), pipelineOf) {
 		p := c.Pipeline()
@@ -113,8 +113,8 @@ func (n *node) topology(ctx context.Context) string {
 func (g *grower) zoned(ctx context.Context, nodes []*node) error {
 	zones := map[string]int{}
 	for i, n := range nodes {
-		zones[n.addr] = (i + 2) / 3 // the heavy node is one by itself
-		if err := g.types(ctx, nodes[1], "ZONE", n.Name, fmt.Sprint("z", zones[n.addr])); err != nil {
+		zones[n.Addr] = (i + 2) / 3 // the heavy node is one by itself
+		if err := g.types(ctx, nodes[1], "ZONE", n.Name, fmt.Sprint("z", zones[n.Addr])); err != nil {
 			return err
 		}
 	}

@@ -96,7 +96,7 @@ func (h *house) chosenApps(all []string) []string {
 
 func (f *fleet) appNodes() (nodes []apps.Node) {
 	for _, n := range f.nodes {
-		nodes = append(nodes, apps.Node{Name: n.Name, Addr: n.addr})
+		nodes = append(nodes, apps.Node{Name: n.Name, Addr: n.Addr})
 	}
 	return nodes
 }

@@ -45,9 +45,9 @@ func sayWords(ctx context.Context, a *arena) error {
 				if turn > 0 && ctx.Err() != nil {
 					return nil
 				}
-				addr := a.target.addr
+				addr := a.target.Addr
 				if w.locked {
-					addr = a.locked.addr
+					addr = a.locked.Addr
 				}
 				if err := errors.Join(checkWord(addr, w, false), checkWord(addr, w, turn%2 == 0)); err != nil {
 					return err
@@ -64,7 +64,7 @@ func endlessInline(ctx context.Context, a *arena) error {
 	text := bytes.Repeat([]byte("a"), 64<<10)
 	return crowd(4, func(int) error {
 		for ctx.Err() == nil {
-			conn, err := dial(a.target.addr)
+			conn, err := dial(a.target.Addr)
 			if err != nil {
 				return err
 			}
@@ -92,7 +92,7 @@ func endlessInline(ctx context.Context, a *arena) error {
 // large argument.
 func trickle(ctx context.Context, a *arena) error {
 	return crowd(16, func(i int) error {
-		conn, err := dial(a.target.addr)
+		conn, err := dial(a.target.Addr)
 		if err != nil {
 			return err
 		}
@@ -144,7 +144,7 @@ func halfOpen(ctx context.Context, a *arena) error {
 		"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1048576\r\n" + strings.Repeat("x", 64<<10),
 	}
 	return crowd(500, func(i int) error {
-		conn, err := dial(a.target.addr)
+		conn, err := dial(a.target.Addr)
 		if err != nil {
 			return err
 		}
@@ -169,7 +169,7 @@ func manyArguments(ctx context.Context, a *arena) error {
 	request := append(fmt.Appendf(nil, "*%d\r\n$4\r\nmany\r\n", most),
 		bytes.Repeat([]byte("$6\r\nabcdef\r\n"), most-1)...)
 	return crowd(1, func(int) error {
-		conn, err := dial(a.target.addr)
+		conn, err := dial(a.target.Addr)
 		if err != nil {
 			return err
 		}
@@ -199,7 +199,7 @@ func manyKeys(ctx context.Context, a *arena) error {
 		fmt.Fprintf(&request, "$6\r\n%06x\r\n", i)
 	}
 	return crowd(2, func(int) error {
-		conn, err := dial(a.target.addr)
+		conn, err := dial(a.target.Addr)
 		if err != nil {
 			return err
 		}
@@ -228,7 +228,7 @@ func neverRead(ctx context.Context, a *arena) error {
 		resptest.Request("COMMAND", "DOCS"), resptest.Request("CLUSTER", "NODES"),
 		resptest.Request("GET", "small:7"), []byte("x\r\n")}
 	return crowd(24, func(i int) error {
-		conn, err := dial(a.target.addr)
+		conn, err := dial(a.target.Addr)
 		if err != nil {
 			return err
 		}
@@ -254,7 +254,7 @@ func connects(ctx context.Context, a *arena) error {
 		}
 	}()
 	for range 2000 {
-		conn, err := dial(a.target.addr)
+		conn, err := dial(a.target.Addr)
 		if err != nil {
 			return err
 		}
@@ -263,7 +263,7 @@ func connects(ctx context.Context, a *arena) error {
 	var count atomic.Int64
 	err := crowd(8, func(i int) error {
 		for turn := i; ctx.Err() == nil; turn++ {
-			conn, err := dial(a.target.addr)
+			conn, err := dial(a.target.Addr)
 			if err != nil {
 				return err
 			}
@@ -296,7 +296,7 @@ func tooMany(ctx context.Context, a *arena) (err error) {
 	}()
 	var refused atomic.Int64
 	err = crowd(2*most, func(int) error {
-		conn, err := dial(a.target.addr)
+		conn, err := dial(a.target.Addr)
 		if err != nil {
 			return err
 		}
@@ -327,12 +327,12 @@ func peerGarbage(ctx context.Context, a *arena) error {
 		for ctx.Err() == nil {
 			n := a.nodes[r.IntN(len(a.nodes))]
 			if i < 3 {
-				if err := udpGarbage(ctx, n.peer, r); err != nil {
+				if err := udpGarbage(ctx, n.Peer, r); err != nil {
 					return err
 				}
 				continue
 			}
-			conn, err := dial(n.peer)
+			conn, err := dial(n.Peer)
 			if err != nil {
 				return err
 			}
@@ -407,7 +407,7 @@ func flood(ctx context.Context, a *arena) error {
 		}
 	}()
 	for i := range conns {
-		conn, err := dial(a.target.addr)
+		conn, err := dial(a.target.Addr)
 		if err != nil {
 			return err
 		}

@@ -73,7 +73,7 @@ func (f *fleet) owners(ctx context.Context) ([][]int, error) {
 				continue
 			}
 			for _, n := range r.Nodes {
-				if i := slices.IndexFunc(f.nodes, func(x *node) bool { return x.addr == n.Addr }); i >= 0 {
+				if i := slices.IndexFunc(f.nodes, func(x *node) bool { return x.Addr == n.Addr }); i >= 0 {
 					owners[p] = append(owners[p], i)
 				}
 			}

@@ -38,7 +38,7 @@ func failover(ctx context.Context, h *house) error {
 		return err
 	}
 	var err error
-	if t.probe, err = watch(quiet.addr); err != nil {
+	if t.probe, err = watch(quiet.Addr); err != nil {
 		return err
 	}
 	defer t.probe.close()

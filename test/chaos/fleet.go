@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"shoal/internal/tool/harness"
+	"shoal/test/launch"
 )
 
 const (
@@ -51,9 +51,9 @@ func (h *house) newStagedFleet(ctx context.Context, founders, staged int, flags 
 	var peers, fronts []string
 	for i := range count {
 		n := h.node(i, names[i], flags...)
-		f.nodes, peers = append(f.nodes, n), append(peers, n.peer)
-		fronts = append(fronts, fmt.Sprintf("127.0.0.1:%d", h.port+i+frontsAt))
-		f.hasty = append(f.hasty, impatient(n.addr))
+		f.nodes, peers = append(f.nodes, n), append(peers, n.Peer)
+		fronts = append(fronts, launch.Address(h.port+i+frontsAt))
+		f.hasty = append(f.hasty, impatient(n.Addr))
 	}
 	var err error
 	if f.net, err = harness.NewNetwork(peers, fronts, f.pid); err != nil {
@@ -62,7 +62,7 @@ func (h *house) newStagedFleet(ctx context.Context, founders, staged int, flags 
 	for i, n := range f.nodes {
 		n.Args = append(n.Args, "--announce-peer", f.net.Fronts[i].Address())
 		if i < founders {
-			n.Args = append(n.Args, founding(fronts[:founders])...)
+			n.Args = append(n.Args, launch.Founding(fronts[:founders])...)
 		} else {
 			if _, err := live(ctx, i, time.Minute, f.nodes[:i]...); err != nil {
 				return nil, errors.Join(err, f.close())
@@ -103,7 +103,7 @@ func (f *fleet) start(i int) error {
 	if err := f.nodes[i].Start(); err != nil {
 		return err
 	}
-	f.pids[i].Store(int64(f.nodes[i].Cmd.Process.Pid))
+	f.pids[i].Store(int64(f.nodes[i].PID()))
 	f.down[i].Store(false)
 	return f.net.Fronts[i].Listen()
 }
@@ -137,7 +137,7 @@ func (f *fleet) end(i int) error {
 func (f *fleet) stop(i int) { _ = f.nodes[i].Signal(syscall.SIGSTOP) }
 func (f *fleet) cont(i int) { _ = f.nodes[i].Signal(syscall.SIGCONT) }
 
-func (f *fleet) folder(i int) string { return filepath.Join(f.home(f.nodes[i].Name), f.nodes[i].Name) }
+func (f *fleet) folder(i int) string { return f.nodes[i].Data }
 func (f *fleet) backup(i int) string { return f.folder(i) + ".backup" }
 
 // wipe removes the folder of a killed node.

@@ -5,11 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"shoal/test/launch"
 )
 
 // What the PING of others may take while a node is attacked, over what the machine's noise adds.
@@ -97,7 +98,7 @@ func newArena(ctx context.Context, h *house) (*arena, error) {
 	a.nodes = []*node{h.node(0, "a"), h.node(1, "b"), h.node(2, "c")}
 	a.target = a.nodes[1]
 	a.quiet, a.locked = h.node(3, "quiet"), h.node(4, "locked", "--requirepass-file", password)
-	a.locked.client = redis.NewClient(&redis.Options{Addr: a.locked.addr, Password: "secret", MaxRetries: -1})
+	a.locked.client = redis.NewClient(&redis.Options{Addr: a.locked.Addr, Password: "secret", MaxRetries: -1})
 	for _, nodes := range [][]*node{a.nodes, {a.quiet}, {a.locked}} {
 		if err := cluster(ctx, nodes...); err != nil {
 			return nil, err
@@ -110,32 +111,15 @@ func newArena(ctx context.Context, h *house) (*arena, error) {
 	if a.lock, err = h.redisServer(ctx, 6, "secret"); err != nil {
 		return nil, err
 	}
-	a.probe, err = watch(a.target.addr, a.quiet.addr)
+	a.probe, err = watch(a.target.Addr, a.quiet.Addr)
 	return a, err
 }
 
 // redisServer starts the Redis whose answers are the measure.
 func (h *house) redisServer(ctx context.Context, i int, password string) (string, error) {
-	program, err := exec.LookPath(h.redis)
-	if err != nil {
-		return "", fmt.Errorf("%w: install redis-server, or name it with --redis", err)
-	}
-	port := fmt.Sprint(h.port + i)
-	p := h.process("redis"+port, program, "--port", port, "--bind", "127.0.0.1", "--save", "", "--proto-max-bulk-len",
-		"64mb",
-		"--requirepass", password, "--dir", h.dir)
-	if err := p.Start(); err != nil {
-		return "", err
-	}
-	addr := "127.0.0.1:" + port
-	client := redis.NewClient(&redis.Options{Addr: addr, Password: password, MaxRetries: -1})
-	defer client.Close()
-	for end := time.Now().Add(10 * time.Second); client.Ping(ctx).Err() != nil; time.Sleep(20 * time.Millisecond) {
-		if !p.Running() || time.Now().After(end) {
-			return "", fmt.Errorf("redis-server does not start, see %s", p.Log)
-		}
-	}
-	return addr, nil
+	at := launch.Place{Addr: launch.Address(h.port + i)}
+	_, err := h.group.StartRedis(ctx, at, h.redis, "--proto-max-bulk-len", "64mb", "--requirepass", password)
+	return at.Addr, err
 }
 
 // compareWithRedis asks Redis what it answers to every word, so that the table cannot be wrong.

@@ -7,14 +7,13 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 
-	"shoal/internal/tool/harness"
+	"shoal/test/launch"
 )
 
 // house is one run: its processes, its folder and its report.
@@ -23,7 +22,7 @@ type house struct {
 	out       io.Writer
 	temporary bool
 	disks     string // the small ones are mounted in it; "": there are none
-	all       []*process
+	group     launch.Group
 
 	mu     sync.Mutex
 	faults []string
@@ -33,10 +32,11 @@ func newHouse(o options, out io.Writer) (*house, error) {
 	h := &house{options: o, out: out}
 	redis.SetLogger(silence{}) // every error is counted and reported by its caller
 	if o.dir != "" {
+		h.group.Dir = o.dir
 		return h, os.MkdirAll(o.dir, 0o755)
 	}
 	dir, err := os.MkdirTemp("", "shoal-chaos-")
-	h.dir, h.temporary = dir, true
+	h.dir, h.group.Dir, h.temporary = dir, dir, true
 	return h, err
 }
 
@@ -62,10 +62,8 @@ func (h *house) fault(format string, args ...any) {
 
 // close ends every process, reads the logs and gives the verdict.
 func (h *house) close(err error) error {
-	for _, p := range h.all {
-		p.Kill()
-	}
-	for _, p := range h.all {
+	h.group.Close()
+	for _, p := range h.group.Processes {
 		if line := p.PanicLine(); line != "" {
 			h.fault("log of %s: %s", p.Name, line)
 		}
@@ -98,27 +96,17 @@ const (
 // node is a process that serves clients as shoal does.
 type node struct {
 	*process
-	addr, peer string
-	http       string // metrics, and to look inside with go tool pprof
-	client     *redis.Client
+	client *redis.Client
 }
 
 // node makes the i-th node of this run without starting it.
 func (h *house) node(i int, name string, flags ...string) *node {
-	n := &node{addr: fmt.Sprintf("127.0.0.1:%d", h.port+i), peer: fmt.Sprintf("127.0.0.1:%d", h.port+i+peersAt)}
-	n.http = fmt.Sprintf("127.0.0.1:%d", h.port+i+metricsAt)
-	args := append([]string{"serve", "--name", name, "--listen", n.addr, "--peer", n.peer, "--dir",
-		filepath.Join(h.home(name), name),
-		"--http", n.http}, flags...)
-	n.process = h.process(name, h.shoal, args...)
-	n.client = connect(n.addr)
-	return n
-}
-
-func (h *house) process(name, program string, args ...string) *process {
-	p := &process{harness.Process{Name: name, Program: program, Args: args, Log: filepath.Join(h.dir, name+".log")}}
-	h.all = append(h.all, p)
-	return p
+	port := h.port + i
+	p := h.group.NodeAt(launch.Place{
+		Addr: launch.Address(port), Peer: launch.Address(port + peersAt), HTTP: launch.Address(port + metricsAt),
+		Data: filepath.Join(h.home(name), name),
+	}, name, h.shoal, flags...)
+	return &node{&process{p}, connect(p.Addr)}
 }
 
 // connect makes a client that never retries: what a command answers is what the caller sees.
@@ -170,19 +158,14 @@ func live(ctx context.Context, want int, within time.Duration, nodes ...*node) (
 	return time.Since(from), nil
 }
 
-// founding are the arguments of nodes that found a cluster together: the same for all, each time that they start.
-func founding(peers []string) []string {
-	return []string{"--join", strings.Join(peers, ","), "--expect", strconv.Itoa(len(peers))}
-}
-
 // cluster starts nodes as one cluster and waits until each sees all.
 func cluster(ctx context.Context, nodes ...*node) error {
 	var peers []string
 	for _, n := range nodes {
-		peers = append(peers, n.peer)
+		peers = append(peers, n.Peer)
 	}
 	for _, n := range nodes {
-		n.Args = append(n.Args, founding(peers)...)
+		n.Args = append(n.Args, launch.Founding(peers)...)
 		if err := n.Start(); err != nil {
 			return err
 		}
@@ -195,7 +178,7 @@ func cluster(ctx context.Context, nodes ...*node) error {
 func works(ctx context.Context, nodes ...*node) error {
 	var errs []error
 	for i, n := range nodes {
-		writer, reader := connect(n.addr), connect(nodes[(i+1)%len(nodes)].addr)
+		writer, reader := connect(n.Addr), connect(nodes[(i+1)%len(nodes)].Addr)
 		value := fmt.Sprint(time.Now().UnixNano())
 		if err := writer.Set(ctx, "works:"+n.Name, value, 0).Err(); err != nil {
 			errs = append(errs, fmt.Errorf("SET through %s: %w", n.Name, err))

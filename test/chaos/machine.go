@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
-	"time"
 )
 
 // ticks is processor time in the system's unit.
@@ -30,9 +28,9 @@ func (h *house) machine(others ...int) (t ticks) {
 		}
 	}
 	pids := append(others, os.Getpid())
-	for _, p := range h.all {
+	for _, p := range h.group.Processes {
 		if p.Cmd != nil {
-			pids = append(pids, p.Cmd.Process.Pid)
+			pids = append(pids, p.PID())
 		}
 	}
 	for _, pid := range pids {
@@ -53,18 +51,6 @@ func used(pid int) int64 {
 	_, _ = fmt.Sscan(fields[11], &user)
 	_, _ = fmt.Sscan(fields[12], &system)
 	return user + system
-}
-
-// usedExactly is used for short turns, of which a tick would be a third. It leaves out threads that have ended.
-func usedExactly(pid int) (all time.Duration) {
-	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid))
-	for _, path := range threads {
-		var ran time.Duration
-		stat, _ := os.ReadFile(path)
-		_, _ = fmt.Sscan(string(stat), &ran)
-		all += ran
-	}
-	return all
 }
 
 // strangers is the share of the machine that other programs used between two readings, 0 to 1.

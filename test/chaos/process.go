@@ -6,15 +6,15 @@ import (
 	"os"
 	"time"
 
-	"shoal/internal/tool/harness"
+	"shoal/test/launch"
 )
 
 // process is a program whose use of resources is measured.
-type process struct{ harness.Process }
+type process struct{ *launch.Process }
 
 // rss is the resident memory in bytes, 0 when it cannot be read.
 func (p *process) rss() int64 {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.Cmd.Process.Pid))
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.PID()))
 	if err != nil {
 		return 0
 	}
@@ -26,7 +26,7 @@ func (p *process) rss() int64 {
 
 // descriptors is how many files and sockets the process has open, 0 when it cannot be read.
 func (p *process) descriptors() int {
-	entries, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", p.Cmd.Process.Pid))
+	entries, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", p.PID()))
 	if err != nil {
 		return 0
 	}

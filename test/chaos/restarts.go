@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"shoal/internal/sleep"
+	"shoal/test/launch"
 )
 
 // Faults that consist of more than one restart, or of a restart elsewhere.
@@ -102,5 +103,5 @@ func (f *fleet) invite(i int) {
 		fronts = append(fronts, front.Address())
 	}
 	n := f.nodes[i]
-	n.Args = append(slices.Clone(n.Args[:announced(n.Args)+1]), founding(fronts)...)
+	n.Args = append(slices.Clone(n.Args[:announced(n.Args)+1]), launch.Founding(fronts)...)
 }

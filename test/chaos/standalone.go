@@ -64,10 +64,10 @@ func standaloneUnderFaults(ctx context.Context, h *house) error {
 	addr, targets := fmt.Sprintf("127.0.0.1:%d", h.port+balancerAt), []string(nil)
 	for _, n := range r.nodes {
 		probe := redis.NewClient(&redis.Options{
-			Addr: n.addr, DB: r.database, MaxRetries: -1, DialerRetries: 1, ContextTimeoutEnabled: true,
+			Addr: n.Addr, DB: r.database, MaxRetries: -1, DialerRetries: 1, ContextTimeoutEnabled: true,
 		})
 		defer probe.Close()
-		targets, r.probes = append(targets, n.addr), append(r.probes, probe)
+		targets, r.probes = append(targets, n.Addr), append(r.probes, probe)
 		config.Nodes = append(config.Nodes, apps.Node{Name: "the balancer", Addr: addr})
 	}
 	if h.spare {

@@ -78,7 +78,7 @@ func sizeOf(dir string) (bytes float64) {
 func (n *node) goroutines(ctx context.Context) float64 {
 	ctx, stop := context.WithTimeout(ctx, 5*time.Second)
 	defer stop()
-	ask, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+n.http+"/metrics", nil)
+	ask, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+n.HTTP+"/metrics", nil)
 	if err != nil {
 		return 0
 	}

@@ -106,7 +106,7 @@ type grower struct {
 
 // joins makes a node that is to join at another.
 func (g *grower) joins(i int, name string, at *node) *node {
-	return g.node(i, name, append([]string{"--join", at.peer}, g.flags...)...)
+	return g.node(i, name, append([]string{"--join", at.Peer}, g.flags...)...)
 }
 
 func (g *grower) types(ctx context.Context, at *node, words ...any) error {
@@ -194,7 +194,7 @@ func newPlot(keys int, nodes ...*node) *plot {
 func (p *plot) through(nodes ...*node) {
 	var list []*redis.Client
 	for _, n := range nodes {
-		list = append(list, impatient(n.addr))
+		list = append(list, impatient(n.Addr))
 	}
 	p.clients.Store(&list)
 }
