@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,15 +12,14 @@ import (
 	"sync/atomic"
 	"time"
 
-	"shoal/internal/tool/harness"
+	"shoal/test/launch"
 	"shoal/test/resptest"
 	"shoal/test/smalldisk"
 )
 
 const (
-	maxNodes       = 4
-	diskBytes      = 1 << 30
-	peerPortOffset = 10000
+	maxNodes  = 4
+	diskBytes = 1 << 30
 	// nodeDeadline is generous, because replies are compared here, not how soon they come.
 	nodeDeadline = "5s"
 )
@@ -36,20 +34,17 @@ type site struct {
 func (s site) host(n int) string { return s.network + "." + strconv.Itoa(n) }
 
 // process is a server that the test has started.
-type process struct {
-	harness.Process
-	address string
-}
+type process struct{ *launch.Process }
 
 // connect opens a connection, and makes sure that it leads to this process.
 func (p *process) connect(ctx context.Context) (*resptest.Client, error) {
-	c, err := resptest.Connect(ctx, p.address)
+	c, err := resptest.Connect(ctx, p.Addr)
 	if err != nil {
 		return nil, err
 	}
 	info, err := ask(c, "info", "server")
-	if err == nil && resptest.InfoField(info.Text, "process_id") != strconv.Itoa(p.Cmd.Process.Pid) {
-		err = fmt.Errorf("another program listens at %s: choose another --port", p.address)
+	if err == nil && resptest.InfoField(info.Text, "process_id") != strconv.Itoa(p.PID()) {
+		err = fmt.Errorf("another program listens at %s: choose another --port", p.Addr)
 	}
 	if err != nil {
 		c.Close()
@@ -60,12 +55,9 @@ func (p *process) connect(ctx context.Context) (*resptest.Client, error) {
 
 // awaitPing waits until the process answers PING.
 func (p *process) awaitPing(ctx context.Context) error {
-	var exited error
-	err := poll(ctx, resptest.Patience, func() error {
-		if !p.Running() {
-			exited = failf("exit", nil, "%s has exited: %s %s", p.Name, p.ExitMessage(), p.PanicLine())
-			return nil
-		}
+	ctx, cancel := context.WithTimeout(ctx, resptest.Patience)
+	defer cancel()
+	err := p.Await(ctx, "answers", func() error {
 		c, err := p.connect(ctx)
 		if err != nil {
 			return err
@@ -74,7 +66,10 @@ func (p *process) awaitPing(ctx context.Context) error {
 		_, err = ask(c, "ping")
 		return err
 	})
-	return errors.Join(exited, err)
+	if err != nil && !p.Running() {
+		return failf("exit", nil, "%s has exited: %s %s", p.Name, p.ExitMessage(), p.PanicLine())
+	}
+	return err
 }
 
 // poll repeats a check until it passes, and returns its last error if it does not in time.
@@ -155,6 +150,7 @@ func (n *node) launch() error {
 type cluster struct {
 	site
 	ctx       context.Context
+	group     launch.Group
 	program   string
 	flags     []string
 	nodes     [maxNodes]*node // nil where there is no member
@@ -168,6 +164,7 @@ func startCluster(ctx context.Context, at site, program string, s *scenario) (c 
 	if c.dir, err = os.MkdirTemp(at.dir, "cluster-"); err != nil {
 		return c, err
 	}
+	c.group.Dir = c.dir
 	for range s.nodes {
 		n, err := c.addNode("--expect", strconv.Itoa(s.nodes))
 		if err != nil {
@@ -203,12 +200,11 @@ func (c *cluster) addNode(flags ...string) (*node, error) {
 	}
 	var peers []string
 	for j := range max(c.founders, i+1) {
-		peers = append(peers, c.host(j+1)+":"+strconv.Itoa(c.port+peerPortOffset))
+		peers = append(peers, c.host(j+1)+":"+strconv.Itoa(c.port+launch.PeerOffset))
 	}
-	n.address = c.host(i+1) + ":" + strconv.Itoa(c.port)
-	n.Process = harness.Process{Name: name, Program: c.program, Log: n.disk + ".log"}
-	n.Args = slices.Concat([]string{"serve", "--name", name, "--dir", filepath.Join(n.disk, "data"), "--listen",
-		n.address, "--join", strings.Join(peers, ","), "--deadline", nodeDeadline}, c.flags, flags)
+	at := launch.Place{Addr: c.host(i+1) + ":" + strconv.Itoa(c.port), Data: filepath.Join(n.disk, "data")}
+	flags = slices.Concat([]string{"--join", strings.Join(peers, ","), "--deadline", nodeDeadline}, c.flags, flags)
+	n.Process = c.group.NodeAt(at, name, c.program, flags...)
 	c.nodes[i] = n
 	return n, nil
 }

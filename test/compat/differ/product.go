@@ -125,9 +125,12 @@ func (c *campaign) work(ctx context.Context, number int, program string) error {
 	if c.lowered {
 		b.logBytes = 1 << 20
 	}
-	err := b.startRedis(ctx, c.redis)
-	defer b.redis.Kill()
+	g, err := launch.NewGroup(c.dir)
 	if err != nil {
+		return err
+	}
+	defer g.Close()
+	if err := b.startRedis(ctx, g, c.redis); err != nil {
 		return err
 	}
 	for batch := c.takeBatch(); len(batch) > 0; batch = c.takeBatch() {

@@ -211,7 +211,7 @@ func (t *trial) connect(c *client, n *node) (err error) {
 
 // greet connects to a server and sends commands, of which the first returns the connection's ID.
 func (t *trial) greet(p *process, greeting [][]string) (_ *resptest.Client, id string, _ error) {
-	c, err := resptest.Connect(t.ctx, p.address)
+	c, err := resptest.Connect(t.ctx, p.Addr)
 	if err != nil {
 		return nil, "", err
 	}

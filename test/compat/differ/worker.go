@@ -5,13 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"shoal/internal/tool/harness"
+	"shoal/test/launch"
 	"shoal/test/resptest"
 )
 
@@ -43,18 +42,13 @@ func (f commandFlags) add(commands resptest.Reply) {
 }
 
 // startRedis starts the oracle, and asks what it is.
-func (b *bench) startRedis(ctx context.Context, program string) error {
-	host, port := b.site.host(maxNodes+1), strconv.Itoa(b.site.port)
-	b.redis = &process{address: host + ":" + port, Process: harness.Process{
-		Name: "redis-server", Program: program, Log: filepath.Join(b.site.dir, "redis-"+host+".log"),
-		Args: []string{"--bind", host, "--port", port, "--save", "", "--dir", b.site.dir, "--protected-mode", "no"},
-	}}
-	if err := b.redis.Start(); err != nil {
+func (b *bench) startRedis(ctx context.Context, g *launch.Group, program string) error {
+	at := launch.Place{Addr: b.site.host(maxNodes+1) + ":" + strconv.Itoa(b.site.port)}
+	redis, err := g.StartRedis(ctx, at, program, "--protected-mode", "no")
+	if err != nil {
 		return err
 	}
-	if err := b.redis.awaitPing(ctx); err != nil {
-		return err
-	}
+	b.redis = &process{redis}
 	c, err := b.redis.connect(ctx)
 	if err != nil {
 		return err
@@ -66,7 +60,7 @@ func (b *bench) startRedis(ctx context.Context, program string) error {
 	}
 	b.commands = commandFlags{}
 	b.commands.add(commands)
-	b.reference, err = identify(ctx, b.redis.address)
+	b.reference, err = identify(ctx, b.redis.Addr)
 	return err
 }
 
