@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"shoal/test/launch"
 )
 
 // The key and one of its values would run as code if a page took them for markup.
@@ -53,22 +55,18 @@ func TestConsoleInABrowser(t *testing.T) {
 		}
 	}
 
-	v.dev.kill()
+	v.dev.Kill()
 	v.see("[role=alert]", "Disconnected")
 }
 
 func visitConsole(t *testing.T) *consoleVisit {
 	v := &consoleVisit{browser: startBrowser(t)}
-	port := freePort(t)
-	for freePort(t) != port+1 || freePort(t) != port+2 {
-		port = freePort(t)
-	}
-	cmd := shoalServe(t)
-	cmd.Args = append(cmd.Args[:1], "dev", "--port", strconv.Itoa(port), "--dir", "data", "--console", "127.0.0.1:0",
+	port := launch.PortsForTest(t, 3)
+	cmd := shoalProcess(t, "dev", "--port", strconv.Itoa(port), "--dir", "data", "--console", "127.0.0.1:0",
 		"--deadline", "20s")
-	v.dev = launch(t, t.TempDir(), cmd)
-	v.dev.await("it printed the console's URL", func() bool {
-		v.url = strings.TrimSpace(regexp.MustCompile(`http://\S+\n`).FindString(v.dev.output()))
+	v.dev = startIn(t, t.TempDir(), cmd)
+	v.dev.await("has printed the console's URL", func() bool {
+		v.url = strings.TrimSpace(regexp.MustCompile(`http://\S+\n`).FindString(v.dev.Output()))
 		return v.url != ""
 	})
 	v.port, v.redis = port, v.dev.connect(address(port))

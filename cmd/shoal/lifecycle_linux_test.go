@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"os/signal"
 	"path/filepath"
 	"regexp"
@@ -13,6 +12,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"shoal/test/launch"
 )
 
 // unitRestarts reports whether the systemd unit restarts a process that exited in this way.
@@ -32,57 +33,58 @@ func unitRestarts(t *testing.T, status syscall.WaitStatus) bool {
 
 func TestAPanicIsRestartedAndAUsageErrorIsNot(t *testing.T) {
 	dir := shortTempDir(t)
-	p := launch(t, dir, shoalServe(t, "--port", "0", "--unixsocket", "s"))
+	p := startIn(t, dir, shoalServe(t, "--port", "0", "--unixsocket", "s"))
 	p.connect(filepath.Join(dir, "s"))
 	p.signal(syscall.SIGUSR2)
-	if status := p.exit(); !unitRestarts(t, status) || !strings.Contains(p.output(), "panic: the test asked") {
-		t.Errorf("%v: %s", p.cmd.ProcessState, p.output())
+	if status := p.exit(); !unitRestarts(t, status) || !strings.Contains(p.Output(), "panic: the test asked") {
+		t.Errorf("%v: %s", p.Cmd.ProcessState, p.Output())
 	}
 	starting := shoalServe(t, "--port", "0", "--unixsocket", "s")
 	starting.Env = []string{"SHOAL_TEST_RUNS_MAIN=without a file system"}
-	if p = launch(t, dir, starting); !unitRestarts(t, p.exit()) || !strings.Contains(p.output(), "panic: runtime") {
-		t.Errorf("while starting: %v: %s", p.cmd.ProcessState, p.output())
+	if p = startIn(t, dir, starting); !unitRestarts(t, p.exit()) || !strings.Contains(p.Output(), "panic: runtime") {
+		t.Errorf("while starting: %v: %s", p.Cmd.ProcessState, p.Output())
 	}
 	for _, args := range []string{
 		"--bogus", "--maxmemory-policy some", "--deadline 1ms", "--zone a/b", "--user a +no",
 	} {
-		p := launch(t, dir, shoalServe(t, strings.Fields("--port 0 --unixsocket s "+args)...))
+		p := startIn(t, dir, shoalServe(t, strings.Fields("--port 0 --unixsocket s "+args)...))
 		if status := p.exit(); status.ExitStatus() != exitUsage || unitRestarts(t, status) {
-			t.Errorf("%s: %v: %s", args, p.cmd.ProcessState, p.output())
+			t.Errorf("%s: %v: %s", args, p.Cmd.ProcessState, p.Output())
 		}
 	}
 }
 
 func TestANodeSurvivesSIGHUPAndSIGPIPE(t *testing.T) {
 	dir := shortTempDir(t)
-	p := launch(t, dir, shoalServe(t, "--port", "0", "--unixsocket", "s"))
+	p := startIn(t, dir, shoalServe(t, "--port", "0", "--unixsocket", "s"))
 	p.awaitReady(1)
 	p.signal(syscall.SIGPIPE)
 	p.signal(syscall.SIGHUP)
-	p.await("it logged the signal", func() bool { return strings.Contains(p.output(), "SIGHUP is ignored") })
+	p.await("has logged the signal", func() bool { return strings.Contains(p.Output(), "SIGHUP is ignored") })
 	if reply := p.connect(filepath.Join(dir, "s"))("SET", "a", "1"); reply != "OK" {
 		t.Error(reply)
 	}
 	p.signal(syscall.SIGTERM)
 	if status := p.exit(); status != 0 || p.notifyCount("STOPPING=1") != 1 {
-		t.Errorf("%v, %v: %s", p.cmd.ProcessState, p.notified, p.output())
+		t.Errorf("%v, %v: %s", p.Cmd.ProcessState, p.notified, p.Output())
 	}
 }
 
 // Node c leaves. Then b is lost, a continues without it through RING FORCE, and b comes back.
 func TestNodesThatAreNoLongerMembersAreNotRestartedForEver(t *testing.T) {
-	dir, web := t.TempDir(), address(freePort(t))
-	ports := map[string]int{"a": freePort(t), "b": freePort(t), "c": freePort(t)}
+	dir, web := t.TempDir(), address(launch.PortsForTest(t, 1))
+	first := launch.PortsForTest(t, 3)
+	ports := map[string]int{"a": first, "b": first + 1, "c": first + 2}
 	var join []string
 	for _, port := range ports {
 		join = append(join, address(port+peerPortOffset))
 	}
-	command := func(name string, more ...string) *exec.Cmd {
+	command := func(name string, more ...string) *launch.Process {
 		return shoalServe(t, slices.Concat([]string{
 			"--name", name, "--dir", name, "--listen", address(ports[name]), "--n", "2", "--expect", "3", "--join",
 		}, join, more)...)
 	}
-	a, b, c := launch(t, dir, command("a")), launch(t, dir, command("b")), launch(t, dir, command("c"))
+	a, b, c := startIn(t, dir, command("a")), startIn(t, dir, command("b")), startIn(t, dir, command("c"))
 	for _, p := range []*process{a, b, c} {
 		p.awaitReady(1)
 	}
@@ -92,61 +94,57 @@ func TestNodesThatAreNoLongerMembersAreNotRestartedForEver(t *testing.T) {
 	inKubernetes := func(name string) {
 		cmd := command(name, "--http", web)
 		cmd.Env = append(cmd.Env, "KUBERNETES_SERVICE_HOST=example")
-		p := launch(t, dir, cmd)
-		p.await("it idled", func() bool {
-			return strings.Contains(p.output(), "waits to be stopped") && httpStatus(web, "/healthz") == http.StatusOK
+		p := startIn(t, dir, cmd)
+		p.await("idles", func() bool {
+			return strings.Contains(p.Output(), "waits to be stopped") && httpStatus(web, "/healthz") == http.StatusOK
 		})
 		if httpStatus(web, "/readyz") != http.StatusServiceUnavailable || accepts("tcp", address(ports[name])) ||
 			p.notifyCount("STOPPING=1") != 0 {
-			t.Errorf("%s is ready, serves clients, or says that it stops: %s", name, p.output())
+			t.Errorf("%s is ready, serves clients, or says that it stops: %s", name, p.Output())
 		}
 		p.signal(syscall.SIGTERM)
 		if status := p.exit(); status != 0 {
-			t.Errorf("%s: %v", name, p.cmd.ProcessState)
+			t.Errorf("%s: %v", name, p.Cmd.ProcessState)
 		}
 	}
 
-	a.await("it let c leave", func() bool { return do("RING", "LEAVE", "c") == "OK" })
+	a.await("lets c leave", func() bool { return do("RING", "LEAVE", "c") == "OK" })
 	for range 2 { // when it leaves, and after a reboot
 		if status := c.exit(); status != 0 || c.notifyCount("READY=1") == 0 ||
-			!strings.Contains(c.output(), "has left") {
-			t.Fatalf("%v, %v: %s", c.cmd.ProcessState, c.notified, c.output())
+			!strings.Contains(c.Output(), "has left") {
+			t.Fatalf("%v, %v: %s", c.Cmd.ProcessState, c.notified, c.Output())
 		}
-		c = launch(t, dir, command("c"))
+		c = startIn(t, dir, command("c"))
 	}
 	c.exit()
 	inKubernetes("c")
 
-	b.kill()
-	a.await("it gave up b", func() bool { return strings.Contains(fmt.Sprint(do("RING", "FORCE", "b")), "nodes: a") })
+	b.Kill()
+	a.await("gives up b", func() bool { return strings.Contains(fmt.Sprint(do("RING", "FORCE", "b")), "nodes: a") })
 	a.awaitReady(2)
 	if a.notifyCount("STOPPING=1") != 0 {
 		t.Errorf("RING FORCE told systemd that the node stops: %v", a.notified)
 	}
-	b = launch(t, dir, command("b"))
+	b = startIn(t, dir, command("b"))
 	if status := b.exit(); status.ExitStatus() != exitRemoved || unitRestarts(t, status) {
-		t.Errorf("%v: %s", b.cmd.ProcessState, b.output())
+		t.Errorf("%v: %s", b.Cmd.ProcessState, b.Output())
 	}
 	inKubernetes("b")
 
 	if err := os.RemoveAll(filepath.Join(dir, "c")); err != nil {
 		t.Fatal(err)
 	}
-	launch(t, dir, command("c")).awaitReady(1) // the remedy that the log names
+	startIn(t, dir, command("c")).awaitReady(1) // the remedy that the log names
 }
 
 func TestDevContinuesAfterNodeLeavesAndCleansUpOnSIGHUP(t *testing.T) {
-	port, tmp := freePort(t), t.TempDir()
-	for next := freePort(t); next != port+1; next = freePort(t) { // the nodes' ports are consecutive
-		port = next
-	}
-	cmd := shoalServe(t)
-	cmd.Args = []string{cmd.Path, "dev", "--nodes", "2", "--port", strconv.Itoa(port)}
+	port, tmp := launch.PortsForTest(t, 2), t.TempDir()
+	cmd := shoalProcess(t, "dev", "--nodes", "2", "--port", strconv.Itoa(port))
 	cmd.Env = append(cmd.Env, "TMPDIR="+tmp)
-	p := launch(t, tmp, cmd)
+	p := startIn(t, tmp, cmd)
 	do := p.connect(address(port))
-	p.await("it let n2 leave", func() bool { return do("RING", "LEAVE", "n2") == "OK" })
-	p.await("n2 stopped", func() bool { return strings.Contains(p.output(), "n2 stopped") })
+	p.await("lets n2 leave", func() bool { return do("RING", "LEAVE", "n2") == "OK" })
+	p.await("has stopped n2", func() bool { return strings.Contains(p.Output(), "n2 stopped") })
 	if reply := do("SET", "a", "1"); reply != "OK" {
 		t.Error(reply)
 	}
@@ -156,7 +154,7 @@ func TestDevContinuesAfterNodeLeavesAndCleansUpOnSIGHUP(t *testing.T) {
 	p.signal(syscall.SIGHUP)
 	status := p.exit()
 	if left, _ := os.ReadDir(tmp); status != 0 || len(left) > 0 {
-		t.Errorf("%v, left behind %v: %s", p.cmd.ProcessState, left, p.output())
+		t.Errorf("%v, left behind %v: %s", p.Cmd.ProcessState, left, p.Output())
 	}
 }
 

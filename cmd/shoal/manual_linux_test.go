@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"shoal/internal/node"
+	"shoal/test/launch"
 	"shoal/test/manual"
 )
 
@@ -96,7 +97,7 @@ func TestManualCommandsRun(t *testing.T) {
 	if len(calls) < 10 {
 		t.Fatalf("only %d commands are marked", len(calls))
 	}
-	flags := devFlags{nodes: 3, port: consecutivePorts(t, 3), dir: t.TempDir(), deadline: node.DefaultTimeout}
+	flags := devFlags{nodes: 3, port: launch.PortsForTest(t, 3), dir: t.TempDir(), deadline: node.DefaultTimeout}
 	cluster := newDevCluster(flags, nil, io.Discard, io.Discard)
 	defer func() {
 		if err := cluster.stop(); err != nil {

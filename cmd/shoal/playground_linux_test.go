@@ -11,21 +11,11 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"shoal/internal/node"
+	"shoal/test/launch"
 )
 
-// consecutivePorts returns the first of count free ports in a row, as the nodes of shoal dev need them.
-func consecutivePorts(t *testing.T, count int) int {
-	port := freePort(t)
-	for last := port; last < port+count-1; last++ {
-		if next := freePort(t); next != last+1 {
-			port, last = next, next-1
-		}
-	}
-	return port
-}
-
 func TestPlaygroundMakesAConflictWithThreeNodes(t *testing.T) {
-	port := consecutivePorts(t, 3)
+	port := launch.PortsForTest(t, 3)
 	flags := devFlags{nodes: 3, port: port, dir: t.TempDir(), deadline: node.DefaultTimeout}
 	p := &playground{cluster: newDevCluster(flags, nil, io.Discard, io.Discard)}
 	check := func(err error) {

@@ -9,18 +9,18 @@ import (
 	"os/signal"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/redis/go-redis/v9"
+
+	"shoal/test/launch"
 )
 
-// processTimeout bounds every wait for a process. Only a failing test takes that long.
+// processTimeout bounds the wait for an answer or an exit of a process. Only a failing test takes that long.
 const processTimeout = 90 * time.Second
 
 // panicOnSignal lets a test cause a real panic in the program that TestMain runs.
@@ -33,58 +33,58 @@ func panicOnSignal() {
 
 // process is a server that a test runs, with a notify socket like systemd's.
 type process struct {
+	*launch.Process
 	t    *testing.T
-	cmd  *exec.Cmd
-	log  string // path of its output
-	done chan struct{}
+	done chan struct{} // closed when it has ended, and all its notifications have arrived
 
 	mu       sync.Mutex
 	notified []string
 }
 
-// shoalServe is the command that runs shoal serve.
-func shoalServe(t *testing.T, args ...string) *exec.Cmd {
+// shoalProcess describes a run of shoal.
+func shoalProcess(t *testing.T, args ...string) *launch.Process {
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command(self, append([]string{"serve"}, args...)...)
-	cmd.Env = []string{"SHOAL_TEST_RUNS_MAIN=1"}
-	return cmd
+	p := launch.ForTest(t).Add("shoal", self, args...)
+	p.Env = []string{"SHOAL_TEST_RUNS_MAIN=1"}
+	return p
 }
 
-// redisServer is the command that runs redis-server. The test is skipped without it, except in CI.
-func redisServer(t *testing.T, args ...string) *exec.Cmd {
+func shoalServe(t *testing.T, args ...string) *launch.Process {
+	return shoalProcess(t, append([]string{"serve"}, args...)...)
+}
+
+// redisServer describes a run of redis-server. The test is skipped without it, except in CI.
+func redisServer(t *testing.T, args ...string) *launch.Process {
 	if _, err := exec.LookPath("redis-server"); err != nil && os.Getenv("CI") == "true" {
 		t.Fatal(err)
 	} else if err != nil {
 		t.Skip("redis-server is not installed")
 	}
-	return exec.Command("redis-server", args...)
+	return launch.ForTest(t).Add("redis", "redis-server", args...)
 }
 
-var servers = map[string]func(*testing.T, ...string) *exec.Cmd{"shoal": shoalServe, "redis": redisServer}
+type serverCommand func(t *testing.T, args ...string) *launch.Process
 
-// launch starts a command in a working directory, and kills it at the end of the test.
-func launch(t *testing.T, dir string, cmd *exec.Cmd) *process {
+var servers = map[string]serverCommand{"shoal": shoalServe, "redis": redisServer}
+
+// startIn starts a process in a working directory, and kills it at the end of the test.
+func startIn(t *testing.T, dir string, cmd *launch.Process) *process {
 	t.Helper()
-	p := &process{t: t, cmd: cmd, log: filepath.Join(t.TempDir(), "log"), done: make(chan struct{})}
-	out, err := os.Create(p.log)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer out.Close()
+	p := &process{Process: cmd, t: t, done: make(chan struct{})}
 	socket, err := net.ListenPacket("unixgram", filepath.Join(shortTempDir(t), "notify"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, out, out
+	cmd.Dir = dir
 	cmd.Env = append(cmd.Env, "NOTIFY_SOCKET="+socket.LocalAddr().String())
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
 	go func() {
-		_ = cmd.Wait()
+		<-cmd.Exited
 		_, _ = socket.WriteTo(nil, socket.LocalAddr()) // it arrives after all that the process has sent
 	}()
 	go func() {
@@ -100,7 +100,7 @@ func launch(t *testing.T, dir string, cmd *exec.Cmd) *process {
 			p.mu.Unlock()
 		}
 	}()
-	t.Cleanup(p.kill)
+	t.Cleanup(p.Kill) // before dir is removed
 	return p
 }
 
@@ -114,20 +114,10 @@ func shortTempDir(t *testing.T) string {
 	return dir
 }
 
-func (p *process) kill() {
-	_ = p.cmd.Process.Kill()
-	<-p.done
-}
-
-func (p *process) signal(s os.Signal) {
-	if err := p.cmd.Process.Signal(s); err != nil {
-		p.t.Fatalf("%v\n%s", err, p.output())
+func (p *process) signal(s syscall.Signal) {
+	if err := p.Signal(s); err != nil {
+		p.t.Fatal(err)
 	}
-}
-
-func (p *process) output() string {
-	text, _ := os.ReadFile(p.log)
-	return string(text)
 }
 
 // notifyCount counts how often the process has sent a state to its notify socket.
@@ -140,20 +130,20 @@ func (p *process) notifyCount(state string) int {
 // await waits for a condition while the process runs.
 func (p *process) await(what string, holds func() bool) {
 	p.t.Helper()
-	for deadline := time.After(processTimeout); !holds(); {
-		select {
-		case <-time.After(20 * time.Millisecond):
-		case <-p.done:
-			p.t.Fatalf("the process ended (%v) before %s\n%s", p.cmd.ProcessState, what, p.output())
-		case <-deadline:
-			p.t.Fatalf("waited in vain until %s\n%s", what, p.output())
+	err := p.Await(p.t.Context(), what, func() error {
+		if !holds() {
+			return errors.New("not yet")
 		}
+		return nil
+	})
+	if err != nil {
+		p.t.Fatal(err)
 	}
 }
 
 func (p *process) awaitReady(times int) {
 	p.t.Helper()
-	p.await("it was ready", func() bool { return p.notifyCount("READY=1") >= times })
+	p.await("is ready", func() bool { return p.notifyCount("READY=1") >= times })
 }
 
 // exit waits until the process ends.
@@ -162,9 +152,9 @@ func (p *process) exit() syscall.WaitStatus {
 	select {
 	case <-p.done:
 	case <-time.After(processTimeout):
-		p.t.Fatalf("the process does not end\n%s", p.output())
+		p.t.Fatal("the process does not end")
 	}
-	return p.cmd.ProcessState.Sys().(syscall.WaitStatus)
+	return p.Cmd.ProcessState.Sys().(syscall.WaitStatus)
 }
 
 // connect waits until the process accepts clients at an address, or at the path of a socket, and returns a function
@@ -175,7 +165,7 @@ func (p *process) connect(addr string) func(words ...string) (reply any) {
 	if filepath.IsAbs(addr) {
 		network = "unix"
 	}
-	p.await("it listened at "+addr, func() bool { return accepts(network, addr) })
+	p.await("listens at "+addr, func() bool { return accepts(network, addr) })
 	client := redis.NewClient(&redis.Options{
 		Network: network, Addr: addr, Protocol: 2, PoolSize: 1, DisableIdentity: true, ReadTimeout: processTimeout,
 	})
@@ -196,20 +186,4 @@ func (p *process) connect(addr string) func(words ...string) (reply any) {
 func accepts(network, addr string) bool {
 	conn, err := net.Dial(network, addr)
 	return err == nil && conn.Close() == nil
-}
-
-var portsTaken atomic.Int32
-
-// freePort is a port that is free together with its peer port. Both lie below the ports of outgoing connections.
-func freePort(t *testing.T) int {
-	for range 800 {
-		port := 13100 + int(portsTaken.Add(1))%800
-		client, err1 := listenAll([]bindAddress{{}}, strconv.Itoa(port))
-		peer, err2 := listenAll([]bindAddress{{}}, strconv.Itoa(port+peerPortOffset))
-		if errors.Join(err1, err2, closeAll(client), closeAll(peer)) == nil {
-			return port
-		}
-	}
-	t.Fatal("no port is free")
-	return 0
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 
 	"shoal/internal/conf"
 	"shoal/internal/transport/secure"
+	"shoal/test/launch"
 )
 
 func TestStartLines(t *testing.T) {
@@ -26,8 +26,8 @@ func TestStartLines(t *testing.T) {
 	}
 }
 
-func runStartLine(t *testing.T, text, debian string, isShoal bool, server func(*testing.T, ...string) *exec.Cmd) {
-	dir, port := shortTempDir(t), freePort(t)
+func runStartLine(t *testing.T, text, debian string, isShoal bool, server serverCommand) {
+	dir, port := shortTempDir(t), launch.PortsForTest(t, 1)
 	addr := filepath.Join(dir, "redis.sock")
 	if strings.Contains(text, "PORT") {
 		addr, text = address(port), strings.ReplaceAll(text, "PORT", strconv.Itoa(port))
@@ -45,12 +45,12 @@ func runStartLine(t *testing.T, text, debian string, isShoal bool, server func(*
 			files[name] += content + "\n"
 		case "start":
 			cmd := server(t, words...)
-			cmd.Stdin = strings.NewReader(files["-"])
+			cmd.Stdin = files["-"]
 			delete(files, "-")
 			for name, content := range files {
 				writeFile(t, filepath.Join(dir, name), content)
 			}
-			p = launch(t, dir, cmd)
+			p = startIn(t, dir, cmd)
 		case ">":
 			if do == nil {
 				do = p.connect(addr)
@@ -61,7 +61,7 @@ func runStartLine(t *testing.T, text, debian string, isShoal bool, server func(*
 				t.Errorf("got %s, want %s", reply, rest)
 			}
 		case "refused":
-			status, said := p.exit().ExitStatus(), p.output()
+			status, said := p.exit().ExitStatus(), p.Output()
 			if status == 0 || isShoal && (status != exitUsage || !strings.Contains(said, rest)) {
 				t.Errorf("status %d: %s", status, said)
 			}
@@ -70,8 +70,8 @@ func runStartLine(t *testing.T, text, debian string, isShoal bool, server func(*
 			t.Fatalf("unknown line %q", line)
 		}
 	}
-	if isShoal && strings.Contains(p.output(), "sesame") {
-		t.Errorf("the password was printed: %s", p.output())
+	if isShoal && strings.Contains(p.Output(), "sesame") {
+		t.Errorf("the password was printed: %s", p.Output())
 	}
 }
 
@@ -96,7 +96,7 @@ func TestBindOpensTheAddressesThatRedisOpens(t *testing.T) {
 	} {
 		for name, server := range servers {
 			t.Run(c.bind+"/"+name, func(t *testing.T) {
-				dir, port, tlsPort := shortTempDir(t), freePort(t), freePort(t)
+				dir, port, tlsPort := shortTempDir(t), launch.PortsForTest(t, 1), launch.PortsForTest(t, 1)
 				args := []string{
 					"--bind", c.bind, "--port", strconv.Itoa(port), "--unixsocket", "s", "--tls-port",
 					strconv.Itoa(tlsPort), "--tls-cert-file", files.Cert, "--tls-key-file", files.Key,
@@ -105,7 +105,8 @@ func TestBindOpensTheAddressesThatRedisOpens(t *testing.T) {
 				if c.bind != "" { // Redis's bus needs an address
 					args = append(args, "--cluster-enabled", "yes")
 				}
-				launch(t, dir, server(t, args...)).connect(filepath.Join(dir, "s"))("PING") // then all ports are open
+				p := startIn(t, dir, server(t, args...))
+				p.connect(filepath.Join(dir, "s"))("PING") // then all ports are open
 				for _, port := range []int{port, port + peerPortOffset, tlsPort} {
 					var open []string
 					for _, host := range []string{"127.0.0.1", "127.0.0.2", "::1"} {
@@ -129,12 +130,12 @@ func TestRedisDataIsWarnedOfInDirAndInTheWorkingDirectory(t *testing.T) {
 	} {
 		dir := shortTempDir(t)
 		writeFile(t, filepath.Join(dir, c.file), "x")
-		p := launch(t, dir, shoalServe(t, strings.Fields("--port 0 --unixsocket s "+c.args)...))
+		p := startIn(t, dir, shoalServe(t, strings.Fields("--port 0 --unixsocket s "+c.args)...))
 		p.connect(filepath.Join(dir, "s"))
-		if warned := strings.Contains(p.output(), "holds Redis's data"); warned != (c.file != "notes.txt") {
-			t.Errorf("%s: %s", c.file, p.output())
+		if warned := strings.Contains(p.Output(), "holds Redis's data"); warned != (c.file != "notes.txt") {
+			t.Errorf("%s: %s", c.file, p.Output())
 		}
-		p.kill()
+		p.Kill()
 	}
 }
 

@@ -1,9 +1,7 @@
 package main
 
 import (
-	"bytes"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -32,11 +30,8 @@ func TestStartupCanBeInterrupted(t *testing.T) {
 	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command(os.Args[0], "serve", "--name", "a", "--listen", "127.0.0.1:0", "--dir", filepath.Join(dir, "a"),
+	cmd := shoalServe(t, "--name", "a", "--listen", "127.0.0.1:0", "--dir", filepath.Join(dir, "a"),
 		"--requirepass-file", pipe)
-	cmd.Env = append(os.Environ(), "SHOAL_TEST_RUNS_MAIN=1")
-	var said bytes.Buffer
-	cmd.Stderr = &said
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -45,10 +40,7 @@ func TestStartupCanBeInterrupted(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer writer.Close()
-	if err := cmd.Process.Signal(syscall.SIGTERM); err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Wait(); err != nil || !strings.Contains(said.String(), "during start-up") {
-		t.Fatalf("%v: %s", err, said.String())
+	if err := cmd.Terminate(processTimeout); err != nil || !strings.Contains(cmd.Output(), "during start-up") {
+		t.Fatalf("%v: %s", err, cmd.Output())
 	}
 }
