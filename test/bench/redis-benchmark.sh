@@ -32,85 +32,25 @@ PORT=${PORT:-7651}
 N=${N:-200000}
 ROUNDS=${ROUNDS:-2}
 SHAPES=${SHAPES:-plain pipelined cluster cluster-pipelined}
-SHOAL=${SHOAL:-}
 
 nodes=("$PORT" $((PORT + 1)) $((PORT + 2)))
 redis=$((PORT + 3))
 redis_cluster=($((PORT + 4)) $((PORT + 5)) $((PORT + 6)))
-pids=()
-dir=$(mktemp -d "${TMPDIR:-/tmp}/shoal-bench.XXXXXX")
+source test/launch/launch.sh
 
-die() {
-	echo "FAILED: $*" >&2
-	exit 1
-}
-
-cleanup() {
-	local status=$? pid
-	trap - EXIT
-	for pid in "${pids[@]}"; do kill -KILL "$pid" 2>/dev/null || true; done
-	wait 2>/dev/null || true
-	if ((status == 0)); then rm -rf "$dir"; else echo "logs and data are left in $dir" >&2; fi
-	exit "$status"
-}
-trap cleanup EXIT
-trap 'exit 130' INT
-trap 'exit 143' TERM HUP
-
-# need installs a Debian package if its program is missing.
-need() {
-	local program=$1 package=$2
-	command -v "$program" >/dev/null && return
-	command -v apt-get >/dev/null || die "$program is missing, and there is no apt-get to install it"
-	((EUID == 0)) || die "$program is missing: apt-get install $package"
-	export DEBIAN_FRONTEND=noninteractive RUNLEVEL=1 # keeps the package from starting a server
-	apt-get install -y --no-install-recommends "$package" >/dev/null ||
-		{ apt-get update && apt-get install -y --no-install-recommends "$package"; } >/dev/null || die "cannot install $package"
-}
-
-ask() { timeout 5 redis-cli -p "$@" </dev/null 2>/dev/null | tr -d '\r'; }
-
-# until_says waits until a command of redis-cli prints a text.
-until_says() {
-	local text=$1 end=$((SECONDS + 60))
-	shift
-	until grep -q -- "$text" <<<"$(ask "$@")"; do
-		((SECONDS < end)) || die "port $1 is not ready"
-		sleep 0.1
-	done
-}
-
-start_redis() {
-	local port=$1
-	shift
-	mkdir -p "$dir/redis$port"
-	redis-server --port "$port" --bind 127.0.0.1 --dir "$dir/redis$port" --save '' --appendonly yes --appendfsync everysec "$@" \
-		</dev/null >"$dir/redis$port.log" 2>&1 &
-	pids+=($!)
-	until_says PONG "$port" PING
-}
+start_durable_redis() { start_redis "redis$1" "$1" redis-server --appendonly yes --appendfsync everysec "${@:2}"; }
 
 start_redis_cluster() {
 	local i port
 	for i in 0 1 2; do
 		port=${redis_cluster[i]}
-		start_redis "$port" --cluster-enabled yes
-		ask "$port" CLUSTER ADDSLOTSRANGE $((i * 5462)) $((i == 2 ? 16383 : i * 5462 + 5461)) >/dev/null
-		ask "$port" CLUSTER SET-CONFIG-EPOCH $((i + 1)) >/dev/null
-		ask "${redis_cluster[0]}" CLUSTER MEET 127.0.0.1 "$port" >/dev/null
+		start_durable_redis "$port" --cluster-enabled yes
+		redis_cluster_pids+=("${pids[redis$port]}")
+		cli "$port" CLUSTER ADDSLOTSRANGE $((i * 5462)) $((i == 2 ? 16383 : i * 5462 + 5461)) >/dev/null
+		cli "$port" CLUSTER SET-CONFIG-EPOCH $((i + 1)) >/dev/null
+		cli "${redis_cluster[0]}" CLUSTER MEET 127.0.0.1 "$port" >/dev/null
 	done
-	for port in "${redis_cluster[@]}"; do until_says cluster_state:ok "$port" CLUSTER INFO; done
-}
-
-start_shoal() {
-	local i join=()
-	for i in 0 1 2; do
-		((i == 0)) || join=(--join "127.0.0.1:$((nodes[0] + 10000))")
-		"$SHOAL" serve --name "n$i" --listen "127.0.0.1:${nodes[i]}" --dir "$dir/n$i" "${join[@]}" </dev/null >"$dir/n$i.log" 2>&1 &
-		pids+=($!)
-		until_says PONG "${nodes[i]}" PING
-	done
-	for i in 0 1 2; do until_says ring_live:3 "${nodes[i]}" INFO ring; done
+	for port in "${redis_cluster[@]}"; do await 60 "port $port is ready" says cluster_state:ok "$port" CLUSTER INFO; done
 }
 
 # cpu prints the CPU time of processes in microseconds.
@@ -173,7 +113,7 @@ compare() {
 no_siblings() {
 	local port n
 	for port in "${nodes[@]}"; do
-		n=$(ask "$port" INFO siblings | sed -n 's/^siblings_keys://p')
+		n=$(field "$port" siblings siblings_keys)
 		[[ $n == 0 ]] || die "siblings_keys of the node on port $port is ${n:-missing}, want 0"
 	done
 }
@@ -181,19 +121,13 @@ no_siblings() {
 need go golang-go
 need redis-server redis-server
 need redis-benchmark redis-tools
-for port in "${nodes[@]}" "$redis" "${redis_cluster[@]}"; do
-	! (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null || die "port $port is in use; set PORT"
-done
-if [[ -z $SHOAL ]]; then
-	go build -o "$dir/shoal" ./cmd/shoal
-	SHOAL=$dir/shoal
-fi
-start_redis "$redis"
-redis_pid=${pids[-1]}
+need_ports "${nodes[@]}" "$redis" "${redis_cluster[@]}"
+build_shoal
+start_durable_redis "$redis"
+redis_pid=${pids[redis$redis]}
 start_redis_cluster
-redis_cluster_pids=("${pids[@]: -3}")
-start_shoal
-shoal_pids=("${pids[@]: -3}")
+start_cluster "$PORT" 3
+shoal_pids=("${pids[n0]}" "${pids[n1]}" "${pids[n2]}")
 
 echo "$(nproc) processors, load average $(cut -d ' ' -f 1-3 /proc/loadavg) before; $N requests of each kind"
 printf '%-6s%-19s%-5s%22s%22s%20s\n' '' '' '' 'redis-server' 'shoal, 3 nodes' 'shoal / redis'

@@ -36,37 +36,16 @@ STRICT=${STRICT:-true}
 NODES=${NODES:-3}
 SEED=${SEED:-$RANDOM}
 LIMIT=${LIMIT:-4m}
-SHOAL=${SHOAL:-}
 PARTS=${PARTS:-hostile failover repair shops}
 
-die() {
-	echo "test/chaos: FAILED: $*" >&2
-	exit 1
-}
-
-# need installs a Debian package if its program is missing.
-need() {
-	local program=$1 package=$2
-	command -v "$program" >/dev/null && return
-	command -v apt-get >/dev/null || die "$program is missing, and there is no apt-get to install it"
-	((EUID == 0)) || die "$program is missing: apt-get install $package"
-	# RUNLEVEL=1 keeps the package from starting a server.
-	export DEBIAN_FRONTEND=noninteractive RUNLEVEL=1
-	apt-get install -y --no-install-recommends "$package" >/dev/null ||
-		{ apt-get update && apt-get install -y --no-install-recommends "$package"; } >/dev/null || die "cannot install $package"
-}
+source test/launch/launch.sh
 
 [[ $(uname) == Linux ]] || die "this needs Linux"
 need go golang-go
 need redis-server redis-server
 
-dir=$(mktemp -d "${TMPDIR:-/tmp}/shoal-smoke.XXXXXX")
-trap 'rm -rf "$dir"' EXIT
 go build -o "$dir/chaos" ./test/chaos
-if [[ -z $SHOAL ]]; then
-	go build -o "$dir/shoal" ./cmd/shoal
-	SHOAL=$dir/shoal
-fi
+build_shoal
 
 for part in $PARTS; do
 	case $part in

@@ -13,42 +13,15 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
 PORT=${PORT:-7811}
 JOBS=${JOBS:-200}
-SHOAL=${SHOAL:-}
-dir=$(mktemp -d "${TMPDIR:-/tmp}/shoal-apps.XXXXXX")
-declare -A pids=()
-
-die() {
-	echo "FAILED: $*" >&2
-	tail -n 5 "$dir"/*.log >&2 || true
-	exit 1
-}
-trap 'for pid in "${pids[@]}"; do kill -KILL "$pid" 2>/dev/null && wait "$pid" 2>/dev/null || true; done; rm -rf "$dir"' EXIT
+source test/launch/launch.sh
 
 for program in go redis-cli node npm; do command -v "$program" >/dev/null || die "$program is missing"; done
 cp test/compat/apps/* "$dir"
 (cd "$dir" && npm install --no-audit --no-fund --no-package-lock >npm.log 2>&1) || die "npm install"
-[[ -n $SHOAL ]] || { SHOAL=$dir/shoal && go build -o "$SHOAL" ./cmd/shoal; }
+build_shoal
 go build -o "$dir/bullmq" ./test/apps/bullmq
 
-peers=127.0.0.1:$((PORT + 10000)),127.0.0.1:$((PORT + 10001)),127.0.0.1:$((PORT + 10002))
-start() { # number
-	"$SHOAL" serve --name "n$1" --listen "127.0.0.1:$((PORT + $1))" --dir "$dir/n$1" --join "$peers" --expect 3 </dev/null >>"$dir/n$1.log" 2>&1 &
-	pids[$1]=$!
-}
-settled() { # every node sees three, and all its replicas may answer
-	local i ring
-	for i in 0 1 2; do
-		ring=$(redis-cli -p $((PORT + i)) INFO ring 2>/dev/null | tr -d '\r') || return 1
-		[[ $ring == *ring_live:3* && $(sed -n 's/^ring_replicas://p' <<<"$ring") == $(sed -n 's/^ring_replicas_whole://p' <<<"$ring") ]] || return 1
-	done
-}
-await() {
-	local end=$((SECONDS + 60))
-	until settled; do ((SECONDS < end)) || die "the nodes are not together in time"; sleep 0.2; done
-}
-
-for i in 0 1 2; do start $i; done
-await
+start_cluster "$PORT" 3
 (cd "$dir" && timeout 180 node one-redis.js "$PORT") || die "one-redis.js"
 timeout 120 "$dir/bullmq" -port "$PORT" -jobs "$JOBS" </dev/null || die "BullMQ"
 redis-cli -p "$PORT" -n 1 FLUSHDB >/dev/null
@@ -59,11 +32,10 @@ while [[ -e $dir/more ]]; do sleep 0.2; done | timeout 300 "$dir/bullmq" -port "
 client=$!
 for i in 1 2; do
 	sleep 1
-	kill -KILL "${pids[$i]}"
-	wait "${pids[$i]}" 2>/dev/null || true
+	slay "n$i"
 	sleep 2
-	start $i
-	await
+	founder "$i" "$PORT" 3
+	await_settled 60 "$PORT" 3
 done
 rm "$dir/more"
 wait "$client" || die "BullMQ while nodes died"

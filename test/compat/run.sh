@@ -27,11 +27,8 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
 PORT=${PORT:-7801}
 REQUESTS=${REQUESTS:-20000}
-SHOAL=${SHOAL:-}
-dir=$(mktemp -d "${TMPDIR:-/tmp}/shoal-compat.XXXXXX")
-pids=()
-checks=0
 
+source test/launch/launch.sh
 source test/compat/checks.sh
 
 # ---- what is checked on any cluster of three ------------------------------------------------------------------------
@@ -252,18 +249,13 @@ no_siblings() {
 need redis-cli redis-tools
 need redis-benchmark redis-tools
 say "$(redis-cli --version)"
-if [[ -z $SHOAL ]]; then
-	SHOAL=$dir/shoal
-	go build -o "$SHOAL" ./cmd/shoal
-fi
+build_shoal
 
 check_dev() {
-	local a=$PORT b=$((PORT + 1)) c=$((PORT + 2)) pid out
+	local a=$PORT b=$((PORT + 1)) c=$((PORT + 2)) out
 	mkdir "$dir/tmp"
-	TMPDIR=$dir/tmp "$SHOAL" dev --port "$a" </dev/null >"$dir/dev.log" 2>&1 &
-	pid=$!
-	pids+=("$pid")
-	await 20 "dev is ready" grep -q 'Ctrl-C' "$dir/dev.log"
+	TMPDIR=$dir/tmp spawn dev "$SHOAL" dev --port "$a"
+	await_dev dev
 	out=$(<"$dir/dev.log")
 	for port in "$a" "$b" "$c"; do has "$out" "ready on 127.0.0.1:$port"; done
 	has "$out" "redis-cli -p $a"
@@ -280,54 +272,45 @@ check_dev() {
 	whole_benchmark "$b" --cluster
 	no_siblings "$a" "$b" "$c"
 	[[ -n $(ls -A "$dir/tmp") ]] || die "dev keeps no temporary folder, so this script does not see whether it is removed"
-	ends "$pid" INT
+	ends INT dev
 	[[ -z $(ls -A "$dir/tmp") ]] || die "dev leaves $(ls "$dir/tmp")"
 	lacks "$(<"$dir/dev.log")" panic
 }
 
 # dev_keeps: with --dir the data is there the next time.
 check_dev_keeps() {
-	local round pid
+	local round
 	for round in 1 2; do
-		"$SHOAL" dev --port "$PORT" --nodes 2 --dir "$dir/kept" </dev/null >"$dir/kept$round.log" 2>&1 &
-		pid=$!
-		pids+=("$pid")
-		await 20 "dev --dir is ready" grep -q 'Ctrl-C' "$dir/kept$round.log"
+		spawn "kept$round" "$SHOAL" dev --port "$PORT" --nodes 2 --dir "$dir/kept"
+		await_dev "kept$round"
 		if ((round == 1)); then
 			is OK "$PORT" SET kept yes
 		else
 			is yes $((PORT + 1)) GET kept
 		fi
-		ends "$pid" TERM
+		ends TERM "kept$round"
 	done
 }
 
-serve() { # name, port, more flags
-	local name=$1 port=$2
-	shift 2
-	"$SHOAL" serve --name "$name" --listen "127.0.0.1:$port" --dir "$dir/$name" --requirepass-file "$dir/password" \
-		--cluster-secret-file "$dir/secret" "$@" </dev/null >>"$dir/$name.log" 2>&1 &
-	pids+=($!)
-}
+# serve_locked is serve with a password and a secret.
+serve_locked() { serve "$1" "$2" --requirepass-file "$dir/password" --cluster-secret-file "$dir/secret" "${@:3}"; }
 
 check_serve() {
-	local a=$((PORT + 3)) b=$((PORT + 4)) c=$((PORT + 5)) auth=(--no-auth-warning -a "our password") first=${#pids[@]} round pid port together
+	local a=$((PORT + 3)) b=$((PORT + 4)) c=$((PORT + 5)) auth=(--no-auth-warning -a "our password") round port together
 	echo "our password" >"$dir/password"
 	echo "our secret" >"$dir/secret"
 	for round in 1 2; do
 		if ((round == 1)); then
-			together=(--join "127.0.0.1:$((a + 10000)),127.0.0.1:$((b + 10000)),127.0.0.1:$((c + 10000))" --expect 3)
+			together=(--join "$(peers "$a" 3)" --expect 3)
 		else
 			together=() # they know each other
 		fi
-		serve sa "$a" "${together[@]}"
-		serve sb "$b" "${together[@]}"
-		((round == 2)) || await 10 "the first node says whom it waits for" expects "$a" "${auth[@]}" GET k
-		serve sc "$c" "${together[@]}"
-		for port in "$a" "$b" "$c"; do
-			await 20 "the node on $port answers" answers "$port" "${auth[@]}" PING
-			await 20 "the node on $port sees three" settled "$port" "${auth[@]}"
-		done
+		serve_locked sa "$a" "${together[@]}"
+		serve_locked sb "$b" "${together[@]}"
+		((round == 2)) || await 10 "the first node says whom it waits for" says "LOADING waiting for all 3 nodes" "$a" "${auth[@]}" GET k
+		serve_locked sc "$c" "${together[@]}"
+		for port in "$a" "$b" "$c"; do await 20 "the node on $port answers" answers "$port" "${auth[@]}" PING; done
+		await_settled 20 "$a" 3 "${auth[@]}"
 		if ((round == 1)); then
 			has "$(cli "$a" GET k)" "NOAUTH Authentication required"
 			has "$(cli "$a" --no-auth-warning -a guess GET k)" "NOAUTH"
@@ -337,60 +320,51 @@ check_serve() {
 		else
 			for port in "$a" "$b" "$c"; do is yes "$port" "${auth[@]}" GET kept; done
 		fi
-		for pid in "${pids[@]:first:3}"; do ends "$pid" TERM; done
-		first=${#pids[@]}
+		ends TERM sa sb sc
 	done
 }
 
 # check_comeback: nodes that lose their folders come back with the command line that they always have, and never as a second
 # cluster. The first was begun by a node that names nobody; init begins the second.
 check_comeback() {
-	local a=$((PORT + 3)) b=$((PORT + 4)) c=$((PORT + 5)) port pid first=${#pids[@]} auth=(--no-auth-warning -a "our password")
+	local a=$((PORT + 3)) b=$((PORT + 4)) c=$((PORT + 5)) auth=(--no-auth-warning -a "our password")
 	local peer=127.0.0.1:$((a + 10000))
-	again() { # name, port, more flags: kill -9, no folder, the same command line
-		kill -KILL "${pids[first]}"
-		wait "${pids[first]}" 2>/dev/null || true
-		rm -r "${dir:?}/$1"
-		serve "$@"
-		pids[first]=${pids[-1]}
-		unset "pids[-1]"
-	}
-	serve ca "$a"
+	serve_locked ca "$a"
 	await 10 "a node alone founds a cluster of its own" answers "$a" "${auth[@]}" PING
-	serve cb "$b" --join "$peer"
-	serve cc "$c" --join "$peer"
-	for port in "$a" "$b" "$c"; do await 20 "the node on $port sees three" settled "$port" "${auth[@]}"; done
+	serve_locked cb "$b" --join "$peer"
+	serve_locked cc "$c" --join "$peer"
+	await_settled 20 "$a" 3 "${auth[@]}"
 	is OK "$a" "${auth[@]}" SET kept yes
-	again ca "$a"
-	for port in "$a" "$b" "$c"; do await 20 "the node on $port sees three again" settled "$port" "${auth[@]}"; done
+	slay ca
+	rm -r "${dir:?}/ca"
+	serve_locked ca "$a"
+	await_settled 20 "$a" 3 "${auth[@]}"
 	is yes "$a" "${auth[@]}" GET kept
 	say "the founder is back with an empty folder and no --join: a member, with the others' data"
-	for pid in "${pids[@]:first:3}"; do ends "$pid" TERM; done
+	ends TERM ca cb cc
 
-	first=${#pids[@]}
-	peer=$peer,127.0.0.1:$((b + 10000)),127.0.0.1:$((c + 10000))
-	serve ia "$a" --join "$peer"
-	serve ib "$b" --join "$peer"
-	serve ic "$c" --join "$peer"
+	peer=$(peers "$a" 3)
+	serve_locked ia "$a" --join "$peer"
+	serve_locked ib "$b" --join "$peer"
+	serve_locked ic "$c" --join "$peer"
 	waits() { [[ $(cli "$a" "${auth[@]}" GET k) == *"LOADING"*"(ia, ib, ic)"*"shoal init"* ]]; }
 	await 10 "all wait to be told" waits
 	has "$("$SHOAL" init --cluster-secret-file "$dir/secret" "127.0.0.1:$((a + 10000))")" "bootstrapped a cluster of 3: ia, ib, ic"
-	await 20 "the node on $b sees three" settled "$b" "${auth[@]}"
+	await 20 "the node on $b sees three" settled 3 "$b" "${auth[@]}"
 	is OK "$b" "${auth[@]}" SET kept yes
-	for pid in "${pids[@]:first:3}"; do ends "$pid" TERM; done
+	ends TERM ia ib ic
 
-	first=${#pids[@]}
 	rm -r "${dir:?}/ia"
-	serve ia "$a" --join "$peer" --expect 3
+	serve_locked ia "$a" --join "$peer" --expect 3
 	alone() { [[ $(cli "$a" "${auth[@]}" GET kept) == "LOADING waiting for all 3 nodes"* ]]; }
 	await 10 "the node waits for the others" alone
 	sleep 3
 	alone || die "a node with an empty folder does not wait for the others"
-	serve ib "$b"
-	serve ic "$c"
-	for port in "$a" "$b" "$c"; do await 20 "the node on $port sees three" settled "$port" "${auth[@]}"; done
+	serve_locked ib "$b"
+	serve_locked ic "$c"
+	await_settled 20 "$a" 3 "${auth[@]}"
 	is yes "$a" "${auth[@]}" GET kept
-	for pid in "${pids[@]:first:3}"; do ends "$pid" TERM; done
+	ends TERM ia ib ic
 	say "an empty node waits for the others, and joins them"
 }
 
@@ -404,12 +378,10 @@ certify() {
 }
 
 check_tls() {
-	local a=$PORT b=$((PORT + 1)) c=$((PORT + 2)) pid ca tls half fd
+	local a=$PORT b=$((PORT + 1)) c=$((PORT + 2)) ca tls half fd
 	need openssl openssl
-	"$SHOAL" dev --tls --port "$a" --dir "$dir/sealed" </dev/null >"$dir/sealed.log" 2>&1 &
-	pid=$!
-	pids+=("$pid")
-	await 20 "dev --tls is ready" grep -q 'Ctrl-C' "$dir/sealed.log"
+	spawn sealed "$SHOAL" dev --tls --port "$a" --dir "$dir/sealed"
+	await_dev sealed
 	ca=$(sed -n 's/.*--cacert //p' "$dir/sealed.log" | head -n 1)
 	tls=(--tls --cacert "$ca")
 	values "$a" "$b" "$c" "${tls[@]}"
@@ -418,16 +390,13 @@ check_tls() {
 	has "$("$SHOAL" ring status --at "127.0.0.1:$c" "${tls[@]}")" "settled"
 	benchmark "$a" "${tls[@]}"
 	benchmark "$b" --cluster "${tls[@]}"
-	ends "$pid" TERM
+	ends TERM sealed
 
 	certify old
 	certify new
 	cp "$dir/old.crt" "$dir/tls.crt"
 	cp "$dir/old.key" "$dir/tls.key"
-	"$SHOAL" serve --name ta --listen "127.0.0.1:$a" --dir "$dir/ta" --tls-port "$b" --tls-cert-file "$dir/tls.crt" \
-		--tls-key-file "$dir/tls.key" --tls-auth-clients no </dev/null >"$dir/ta.log" 2>&1 &
-	pid=$!
-	pids+=("$pid")
+	serve ta "$a" --tls-port "$b" --tls-cert-file "$dir/tls.crt" --tls-key-file "$dir/tls.key" --tls-auth-clients no
 	await 10 "the node answers" answers "$b" --tls --cacert "$dir/old.ca" PING
 	(
 		for half in {1..600}; do
@@ -441,7 +410,7 @@ check_tls() {
 	cp "$dir/new.key" "$dir/tls.key"
 	await 10 "the renewed certificate is shown" answers "$b" --tls --cacert "$dir/new.ca" PING
 	lacks "$(cli "$b" --tls --cacert "$dir/old.ca" PING || true)" PONG
-	ends "$pid" TERM
+	ends TERM ta
 	say "clients with TLS, a renewed certificate, and connections that say nothing"
 }
 
@@ -494,13 +463,11 @@ check_flags() {
 
 # check_cut types the network partition demo of README.md.
 check_cut() {
-	local a=$PORT b=$((PORT + 3)) pid line
+	local a=$PORT b=$((PORT + 3)) line
 	mkfifo "$dir/typed"
-	TMPDIR=$dir/tmp "$SHOAL" dev --nodes 4 --port "$a" <"$dir/typed" >"$dir/cut.log" 2>&1 &
-	pid=$!
-	pids+=("$pid")
+	TMPDIR=$dir/tmp input=$dir/typed spawn cut "$SHOAL" dev --nodes 4 --port "$a"
 	exec 3>"$dir/typed"
-	await 20 "dev is ready" grep -q 'Ctrl-C' "$dir/cut.log"
+	await_dev cut
 	echo cut >&3
 	await 5 "the network is cut" grep -q 'cut: network partition separates n1 and n2 from n3 and n4' "$dir/cut.log"
 	is OK "$a" SET cart milk
@@ -517,7 +484,7 @@ check_cut() {
 	has "$line" '"bread"'
 	has "$line" '"milk"'
 	exec 3>&-
-	ends "$pid" INT
+	ends INT cut
 	say "both sides of a cut keep what they wrote"
 }
 
@@ -526,8 +493,7 @@ check_conf() {
 	need redis-server redis-server
 	local log=$dir/conf.log
 	cp /etc/redis/redis.conf "$dir/redis.conf"
-	"$SHOAL" serve "$dir/redis.conf" --port "$PORT" --dir "$dir/conf" </dev/null >"$log" 2>&1 &
-	pids+=($!)
+	spawn conf "$SHOAL" serve "$dir/redis.conf" --port "$PORT" --dir "$dir/conf"
 	await 10 "the node answers" answers "$PORT" PING
 	(($(grep -c level=WARN "$log") == 1)) || die "not one warning: $(<"$log")"
 	has "$(<"$log")" "do not apply to shoal"
@@ -538,12 +504,11 @@ check_conf() {
 	is OK "$PORT" -a "a word" --no-auth-warning CONFIG REWRITE
 	has "$(diff /etc/redis/redis.conf "$dir/redis.conf")" '> slowlog-max-len 7
 '
-	ends $! TERM
-	"$SHOAL" serve "$dir/redis.conf" --port "$PORT" --dir "$dir/conf" </dev/null >>"$log" 2>&1 &
-	pids+=($!)
+	ends TERM conf
+	spawn conf "$SHOAL" serve "$dir/redis.conf" --port "$PORT" --dir "$dir/conf"
 	await 10 "the node answers" answers "$PORT" -a "a word" --no-auth-warning PING
 	is $'maxclients\n500' "$PORT" -a "a word" --no-auth-warning CONFIG GET maxclients
-	ends $! TERM
+	ends TERM conf
 	say "Debian's redis.conf starts a node"
 }
 
@@ -551,15 +516,13 @@ check_scripts() {
 	local prefix=${TMPDIR:-/tmp}/shoal-ci-tools-redis-7.4.7 # shared with .ci/run; Debian's Redis is too old
 	local server=${REDIS74:-$prefix/bin/redis-server}
 	[[ -x $server ]] || micromamba create -y -q -p "$prefix" -c conda-forge redis-server=7.4.7 >&2 || die "cannot install Redis 7.4: set REDIS74"
-	"$server" --port "$PORT" --bind 127.0.0.1 --save "" --appendonly no --dir "$dir" >"$dir/redis.log" 2>&1 &
-	pids+=($!)
-	await 10 "redis-server answers" answers "$PORT" PING
+	start_redis redis "$PORT" "$server" --appendonly no
 	has "$("$server" --version)" "v=7.4."
 	go test ./internal/script -count=1 -run TestRepliesAreThoseOfRedis -redis "127.0.0.1:$PORT" >"$dir/scripts.log" 2>&1 || die "scripts: $(head -c 4000 "$dir/scripts.log")"
 	checks=$((checks + 1))
 	go test ./internal/types -count=1 -run TestStreamsAnswerAsRedisDoes -redis "127.0.0.1:$PORT" >"$dir/streams.log" 2>&1 || die "streams: $(head -c 4000 "$dir/streams.log")"
 	checks=$((checks + 1))
-	ends $! TERM
+	ends TERM redis
 	say "scripts and streams are answered as redis-server does"
 }
 

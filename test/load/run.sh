@@ -30,120 +30,34 @@ MIN_KEYS=${MIN_KEYS:-100000}
 RATE=${RATE:-10000}
 LOAD_LIMIT=${LOAD_LIMIT:-120}
 READY_LIMIT=${READY_LIMIT:-60}
-SHOAL=${SHOAL:-}
 
-names=(a b c)
 ports=("$PORT" $((PORT + 1)) $((PORT + 2)))
-pids=("" "" "")
 addrs=127.0.0.1:${ports[0]},127.0.0.1:${ports[1]},127.0.0.1:${ports[2]}
 faults=0
 helper=
 
-if [[ -n ${DIR:-} ]]; then
-	dir=$DIR
-	keep=yes
-	mkdir -p "$dir"
-	dir=$(cd "$dir" && pwd)
-else
-	dir=$(mktemp -d "${TMPDIR:-/tmp}/shoal-load.XXXXXX")
-	keep=
-fi
+keep_dir=${DIR:-}
+source test/launch/launch.sh
+trap 'status=$?; [[ -z $helper ]] || kill -TERM "$helper" 2>/dev/null || true; cleanup $status' EXIT
 
-say() { printf '%s  %s\n' "$(date +%T)" "$*"; }
-die() {
-	say "FAILED: $*" >&2
-	exit 1
-}
 fault() {
 	say "FAULT: $*"
 	faults=$((faults + 1))
 }
 
-# Every wait has an end. `timeout --foreground` leaves its program in the group of this script, so that a signal to the
-# group ends both.
-
-# ---- processes ----------------------------------------------------------------------------------------------------
-
-# cleanup ends every process this script started, whatever happened, and shows the logs after a failure.
-cleanup() {
-	local status=$? i
-	trap - EXIT
-	for i in 0 1 2; do slay "$i"; done
-	if [[ -n $helper ]]; then kill -TERM "$helper" 2>/dev/null || true; fi
-	if ((status != 0)); then
-		for i in 0 1 2; do
-			[[ -f $dir/${names[i]}.log ]] || continue
-			echo "---- last lines of node ${names[i]}"
-			tail -n 25 "$dir/${names[i]}.log"
-		done
-		say "data and logs are left in $dir"
-	elif [[ -z $keep ]]; then
-		rm -rf "$dir"
-	fi
-	exit "$status"
-}
-trap cleanup EXIT
-trap 'exit 130' INT
-trap 'exit 143' TERM HUP
-
 # start starts node i. The flags are the same the first time and after a crash.
-start() {
-	local i=$1 join
-	join=$(printf '127.0.0.1:%d,' $((ports[0] + 10000)) $((ports[1] + 10000)) $((ports[2] + 10000)))
-	"$SHOAL" serve --name "${names[i]}" --listen "127.0.0.1:${ports[i]}" --dir "$dir/${names[i]}" \
-		--join "${join%,}" --expect 3 </dev/null >>"$dir/${names[i]}.log" 2>&1 &
-	pids[i]=$!
-}
+start() { founder "$1" "$PORT" 3; }
 
-# slay kills node i with SIGKILL and waits until it is gone.
-slay() {
-	local pid=${pids[$1]}
-	[[ -n $pid ]] || return 0
-	pids[$1]=
-	kill -KILL "$pid" 2>/dev/null || true
-	wait "$pid" 2>/dev/null || true
-}
-
-alive() { kill -0 "${pids[$1]}" 2>/dev/null; }
-
-# ask sends one command to node i; nothing comes out when the node does not answer within 5 s.
-ask() {
-	local i=$1
-	shift
-	timeout --foreground 5 redis-cli -h 127.0.0.1 -p "${ports[i]}" "$@" 2>/dev/null </dev/null | tr -d '\r' || true
-}
-
-# field prints the number that an INFO section of node i gives for a field.
-field() { ask "$1" INFO "$2" | sed -n "s/^$3://p"; }
-
-# all_ready waits until every node answers PING and sees three members of which three answer.
-all_ready() {
-	local end=$((SECONDS + READY_LIMIT)) i ready
-	while :; do
-		ready=yes
-		for i in 0 1 2; do
-			alive "$i" || die "node ${names[i]} has exited"
-			[[ $(ask "$i" PING) == PONG && $(field "$i" ring ring_members) == 3 && $(field "$i" ring ring_live) == 3 ]] || ready=
-		done
-		[[ -z $ready ]] || return 0
-		((SECONDS < end)) || die "the nodes are not ready after $READY_LIMIT s"
-		sleep 0.2
+# ready holds if every node answers PING and sees three members of which three answer. Replicas may still be behind.
+ready() {
+	local port
+	for port in "${ports[@]}"; do
+		answers "$port" PING && [[ $(field "$port" ring ring_members) == 3 && $(field "$port" ring ring_live) == 3 ]] || return 1
 	done
 }
+all_ready() { await "$READY_LIMIT" "the nodes are ready" ready; }
 
 # ---- steps --------------------------------------------------------------------------------------------------------
-
-# need installs a Debian package if its program is missing.
-need() {
-	local program=$1 package=$2
-	command -v "$program" >/dev/null && return
-	command -v apt-get >/dev/null || die "$program is missing, and there is no apt-get to install it"
-	((EUID == 0)) || die "$program is missing: apt-get install $package"
-	say "installing $package"
-	DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "$package" >"$dir/apt.log" 2>&1 ||
-		{ apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "$package"; } \
-			>>"$dir/apt.log" 2>&1 || die "cannot install $package, see $dir/apt.log"
-}
 
 # data_set makes $dir/data.resp and sets keys. A missing or short index is updated once.
 data_set() {
@@ -158,12 +72,12 @@ data_set() {
 	say "data set: $keys keys, $(stat -c %s "$dir/data.resp") bytes"
 }
 
-# load_1 pipes the data set into node a.
+# load_1 pipes the data set into node n0.
 load_1() {
 	local reply from=$SECONDS
 	reply=$(timeout --foreground "$LOAD_LIMIT" redis-cli -h 127.0.0.1 -p "${ports[0]}" --pipe <"$dir/data.resp" 2>&1 | tr '\r' '\n' | tail -n 1) ||
 		die "redis-cli --pipe: $reply"
-	say "load 1 (redis-cli --pipe on node a, $((SECONDS - from)) s): $reply"
+	say "load 1 (redis-cli --pipe on node n0, $((SECONDS - from)) s): $reply"
 	[[ $reply == "errors: 0, replies: $keys" ]] || die "load 1: expected errors: 0, replies: $keys"
 }
 
@@ -171,8 +85,8 @@ load_1() {
 count_keys() {
 	local i size
 	for i in 0 1 2; do
-		size=$(ask "$i" DBSIZE)
-		[[ $size == "$keys" ]] || fault "node ${names[i]}: DBSIZE says ${size:-nothing}, expected $keys"
+		size=$(cli "${ports[i]}" DBSIZE) || true
+		[[ $size == "$keys" ]] || fault "node n$i: DBSIZE says ${size:-nothing}, expected $keys"
 	done
 }
 
@@ -180,10 +94,10 @@ count_keys() {
 siblings() {
 	local when=$1 expect=${2:-} i n line=
 	for i in 0 1 2; do
-		n=$(field "$i" siblings siblings_keys)
-		line+=" ${names[i]}=${n:-?}"
-		[[ $n =~ ^[0-9]+$ ]] || fault "node ${names[i]} does not report siblings_keys"
-		[[ $expect != none || $n == 0 ]] || fault "node ${names[i]}: siblings_keys is ${n:-missing} $when, expected 0"
+		n=$(field "${ports[i]}" siblings siblings_keys)
+		line+=" n$i=${n:-?}"
+		[[ $n =~ ^[0-9]+$ ]] || fault "node n$i does not report siblings_keys"
+		[[ $expect != none || $n == 0 ]] || fault "node n$i: siblings_keys is ${n:-missing} $when, expected 0"
 	done
 	say "siblings_keys $when:$line"
 }
@@ -207,18 +121,15 @@ load_under() {
 }
 
 round_2_at_30() {
-	slay 0
-	say "load 2: node a, the founder, killed with SIGKILL at 30 %"
+	slay n0
+	say "load 2: node n0, the founder, killed with SIGKILL at 30 %"
 }
 round_2_at_70() {
 	start 0
-	say "load 2: node a restarted at 70 %"
+	say "load 2: node n0 restarted at 70 %"
 }
 round_3_at_50() {
-	kill -KILL "${pids[@]}"
-	slay 0
-	slay 1
-	slay 2
+	slay n0 n1 n2
 	say "load 3: all nodes killed at once with SIGKILL at 50 %"
 	start 0
 	start 1
@@ -229,17 +140,17 @@ round_3_at_50() {
 # drain stops every node with SIGTERM.
 drain() {
 	local i end=$((SECONDS + 10)) status
-	for i in 0 1 2; do kill -TERM "${pids[i]}"; done
+	kill -TERM "${pids[@]}"
 	for i in 0 1 2; do
-		while alive "$i" && ((SECONDS <= end)); do sleep 0.1; done
-		if alive "$i"; then
-			fault "node ${names[i]} still runs 10 s after SIGTERM"
+		while ! gone "${pids[n$i]}" && ((SECONDS <= end)); do sleep 0.1; done
+		if ! gone "${pids[n$i]}"; then
+			fault "node n$i still runs 10 s after SIGTERM"
 			continue
 		fi
 		status=0
-		wait "${pids[i]}" || status=$?
-		pids[i]=
-		((status == 0)) || fault "node ${names[i]} exited with $status after SIGTERM"
+		wait "${pids[n$i]}" || status=$?
+		unset "pids[n$i]"
+		((status == 0)) || fault "node n$i exited with $status after SIGTERM"
 	done
 	say "stopped with SIGTERM"
 }
@@ -248,15 +159,10 @@ drain() {
 
 need go golang-go
 need redis-cli redis-tools
-for port in "${ports[@]}"; do
-	! (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null || die "port $port is in use; set PORT"
-done
+need_ports "${ports[@]}"
 say "building"
 go build -o "$dir/load" ./test/load
-if [[ -z $SHOAL ]]; then
-	go build -o "$dir/shoal" ./cmd/shoal
-	SHOAL=$dir/shoal
-fi
+build_shoal
 data_set
 
 start 0

@@ -3,36 +3,28 @@
 # read while a node joins, gets another weight, leaves and is replaced. No operation may fail.
 #
 # It needs go, node, npm and redis-py. Settings, from the environment:
-#   PORT=7841                 first of five consecutive client ports; peers listen 100 higher
+#   PORT=7841                 first of five consecutive client ports; peers listen 10000 higher
 #   SHOAL=                    a built shoal to test; default: build ./cmd/shoal
 #   PYTHON=/usr/bin/python3   one that has redis-py
 
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 PORT=${PORT:-7841}
-dir=$(mktemp -d "${TMPDIR:-/tmp}/shoal-ride.XXXXXX")
-trap '{ jobs -p | xargs -r kill -KILL; wait; } 2>/dev/null || true; rm -rf "$dir"' EXIT
-trap 'exit 130' INT TERM HUP
+source ../../launch/launch.sh
 
-if [[ -z ${SHOAL:-} ]]; then
-	SHOAL=$dir/shoal
-	go build -o "$SHOAL" ../../../cmd/shoal
-fi
+build_shoal
 go build -o "$dir/ride" ./ride
 cp ride.mjs package.json package-lock.json "$dir"
 (cd "$dir" && npm ci --no-audit --no-fund --silent)
 first=127.0.0.1:$PORT # it stays: plain clients know no other
 
-# serve starts the node with a number, and waits until it serves.
-serve() {
-	local at=127.0.0.1:$((PORT + $1))
-	"$SHOAL" serve --name "n$1" --listen "$at" --peer "127.0.0.1:$((PORT + 100 + $1))" --dir "$dir/n$1" "${@:2}" >"$dir/n$1.log" 2>&1 &
-	until "$SHOAL" ping --at "$at" >/dev/null 2>&1; do
-		kill -0 $! || { cat "$dir/n$1.log"; exit 1; }
-		sleep 0.2
-	done
+# starts starts the node with a number, and waits until it serves.
+starts() {
+	serve "n$1" $((PORT + $1)) "${@:2}"
+	await 120 "n$1 serves" serves $((PORT + $1))
 }
-joins() { serve "$@" --join "127.0.0.1:$((PORT + 100))"; }
+serves() { "$SHOAL" ping --at "127.0.0.1:$1" >/dev/null 2>&1; }
+joins() { starts "$@" --join "$(peers "$PORT" 1)"; }
 ring() {
 	printf '%(%T)T shoal ring %s: ' -1 "$*"
 	timeout 300 "$SHOAL" ring "$@" --wait --at "$first" | tail -n 1
@@ -47,7 +39,7 @@ rides() {
 	done
 }
 
-serve 0
+starts 0
 joins 1
 joins 2
 ring status
@@ -59,6 +51,7 @@ joins 3
 ring status
 ring weight n3 2
 ring leave n1
+unset "pids[n1]" # it ends by itself
 joins 4 --staged
 ring replace n2 n4
 sleep 12 # the node has ended, and who still asks it fails

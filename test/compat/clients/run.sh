@@ -15,29 +15,10 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 here=$PWD
 PORT=${PORT:-7831}
-SHOAL=${SHOAL:-}
 ADDRESS=${ADDRESS:-}
 STANDALONE=${STANDALONE:-}
 PLAIN=${PLAIN:-$STANDALONE}
-dir=$(mktemp -d "${TMPDIR:-/tmp}/shoal-clients.XXXXXX")
-pid=
-
-cleanup() {
-	local status=$?
-	trap - EXIT
-	if [[ -n $pid ]] && kill -KILL "$pid" 2>/dev/null; then wait "$pid" 2>/dev/null || true; fi
-	chmod -R u+w "$dir"
-	rm -rf "$dir"
-	exit "$status"
-}
-trap cleanup EXIT
-trap 'exit 130' INT
-trap 'exit 143' TERM HUP
-
-die() {
-	printf 'FAILED: %s\n' "$*" >&2
-	exit 1
-}
+source ../../launch/launch.sh
 
 # packages installs those of Debian that are missing.
 packages() {
@@ -56,22 +37,6 @@ modules() {
 	[[ -d $dir/node_modules ]] && return
 	cp "$here"/*.mjs "$here/package.json" "$here/package-lock.json" "$dir"
 	(cd "$dir" && npm ci --no-audit --no-fund >"$dir/npm.log" 2>&1) || die "npm ci: $(tail -n 5 "$dir/npm.log")"
-}
-
-start() {
-	if [[ -z $SHOAL ]]; then
-		SHOAL=$dir/shoal
-		(cd ../../.. && go build -o "$SHOAL" ./cmd/shoal)
-	fi
-	"$SHOAL" dev ${STANDALONE:+--standalone} --port "$PORT" --dir "$dir/data" >"$dir/shoal.log" 2>&1 &
-	pid=$!
-	local tries
-	for ((tries = 0; tries < 600; tries++)); do
-		grep -qs Ctrl-C "$dir/shoal.log" && return
-		kill -0 "$pid" 2>/dev/null || break
-		sleep 0.1
-	done
-	die "no cluster: $(cat "$dir/shoal.log")"
 }
 
 # client runs a client's program with the mode as its last argument.
@@ -100,7 +65,9 @@ client() {
 names=("$@")
 ((${#names[@]} > 0)) || names=(go-redis rueidis ioredis5 ioredis6 redis4 redis5 redis6 redis-py redis-rb phpredis hiredis)
 if [[ -z $ADDRESS ]]; then
-	start
+	build_shoal
+	spawn shoal "$SHOAL" dev ${STANDALONE:+--standalone} --port "$PORT" --dir "$dir/data"
+	await_dev shoal 60
 	ADDRESS=127.0.0.1:$PORT
 fi
 failed=0
