@@ -106,9 +106,3 @@ func (c *cluster) join(args ...string) *instance {
 	c.nodes = append(c.nodes, n)
 	return n
 }
-
-// awaitSettled waits until every node sees all others, has all its replicas in sync, and no partition is moving.
-func (c *cluster) awaitSettled() {
-	c.t.Helper()
-	must(c.t, launch.AwaitSettled(c.t.Context(), c.group.Processes))
-}
