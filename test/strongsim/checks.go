@@ -1,6 +1,7 @@
 package strongsim
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -8,6 +9,7 @@ import (
 	"strings"
 
 	"shoal/internal/causal"
+	"shoal/internal/member"
 	"shoal/internal/strong"
 	"shoal/internal/types"
 	"shoal/internal/wire"
@@ -22,10 +24,10 @@ type database struct {
 	number      int
 	generations map[uint64]*generation
 
-	damaged   []*node // that have lost durable state, and may not be repaired yet
-	damagedAt int64
-	atRisk    bool // a majority may be lost
-	servedAt  int64
+	lostState   []*node // that have lost durable state, and may not be repaired yet
+	stateLostAt int64
+	atRisk      bool // a majority may be lost
+	servedAt    int64
 }
 
 // generation is one Raft group of a database.
@@ -54,7 +56,7 @@ func (db *database) begin(id uint64, keys keyspace) {
 func (w *world) observe(n *node) {
 	before := n.statuses
 	n.statuses, n.observedAt = [ring.Databases]strong.Status{}, n.disk.written()
-	for _, s := range n.machine.Statuses() {
+	for _, s := range n.member.Strong.Statuses() {
 		n.statuses[s.DB] = s
 	}
 	for _, db := range w.databases {
@@ -68,7 +70,7 @@ func (w *world) observe(n *node) {
 			}
 		}
 		if s.Lost && !was.Lost && n.disk.hasCorruptRow() {
-			w.damage(n) // the row may have been corrupt for long
+			w.noteStateLoss(n) // the row may have been corrupt for long
 		}
 		if s.Generation != 0 && db.generations[s.Generation] == nil {
 			w.started(n, db, s)
@@ -80,10 +82,14 @@ func (w *world) observe(n *node) {
 			continue
 		}
 		g, digest := db.generations[s.Generation], n.disk.digest(s.Rows)
-		if other, ok := g.digests[s.Applied]; ok {
+		if n.disk.partitions[s.Rows].torn() {
+			w.coverage["torn entries"]++
+		} else if other, ok := g.digests[s.Applied]; ok {
 			require(digest == other, "node %d has other rows than a replica had at index %d", n.id, s.Applied)
+		} else {
+			g.digests[s.Applied] = digest
 		}
-		g.digests[s.Applied], g.applied = digest, max(g.applied, s.Applied)
+		g.applied = max(g.applied, s.Applied)
 		g.committed[s.LastTerm] = max(g.committed[s.LastTerm], s.Applied)
 	}
 }
@@ -108,9 +114,11 @@ func (d *disk) inherits(db *database) bool {
 }
 
 // checkProposal checks that a node proposes to replace a generation only on fresh grounds: it has started the recovery
-// in this boot, a moment ago, and with all members in view.
+// in this boot, a moment ago, and with all members in view. It proposes its own removal only once it has no replica.
 func (w *world) checkProposal(n *node, next *ring.Map) {
 	for _, db := range w.databases {
+		require(next.Knows(n.id) || n.statuses[db.number].Generation == 0,
+			"node %d leaves with a replica of database %d", n.id, db.number)
 		was, proposed := n.disk.ring.Modes()[db.number].Generation, next.Modes()[db.number].Generation
 		if was == 0 || was == proposed {
 			continue
@@ -132,7 +140,7 @@ func (w *world) recovered(n *node, db *database, from, s strong.Status, intact b
 	if g := db.generations[from.Generation]; g != nil && intact {
 		g.survivors = append(g.survivors, survivor{from, keys, n.disk.digest(s.Rows)})
 	}
-	db.atRisk = db.atRisk || len(db.damaged) > 1 || !intact // it may never get a majority
+	db.atRisk = db.atRisk || len(db.lostState) > 1 || !intact // it may never get a majority
 }
 
 // record adds a batch to the history of the generation that its node's ring map has named. If that has changed
@@ -146,6 +154,9 @@ func (w *world) record(b *batch, epoch uint64) {
 		}
 	}
 	for i, op := range b.operations[:len(b.encoded)] {
+		if op.merging {
+			continue
+		}
 		require(!op.answered() || len(ids) > 0, "without a generation, %v", op)
 		certain := op.answered() && len(ids) == 1
 		if !certain && (!b.encoded[i].Code.Write() || !op.answered() && op.status != wire.Uncertain) {
@@ -160,23 +171,28 @@ func (w *world) record(b *batch, epoch uint64) {
 	}
 }
 
-// settle waits until the ring and all groups are at rest.
-func (w *world) settle() {
+// await runs the cluster until obstacle returns nil, and fails with the given text if that takes too long.
+func (w *world) await(failure string, obstacle func() error) {
 	var why error
 	ok := w.runUntil(settleTime, 100, func() bool {
-		why = w.unsettled()
+		why = obstacle()
 		return why == nil
 	})
-	require(ok, "the cluster does not settle: %v", why)
+	require(ok, "%s: %v", failure, why)
 }
+
+// settle waits until the ring and all groups are at rest.
+func (w *world) settle() { w.await("the cluster does not settle", w.unsettled) }
 
 func (w *world) unsettled() error {
 	m := w.ring()
-	for _, member := range m.Members {
-		if n := w.node(member.ID); !n.awake() || n.disk.ring != m || member.State != ring.Staying || n.stopping ||
-			n.disk.full || n.slowUntil > w.now || n.proposing {
+	for _, x := range m.Members {
+		if n := w.node(x.ID); !n.healthy() || n.disk.ring.Epoch != m.Epoch || x.State != ring.Staying || n.proposing {
 			return fmt.Errorf("node %d is not ready, or has not left: %+v", n.id, n.statuses[w.databases[0].number])
 		}
+	}
+	if len(w.running()) > len(m.Members) {
+		return errors.New("a node that has been removed still runs")
 	}
 	for _, db := range w.databases {
 		if err := w.unsettledDatabase(db); err != nil || m.Moving() > 0 {
@@ -186,6 +202,12 @@ func (w *world) unsettled() error {
 	return nil
 }
 
+// healthy reports whether a node has no fault, and its member knows that.
+func (n *node) healthy() bool {
+	return n.awake() && !n.stopping && !n.disk.full && n.slowUntil <= n.w.now &&
+		!n.member.Full() && !n.member.Disks.Stall.Stalled() && !n.member.Clock.Skewed()
+}
+
 func (w *world) unsettledDatabase(db *database) error {
 	m := w.ring()
 	owners := slices.Sorted(slices.Values(m.OwnersOf(m.Home(db.number))))
@@ -193,10 +215,10 @@ func (w *world) unsettledDatabase(db *database) error {
 	if !lead.Serving || !lead.Settled || !slices.Equal(slices.Sorted(slices.Values(lead.Voters)), owners) {
 		return fmt.Errorf("the owners are %d, and the leader has %+v", owners, lead)
 	}
-	for _, member := range m.Members {
-		s, owns := w.node(member.ID).statuses[db.number], slices.Contains(owners, member.ID)
+	for _, x := range m.Members {
+		s, owns := w.node(x.ID).statuses[db.number], slices.Contains(owners, x.ID)
 		if s.Leader != leader.id || owns && s.Applied != lead.LastIndex || !owns && s.Role != strong.NoRole {
-			return fmt.Errorf("node %d has %+v, and the leader has %+v", member.ID, s, lead)
+			return fmt.Errorf("node %d has %+v, and the leader has %+v", x.ID, s, lead)
 		}
 	}
 	return nil
@@ -204,16 +226,14 @@ func (w *world) unsettledDatabase(db *database) error {
 
 // checkAtRest checks that nothing is left over.
 func (w *world) checkAtRest() {
-	var why error
-	ok := w.runUntil(settleTime, 100, func() bool {
-		if why = w.unsettled(); why == nil {
-			why = w.leftovers()
+	w.await("the cluster does not come to rest", func() error {
+		if err := w.unsettled(); err != nil {
+			return err
 		}
-		return why == nil
+		return w.leftovers()
 	})
-	require(ok, "the cluster does not come to rest: %v", why)
 	for _, n := range w.running() {
-		w.coverage.addStats(&n.machine.Stats)
+		w.coverage.addStats(n.member)
 	}
 }
 
@@ -234,7 +254,7 @@ func (w *world) leftovers() error {
 			logRows += len(p.rows)
 		}
 		if len(n.disk.partitions) != 2*replicas || logRows > replicas+entries || n.disk.readers > 0 ||
-			n.machine.Busy() {
+			n.member.Strong.Busy() {
 			return fmt.Errorf("node %d has partitions %d, %d rows of logs, %d open snapshots, or is busy", n.id,
 				n.disk.partitionNumbers(), logRows, n.disk.readers)
 		}
@@ -274,20 +294,25 @@ func (w *world) checkSurvivor(g *generation, s survivor) {
 	}
 }
 
-// keyspace converts the rows of a partition, including those that have expired, to the model's values.
-func (d *disk) keyspace(db int, p ring.Partition) (keys keyspace) {
+// readerOf returns a function that runs a command on stored rows, including those that have expired.
+func readerOf(db int, rowOf func(key []byte) causal.Row) func(words ...string) []string {
 	space := types.Space{Rules: &types.Rules{Level: ring.LatestLevel}}
 	space.Begin(types.AnySlot, types.Snapshot{Now: 1})
-	space.Row = func(key []byte) (causal.Row, bool) {
-		if x := d.partitions[p].rows[string(key)]; x != nil {
-			return x.row, true
-		}
-		return causal.Row{}, true
-	}
-	read := func(words ...string) []string {
+	space.Row = func(key []byte) (causal.Row, bool) { return rowOf(key), true }
+	return func(words ...string) []string {
 		code, key, args := encodeCommand(db, words)
 		return strings.Split(replyText(words, wire.Reply(space.Do(code, space.Enter(key), args))), " ")
 	}
+}
+
+// keyspace converts the rows of a partition to the model's values.
+func (d *disk) keyspace(db int, p ring.Partition) (keys keyspace) {
+	read := readerOf(db, func(key []byte) causal.Row {
+		if x := d.partitions[p].rows[string(key)]; x != nil {
+			return x.row
+		}
+		return causal.Row{}
+	})
 	for _, key := range keyNames {
 		v := &value{kind: read("type", key)[0], expires: max(0, number(read("pexpiretime", key)[0]))}
 		switch v.kind {
@@ -317,11 +342,12 @@ func (d *disk) keyspace(db int, p ring.Partition) (keys keyspace) {
 // coverage counts what runs have reached.
 type coverage map[string]uint64
 
-func (c coverage) addStats(s *strong.Stats) {
+func (c coverage) addStats(m *member.Member) {
+	s := &m.Strong.Stats
 	c.add(coverage{
 		"entries": s.Proposed, "elections": s.Elections, "forwarded requests": s.Forwarded, "relays": s.Relayed,
 		"snapshots": s.SnapshotsReceived, "lost replicas": s.ReplicasLost, "expired keys": s.Expired,
-		"expired fields": s.ExpiredFields, "long scripts": s.LongScripts,
+		"expired fields": s.ExpiredFields, "long scripts": s.LongScripts, "combined operations": m.CombinedOperations(),
 	})
 }
 

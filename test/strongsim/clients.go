@@ -7,20 +7,19 @@ import (
 
 	"shoal/internal/causal"
 	"shoal/internal/wire"
-	"shoal/ring"
 )
 
 // client sends one batch at a time, each to any node.
 type client struct {
-	db      *database
-	batch   *batch // nil: it is idle
-	dueAt   int64  // when it sends the next one
-	watch   *watch // its next operation is a transaction
-	unsure  bool   // it has had an uncertain result, and reads until it knows more
-	stopped bool   // it sends nothing by itself
+	db      *database // nil: it uses only the merging database
+	batch   *batch    // nil: it is idle
+	dueAt   int64     // when it sends the next one
+	watch   *watch    // its next operation is a transaction
+	unsure  bool      // it has had an uncertain result, and reads until it knows more
+	stopped bool      // it sends nothing by itself
 }
 
-// batch is one call of Machine.Exec.
+// batch is one call of Member.Exec or Member.Combine.
 type batch struct {
 	client     *client
 	operations []*operation
@@ -38,6 +37,11 @@ func (w *world) startClients() {
 		w.clients = append(w.clients, &client{db: w.databases[i%len(w.databases)]})
 		w.wake(w.clients[i], w.random.ms(0, 100))
 	}
+	for i := 0; i < mergingClients && w.config.bothModes; i++ {
+		c := &client{}
+		w.clients = append(w.clients, c)
+		w.wake(c, w.random.ms(0, 100))
+	}
 	for range probers {
 		w.clients = append(w.clients, &client{db: pick(w.random, w.databases...), stopped: true})
 	}
@@ -47,15 +51,35 @@ func (w *world) wake(c *client, delay int64) {
 	c.dueAt = w.now + delay
 	w.after(delay, func() {
 		if c.batch == nil && c.dueAt == w.now && !c.stopped {
-			w.submit(c, pick(w.random, w.nodes...), w.drawBatch(c))
+			w.sendNext(c, pick(w.random, w.nodes...))
 		}
 	})
+}
+
+func (w *world) sendNext(c *client, n *node) {
+	switch {
+	case !w.accepts(n, c):
+		w.wake(c, 5)
+	case c.db == nil && w.random.percent(30):
+		w.burst(n)
+	case c.db == nil:
+		w.submit(c, n, w.withMerging(nil))
+	case w.config.bothModes && w.random.percent(40):
+		w.submit(c, n, w.withMerging(w.drawBatch(c)))
+	default:
+		w.submit(c, n, w.drawBatch(c))
+	}
+}
+
+// accepts reports whether a client may send to a node.
+func (w *world) accepts(n *node, c *client) bool {
+	return n.member != nil && (w.now >= n.avoidedUntil || c.stopped)
 }
 
 // probe has an idle prober send one operation to a node.
 func (w *world) probe(n *node) {
 	i := slices.IndexFunc(w.clients, func(c *client) bool { return c.stopped && c.batch == nil })
-	if w.faulty && i >= 0 {
+	if w.faulty && i >= 0 && w.accepts(n, w.clients[i]) {
 		w.submit(w.clients[i], n, w.drawBatch(w.clients[i])[:1])
 	}
 }
@@ -126,53 +150,67 @@ func (w *world) drawBatch(c *client) (ops []*operation) {
 	return ops
 }
 
-// submit sends a batch to a node, unless the node does not run or does not know the database as strong.
+// submit sends a batch to a node that runs.
 func (w *world) submit(c *client, n *node, ops []*operation) {
-	if n.machine == nil || w.now < n.avoidedUntil && !c.stopped {
-		w.wake(c, 5)
-		return
-	}
 	b, token := &batch{client: c, operations: ops, pending: len(ops)}, uint64(ops[0].id)
 	for _, op := range ops {
-		op.db, op.batch, op.began = c.db.number, ops[0].id, w.moment()
+		op.db, op.batch, op.began = w.config.mergingDatabase, ops[0].id, w.moment()
+		if !op.merging {
+			op.db = c.db.number
+		} else if op.subject != nil && op.subject.operation == op {
+			op.subject.epoch = n.disk.ring.Epoch
+		}
 	}
 	c.batch, n.batches[token] = b, b
-	n.post(func(now int64) {
-		mode := n.disk.ring.Modes()[c.db.number]
-		b.epoch = n.disk.ring.Epoch
-		if mode.Mode == ring.Merging {
-			for i := range ops {
-				w.answer(n, token, i, wire.Result{Status: wire.Loading})
-			}
-			return
+	n.post(func(now int64) { n.exec(now, token, b) })
+}
+
+// exec starts a batch. It refuses the batch if the ring map does not yet, or any more, give its database a Raft group.
+func (n *node) exec(now int64, token uint64, b *batch) {
+	w, m := n.w, n.disk.ring
+	b.epoch = m.Epoch
+	if db := b.client.db; db != nil && !m.RaftDatabases().Has(db.number) {
+		for i := range b.operations {
+			n.answer(token, i, wire.Result{Status: wire.Loading})
 		}
-		for _, op := range ops {
-			x := op.encode(c.db.number)
-			x.Partition = n.disk.ring.PartitionOfSlot(x.Slot)
-			if mode.Mode.Switching() && !op.onAllKeys() {
-				x.Side = wire.StrongSide
-			}
-			b.encoded = append(b.encoded, x)
+		return
+	}
+	modes := m.Modes()
+	for _, op := range b.operations {
+		x := op.encode(op.db)
+		x.Partition = m.PartitionOfSlot(x.Slot)
+		if modes[op.db].Mode.Switching() && !op.onAllKeys() {
+			x.Side = wire.StrongSide
 		}
-		w.log("node %d gets ops %d to %d of database %d", n.id, ops[0].id, ops[len(ops)-1].id, c.db.number)
-		n.machine.Exec(now, token, b.encoded)
-	})
+		b.encoded = append(b.encoded, x)
+		w.log("node %d gets op %d of database %d", n.id, op.id, op.db)
+	}
+	if b.client.db != nil && slices.ContainsFunc(b.operations, func(op *operation) bool { return op.merging }) {
+		w.coverage["batches of both modes"]++
+	}
+	if w.random.percent(70) {
+		n.member.Combine(now, token, b.encoded)
+	} else {
+		n.member.Exec(now, token, b.encoded)
+	}
 }
 
 // answer passes a result to its client.
-func (w *world) answer(n *node, token uint64, index int, r wire.Result) {
-	b := n.batches[token]
-	require(b != nil && b.operations[index].ended == moment{}, "op %d is answered twice", int(token)+index)
+func (n *node) answer(token uint64, index int, r wire.Result) {
+	w, b := n.w, n.batches[token]
+	require(b != nil && index < len(b.operations), "batch %d has no operation %d in progress", token, index)
 	op, c := b.operations[index], b.client
+	require(op.ended == moment{}, "op %d is answered twice", op.id)
 	op.ended = w.moment()
 	op.decode(r)
 	w.log("node %d answers %v", n.id, op)
 	w.digest = mix(w.digest, xxhash.Sum64String(op.reply)+uint64(op.status))
 	require(op.answered() || len(w.config.faults) > 0, "without faults, %v", op)
-	w.checkCertainty(b, op)
-	c.unsure = op.status == wire.Uncertain || c.unsure && !op.answered()
-	if op.watches && op.status == wire.OK {
-		c.watch = &watch{op.mark, op.reply}
+	if op.merging {
+		w.checkMergingReply(op)
+	} else {
+		w.checkCertainty(b, op)
+		c.learn(op)
 	}
 	b.pending--
 	if b.pending > 0 {
@@ -182,12 +220,25 @@ func (w *world) answer(n *node, token uint64, index int, r wire.Result) {
 	for _, x := range b.encoded { // a real node reuses the memory
 		n.disk.lent = append(append(n.disk.lent, x.Key), x.Args...)
 	}
-	w.record(b, n.disk.ring.Epoch)
+	if c.db != nil {
+		w.record(b, n.disk.ring.Epoch)
+	}
 	c.batch = nil
-	if w.now < w.busy && op.answered() {
+	switch {
+	case c.db == nil: // every write makes a hash larger
+		w.wake(c, w.random.ms(20, 1500))
+	case w.now < w.busy && op.answered():
 		w.wake(c, w.random.ms(0, 10))
-	} else {
+	default:
 		w.wake(c, w.random.ms(20, 500))
+	}
+}
+
+// learn notes the result of a strong operation.
+func (c *client) learn(op *operation) {
+	c.unsure = op.status == wire.Uncertain || c.unsure && !op.answered()
+	if op.watches && op.status == wire.OK {
+		c.watch = &watch{op.mark, op.reply}
 	}
 }
 
@@ -205,8 +256,13 @@ func (w *world) audit() {
 }
 
 func (w *world) auditAt(n *node, db *database) *operation {
-	c, op := &client{db: db, stopped: true}, w.newAudit()
+	op := w.newAudit()
+	w.complete(&client{db: db, stopped: true}, n, op)
+	return op
+}
+
+// complete sends one operation, and waits for its result.
+func (w *world) complete(c *client, n *node, op *operation) {
 	w.submit(c, n, []*operation{op})
 	require(w.runUntil(settleTime, 10, func() bool { return c.batch == nil }), "an operation never ends")
-	return op
 }

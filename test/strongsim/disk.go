@@ -16,14 +16,22 @@ import (
 	"shoal/ring"
 )
 
-// disk is a data directory, and a strong.Store.
-type disk struct {
+// surroundings is what a disk needs of its node.
+type surroundings struct {
 	random    random
 	largeFrom int
-	onPut     func(causal.Row)
+	newActor  func() causal.Actor
+	onPut     func(causal.Row) // of a strong database
+	onMap     func()           // before a ring map is stored
+}
+
+// disk is a data directory, and a strong.Store.
+type disk struct {
+	surroundings
 
 	ring       *ring.Map // durable at once
-	partitions map[ring.Partition]*partition
+	merging    *mergingStore
+	partitions map[ring.Partition]*partition // of strong databases
 	stateLost  bool
 	copied     strong.Copy
 	full       bool
@@ -48,15 +56,22 @@ type storedRow struct {
 	row       causal.Row
 	garbageAt int64
 	corrupt   bool
+	tears     bool // it is corrupt, and has stopped an entry that had already written other rows
 	sum       uint64
 }
 
 var errDiskFull = errors.New("the disk is full")
 
+func newDisk(s surroundings, m *ring.Map) *disk {
+	d := &disk{surroundings: s, ring: m, partitions: map[ring.Partition]*partition{}}
+	d.merging = newMergingStore(d)
+	return d
+}
+
 // clone returns a copy with all writes.
 func (d *disk) clone() *disk {
-	c := &disk{random: d.random, largeFrom: d.largeFrom, onPut: d.onPut, ring: d.ring, copied: d.copied}
-	c.partitions = map[ring.Partition]*partition{}
+	c := newDisk(d.surroundings, d.ring)
+	c.copied, c.merging = d.copied, d.merging.cloneTo(c)
 	for p, x := range d.partitions {
 		c.partitions[p] = &partition{x.replica, maps.Clone(x.rows)}
 	}
@@ -81,6 +96,7 @@ func (d *disk) losePower() {
 		}
 	}
 	d.unsynced = d.unsynced[:keep]
+	d.merging.tailMayBeLost = true
 }
 
 func (d *disk) log(undo func()) {
@@ -109,6 +125,21 @@ func (d *disk) lend(b []byte) []byte {
 	return b
 }
 
+func (d *disk) lendRow(row causal.Row) causal.Row {
+	row = withOwnLists(row)
+	d.lentRows = append(d.lentRows, row)
+	return row
+}
+
+// withOwnMemory returns a row that shares only its trees with the given one.
+func withOwnMemory(row causal.Row) causal.Row {
+	row = withOwnLists(row)
+	for i := range row.Versions {
+		row.Versions[i].Payload = bytes.Clone(row.Versions[i].Payload)
+	}
+	return row
+}
+
 // withOwnLists returns a row that shares only its payloads and trees with the given one.
 func withOwnLists(row causal.Row) causal.Row {
 	row.Versions, row.Vector = slices.Clone(row.Versions), slices.Clone(row.Vector)
@@ -134,6 +165,16 @@ func (d *disk) hasCorruptRow() bool {
 			if x.corrupt {
 				return true
 			}
+		}
+	}
+	return false
+}
+
+// torn reports whether the partition has a part of an entry. Its replica applies nothing until its rows are replaced.
+func (x *partition) torn() bool {
+	for _, row := range x.rows {
+		if row.tears {
+			return true
 		}
 	}
 	return false
@@ -201,11 +242,14 @@ func (d *disk) Look(ref wire.Ref) (causal.Row, error) {
 	case x == nil:
 		return causal.Row{}, nil
 	case x.corrupt:
+		if d.together && len(d.unsynced[len(d.unsynced)-1]) > 0 {
+			marked := *x
+			marked.tears = true
+			d.store(ref.Partition, string(ref.Key), &marked)
+		}
 		return causal.Row{}, causal.ErrUnreadable
 	default:
-		row := withOwnLists(x.row)
-		d.lentRows = append(d.lentRows, row)
-		return p.replica.View(row), nil
+		return p.replica.View(d.lendRow(x.row)), nil
 	}
 }
 
@@ -218,10 +262,7 @@ func (d *disk) Expire(ref wire.Ref) { d.Delete(ref) }
 
 func (d *disk) Keep(ref wire.Ref, row causal.Row) {
 	require(row.Delta == nil, "a delta is stored as %q", ref.Key)
-	row = withOwnLists(row.ToLarge(d.largeFrom).ToSmall(d.largeFrom).Settled())
-	for i := range row.Versions {
-		row.Versions[i].Payload = bytes.Clone(row.Versions[i].Payload)
-	}
+	row = withOwnMemory(row.ToLarge(d.largeFrom).ToSmall(d.largeFrom).Settled())
 	d.store(ref.Partition, string(ref.Key), &storedRow{row: row, garbageAt: row.GarbageAt()})
 }
 
@@ -257,21 +298,22 @@ func (d *disk) Dead(p ring.Partition, expired int64, _ causal.Vector, limit int,
 
 func (d *disk) List(p ring.Partition, from ring.Cursor, limit, _ int, now int64,
 	fn func(ring.Cursor, []byte, causal.Kind)) (next ring.Cursor, done bool, err error) {
-	cursor := func(key string) ring.Cursor { return ring.CursorOf(ring.SlotOf([]byte(key)), []byte(key)) }
-	keys := slices.DeleteFunc(d.partitions[p].keys(), func(key string) bool { return cursor(key) < from })
-	slices.SortStableFunc(keys, func(a, b string) int { return cmp.Compare(cursor(a), cursor(b)) })
+	keys := slices.DeleteFunc(d.partitions[p].keys(), func(key string) bool { return cursorOf(key) < from })
+	slices.SortStableFunc(keys, func(a, b string) int { return cmp.Compare(cursorOf(a), cursorOf(b)) })
 	for i, key := range keys {
 		switch x := d.partitions[p].rows[key]; {
 		case i == max(limit, 1):
-			return cursor(key), false, nil
+			return cursorOf(key), false, nil
 		case x.corrupt:
-			fn(cursor(key), d.lend([]byte(key)), causal.KindTombstone)
+			fn(cursorOf(key), d.lend([]byte(key)), causal.KindTombstone)
 		case x.visible(now) != nil:
-			fn(cursor(key), d.lend([]byte(key)), x.visible(now).Kind)
+			fn(cursorOf(key), d.lend([]byte(key)), x.visible(now).Kind)
 		}
 	}
 	return from, true, nil
 }
+
+func cursorOf(key string) ring.Cursor { return ring.CursorOf(ring.SlotOf([]byte(key)), []byte(key)) }
 
 func (x *storedRow) visible(now int64) *causal.Version {
 	return x.row.Flat().ReadableAt(now).Visible(now)

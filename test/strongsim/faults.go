@@ -1,6 +1,7 @@
 package strongsim
 
 import (
+	"maps"
 	"slices"
 
 	"shoal/internal/causal"
@@ -27,7 +28,7 @@ var faults = []fault{
 	{"isolation", 4, (*world).isolate},
 	{"unnoticed reset", 4, (*world).resetUnnoticed},
 	{"cut link", 3, (*world).cutLink},
-	{"network partition", 2, (*world).split},
+	{"network partition", 2, (*world).partitionNetwork},
 	{"slow fsyncs", 2, func(w *world, n *node) { n.slowUntil = w.now + w.duration() }},
 	{"stalled disk", 2, func(w *world, n *node) { w.stallDisk(n, w.lasting(w.random.ms(300, 5000))) }},
 	{"full disks", 2, func(w *world, n *node) { w.fillDisks(n, w.duration()) }},
@@ -96,7 +97,7 @@ func (w *world) lasting(ms int64) int64 {
 func (w *world) crash(n *node, powerLoss bool) {
 	n.stop()
 	if powerLoss {
-		n.disk.losePower()
+		w.destroy(n, n.disk.losePower)
 	}
 	w.after(w.duration(), n.start)
 }
@@ -114,8 +115,7 @@ func (w *world) pause(n *node) {
 }
 
 func (w *world) restartGracefully(n *node) {
-	n.stopping = true
-	n.reportHealth()
+	n.resign()
 	n.later(w.random.ms(10, 300), func() { w.crash(n, false) })
 }
 
@@ -158,7 +158,7 @@ func (w *world) cutLink(n *node) {
 	}
 }
 
-func (w *world) split(n *node) {
+func (w *world) partitionNetwork(n *node) {
 	duration := w.duration()
 	side := slices.DeleteFunc(slices.Clone(w.nodes), func(x *node) bool { return x != n && w.random.percent(65) })
 	for _, a := range side {
@@ -175,15 +175,15 @@ func (w *world) stallDisk(n *node, duration int64) {
 	n.stalledUntil = max(n.stalledUntil, w.now+duration)
 }
 
-// jumpClock sets a clock wrong for a while. A large error is flagged, a little later.
+// jumpClock sets a clock wrong for a while. The members notice a large error by their frames.
 func (w *world) jumpClock(n *node) {
 	w.setClock(n, w.random.ms(-3*causal.SkewBound, 3*causal.SkewBound))
 	w.after(w.duration(), func() { w.setClock(n, 0) })
 }
 
-// jitterClocks makes a clock jump by too little to be flagged.
+// jitterClocks makes a clock jump by too little to count as skewed.
 func (w *world) jitterClocks() {
-	if n := pick(w.random, w.nodes...); w.faulty && !n.skewed() {
+	if n := pick(w.random, w.nodes...); w.faulty && max(n.clock, -n.clock) <= causal.SkewBound {
 		w.setClock(n, w.random.ms(-200, 200))
 	}
 }
@@ -191,8 +191,6 @@ func (w *world) jitterClocks() {
 func (w *world) setClock(n *node, offset int64) {
 	w.log("the clock of node %d is %d ms ahead", n.id, offset)
 	n.clock, w.skew = offset, skew{min(w.skew.slowest, offset), max(w.skew.fastest, offset)}
-	n.post(func(int64) { n.machine.Drift(n.clock - n.clockAtStart) })
-	w.after(pick[int64](w.random, 0, 0, 200), n.reportHealth)
 }
 
 // corruptRow makes a row unreadable: a key, or a part of the Raft state. Only one node has such rows at a time.
@@ -205,7 +203,7 @@ func (w *world) corruptRow(n *node) {
 	if len(p.rows) == 0 {
 		return
 	}
-	w.damage(n)
+	w.noteStateLoss(n)
 	key := pick(w.random, p.keys()...)
 	x := *p.rows[key]
 	x.corrupt, p.rows[key], w.corrupted = true, &x, true
@@ -214,7 +212,7 @@ func (w *world) corruptRow(n *node) {
 
 // losePartitions restarts a node without some or all of its rows, as the engine does when it finds corrupt files.
 func (w *world) losePartitions(n *node) {
-	w.damage(n)
+	w.noteStateLoss(n)
 	w.crash(n, true)
 	all := w.random.percent(60)
 	for _, p := range n.disk.partitionNumbers() {
@@ -223,6 +221,13 @@ func (w *world) losePartitions(n *node) {
 		}
 	}
 	n.disk.sync(n.disk.written())
+	w.destroy(n, func() {
+		for _, p := range slices.Sorted(maps.Keys(n.disk.merging.replicas)) {
+			if all || w.random.percent(40) {
+				n.disk.merging.wipe(p)
+			}
+		}
+	})
 }
 
 func (w *world) restoreCopy(n *node) {
@@ -230,23 +235,23 @@ func (w *world) restoreCopy(n *node) {
 		n.backup = n.disk.clone()
 		w.runFor(w.random.ms(20, 200))
 	}
-	if n.machine != nil {
+	if n.member != nil {
 		w.restore(n, n.backup)
 	}
 }
 
 // restore restarts a node on a copy of its disk. If the copy has the ring map of a cluster of one, the node looks for
-// no other, and may not be found for a while.
+// no other, and may not be discovered for a while.
 func (w *world) restore(n *node, copied *disk) {
 	m := copied.ring
 	alone, outgrown := len(m.Members) == 1, m.Epoch < w.ring().Epoch
 	if alone && outgrown && w.lacksGeneration(m) {
 		return // it would start the first generation again, and so be a second cluster
 	}
-	w.damage(n)
+	w.noteStateLoss(n)
 	w.crash(n, false)
-	n.disk = copied.clone()
-	n.disk.stateLost = true
+	w.destroy(n, func() { n.disk = copied.clone() })
+	n.disk.stateLost, n.disk.merging.tailMayBeLost, n.origin.RestoredAlone = true, true, alone
 	if !alone {
 		return
 	}
@@ -254,9 +259,7 @@ func (w *world) restore(n *node, copied *disk) {
 		n.disk.copied.Generations[db] = x.Generation
 	}
 	if outgrown {
-		n.unfoundUntil = w.lasting(w.faultsEnd-w.now+w.random.ms(0, 1500)) + w.now
-		w.eachLink(n, 100, func(l *link) { l.cutUntil = max(l.cutUntil, n.unfoundUntil) })
-		w.after(n.unfoundUntil-w.now, func() { w.deliverMap(n) })
+		n.undiscoveredUntil = w.lasting(w.faultsEnd-w.now+w.random.ms(0, 1500)) + w.now
 		w.coverage["outgrown copies"]++
 	}
 }
@@ -277,7 +280,7 @@ func (w *world) restoreOutgrownCopy(n *node) {
 	w.join(n)
 	w.join(n)
 	w.runFor(w.random.ms(100, 2500))
-	if n.machine != nil {
+	if n.member != nil {
 		w.restore(n, copied)
 	}
 }

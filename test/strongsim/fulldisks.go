@@ -8,9 +8,9 @@ import (
 	"shoal/ring"
 )
 
-// fillDisks leaves no room for entries on a node's disk, on a majority of the disks, or on all. Disks that only refuse
-// new data make no difference to a strong.Machine.
-func (w *world) fillDisks(n *node, duration int64) {
+// fillDisks leaves no room on a node's disk, on a majority of the disks, or on all, and returns their number. Disks
+// that only refuse new data make no difference to a strong database.
+func (w *world) fillDisks(n *node, duration int64) int {
 	others := slices.DeleteFunc(slices.Clone(w.nodes), func(x *node) bool { return x == n })
 	more := pick(w.random, 0, 0, len(w.nodes)/2, len(others))
 	w.coverage[map[bool]string{true: "one full disk", false: "a majority of full disks"}[more == 0]]++
@@ -18,12 +18,16 @@ func (w *world) fillDisks(n *node, duration int64) {
 		d := x.disk
 		w.log("the disk of node %d is full", x.id)
 		d.full = true
-		x.reportHealth()
-		w.after(duration, func() {
-			d.full = false
-			x.reportHealth()
-		})
+		w.after(duration, func() { d.full = false })
 	}
+	return more + 1
+}
+
+func (d *disk) space() wire.DiskSpace {
+	if d.full {
+		return wire.SpaceExhausted
+	}
+	return wire.SpaceAmple
 }
 
 // fillDisksAlone fills disks for longer than any deadline, under load. See checkFullDisks.
@@ -32,9 +36,10 @@ func (w *world) fillDisksAlone(n *node) {
 	w.filling = true
 	w.hurry(60)
 	w.runFor(20)
-	duration := w.lasting(w.config.timeout + 1500)
-	w.fillDisks(n, duration)
-	w.runFor(duration)
+	if w.fillDisks(n, w.lasting(w.config.timeout+1500)) == 1 {
+		w.checkHandover(n, "a full disk")
+	}
+	w.runFor(w.faultsEnd - w.now)
 	w.settle()
 	w.filling = false
 }
@@ -61,7 +66,7 @@ func (n *node) notice(x strong.Notice) {
 	if x.Text == strong.NoticeReplaced {
 		n.w.coverage["full replicas replaced"]++
 		if !n.w.config.oneAtATime { // or else it is back before the next fault
-			n.w.damage(n)
+			n.w.noteStateLoss(n)
 		}
 	}
 }

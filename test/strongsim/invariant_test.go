@@ -10,6 +10,9 @@ import (
 
 // No recover between a command and the simulator may swallow a violation.
 func TestAViolationInsideACommandFailsTheSeed(t *testing.T) {
+	if !invariant.Enabled {
+		t.Skip("the assertions are off")
+	}
 	get := types.Named("get").Command()
 	original := get.Run
 	defer func() { get.Run = original }()

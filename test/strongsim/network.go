@@ -1,8 +1,11 @@
 package strongsim
 
 import (
+	"bytes"
+
 	"github.com/cespare/xxhash/v2"
 
+	"shoal/internal/causal"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -38,7 +41,7 @@ func (l *link) side(n *node) int {
 func (w *world) connectAll() {
 	for i, a := range w.nodes {
 		for _, b := range w.nodes[:i] {
-			if !a.awake() || !b.awake() {
+			if !a.awake() || !b.awake() || w.now < max(a.undiscoveredUntil, b.undiscoveredUntil) {
 				continue
 			}
 			if l := w.linkOf(a, b); l.connection == 0 && l.cutUntil <= w.now && (!w.faulty || w.random.percent(60)) {
@@ -53,14 +56,11 @@ func (w *world) connectAll() {
 
 func (l *link) connected(side int) {
 	n, peer, connection := l.nodes[side], l.nodes[1-side], l.connection
-	m := peer.disk.ring
+	boot := peer.boot
 	n.post(func(now int64) {
 		l.closed(now, side)
 		l.known[side] = connection
-		n.adopt(now, m)
-		if !n.removed {
-			n.machine.Up(now, peer.id)
-		}
+		n.member.Up(now, peer.id, boot, ring.LatestLevel)
 	})
 }
 
@@ -68,8 +68,7 @@ func (l *link) connected(side int) {
 func (l *link) closed(now int64, side int) {
 	if n, peer := l.nodes[side], l.nodes[1-side]; l.known[side] != 0 {
 		l.known[side] = 0
-		n.jobs.Drop(peer.id)
-		n.machine.Down(now, peer.id)
+		n.member.Down(now, peer.id)
 	}
 }
 
@@ -110,24 +109,23 @@ func (w *world) cut(l *link, duration int64, receivers ...int) {
 	})
 }
 
-// largeMessage is the size from which later messages may overtake one, in bytes.
-const largeMessage = 200
+// largeFrame is the size from which later frames may overtake one, in bytes.
+const largeFrame = 200
 
-// send transmits a message, with the sender's ring map ahead of it.
-func (w *world) send(from *node, out *wire.Out) {
-	to := w.node(out.To)
-	l, m := w.linkOf(from, to), from.disk.ring
+// send transmits a frame that the member has emitted.
+func (n *node) send(receiver ring.NodeID, frame []byte) {
+	w, to, boot := n.w, n.w.node(receiver), n.boot
+	l := w.linkOf(n, to)
 	side, connection := l.side(to), l.connection
 	if connection == 0 || l.known[1-side] != connection ||
 		w.faulty && w.random.between(0, 999) < w.config.lossPerMille {
 		return
 	}
-	var frame []byte
-	w.scratch = wire.AppendFrames(w.scratch, wire.Header{}, wire.Encoded{}, []wire.Message{out.Msg}, wire.MaxFrame, 0,
-		func(b []byte) { frame = append(frame, b...) })
+	frame = bytes.Clone(frame)
 	w.digest = mix(mix(w.digest, uint64(w.now)), xxhash.Sum64(frame))
 	at := max(l.arrival[side], w.now+w.random.delay(w.config.latency))
-	if w.faulty && len(frame) >= largeMessage && w.random.percent(w.config.overtaking) {
+	overtaken := w.faulty && len(frame) >= largeFrame && w.random.percent(w.config.overtaking)
+	if overtaken {
 		at += w.random.delay(30)
 	} else {
 		l.arrival[side] = at
@@ -135,19 +133,23 @@ func (w *world) send(from *node, out *wire.Out) {
 	w.after(at-w.now, func() {
 		to.post(func(now int64) {
 			if l.known[side] == connection {
-				to.receive(now, from.id, m, frame)
+				to.receive(now, n.id, boot, frame, !overtaken)
 			}
 		})
 	})
 }
 
-func (n *node) receive(now int64, from ring.NodeID, m *ring.Map, frame []byte) {
-	n.adopt(now, m)
-	if n.removed {
+// receive passes a frame to the member. For quick, see member.Member.OnHeader.
+func (n *node) receive(now int64, from ring.NodeID, boot causal.Actor, frame []byte, quick bool) {
+	m := n.member
+	if m.Fenced(boot) {
 		return
 	}
-	_, msgs, err := wire.DecodeFrame(frame)
+	header, msgs, err := wire.DecodeFrame(frame)
 	require(err == nil, "a frame cannot be decoded: %v", err)
-	n.machine.Step(now, from, msgs)
-	n.disk.lent = append(n.disk.lent, frame)
+	n.frames = append(n.frames, frame)
+	m.OnHeader(now, from, header, quick)
+	if m.Admit(now, from, header.Epoch, msgs) {
+		m.Step(now, from, msgs)
+	}
 }

@@ -1,45 +1,48 @@
 package strongsim
 
 import (
+	"cmp"
 	"maps"
 	"slices"
-	"sync"
 
 	"shoal/internal/causal"
-	"shoal/internal/runner"
-	"shoal/internal/script"
+	"shoal/internal/member"
 	"shoal/internal/strong"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
 
-// node drives a strong.Machine as package node does.
+// node drives a member.Member as a real node does.
 type node struct {
-	w            *world
-	id           ring.NodeID
-	disk, backup *disk
-	clock        int64 // by how much its wall clock is ahead
-	slowUntil    int64 // its fsyncs are slow
-	stalledUntil int64 // none of its fsyncs ends
-	avoidedUntil int64 // only probes are sent to it
-	unfoundUntil int64 // it learns no ring map
-	removed      bool  // it has left the cluster, or is lost for good
+	w                 *world
+	id                ring.NodeID
+	disk, backup      *disk
+	origin            member.Origin // of its next start
+	clock             int64         // by how much its wall clock is ahead
+	slowUntil         int64         // its fsyncs are slow
+	stalledUntil      int64         // none of its fsyncs ends
+	avoidedUntil      int64         // only probes are sent to it
+	undiscoveredUntil int64         // it has no connection, and learns no ring map
+	removed           bool          // it has left the cluster, or is lost for good
 	process
 }
 
 // process is what ends with a node's process.
 type process struct {
-	machine      *strong.Machine // nil: the node does not run
-	jobs         *wire.Jobs
+	member       *member.Member // nil: the node does not run
+	boot         causal.Actor
+	settings     member.Settings
 	clockAtStart int64 // its monotonic time starts at its wall clock
 	pausedUntil  int64
+	timerDue     int64
+	fsyncs       []int64 // when those that are running began, in order
 	stopping     bool
-	stalled      bool // it has noticed that an fsync takes too long
 	proposing    bool
-	caching      bool // its clients cache keys
+	postponing   bool // the release of postponed messages is scheduled
 	recovering   bool // it is in Machine.Recover
 
 	inbox   []func(now int64)
+	frames  [][]byte // that this tick has received
 	batches map[uint64]*batch
 
 	recoveries [ring.Databases]recovery // the last of each database
@@ -54,14 +57,24 @@ type recovery struct {
 	ring *ring.Map
 }
 
+// Times in ms.
+const (
+	hurriedTickEvery = 10
+	idleTickEvery    = 500 // if the member sets no limit
+	pausedAfter      = 100 // a timer that fires this late means that the process was paused
+	restartAfter     = 300 // a start that has failed
+)
+
 func (w *world) node(id ring.NodeID) *node { return w.nodes[id-1] }
 
 func (w *world) running() []*node {
-	return slices.DeleteFunc(slices.Clone(w.nodes), func(n *node) bool { return n.machine == nil })
+	return slices.DeleteFunc(slices.Clone(w.nodes), func(n *node) bool { return n.member == nil })
 }
 
-func (n *node) awake() bool  { return n.machine != nil && n.pausedUntil <= n.w.now }
-func (n *node) skewed() bool { return max(n.clock, -n.clock) > causal.SkewBound }
+func (n *node) awake() bool { return n.member != nil && n.pausedUntil <= n.w.now }
+
+// now returns the node's monotonic time.
+func (n *node) now() int64 { return n.w.now + n.clockAtStart }
 
 func (n *node) start() {
 	w := n.w
@@ -70,55 +83,46 @@ func (n *node) start() {
 	}
 	w.log("node %d starts", n.id)
 	if n.disk.hasCorruptRow() {
-		w.damage(n) // it may be a part of the Raft state, which only a start reads
+		w.noteStateLoss(n) // it may be a part of the Raft state, which only a start reads
 	}
 	n.disk.sync(n.disk.written()) // as the engine does with what it has recovered
-	n.process = process{jobs: &wire.Jobs{}, clockAtStart: n.clock, batches: map[uint64]*batch{}, observedAt: -1}
-	n.caching = w.random.percent(30)
-	n.machine = strong.New(strong.Config{
-		Self: n.id, Timeout: w.config.timeout, Random: w.random.Uint64, Limits: w.config.limits, MaxPending: 100,
-		Copy: n.disk.copied, Config: runner.Config{PatchFrom: 32, Scripts: w.newScripts(true)},
-		Notify: n.notice,
-	}, n.disk, n.jobs)
-	n.reportHealth()
-	n.post(func(now int64) {
-		n.machine.Install(now, n.disk.ring)
-		w.observe(n)
-	})
-	n.startTimer()
+	n.disk.merging.renewAll()
+	n.process = process{boot: n.newActor(), clockAtStart: n.clock, batches: map[uint64]*batch{}, observedAt: -1}
+	n.settings.Caching = w.random.percent(30)
+	n.member = member.New(n.memberConfig(), n.disk.merging)
+	if err := n.member.Start(n.beginTick(), n.disk.ring, n.origin); err != nil {
+		require(n.disk.full, "node %d cannot start: %v", n.id, err)
+		n.stop()
+		w.after(restartAfter, n.start)
+		return
+	}
+	n.origin = member.Origin{WasMember: true, Replaces: n.origin.Replaces}
+	n.post(func(int64) {}) // its first tick sets the timer
+	n.later(w.config.fsyncEvery, n.fsyncPeriodically)
 	w.deliverMap(n)
 }
 
-// startTimer calls Tick as rarely as the Machine allows.
-func (n *node) startTimer() {
-	delay := int64(strong.IdleTickEvery)
-	if n.machine.Busy() {
-		delay = 10
-	}
-	n.later(delay, func() {
-		n.post(func(now int64) {
-			n.machine.Tick(now)
-			n.observedAt = -1
-			n.startTimer()
-		})
-	})
+// newActor counts where a real node draws a random number, so that no two actor IDs of a run are equal.
+func (n *node) newActor() causal.Actor {
+	n.w.actors++
+	return causal.NewActor(n.w.now+n.clock, n.w.actors)
 }
 
 // stop ends the process. Its clients do not learn what became of their operations.
 func (n *node) stop() {
 	w := n.w
-	if n.machine == nil {
+	if n.member == nil {
 		return
 	}
 	w.log("node %d stops", n.id)
 	for _, token := range slices.Sorted(maps.Keys(n.batches)) {
 		for i, op := range n.batches[token].operations {
 			if op.ended == (moment{}) {
-				w.answer(n, token, i, wire.Result{Status: wire.Uncertain, Err: "connection lost"})
+				n.answer(token, i, wire.Result{Status: wire.Uncertain, Err: "connection lost"})
 			}
 		}
 	}
-	w.coverage.addStats(&n.machine.Stats)
+	w.coverage.addStats(n.member)
 	n.process, n.disk.readers = process{}, 0
 	w.eachLink(n, 100, func(l *link) {
 		l.known[l.side(n)] = 0
@@ -126,11 +130,16 @@ func (n *node) stop() {
 	})
 }
 
+func (n *node) remove() {
+	n.removed = true
+	n.stop()
+}
+
 // later calls f after a delay, unless the process has ended.
 func (n *node) later(delay int64, f func()) {
-	m := n.machine
+	m := n.member
 	n.w.after(delay, func() {
-		if n.machine == m {
+		if n.member == m {
 			f()
 		}
 	})
@@ -138,155 +147,182 @@ func (n *node) later(delay int64, f func()) {
 
 // post has the next tick call f, if the node runs.
 func (n *node) post(f func(now int64)) {
-	if n.machine == nil {
+	if n.member == nil {
 		return
 	}
-	if n.inbox = append(n.inbox, f); len(n.inbox) == 1 {
+	n.inbox = append(n.inbox, f)
+	if len(n.inbox) == 1 {
 		n.later(pick[int64](n.w.random, 0, 0, 1), n.tick)
 	}
 }
 
 func (n *node) tick() {
-	w, m := n.w, n.machine
 	if !n.awake() {
-		n.later(n.pausedUntil-w.now, n.tick)
+		n.later(n.pausedUntil-n.w.now, n.tick)
 		return
 	}
-	now, inbox := w.now+n.clockAtStart, n.inbox
+	now, inbox := n.beginTick(), n.inbox
 	n.inbox = nil
 	for _, f := range inbox {
 		f(now)
-		if n.machine == nil {
+		if n.removed {
+			n.stop()
 			return
 		}
 	}
-	m.SetCaching(now, n.caching)
+	n.endTick(now)
+	if n.observedAt != n.disk.written() {
+		n.w.observe(n)
+	}
+	n.setTimer(now)
+}
+
+// beginTick tells the member about its clocks and its disk, and returns the time.
+func (n *node) beginTick() int64 {
+	m, now := n.member, n.now()
+	m.Coord.Uptime = now
+	if drift := n.clock - n.clockAtStart; drift != m.Clock.Ahead() {
+		m.Drift(now, drift)
+	}
+	m.CheckDiskSpace(now, n.disk.space())
+	return now
+}
+
+// endTick follows the order that package member prescribes.
+func (n *node) endTick(now int64) {
+	w, m := n.w, n.member
+	m.StartCombined(now)
+	m.Configure(now, n.settings)
 	m.Flush(now)
-	if m.BeginSync() {
-		n.fsync()
+	effects := m.Effects()
+	for i := range effects.Done {
+		m.Split(&effects.Done[i], n.answer)
 	}
-	for _, d := range m.Effects().Done {
-		w.answer(n, d.Token, d.Index, d.Result)
-	}
-	for _, run := range m.Effects().LongRuns {
+	for _, run := range effects.LongRuns {
 		n.runLong(run)
 	}
-	for i := range m.Outs() {
-		w.send(n, &m.Outs()[i])
-	}
-	m.Reset()
-	n.disk.endTick()
-	if run := n.jobs.Start(); run != nil {
+	m.Transmit(m.Header(now))
+	n.schedulePostponed()
+	if run := m.Jobs.Start(); run != nil {
 		n.later(w.random.delay(w.config.job), func() {
 			run()
-			n.post(n.jobs.Finish)
+			n.post(m.Jobs.Finish)
 		})
 	}
-	if n.observedAt != n.disk.written() {
-		w.observe(n)
+	if m.BeginSync() {
+		n.fsync(func() { n.post(m.Synced) })
 	}
-	if !n.proposing {
-		if next := m.NextMap(now); next != nil {
-			w.propose(n, next)
+	if !m.Coord.Retains() {
+		n.disk.lent = append(n.disk.lent, n.frames...)
+	}
+	n.frames = n.frames[:0]
+	m.Reset()
+	n.disk.endTick()
+}
+
+func (n *node) schedulePostponed() {
+	if n.postponing || !n.member.Frames.Waiting() {
+		return
+	}
+	n.postponing = true
+	n.later(n.w.config.postpone, func() {
+		n.post(func(int64) {
+			n.postponing = false
+			n.member.Frames.Release()
+		})
+	})
+}
+
+// setTimer has Tick called as rarely as the member allows.
+func (n *node) setTimer(now int64) {
+	m := n.member
+	delay := cmp.Or(m.IdleTickEvery(), idleTickEvery)
+	if m.Hurried(now) || m.Coord.Pending() > 0 {
+		delay = hurriedTickEvery
+	}
+	due := n.w.now + delay
+	if n.timerDue != 0 && n.timerDue <= due {
+		return
+	}
+	n.timerDue = due
+	n.later(delay, func() {
+		if n.timerDue == due {
+			n.post(n.fireTimer)
 		}
+	})
+}
+
+func (n *node) fireTimer(now int64) {
+	m := n.member
+	if late := n.w.now - n.timerDue; n.timerDue != 0 && late > pausedAfter {
+		m.Coord.Paused(late)
+	}
+	n.timerDue, n.observedAt = 0, -1
+	m.CheckFsync(now, n.fsyncRunningFor(), 0)
+	if n.disk.merging.tailMayBeLost && !n.disk.full && m.CaughtUp() {
+		n.disk.sync(n.disk.written())
+		n.disk.merging.tailMayBeLost = false
+	}
+	m.Configure(now, n.settings)
+	m.Tick(now)
+	n.proposeMap(now)
+}
+
+// proposeMap proposes the member's next ring map. Only in a run with merging clients does it move partitions by itself.
+func (n *node) proposeMap(now int64) {
+	if n.proposing {
+		return
+	}
+	next := n.member.NextGenerations(now)
+	if next == nil && n.w.config.bothModes {
+		next, _ = n.member.NextMove(now, func() bool { return len(n.disk.merging.hints) > 0 })
+	}
+	if next != nil {
+		n.w.observe(n)
+		n.w.propose(n, next)
 	}
 }
 
-func (n *node) fsync() {
-	w, records := n.w, n.disk.written()
+// fsync makes all writes so far durable after some time, and then calls done.
+func (n *node) fsync(done func()) {
+	w, records, began := n.w, n.disk.written(), n.w.now
 	delay := w.random.delay(w.config.fsync)
 	if w.now < n.slowUntil {
 		delay += w.random.ms(20, 600)
 	}
-	if delay = max(delay, n.stalledUntil-w.now); delay > stallNoticedAfter {
+	delay = max(delay, n.stalledUntil-w.now)
+	if delay > stallNoticedAfter {
 		w.coverage["stalled fsyncs"]++
-		n.later(stallNoticedAfter, func() { n.setStalled(true) })
 	}
+	n.fsyncs = append(n.fsyncs, began)
 	n.later(delay, func() {
+		i := slices.Index(n.fsyncs, began)
+		n.fsyncs = slices.Delete(n.fsyncs, i, i+1)
 		n.disk.sync(records)
-		n.post(n.machine.Synced)
-		n.setStalled(false)
+		done()
 	})
 }
 
-// stallNoticedAfter is the time, in ms, after which a node reports a running fsync as a stall.
-const stallNoticedAfter = 1000
-
-func (n *node) setStalled(stalled bool) {
-	if n.stalled != stalled {
-		n.stalled = stalled
-		n.reportHealth()
+// fsyncPeriodically is appendfsync everysec for the merging partitions.
+func (n *node) fsyncPeriodically() {
+	again := func() { n.later(n.w.config.fsyncEvery, n.fsyncPeriodically) }
+	if n.awake() && n.disk.merging.unsynced() {
+		n.fsync(again)
+	} else {
+		again()
 	}
 }
 
-func (n *node) reportHealth() {
-	n.post(func(now int64) {
-		n.machine.SetHealth(now, strong.Health{
-			ClockSkewed: n.skewed(), DiskFull: n.disk.full, DiskStalled: n.stalled, Stopping: n.stopping,
-		})
-	})
-}
-
-// adopt installs a ring map if it is newer. A node that the map does not list stops for good.
-func (n *node) adopt(now int64, m *ring.Map) {
-	switch {
-	case m.Epoch <= n.disk.ring.Epoch || n.w.now < n.unfoundUntil:
-	case m.Knows(n.id):
-		n.w.log("node %d installs map %d", n.id, m.Epoch)
-		n.w.observe(n) // a generation that it has just started is judged by the old map
-		n.disk.ring = m
-		n.machine.Install(now, m)
-		n.w.observe(n)
-	default:
-		n.remove()
+// fsyncRunningFor returns the age of the oldest running fsync, or 0.
+func (n *node) fsyncRunningFor() int64 {
+	if len(n.fsyncs) == 0 {
+		return 0
 	}
+	return n.w.now - n.fsyncs[0]
 }
 
-func (n *node) remove() {
-	n.removed = true
-	n.stop()
-}
-
-// runLong executes a long script at one moment, with some time before and after it.
-func (n *node) runLong(run *runner.LongRun) {
-	w := n.w
-	n.later(w.random.delay(10), func() {
-		run.Execute(w.newScripts(false), longRunHost{})
-		n.later(w.random.ms(0, pick(w.random, 20, 20, 20, 1500)), func() {
-			n.post(func(now int64) { run.Finish(now, false) })
-		})
-	})
-}
-
-type longRunHost struct{}
-
-func (longRunHost) Exclusive(f func()) { f() }
-func (longRunHost) Prefetch(wire.Ref)  {}
-func (longRunHost) Pause() error       { return nil }
-
-// interpreter is shared by the nodes of a world, and by one world after another, because creating one is expensive.
-type interpreter struct {
-	machine  *script.Machine
-	programs map[string]*script.Program
-}
-
-var interpreters = sync.Pool{New: func() any {
-	return &interpreter{script.NewMachine(), map[string]*script.Program{}}
-}}
-
-// newScripts returns an evaluator that is limited by steps, because there is no real time.
-func (w *world) newScripts(hurried bool) *script.Evaluator {
-	e := &script.Evaluator{Compile: w.interpreter.compile, Machine: w.interpreter.machine, Hurried: hurried}
-	e.Limits = (script.Limits{Steps: 1 << 20, Bytes: 1 << 20})
-	if hurried {
-		e.Limits.Steps = 1000
-	}
-	return e
-}
-
-func (x *interpreter) compile(text []byte) (*script.Program, error) {
-	if x.programs[string(text)] == nil {
-		x.programs[string(text)] = must(script.Compile(text))
-	}
-	return x.programs[string(text)], nil
+// resign begins a graceful stop.
+func (n *node) resign() {
+	n.stopping = true
+	n.post(n.member.Resign)
 }

@@ -16,8 +16,10 @@ import (
 type operation struct {
 	id, batch, db int
 	commands      [][]string
-	watches       bool   // it begins with WATCH of watchedKey
-	watched       *watch // it does nothing if watchedKey has changed since then
+	watches       bool       // it begins with WATCH of watchedKey
+	watched       *watch     // it does nothing if watchedKey has changed since then
+	merging       bool       // it belongs to the merging database
+	subject       *increment // the merging write that it makes or reads
 
 	began, ended moment
 	stored       int64  // the order of the moment at which its value first reached a store; 0: never

@@ -5,11 +5,13 @@ import (
 	"slices"
 	"strconv"
 
+	"shoal/internal/member"
 	"shoal/internal/strong"
 	"shoal/ring"
 )
 
-// This file stands for the operator, and for the parts of a cluster that decide ring maps and move partitions.
+// This file stands for the operator, and for the agreement on ring maps. In a run without merging clients it also moves
+// partitions, without waiting for their learners, so that the owners of strong databases change more abruptly.
 
 const (
 	maxNodes     = 9    // that ever exist in a run
@@ -18,8 +20,8 @@ const (
 
 func (w *world) ring() *ring.Map { return w.maps[len(w.maps)-1] }
 
-// found starts the cluster.
-func (w *world) found() {
+// bootstrap starts the cluster.
+func (w *world) bootstrap() {
 	var members []ring.Member
 	for i := range w.config.nodes {
 		members = append(members, memberOf(ring.NodeID(i+1)))
@@ -27,7 +29,7 @@ func (w *world) found() {
 	w.maps = append(w.maps, ring.NewMap(ring.ClusterID{1}, [32]byte{}, w.config.replicas, 4, members...).AtLevel(
 		ring.LatestLevel))
 	for range members {
-		w.addNode()
+		w.addNode(member.Origin{})
 	}
 	for _, number := range w.config.databases {
 		db := &database{number: number, generations: map[uint64]*generation{}}
@@ -49,17 +51,21 @@ func memberOf(id ring.NodeID) ring.Member {
 
 func (w *world) nextMember() ring.Member { return memberOf(ring.NodeID(len(w.nodes) + 1)) }
 
-func (w *world) addNode() {
-	n := &node{w: w, id: ring.NodeID(len(w.nodes) + 1), disk: &disk{
-		random: w.random, largeFrom: w.config.limits.LargeFrom, ring: w.ring(),
-		partitions: map[ring.Partition]*partition{},
-	}}
-	w.nodes, n.disk.onPut = append(w.nodes, n), n.stored
+func (w *world) addNode(origin member.Origin) {
+	n := &node{w: w, id: ring.NodeID(len(w.nodes) + 1), origin: origin}
+	n.disk = newDisk(surroundings{
+		random: w.random, largeFrom: w.config.limits.LargeFrom, newActor: n.newActor, onPut: n.stored,
+		onMap: func() { w.observe(n) }, // a generation that it has just started is judged by the old map
+	}, w.ring())
+	w.nodes = append(w.nodes, n)
 	n.start()
 }
 
 // decide makes a map the next one. Each node learns of it late, or from a peer.
 func (w *world) decide(m *ring.Map, why string) {
+	if len(m.Members) < len(w.ring().Members) {
+		w.coverage["nodes removed"]++
+	}
 	w.maps = append(w.maps, m)
 	for _, db := range w.databases {
 		w.log("map %d (%s): database %d is %v on %d", m.Epoch, why, db.number, m.Modes()[db.number],
@@ -72,7 +78,16 @@ func (w *world) decide(m *ring.Map, why string) {
 
 func (w *world) deliverMap(n *node) {
 	m := w.ring()
-	n.later(w.random.delay(w.config.mapDelay), func() { n.post(func(now int64) { n.adopt(now, m) }) })
+	n.later(w.random.delay(w.config.mapDelay), func() {
+		n.post(func(now int64) {
+			if w.now >= n.undiscoveredUntil {
+				n.member.Adopt(now, m)
+			}
+			if n.disk.ring.Epoch < m.Epoch && m == w.ring() { // it is undiscovered, or its disk is full
+				n.later(100, func() { w.deliverMap(n) })
+			}
+		})
+	})
 }
 
 // propose has a node's map decided, unless another comes first or the attempt fails. The node need not survive that.
@@ -99,7 +114,7 @@ func (w *world) setMode(db *database, mode ring.Mode) {
 func (w *world) join(*node) {
 	if len(w.nodes) < maxNodes {
 		w.decide(must(w.ring().PlanJoin(w.nextMember(), nil)), "join")
-		w.addNode()
+		w.addNode(member.Origin{})
 	}
 }
 
@@ -114,8 +129,9 @@ func (w *world) loseNode(n *node) {
 	if len(w.nodes) >= maxNodes || !w.ring().Knows(n.id) {
 		return
 	}
-	w.damage(n)
+	w.noteStateLoss(n)
 	n.remove()
+	w.destroy(n, func() { n.disk.merging = newMergingStore(n.disk) })
 	w.after(w.duration(), func() {
 		if !w.ring().Knows(n.id) {
 			return
@@ -125,14 +141,14 @@ func (w *world) loseNode(n *node) {
 			return
 		}
 		w.decide(must(w.ring().WithReplacement(n.id, w.nextMember())), "replace")
-		w.addNode()
+		w.addNode(member.Origin{Replaces: true})
 	})
 }
 
 func (w *world) operate() {
-	for _, member := range w.ring().Members {
-		if w.random.percent(70) {
-			w.move(w.node(member.ID), member.State)
+	for _, x := range w.ring().Members {
+		if !w.config.bothModes && w.random.percent(70) {
+			w.move(w.node(x.ID), x.State)
 		}
 	}
 	for _, db := range w.databases {
@@ -143,7 +159,7 @@ func (w *world) operate() {
 // move takes a node's next step in a change of the ring.
 func (w *world) move(n *node, state ring.MemberState) {
 	m := w.ring()
-	if state != ring.Lost && (!n.awake() || n.disk.ring != m) {
+	if state != ring.Lost && (!n.awake() || n.disk.ring.Epoch != m.Epoch) {
 		return
 	}
 	if next := cmp.Or(
@@ -152,9 +168,8 @@ func (w *world) move(n *node, state ring.MemberState) {
 	); next != nil {
 		w.decide(next, "move")
 	} else if next := m.Without(n.id); next != nil &&
-		(state == ring.Lost || state == ring.Leaving && len(n.inbox) == 0 && !n.machine.HoldsReplicas()) {
+		(state == ring.Lost || state == ring.Leaving && len(n.inbox) == 0 && !n.member.Strong.HoldsReplicas()) {
 		w.decide(next, "exit")
-		w.coverage["nodes removed"]++
 		n.remove()
 	}
 }
@@ -174,19 +189,19 @@ func (w *world) generationOf(db *database) uint64 {
 	return w.ring().Modes()[db.number].Generation
 }
 
-// damage notes that a node is about to lose durable state. Unless the group is settled and has a majority without the
-// damaged nodes, the operator may have to recover it.
-func (w *world) damage(n *node) {
+// noteStateLoss notes that a node is about to lose durable state. Unless the group is settled and has a majority
+// without such nodes, the operator may have to recover it.
+func (w *world) noteStateLoss(n *node) {
 	for _, db := range w.databases {
-		if !slices.Contains(db.damaged, n) {
-			db.damaged = append(db.damaged, n)
+		if !slices.Contains(db.lostState, n) {
+			db.lostState = append(db.lostState, n)
 		}
-		db.damagedAt = w.now
+		db.stateLostAt = w.now
 		leader, s := w.leader(db)
 		own := n.statuses[db.number]
-		founds := own.Role == strong.Retired && !own.Lost && own.Generation != s.Generation && len(own.Voters) == 1
-		db.atRisk = db.atRisk || founds // it is the only voter of a generation that the map may name next
-		db.atRisk = db.atRisk || leader == nil || !s.Settled || 2*len(db.damaged) >= len(s.Voters)
+		soleVoter := own.Role == strong.Retired && !own.Lost && own.Generation != s.Generation && len(own.Voters) == 1
+		db.atRisk = db.atRisk || soleVoter // it is the only voter of a generation that the map may name next
+		db.atRisk = db.atRisk || leader == nil || !s.Settled || 2*len(db.lostState) >= len(s.Voters)
 	}
 }
 
@@ -196,9 +211,9 @@ func (w *world) watch(db *database) {
 	if s.Serving && (s.Settled || w.faulty) || w.generationOf(db) == 0 {
 		db.servedAt = w.now
 	}
-	if leader != nil && s.Settled && s.InSync == len(s.Voters) && leader.awake() && w.now > db.damagedAt+3000 {
-		db.damaged = slices.DeleteFunc(db.damaged, func(n *node) bool { return !n.disk.hasCorruptRow() })
-		db.atRisk = db.atRisk && len(db.damaged) > 0
+	if leader != nil && s.Settled && s.InSync == len(s.Voters) && leader.awake() && w.now > db.stateLostAt+3000 {
+		db.lostState = slices.DeleteFunc(db.lostState, func(n *node) bool { return !n.disk.hasCorruptRow() })
+		db.atRisk = db.atRisk && len(db.lostState) > 0
 	}
 	if !db.atRisk || w.now < db.servedAt+recoverAfter || len(w.running()) == 0 {
 		return
@@ -219,12 +234,12 @@ func (w *world) recoverOn(n *node, db *database) {
 	n.post(func(now int64) {
 		w.observe(n)
 		from, intact := n.statuses[db.number], !n.disk.hasCorruptRow()
-		w.damage(n) // if the recovery is interrupted, the replica is lost
+		w.noteStateLoss(n) // if the recovery is interrupted, the replica is lost
 		n.recovering, n.recoveries[db.number] = true, recovery{w.now, n.disk.ring}
-		err := n.machine.Recover(now, db.number)
+		err := n.member.Strong.Recover(now, db.number)
 		n.recovering = false
 		w.log("node %d recovers database %d: %v", n.id, db.number, err)
-		for _, s := range n.machine.Statuses() {
+		for _, s := range n.member.Strong.Statuses() {
 			if s.DB == db.number && s.Generation != from.Generation {
 				w.recovered(n, db, from, s, intact)
 			}

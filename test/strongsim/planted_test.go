@@ -1,6 +1,7 @@
 package strongsim
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -15,12 +16,12 @@ import (
 
 var plantFlag = flag.Bool("plant", false, "compile the planted bugs, and check that the seeds find each")
 
-// edit replaces a piece of a file of package strong. In wrong, BUG is true while its bug is selected, and RIGHT stands
-// for the replaced text.
+// edit replaces a piece of a file, whose path is relative to package strong. In wrong, BUG is true while its bug is
+// selected, and RIGHT stands for the replaced text.
 type edit struct{ file, right, wrong string }
 
 // plantedSeeds is within how many seeds each bug must be found. The rarest need several hundred, and any change of
-// package strong moves them.
+// the state machines moves them.
 const plantedSeeds = 5000
 
 var plantedBugs = []struct {
@@ -123,7 +124,62 @@ var plantedBugs = []struct {
 	{"recover without deleting unreadable rows", []edit{
 		{"recovery.go", "if d.damaged {", "if d.damaged && !BUG {"},
 	}},
+
+	// The rest are bugs in the wiring.
+	{"answer a split batch by the indexes of its parts", []edit{
+		{"../member/operations.go", "part.left--", "RIGHT; if BUG { part.indexes[d.Index] = d.Index }"},
+	}},
+	{"exchange the results of a split batch's merging operations", []edit{
+		{"../member/operations.go", "part.left = len(ops)", `RIGHT
+			if x := part.indexes; BUG && !strong && len(x) > 1 { x[0], x[1] = x[1], x[0] }`},
+	}},
+	{"start only the strong part of a batch", []edit{
+		{"../member/operations.go", "m.execPart(now, token, ops, false)", "if !BUG { RIGHT }"},
+	}},
+	{"answer the first operation of a part twice", []edit{
+		{"../member/operations.go", "put(part.whole, part.indexes[d.Index], d.Result)",
+			"RIGHT; if BUG && d.Index == 1 { put(part.whole, part.indexes[0], d.Result) }"},
+	}},
+	{"combine a strong operation with merging ones", []edit{
+		{"../member/operations.go", "m.countStrong(ops) > 0 ||", "!BUG && RIGHT"},
+	}},
+	{"start combined operations twice", []edit{
+		{"../member/operations.go", "if m.cfg.Combined != nil {", "if BUG { m.Coord.Exec(now, token, ops) }; RIGHT"},
+	}},
+	{"report no stalled disk to the strong databases", []edit{
+		{"../member/stall.go", "m.reportHealth(now)", "if !BUG { RIGHT }"},
+	}},
+	{"report no skewed clock to the strong databases", []edit{
+		{"../member/strong.go", "ClockSkewed: m.Clock.skewed", "RIGHT && !BUG"},
+	}},
+	{"report no full disk to the strong databases", []edit{
+		{"../member/strong.go", "DiskFull: m.Full()", "RIGHT && !BUG"},
+	}},
+	{"report no resignation to the strong databases", []edit{
+		{"../member/strong.go", "Stopping: m.Coord.Election.Resigned()", "RIGHT && !BUG"},
+	}},
+	{"let a leader's timer idle", []edit{
+		{"../member/member.go", "m.Strong != nil && m.Strong.Active()", "!BUG && RIGHT"},
+	}},
+	{"leave the cluster with a strong replica", []edit{
+		{"../member/moves.go", "m.Strong != nil && m.Strong.HoldsReplicas()", "!BUG && RIGHT"},
+	}},
+	{"acknowledge a merging write on one node", []edit{
+		{"../member/member.go", "heavy := c.Coord.HeavyFrom", "RIGHT; if BUG { c.Coord.W = 1 }"},
+	}},
+	{"never deliver hints", []edit{
+		{"../member/member.go", "if i >= m.driverParts || !idle {",
+			"if BUG && part == wire.Part(m.Keeper) { return }; RIGHT"},
+	}},
 }
+
+// plantedSwitch is a file that the bugs add to package member.
+const plantedSwitch = `package member
+
+import "os"
+
+var plantedBug = os.Getenv("PLANTED_BUG")
+`
 
 // plantedSource is a file that the bugs add to package strong.
 const plantedSource = `package strong
@@ -153,7 +209,8 @@ func (r *lateRows) Next() ([]byte, causal.Row, error) {
 }
 `
 
-// TestPlantedBugsAreFound compiles all bugs into one program, which an environment variable tells which to have.
+// TestPlantedBugsAreFound compiles all bugs into one program, which an environment variable tells which to have. If an
+// assertion is the first to see a bug, the simulator's own checks must also find it with the assertions off.
 func TestPlantedBugsAreFound(t *testing.T) {
 	sources := plantedSources(t)
 	if !*plantFlag {
@@ -162,25 +219,46 @@ func TestPlantedBugsAreFound(t *testing.T) {
 	program := buildWith(t, sources)
 	for _, bug := range plantedBugs {
 		t.Run(bug.name, func(t *testing.T) {
-			cmd := exec.CommandContext(t.Context(), program, "-test.run=^TestSeeds$", "-test.cpu=1", "-fails=1",
-				"-seeds="+strconv.Itoa(plantedSeeds))
-			cmd.Env = append(os.Environ(), "PLANTED_BUG="+bug.name)
-			out, _ := cmd.CombinedOutput()
-			_, said, found := strings.Cut(string(out), ": seed ")
-			if !found {
-				t.Fatalf("%d seeds do not find it:\n%s", plantedSeeds, out)
+			if strings.Contains(find(t, program, bug.name, true), "invariant violated") {
+				find(t, program, bug.name, false)
 			}
-			line, _, _ := strings.Cut(said, "\n")
-			t.Logf("seed %.200s", line)
 		})
 	}
 }
 
-// plantedSources returns the files of package strong that have bugs.
+// find runs seeds with a bug until one fails, and returns the first line of that failure. The seed must pass without
+// the bug, or else it would seem to find every bug.
+func find(t *testing.T, program, bug string, assertions bool) string {
+	option := "-assertions=" + strconv.FormatBool(assertions)
+	runSeeds := func(planted, from string, seeds int) (string, error) {
+		cmd := exec.CommandContext(t.Context(), program, "-test.run=^TestSeeds$", "-test.cpu=1", "-fails=1", option,
+			"-from="+from, "-seeds="+strconv.Itoa(seeds))
+		cmd.Env = append(os.Environ(), "PLANTED_BUG="+planted)
+		out, err := cmd.CombinedOutput()
+		return string(out), err
+	}
+	out, _ := runSeeds(bug, "0", plantedSeeds)
+	_, said, found := strings.Cut(out, ": seed ")
+	if !found {
+		t.Fatalf("%d seeds with %s do not find it:\n%s", plantedSeeds, option, out)
+	}
+	line, _, _ := strings.Cut(said, "\n")
+	t.Logf("%s: seed %.200s", option, line)
+	seed, _, _ := strings.Cut(line, ":")
+	if out, err := runSeeds("", seed, 1); err != nil {
+		t.Fatalf("seed %s also fails without the bug: %v\n%s", seed, err, out)
+	}
+	return line
+}
+
+// plantedSources returns the files that have bugs.
 func plantedSources(t *testing.T) overlay.Sources {
 	const dir = "../../internal/strong"
 	sources := overlay.Sources{}
-	if err := sources.Add(filepath.Join(dir, "planted.go"), plantedSource); err != nil {
+	if err := errors.Join(
+		sources.Add(filepath.Join(dir, "planted.go"), plantedSource),
+		sources.Add(filepath.Join(dir, "../member/planted.go"), plantedSwitch),
+	); err != nil {
 		t.Fatal(err)
 	}
 	for _, bug := range plantedBugs {

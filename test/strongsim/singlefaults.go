@@ -3,11 +3,12 @@ package strongsim
 import (
 	"slices"
 
+	"shoal/internal/causal"
 	"shoal/internal/wire"
 )
 
-// singleFaults kill no process. Three nodes that meet one of them at a time promise more than linearizability: see
-// checkCertainty.
+// singleFaults stop no process without a handover. Three nodes that meet one of them at a time promise more than
+// linearizability: see checkCertainty and checkHandover.
 var singleFaults = []fault{
 	{name: "cut link", inject: (*world).cutLink},
 	{name: "reset link", inject: func(w *world, n *node) {
@@ -22,13 +23,49 @@ var singleFaults = []fault{
 	}},
 	{name: "stalled disk", inject: (*world).stallOneDisk},
 	{name: "full disks", inject: (*world).fillDisksAlone},
+	{name: "skewed clock", inject: (*world).skewOneClock},
+	{name: "graceful restart", inject: (*world).restartAfterHandover},
 }
 
 // Times in ms.
 const (
-	handoverTime = 2500 // for which a node with a stalled disk may keep a database that another node can lead
-	catchUpTime  = 3000 // after the stall
+	stallNoticedAfter = 1000 // of a running fsync
+	handoverTime      = 2500 // for which an unfit node may keep a database that another node can lead
+	catchUpTime       = 3000 // after a stall
 )
+
+// checkHandover requires that a node which has just become unfit soon leads no database.
+func (w *world) checkHandover(n *node, why string) {
+	w.runFor(handoverTime)
+	for _, db := range w.databases {
+		leader, _ := w.leader(db)
+		require(leader != n, "node %d leads database %d with %s", n.id, db.number, why)
+	}
+	w.coverage["handovers checked"]++
+}
+
+// skewOneClock leaves it to the members to find out whose clock is wrong.
+func (w *world) skewOneClock(n *node) {
+	w.settle()
+	w.hurry(60)
+	w.setClock(n, pick[int64](w.random, -2, 2)*causal.SkewBound)
+	w.checkHandover(n, "a skewed clock")
+	w.setClock(n, 0)
+	w.settle()
+}
+
+// restartAfterHandover stops a node once its member has handed over, and its own clients have their results.
+func (w *world) restartAfterHandover(n *node) {
+	w.settle()
+	w.hurry(60)
+	n.resign()
+	w.checkHandover(n, "a pending stop")
+	n.avoidedUntil = w.now + handoverTime
+	done := func() bool { return len(n.batches) == 0 && n.member.HandOver() }
+	require(w.runUntil(handoverTime, 10, done), "node %d does not finish its handover", n.id)
+	w.crash(n, false)
+	w.settle()
+}
 
 // stallOneDisk stalls a disk for longer than any deadline, and checks that its node hands over.
 func (w *world) stallOneDisk(n *node) {
@@ -36,14 +73,10 @@ func (w *world) stallOneDisk(n *node) {
 	w.stalling = true
 	w.stallDisk(n, w.lasting(5000))
 	w.hurry(60)
-	if !w.runUntil(2000, 10, func() bool { return n.stalled }) {
+	if !w.runUntil(2000, 10, func() bool { return n.fsyncRunningFor() >= stallNoticedAfter }) {
 		return // no client has written
 	}
-	w.runFor(handoverTime)
-	for _, db := range w.databases {
-		leader, _ := w.leader(db)
-		require(leader != n, "node %d leads database %d with a stalled disk", n.id, db.number)
-	}
+	w.checkHandover(n, "a stalled disk")
 	w.runFor(max(0, n.stalledUntil-w.now))
 	limit := int64(catchUpTime)
 	if w.config.limits.Entry == 1 { // each round trip carries one entry
@@ -56,6 +89,7 @@ func (w *world) stallOneDisk(n *node) {
 		}
 		require(w.runUntil(limit, 10, caughtUp), "node %d does not catch up after a stall", n.id)
 	}
+	w.settle() // the node stays unfit for a while
 }
 
 // injectSingleFaults lets the cluster recover from each fault before the next.
@@ -71,10 +105,14 @@ func (w *world) injectSingleFaults() {
 	}
 }
 
-// checkCertainty requires that a single fault leaves no blocking pop uncertain, and other writes only if it isolates a
-// node. A stalled disk fails no operation at all.
+// checkCertainty requires that a single fault leaves no request with a blocking pop uncertain, and other writes only if
+// it isolates a node. A stalled disk fails no operation at all.
 func (w *world) checkCertainty(b *batch, op *operation) {
-	pops := slices.ContainsFunc(b.operations, func(x *operation) bool { return x.commands[0][0] == "blpop" })
+	request := b.operations
+	if w.config.limits.Results < 1<<20 { // the leader may have answered the earlier operations, and returned the rest
+		request = request[slices.Index(request, op):]
+	}
+	pops := slices.ContainsFunc(request, func(x *operation) bool { return x.commands[0][0] == "blpop" })
 	require(!w.config.oneAtATime || op.status != wire.Uncertain || w.isolating && !pops, "after one fault, %v", op)
 	require(!w.stalling || op.answered(), "with one stalled disk, %v", op)
 	w.checkFullDisks(b, op)

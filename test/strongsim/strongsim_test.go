@@ -22,6 +22,8 @@ var (
 	failsFlag = flag.Int64("fails", 5, "stop after this many failed seeds")
 
 	digestFlag = flag.Bool("digest", false, "print one hash of all frames and client replies of the seeds")
+
+	assertionsFlag = flag.Bool("assertions", true, "turn on the assertions of package invariant")
 )
 
 // reached is what any 300 seeds must reach.
@@ -29,11 +31,13 @@ var reached = []string{
 	"answered operations", "refused operations", "uncertain operations", "elections", "snapshots", "joint changes",
 	"relays", "lost replicas", "nodes removed", "recoveries", "recovered prefixes checked",
 	"lossless recoveries checked", "expired keys", "expired fields", "long scripts", "stalled fsyncs",
-	"outgrown copies",
+	"outgrown copies", "skewed clocks", "handovers checked", "batches of both modes", "combined operations",
+	"answered merging operations", "failed merging operations", "merging writes kept",
 }
 
 func TestMain(m *testing.M) {
-	invariant.Enabled = true
+	flag.Parse()
+	invariant.Enabled = *assertionsFlag
 	debug.SetGCPercent(800) // a run allocates much and keeps little
 	os.Exit(m.Run())
 }

@@ -16,15 +16,22 @@ const startTime = 1_800_000_000_000
 
 // config is what a seed decides before its run starts. Times are in ms.
 type config struct {
-	replicas, nodes int // nodes: at the start
-	databases       []int
+	replicas, nodes int   // nodes: at the start
+	databases       []int // the strong ones
 	limits          strong.Limits
-	timeout         int64
+	timeout         int64 // of strong operations
+	frameBytes      int
+	spaceAfter      int64 // see member.Config
+
+	bothModes                   bool // clients also use a merging database, and the members move partitions themselves
+	mergingDatabase             int
+	strict                      bool
+	lease, postpone, fsyncEvery int64
 
 	latency, fsync, job      int // mean delays
 	lossPerMille, overtaking int
 	mapDelay                 int
-	faults                   []fault // to draw from; none in a calm run
+	faults                   []fault // to draw from; none in a run without faults
 	faultCount               int
 	clockJitter              bool
 	oneAtATime               bool // see injectSingleFaults
@@ -47,15 +54,22 @@ func drawConfig(r random) config {
 	if r.percent(20) {
 		c.databases = append(c.databases, r.between(8, 15))
 	}
+	c.frameBytes, c.spaceAfter = pick(r, 1, 1, 400, 1<<16), pick[int64](r, 0, 300)
+	c.drawMerging(r)
 	for range r.between(1, 3) {
 		c.families = append(c.families, r.between(0, len(families)-1))
 	}
 	if r.percent(5) {
 		return c
 	}
-	if r.percent(8) {
+	if r.percent(10) {
 		c.replicas, c.nodes, c.limits.Log, c.timeout, c.families[0] = 3, 3, 1<<20, 2000, listFamily
 		c.limits.CatchUpLog = c.limits.Log // a snapshot would hide outcomes
+		if c.limits.Entry == 300 {
+			// An append above Chunk takes a round trip of its own. With so few entries in each, the speed of catching
+			// up would be close to that of the clients.
+			c.limits.Chunk = 4000
+		}
 		c.oneAtATime, c.faults, c.faultCount = true, singleFaults, r.between(2, 5)
 		return c
 	}
@@ -68,6 +82,16 @@ func drawConfig(r random) config {
 		}
 	}
 	return c
+}
+
+// drawMerging draws the settings of the merging partitions. A cluster whose database 0 is strong has no merging one.
+func (c *config) drawMerging(r random) {
+	c.strict, c.lease = r.percent(30), pick[int64](r, 0, 300)
+	c.postpone, c.fsyncEvery = pick[int64](r, 0, 3), pick[int64](r, 100, 1000)
+	c.bothModes = c.databases[0] != 0 && r.percent(55)
+	if c.bothModes && r.percent(30) {
+		c.mergingDatabase = c.databases[0]%7 + 1
+	}
 }
 
 // world is one run: a cluster, its clients, its operator and its faults.
@@ -91,25 +115,28 @@ type world struct {
 	nodes       []*node     // all that ever existed; IDs count from 1
 	links       map[[2]*node]*link
 	connections int
-	scratch     []byte
+	actors      uint32
 	skew        skew
 	interpreter *interpreter
 
 	databases  []*database
 	clients    []*client
 	operations []*operation // by ID
-	changes    int          // of leaders and members, as nodes see them
+	increments []*increment
+	changes    int // of leaders and members, as nodes see them
 
-	digest   uint64 // of all messages and replies
+	digest   uint64 // of all frames and replies
 	coverage coverage
 }
 
 // failure is the value of a panic that a check raises.
 type failure string
 
+func fail(format string, args ...any) { panic(failure(fmt.Sprintf(format, args...))) }
+
 func require(ok bool, format string, args ...any) {
 	if !ok {
-		panic(failure(fmt.Sprintf(format, args...)))
+		fail(format, args...)
 	}
 }
 
@@ -137,7 +164,7 @@ func run(seed uint64, trace io.Writer) (r result) {
 		r.digest, r.coverage = w.digest, w.coverage
 	}()
 	w.log("%+v", w.config)
-	w.found()
+	w.bootstrap()
 	switch {
 	case len(w.config.faults) == 0:
 		w.settle()
@@ -157,6 +184,9 @@ func run(seed uint64, trace io.Writer) (r result) {
 	w.stopClients()
 	w.settle()
 	w.audit()
+	if w.config.bothModes {
+		w.checkMerging()
+	}
 	w.checkAtRest()
 	w.checkHistories()
 	return r
