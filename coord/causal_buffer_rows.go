@@ -223,7 +223,7 @@ func (x *CausalBuffer) releaseDue(sink bufferSink) {
 }
 
 // releaseSynced delivers what waited for a sync. A message that is still incomplete may be newer than the sync's reply,
-// so it waits for one more; after that, nobody has its predecessors.
+// so it waits for one more; after that, no owner has its predecessors.
 func (x *CausalBuffer) releaseSynced(sink bufferSink, p ring.Partition, peer ring.NodeID) {
 	x.release(sink, func(b *buffered) bool { return b.from == peer && b.partition == p }, func(b *buffered) bool {
 		if b.refetched && !b.partial {

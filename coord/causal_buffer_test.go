@@ -9,7 +9,8 @@ import (
 	"shoal/ring"
 )
 
-// onlyAtA is a cluster in which only A has a transaction, of {k}a and {k}b, and B fetches. It returns whom B asked.
+// onlyAtA returns a cluster in which only A has a transaction on {k}a and {k}b, and B fetches. It also returns the
+// nodes that B asked.
 func onlyAtA(t *testing.T) (x *cluster, asked *[]ring.NodeID) {
 	x, asked = newCluster(t), new([]ring.NodeID)
 	x.machines[b].Buffer.Fetch = func(_ int64, _ ring.Partition, peer ring.NodeID) bool {
@@ -31,7 +32,7 @@ func getA() wire.Op {
 	return o
 }
 
-// fetched lets a node have all that another has.
+// fetched gives a node all rows of another.
 func (x *cluster) fetched(at, from int) {
 	for key, row := range x.stores[from].rows {
 		var dots []causal.Dot
@@ -88,8 +89,9 @@ func TestAReadThatWaitsForLongIsHandedOver(t *testing.T) {
 	}
 }
 
-// Predecessors that nobody has are not awaited: a sync that started after the row arrived brings all there is.
-func TestWhatIsNowhereIsNotWaitedFor(t *testing.T) {
+// Predecessors that no owner has are not awaited, because a sync that started after the row arrived brings all that
+// exist.
+func TestPredecessorsThatExistNowhereAreNotAwaited(t *testing.T) {
 	x, asked := onlyAtA(t)
 	delete(x.stores[a].rows, "{k}b")
 	id := x.begin(a, getA())
@@ -121,7 +123,7 @@ func TestBufferedMessagesExpire(t *testing.T) {
 }
 
 // The predecessors need not come from the sender, nor by a sync.
-func TestWhatComesByItselfIsTaken(t *testing.T) {
+func TestPredecessorsMayArriveFromAnySource(t *testing.T) {
 	x, _ := onlyAtA(t)
 	x.begin(b, getA())
 	id := x.begin(a, getA())

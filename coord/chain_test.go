@@ -51,7 +51,7 @@ func TestAChainIsOneWrite(t *testing.T) {
 }
 
 // An unknown command gets an error and writes nothing, and the rest of its chain still runs.
-func TestAnUnknownCommandSpoilsNothing(t *testing.T) {
+func TestAnUnknownCommandDoesNotStopItsChain(t *testing.T) {
 	x := newCluster(t)
 	x.token++
 	x.machines[d].Exec(x.now, x.token, []wire.Op{

@@ -13,8 +13,8 @@ func ttlSet(v string, ms int64) wire.Op { return op("set", v, "px", fmt.Sprint(m
 
 func ttl() wire.Op { return op("pttl") }
 
-// wrong makes a node's clock jump, and tells all nodes.
-func (x *cluster) wrong(at int, ms int64) {
+// skewClock makes a node's clock jump, and tells all nodes.
+func (x *cluster) skewClock(at int, ms int64) {
 	x.machines[at].Drift(ms)
 	for _, m := range x.machines {
 		m.View.SetSkewed(x.ids[at], ms != 0)
@@ -28,7 +28,7 @@ func TestANodeWhoseClockIsOffEvaluatesNothing(t *testing.T) {
 		for at := range 3 {
 			x := newCluster(t)
 			x.expect(x.do(at, ttlSet("v", 5000)), wire.OK)
-			x.wrong(at, by)
+			x.skewClock(at, by)
 			x.wait(1000)
 			if r := x.do(at, op("get")); string(r.Value) != "v" {
 				t.Errorf("%d, whose clock is off by %d, shows %q", at, by, r.Value)
@@ -57,14 +57,14 @@ func TestANodeWhoseClockIsOffAnswersWhenItIsAlone(t *testing.T) {
 	x.expect(x.do(a, plainSet("v")), wire.OK)
 	x.down(b)
 	x.down(c)
-	x.wrong(a, jumped)
+	x.skewClock(a, jumped)
 	if r := x.do(a, op("get")); string(r.Value) != "v" {
 		t.Fatalf("%q, status %d", r.Value, r.Status)
 	}
 }
 
 // An operation keeps the wall clock that it began with.
-func TestAClockThatJumpsDecidesNothingOfWhatIsUnderWay(t *testing.T) {
+func TestAClockJumpDoesNotAffectOperationsInProgress(t *testing.T) {
 	x := newCluster(t)
 	x.expect(x.do(a, ttlSet("v", 5000)), wire.OK)
 	x.held[[2]int{b, a}], x.held[[2]int{c, a}] = true, true // lost, and asked for again by a hedge
@@ -72,7 +72,7 @@ func TestAClockThatJumpsDecidesNothingOfWhatIsUnderWay(t *testing.T) {
 	if _, ended := x.done[token]; ended {
 		t.Fatal("it waits for nobody: the test shows nothing")
 	}
-	x.wrong(a, jumped)
+	x.skewClock(a, jumped)
 	clear(x.held)
 	x.wait(20)
 	if r := x.done[token]; string(r.Value) != "v" {
@@ -81,7 +81,7 @@ func TestAClockThatJumpsDecidesNothingOfWhatIsUnderWay(t *testing.T) {
 }
 
 // Timeouts do not use the wall clock, and a peer forgets its offset when the clock jumps.
-func TestNothingIsLateForAClockThatJumped(t *testing.T) {
+func TestAClockJumpTimesNothingOut(t *testing.T) {
 	for _, by := range []int64{jumped, -jumped} {
 		x := newCluster(t)
 		send := func(jumps uint16, drift, took int64) {

@@ -10,8 +10,8 @@ import (
 	"shoal/internal/wire"
 )
 
-// together sends commands of as many clients to a node in one tick. It returns their results, and how many operations
-// were made of them.
+// together sends each command from its own client to a node, in one tick. It returns their results, and the number of
+// operations that they became.
 func (x *cluster) together(at int, c *Combiner, commands ...string) (results []wire.Result, operations int) {
 	for i, command := range commands {
 		words := strings.Fields(command)
@@ -150,7 +150,7 @@ func TestAllClientsOfACombinedWriteHearThatItWasRefused(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotCombined(t *testing.T) {
+func TestOperationsThatAreNotCombined(t *testing.T) {
 	var c Combiner
 	tracked := op("rpush", "v")
 	tracked.ClientID = 7

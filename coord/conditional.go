@@ -34,8 +34,8 @@ func (d *decider) propose(p *operation, c *types.Call) step {
 }
 
 // voteAgain continues after a lost vote, on the rows that a quorum has reported since. The written versions may have
-// been read, so they are never written again under other dots: that would be a second value to whoever consumed the
-// first. If nobody else wrote to the keys, the same versions are proposed again, merged with what was read.
+// been read, so they are never written again under other dots: that would be a second value to a client that consumed
+// the first. If no other operation wrote to the keys, the same versions are proposed again, merged with what was read.
 func (d *decider) voteAgain(p *operation) step {
 	rows, err := d.eval.rowsOf(p)
 	if err != nil {
@@ -120,7 +120,7 @@ func (d *decider) reevaluate(p *operation, row, rest causal.Row) step {
 		return p.finish(res)
 	case removal && len(c.Dots) > 0 && !isCollection(rest, d.liveAt(p)):
 		// There is another value, which a new tombstone removes. A collection is different: the first attempt has
-		// already removed elements, and the new reply would not return them to anybody.
+		// already removed elements, and the new reply would not return them to any client.
 		return d.propose(p, c)
 	}
 	return p.finish(status(wire.Uncertain)) // a rival's tombstone is there too, and either may have won the value

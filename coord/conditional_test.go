@@ -45,7 +45,7 @@ func TestOfTwoPartitionedCoordinatorsOneWins(t *testing.T) {
 }
 
 // The loser withdraws all that it wrote, even a collection.
-func TestOfTwoCollectionsOneIsThere(t *testing.T) {
+func TestOfTwoConditionallyCreatedCollectionsOneRemains(t *testing.T) {
 	restore := func(field string) wire.Op {
 		hash := rdb.Value{Kind: rdb.Hash}
 		for _, x := range []string{"1", "2", "3"} {
@@ -109,7 +109,7 @@ func TestTheRowThatWasEvaluatedIsVotedOn(t *testing.T) {
 	for _, o := range m.Effects().Peers {
 		for _, it := range o.Items {
 			if it.Kind == wire.MsgWrite && len(it.Row.Versions) > 0 && it.Row.Vector.CoversAll(lock.Vector) {
-				t.Fatalf("the vote is on %+v, the claim had seen %+v", it.Row, sent[0].Row)
+				t.Fatalf("the vote is on %+v, the write had seen %+v", it.Row, sent[0].Row)
 			}
 		}
 	}
@@ -120,7 +120,7 @@ func TestAnOwnerThatIsNotInSyncDoesNotVote(t *testing.T) {
 	x := newCluster(t)
 	x.inSync[a], x.inSync[b] = false, false
 	if r := x.do(c, claim("v")); won(r) {
-		t.Fatalf("one owner that is whole decided: %+v", r)
+		t.Fatalf("one owner that is in sync decided: %+v", r)
 	}
 	x.inSync[b] = true
 	if r := x.do(c, claim("w")); r.Status == wire.NoReplicas {
@@ -129,7 +129,7 @@ func TestAnOwnerThatIsNotInSyncDoesNotVote(t *testing.T) {
 }
 
 // Releasing a lock removes the value that was compared, and none of its siblings.
-func TestAReleaseRemovesOnlyItsOwn(t *testing.T) {
+func TestAReleaseRemovesOnlyItsOwnValue(t *testing.T) {
 	x := newCluster(t)
 	x.do(a, vset("mine", nil))
 	x.do(a, vset("yours", nil))

@@ -9,7 +9,7 @@ import (
 	"shoal/internal/wire"
 )
 
-// filled is a cluster in which the key is a collection of a thousand elements.
+// filled returns a cluster in which the key is a collection of a thousand elements.
 func filled(t *testing.T, command string) *cluster {
 	x := newCluster(t)
 	o := op(command)
@@ -23,7 +23,7 @@ func filled(t *testing.T, command string) *cluster {
 	return x
 }
 
-// same fails unless all owners hold the same.
+// same fails unless all owners hold the same row.
 func (x *cluster) same() {
 	x.t.Helper()
 	for i := range x.stores[:3] {

@@ -130,7 +130,7 @@ func (x *cluster) filledMeanwhile(token uint64, value string) wire.Result {
 	return x.done[token]
 }
 
-// hand delivers what one node has for another, and no more.
+// hand delivers only the messages from one node to another.
 func (x *cluster) hand(from, to int) {
 	for _, o := range x.machines[from].Effects().Peers {
 		if o.To == x.ids[to] {
@@ -155,7 +155,7 @@ func TestSpaceComesBackWhileAnotherDiskFillsUp(t *testing.T) {
 }
 
 // A DEL that finds nothing is a read: a deletion that only one owner holds is written back to another first.
-func TestWhatADelSawLastsLikeWhatAReadShows(t *testing.T) {
+func TestDelOfMissingKeyReplicatesTombstone(t *testing.T) {
 	x := newClusterOf(t, 3)
 	x.machines[a].cfg.Strict = true
 	x.expect(x.do(a, plainSet("v")), wire.OK)

@@ -77,7 +77,7 @@ func (c *contest) choose(previous ring.NodeID, fit bool) ring.NodeID {
 }
 
 // elects reports whether this node, a candidate since the given version of its ballot, may coordinate. An incumbent
-// needs only a majority of the owners, so an owner that connects does not interrupt it. Nobody is elected while a
+// needs only a majority of the owners, so an owner that connects does not interrupt it. No node is elected while a
 // former owner finishes its work.
 func (c *contest) elects(runsIn uint64, incumbent bool) bool {
 	if c.suspended || slices.ContainsFunc(c.voters, c.drainsAsFormerOwner) {

@@ -11,7 +11,7 @@ import (
 // flushState is a range tombstone that removes every dot of a partition that R owners have processed.
 type flushState struct {
 	// clock is the union of the owners' exact clocks, gaps included. A version vector would close the gaps, and remove
-	// writes that nobody had seen.
+	// writes that no owner had seen.
 	clock causal.Clock
 	dot   causal.Dot // set when the tombstone is stored
 }

@@ -13,7 +13,7 @@ import (
 // as the second copy, which saves a round trip.
 
 // answerWithRow ends a write that another owner forwarded, if two copies are a quorum, and reports whether it did. The
-// remaining owners get copies that nobody waits for. f says what the forwarding owner does if it holds a value that
+// remaining owners get copies that no client waits for. f says what the forwarding owner does if it holds a value that
 // the write had not seen: with FlagConditional it stores nothing and continues the vote, with FlagComplete it does
 // nothing special, and with neither it retries the write.
 func (d *decider) answerWithRow(

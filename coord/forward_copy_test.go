@@ -26,7 +26,7 @@ func TestAGroupThatWritesOneKeyIsAnsweredWithItsRow(t *testing.T) {
 
 func TestAGroupWhoseForwarderCannotStoreItsRowIsUncertain(t *testing.T) {
 	x := newCluster(t)
-	x.stores[b].damaged = map[string]bool{"{k}a": true}
+	x.stores[b].corrupted = map[string]bool{"{k}a": true}
 	x.expect(x.do(b, groupOp(nil, "set {k}a 1")), wire.Uncertain)
 }
 

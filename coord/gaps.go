@@ -14,7 +14,7 @@ import (
 // The vector of a row covers all dots of the transactions that it reflects (types.Space.Changes). So the rows of a
 // group are free of partial transactions if every dot that their vectors cover has been processed, either here or by an
 // owner whose rows of the same keys were merged. Any other such dot is a gap, and the group reads its keys from the
-// other owners until it has none. Without faults, the local clock has every dot and nobody is asked.
+// other owners until it has none. Without faults, the local clock has every dot and no owner is asked.
 
 // gapState is what a group knows about gaps.
 type gapState struct {

@@ -30,7 +30,7 @@ func groupOp(marks map[string][]byte, lines ...string) wire.Op {
 	return wire.Op{Code: g.Code, Key: g.Args[1], Args: g.Args}
 }
 
-// replies shows what a group answered.
+// replies formats the replies of a group.
 func replies(r wire.Result) string {
 	if r.Status != wire.OK || r.Form != types.Raw {
 		return fmt.Sprintf("status %d, form %d %s", r.Status, r.Form, r.Err)
@@ -123,7 +123,7 @@ func TestAGroupWithoutAQuorumOfOwners(t *testing.T) {
 	}
 	x.group(a, "1 1", "get {k}a", "get {k}b")
 	if r := x.do(a, groupOp(nil, "setnx {k}c 1", "set {k}b 2")); r.Status != wire.NoReplicas {
-		t.Fatalf("a claim among others: %+v", r)
+		t.Fatalf("a conditional write among others: %+v", r)
 	}
 	x.machines[a].cfg.Strict = true
 	x.expect(x.do(a, groupOp(nil, "set {k}a 2", "set {k}b 2")), wire.NoReplicas)
@@ -131,7 +131,7 @@ func TestAGroupWithoutAQuorumOfOwners(t *testing.T) {
 	x.group(a, "1 1", "get {k}a", "get {k}b")
 }
 
-func TestAGroupThatCompares(t *testing.T) {
+func TestAGroupWithWatchedKeys(t *testing.T) {
 	x := newCluster(t)
 	marks := map[string][]byte{"{k}a": x.mark("{k}a"), "{k}b": x.mark("{k}b")}
 	op := groupOp(marks, "incr {k}a", "incr {k}b")
@@ -145,7 +145,7 @@ func TestAGroupThatCompares(t *testing.T) {
 }
 
 // Of two transactions that watch the same keys, on coordinators that do not see each other, at most one succeeds.
-func TestOfTwoGroupsThatCompareOneIsDone(t *testing.T) {
+func TestOfTwoGroupsThatWatchTheSameKeysOneCommits(t *testing.T) {
 	for _, first := range []int{a, b} {
 		x := newCluster(t)
 		x.group(a, "OK OK", "set {k}a 0", "set {k}b 0")
@@ -172,7 +172,7 @@ func TestOfTwoGroupsThatCompareOneIsDone(t *testing.T) {
 }
 
 // Of two transactions that create the same keys, one is refused and withdraws what it wrote.
-func TestOfTwoGroupsThatCreateOneDoes(t *testing.T) {
+func TestOfTwoGroupsThatCreateTheSameKeysOneCommits(t *testing.T) {
 	x := newCluster(t)
 	x.machines[a].Down(x.now, x.ids[b])
 	x.machines[b].Down(x.now, x.ids[a])
@@ -211,13 +211,13 @@ func TestACorruptRowOfAGroup(t *testing.T) {
 	x := newCluster(t)
 	x.group(a, "OK OK", "set {k}a 1", "set {k}b 1")
 	x.wait(10)
-	x.stores[a].damaged["{k}b"] = true
+	x.stores[a].corrupted["{k}b"] = true
 	x.group(a, "1 1", "get {k}a", "get {k}b")
 	x.expect(x.do(a, groupOp(nil, "set {k}a 2", "get {k}b")), wire.Failed)
 	x.group(c, "1 1", "get {k}a", "get {k}b")
 }
 
-// race has A and B, which do not see each other, begin an operation each at the same moment. C sees both.
+// race starts one operation each on A and B at the same moment. A and B cannot reach each other, and C reaches both.
 func (x *cluster) race(atA, atB wire.Op) (ofA, ofB wire.Result) {
 	x.machines[a].Down(x.now, x.ids[b])
 	x.machines[b].Down(x.now, x.ids[a])
@@ -230,7 +230,7 @@ func (x *cluster) race(atA, atB wire.Op) (ofA, ofB wire.Result) {
 }
 
 // The hash has as many versions after both as after one.
-func TestOfTwoGroupsThatCompareAHashAndWriteOtherFieldsOneIsDone(t *testing.T) {
+func TestOfTwoGroupsThatWatchAHashAndWriteDifferentFieldsOneCommits(t *testing.T) {
 	x := newCluster(t)
 	x.group(a, "2", "hset {k}a f 0 g 0")
 	marks := map[string][]byte{"{k}a": x.mark("{k}a")}
@@ -240,8 +240,8 @@ func TestOfTwoGroupsThatCompareAHashAndWriteOtherFieldsOneIsDone(t *testing.T) {
 	}
 }
 
-// The script looks at a key that it has not declared, and only when the lock is taken. No quorum was asked for that.
-func TestARefusedScriptThatFindsMoreKeysIsTakenBack(t *testing.T) {
+// The script reads an undeclared key, but only when the lock is taken. No quorum was read for that key.
+func TestARefusedScriptThatFindsMoreKeysIsWithdrawn(t *testing.T) {
 	const lock = `if redis.call('setnx', KEYS[1], 'token') == 1 then return 1 end
 		return redis.call('get', KEYS[1] .. ':holder')`
 	x := newCluster(t)
@@ -260,8 +260,8 @@ func TestARefusedScriptThatFindsMoreKeysIsTakenBack(t *testing.T) {
 	}
 }
 
-// Each writes a key that the other has only watched.
-func TestOfTwoGroupsThatCompareTwoKeysAndWriteOneEachNotBothAreDone(t *testing.T) {
+// Each transaction writes a key that the other has only watched.
+func TestWatchPreventsWriteSkew(t *testing.T) {
 	x := newCluster(t)
 	for _, m := range x.machines {
 		m.cfg.Strict = true

@@ -18,7 +18,7 @@ func TestAForwardedReadIsHedged(t *testing.T) {
 	}
 }
 
-// An error of the command itself is an answer: nobody waits for another one.
+// An error of the command itself is an answer, so the node does not wait for another.
 func TestTheFirstErrorOfAHedgedReadIsItsAnswer(t *testing.T) {
 	x := newCluster(t)
 	x.expect(x.do(a, op("hset", "f", "v")), wire.OK)

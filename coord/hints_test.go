@@ -11,7 +11,7 @@ import (
 
 const e = 4
 
-// sloppy is a cluster with two nodes that own nothing, of which the owners b and c are gone.
+// sloppy returns a cluster with two nodes that own nothing, in which the owners b and c are down.
 func sloppy(t *testing.T) *cluster {
 	x := newClusterOf(t, 5)
 	x.down(b)
@@ -108,11 +108,11 @@ func TestAPositionCountsOnce(t *testing.T) {
 	x.held = map[[2]int]bool{}
 	p := x.machines[a].ops.find(x.machines[a].ops.last)
 	if p == nil || p.write.held().count() != 2 {
-		t.Fatal("a and e for b are two places")
+		t.Fatal("a and e for b are two copies")
 	}
 	p.write.asked.add(1) // b is asked again, as by a hedge
 	if p.write.open() != 1<<2 {
-		t.Fatalf("open places %b: what b may answer brings no other place", p.write.open())
+		t.Fatalf("open positions %b: what b may answer brings no other position", p.write.open())
 	}
 	x.machines[a].Step(x.now, x.ids[b], []wire.Message{{Kind: wire.MsgAck, ID: p.id}})
 	x.settle()

@@ -8,7 +8,7 @@ import (
 	"shoal/internal/wire"
 )
 
-// newSlowCluster is one in which 100 bytes and more take a millisecond a byte.
+// newSlowCluster returns a cluster in which messages of 100 bytes or more take a millisecond per byte.
 func newSlowCluster(t *testing.T) *cluster {
 	x := newCluster(t)
 	for _, m := range x.machines {
@@ -47,7 +47,7 @@ func TestALargeWriteIsUncertainOnlyAfterItsTime(t *testing.T) {
 			continue
 		}
 		x.expectOpen(id)
-		x.answer(a, c, wire.Message{Kind: wire.MsgAck}) // everybody was asked, so any will do
+		x.answer(a, c, wire.Message{Kind: wire.MsgAck}) // all owners were asked, so any will do
 		x.ends(id, wire.OK)
 	}
 }
@@ -67,7 +67,7 @@ func TestALargeWriteThatIsForwardedAgainHasItsTimeAgain(t *testing.T) {
 	x.ends(id, wire.OK)
 }
 
-// Nobody knows in advance how large an answer is.
+// The requester cannot know the size of an answer in advance.
 func TestAnAnnouncedAnswerIsWaitedFor(t *testing.T) {
 	x := newSlowCluster(t)
 	x.expect(x.do(a, plainSet("v")), wire.OK)
@@ -198,7 +198,7 @@ func TestATransactionMayWriteSeveralKeysThatAreNearTheirLimit(t *testing.T) {
 
 // The others declared A down during its pause, and B has pushed. A's clients arrive before A notices that its
 // connections are gone.
-func TestAResumedNodePushesAfterWhatOthersPushed(t *testing.T) {
+func TestAResumedNodePushesBehindOtherPushes(t *testing.T) {
 	x := newCluster(t)
 	x.expect(x.do(a, op("rpush", "1")), wire.OK)
 	row, clock := x.stores[a].rows["k"], x.stores[a].replica.Clock.Clone()

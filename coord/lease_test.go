@@ -17,7 +17,7 @@ func (x syncedAll) Hurry(int64, ring.Partition, ring.NodeID)            {}
 
 const leaseTime = 150
 
-// newLeasing is a cluster whose first owner answers alone where it can.
+// newLeasing returns a cluster whose first owner uses read leases.
 func newLeasing(t *testing.T) *cluster {
 	x := newCluster(t)
 	for i, m := range x.machines {
@@ -82,7 +82,7 @@ func TestAPopOfALargeListReadsNobodyFirst(t *testing.T) {
 }
 
 // A row that only its coordinator holds is not returned under a lease.
-func TestARowThatNobodyElseHoldsIsConfirmedFirst(t *testing.T) {
+func TestARowThatOnlyItsCoordinatorHoldsIsConfirmedFirst(t *testing.T) {
 	x := newLeasing(t)
 	x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
 	x.begin(a, plainSet("alone"))
@@ -91,7 +91,7 @@ func TestARowThatNobodyElseHoldsIsConfirmedFirst(t *testing.T) {
 	}
 }
 
-// A node that shuts down cleanly gives up its leases, so nobody waits.
+// A node that shuts down cleanly gives up its leases, so no write waits for them.
 func TestACleanShutdownGivesUpItsLeases(t *testing.T) {
 	x := newLeasing(t)
 	x.machines[a].Leases.Resign()
@@ -100,7 +100,7 @@ func TestACleanShutdownGivesUpItsLeases(t *testing.T) {
 	x.expect(x.do(b, plainSet("newer")), wire.OK)
 }
 
-// A coordinator that has disappeared may still answer reads, so nobody reveals a newer write until its lease has
+// A coordinator that has disappeared may still answer reads, so no owner reveals a newer write until its lease has
 // expired.
 func TestAWriteWaitsForTheEndOfAGrant(t *testing.T) {
 	x := newLeasing(t)
@@ -130,8 +130,8 @@ func TestAWriteWaitsForTheEndOfAGrant(t *testing.T) {
 	}
 }
 
-// After a foreign write an owner is quiet, but it may reveal what the first owner itself has sent.
-func TestWhatTheFirstOwnerSaysIsToldAtOnce(t *testing.T) {
+// After a foreign write an owner withholds its replies, but it may reveal writes that the first owner itself has sent.
+func TestWritesOfTheFirstOwnerAreRevealedAtOnce(t *testing.T) {
 	x := newLeasing(t)
 	x.machines[b].Stored(0, []byte("other"), []causal.Dot{{Actor: 7, Seq: 1}})
 	if !x.machines[b].Grants.Quiet(0, false) {
@@ -142,7 +142,7 @@ func TestWhatTheFirstOwnerSaysIsToldAtOnce(t *testing.T) {
 }
 
 // The first owner wrote something that only a hint holds, and lost it in a crash.
-func TestWhatAnEarlierBootOfTheFirstOwnerWroteIsForeign(t *testing.T) {
+func TestWritesOfTheFirstOwnersEarlierBootAreForeign(t *testing.T) {
 	for _, booted := range []bool{false, true} {
 		x := newLeasing(t)
 		m := x.machines[b]
@@ -156,8 +156,8 @@ func TestWhatAnEarlierBootOfTheFirstOwnerWroteIsForeign(t *testing.T) {
 	}
 }
 
-// A ring map changes the first owner, and the old one has not received it. Its grantors stay quiet, even toward the new
-// first owner.
+// A ring map changes the first owner, and the old one has not received it. Its grantors withhold newer writes, even
+// from the new first owner.
 func TestAGrantOutlivesTheMap(t *testing.T) {
 	x := newLeasing(t)
 	next := *x.machines[a].ring

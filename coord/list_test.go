@@ -12,22 +12,22 @@ import (
 	"shoal/ring"
 )
 
-// books are the listers of three owners of one partition and of a member that owns nothing. Items are delivered at
-// once.
-type books struct {
+// listWorld holds the listers of three owners of one partition, and of a member that owns nothing. Items are delivered
+// at once.
+type listWorld struct {
 	t       *testing.T
 	now     int64
 	ids     []ring.NodeID
 	listers []*Lister
-	keys    []shelf // by lister
+	keys    []keyStore // by lister
 	inSync  []bool
 	mute    map[ring.NodeID]bool // connected, and does not answer
 	pages   []Page
 	asked   int // requests sent
 }
 
-// shelf is a store that knows only names and kinds.
-type shelf struct {
+// keyStore is a store that knows only names and kinds.
+type keyStore struct {
 	replica causal.Replica
 	kinds   map[string]causal.Kind
 	unready bool // it sorts its rows
@@ -35,9 +35,9 @@ type shelf struct {
 	looked  int
 }
 
-func (s *shelf) Replica(ring.Partition) *causal.Replica { return &s.replica }
+func (s *keyStore) Replica(ring.Partition) *causal.Replica { return &s.replica }
 
-func (s *shelf) List(
+func (s *keyStore) List(
 	_ ring.Partition, from ring.Cursor, limit, _ int, _ int64, fn func(ring.Cursor, []byte, causal.Kind),
 ) (ring.Cursor, bool, error) {
 	if s.unready || s.corrupt {
@@ -66,8 +66,8 @@ func (s *shelf) List(
 
 func placeOf(key string) ring.Cursor { return ring.CursorOf(ring.SlotOf([]byte(key)), []byte(key)) }
 
-func newBooks(t *testing.T) *books {
-	x := &books{t: t, now: 1_000_000, mute: map[ring.NodeID]bool{}, inSync: []bool{true, true, true, true}}
+func newListWorld(t *testing.T) *listWorld {
+	x := &listWorld{t: t, now: 1_000_000, mute: map[ring.NodeID]bool{}, inSync: []bool{true, true, true, true}}
 	m := ring.NewMap(ring.ClusterID{1}, [32]byte{2}, 3, 1, member(1))
 	for id := ring.NodeID(2); id <= 4; id++ {
 		var err error
@@ -76,7 +76,7 @@ func newBooks(t *testing.T) *books {
 		}
 	}
 	x.ids = append(append(x.ids, m.OwnersOf(0)...), m.Fallbacks(0)...)
-	x.keys = make([]shelf, len(x.ids))
+	x.keys = make([]keyStore, len(x.ids))
 	for i, id := range x.ids {
 		x.keys[i].kinds = map[string]causal.Kind{}
 		l := NewLister(ListConfig{Self: id, R: 2, Timeout: 1000, Hedge: 100, MaxRows: 50, MaxBytes: 1 << 20},
@@ -93,13 +93,13 @@ func newBooks(t *testing.T) *books {
 }
 
 // put gives a key to some owners.
-func (x *books) put(key string, owners ...int) {
+func (x *listWorld) put(key string, owners ...int) {
 	for _, i := range owners {
 		x.keys[i].kinds[key] = causal.KindString
 	}
 }
 
-func (x *books) settle() {
+func (x *listWorld) settle() {
 	for moved := true; moved; {
 		moved = false
 		for i, l := range x.listers {
@@ -119,7 +119,7 @@ func (x *books) settle() {
 	}
 }
 
-func (x *books) wait(ms int64) {
+func (x *listWorld) wait(ms int64) {
 	x.now += ms
 	for _, l := range x.listers {
 		l.Tick(x.now)
@@ -128,7 +128,7 @@ func (x *books) wait(ms int64) {
 }
 
 // page asks for a page, which must come at once if it is to come.
-func (x *books) page(at int, from ring.Cursor, limit int) (Page, bool) {
+func (x *listWorld) page(at int, from ring.Cursor, limit int) (Page, bool) {
 	x.pages = nil
 	x.listers[at].List(x.now, 7, 3, 0, from, limit)
 	x.settle()
@@ -151,10 +151,10 @@ func show(p Page) (out string) {
 
 // A page has every key that any of R owners has, on any node and for any page size. Keys on which they differ are
 // marked.
-func TestAPageHasWhatAnyOfTheOwnersHas(t *testing.T) {
+func TestAPageHasTheKeysOfAllAnsweringOwners(t *testing.T) {
 	for limit := 1; limit <= 40; limit += 13 {
 		for at := range 4 {
-			x := newBooks(t)
+			x := newListWorld(t)
 			want := map[string]bool{}
 			for i := range 30 {
 				key := fmt.Sprint("key", i)
@@ -186,7 +186,7 @@ func TestAPageHasWhatAnyOfTheOwnersHas(t *testing.T) {
 }
 
 func TestOwnersThatDifferMakeAKeyUnsure(t *testing.T) {
-	x := newBooks(t)
+	x := newListWorld(t)
 	x.put("same", a, b, c)
 	x.put("one", a)
 	x.put("kind", a, b)
@@ -206,18 +206,18 @@ func TestOwnersThatDifferMakeAKeyUnsure(t *testing.T) {
 
 // An owner that cannot list its keys is skipped while R others can. Below R the result is an error.
 func TestFewerThanROwnersAreAnError(t *testing.T) {
-	for name, fail := range map[string]func(x *books, i int){
-		"gone": func(x *books, i int) {
+	for name, fail := range map[string]func(x *listWorld, i int){
+		"gone": func(x *listWorld, i int) {
 			for _, l := range x.listers {
 				l.Down(x.now, x.ids[i])
 			}
 		},
-		"not whole": func(x *books, i int) { x.inSync[i] = false },
-		"filling":   func(x *books, i int) { x.keys[i].replica.Syncing = true },
-		"corrupt":   func(x *books, i int) { x.keys[i].corrupt = true },
+		"not in sync": func(x *listWorld, i int) { x.inSync[i] = false },
+		"full sync":   func(x *listWorld, i int) { x.keys[i].replica.Syncing = true },
+		"corrupt":     func(x *listWorld, i int) { x.keys[i].corrupt = true },
 	} {
 		t.Run(name, func(t *testing.T) {
-			x := newBooks(t)
+			x := newListWorld(t)
 			x.put("k", a, b, c)
 			fail(x, b)
 			if p, ok := x.page(d, 0, 10); !ok || show(p) != "k true" {
@@ -243,7 +243,7 @@ func TestFewerThanROwnersAreAnError(t *testing.T) {
 }
 
 func TestAnOwnerThatComesBackInTimeEndsThePage(t *testing.T) {
-	x := newBooks(t)
+	x := newListWorld(t)
 	x.put("k", a, b, c)
 	x.inSync[b], x.inSync[c] = false, false
 	x.page(a, 0, 10)
@@ -255,7 +255,7 @@ func TestAnOwnerThatComesBackInTimeEndsThePage(t *testing.T) {
 }
 
 func TestALateOwnerIsHedgedAround(t *testing.T) {
-	x := newBooks(t)
+	x := newListWorld(t)
 	x.put("k", a, b, c)
 	x.mute[x.ids[b]] = true
 	if _, ok := x.page(a, 0, 10); ok || x.asked != 1 {
@@ -272,8 +272,8 @@ func TestALateOwnerIsHedgedAround(t *testing.T) {
 }
 
 // While an owner sorts its rows, the page makes no progress.
-func TestAnOwnerThatIsGettingReady(t *testing.T) {
-	x := newBooks(t)
+func TestAPageWaitsWhileAnOwnerSorts(t *testing.T) {
+	x := newListWorld(t)
 	x.put("k", a, b, c)
 	x.keys[b].unready = true
 	if p, ok := x.page(a, 5, 10); !ok || p.Done || p.Next != 5 || len(p.Keys) > 0 {

@@ -189,7 +189,7 @@ func (g *lockGate) onReply(*operation, ring.NodeID, *wire.Message) step { return
 
 func (g *lockGate) hedge(*operation) {}
 
-// onDown abandons a request that nobody waits for.
+// onDown abandons a request that no client waits for.
 func (g *lockGate) onDown(p *operation, _ ring.NodeID) step {
 	if p.origin.orphan {
 		return g.expire(p)

@@ -28,7 +28,7 @@ func (l *lockTable) addFor(a access, set wire.LockSet) *ticket {
 	return t
 }
 
-func TestWhatEachLockStops(t *testing.T) {
+func TestEachLockBlocksItsConflictingOperations(t *testing.T) {
 	const shared, writes, exclusive = wire.LockShared, wire.LockWrites, wire.LockExclusive
 	for _, tc := range []struct {
 		held wire.LockSet
@@ -150,7 +150,7 @@ func TestReadsAndWritesOfEveryNodeWaitForALockBeyondTheirDeadline(t *testing.T) 
 	}
 }
 
-func TestWhatWaitsTooLongForALockMayBeRetried(t *testing.T) {
+func TestAnOperationThatTimesOutOnALockMayBeRetried(t *testing.T) {
 	x := newLockCluster(t)
 	token := x.lock(a, keyLocks(wire.LockShared, "k"))
 	write, lock := x.begin(d, plainSet("v")), x.begin(b, keyLocks(wire.LockExclusive, "k").Op())

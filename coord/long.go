@@ -133,7 +133,7 @@ func (l *LongRunner) onReply(*operation, ring.NodeID, *wire.Message) step { retu
 
 func (l *LongRunner) hedge(*operation) {}
 
-// onDown aborts a script that nobody waits for.
+// onDown aborts a script that no client waits for.
 func (l *LongRunner) onDown(p *operation, _ ring.NodeID) step {
 	if p.origin.orphan {
 		return l.expire(p)

@@ -10,7 +10,8 @@ import (
 	"shoal/ring"
 )
 
-// appender is a types.Scripts whose only script appends "+" to the key {k}a. A hurried one finds that too long.
+// appender is a types.Scripts whose only script appends "+" to the key {k}a. If hurried is set, the script exceeds the
+// limits of a short run.
 type appender struct {
 	hurried bool
 	calls   *int

@@ -13,8 +13,8 @@ import (
 	"shoal/ring"
 )
 
-// cluster is three owners A B C (in the list's order) of one partition and members D (and E ...) that own nothing.
-// Items are delivered by hand; package test/sim searches what these tests only show.
+// cluster has three owners A, B and C of one partition, in that order, and members D, E and so on that own nothing. The
+// test delivers the items. These tests show single cases; package test/sim searches for others.
 type cluster struct {
 	t        *testing.T
 	now      int64
@@ -76,7 +76,7 @@ func (x *cluster) giveUp() {
 	}
 }
 
-// lasting is messages as the receiver decodes them.
+// lasting returns messages as the receiver decodes them.
 func lasting(items []wire.Message) (out []wire.Message) {
 	for i := range items {
 		wire.AppendFrames(nil, wire.Header{}, wire.Encoded{}, items[i:i+1], 1<<30, 0, func(frame []byte) {
@@ -131,7 +131,7 @@ func (x *cluster) settle() {
 	}
 }
 
-// keep does for hints what package handoff does.
+// keep handles hints as package handoff does.
 func (x *cluster) keep(at, from int, items []wire.Message) {
 	for i := range items {
 		if it := &items[i]; it.Kind == wire.MsgHint || it.Kind == wire.MsgHintAll {
@@ -153,7 +153,7 @@ func (x *cluster) keep(at, from int, items []wire.Message) {
 	x.acks = x.acks[:0]
 }
 
-// ack is an answer to a hint on its way.
+// ack is the acknowledgement of a hint, in flight.
 type ack struct {
 	from, to int
 	item     wire.Message
@@ -185,7 +185,7 @@ func (x *cluster) do(at int, op wire.Op) wire.Result {
 	return r
 }
 
-// down ends the connections of a node with everyone, on both sides.
+// down closes all connections of a node, on both sides.
 func (x *cluster) down(n int) {
 	for i := range x.machines {
 		if i != n {
@@ -210,7 +210,7 @@ func vset(v string, ctx []byte) wire.Op {
 	return op("vset", string(ctx), v)
 }
 
-// op is a command on the key k.
+// op returns a command on the key k.
 func op(name string, args ...string) wire.Op {
 	o := wire.Op{Code: types.Named(name), Key: []byte("k")}
 	for _, a := range args {
@@ -364,7 +364,7 @@ func TestSiblingsAndTheirContexts(t *testing.T) {
 	}
 }
 
-func TestAFlushDropsWhatWasSeenAndNothingElse(t *testing.T) {
+func TestAFlushDropsOnlySeenWrites(t *testing.T) {
 	x := newCluster(t)
 	x.do(a, plainSet("v"))
 	x.expect(x.do(d, wire.Op{Code: wire.OpFlush}), wire.OK)
@@ -382,7 +382,7 @@ func TestAFlushDropsWhatWasSeenAndNothingElse(t *testing.T) {
 func TestACorruptRowIsNotUsed(t *testing.T) {
 	x := newCluster(t)
 	x.do(a, plainSet("v"))
-	x.stores[a].damaged["k"] = true
+	x.stores[a].corrupted["k"] = true
 	if r := x.do(a, op("get")); string(r.Value) != "v" {
 		t.Fatalf("another owner answers: %+v", r)
 	}
@@ -454,7 +454,7 @@ func TestAWriteTakesThreeMessages(t *testing.T) {
 
 func TestASharedWriteWhoseForwarderCannotKeepItIsUncertain(t *testing.T) {
 	x := newCluster(t)
-	x.stores[b].damaged = map[string]bool{"k": true}
+	x.stores[b].corrupted = map[string]bool{"k": true}
 	r := x.do(b, plainSet("v"))
 	x.expect(r, wire.Uncertain)
 	if r.Reached != 1 || r.Wanted != 2 {

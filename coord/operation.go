@@ -83,7 +83,7 @@ type forwarding struct {
 
 func (f *forwarding) awaits(peer ring.NodeID) bool { return peer == f.target || peer == f.second }
 
-// drop stops waiting for a peer, and reports whether nobody else is left to answer.
+// drop stops waiting for a peer, and reports whether no other peer is left to answer.
 func (f *forwarding) drop(peer ring.NodeID) (last bool) {
 	switch {
 	case peer == f.second:

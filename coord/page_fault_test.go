@@ -26,7 +26,7 @@ func (x *failingPages) Load(r btree.Ref) (btree.Page, error) {
 	if s := x.store; s.failIn > 0 {
 		s.failIn--
 		if s.failIn == 0 {
-			s.damaged[x.key] = true
+			s.corrupted[x.key] = true
 			return btree.Page{}, causal.ErrUnreadable
 		}
 	}
@@ -92,5 +92,5 @@ func failPage(t *testing.T, request []string, at, failing, behind, load int) boo
 			t.Fatalf("%s: %q, although owner %d holds %q", place, r.Err, i, text)
 		}
 	}
-	return x.stores[failing].damaged["k"]
+	return x.stores[failing].corrupted["k"]
 }

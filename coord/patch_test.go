@@ -9,7 +9,7 @@ import (
 	"shoal/ring"
 )
 
-// patched is a cluster whose key holds a string of that many bytes, which was changed in place.
+// patched returns a cluster whose key holds a string of that many bytes, which was changed in place.
 func patched(t *testing.T, size int) *cluster {
 	x := newCluster(t)
 	for _, m := range x.machines {

@@ -114,7 +114,7 @@ func TestAProposalIsItsCoordinatorsVote(t *testing.T) {
 }
 
 // The coordinator has garbage-collected a tombstone of an earlier actor, and the other owners have not.
-func TestAProposalCoversWhatItsCoordinatorHasCollected(t *testing.T) {
+func TestAProposalCoversTombstonesThatItsCoordinatorCollected(t *testing.T) {
 	x := newCluster(t)
 	x.group(a, "OK", "set {k}a 0")
 	x.group(a, "1", "del {k}a")

@@ -60,7 +60,7 @@ func (r *responder) onIncomplete(from ring.NodeID, it *wire.Message) {
 	if it.Has(wire.FlagConditional) || hasSummary(it) { // row by row they would skip the vote, or be stored in part
 		return
 	}
-	for i := range it.Rows { // nobody waits for them to be stored atomically
+	for i := range it.Rows { // no client waits for them to be stored atomically
 		x := &it.Rows[i]
 		r.onWrite(from, &wire.Message{
 			Kind: wire.MsgWrite, Partition: it.Partition, Slot: x.Slot, Key: x.Key, ActorID: it.ActorID, Row: x.Row,

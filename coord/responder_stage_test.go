@@ -27,18 +27,18 @@ func TestARefusedCopyLeavesNothingForTheNextOne(t *testing.T) {
 	}
 }
 
-// forgetful is a Store that keeps nothing, and so allocates nothing.
-type forgetful struct {
+// discardStore is a Store that keeps nothing, and so allocates nothing.
+type discardStore struct {
 	Store
 	puts int
 }
 
-func (s *forgetful) Look(wire.Ref) (causal.Row, error)      { return causal.Row{}, nil }
-func (s *forgetful) Put(wire.Ref, causal.Row, []causal.Dot) { s.puts++ }
+func (s *discardStore) Look(wire.Ref) (causal.Row, error)      { return causal.Row{}, nil }
+func (s *discardStore) Put(wire.Ref, causal.Row, []causal.Dot) { s.puts++ }
 
 func TestStoringTheCopyOfOneKeyAllocatesNothing(t *testing.T) {
 	x := newCluster(t)
-	m, store := x.machines[b], &forgetful{Store: x.stores[b]}
+	m, store := x.machines[b], &discardStore{Store: x.stores[b]}
 	m.store = store
 	for _, flags := range []wire.Flags{0, wire.FlagConditional} {
 		row := stringRow(causal.Dot{Actor: 99, Seq: 1})

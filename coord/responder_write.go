@@ -103,7 +103,7 @@ func (r *responder) onFlush(from ring.NodeID, it *wire.Message) {
 	r.acknowledge(from, it, 0)
 }
 
-// acknowledge answers a copy, unless its ID is 0: then nobody waits.
+// acknowledge answers a copy, unless its ID is 0: then the sender does not wait.
 func (r *responder) acknowledge(from ring.NodeID, it *wire.Message, f wire.Flags) {
 	if f&wire.FlagRefused != 0 && r.replicaOf(it.Partition) != nil {
 		r.buffer.refused.note(it.Partition, it)

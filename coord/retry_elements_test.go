@@ -11,7 +11,7 @@ import (
 	"shoal/internal/wire"
 )
 
-// missedByA is a collection of so many elements, and a value of the element f that B and C have and A has missed.
+// missedByA creates a collection of the given size, in which B and C have a value of the element f that A has missed.
 func missedByA(t *testing.T, add string, elements int, v causal.Version) *cluster {
 	x := newCluster(t)
 	for _, s := range x.stores {
@@ -104,7 +104,7 @@ func TestACollectionThatWasEditedIsNotWrittenAgain(t *testing.T) {
 }
 
 // INCR leaves the version of a SET in place, and EXPIRE those of a collection.
-func TestWhatWasBuiltOnIsNotWrittenAgain(t *testing.T) {
+func TestAWriteThatALaterOneDependsOnIsNotRetried(t *testing.T) {
 	old := causal.Version{
 		Dot: causal.Dot{Actor: newActor(c), Seq: 1}, Kind: causal.KindString, HLC: 1, Payload: []byte("5"),
 	}

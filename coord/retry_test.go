@@ -8,8 +8,8 @@ import (
 	"shoal/ring"
 )
 
-// alone drives the first owner by hand: a SET that it writes on its own row, and the second owner's answer that this
-// met a value which the write had not seen. It returns the id of the first attempt.
+// alone drives the first owner step by step. It writes a SET on its own row, and the second owner answers that it held
+// a value which the write had not seen. alone returns the ID of the first attempt.
 func alone(t *testing.T) (x *cluster, m *Machine, first uint64) {
 	x = newCluster(t)
 	m = x.machines[a]
@@ -23,7 +23,7 @@ func alone(t *testing.T) (x *cluster, m *Machine, first uint64) {
 	return x, m, first
 }
 
-// asked is the ID of the last request of a kind to a peer.
+// asked returns the ID of the last request of a kind to a peer.
 func asked(m *Machine, to ring.NodeID, kind wire.Kind) (id uint64) {
 	for _, o := range m.Effects().Peers {
 		for _, it := range o.Items {
@@ -77,7 +77,7 @@ func TestASetThatWasReplacedIsUncertainWhileAnotherValueStands(t *testing.T) {
 	}
 }
 
-// field is a value of the field f that an owner has written by itself, by a clock that is ahead.
+// field returns a value of the field f that an owner has written alone, with a clock that is ahead.
 func field(owner int, value string) causal.Version {
 	return causal.Version{
 		Dot: causal.Dot{Actor: newActor(owner), Seq: 1}, Kind: causal.KindHash, HLC: 1 << 62,
@@ -147,7 +147,7 @@ func TestASetThatGainedASiblingIsWrittenAgain(t *testing.T) {
 	}
 }
 
-// The same where it is the second of two fields that has got another value.
+// The same holds if the second of two fields has gained a sibling.
 func TestFieldsThatGainedASiblingAreWrittenAgain(t *testing.T) {
 	x := newCluster(t)
 	m := x.machines[a]
@@ -163,7 +163,7 @@ func TestFieldsThatGainedASiblingAreWrittenAgain(t *testing.T) {
 	}
 }
 
-// Once a first attempt is written, no answer may say that there was none.
+// Once a first attempt is stored, no reply may say that the write was not applied.
 func TestASetThatCannotBeWrittenAgainIsUncertain(t *testing.T) {
 	x, m, _ := alone(t)
 	m.cfg.Strict = true
@@ -208,7 +208,7 @@ func TestADisconnectedOwnersAcknowledgementDoesNotCount(t *testing.T) {
 
 // Answers from before a pause may be stale. A write that read them ends without being applied, because its client has
 // stopped waiting.
-func TestAQuorumThatWasReadTooLongAgoIsWorthNothing(t *testing.T) {
+func TestAQuorumReadFromBeforeAPauseIsDiscarded(t *testing.T) {
 	x := newCluster(t)
 	x.expect(x.do(a, plainSet("v")), wire.OK)
 	x.machines[a].Exec(x.now, 77, []wire.Op{op("del")})

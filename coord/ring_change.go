@@ -7,7 +7,7 @@ import (
 )
 
 // An operation ends by the newest ring map: a copy counts only if its node is still an owner. Every counted copy was
-// made under a map no newer than this node's, so whoever takes over that replica position later gets the copy too.
+// made under a map no newer than this node's, so a node that takes over that replica position later gets the copy too.
 //
 // While a position changes hands, briefly no node serves it. An operation that needs it waits instead of failing.
 

@@ -10,22 +10,22 @@ import (
 
 // memory is a Store of one partition's replica.
 type memory struct {
-	replica causal.Replica
-	rows    map[string]causal.Row
-	damaged map[string]bool
-	hints   map[string]causal.Row
-	full    bool // the disk
-	looks   int  // at rows
+	replica   causal.Replica
+	rows      map[string]causal.Row
+	corrupted map[string]bool
+	hints     map[string]causal.Row
+	full      bool // the disk
+	looks     int  // at rows
 
-	took func(ring.Partition, []byte, []causal.Dot) // is told of what is put; nil: nobody is
+	took func(ring.Partition, []byte, []causal.Dot) // is called for each put; may be nil
 
-	largeFrom int // elements from which on a collection is kept as a large one
+	largeFrom int // collections of this many elements use the large form
 	failIn    int // if positive, large rows are paged, and that load from now fails; see paged
 }
 
-func newMemory(life causal.Actor) *memory {
+func newMemory(actor causal.Actor) *memory {
 	return &memory{
-		replica: causal.Replica{ActorID: life}, rows: map[string]causal.Row{}, damaged: map[string]bool{},
+		replica: causal.Replica{ActorID: actor}, rows: map[string]causal.Row{}, corrupted: map[string]bool{},
 		hints: map[string]causal.Row{}, largeFrom: 1,
 	}
 }
@@ -38,7 +38,7 @@ func (s *memory) Replica(ring.Partition) *causal.Replica { return &s.replica }
 
 func (s *memory) Row(ref wire.Ref) (causal.Row, error) {
 	s.looks++
-	if s.damaged[string(ref.Key)] {
+	if s.corrupted[string(ref.Key)] {
 		return causal.Row{}, errors.New("checksum")
 	}
 	return s.replica.View(s.rows[string(ref.Key)]).Flat(), nil

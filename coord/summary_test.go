@@ -67,7 +67,7 @@ func TestAReadWaitsForAnOwnerThatSyncsWhatItLacks(t *testing.T) {
 	}
 }
 
-func TestWhatNoSyncBringsIsWrittenBackInFull(t *testing.T) {
+func TestRowsThatNoSyncBringsAreWrittenBackInFull(t *testing.T) {
 	for name, o := range lengths() {
 		for _, pulls := range []bool{false, true} {
 			t.Run(name, func(t *testing.T) {
@@ -80,7 +80,7 @@ func TestWhatNoSyncBringsIsWrittenBackInFull(t *testing.T) {
 	}
 }
 
-// The first owner is the one that is behind here, so that nobody hands the read over to it.
+// Here the first owner is the one that is behind, so no owner hands the read over to it.
 func TestAnUnresolvedSummaryLeadsToFullState(t *testing.T) {
 	for name, o := range lengths() {
 		t.Run(name, func(t *testing.T) {
@@ -140,7 +140,7 @@ func TestAHeavyCollectionIsNotRequestedDuringASync(t *testing.T) {
 	}
 }
 
-// Nobody waits for a background repair, but it is atomic too.
+// No client waits for a background repair, but it is atomic too.
 func TestRowsWithAnUnresolvedSummaryAreNotStored(t *testing.T) {
 	x, _ := lagging(t, false)
 	small := causal.Row{}.Add(causal.Version{Dot: causal.Dot{Actor: 99, Seq: 1}, Kind: causal.KindString})
@@ -200,7 +200,7 @@ func TestAnOwnerThatAppliedAFlushEarlyAnswersInFull(t *testing.T) {
 }
 
 // A transaction has written a small row together with the list, after a write that B lacks.
-func TestStrictOwnersDoNotStopWaitingForWhatASmallRowFollows(t *testing.T) {
+func TestStrictOwnersKeepWaitingForASmallRowsPredecessors(t *testing.T) {
 	x, _ := lagging(t, true)
 	x.machines[b].cfg.Strict = true
 	list := x.stores[b].rows["k"].ToLarge(1).Summary()

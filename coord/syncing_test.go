@@ -7,8 +7,8 @@ import (
 	"shoal/ring"
 )
 
-// fill starts a full sync of a node's replica, and tells the others if told is set.
-func (x *cluster) fill(n int, on, told bool) {
+// setFullSync starts or ends a full sync of a replica, and tells the other nodes if told is set.
+func (x *cluster) setFullSync(n int, on, told bool) {
 	x.stores[n].replica.Syncing = on
 	x.inSync[n] = false
 	if !told {
@@ -30,21 +30,21 @@ func (x *cluster) fill(n int, on, told bool) {
 // know. No client gets an error while W other owners are up.
 func TestASyncingReplicaCountsTowardNoQuorum(t *testing.T) {
 	for _, told := range []bool{true, false} {
-		for _, filling := range []int{a, b} {
+		for _, syncing := range []int{a, b} {
 			x := newCluster(t)
 			x.expect(x.do(d, plainSet("old")), wire.OK)
-			before := x.stores[filling].replica.Clock.Clone()
-			x.fill(filling, true, told)
+			before := x.stores[syncing].replica.Clock.Clone()
+			x.setFullSync(syncing, true, told)
 			for at := range x.machines {
 				x.expect(x.do(at, plainSet("v")), wire.OK)
 				x.expect(x.do(at, vset("s", nil)), wire.OK)
 				if r := x.do(at, op("get")); r.Status != wire.OK || !r.Found() {
-					t.Fatalf("told %v, filling %d, at %d: %+v", told, filling, at, r)
+					t.Fatalf("told %v, syncing %d, at %d: %+v", told, syncing, at, r)
 				}
 				x.expect(x.do(at, op("del")), wire.OK)
 			}
-			if after := x.stores[filling].replica.Clock; !after.Equal(&before) {
-				t.Errorf("told %v: owner %d took a write while it is being filled", told, filling)
+			if after := x.stores[syncing].replica.Clock; !after.Equal(&before) {
+				t.Errorf("told %v: owner %d took a write while it is in a full sync", told, syncing)
 			}
 		}
 	}
@@ -53,9 +53,9 @@ func TestASyncingReplicaCountsTowardNoQuorum(t *testing.T) {
 func TestWithTwoSyncingThereAreNoReplicas(t *testing.T) {
 	for _, told := range []bool{true, false} {
 		x := newCluster(t)
-		x.down(d) // there is nobody to keep a hint
-		x.fill(a, true, told)
-		x.fill(b, true, told)
+		x.down(d) // no fallback is left for a hint
+		x.setFullSync(a, true, told)
+		x.setFullSync(b, true, told)
 		if r := x.do(c, plainSet("v")); told && r.Status != wire.NoReplicas ||
 			!told && r.Status != wire.Uncertain && r.Status != wire.NoReplicas {
 			t.Fatalf("told %v: status %d", told, r.Status)
@@ -68,7 +68,7 @@ func TestWithAllSyncingRequestsFail(t *testing.T) {
 	for _, told := range []bool{true, false} {
 		x := newCluster(t)
 		for _, n := range []int{a, b, c} {
-			x.fill(n, true, told)
+			x.setFullSync(n, true, told)
 		}
 		for at := range x.machines {
 			x.expect(x.do(at, op("get")), wire.ClusterDown)
@@ -80,16 +80,16 @@ func TestWithAllSyncingRequestsFail(t *testing.T) {
 // A report of a full sync lasts as long as the connection, and an older one does not override a newer one.
 func TestAPeersReportOfItsFullSyncs(t *testing.T) {
 	x := newCluster(t)
-	x.fill(a, true, true)
-	x.fill(a, false, true)
+	x.setFullSync(a, true, true)
+	x.setFullSync(a, false, true)
 	x.machines[b].Step(x.now, x.ids[a], []wire.Message{{Kind: wire.MsgSyncing, ID: 1, Blob: []byte{1}}}) // late
 	if !x.machines[b].View.reaches(x.ids[a], 0) {
 		t.Fatal("an older word counts")
 	}
-	x.fill(a, true, true)
+	x.setFullSync(a, true, true)
 	if x.machines[b].View.reaches(x.ids[a], 0) || !x.machines[b].View.reaches(x.ids[a], 9) ||
 		!x.machines[b].View.reaches(x.ids[c], 0) {
-		t.Fatal("which replica is being filled?")
+		t.Fatal("which replica is in a full sync?")
 	}
 	x.machines[b].Down(x.now, x.ids[a])
 	x.machines[b].Up(x.ids[a])
@@ -114,7 +114,7 @@ func TestAnOperationUnderWayMovesToAnotherOwner(t *testing.T) {
 			t.Fatal("answered without the others")
 		}
 		x.inSync[b] = true
-		x.fill(a, true, true)
+		x.setFullSync(a, true, true)
 		x.held = map[[2]int]bool{}
 		x.machines[a].Down(x.now, x.ids[b]) // whatever makes it look again
 		x.machines[a].Up(x.ids[b])
@@ -141,7 +141,7 @@ func TestAnOwnerThatIsNotInSyncLeavesCoordinatingToOthers(t *testing.T) {
 		t.Fatal("it coordinated")
 	}
 	if x.stores[a].rows["k"].Find(x.stores[b].rows["k"].Versions[0].Dot) == nil {
-		t.Fatal("it is a place all the same")
+		t.Fatal("it counts as a copy all the same")
 	}
 }
 

@@ -41,7 +41,7 @@ func newView(l *local) View {
 	}
 }
 
-// connected records that a peer has connected or disconnected. What it reported on an earlier connection is void.
+// connected records that a peer has connected or disconnected. Its reports on an earlier connection are void.
 func (v *View) connected(peer ring.NodeID, up bool) {
 	v.up[peer] = up
 	if !up {

@@ -57,7 +57,7 @@ func TestReadersOfAStream(t *testing.T) {
 	r.write("xadd 1-1 f v")
 	r.waits(1, "")
 	r.waits(2, "")
-	r.called(1, 2) // an entry may have come while they were on their way
+	r.called(1, 2) // an entry may have arrived while they were registering
 	r.waits(1, "")
 	r.waits(2, "")
 	r.called()

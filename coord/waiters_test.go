@@ -11,8 +11,8 @@ import (
 	"shoal/ring"
 )
 
-// hall is nodes whose clients wait for keys, which are lists of so many items.
-type hall struct {
+// waitWorld is a set of nodes whose clients block on keys. Each key is a list, modelled by its length.
+type waitWorld struct {
 	t     *testing.T
 	r     *rand.Rand
 	now   int64
@@ -39,8 +39,8 @@ type run struct {
 	key int
 }
 
-func newHall(t *testing.T, seed int64) *hall {
-	h := &hall{
+func newWaitWorld(t *testing.T, seed int64) *waitWorld {
+	h := &waitWorld{
 		t: t, r: rand.New(rand.NewSource(seed)), now: 1_000_000, up: map[[2]ring.NodeID]bool{},
 		wires: map[[2]ring.NodeID][]wire.Message{}, items: map[string]int{},
 	}
@@ -68,15 +68,15 @@ func newHall(t *testing.T, seed int64) *hall {
 	return h
 }
 
-// reaches is the node that coordinates, as far as another knows.
-func (h *hall) reaches(id ring.NodeID) ring.NodeID {
+// reaches returns the coordinator, as far as a node knows.
+func (h *waitWorld) reaches(id ring.NodeID) ring.NodeID {
 	if id == h.first || h.up[[2]ring.NodeID{id, h.first}] {
 		return h.first
 	}
 	return id
 }
 
-func (h *hall) link(a, b ring.NodeID, up bool) {
+func (h *waitWorld) link(a, b ring.NodeID, up bool) {
 	for _, x := range [][2]ring.NodeID{{a, b}, {b, a}} {
 		h.up[x] = up
 		h.wires[x] = nil
@@ -88,7 +88,7 @@ func (h *hall) link(a, b ring.NodeID, up bool) {
 	}
 }
 
-func (h *hall) wait(node int, keys ...string) *client {
+func (h *waitWorld) wait(node int, keys ...string) *client {
 	g := &client{node: node}
 	for _, k := range keys {
 		g.keys = append(g.keys, []byte(k))
@@ -101,7 +101,7 @@ func (h *hall) wait(node int, keys ...string) *client {
 	return g
 }
 
-func (h *hall) push(key string, n int) {
+func (h *waitWorld) push(key string, n int) {
 	h.items[key] += n
 	for _, w := range h.nodes {
 		w.Changed([]byte(key))
@@ -110,7 +110,7 @@ func (h *hall) push(key string, n int) {
 }
 
 // settle ends the tick of every node.
-func (h *hall) settle() {
+func (h *waitWorld) settle() {
 	for i, w := range h.nodes {
 		w.Settle()
 		for _, o := range w.Outs() {
@@ -129,9 +129,9 @@ func (h *hall) settle() {
 	}
 }
 
-// step lets one thing happen: a link delivers what it has, or the oldest command takes an item. It reports false when
-// there is nothing.
-func (h *hall) step() bool {
+// step runs one event: a link delivers its messages, or the oldest command takes an item. It returns false if there is
+// none.
+func (h *waitWorld) step() bool {
 	var links [][2]ring.NodeID
 	for a := range ring.NodeID(3) {
 		for b := range ring.NodeID(3) {
@@ -165,8 +165,8 @@ func (h *hall) step() bool {
 	return true
 }
 
-// quiet lets everything happen, and time pass.
-func (h *hall) quiet(ms int64) {
+// quiet runs all events, and lets time pass.
+func (h *waitWorld) quiet(ms int64) {
 	for end := h.now + ms; h.now < end; h.now += 100 {
 		for _, w := range h.nodes {
 			w.Tick(h.now)
@@ -179,7 +179,7 @@ func (h *hall) quiet(ms int64) {
 
 func TestTheLongestWaitIsServedFirst(t *testing.T) {
 	for seed := range int64(50) {
-		h := newHall(t, seed)
+		h := newWaitWorld(t, seed)
 		var all []*client
 		for i := range 9 {
 			h.now++
@@ -198,7 +198,7 @@ func TestTheLongestWaitIsServedFirst(t *testing.T) {
 
 // The queue is ordered by waiting time, even after a change of coordinator.
 func TestTheQueueOrderOutlivesTheCoordinator(t *testing.T) {
-	h := newHall(t, 1)
+	h := newWaitWorld(t, 1)
 	first := h.first
 	others := slices.DeleteFunc([]ring.NodeID{1, 2, 3}, func(id ring.NodeID) bool { return id == first })
 	var all []*client
@@ -221,7 +221,7 @@ func TestTheQueueOrderOutlivesTheCoordinator(t *testing.T) {
 
 // A client whose node is paused does not delay the others for long.
 func TestATurnIsLost(t *testing.T) {
-	h := newHall(t, 1)
+	h := newWaitWorld(t, 1)
 	h.wait(0, "k")
 	h.now++
 	h.wait(1, "k")
@@ -240,7 +240,7 @@ func TestATurnIsLost(t *testing.T) {
 func TestNoClientStaysBlockedOnANonEmptyList(t *testing.T) {
 	served := 0
 	for seed := range int64(300) {
-		h := newHall(t, seed)
+		h := newWaitWorld(t, seed)
 		keys := []string{"k", "l", "m"}
 		for range 60 {
 			h.now += int64(h.r.Intn(300))
@@ -280,7 +280,7 @@ func TestNoClientStaysBlockedOnANonEmptyList(t *testing.T) {
 
 // A client that times out continues at once, possibly before the tick in which it left has ended.
 func TestAClientThatLeftMayReuseItsBuffer(t *testing.T) {
-	h := newHall(t, 1)
+	h := newWaitWorld(t, 1)
 	w, key := h.nodes[h.first%3], []byte("jobs") // not the coordinator
 	id := w.Wait(h.now, types.Wait{Kind: causal.KindList, Keys: [][]byte{key}})
 	w.Reset()
@@ -292,7 +292,7 @@ func TestAClientThatLeftMayReuseItsBuffer(t *testing.T) {
 }
 
 func TestATurnThatArrivesDuringARunGetsItsOwnRun(t *testing.T) {
-	h := newHall(t, 1)
+	h := newWaitWorld(t, 1)
 	remote := int(h.first) % 3 // the node after the coordinator
 	c, w := h.wait(remote, "jobs"), h.nodes[remote]
 	turn := []wire.Message{{Kind: wire.MsgTurn, ID: c.id, Key: []byte("jobs")}}

@@ -134,7 +134,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{ // with corrupt rows, the oracle allows expired versions to be missing
 		"a corrupt row is restored without its versions that have a TTL", "antientropy/compare_restore.go",
 		"in = unexpired(r.rep, row, in, r.expired)", "in = unexpired(r.rep, row, in, never)",
-		"./test/sim", "TestSeeds -with=damages -seeds=100000",
+		"./test/sim", "TestSeeds -with=corruption -seeds=100000",
 	},
 	{
 		"a buffered delta starts only one sync", "coord/causal_buffer_deltas.go",
@@ -149,7 +149,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"small rows wait no longer than a summary in their message", "coord/causal_buffer_rows.go",
 		"b.onlySummary && !b.heavy", "b.partial && !b.heavy",
-		"./coord", "TestStrictOwnersDoNotStopWaitingForWhatASmallRowFollows",
+		"./coord", "TestStrictOwnersKeepWaitingForASmallRowsPredecessors",
 	},
 	{
 		"a summary is accepted without comparing its digest", "internal/causal/summary.go",
@@ -159,7 +159,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"an owner acknowledges a summary that it cannot resolve", "coord/responder_write.go",
 		"rep.Lacks(own, *in) || !own.Resolves(*in):", "!in.IsSummary() && rep.Lacks(own, *in):",
-		"./coord", "TestWhatNoSyncBringsIsWrittenBackInFull",
+		"./coord", "TestRowsThatNoSyncBringsAreWrittenBackInFull",
 	},
 	{
 		"a summary stops waiting when a sync comes in pieces", "coord/causal_buffer_rows.go",
@@ -226,7 +226,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"a first owner is assumed to have all that it wrote before a restart", "coord/grants.go",
 		"x.boot != boot", "false",
-		"./coord", "TestWhatAnEarlierBootOfTheFirstOwnerWroteIsForeign",
+		"./coord", "TestWritesOfTheFirstOwnersEarlierBootAreForeign",
 	},
 	{
 		"the copy of a write never waits for a transaction", "coord/causal_buffer_rows.go",
@@ -306,7 +306,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"keys that were only watched are not read again", "coord/watch.go",
 		"!unchanged(row, was.Row, p.attempt.dot.Actor)", "row.Large()",
-		"./coord", "TestOfTwoGroupsThatCompareTwoKeysAndWriteOneEachNotBothAreDone",
+		"./coord", "TestWatchPreventsWriteSkew",
 	},
 	{
 		"the renewal of a lock is not voted on", "internal/types/group.go",
@@ -336,7 +336,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"a SET that was incremented is written again", "coord/retry.go",
 		", builtOn(row, first, last):", ":",
-		"./coord", "TestWhatWasBuiltOnIsNotWrittenAgain",
+		"./coord", "TestAWriteThatALaterOneDependsOnIsNotRetried",
 	},
 	{
 		"a chain with a condition and an overwrite is evaluated again", "coord/conditional.go",
@@ -346,7 +346,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"a transaction detects rivals by the number of versions", "coord/conditional.go",
 		"unchanged(*row, *was, actor)", "true",
-		"./coord", "TestOfTwoGroupsThatCompareAHashAndWriteOtherFieldsOneIsDone",
+		"./coord", "TestOfTwoGroupsThatWatchAHashAndWriteDifferentFieldsOneCommits",
 	},
 	{
 		"a node with a wrong clock restores a row without versions that have a TTL", "antientropy/compare_restore.go",

@@ -30,8 +30,8 @@ const absentKey, absenceResult = "{absent}key", "{absent}result"
 // shapeAbsences requires overlapping strict quorums, and disks that keep what they have acknowledged.
 func shapeAbsences(c *Config, r *random) bool {
 	c.clients, c.cuts, c.load, c.expiry = r.between(3, 5), c.faults, 9000, true
-	c.compares, c.damages, c.disks, c.backups, c.losses, c.jumps = 0, 0, false, false, false, 0
-	c.reapEvery = min(c.reapEvery, 300)
+	c.compares, c.corruptions, c.disks, c.backups, c.losses, c.jumps = 0, 0, false, false, false, 0
+	c.gcEvery = min(c.gcEvery, 300)
 	c.focusOnRivals(r)
 	return c.strict && c.r+c.w > c.n && 2*c.w > c.n && !c.force && !c.judges
 }

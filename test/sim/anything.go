@@ -48,7 +48,7 @@ func (w *World) anyCommand() *types.Command {
 	}
 }
 
-// anyArgs makes arguments. Times are such that nothing ends while the world runs.
+// anyArgs generates arguments. TTLs are so long that nothing expires while the world runs.
 func (w *World) anyArgs(op *operation, list []types.Argument) (args [][]byte) {
 	number := func(n int) { args = append(args, strconv.AppendInt(nil, int64(n), 10)) }
 	for _, a := range list {
@@ -79,7 +79,7 @@ func (w *World) anyArgs(op *operation, list []types.Argument) (args [][]byte) {
 	return args
 }
 
-// reference runs what a world without faults was asked on a single row for each key.
+// reference runs the commands of a world without faults on a single row for each key.
 type reference struct {
 	rows    map[string]causal.Row
 	replica causal.Replica
@@ -119,7 +119,7 @@ func (m *model) refer(op *operation) {
 	}
 }
 
-// alike compares what two operations answer, which may be chains.
+// alike compares the replies of two operations, which may be chains.
 func alike(a, b types.Reply, chain bool) bool {
 	if !chain || a.Form != types.Raw || b.Form != types.Raw {
 		return same(a, b)
@@ -135,8 +135,8 @@ func alike(a, b types.Reply, chain bool) bool {
 	return len(a.Value) == len(b.Value)
 }
 
-// same compares replies. What is left of an expiry may differ by clocks and by the time that an answer takes, and the
-// order of elements by who wrote them.
+// same compares replies. A remaining TTL may differ by clock skew and latency, and the order of elements depends on
+// which node wrote them.
 func same(a, b types.Reply) bool {
 	if a.Form == types.Tree && b.Form == types.Tree {
 		x, y := integersIn(a.Value), integersIn(b.Value)
@@ -184,7 +184,7 @@ func sameDump(a, b []byte) bool {
 	return len(list) > 0 && slices.Equal(list, elements(b))
 }
 
-// unordered writes an answer so that its order does not count.
+// unordered formats a reply so that the order of its elements does not matter.
 func unordered(tree []byte) string {
 	words := strings.Split(string(types.AppendTree(nil, tree, 2)), "\r\n")
 	slices.Sort(words)

@@ -6,8 +6,8 @@ import (
 	"shoal/internal/wire"
 )
 
-// In some worlds every third value that is written is large: a frame with it takes longer than an operation may, is
-// overtaken by small ones, and is lost with a connection that ends meanwhile.
+// In some worlds every third written value is large. Its frame takes longer than an operation's deadline, is overtaken
+// by small frames, and is lost if its connection ends meanwhile.
 const (
 	bulkValue = 1500 // bytes
 	bulkFree  = 500  // and a frame of more is large
@@ -39,7 +39,7 @@ func (c *Config) frameBytes() int {
 // large reports whether a frame travels in pieces.
 func (c *Config) large(frame []byte) bool { return c.bulk && len(frame) > bulkFree }
 
-// travels is how long the pieces of a frame take, ms.
+// travels returns the transit time of a frame's pieces, in ms.
 func (w *World) travels(frame []byte) int64 {
 	if !w.cfg.large(frame) {
 		return 0
@@ -47,7 +47,7 @@ func (w *World) travels(frame []byte) int64 {
 	return int64(w.rand.between(0, bulkValue*4/5))
 }
 
-// padded is the value of an operation, large if it is its turn.
+// padded returns the value of an operation, which is large for every third one.
 func (w *World) padded(op *operation) string {
 	if w.cfg.bulk && op.id%3 == 0 && (op.code == opSet || op.code == opVSet) {
 		return op.value + strings.Repeat(" ", bulkValue)

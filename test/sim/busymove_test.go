@@ -16,7 +16,7 @@ func busyPartition(t testing.TB, keys int) *history {
 	})
 }
 
-// writesUntil has a node write the keys in turn, one every 4 ms, until something is so. It allows 6 s for that.
+// writesUntil has a node write the keys in turn, one every 4 ms, until a condition holds. It allows 6 s for that.
 func (h *history) writesUntil(at int, what string, is func() bool) {
 	h.t.Helper()
 	for limit := h.now + 6000; !is(); h.advance(h.now + 4) {

@@ -8,7 +8,8 @@ import (
 	"shoal/internal/wire"
 )
 
-// checkVersions proves that one dot names one value for ever, and that nothing is stored that nobody wrote.
+// checkVersions checks that a dot always names the same value, and that every stored version was written by a
+// coordinator.
 func (o *oracle) checkVersions(d *disk, key string, row causal.Row) {
 	for i := range row.Versions {
 		v := &row.Versions[i]
@@ -23,18 +24,18 @@ func (o *oracle) checkVersions(d *disk, key string, row causal.Row) {
 	}
 }
 
-// checkRow proves, for each single change of a row, that a version leaves only for one that had seen it, that none
-// stands beside one that had seen it, and that a plain write replaced whatever its own life had written before
-// (hence: siblings of plain writes <= incarnations that coordinated).
+// checkRow checks each change of a row. A version is replaced only by one that had seen it, and is never a sibling of
+// one that had seen it. A plain write replaces all earlier versions of its own actor, so plain writes have at most one
+// sibling per coordinating actor.
 func (o *oracle) checkRow(d *disk, r *replica, key string, before, after causal.Row) {
 	for i := range before.Versions {
 		dot := before.Versions[i].Dot
 		f := o.byDot[dot]
-		if f == nil || after.Find(dot) != nil || f.reaped || f.forgotten || outdated(&before.Versions[i], after) {
+		if f == nil || after.Find(dot) != nil || f.collected || f.forgotten || outdated(&before.Versions[i], after) {
 			continue
 		}
-		// A damaged row is mended without what has ended for everybody, which then goes elsewhere, too.
-		if end := before.Versions[i].Expiry; o.w.cfg.damages > 0 && end != 0 && end <= o.w.now+epochMs-2*skewBound {
+		// The repair of a corrupt row omits versions that have expired on all nodes, which removes them elsewhere too.
+		if end := before.Versions[i].Expiry; o.w.cfg.corruptions > 0 && end != 0 && end <= o.w.now+epochMs-2*skewBound {
 			continue
 		}
 		if !o.seenByOneOf(f, after) && !o.flushed(f) && !o.overruled(f) {
@@ -43,8 +44,8 @@ func (o *oracle) checkRow(d *disk, r *replica, key string, before, after causal.
 		}
 	}
 	if r.Learner == causal.LearnerRetired || r.Learner == causal.LearnerReady && o.behind(d, key) {
-		// Nobody reads it, and it may lack a deletion that the owners have reaped: what it offers them they drop by
-		// their clocks. Before it acts again it is filled.
+		// No read uses this replica, and it may lack a deletion that the owners have collected. Their clocks reject the
+		// stale versions that it offers, and it takes a full sync before it serves again.
 		return
 	}
 	for i := range after.Versions {
@@ -52,7 +53,7 @@ func (o *oracle) checkRow(d *disk, r *replica, key string, before, after causal.
 		if f == nil {
 			continue
 		}
-		if o.seenByOneOf(f, after) && !(f.gone() && f.reaped) && !o.flushed(f) { // the flush itself may come later
+		if o.seenByOneOf(f, after) && !(f.gone() && f.collected) && !o.flushed(f) { // the flush itself may come later
 			o.w.fail("revived: node %d stores %s of key %s (%s) beside a version that had seen it: %s",
 				d.node, o.name(f.dot), key, f.value, o.names(after))
 		}
@@ -61,14 +62,14 @@ func (o *oracle) checkRow(d *disk, r *replica, key string, before, after causal.
 			g := o.byDot[after.Versions[j].Dot]
 			if g != nil && g.dot.Actor == f.dot.Actor && f.op.plain() && !after.Versions[i].IsTTL() &&
 				!after.Versions[j].IsTTL() {
-				o.w.fail("two siblings of one life: node %d stores plain write %s beside %s: %s",
+				o.w.fail("two siblings of one actor: node %d stores plain write %s beside %s: %s",
 					d.node, o.name(f.dot), o.name(g.dot), o.names(after))
 			}
 		}
 	}
 }
 
-// behind reports whether a disk's replica lacks something that another replica has forgotten.
+// behind reports whether a disk's replica lacks a dot below another replica's GC watermark.
 func (o *oracle) behind(d *disk, key string) bool {
 	p := o.w.partition(key)
 	return slices.ContainsFunc(o.w.nodes, func(n *node) bool {
@@ -76,7 +77,7 @@ func (o *oracle) behind(d *disk, key string) bool {
 	})
 }
 
-// outdated reports whether a version says when elements end, and a row has a newer one that does.
+// outdated reports whether v is a TTL version, and the row has a newer one.
 func outdated(v *causal.Version, row causal.Row) bool {
 	return v.IsTTL() && slices.ContainsFunc(row.Versions, func(x causal.Version) bool {
 		return x.IsTTL() && x.HLC > v.HLC
@@ -92,7 +93,7 @@ func (o *oracle) seenByOneOf(f *fact, row causal.Row) bool {
 	return false
 }
 
-// flushed reports whether some flush that was begun had seen the fact: its effect may travel in rows' vectors.
+// flushed reports whether any started flush had seen the fact. Its effect may travel in the vectors of rows.
 func (o *oracle) flushed(f *fact) bool {
 	return f.killed && slices.ContainsFunc(o.facts, func(x *fact) bool { return x.flush && x.seen.has(f.n) })
 }
@@ -101,14 +102,14 @@ func (o *oracle) flushed(f *fact) bool {
 func (o *oracle) checkDiscarded(d *disk, f *fact, before, after causal.Row) {
 	for i := range before.Versions {
 		x := o.byDot[before.Versions[i].Dot]
-		if x != nil && after.Find(x.dot) == nil && !f.seen.has(x.n) && !x.reaped && !x.forgotten {
+		if x != nil && after.Find(x.dot) == nil && !f.seen.has(x.n) && !x.collected && !x.forgotten {
 			o.w.fail("unseen sibling removed: op %d on node %d removed %s (%s), which its context had not seen",
 				f.op.id, d.node, o.name(x.dot), x.value)
 		}
 	}
 }
 
-// ended is told of every result that a client gets.
+// ended is called with every result that a client gets.
 func (o *oracle) ended(op *operation) {
 	r := &op.result
 	if op.status == wire.OK || op.status == wire.Uncertain {
@@ -116,14 +117,14 @@ func (o *oracle) ended(op *operation) {
 			if op.status == wire.OK && !f.withdrawn {
 				f.acked, f.ackedAt = true, o.w.now
 				o.w.checkTold(f)
-				o.checkPlaces(f)
+				o.checkCopyCount(f)
 			}
 		}
 	} else if len(op.facts) > 0 {
 		o.w.fail("written after a refusal: op %d wrote %s and was answered with status %d %s",
 			op.id, o.name(op.facts[0].dot), op.status, r.Err)
 	}
-	if op.status != wire.OK || op.any || op.claims() {
+	if op.status != wire.OK || op.any || op.conditional() {
 		return
 	}
 	if op.collection != nil {
@@ -155,7 +156,8 @@ func (o *oracle) ended(op *operation) {
 	}
 }
 
-// shownBy lists what a read shows; for GET the newest fact with the value (a change of expiry repeats the value).
+// shownBy lists the facts that a read returned. For GET that is the newest fact with the value, because a TTL change
+// repeats the value.
 func (o *oracle) shownBy(op *operation) (out []*fact) {
 	if op.code == opVGet {
 		for i := range op.siblings {
@@ -173,9 +175,10 @@ func (o *oracle) shownBy(op *operation) (out []*fact) {
 	return out
 }
 
-// read proves, where every answered read had R owners (strict worlds, and worlds without faults): it shows no value
-// that an acknowledged write had replaced when the read began (stale), and lacks none that was acknowledged by then
-// (missed) or, where R >= W, shown by then (unshown), unless a write that had seen it is shown or a delete had seen it.
+// read checks a read in worlds where every answered read had R owners: strict ones, and those without faults. It must
+// return no value that an acknowledged write had replaced when it began ("stale"). It must not lack a value that was
+// acknowledged by then ("missed") or, if R >= W, returned by then ("unshown"), unless it returns a write that had seen
+// that value, or a deletion had seen it.
 func (o *oracle) read(op *operation) {
 	shown := o.shownBy(op)
 	var closure set
@@ -217,19 +220,19 @@ func (o *oracle) read(op *operation) {
 		}
 	}
 	for _, f := range shown {
-		if !f.shown && o.w.cfg.r >= o.w.cfg.w && (op.code == opVGet || len(o.byValue[f.value]) == 1) && o.stands(f) {
+		if !f.shown && o.w.cfg.r >= o.w.cfg.w && (op.code == opVGet || len(o.byValue[f.value]) == 1) && o.exists(f) {
 			f.shown, f.shownAt = true, o.w.now
 			o.w.checkTold(f)
 		}
 	}
 }
 
-// stands reports whether the fact is anywhere. A value that was on R owners when a read was decided, and that the
-// adversary took from all of them while the answer was on its way, is not held against them: until the answer came
-// nobody had promised it, so that mayLose did not know of it.
-func (o *oracle) stands(f *fact) bool { return o.standsElsewhere(nil, f) }
+// exists reports whether any node has the fact. The adversary may take a value from all R owners while the
+// reply of a read is in flight. That is no violation: the value was not promised until the reply arrived, so mayLose
+// did not protect it.
+func (o *oracle) exists(f *fact) bool { return o.existsElsewhere(nil, f) }
 
-// reflects reports whether a state contains the fact: it, or something that had seen it, stands in its row.
+// reflects reports whether a state contains the fact, or a write that had seen it.
 func (o *oracle) reflects(s state, f *fact) bool {
 	if hint := s.hints()[f.key]; o.holds(hint, f) {
 		return true
@@ -261,15 +264,15 @@ func (o *oracle) holds(row causal.Row, f *fact) bool {
 	return false
 }
 
-// mayLose is the adversary's word: a node may be left with a state only if each write that was, or may still be,
-// acknowledged loses no more than the W-1 places it may lose, or stands in some other place; so with each value that a
-// quorum read has shown.
+// mayLose limits the adversary. A node may be rolled back to a state only if each write that was or may still be
+// acknowledged loses at most W-1 copies, or has a copy elsewhere. The same holds for each value that a quorum read has
+// returned.
 func (o *oracle) mayLose(at *node, left state) bool {
 	for _, f := range o.facts {
-		if f.reaped && o.forgottenBy(at, left, f) && !o.processedElsewhere(at, f) {
-			return false // a deletion that no row shows any more: horizons and clocks are all that is left of it
+		if f.collected && o.forgottenBy(at, left, f) && !o.processedElsewhere(at, f) {
+			return false // a collected deletion survives only in GC watermarks and clocks
 		}
-		if f.reaped || f.op.done && !f.acked && !f.shown || !o.takenFrom(at, left, f) {
+		if f.collected || f.op.done && !f.acked && !f.shown || !o.takenFrom(at, left, f) {
 			continue
 		}
 		allowed := 0
@@ -279,10 +282,10 @@ func (o *oracle) mayLose(at *node, left state) bool {
 				allowed = min(f.want, o.w.promised(f.op.partition)) - 1
 			}
 		}
-		if o.w.cfg.moves > 0 && !o.standsElsewhere(at, f) {
+		if o.w.cfg.moves > 0 && !o.existsElsewhere(at, f) {
 			return false
 		}
-		if f.lost+1 > allowed && (o.w.cfg.careful || o.w.cfg.moves > 0 && allowed == 0 || !o.standsElsewhere(at, f)) {
+		if f.lost+1 > allowed && (o.w.cfg.careful || o.w.cfg.moves > 0 && allowed == 0 || !o.existsElsewhere(at, f)) {
 			return false
 		}
 	}
@@ -293,7 +296,7 @@ func (o *oracle) takenFrom(at *node, left state, f *fact) bool {
 	return o.reflects(at.disk.live, f) && !o.reflects(left, f)
 }
 
-// forgottenBy reports whether a node would go back to before it had processed a fact.
+// forgottenBy reports whether the rollback would take a node to before it had processed a fact.
 func (o *oracle) forgottenBy(at *node, left state, f *fact) bool {
 	p := f.op.partition
 	now, then := at.disk.live[p], left[p]
@@ -307,7 +310,7 @@ func (o *oracle) processedElsewhere(at *node, f *fact) bool {
 	})
 }
 
-// loses counts what mayLose has allowed.
+// loses records a loss that mayLose has allowed.
 func (o *oracle) loses(at *node, left state) {
 	for _, f := range o.facts {
 		if o.takenFrom(at, left, f) {
@@ -319,7 +322,7 @@ func (o *oracle) loses(at *node, left state) {
 	}
 }
 
-func (o *oracle) standsElsewhere(at *node, f *fact) bool {
+func (o *oracle) existsElsewhere(at *node, f *fact) bool {
 	return slices.ContainsFunc(o.w.nodes, func(n *node) bool {
 		return n != at && n.disk != nil && o.reflects(n.disk.live, f)
 	})
@@ -336,7 +339,7 @@ func (o *oracle) decided(epoch uint64, raw []byte, node int) {
 // equal reports whether all owners hold the same versions of every key (tombstones leave at different moments): G6.
 func (o *oracle) equal() bool {
 	for _, key := range o.w.keys {
-		var first []living
+		var first []liveVersion
 		for i, n := range o.w.ownersOf(key) {
 			here := o.live(n, key)
 			if i == 0 {
@@ -352,13 +355,13 @@ func (o *oracle) equal() bool {
 	return true
 }
 
-// living is a version, and when it ends: of an element another version may say that.
-type living struct {
+// liveVersion is a version with its expiry. For an element, a TTL version may set that.
+type liveVersion struct {
 	dot  causal.Dot
 	ends int64
 }
 
-func (o *oracle) live(n *node, key string) (out []living) {
+func (o *oracle) live(n *node, key string) (out []liveVersion) {
 	r := n.disk.live[o.w.partition(key)]
 	if r == nil {
 		return nil
@@ -366,14 +369,14 @@ func (o *oracle) live(n *node, key string) (out []living) {
 	row := r.View(r.rows[key])
 	for i := range row.Versions {
 		if v := &row.Versions[i]; row.Live(v, o.w.now+epochMs-2*skewBound) {
-			out = append(out, living{v.Dot, row.ExpiryOf(v)})
+			out = append(out, liveVersion{v.Dot, row.ExpiryOf(v)})
 		}
 	}
 	return out
 }
 
-// settled proves, once replicas are equal after the last fault: every acknowledged write is there or was replaced by
-// one that had seen it (G1), and nothing lives that an acknowledged write had seen (G2).
+// settled runs once replicas are equal after the last fault. It checks that every acknowledged write exists or was
+// replaced by one that had seen it (G1), and that no version is live that an acknowledged write had seen (G2).
 func (o *oracle) settled() {
 	if o.w.cfg.counts {
 		o.checkCounts()
@@ -396,7 +399,7 @@ func (o *oracle) settled() {
 		// All owners have the same values by now, but one may still lack both a value and the tombstone over it.
 		owners := o.w.ownersOf(f.key)
 		n, kept := owners[0], slices.ContainsFunc(owners, func(x *node) bool { return o.reflects(x.disk.live, f) })
-		if !f.gone() && !f.reaped && !f.forgotten && !o.over(f) && !kept && !o.flushed(f) && !o.overruled(f) {
+		if !f.gone() && !f.collected && !f.forgotten && !o.over(f) && !kept && !o.flushed(f) && !o.overruled(f) {
 			o.w.fail("LOST: %s of key %s (%s, op %d) was acknowledged; the owners hold %s",
 				o.name(f.dot), f.key, f.value, f.op.id, o.names(n.disk.live[f.op.partition].rows[f.key]))
 		}
@@ -408,8 +411,8 @@ func (o *oracle) settled() {
 	}
 }
 
-// over reports whether a fact's version has expired by every clock. It lives nowhere, and replicas are equal whether
-// they hold it or have taken in already what replaced it: see live.
+// over reports whether a fact's version has expired by every clock. It is live nowhere, so replicas count as equal
+// whether they hold it or its replacement: see live.
 func (o *oracle) over(f *fact) bool {
 	return f.expiry != 0 && f.expiry <= o.w.now+epochMs-2*skewBound
 }

@@ -20,8 +20,8 @@ type operation struct {
 	key        string
 	value      string
 	context    []byte
-	seen       set // VSET, VDEL: what the context had seen; VGET: what the answered one has
-	afterwards set // VSET: what the answered context has seen
+	seen       set // VSET, VDEL: facts that the context had seen; VGET: those of the returned one
+	afterwards set // VSET: facts that the returned context has seen
 	ttl        int64
 	keep       bool   // SET KEEPTTL
 	nx         bool   // SET NX
@@ -48,10 +48,10 @@ type operation struct {
 	facts      []*fact
 }
 
-// plain reports whether everything that the coordinator held is the context.
+// plain reports whether the operation's context is the coordinator's whole row.
 func (op *operation) plain() bool { return (op.code == opSet || op.code == opDel) && !op.nx && !op.any }
 
-// newest is what the operation wrote last to a key, nil: nothing.
+// newest returns the operation's last write to a key, or nil.
 func (op *operation) newest(key string) *fact {
 	for _, f := range slices.Backward(op.facts) {
 		if f.key == key {
@@ -70,8 +70,7 @@ var (
 	opKeep              = types.Named("conflicts|keep")
 )
 
-// wire is the operation in memory of its own. relative leaves it to the coordinator's clock when the operation's time
-// ends.
+// wire returns the operation in memory of its own. With relative, the coordinator's clock determines its deadline.
 func (op *operation) wire(now int64, relative bool) wire.Op {
 	x := wire.Op{Code: op.code, Partition: op.partition, Lock: op.lock, Unlock: op.unlock, ReadOne: op.readOne}
 	if op.key != "" {
@@ -88,7 +87,7 @@ func (op *operation) wire(now int64, relative bool) wire.Op {
 		}
 		return x
 	}
-	if op.claims() {
+	if op.conditional() {
 		add(op.lockArgs()...)
 		return x
 	}
@@ -126,7 +125,7 @@ type client struct {
 	contexts []held
 }
 
-// held is a context that a client was given.
+// held is a context that a client has received.
 type held struct {
 	key   string
 	bytes []byte
@@ -165,7 +164,7 @@ func (w *World) next(c *client) {
 	n.take(input{kind: evClient, ops: list})
 }
 
-// shown is what a trace says that an operation writes.
+// shown returns the operation's value as a trace prints it.
 func (op *operation) shown() string {
 	if op.args == nil {
 		return op.value
@@ -188,7 +187,7 @@ func (w *World) draw(c *client) []*operation {
 	if w.pairs != nil && (len(c.keys) == 0 || r.percent(70)) {
 		return w.pairs.draw(c)
 	}
-	keys := slices.DeleteFunc(slices.Clone(c.keys), w.rests)
+	keys := slices.DeleteFunc(slices.Clone(c.keys), w.isIdle)
 	var out []*operation
 	for range 1 + r.below(20)/17 {
 		if len(keys) == 0 {
@@ -295,7 +294,7 @@ func (w *World) newOp(code types.Code, key string) *operation {
 	return op
 }
 
-// finished takes a result to its client.
+// finished delivers a result to its client.
 func (w *World) finished(op *operation, r wire.Result) {
 	op.done, op.status, op.result = true, r.Status, r
 	op.decode(w)
@@ -340,7 +339,7 @@ func (w *World) finished(op *operation, r wire.Result) {
 	w.released(c)
 }
 
-// decode reads what clients look at in an answer.
+// decode extracts the parts of a reply that clients use.
 func (op *operation) decode(w *World) {
 	switch {
 	case op.status != wire.OK:
@@ -365,7 +364,7 @@ func (w *World) released(c *client) {
 	}
 }
 
-// disconnected: the node of these operations is gone, and the client will not know what became of them.
+// disconnected ends the operations of a node that has stopped. Their clients never learn the outcome.
 func (w *World) disconnected(n *node) {
 	for _, op := range w.ops {
 		if op.node == n.index && op.code == types.Reclaim && !op.done { // it has no client

@@ -9,7 +9,7 @@ import (
 	"shoal/ring"
 )
 
-// Owners garbage-collect a deletion at different moments. In these histories the test decides who has done so.
+// Owners garbage-collect a deletion at different moments. In these histories the test decides which have done so.
 
 // newHistoryWithTwoKeys makes a world in which {k}from is a hash, and {k}to does not exist.
 func newHistoryWithTwoKeys(t *testing.T, large bool) *history {
@@ -37,7 +37,7 @@ func (h *history) collect(key string, nodes ...int) {
 
 // A write carries the key's TTL version along, even a closed one. Owners that have collected it must still vote for
 // that write, and for later ones.
-func TestOwnersVoteForAWriteThatCarriesWhatTheyHaveCollected(t *testing.T) {
+func TestOwnersVoteForAWriteThatCarriesACollectedTTL(t *testing.T) {
 	for _, first := range [][]string{
 		{"renamenx", "{k}from", "{k}to"}, {"copy", "{k}from", "{k}to"}, {"hsetnx", "{k}to", "f", "1"},
 	} {

@@ -8,8 +8,8 @@ import (
 	"shoal/ring"
 )
 
-// A TTL change copies a string. The oracle proves both halves of the rule for copies: none stands beside a write that
-// removed its value, and none is dropped unless somebody removed or replaced that value.
+// A TTL change copies a string. The oracle checks both halves of the rule for copies: a copy is never a sibling of a
+// write that removed its value, and is dropped only if a write removed or replaced that value.
 
 // shapeSessions makes TTL changes frequent, and concurrent with other writes, in some worlds with TTLs and faults.
 func (c *Config) shapeSessions(r *random) {
@@ -34,7 +34,7 @@ func (w *World) drawSession(key string) *operation {
 // lineage is what the oracle knows about a fact's part in that rule.
 type lineage struct {
 	origin  *fact // of a copy: the fact that first held its value
-	buries  bool  // it is the tombstone of a replica that dropped a copy
+	buries  bool  // it is the tombstone that a replica wrote for a dropped copy
 	removal bool  // it may have been written over a deletion or a live value, rather than over an expired one
 	ended   set   // the origins of the values that it has certainly removed, directly or through what it replaced
 }
@@ -67,7 +67,7 @@ func (o *oracle) replacedFacts(before, after causal.Row) (gone []*fact) {
 // noteLineage fills in the lineage of the new version v.
 func (o *oracle) noteLineage(d *disk, f *fact, v *causal.Version, before, after causal.Row) {
 	gone := o.replacedFacts(before, after)
-	gated := o.w.cfg.foundingLevel() < ring.Level3
+	gated := o.w.cfg.initialLevel() < ring.Level3
 	changesTTL := !gated && isString(f.kind) && (f.op.code == opExpire || f.op.code == opPersist)
 	for _, x := range gone {
 		if x.value == f.value && (v.Origin == nil && changesTTL || v.Origin != nil && v.Origin.Dot == x.source().dot) {
@@ -111,7 +111,7 @@ func (o *oracle) holdsValue(row causal.Row, origin, written *fact) bool {
 func overrules(g, f *fact) bool {
 	x := f.origin
 	return x != nil && g.key == f.key && g.removal && g.source() != x && !f.seen.has(g.n) &&
-		(g.seen.has(x.n) || x.reaped || x.forgotten)
+		(g.seen.has(x.n) || x.collected || x.forgotten)
 }
 
 // overruled reports whether a fact is a copy that a write or a flush overrules.
@@ -123,11 +123,11 @@ func (o *oracle) overruled(f *fact) bool {
 // removedWithoutTrace reports whether a fact is a copy whose value was removed by something that rows need not show: a
 // flush, or a write that has been garbage-collected.
 func (o *oracle) removedWithoutTrace(f *fact) bool {
-	collected := func(g *fact) bool { return (g.reaped || g.forgotten) && overrules(g, f) }
+	collected := func(g *fact) bool { return (g.collected || g.forgotten) && overrules(g, f) }
 	return f.origin != nil && (o.flushed(f.origin) || slices.ContainsFunc(o.facts, collected))
 }
 
-// checkCopies proves that no copy stands beside a write that has removed its value.
+// checkCopies checks that no copy is a sibling of a write that has removed its value.
 func (o *oracle) checkCopies(d *disk, f *fact, row causal.Row) {
 	if f.origin == nil {
 		return
@@ -140,9 +140,9 @@ func (o *oracle) checkCopies(d *disk, f *fact, row causal.Row) {
 	}
 }
 
-// bury learns of the tombstone that a replica writes when it drops a copy. The copy may have been in the incoming row
-// only, so the vector tells which copies the tombstone has seen.
-func (o *oracle) bury(d *disk, p ring.Partition, key string, v *causal.Version, after causal.Row) {
+// noteDroppedCopy records the tombstone that a replica writes when it drops a copy. The copy may have been in the
+// incoming row only, so the vector tells which copies the tombstone has seen.
+func (o *oracle) noteDroppedCopy(d *disk, p ring.Partition, key string, v *causal.Version, after causal.Row) {
 	op := &operation{id: -1, code: opDel, key: key, partition: p, any: true}
 	f, justified := &fact{n: len(o.facts), dot: v.Dot, key: key, op: op, kind: v.Kind, hlc: v.HLC, at: o.w.now}, false
 	for _, x := range o.facts {

@@ -38,13 +38,13 @@ func (h *history) diesWith(op *operation, away int64) {
 // revivesAfter returns whether the key exists when a node returns that died with an unanswered TTL change, and has
 // missed a removal.
 func revivesAfter(t testing.TB, level levelPlan, change func(*history) *operation, remove types.Code, away int64) bool {
-	h := newHistory(t, func(c *Config) { c.level, c.every, c.reapEvery, c.syncs = level, 300, 100, 100 })
+	h := newHistory(t, func(c *Config) { c.level, c.every, c.gcEvery, c.syncs = level, 300, 100, 100 })
 	h.session(10_000)
 	h.advance(h.now + 5000)
 	h.diesWith(change(h), away)
 	h.do(h.owner(1), remove)
 	h.advance(h.now + away + 1000)
-	h.rest()
+	h.converge()
 	return h.do(h.owner(0), opGet).result.Found()
 }
 
@@ -152,7 +152,7 @@ func TestAnUnansweredTTLChangeRevivesNoCounter(t *testing.T) {
 	h.diesWith(h.expireIn(1_000_000), 2000)
 	h.do(h.owner(1), opDel)
 	h.advance(h.now + 3000)
-	h.rest()
+	h.converge()
 	h.oracle.checkCounts()
 	if h.do(h.owner(0), opGet).result.Found() {
 		t.Error("the counter is back")

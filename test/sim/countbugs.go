@@ -8,7 +8,7 @@ import (
 	"shoal/internal/types"
 )
 
-// The planted bugs of counting lie in the commands.
+// The planted bugs of counters are injected into the commands.
 func init() {
 	plant := func(code types.Code, b Bug, wrong func(c *types.Call, right func(*types.Call))) {
 		cmd := code.Command()
@@ -38,7 +38,7 @@ func init() {
 		}
 	})
 	plant(opSet, CountForgottenBySet, func(c *types.Call, right func(*types.Call)) {
-		if len(c.Args) == 1 { // what has options looks at the key
+		if len(c.Args) == 1 { // a SET with options reads the key
 			c.Row.Versions = nil
 		}
 		right(c)

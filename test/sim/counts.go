@@ -9,8 +9,8 @@ import (
 	"shoal/internal/types"
 )
 
-// In some worlds keys are numbers, and most writes add to them. What must come out follows from the oracle's sets of
-// what each write had seen: the newest SET, and every increment, that no SET or DEL had seen.
+// In some worlds keys are counters, and most writes increment them. The expected value follows from the oracle's record
+// of what each write had seen: the newest SET plus every increment that no SET or DEL had seen.
 
 var opIncrement = types.Named("incrby")
 
@@ -25,9 +25,9 @@ func (c *Config) shapeCounts(r *random) {
 		return
 	}
 	c.keys, c.clients, c.owned = r.between(1, 2), r.between(2, 4), false
-	if r.percent(50) { // a deletion is forgotten while counts that it had seen are on their way
+	if r.percent(50) { // a deletion is collected while counts that it had seen are in flight
 		c.cuts, c.kills, c.wild, c.late, c.load = true, true, true, r.between(0, 6), max(c.load, 3000)
-		c.reapEvery, c.syncs, c.every = int64(r.between(20, 100)), int64(r.between(20, 200)), int64(r.between(50, 300))
+		c.gcEvery, c.syncs, c.every = int64(r.between(20, 100)), int64(r.between(20, 200)), int64(r.between(50, 300))
 	}
 }
 
@@ -50,18 +50,18 @@ func (w *World) drawCounting(key string) *operation {
 	return w.newOp(opGet, key)
 }
 
-// number is a value that no other operation writes, nor comes by adding.
+// number returns a value that no other operation writes, and that no increments add up to.
 func (op *operation) number() string { return strconv.Itoa(op.id * 1_000_000) }
 
-// counted is what a plain read of the row answers before any TTL has ended. It reads at the start of the simulation,
-// because a count whose increments were all removed counts as expired since just after time 0.
+// counted returns the reply to a plain read of the row before any TTL has ended. It reads at the start of the
+// simulation, because a count whose increments were all removed counts as expired since just after time 0.
 func counted(row causal.Row) (string, bool) {
 	c := types.Call{Code: opGet, Rules: &types.Rules{}, Snapshot: types.Snapshot{Row: row, Now: epochMs}}
 	c.Run()
 	return string(c.Reply.Value), c.Reply.Form != types.Null
 }
 
-// checkCounts proves that every key is what its history says, once replicas are equal.
+// checkCounts checks that every key has the value that its history implies, once replicas are equal.
 func (o *oracle) checkCounts() {
 	for _, key := range o.w.keys {
 		want := o.count(key)
@@ -76,7 +76,7 @@ func (o *oracle) checkCounts() {
 	}
 }
 
-// count is what a key must be. Of what was not acknowledged, that has happened of which something is left.
+// count returns the expected value of a key. An unacknowledged write counts if any trace of it remains.
 func (o *oracle) count(key string) string {
 	var there, over set
 	row := o.w.ownersOf(key)[0].disk.live[o.w.partition(key)].rows[key]
@@ -84,7 +84,7 @@ func (o *oracle) count(key string) string {
 		o.closure(o.byDot[row.Versions[i].Dot], &there)
 	}
 	for _, f := range o.facts {
-		if f.key == key && (f.op.plain() || f.buries) && (f.acked || f.reaped || there.has(f.n)) {
+		if f.key == key && (f.op.plain() || f.buries) && (f.acked || f.collected || there.has(f.n)) {
 			over.join(f.seen)
 		}
 	}
@@ -113,7 +113,7 @@ func (o *oracle) count(key string) string {
 	return strconv.FormatInt(sum, 10)
 }
 
-// counts proves that, without a fault, numbers are Redis's.
+// counts checks that, without faults, counters return the same numbers as in Redis.
 func (m *model) counts(op *operation) {
 	have, there := m.numbers[op.key]
 	r := &op.result
@@ -134,8 +134,8 @@ func (m *model) counts(op *operation) {
 			m.w.fail("not Redis: EXPIRE op %d of %s answers %d", op.id, op.key, r.Int)
 		}
 	case opIncrement:
-		// A coordinator that has room again goes by its own row until it hears what it missed. What it adds is right
-		// all the same.
+		// A coordinator that has space again uses its own row until it has synced the missed writes. Its increments are
+		// still counted correctly.
 		m.numbers[op.key] = have + op.by
 		if r.Int != have+op.by && !m.w.cfg.fulls {
 			m.w.fail("not Redis: INCRBY op %d of %s answers %d instead of %d", op.id, op.key, r.Int, have+op.by)
@@ -143,7 +143,7 @@ func (m *model) counts(op *operation) {
 	}
 }
 
-// seeReplaced: an increment has seen the versions that it takes the place of.
+// seeReplaced records that an increment has seen the versions that it replaces.
 func (o *oracle) seeReplaced(f *fact, before, after causal.Row) {
 	for i := range before.Versions {
 		if x := o.byDot[before.Versions[i].Dot]; x != nil && after.Find(x.dot) == nil {
@@ -152,8 +152,8 @@ func (o *oracle) seeReplaced(f *fact, before, after causal.Row) {
 	}
 }
 
-// forgetful is the row with deletions that remember nothing.
-func forgetful(row causal.Row) causal.Row {
+// withoutSeenCounts returns the row with deletions that record no counts.
+func withoutSeenCounts(row causal.Row) causal.Row {
 	row.Versions = slices.Clone(row.Versions)
 	for i := range row.Versions {
 		if v := &row.Versions[i]; v.Kind == causal.KindTombstone {

@@ -55,7 +55,7 @@
 //	patching   every replica rebuilds the string that a patch stands for, and without faults no APPEND is lost
 //
 // Cluster bootstrap has a separate simulation, in which nodes with empty data directories form a cluster while they
-// crash, lose their data and are partitioned (founding.go).
+// crash, lose their data and are partitioned (bootstrap.go).
 //
 // # Planted bugs
 //

@@ -9,7 +9,7 @@ import (
 	"shoal/internal/types"
 )
 
-// The planted bugs of collections lie in the commands.
+// The planted bugs of collections are injected into the commands.
 func init() {
 	after := func(code types.Code, b Bug, wrong func(c *types.Call)) {
 		cmd := code.Command()

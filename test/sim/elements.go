@@ -13,8 +13,8 @@ import (
 	"shoal/internal/wire"
 )
 
-// In some worlds each key is a collection, of one type, whose few elements clients add, change and remove. An element
-// is a version like any other, and has a fact: so what must be there follows from what each write had seen.
+// In some worlds each key is a collection of one type, whose few elements clients add, change and remove. An element is
+// a version like any other and has a fact, so the expected contents follow from what each write had seen.
 
 // collection is a type as clients use it.
 type collection struct {
@@ -54,16 +54,16 @@ func (c *Config) shapeElements(r *random) {
 		return
 	}
 	c.keys, c.clients, c.owned, c.expiry = r.between(1, 3), r.between(2, 4), false, true
-	if !c.hints && r.percent(40) { // each side of a cut writes by itself
+	if !c.hints && r.percent(40) { // each side of a network partition writes alone
 		c.n, c.r, c.w, c.strict, c.cuts = 3, 3, 1, false, true
 	}
 	if r.percent(50) {
 		c.cuts, c.kills, c.wild, c.late, c.load = true, true, true, r.between(0, 6), max(c.load, 3000)
-		c.reapEvery, c.syncs, c.every = int64(r.between(20, 100)), int64(r.between(20, 200)), int64(r.between(50, 300))
+		c.gcEvery, c.syncs, c.every = int64(r.between(20, 100)), int64(r.between(20, 200)), int64(r.between(50, 300))
 	}
 }
 
-// collectionAt is the type of a key.
+// collectionAt returns the type of a key.
 func (w *World) collectionAt(key string) *collection {
 	if w.cfg.sequence {
 		return collections[0]
@@ -114,15 +114,15 @@ func (op *operation) with(args []string) *operation {
 	return op
 }
 
-// elementOf is the name and the value in the payload of an element.
+// elementOf returns the name and the value in the payload of an element.
 func elementOf(payload string) (name, value string) {
 	v := causal.Version{Payload: []byte(payload)}
 	n, x := v.Element()
 	return string(n), string(x)
 }
 
-// shown is what an answer of show lists, sorted unless it has an order: of a hash "name=value", of a list the value,
-// else the name.
+// shown returns the entries in a reply to show, sorted unless the type has an order. An entry is "name=value" for a
+// hash, the value for a list, and otherwise the name.
 func (as *collection) shown(r types.Reply) (list []string) {
 	words := strings.Split(string(types.AppendTree(nil, r.Value, 2)), "\r\n")
 	for i := 2; i < len(words); i += 2 {
@@ -140,7 +140,7 @@ func (as *collection) shown(r types.Reply) (list []string) {
 	return list
 }
 
-// entry is how shown lists a fact.
+// entry formats a fact as shown does.
 func (as *collection) entry(f *fact) string {
 	switch name, value := elementOf(f.value); as.kind {
 	case causal.KindHash:
@@ -152,14 +152,14 @@ func (as *collection) entry(f *fact) string {
 	}
 }
 
-// score is that of a member of a sorted set.
+// score returns the score of a member of a sorted set.
 func (f *fact) score() float64 {
 	_, value := elementOf(f.value)
 	return math.Float64frombits(binary.BigEndian.Uint64([]byte(value)))
 }
 
-// checkPushed proves that a new item stands behind all that its coordinator held. So pushes of one client are in its
-// order wherever each write has seen those before it.
+// checkPushed checks that a new item follows all items that its coordinator held. One client's pushes therefore keep
+// their order wherever each write has seen the previous ones.
 func (o *oracle) checkPushed(f *fact, name string, before causal.Row) {
 	for i := range before.Versions {
 		v := &before.Versions[i]
@@ -169,8 +169,8 @@ func (o *oracle) checkPushed(f *fact, name string, before causal.Row) {
 	}
 }
 
-// checkRenewed proves that an operation writes an element twice at most, and the second time over its first value.
-// Where somebody has replaced or removed that, it would take effect twice, and undo what was done in between.
+// checkRenewed checks that an operation writes an element at most twice, and the second time over its first value. If
+// another write had replaced or removed that value, the operation would take effect twice, and undo that write.
 func (o *oracle) checkRenewed(f *fact, before causal.Row) {
 	name, _ := elementOf(f.value)
 	for _, x := range f.op.facts {
@@ -181,8 +181,8 @@ func (o *oracle) checkRenewed(f *fact, before causal.Row) {
 	}
 }
 
-// seeElement: what is written of an element replaces that element alone, and a removal what it took out. since is when
-// the value was written first: a new expiry makes nothing newer.
+// seeElement records that a write of an element replaces only that element, and a removal only the elements that it
+// removed. since is when the value was first written, because a TTL change does not make it newer.
 func (o *oracle) seeElement(f *fact, before, after causal.Row) {
 	f.since = f.hlc
 	name := ""
@@ -212,8 +212,8 @@ func (o *oracle) seeElement(f *fact, before, after causal.Row) {
 	}
 }
 
-// readElements proves, where every answered read had R owners, that a read lacks no element that was acknowledged when
-// it began, and shows none that was removed or replaced by then. So with what a pop hands out.
+// readElements checks a read or a pop in worlds where every answered read had R owners. It must lack no element that
+// was acknowledged when it began, and return none that was removed or replaced by then.
 func (o *oracle) readElements(op *operation) {
 	if there := op.collection.kind == causal.KindSet && op.result.Int == 0; op.code == op.collection.add &&
 		len(op.facts) == 0 && !there {
@@ -260,7 +260,8 @@ func reply(r *wire.Result) types.Reply {
 	return types.Reply{Form: r.Form, Int: r.Int, Value: r.Value, Err: r.Err}
 }
 
-// checkElements proves that every owner shows of each collection what its history says, once replicas are equal.
+// checkElements checks that each collection on every owner has the contents that its history implies, once replicas are
+// equal.
 func (o *oracle) checkElements() {
 	for _, key := range o.w.keys {
 		as := o.w.collectionAt(key)
@@ -291,8 +292,8 @@ func (o *oracle) checkElements() {
 	}
 }
 
-// elements is what a collection must show: of each name the newest value that nothing had seen which was acknowledged,
-// or of which something is left.
+// elements returns the expected contents of a collection. For each name, that is the newest value that no write has
+// seen which was acknowledged or has left a trace.
 func (o *oracle) elements(key string, as *collection) (list []string) {
 	var there, over set
 	row := o.w.ownersOf(key)[0].disk.live[o.w.partition(key)].rows[key]
@@ -300,7 +301,7 @@ func (o *oracle) elements(key string, as *collection) (list []string) {
 		o.closure(o.byDot[row.Versions[i].Dot], &there)
 	}
 	for _, f := range o.facts {
-		if f.key == key && (f.acked || f.reaped || there.has(f.n)) {
+		if f.key == key && (f.acked || f.collected || there.has(f.n)) {
 			over.join(f.seen)
 		}
 	}

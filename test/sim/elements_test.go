@@ -6,9 +6,9 @@ import (
 	"shoal/internal/wire"
 )
 
-// One owner adds an element of which no other hears for now, and then writes another key, of which they do. Who removes
-// something else from the collection knows the later dot and not the earlier one: the element must stay.
-func TestARemovalLeavesWhatItHasNotSeen(t *testing.T) { removedBesideANewElement(t) }
+// One owner adds an element that the others miss, and then writes another key, which they receive. An owner that
+// removes a different element knows the later dot but not the earlier one, and must keep the added element.
+func TestARemovalKeepsUnseenElements(t *testing.T) { removedBesideANewElement(t) }
 
 func removedBesideANewElement(t testing.TB) {
 	h, added := newHalfAdded(t, "old", "new")
@@ -16,7 +16,7 @@ func removedBesideANewElement(t testing.TB) {
 	h.ends("new=" + added.value)
 }
 
-// EXPIRE writes every element again. The value that somebody gives one of them at the same time is the newer one.
+// EXPIRE rewrites every element. A value that is concurrently written to one of them must be the newer one.
 func TestAnExpiryMakesNoElementNewer(t *testing.T) { expiryBesideANewValue(t) }
 
 func expiryBesideANewValue(t testing.TB) {
@@ -27,8 +27,9 @@ func expiryBesideANewValue(t testing.TB) {
 	h.ends("f=" + changed.value)
 }
 
-// newHalfAdded is a hash with an element that all owners have, and another, or another value of it, that the second
-// alone has and the first cannot ask it for. A set was written after it, of which all have heard.
+// newHalfAdded returns a history with a hash of one element that all owners have. Only the second owner has another
+// element, or another value of the first, and the first owner cannot fetch it. All owners have a set that was written
+// later.
 func newHalfAdded(t testing.TB, there, then string) (h *history, added *operation) {
 	h = newHistory(t, func(c *Config) { c.keys = 2 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
@@ -49,7 +50,7 @@ func newHalfAdded(t testing.TB, there, then string) (h *history, added *operatio
 	return h, added
 }
 
-// ends wants the hash to hold one element when everybody has heard of everything.
+// ends checks that the hash has one element after all writes are replicated.
 func (h *history) ends(want string) {
 	h.t.Helper()
 	h.advance(h.now + 8000)

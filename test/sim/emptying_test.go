@@ -61,7 +61,7 @@ func TestFullDisksTakeDeletions(t *testing.T) {
 	}
 }
 
-// A node that has missed writes gets past them to the removals, without claiming what it has skipped.
+// A node that has missed writes gets past them to the removals, without marking the skipped dots as processed.
 func TestAFullNodeSkipsWritesAndStoresRemovals(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.keys, c.every, c.entries, c.fulls = 4, 100, 1, true })
 	full, other := h.owner(0), h.owner(1)

@@ -6,7 +6,7 @@ import (
 	"shoal/ring"
 )
 
-// fault is one act of the adversary, and plans the next.
+// fault injects one fault, and schedules the next.
 func (w *World) fault() {
 	if w.healing {
 		return
@@ -22,7 +22,7 @@ func (w *World) fault() {
 		return
 	}
 	if w.cfg.sequence {
-		w.dayFault(n)
+		w.routineFault(n)
 		return
 	}
 	if w.upgradeOne() {
@@ -33,24 +33,24 @@ func (w *World) fault() {
 		return
 	}
 	if w.cfg.hints && w.loadEnds > 0 {
-		n = w.prey(n)
+		n = w.chooseVictim(n)
 		if w.rand.percent(25) {
-			w.strand()
+			w.separateOwners()
 			return
 		}
 	}
 	if n.up && n.disk.suspect && w.cfg.kills && w.rand.percent(30) {
-		w.stop(n, nil) // a second time before it has pulled
+		w.stop(n, nil) // a second time, before it has synced
 		w.stats.kills++
 		return
 	}
 	if w.cfg.jumps > 0 && w.loadEnds != 0 && w.rand.percent(w.cfg.jumps) && w.jump(n) {
 		return
 	}
-	if (w.cfg.disks || w.cfg.backups) && w.loadEnds != 0 && w.rand.percent(w.cfg.ruins) && w.ruin(n) {
+	if (w.cfg.disks || w.cfg.backups) && w.loadEnds != 0 && w.rand.percent(w.cfg.diskFaults) && w.diskFault(n) {
 		return
 	}
-	if w.cfg.damages > 0 && w.loadEnds != 0 && w.rand.percent(w.cfg.damages) && w.damage(n) {
+	if w.cfg.corruptions > 0 && w.loadEnds != 0 && w.rand.percent(w.cfg.corruptions) && w.corrupt(n) {
 		return
 	}
 	switch x := w.rand.below(100); {
@@ -66,7 +66,7 @@ func (w *World) fault() {
 	}
 }
 
-// cutPower stops a machine: some of the unsynced tail is lost, as much as the adversary's word allows.
+// cutPower stops a machine and loses part of its unsynced tail, if mayLose allows that.
 func (w *World) cutPower(n *node) {
 	keep := 0
 	if len(n.disk.tail) > 0 && !w.cfg.lostWhole && w.rand.percent(40) {
@@ -83,7 +83,7 @@ func (w *World) cutPower(n *node) {
 	w.stop(n, left)
 }
 
-// stop ends a life: kill -9 when left is nil, else a power cut that leaves the state.
+// stop stops a node: by kill -9 if left is nil, and otherwise by a power failure that leaves that state.
 func (w *World) stop(n *node, left state) {
 	w.trace("STOP node %d, tail lost: %v", n.index, left != nil)
 	n.up, n.frozen = false, 0
@@ -122,12 +122,12 @@ func (w *World) bootAgain(n *node) {
 		w.mayConnect(n, x)
 	}
 	if n.disk.ring == nil {
-		w.push(event{at: w.now + 20, kind: evJoin, node: n.index, life: n.life})
+		w.push(event{at: w.now + 20, kind: evJoin, node: n.index, bootID: n.bootID})
 	}
 }
 
-// accepted: while nodes join in a storm, the adversary waits for the moment that chance rarely meets: an acceptor has
-// accepted, its answer is on the way, and neither it nor a third hears in time that the map is decided.
+// accepted creates a situation that random faults rarely reach while nodes join. An acceptor has accepted and its
+// answer is in flight, but neither it nor a third node learns in time that the map is decided.
 func (w *World) accepted(n *node, s *ring.AcceptorState) {
 	if w.healing || w.cfg.storm >= calm || s.Accepted == (ring.Ballot{}) || s.Accepted.Node == n.id ||
 		!w.rand.percent(30) {
@@ -138,7 +138,7 @@ func (w *World) accepted(n *node, s *ring.AcceptorState) {
 	}
 	w.push(event{
 		at: w.now + int64(w.rand.between(1, 4*w.cfg.latency)), kind: evAmbush,
-		node: n.index, life: n.life, peer: w.byID(s.Accepted.Node),
+		node: n.index, bootID: n.bootID, peer: w.byID(s.Accepted.Node),
 	})
 }
 
@@ -200,12 +200,12 @@ func (w *World) stall(n *node) {
 	w.trace("STALL %d->%d until %d", n.index, i, l.stall[dir])
 }
 
-// join asks a member to get this node into the map.
+// join asks a member to add this node to the map.
 func (w *World) join(n *node) {
 	if n.disk.ring != nil {
 		return
 	}
-	w.push(event{at: w.now + int64(w.rand.between(10, 150)), kind: evJoin, node: n.index, life: n.life})
+	w.push(event{at: w.now + int64(w.rand.between(10, 150)), kind: evJoin, node: n.index, bootID: n.bootID})
 	at := w.nodes[w.rand.below(len(w.nodes))]
 	if at == n || !at.up || at.disk.ring == nil {
 		return

@@ -57,7 +57,7 @@ func startFields(w *World) workload {
 	c := &w.cfg
 	return &fieldTTLs{
 		w: w, byOp: map[*operation]*timedField{}, byName: map[string]*timedField{},
-		oneWins: c.strict && !c.hints && !c.fulls && c.moves == 0 && c.damages == 0 && !c.disks && !c.backups,
+		oneWins: c.strict && !c.hints && !c.fulls && c.moves == 0 && c.corruptions == 0 && !c.disks && !c.backups,
 	}
 }
 

@@ -6,32 +6,31 @@ import (
 	"shoal/ring"
 )
 
-// In some worlds in which the ring changes, a majority of the members loses its disks in one moment. Nothing can be
-// decided any more. An operator has those that are left go on: they start again by a forced map, one after the other,
-// while clients go on. What stood only on the lost ones is not held against anybody. Everything else must hold as
-// before.
+// In some worlds with ring changes, a majority of the members loses its disks at once, so no further map can be
+// decided. An operator restarts the survivors one by one with a forced map, while clients continue. Writes that were
+// only on the lost nodes are excused. All other checks apply as before.
 
-// calamity is where such a world stands.
-type calamity struct {
+// majorityLoss is the state of such a world.
+type majorityLoss struct {
 	struck bool
 	forced *ring.Map
-	after  *ring.Map // which the survivors have until they are told
+	after  *ring.Map // the survivors' map until they get the forced one
 }
 
-// calamity goes on with it, and reports whether an operator has his hands full.
-func (w *World) calamity() bool {
-	c := &w.bad
+// stepMajorityLoss takes the next step of the scenario, and reports whether that keeps the operator busy.
+func (w *World) stepMajorityLoss() bool {
+	c := &w.outage
 	switch {
 	case !c.struck:
-		return !w.healing && w.rand.percent(15) && w.strike()
+		return !w.healing && w.rand.percent(15) && w.loseMajority()
 	case c.forced == nil:
 		return w.force()
 	}
-	return w.bringOver()
+	return w.restartSurvivor()
 }
 
-// strike takes the disks of a random majority of the newest map's members. All processes end.
-func (w *World) strike() bool {
+// loseMajority destroys the disks of a random majority of the newest map's members. All processes stop.
+func (w *World) loseMajority() bool {
 	m, members := w.newest(), w.members()
 	if len(members) < max(2, len(m.Members)) { // one is dead as it is
 		return false
@@ -50,10 +49,11 @@ func (w *World) strike() bool {
 	return true
 }
 
-// takeDisks takes the disks of several nodes at once, whatever stood there alone. All processes end.
+// takeDisks destroys the disks of several nodes at once, even if they hold the only copy of a write. All processes
+// stop.
 func (w *World) takeDisks(lost []*node) {
-	w.bad.struck = true
-	w.trace("CALAMITY: %d of %d members lose their disks", len(lost), len(w.newest().Members))
+	w.outage.struck = true
+	w.trace("MAJORITY LOST: %d of %d members lose their disks", len(lost), len(w.newest().Members))
 	w.oracle.forfeit(lost)
 	for _, n := range lost {
 		w.oracle.loses(n, newState(w.cfg.q))
@@ -65,14 +65,14 @@ func (w *World) takeDisks(lost []*node) {
 		n.disk.replaces = false
 		n.member.Name += "-again"
 	}
-	for _, n := range w.survivors() { // what was on its way from the lost ones is lost, too
+	for _, n := range w.survivors() { // frames in flight from the lost nodes are lost too
 		if n.up {
 			w.stop(n, nil)
 		}
 	}
 }
 
-// survivors are the nodes that are left of the old cluster.
+// survivors returns the remaining nodes of the old cluster.
 func (w *World) survivors() (list []*node) {
 	for _, n := range w.nodes {
 		if m := n.disk.ring; m != nil && m.Knows(n.id) {
@@ -82,57 +82,57 @@ func (w *World) survivors() (list []*node) {
 	return list
 }
 
-// force makes the map, by the newest one that is left.
+// force builds the forced map from the newest surviving map.
 func (w *World) force() bool {
 	for _, n := range w.survivors() {
-		if w.bad.after == nil || n.disk.ring.Epoch > w.bad.after.Epoch {
-			w.bad.after = n.disk.ring
+		if w.outage.after == nil || n.disk.ring.Epoch > w.outage.after.Epoch {
+			w.outage.after = n.disk.ring
 		}
 	}
 	var lost []ring.NodeID
-	for _, x := range w.bad.after.Members {
+	for _, x := range w.outage.after.Members {
 		if w.byID(x.ID) < 0 {
 			lost = append(lost, x.ID)
 		}
 	}
-	next, err := w.bad.after.Forced(lost)
+	next, err := w.outage.after.Forced(lost)
 	if err != nil {
 		w.fail("force: %v", err)
 		return true
 	}
-	w.bad.forced = next
+	w.outage.forced = next
 	w.trace("FORCED epoch %d: %s", next.Epoch, w.lists(next))
 	return true
 }
 
-// bringOver has one survivor begin again with the forced map.
-func (w *World) bringOver() bool {
+// restartSurvivor restarts one survivor with the forced map.
+func (w *World) restartSurvivor() bool {
 	for _, n := range w.survivors() {
-		// who could tell it that it has left is gone
-		if w.bad.forced.Succeeds(n.disk.ring) && !w.bad.forced.Knows(n.id) {
+		// The nodes that could tell it that it has left are lost.
+		if w.outage.forced.Succeeds(n.disk.ring) && !w.outage.forced.Knows(n.id) {
 			w.endFormerMember(n)
 			return true
 		}
-		if w.bad.forced.Succeeds(n.disk.ring) {
+		if w.outage.forced.Succeeds(n.disk.ring) {
 			if n.up {
 				w.stop(n, nil)
 			}
 			w.trace("node %d goes on by the forced map", n.index)
 			w.stats.forced++
-			n.disk.ring, n.lostTail = w.bad.forced, !bug(InSyncByForcedMap)
+			n.disk.ring, n.lostTail = w.outage.forced, !bug(InSyncByForcedMap)
 			return true
 		}
 	}
 	return false
 }
 
-// foreign reports whether two nodes are of different clusters: they never talk.
+// foreign reports whether two nodes belong to different clusters, which never communicate.
 func foreign(a, b *node) bool {
 	return a.disk.ring != nil && b.disk.ring != nil && a.disk.ring.Cluster != b.disk.ring.Cluster
 }
 
-// forfeit releases everybody from what stands on none but these nodes, or on one that was to come to the partition
-// once, and is not any more: nobody knows that it has something.
+// forfeit withdraws the guarantee for writes that are only on these nodes. It does the same for writes on a learner
+// whose move was cancelled, because no other node knows that it has data.
 func (o *oracle) forfeit(lost []*node) {
 	left := slices.DeleteFunc(slices.Clone(o.w.nodes), func(n *node) bool { return slices.Contains(lost, n) })
 	m := o.w.newest()
@@ -140,7 +140,8 @@ func (o *oracle) forfeit(lost []*node) {
 		if !slices.ContainsFunc(left, func(n *node) bool {
 			p := f.op.partition
 			known := m.Assigned(p, n.id) || m.WasOwner(p, n.id)
-			return known && o.reflects(n.disk.live, f) || f.reaped && n.disk.live[p] != nil && m.Position(p, n.id) >= 0
+			return known && o.reflects(n.disk.live, f) ||
+				f.collected && n.disk.live[p] != nil && m.Position(p, n.id) >= 0
 		}) {
 			f.acked, f.shown = false, false
 		}

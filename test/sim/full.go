@@ -5,15 +5,15 @@ import (
 	"shoal/ring"
 )
 
-// A disk without room. A node's log has some left for what was under way when the disk filled up; whatever goes on
-// writing uses that up, and then nothing that the node does can end any more.
+// This file simulates full disks. A node's log has a reserve for the writes that were in progress when the disk filled
+// up. A node that keeps writing uses up the reserve, and then cannot complete any tick.
 
-// lastRoom is how many changes of a disk still have room when it is full.
+// lastRoom is the number of changes that a full disk still accepts.
 const lastRoom = 24
 
-// room notes a change and proves that there was room for it. What a boot begins with has its own.
+// room records a change, and checks that there was space for it. The first writes of a boot have their own reserve.
 func (d *disk) room(kind changeKind) {
-	if !d.full || kind == changeLife || kind == changeDamage || kind == changeTrim {
+	if !d.full || kind == changeActor || kind == changeCorrupt || kind == changeTrim {
 		return
 	}
 	d.left--
@@ -25,7 +25,7 @@ func (d *disk) room(kind changeKind) {
 // Full reports whether the disk has no room at all.
 func (d *disk) Full() bool { return d.full && !bug(FullDiskIgnored) }
 
-// space is what the member is told.
+// space returns the disk level that the member is told.
 func (d *disk) space() wire.DiskSpace {
 	if d.Full() {
 		return wire.SpaceExhausted
@@ -33,8 +33,8 @@ func (d *disk) space() wire.DiskSpace {
 	return d.short
 }
 
-// planFull plans when the next disk fills up. Where no client may notice one is full at a time, and nothing
-// else is wrong.
+// planFull schedules the next full disk. In worlds where no client may notice, only one disk is full at a time, and
+// there is no other fault.
 func (w *World) planFull() {
 	if w.cfg.fulls {
 		w.push(event{at: w.now + int64(w.rand.between(20, 1500)), kind: evFull})
@@ -69,7 +69,7 @@ func (w *World) fillUp() {
 	w.push(event{at: w.now + int64(w.rand.between(50, 3000)), kind: evRoom, node: n.index})
 }
 
-// recovering reports whether a node has not yet pulled what it missed.
+// recovering reports whether a node has not yet synced the writes that it missed.
 func (n *node) recovering() bool {
 	for p, r := range n.disk.live[:n.w.cfg.q] {
 		if r != nil && !n.Syncer.Current(ring.Partition(p)) {
@@ -101,11 +101,11 @@ func (w *World) setFull(n *node, full bool) {
 	w.trace("DISK of node %d is full: %v", n.index, full)
 	n.disk.full, n.disk.left = full, lastRoom
 	if n.up {
-		n.take(input{kind: evWork}) // a tick begins with a look at the disk
+		n.take(input{kind: evWork}) // a tick begins by checking the disk
 	}
 }
 
-// refuseFull is what a full node once did: it refused clients' writes, and others' that were forwarded to it, for good.
+// refuseFull plants FullDiskNoHandover: a full node fails the writes that it is sent, instead of handing them over.
 func (n *node) refuseFull(msg *wire.Message, from int) {
 	if !bug(FullDiskNoHandover) || !n.disk.full || msg.Kind != wire.MsgOp || !msg.Op.Code.Write() {
 		return

@@ -6,7 +6,7 @@ import (
 	"shoal/internal/wire"
 )
 
-// Reads of what was written while the disk was full go on for ever: they write nothing.
+// Reads of keys that were written while the disk was full can continue indefinitely, because they write nothing.
 func TestReadsOnAFullDiskWriteNothing(t *testing.T) {
 	for at := range 3 {
 		h := newHistory(t, func(c *Config) { c.keys = 3 })
@@ -31,13 +31,13 @@ func TestReadsOnAFullDiskWriteNothing(t *testing.T) {
 				t.Fatalf("owner %d has room again and lacks what was written meanwhile", at)
 			}
 		}
-		h.rest()
+		h.converge()
 		h.holds()
 	}
 }
 
-// Room comes back while an answer is on its way to a read that began without it. The row that the read goes by is then
-// not the one that the clock speaks of.
+// Space is freed while an answer is in flight to a read that began on the full disk. The row that the read uses then
+// differs from the one that the clock describes.
 func TestRoomComesBackDuringARead(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.hedge = 50 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
@@ -61,8 +61,9 @@ func TestRoomComesBackDuringARead(t *testing.T) {
 	}
 }
 
-// An owner's disk fills up while a write to a large collection is under way that it has forwarded, and the copy of the
-// one before it, which nobody waits for. It lacks that one then, and has room for no more than what clients wait for.
+// An owner's disk fills up while it has forwarded a write to a large collection. The postponed copy of the previous
+// write is in flight too. The owner then lacks that previous write, and has space only for writes that clients wait
+// for.
 func TestAWriteUnderWayEndsOnAFullDisk(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.elements, c.grown, c.fulls, c.faults = true, true, true, false })
 	a, b := h.owner(0), h.owner(1)

@@ -2,12 +2,12 @@ package sim
 
 import "shoal/internal/causal"
 
-// event is something that happens at a time. Which fields count depends on kind.
+// event is something that happens at a time. Its kind determines which fields are used.
 type event struct {
 	at      int64 // virtual ms
 	kind    eventKind
 	node    int
-	life    int // boot number of the node it is meant for; 0: any
+	bootID  int // boot number of the node it is meant for; 0: any
 	peer    int
 	session int
 	frame   []byte
@@ -22,7 +22,7 @@ const (
 	evTimer   eventKind = iota // the node's regular tick
 	evWork                     // the node ends the tick that inputs opened
 	evFrame                    // a frame arrives
-	evUp                       // the node learns that a connection stands
+	evUp                       // the node learns that a connection is up
 	evDown                     // the node learns that a connection is gone
 	evConnect                  // two nodes may connect
 	evSync                     // fsync
@@ -37,14 +37,14 @@ const (
 	evClock   // a clock is set right
 	evFull    // a disk fills up
 	evRoom    // it has room again
-	evChange  // an operator changes who owns what
-	evOut     // a node learns that it is no member any more
+	evChange  // an operator changes the ring
+	evOut     // a node learns that it was removed
 	evAmbush  // an acceptor stops and the proposer is cut off
 	evRelease // postponed copies have waited long enough
 	evCall    // an input only: a client calls into its node
 )
 
-// asksNode reports whether the node itself does it, and cannot while it stands still.
+// asksNode reports whether the node itself handles the event, which it cannot while it is paused.
 func (k eventKind) asksNode() bool {
 	switch k {
 	case evTimer, evWork, evFrame, evUp, evDown, evConnect, evSync, evJoin, evJudge, evRelease:
@@ -60,7 +60,7 @@ type heap struct {
 	free  []*event
 }
 
-// planned is an event with what it is sorted by, so that sorting does not touch the events.
+// planned is an event with its sort key, so that sorting does not touch the events.
 type planned struct {
 	at    int64
 	order uint64
@@ -90,7 +90,7 @@ func (h *heap) push(e event) {
 	h.list[i] = p
 }
 
-// pop takes the next event, which is good until it is given to done.
+// pop removes the next event, which is valid until it is passed to done.
 func (h *heap) pop() *event {
 	out := h.list[0].event
 	last := len(h.list) - 1

@@ -10,8 +10,8 @@ import (
 	"shoal/ring"
 )
 
-// closed notes what a closing says of dots: those that it does not list exist nowhere.
-func (o *oracle) closed(msg *wire.Message) {
+// noteRetired records a retirement message: the actor's dots that it does not list exist nowhere.
+func (o *oracle) noteRetired(msg *wire.Message) {
 	for _, f := range o.facts {
 		if f.dot.Actor == msg.ActorID && f.dot.Seq <= msg.Digest && !msg.Clock.Contains(f.dot) &&
 			f.op.partition == msg.Partition && !f.void {
@@ -19,12 +19,12 @@ func (o *oracle) closed(msg *wire.Message) {
 			o.w.trace("  VOID %s of key %s (%s)", o.name(f.dot), f.key, f.value)
 		}
 	}
-	o.w.trace("  CLOSE %s", o.name(causal.Dot{Actor: msg.ActorID, Seq: msg.Digest}))
+	o.w.trace("  RETIRE %s", o.name(causal.Dot{Actor: msg.ActorID, Seq: msg.Digest}))
 }
 
-// heldBack says what still waits to be forgotten although nothing is wrong any more; "" when nothing does: no
-// tombstone, nothing expired, no row without a version, no hole in a clock, no log entry, nothing above a horizon. soon
-// (unix ms): what expires before is waited for.
+// heldBack describes garbage that remains although all faults have ended, or returns "". Garbage is a tombstone, an
+// expired version, a row without versions, a gap in a clock, a log entry, or a dot above a GC watermark. Versions that
+// expire before soon (unix ms) count too.
 func (o *oracle) heldBack(soon int64) string {
 	for _, n := range o.w.nodes {
 		for p, r := range n.disk.live[:o.w.cfg.q] {
@@ -45,9 +45,9 @@ func (o *oracle) heldBack(soon int64) string {
 					return fmt.Sprintf("%s has a row without a version, key %s: %s", at, key, o.names(row))
 				}
 				if n.w.cfg.grown && row.ToLarge(1).Large() && (row.Visible(soon) != nil || n.skewed()) {
-					continue // what is over beside the elements of a large collection goes with the next write
+					continue // garbage beside the elements of a large collection goes with the next write
 				}
-				// it is left alone until a time that does not come by this clock
+				// It is kept until a time that this clock does not reach.
 				if n.skewed() && r.shown[key].at != 0 {
 					continue
 				}
@@ -57,7 +57,7 @@ func (o *oracle) heldBack(soon int64) string {
 			}
 			for _, e := range r.Clock.Entries() {
 				if d := (causal.Dot{Actor: e.Actor, Seq: e.Base}); e.Base > 0 && !r.Watermark.Covers(d) {
-					return fmt.Sprintf("%s has a horizon below %s", at, o.name(d))
+					return fmt.Sprintf("%s has a watermark below %s", at, o.name(d))
 				}
 			}
 			if len(r.log) > 0 {
@@ -68,21 +68,21 @@ func (o *oracle) heldBack(soon int64) string {
 	return ""
 }
 
-// overdue is a version of a row that the node should have forgotten, nil when there is none. A node whose clock is off
-// does not know what has expired, nor which elements: what says when they end stays with them.
+// overdue returns a version of a row that the node should have collected, or nil. A node with clock skew cannot tell
+// which versions or elements have expired, so TTL versions stay with their elements.
 func (n *node) overdue(row causal.Row, soon int64) *causal.Version {
 	over := func(v causal.Version) bool {
 		at := row.ExpiryOf(&v)
 		return v.Kind == causal.KindTombstone || at != 0 && at < soon && !n.skewed()
 	}
-	lives, counts, remembers, elements := false, false, false, false
+	live, counts, remembers, elements := false, false, false, false
 	for _, v := range row.Versions {
-		lives = lives || !over(v)
+		live = live || !over(v)
 		counts = counts || v.Kind == causal.KindCount
 		remembers = remembers || over(v) && v.Counts()
 		elements = elements || v.Kind.Element() && !over(v)
 	}
-	if lives && counts && remembers { // the next write to the key joins them all
+	if live && counts && remembers { // the next write to the key joins them all
 		return nil
 	}
 	keepsTTL := elements || n.awaitsDeadline(causal.NewestTTL(row.Versions), soon)
@@ -101,10 +101,10 @@ func (n *node) awaitsDeadline(ttl *causal.Version, soon int64) bool {
 		(ttl.Expiry >= soon || n.skewed())
 }
 
-// forget proves that what deletes, writes and ended lives leave behind is forgotten within bounded time after the last
-// fault, and that what arrives later than that does no harm.
-func (w *World) forget() {
-	w.forgetAll(w.now + epochMs)
+// checkGC checks that the garbage of deletions, overwrites and old actors is collected within bounded time after the
+// last fault, and that later messages do no harm.
+func (w *World) checkGC() {
+	w.awaitGC(w.now + epochMs)
 	last := w.now
 	for i := range w.heap.list {
 		if e := &w.heap.list[i]; e.kind == evFrame {
@@ -112,23 +112,23 @@ func (w *World) forget() {
 		}
 	}
 	w.advance(last + 100)
-	w.rest()
+	w.converge()
 	w.sameSums()
 	if off := func(n *node) bool { return n.drift != 0 }; w.broken == nil && slices.ContainsFunc(w.nodes, off) &&
 		w.rand.percent(50) {
 		for _, n := range w.nodes {
 			w.setClock(n, 0)
 		}
-		w.forgetAll(w.now + epochMs) // also what those kept that could not know whether it was over
-		w.rest()
+		w.awaitGC(w.now + epochMs) // including garbage on nodes that could not tell whether it had expired
+		w.converge()
 	}
 }
 
-// forgetAll waits until nothing is held back. begun (unix ms) is now.
-func (w *World) forgetAll(begun int64) {
+// awaitGC waits until no garbage remains. begun is the current time, in unix ms.
+func (w *World) awaitGC(begun int64) {
 	for limit := w.now + 45_000; w.broken == nil; w.advance(w.now + 200) {
 		soon := w.now + epochMs + 100_000
-		if w.cfg.jumps > 0 { // a wrong clock may have made a version end at any time, also after the limit
+		if w.cfg.jumps > 0 { // a wrong clock may have set any expiry, even one after the limit
 			soon = begun + 30_000
 		}
 		what := w.oracle.heldBack(soon)
@@ -141,8 +141,8 @@ func (w *World) forgetAll(begun int64) {
 	}
 }
 
-// sameSums proves that owners which hold the same say the same sum before long: what operators compare (CLUSTER
-// DIGEST). Each leaves out what its horizon covers, and horizons rise at different moments.
+// sameSums checks that owners with the same data soon report the same sum, which operators compare (CLUSTER DIGEST).
+// Each omits what its GC watermark covers, and watermarks rise at different moments.
 func (w *World) sameSums() {
 	for limit := w.now + 20_000; w.broken == nil; w.advance(w.now + 200) {
 		what := w.otherSums()

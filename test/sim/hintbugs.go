@@ -12,7 +12,7 @@ import (
 
 const replayed = 1 << 63 // ids of hints that are handed over
 
-// mangleHintsOut changes what a node sends. Without a planted bug it changes nothing.
+// mangleHintsOut changes the messages that a node sends, if a bug is planted.
 func (n *node) mangleHintsOut(peer int, msgs []wire.Message) []wire.Message {
 	switch {
 	case bug(HintDeletedOnAck):
@@ -44,7 +44,7 @@ func (n *node) mangleHintsOut(peer int, msgs []wire.Message) []wire.Message {
 	return msgs
 }
 
-// mangleHintsIn changes what a node hears. Without a planted bug it changes nothing.
+// mangleHintsIn changes the messages that a node receives, if a bug is planted.
 func (n *node) mangleHintsIn(peer int, msg *wire.Message) {
 	switch {
 	case bug(HintDeletedOnAck) && msg.Kind == wire.MsgAck && !msg.Has(wire.FlagRefused):
@@ -87,7 +87,7 @@ func (d *disk) makeRoom(key string) {
 	}
 }
 
-// hostsHints is a map by which every member keeps hints.
+// hostsHints returns a map under which every member stores hints.
 func hostsHints(m *ring.Map) *ring.Map {
 	all := *m
 	all.Members = slices.Clone(m.Members)

@@ -7,8 +7,8 @@ import (
 	"shoal/internal/wire"
 )
 
-// newSloppy is a world of three owners and one node that stands in; the partition's first owner can reach only that one
-// for some seconds, and has written a value there.
+// newSloppy returns a history with three owners and one fallback. For some seconds the first owner can reach only the
+// fallback, and has stored a hint there.
 func newSloppy(t *testing.T) (h *history, f int) {
 	h = newHistory(t, func(c *Config) {
 		c.strict, c.members, c.hintMax, c.hintLate = false, 4, 1<<20, 500
@@ -26,9 +26,9 @@ func newSloppy(t *testing.T) (h *history, f int) {
 
 func (h *history) holdsHint(at int) bool { return len(h.nodes[at].disk.live.hints()) > 0 }
 
-// A hint is the only copy once its coordinator has lost the write, and reaches the owners that are up at once; the
-// coordinator gets it back when it boots.
-func TestAHintIsAPlace(t *testing.T) {
+// A hint is the only copy once its coordinator has lost the write. It reaches the running owners at once, and the
+// coordinator when that restarts.
+func TestAHintCountsAsACopy(t *testing.T) {
 	h, f := newSloppy(t)
 	a, b := h.owner(0), h.owner(1)
 	h.do(a, opSet)
@@ -64,7 +64,7 @@ func TestAHintIsAPlace(t *testing.T) {
 	}
 }
 
-// An owner that is cut off alone and cannot be handed anything holds the hint back, whatever the others have.
+// A hint is kept while one owner is cut off and cannot receive it, whatever the other owners have.
 func TestAHintWaitsForTheLastOwner(t *testing.T) {
 	h, f := newSloppy(t)
 	a, c := h.owner(0), h.owner(2)
@@ -90,7 +90,8 @@ func TestAHintWaitsForTheLastOwner(t *testing.T) {
 	}
 }
 
-// A hint that is handed over long after its value was deleted, and the delete reaped everywhere, is a late message.
+// A hint is delivered long after its value was deleted and the tombstone was collected everywhere. It must count as a
+// late message.
 func TestAHintMayArriveAfterGarbageCollection(t *testing.T) {
 	h, f := newSloppy(t)
 	a := h.owner(0)
@@ -110,13 +111,13 @@ func TestAHintMayArriveAfterGarbageCollection(t *testing.T) {
 		return true
 	}
 	h.do(a, opSet)
-	h.advance(h.now + 1500) // the owners meet again, and pull
+	h.advance(h.now + 1500) // the owners reconnect and sync
 	h.do(a, opDel)
 	h.advance(h.now + 50)
 	for _, n := range h.nodes {
 		n.disk.sync()
 	}
-	h.reapAll()
+	h.collectAll()
 	h.advance(h.now + 8000)
 	h.holds()
 	if late == 0 {
@@ -124,7 +125,7 @@ func TestAHintMayArriveAfterGarbageCollection(t *testing.T) {
 	}
 	for _, n := range h.ownersOf(h.keys[0]) {
 		if row := n.disk.live[0].rows[h.keys[0]]; !row.Empty() {
-			t.Fatalf("node %d has taken a reaped value back: %s", n.index, h.oracle.names(row))
+			t.Fatalf("node %d has taken a collected value back: %s", n.index, h.oracle.names(row))
 		}
 	}
 	if h.holdsHint(f) {
@@ -132,14 +133,14 @@ func TestAHintMayArriveAfterGarbageCollection(t *testing.T) {
 	}
 }
 
-// PERSIST says that elements which are older end no more. One comes from a hint, after that was forgotten at an owner
-// and before it is at the others: they must not differ in when the element ends.
+// PERSIST removes the TTL of all older elements. One such element arrives from a hint after one owner has collected the
+// PERSIST, and before the others have. The owners must agree on the element's expiry.
 func TestAHintIsOlderThanAPersist(t *testing.T) { hintBesidePersist(t) }
 
 func hintBesidePersist(t testing.TB) {
 	h := newHistory(t, func(c *Config) {
 		c.strict, c.members, c.hintMax, c.hintLate = false, 4, 1<<20, 500
-		c.every, c.reapEvery = 100, 50
+		c.every, c.gcEvery = 100, 50
 	})
 	key := h.keys[0]
 	a, b, c, f := h.owner(0), h.owner(1), h.owner(2), 0
@@ -177,7 +178,7 @@ func hintBesidePersist(t testing.TB) {
 	h.bootAgain(h.nodes[a])
 	synced(1000)
 	h.finish(b, h.newOp(opPersist, key))
-	h.part(a, c, 15_000) // the second owner alone knows that all have it
+	h.part(a, c, 15_000) // only the second owner knows that all have it
 	synced(25_000)
 	if !h.oracle.equal() {
 		t.Fatalf("owners differ: %v, %v, %v", h.oracle.live(h.nodes[a], key), h.oracle.live(h.nodes[b], key),
@@ -185,10 +186,10 @@ func hintBesidePersist(t testing.TB) {
 	}
 }
 
-// A count is left in a hint alone, since its coordinator has lost it. The key is deleted while the hint cannot be
-// handed over. The deletion must be remembered until then: the count holds all that its life has ever added.
+// A count exists only in a hint, because its coordinator has lost it. The key is deleted while the hint cannot be
+// delivered. The tombstone must stay until then, because the count includes all earlier increments of its actor.
 func TestAHintedIncrementDoesNotReviveADeletedCounter(t *testing.T) {
-	h := grave(t, func(c *Config) {
+	h := newGCHistory(t, func(c *Config) {
 		c.keys, c.counts, c.hedge = 1, true, 20
 		c.wild, c.strict, c.members, c.hintMax, c.hintLate = false, false, 4, 1<<20, 500
 	})

@@ -9,8 +9,8 @@ import (
 	"shoal/ring"
 )
 
-// A node's hints stand behind its replicas, in the last place of a state: a replica of no partition, of which only the
-// rows count. So they go back with everything else when a tail is lost.
+// A node's hints are the last entry of its state, after the replicas: a replica of no partition, of which only the rows
+// are used. They are therefore rolled back with everything else when a tail is lost.
 
 func newState(q int) state {
 	s := make(state, q+1)
@@ -18,7 +18,7 @@ func newState(q int) state {
 	return s
 }
 
-// hints is what a state keeps for owners, by key.
+// hints returns the hints of a state, by key.
 func (s state) hints() map[string]causal.Row { return s[len(s)-1].rows }
 
 func (s state) applyHint(c *change) {
@@ -29,7 +29,7 @@ func (s state) applyHint(c *change) {
 	s.hints()[c.key] = c.row
 }
 
-// What follows is of handoff.HintStore.
+// The following methods implement handoff.HintStore.
 
 func (d *disk) Hint(ref wire.Ref) (causal.Row, error) {
 	return d.lend(d.live.hints()[string(ref.Key)]), nil
@@ -98,8 +98,8 @@ func (d *disk) HintParts() (out []ring.Partition) {
 	return out
 }
 
-// prey is whom the adversary turns to in a world with hints: often to those who keep some.
-func (w *World) prey(n *node) *node {
+// chooseVictim chooses the target of a fault in a world with hints. It prefers nodes that hold some.
+func (w *World) chooseVictim(n *node) *node {
 	if w.rand.percent(60) {
 		return n
 	}
@@ -112,9 +112,9 @@ func (w *World) prey(n *node) *node {
 	return n
 }
 
-// strand takes the connections between the owners of a partition down, so that each has only fallbacks to turn to; some
-// are cut off from everybody.
-func (w *World) strand() {
+// separateOwners disconnects the owners of a partition from each other, so that each can reach only fallbacks. Some are
+// cut off from all nodes.
+func (w *World) separateOwners() {
 	until := w.now + int64(w.rand.between(300, 2500))
 	owners := w.ownersOf(w.keys[w.rand.below(len(w.keys))])
 	alone := w.rand.below(len(owners))
@@ -137,7 +137,7 @@ func (w *World) strand() {
 
 // handsOver reports whether a frame has a hint for its owner.
 func (w *World) handsOver(frame []byte) bool {
-	_, msgs, err := w.glances.decode(frame)
+	_, msgs, err := w.inFlight.decode(frame)
 	return err == nil && slices.ContainsFunc(msgs, func(msg wire.Message) bool {
 		return msg.Kind == wire.MsgWrite && msg.ID&replayed != 0
 	})
@@ -163,16 +163,16 @@ func (w *World) hintsOf(key string) (n int) {
 	return n
 }
 
-// putHint proves, for each change of a hint, that a version leaves it only for one that had seen it, or because a power
-// cut of any owner would not take it any more: each has it durably, or what replaced it, or had it and broke its word:
-// who holds the hint may not have heard yet of a lost disk, or of one put back, and the adversary has counted that
-// loss.
+// putHint checks each change of a hint. A version may be replaced by one that had seen it. Otherwise it may be removed
+// only if it would survive a power failure of any owner, because each durably has it or its replacement. An owner that
+// had it and then lost or restored its disk counts too: the fallback may not know of that yet, and the adversary has
+// counted the loss.
 func (o *oracle) putHint(d *disk, key string, before, after causal.Row) {
 	o.checkVersions(d, key, after)
 	for i := range before.Versions {
 		dot := before.Versions[i].Dot
 		f := o.byDot[dot]
-		if f == nil || after.Find(dot) != nil || f.reaped || f.forgotten || o.seenByOneOf(f, after) || o.flushed(f) {
+		if f == nil || after.Find(dot) != nil || f.collected || f.forgotten || o.seenByOneOf(f, after) || o.flushed(f) {
 			continue
 		}
 		if o.holds(after, f) || o.removedWithoutTrace(f) { // a copy whose value was removed
@@ -199,10 +199,10 @@ func (o *oracle) putHint(d *disk, key string, before, after causal.Row) {
 	o.w.stats.hinted++
 }
 
-// checkPlaces proves, when a client is told that a write is made, that W places have it, or had it until a crash that
-// counts: owners, and for each owner that has not at most one hint. An owner is among them.
-func (o *oracle) checkPlaces(f *fact) {
-	if f.reaped || f.forgotten || f.flush || o.flushed(f.source()) || o.flushed(f) {
+// checkCopyCount checks that an acknowledged write has W copies, including those lost in a counted crash. The copies
+// are on owners, at least one, and in at most one hint for each other owner.
+func (o *oracle) checkCopyCount(f *fact) {
+	if f.collected || f.forgotten || f.flush || o.flushed(f.source()) || o.flushed(f) {
 		return
 	}
 	var owners, hints int
@@ -215,13 +215,13 @@ func (o *oracle) checkPlaces(f *fact) {
 			hints++
 		}
 	}
-	places := owners + min(hints, len(o.w.newest().OwnersOf(o.w.partition(f.key)))-owners) // one may have lost its disk
+	copies := owners + min(hints, len(o.w.newest().OwnersOf(o.w.partition(f.key)))-owners) // one may have lost its disk
 	if o.w.cfg.moves > 0 {
 		f.want = min(f.want, o.w.promised(f.op.partition)) // the list may have got shorter meanwhile
-		places = owners + hints
-		owners = places
+		copies = owners + hints
+		owners = copies
 	}
-	if want := f.want; places+f.lost < want || owners+f.lost == 0 {
+	if want := f.want; copies+f.lost < want || owners+f.lost == 0 {
 		o.w.fail("acknowledged by too few: %s of key %s (%s, op %d) stands on %d owners and %d others, and was lost "+
 			"by %d; W is %d",
 			o.name(f.dot), f.key, f.value, f.op.id, owners, hints, f.lost, want)

@@ -8,8 +8,8 @@ import (
 	"shoal/internal/wire"
 )
 
-// Histories that random search meets rarely or never. Each is a world without an adversary of its own: the test is it.
-// All checks of the oracle run as in any world.
+// This file holds directed histories, which random search reaches rarely or never. Each is a world in which the test
+// injects the faults instead of the adversary. All checks of the oracle run as in any world.
 
 type history struct {
 	*World
@@ -24,7 +24,7 @@ func newHistoryOfSeed(t testing.TB, seed uint64, change func(*Config)) *history 
 	cfg := Config{
 		n: 3, r: 2, w: 2, q: 1, members: 3, keys: 1, strict: true, faults: true, contexts: true, latency: 1,
 		entries: 1000,
-		every:   1 << 40, reapEvery: 1 << 40, closeAfter: 1 << 40, hedge: 1 << 40, syncs: 1 << 30, timeout: 1000,
+		every:   1 << 40, gcEvery: 1 << 40, retireAfter: 1 << 40, hedge: 1 << 40, syncs: 1 << 30, timeout: 1000,
 		pause: 1, storm: calm, asked: 64, noElection: true,
 	}
 	if change != nil {
@@ -84,13 +84,13 @@ func (h *history) holds() {
 	}
 }
 
-// slow holds back what one node sends to another for so many ms.
+// slow delays the frames from one node to another by the given ms.
 func (h *history) slow(from, to int, ms int64) {
 	l, dir := h.link(from, to)
 	l.stall[dir] = h.now + ms
 }
 
-// part takes the connection between two nodes down until now + ms.
+// part disconnects two nodes until now + ms.
 func (h *history) part(a, b int, ms int64) {
 	l, _ := h.link(a, b)
 	l.cut = [2]int64{h.now + ms, h.now + ms}
@@ -127,8 +127,8 @@ func (h *history) carries(frame []byte, kinds ...wire.Kind) bool {
 	return slices.ContainsFunc(msgs, func(msg wire.Message) bool { return slices.Contains(kinds, msg.Kind) })
 }
 
-// A flush drops everywhere what it had seen, also where its coordinator never had a row for the key: no vector can say
-// there that the value is gone. Only a reader that is told of the flush itself leaves it out.
+// A flush drops the versions that it had seen everywhere, even if its coordinator never had a row for the key. No
+// vector there can show that the value is gone, so a reader omits it only if it is told of the flush itself.
 func TestReaderIsToldOfAFlush(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.taken = true })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
@@ -143,8 +143,8 @@ func TestReaderIsToldOfAFlush(t *testing.T) {
 	h.do(c, opGet)
 }
 
-// A node numbers its questions from the start after a boot. What its earlier incarnation had asked must not be answered
-// in the new connection, or a client would be told OK for a write that was never made.
+// A node restarts its request IDs after a boot. Requests of its earlier incarnation must not be answered on the new
+// connection, or a client would get OK for a write that was never applied.
 func TestAnswersToAnEarlierIncarnationAreNotSent(t *testing.T) {
 	h := newHistory(t, nil)
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
@@ -156,12 +156,12 @@ func TestAnswersToAnEarlierIncarnationAreNotSent(t *testing.T) {
 	h.crash(b, false)
 	h.advance(h.now + 1)
 	h.bootAgain(h.nodes[b])
-	h.lost(a, wire.MsgOp) // the new incarnation's first question does not arrive
+	h.lost(a, wire.MsgOp) // the new incarnation's first request does not arrive
 	for h.nodes[b].session[a] == 0 {
 		h.advance(h.now + 1)
 	}
 	fresh := h.begin(b, opSet)
-	h.advance(h.now + 975) // the first write's time is over, the second's not yet
+	h.advance(h.now + 975) // the first write has timed out, the second has not
 	if fresh.done {
 		t.Fatalf("answered with status %d although its question was lost", fresh.status)
 	}
@@ -171,15 +171,15 @@ func TestAnswersToAnEarlierIncarnationAreNotSent(t *testing.T) {
 // clients0 is a client that stops after its operation.
 func (h *history) clients0() *client { return &client{waiting: 2} }
 
-// A replica that lost its tail is not whole by pulling from another that lost its tail (W=3, R=1: one place may be
-// enough for a read, and two may be lost).
-func TestTwoThatLostTheirTailsDoNotMakeEachOtherWhole(t *testing.T) { twoLostTails(t) }
+// A replica that lost its tail does not get in sync by syncing from another that lost its tail. With W=3 and R=1, one
+// copy may suffice for a read, and two may be lost.
+func TestTwoReplicasWithLostTailsDoNotPutEachOtherInSync(t *testing.T) { twoLostTails(t) }
 
 func twoLostTails(t testing.TB) {
 	h := newHistory(t, func(c *Config) { c.r, c.w = 1, 3 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.do(a, opSet)
-	h.crash(c, false) // it has the value, and is away
+	h.crash(c, false) // it has the value, and is down
 	for _, n := range []int{a, b} {
 		h.crash(n, true)
 		h.bootAgain(h.nodes[n])
@@ -187,7 +187,7 @@ func twoLostTails(t testing.TB) {
 	h.heap.drop(evBoot)
 	h.advance(h.now + 3000)
 	if h.nodes[a].CaughtUp() || h.nodes[b].CaughtUp() {
-		t.Fatal("whole without the only place that has the value")
+		t.Fatal("in sync without the only copy that has the value")
 	}
 	h.bootAgain(h.nodes[c])
 	h.advance(h.now + 3000)
@@ -196,17 +196,17 @@ func twoLostTails(t testing.TB) {
 	}
 }
 
-// An owner acknowledges a copy, loses its last second, and is whole again by what the third owner tells, which has no
-// copy yet. (R=1: its word alone is an answer.) The write must not be answered before it has the copy again.
-func TestAnOwnerLostBeforeTheReplyHasAcknowledgedNothing(t *testing.T) { lostWord(t) }
+// An owner acknowledges a copy, loses its last second, and gets in sync again from the third owner, which has no copy
+// yet. With R=1 it then answers reads alone. The write must not be acknowledged before that owner has the copy again.
+func TestAnOwnerLostBeforeTheReplyHasAcknowledgedNothing(t *testing.T) { lostAcknowledgement(t) }
 
-func lostWord(t testing.TB) {
+func lostAcknowledgement(t testing.TB) {
 	h := newHistory(t, func(c *Config) { c.r, c.w, c.timeout = 1, 3, 600 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.slow(a, c, 1200)
 	write := h.begin(a, opSet)
 	h.advance(h.now + 20)
-	h.nodes[a].Coord.Paused(2400) // more time than the deadline that the owner waits after its boot
+	h.nodes[a].Coord.Paused(2400) // longer than the owner waits after its boot
 	h.losing(func(from, to int, k wire.Kind) bool { return from == a && to == b && k == wire.MsgSynced }, func() {
 		h.crash(b, true)
 		h.bootAgain(h.nodes[b])
@@ -223,7 +223,7 @@ func lostWord(t testing.TB) {
 	})
 }
 
-// drop forgets planned events of a kind.
+// drop removes the scheduled events of a kind.
 func (h *heap) drop(kind eventKind) {
 	h.list = slices.DeleteFunc(h.list, func(e planned) bool { return e.kind == kind })
 	list := h.list
@@ -233,8 +233,8 @@ func (h *heap) drop(kind eventKind) {
 	}
 }
 
-// A clock that is a second behind the others' (within the bound of 500 ms to both sides of the rest, so nobody is
-// passed over) must not make every operation that its node forwards look late.
+// One clock is a second behind another. Both are within 500 ms of the rest, so no node counts as skewed. The operations
+// that its node forwards must not look late.
 func TestForwardingWithClocksASecondApart(t *testing.T) {
 	h := newHistory(t, nil)
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
@@ -246,22 +246,23 @@ func TestForwardingWithClocksASecondApart(t *testing.T) {
 	h.do(b, opGet)
 }
 
-// The answer to a read is a late message too: a value that was deleted and reaped meanwhile is neither shown nor taken.
+// The answer to a read can be late too. A value that was deleted and collected meanwhile is neither returned nor
+// stored.
 func TestAReadReplyMayArriveAfterGarbageCollection(t *testing.T) {
 	// later frames overtake the answer
-	h := newHistory(t, func(c *Config) { c.wild, c.timeout, c.hedge = true, 4*ripe, 50 })
+	h := newHistory(t, func(c *Config) { c.wild, c.timeout, c.hedge = true, 4*tombstoneAge, 50 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.lost(c, wire.MsgWrite)
 	h.lost(b, wire.MsgRead) // a is the only one that answers
 	h.do(a, opSet)
 	h.advance(h.now + 50)
-	h.slow(a, c, 2*ripe+700)
+	h.slow(a, c, 2*tombstoneAge+700)
 	read := h.begin(c, opGet)
 	h.untilSent(a, c)
 	h.slow(a, c, 0)
 	h.do(b, opDel)
-	h.reapAll()
-	h.reapAll() // c has pulled the tombstone by now, and its disk has it
+	h.collectAll()
+	h.collectAll() // c has synced the tombstone and fsynced it by now
 	if h.rows() != 0 || read.done {
 		t.Fatalf("%d rows, read: %v", h.rows(), read.done)
 	}
@@ -286,14 +287,14 @@ func (h *history) untilSent(from, to int) {
 	}
 }
 
-// syncAll makes durable what every node has.
+// syncAll fsyncs every node.
 func (h *history) syncAll() {
 	for _, n := range h.nodes {
 		n.disk.sync()
 	}
 }
 
-// pullAll lets every node pull from every other that it is connected with.
+// pullAll lets every node sync from every connected peer.
 func (h *history) pullAll() {
 	for _, n := range h.nodes {
 		for peer, s := range n.session {
@@ -306,17 +307,17 @@ func (h *history) pullAll() {
 	h.holds()
 }
 
-// ripe is how long a tombstone stays at least, ms: see antientropy.Collector.
-const ripe = 1000
+// tombstoneAge is the minimum lifetime of a tombstone, in ms: see antientropy.Collector.
+const tombstoneAge = 1000
 
-// reapAll lets every owner hear of the others' durable clocks, and reap by them what is ripe.
-func (h *history) reapAll() {
+// collectAll lets the owners exchange their durable clocks, and collect the tombstones that are old enough.
+func (h *history) collectAll() {
 	h.t.Helper()
-	h.advance(h.now + ripe)
-	h.reapRipe()
+	h.advance(h.now + tombstoneAge)
+	h.collectOld()
 }
 
-func (h *history) reapRipe() {
+func (h *history) collectOld() {
 	h.t.Helper()
 	h.syncAll()
 	h.pullAll()
@@ -335,8 +336,8 @@ func (h *history) rows() (n int) {
 	return n
 }
 
-// A value that only its coordinator holds is not shown before another owner has it: the coordinator may go, and the
-// value would be unshown.
+// A value that only its coordinator holds is not returned before another owner has it. Otherwise a failure of the
+// coordinator would make a value disappear that a read has returned.
 func TestAValueOfOneOwnerIsNotShown(t *testing.T) {
 	h := newHistory(t, nil)
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
@@ -352,8 +353,9 @@ func TestAValueOfOneOwnerIsNotShown(t *testing.T) {
 	h.holds()
 }
 
-// What a flush dropped leaves its coordinator in answers to reads before the flush itself is anywhere else. Were it
-// lost then, replicas would differ for ever, with equal clocks. (Random search met this once in 5 million histories.)
+// The effect of a flush leaves its coordinator in read answers, before any other node has the flush itself. If the
+// flush were lost then, replicas with equal clocks would differ forever. Random search reaches this once in 5 million
+// histories.
 func TestAFlushSurvivesThePowerCutOfItsCoordinator(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.every = 500 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
@@ -374,11 +376,12 @@ func TestAFlushSurvivesThePowerCutOfItsCoordinator(t *testing.T) {
 	h.crash(a, true)
 	h.lose = nil
 	h.advance(h.now + 3000)
-	h.rest()
+	h.converge()
 	h.holds()
 }
 
-// A reader writes what it shows to an owner that lacks it, and that one does not answer. Others can confirm it as well.
+// A reader writes its result back to an owner that lacks it, which does not answer. Another owner can confirm it
+// instead.
 func TestAWriteBackIsHedged(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.n, c.r, c.w, c.members, c.hedge = 5, 3, 3, 5, 50 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
@@ -389,8 +392,8 @@ func TestAWriteBackIsHedged(t *testing.T) {
 	}
 }
 
-// The first owner is slow to say that it holds what the reader does, and another one, which was asked instead, lacks it
-// and does not take it. The slow answer is all that the reader needs.
+// The first owner is slow to confirm the reader's row. Another owner, which was asked instead, lacks the row and does
+// not store it. The slow answer suffices.
 func TestASlowAnswerConfirms(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.hedge = 50 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)

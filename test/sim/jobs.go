@@ -44,7 +44,7 @@ const (
 // shapeJobs allows only worlds in which quorums overlap and no acknowledged write can be lost.
 func shapeJobs(c *Config, r *random) bool {
 	c.clients, c.load, c.entries, c.ranges = r.between(3, 8), min(c.load, 1000), 1000, 10
-	c.compares, c.damages, c.disks, c.backups, c.caps = 0, 0, false, false, false
+	c.compares, c.corruptions, c.disks, c.backups, c.caps = 0, 0, false, false, false
 	c.focusOnRivals(r)
 	return c.quorumReads() && c.w > 1 && !c.force && !c.fulls
 }

@@ -1,23 +1,23 @@
 package sim
 
-// A clock that is set while its node runs. The node's own time goes on, and it knows at once that its clock has jumped,
-// so it reaps nothing by it; but until it has compared its clock with the others' it coordinates with it, and its hlc
-// and the ends of its versions may be an hour off. No check is weaker for that: causality never goes by a clock, and no
-// promise is made for a version with an end but that it is not reaped before it.
+// This file sets clocks while their nodes run. A node's monotonic time continues, and it detects the jump at once, so
+// it collects nothing by that clock. Until it has compared its clock with the others, it still coordinates, so its HLC
+// and the expiries of its versions may be an hour off. That weakens no check: causality never depends on a clock, and
+// the only guarantee for a version with a TTL is that it is not collected before it expires.
 
 const (
 	hour    = 3_600_000
 	noticed = 1000 // ms, at most, until a node has compared its clock
 )
 
-// skewed says whether a node's clock is so far off that it is to be passed over as coordinator.
+// skewed reports whether a node's clock is so far off that it must not coordinate.
 func (n *node) skewed() bool { return n.wrongBy(n.drift) }
 
 func (n *node) wrongBy(drift int64) bool {
 	return n.offset+drift > skewBound || n.offset+drift < -skewBound
 }
 
-// jump sets a node's clock, while most are right, and plans that it is set right again.
+// jump sets a node's clock, if most clocks are right, and schedules its correction.
 func (w *World) jump(n *node) bool {
 	to := int64(w.rand.between(-hour, hour))
 	if w.rand.percent(30) {
@@ -43,7 +43,7 @@ func (w *World) jump(n *node) bool {
 	return true
 }
 
-// latestClock is the most that a node's clock can show, unix ms.
+// latestClock returns the latest time that any node's clock can show, in unix ms.
 func (w *World) latestClock() int64 {
 	if w.cfg.jumps > 0 {
 		return w.now + epochMs + skewBound + hour
@@ -51,15 +51,15 @@ func (w *World) latestClock() int64 {
 	return w.now + epochMs + skewBound
 }
 
-// fairJump reports whether members can tell who is wrong after a jump. They cannot near the bound, nor where clocks
-// that are wrong in turn make a majority, since news of a clock takes time.
+// fairJump reports whether members can tell whose clock is wrong after a jump. They cannot near the bound, or if clocks
+// that are wrong in turn form a majority, because reports of a clock take time.
 func (w *World) fairJump(n *node, to int64) bool {
 	by := max(to, -to)
 	return 2*(n.index+1) < len(w.nodes) && (by < 50 || by > 2*skewBound)
 }
 
-// shapeJudging: members judge their clocks themselves. Elsewhere the adversary dictates the verdict, and late: there
-// clocks may be anywhere around the bound, and the members few.
+// shapeJudging lets members detect clock skew themselves. In other worlds the adversary dictates the verdict, with a
+// delay, so clocks may be anywhere around the bound, and members may be few.
 func (c *Config) shapeJudging(r *random) {
 	if c.judges = r.percent(40) && (c.jumps == 0 || c.moves == 0); c.judges {
 		c.skew = min(c.skew, 100)
@@ -80,20 +80,20 @@ func (w *World) setClock(n *node, drift int64) {
 		n.drifted()
 	}
 	if n.up && !w.cfg.judges {
-		n.judgeReaping()
-		w.push(event{at: w.now + int64(w.rand.between(0, noticed)), kind: evJudge, node: n.index, life: n.life})
+		n.judgeExpiry()
+		w.push(event{at: w.now + int64(w.rand.between(0, noticed)), kind: evJudge, node: n.index, bootID: n.bootID})
 	}
 }
 
-// drifted tells the machines, as package node does.
+// drifted reports a clock jump to the state machines, as package node does.
 func (n *node) drifted() {
 	n.Drift(n.now(), n.wall()-n.now())
 }
 
-// judgeReaping says whether the node may decide what has expired.
-func (n *node) judgeReaping() { n.SetClockUnsure(n.skewed() && !bug(GCBySkewedClock)) }
+// judgeExpiry tells the node whether it may decide which versions have expired.
+func (n *node) judgeExpiry() { n.SetClockUnsure(n.skewed() && !bug(GCBySkewedClock)) }
 
-// bootClock is a new life's knowledge of its clock.
+// bootClock sets what a node knows about its clock after a boot.
 func (n *node) bootClock() {
 	n.drifted()
 	if n.w.cfg.judges {
@@ -102,17 +102,20 @@ func (n *node) bootClock() {
 	n.SetClockSkewed(n.now(), n.wrongBy(0))
 	switch {
 	case n.Clock.Skewed() != n.skewed():
-		n.w.push(event{at: n.w.now + int64(n.w.rand.between(0, noticed)), kind: evJudge, node: n.index, life: n.life})
+		n.w.push(event{
+			at: n.w.now + int64(n.w.rand.between(0, noticed)), kind: evJudge, node: n.index, bootID: n.bootID,
+		})
 	case n.w.cfg.jumps > 0: // its clock is right, but it cannot know
-		n.w.push(event{at: n.w.now + noticed/2, kind: evJudge, node: n.index, life: n.life})
+		n.w.push(event{at: n.w.now + noticed/2, kind: evJudge, node: n.index, bootID: n.bootID})
 	default:
-		n.judgeReaping()
+		n.judgeExpiry()
 	}
 }
 
-// judgeClock ends the time in which a node does not know. Who is right again has missed what others coordinated.
+// judgeClock tells a node whether its clock is skewed. A node whose clock is right again has missed the writes that
+// others coordinated.
 func (n *node) judgeClock(now int64) {
-	n.judgeReaping()
+	n.judgeExpiry()
 	if n.Clock.Skewed() == n.skewed() {
 		return
 	}
@@ -120,8 +123,9 @@ func (n *node) judgeClock(now int64) {
 	n.SetClockSkewed(now, n.skewed())
 }
 
-// outwait waits while a version of the key is about to end: nodes whose clocks differ may then answer differently.
-func (w *World) outwait(key string) {
+// waitPastExpiry waits while a version of the key is about to expire, because nodes with different clocks may then
+// answer differently.
+func (w *World) waitPastExpiry(key string) {
 	for w.broken == nil && w.cfg.jumps > 0 && w.oracle.expiresSoon(key) {
 		w.advance(w.now + 500)
 	}

@@ -6,9 +6,9 @@ import (
 	"shoal/internal/wire"
 )
 
-// Others coordinated while the first owner's clock was off, and one copy has not reached it. When it is right again its
-// next write must not stay beside theirs: nothing was concurrent.
-func TestANodeWithACorrectedClockOverwritesWhatItMissed(t *testing.T) {
+// Other owners coordinated while the first owner's clock was off, and one copy has not reached it. After its clock is
+// corrected, its next write must not become a sibling of theirs, because nothing was concurrent.
+func TestANodeWithACorrectedClockOverwritesMissedWrites(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.wild = true }) // a frame is lost and its connection stays
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.do(a, opSet)
@@ -20,7 +20,7 @@ func TestANodeWithACorrectedClockOverwritesWhatItMissed(t *testing.T) {
 	h.lost(a, wire.MsgWrite)
 	h.do(c, opSet)
 	h.lose = nil
-	if at := h.lives[h.facts(1).dot.Actor].node; at != b {
+	if at := h.actors[h.facts(1).dot.Actor].node; at != b {
 		t.Fatalf("node %d has coordinated", at)
 	}
 	h.setClock(h.nodes[a], 0)
@@ -31,11 +31,11 @@ func TestANodeWithACorrectedClockOverwritesWhatItMissed(t *testing.T) {
 	}
 }
 
-// facts is what was written as the n-th.
+// facts returns the n-th fact.
 func (h *history) facts(n int) *fact { return h.oracle.facts[n] }
 
-// Until a node has compared its clock it coordinates with it: versions by an hlc that is an hour ahead, then by one
-// that is an hour behind. What comes later replaces what came before all the same, everywhere.
+// Until a node has compared its clock, it coordinates with it: first with an HLC that is an hour ahead, then with one
+// that is an hour behind. The later write still replaces the earlier one everywhere.
 func TestALaterWriteWinsWhateverItsClock(t *testing.T) {
 	h := newHistory(t, nil)
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
@@ -43,7 +43,7 @@ func TestALaterWriteWinsWhateverItsClock(t *testing.T) {
 		h.setClock(h.nodes[a], drift)
 		h.heap.drop(evJudge)
 		first := h.do(a, opSet)
-		if f := h.oracle.facts[len(h.oracle.facts)-1]; f.op != first || h.lives[f.dot.Actor].node != a {
+		if f := h.oracle.facts[len(h.oracle.facts)-1]; f.op != first || h.actors[f.dot.Actor].node != a {
 			t.Fatal("another node has coordinated")
 		}
 		h.do(a, opDel)
@@ -61,11 +61,10 @@ func TestALaterWriteWinsWhateverItsClock(t *testing.T) {
 	}
 }
 
-// A clock that is an hour behind does not know that a collection has ended, and keeps it with what says when it ends.
-// Nothing is wrong with that; but the row must go when the clock is right again, though the other owners speak of it no
-// more.
+// A node whose clock is an hour behind does not know that a collection has expired, and correctly keeps it with its TTL
+// version. It must collect the row once its clock is right, although the other owners never send it again.
 func TestANodeWithACorrectedClockCollectsExpiredRows(t *testing.T) {
-	h := grave(t, func(c *Config) { c.keys, c.expiry, c.jumps = 1, true, 1 })
+	h := newGCHistory(t, func(c *Config) { c.keys, c.expiry, c.jumps = 1, true, 1 })
 	a, c := h.owner(0), h.owner(2)
 	key := h.keys[0]
 	as := h.collectionAt(key)
@@ -81,7 +80,7 @@ func TestANodeWithACorrectedClockCollectsExpiredRows(t *testing.T) {
 	}
 	h.holds()
 	if len(h.nodes[a].disk.live[0].rows) != 0 || len(h.nodes[c].disk.live[0].rows) != 1 {
-		t.Fatal("reaped by another clock than the right one")
+		t.Fatal("collected by another clock than the right one")
 	}
 	if what := h.oracle.heldBack(h.now + epochMs); what != "" {
 		t.Fatal(what)
@@ -93,16 +92,16 @@ func TestANodeWithACorrectedClockCollectsExpiredRows(t *testing.T) {
 	}
 }
 
-// A member that is cut off cannot know whether its clock is right, and reaps nothing by it. When it hears the others
-// again, it steps aside.
+// A member that is cut off cannot verify its clock, and collects nothing by it. When it reconnects, it stops
+// coordinating.
 func TestAnIsolatedNodeDoesNotCollectByItsClock(t *testing.T) {
-	h := grave(t, func(c *Config) { c.keys, c.expiry, c.judges = 1, true, true })
+	h := newGCHistory(t, func(c *Config) { c.keys, c.expiry, c.judges = 1, true, true })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.do(a, opSet)
 	op := h.newOp(opExpire, h.keys[0])
 	op.ttl = 1_000_000
 	h.finish(a, op)
-	h.reapAll()
+	h.collectAll()
 	h.part(c, a, 5000)
 	h.part(c, b, 5000)
 	h.advance(h.now + 1500)
@@ -119,14 +118,14 @@ func TestAnIsolatedNodeDoesNotCollectByItsClock(t *testing.T) {
 	}
 }
 
-// Before a member has its map it knows of no others, which does not make it a majority.
+// A member without a map knows no other members, but must not count itself as a majority.
 func TestANodeThatStartsWithAWrongClockDoesNotCollectByIt(t *testing.T) {
-	h := grave(t, func(c *Config) { c.keys, c.expiry, c.judges = 1, true, true })
+	h := newGCHistory(t, func(c *Config) { c.keys, c.expiry, c.judges = 1, true, true })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	op := h.newOp(opSet, h.keys[0])
 	op.ttl = 1_000_000
 	h.finish(a, op)
-	h.reapAll()
+	h.collectAll()
 	h.part(c, a, 5000)
 	h.part(c, b, 5000)
 	h.stop(h.nodes[c], nil)
@@ -139,7 +138,7 @@ func TestANodeThatStartsWithAWrongClockDoesNotCollectByIt(t *testing.T) {
 	}
 }
 
-// The first frame after a jump of its sender's clock is a large one. The deadline in it is by the new time.
+// The first frame after a jump of its sender's clock is a large one. Its deadline uses the new time.
 func TestALargeWriteIsForwardedRightAfterAJump(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.bulk, c.wild = true, true })
 	a, c := h.owner(0), h.owner(2)

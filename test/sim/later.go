@@ -7,19 +7,19 @@ import (
 	"shoal/internal/causal"
 )
 
-// In some worlds node 0 runs a later version of the program: it says more than the others know, and marks what it
-// writes with flags that they are to keep and to pass on. A flag that gets lost makes two values of one dot.
+// In some worlds node 0 runs a later release. It sends items and fields that the others do not know, and marks its
+// versions with flags that they must keep and pass on. A lost flag shows as two values under one dot.
 
 func (c *Config) shapeLater(r *random) { c.later = r.percent(20) }
 
-// Of the byte form of frames and items: see wire.Header and wire.Message.Append.
+// These describe the encoding of frames and items: see wire.Header and wire.Message.Append.
 const (
 	frameHead = 29
 	itemHead  = 6
 )
 
-// laterFrame is a frame as a later version may send it: each item has a field more, and is followed by one of a kind
-// that there is not today.
+// laterFrame returns a frame as a later release may send it: each item has an extra field, and is followed by an item
+// of an unknown kind.
 func laterFrame(frame []byte) []byte {
 	out := append(make([]byte, 0, len(frame)+32), frame[:frameHead]...)
 	for b := frame[frameHead:]; len(b) > 0; {
@@ -33,9 +33,9 @@ func laterFrame(frame []byte) []byte {
 }
 
 // laterFlags marks versions that the node has just made. The flags of TTL versions are all in use.
-func laterFlags(row causal.Row, life causal.Actor, dots []causal.Dot) {
+func laterFlags(row causal.Row, actor causal.Actor, dots []causal.Dot) {
 	for i := range row.Versions {
-		if v := &row.Versions[i]; v.Dot.Actor == life && slices.Contains(dots, v.Dot) && !v.IsTTL() {
+		if v := &row.Versions[i]; v.Dot.Actor == actor && slices.Contains(dots, v.Dot) && !v.IsTTL() {
 			v.Flags |= 1
 			if !isString(v.Kind) && v.Kind != causal.KindCount { // those use the other bit
 				v.Flags |= 2

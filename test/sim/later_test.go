@@ -2,9 +2,8 @@ package sim
 
 import "testing"
 
-// Node 0 says things that the others do not know. They say so, an operator sees how often, and what came with them is
-// done.
-func TestWhatIsNotKnownIsCounted(t *testing.T) {
+// Node 0 sends items that the others do not know. They report and count those, and process the rest of each frame.
+func TestUnknownItemsAreCounted(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.later = true })
 	for range 5 {
 		h.do(0, opSet)

@@ -7,10 +7,10 @@ import (
 	"shoal/ring"
 )
 
-// Reads that ask nobody are judged like all others: by the oracle, and by sequence. Besides it is checked directly
-// what they rest on, since an answer is wrong only if somebody asks at the worst moment.
+// The oracle and sequence check reads under a lease like all others. This file also checks the invariants of leases
+// directly, because a violation causes a wrong reply only if a client reads at the worst moment.
 
-// shapeLeases: first owners answer alone in most worlds, with clocks that run differently by up to a tenth.
+// shapeLeases gives first owners read leases in most worlds, with clock rates that differ by up to a tenth.
 func (c *Config) shapeLeases(r *random) {
 	if r.percent(75) {
 		c.lease = int64(r.between(30, 200))
@@ -20,10 +20,10 @@ func (c *Config) shapeLeases(r *random) {
 	}
 }
 
-// uptime is what the clock of leases shows, ms.
+// uptime returns the time of the clock that leases use, in ms.
 func (n *node) uptime() int64 { return (n.w.now-n.slept)*n.rate/1000 + epochMs }
 
-// drawReader is what clients do most where leases are to be of use: they read, and ask the node that may answer alone.
+// drawReader draws the typical operation of a world with leases, a read, or returns nil.
 func (w *World) drawReader(key string) *operation {
 	if w.cfg.readers == 0 || key == lockKey || w.cfg.elements || !w.rand.percent(w.cfg.readers) {
 		return nil
@@ -31,7 +31,7 @@ func (w *World) drawReader(key string) *operation {
 	return w.newOp(opGet, key)
 }
 
-// nearest is the node where a client that reads most is connected: the first owner of one of its keys.
+// nearest returns the node of a client that mostly reads: the first owner of one of its keys.
 func (w *World) nearest(c *client) int {
 	if w.cfg.readers > 0 && len(c.keys) > 0 && w.rand.percent(w.cfg.readers) {
 		if at := w.byID(w.newest().OwnersOf(w.partition(c.keys[0]))[0]); at >= 0 {
@@ -41,14 +41,15 @@ func (w *World) nearest(c *client) int {
 	return w.rand.below(len(w.nodes))
 }
 
-// forgets lets a node believe until its next tick that all it has promised is over, where that bug is planted.
+// forgets plants a bug: until its next tick, the node treats all leases that it has granted as expired.
 func (n *node) forgets(b Bug) {
 	if bug(b) {
 		n.Coord.Uptime = n.uptime() + n.w.cfg.lease
 	}
 }
 
-// checkLeases proves that what this node goes by binds the others, and that nobody else holds a lease that it holds.
+// checkLeases checks that the other owners honor the grants that this node relies on, and that no other node holds one
+// of its leases.
 func (w *World) checkLeases(n *node) {
 	if w.cfg.lease == 0 || n.disk.ring == nil {
 		return
@@ -86,7 +87,7 @@ func (w *World) checkLeases(n *node) {
 	}
 }
 
-// checkRows proves that a node which has promised to be quiet is, where it has what the other one lacks.
+// checkRows checks that a node which has granted a lease withholds the writes that the lease holder lacks.
 func (w *World) checkRows(n, x *node, leased []ring.Partition) {
 	for _, key := range w.keys {
 		p := w.partition(key)
@@ -106,8 +107,8 @@ func (w *World) checkRows(n, x *node, leased []ring.Partition) {
 	}
 }
 
-// checkTold proves, when a client is told of a fact that is the newest of its key, that no node would answer without
-// it.
+// checkTold runs when a client learns of the newest fact of a key. It checks that no node would answer without that
+// fact.
 func (w *World) checkTold(f *fact) {
 	if w.cfg.lease == 0 || !w.cfg.quorumReads() || f.flush {
 		return

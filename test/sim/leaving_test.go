@@ -13,7 +13,7 @@ func withFallback(t testing.TB) (h *history, y int) {
 	a, y := h.owner(0), 3
 	h.do(a, opSet)
 	h.commands(a, "JOIN", func(m *ring.Map) (*ring.Map, error) { return m.Staged(h.nodes[y].member) })
-	h.push(event{at: h.now + 10, kind: evJoin, node: y, life: h.nodes[y].life})
+	h.push(event{at: h.now + 10, kind: evJoin, node: y, bootID: h.nodes[y].bootID})
 	h.until("it is a member", func() bool { return h.nodes[y].disk.ring != nil && h.nodes[a].session[y] != 0 })
 	h.advance(h.now + 100)
 	return h, y

@@ -38,7 +38,7 @@ var onHashes = strings.NewReplacer(`'get', key`, `'hget', key, 'balance'`, `'inc
 func shapeLedger(c *Config, r *random) bool {
 	c.keys, c.clients, c.load = r.between(3, 8), r.between(3, 8), min(c.load, 3000)
 	c.entries, c.latency = r.between(1, 6), min(c.latency, 8)
-	c.compares, c.damages, c.disks, c.backups, c.caps = 0, 0, false, false, false
+	c.compares, c.corruptions, c.disks, c.backups, c.caps = 0, 0, false, false, false
 	c.rivals, c.wild, c.kills, c.losses, c.cuts, c.joins = true, false, false, false, false, false
 	c.noElection = r.percent(50)
 	if c.bulk = r.percent(30); c.bulk {

@@ -110,8 +110,8 @@ func TestAReadReturnsToTheOwnerThatCanFillAGap(t *testing.T) {
 	h.balances(audit)
 }
 
-// A coordinator dies with a write that nobody else has. The keys that it wrote later must not wait for that write.
-func TestAGapThatNobodyCanFillStopsNoTransaction(t *testing.T) {
+// A coordinator dies with a write that no other node has. The keys that it wrote later must not wait for that write.
+func TestAnUnfillableGapStopsNoTransaction(t *testing.T) {
 	h := newLedgerHistory(t)
 	h.loseTransfer(0, 1)
 	h.finish(h.a, h.transfer(2, 3, 7, false))

@@ -8,7 +8,7 @@ type levelPlan uint8
 const (
 	levelOn          levelPlan = iota // founded at the latest level
 	levelOff                          // node 0 is never upgraded, so the cluster stays at level 2
-	levelRaised                       // founded at level 2; nodes are upgraded while clients run, and then raise it
+	levelRaised                       // bootstrapped at level 2; nodes are upgraded under load, and then raise it
 	levelStaysAt3                     // as levelOff, at level 3
 	levelRaisedFrom3                  // as levelRaised, from level 3
 )
@@ -28,8 +28,8 @@ func (c *Config) shapeLevel(r *random) {
 	}
 }
 
-// foundingLevel returns the level of the first ring map. A check may rely on what that level adds.
-func (c *Config) foundingLevel() ring.Level {
+// initialLevel returns the level of the first ring map. A check may rely on what that level adds.
+func (c *Config) initialLevel() ring.Level {
 	switch c.level {
 	case levelOff, levelRaised:
 		return ring.Level2
@@ -42,7 +42,7 @@ func (c *Config) foundingLevel() ring.Level {
 // firstLevel returns the level that a node supports at first. In an older cluster, every third node is not upgraded.
 func (c *Config) firstLevel(node int) ring.Level {
 	if node%3 == 0 {
-		return c.foundingLevel()
+		return c.initialLevel()
 	}
 	return ring.LatestLevel
 }

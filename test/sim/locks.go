@@ -7,17 +7,17 @@ import (
 	"shoal/internal/wire"
 )
 
-// Clients that compete for one key. In some worlds it is a lock: they take it (SET NX, mostly with PX), hold it, and
-// release it by comparison; nobody may be told that he has it while another one does. In others they create it and take
-// it away (GETDEL), and no value may be handed out twice.
+// In some worlds clients compete for one key. Either it is a lock, which they take (SET NX, mostly with PX), hold, and
+// release by comparison; then no client may be granted it while another holds it. Or they create the key and take it
+// (GETDEL); then no value may be returned twice.
 
 const lockKey = "lock"
 
 var opGetDel, opDelIfEqual = types.Named("getdel"), types.Named("delifeq")
 
-// The lock may also be a field of a hash, which is taken by HSETNX while others write other fields. Who is not sure
-// looks, and then leaves the lock alone: even to find its token there proves nothing, since a claim that lost may stand
-// beside the winner's, and be the one that is shown.
+// The lock may also be a field of a hash, which clients take with HSETNX while others write other fields. A client with
+// an uncertain outcome reads the lock, and then leaves it alone. Even finding its own token proves nothing, because a
+// losing write may be a sibling of the winner's, and may be the visible one.
 const lockField = "f"
 
 var (
@@ -25,36 +25,36 @@ var (
 	opGetField             = types.Named("hget")
 )
 
-// locks is what the judge knows.
+// locks is the state of the checker.
 type locks struct {
 	w      *World
-	holder *client // who was told yes, and has neither released it nor outlived its time
+	holder *client // the client that was granted the lock, until it is released or expires
 	until  int64
-	mine   []tenancy // by client
+	mine   []lockView // by client
 	taken  map[string]*operation
 	spread int64 // of clocks, ms
 	fences []fence
 }
 
-// fence is when a client was told that it has the lock, and by which time.
+// fence records when a client was granted the lock, and its fencing token.
 type fence struct {
 	at  int64
 	hlc uint64
 }
 
-// tenancy is a client's view of the lock.
-type tenancy struct {
+// lockView is a client's view of the lock.
+type lockView struct {
 	token string // it may have it by this one; "": it has not
 	sure  bool   // it was told yes
 }
 
 func newLocks(w *World) *locks {
-	return &locks{w: w, mine: make([]tenancy, w.cfg.clients), taken: map[string]*operation{}}
+	return &locks{w: w, mine: make([]lockView, w.cfg.clients), taken: map[string]*operation{}}
 }
 
-// shapeLocks: several clients, no owner of a key, and nothing that removes a lock without asking.
+// shapeLocks lets several clients share the keys, and disables everything that removes a lock unconditionally.
 func (c *Config) shapeLocks(r *random) {
-	if !c.faults || c.vanish || c.damages > 0 || c.sequence || c.bulk || !r.percent(40) {
+	if !c.faults || c.vanish || c.corruptions > 0 || c.sequence || c.bulk || !r.percent(40) {
 		return
 	}
 	c.locks, c.handsOut = true, c.strict && r.percent(40)
@@ -66,10 +66,12 @@ func (c *Config) shapeLocks(r *random) {
 	}
 }
 
-// claims reports whether the operation depends on what the key holds, and must not be judged as a plain write.
-func (op *operation) claims() bool { return op.nx || op.code == opGetDel || op.code == opDelIfEqual }
+// conditional reports whether the operation depends on the key's value, and must not be checked as a plain write.
+func (op *operation) conditional() bool {
+	return op.nx || op.code == opGetDel || op.code == opDelIfEqual
+}
 
-// won reports whether an answered claim was told yes.
+// won reports whether an answered conditional write succeeded.
 func (op *operation) won() bool {
 	r := &op.result
 	return op.status == wire.OK && (r.Form == types.OK || r.Form == types.Bulk || r.Form == types.Int && r.Int > 0)
@@ -113,7 +115,7 @@ func (l *locks) drawInHash(c *client) *operation {
 	case mine.token != "" && !mine.sure:
 		return does(opGetField, lockField)
 	case mine.token != "":
-		*mine = tenancy{}
+		*mine = lockView{}
 		l.release(c)
 		return does(opDelField, lockField)
 	}
@@ -128,16 +130,16 @@ func (l *locks) release(c *client) {
 	}
 }
 
-// ended judges an answer; an operation whose node died is uncertain.
+// ended checks a reply. An operation whose node died is uncertain.
 func (l *locks) ended(op *operation) {
 	c := op.client
-	if op.key != lockKey || c == nil || !op.claims() && op.code != opGetField {
+	if op.key != lockKey || c == nil || !op.conditional() && op.code != opGetField {
 		return
 	}
 	mine := &l.mine[c.index]
 	if op.code == opGetField {
 		if op.status == wire.OK {
-			*mine = tenancy{} // if it comes yet, nobody will know that he has it
+			*mine = lockView{} // if the write still arrives, the client never learns that it holds the lock
 		}
 		return
 	}
@@ -150,18 +152,18 @@ func (l *locks) ended(op *operation) {
 		l.taken[value] = op
 		l.w.stats.locks++
 	case op.code == opDelIfEqual && op.status == wire.OK:
-		*mine = tenancy{}
+		*mine = lockView{}
 	case op.nx && l.w.cfg.handsOut:
 	case op.nx && op.status == wire.Uncertain:
-		*mine = tenancy{token: op.value}
+		*mine = lockView{token: op.value}
 	case op.nx && op.won():
 		l.got(c, op)
 		l.fence(op)
 	}
 }
 
-// fence proves that what FENCE answers grows from who was told that he has the lock to whoever asks for it after that.
-// FENCE is for strings: a field that was removed leaves nothing by which the next one could be told to be later.
+// fence checks that the reply of FENCE grows from one holder to any client that requests the lock later. FENCE works
+// only on strings, because a removed field leaves nothing from which a later timestamp could be derived.
 func (l *locks) fence(op *operation) {
 	f := op.newest(lockKey)
 	if f == nil || l.w.cfg.jumps > 0 || l.w.cfg.lockInHash {
@@ -175,7 +177,7 @@ func (l *locks) fence(op *operation) {
 	l.fences = append(l.fences, fence{l.w.now, f.hlc})
 }
 
-// got: another node may find that the time is over as much earlier as its clock is ahead.
+// got records a grant. Another node may see the lock expire earlier, by as much as its clock is ahead.
 func (l *locks) got(c *client, op *operation) {
 	w := l.w
 	w.stats.locks++
@@ -184,7 +186,7 @@ func (l *locks) got(c *client, op *operation) {
 		least, most = min(least, n.offset), max(most, n.offset)
 	}
 	l.spread = max(l.spread, most-least)
-	l.mine[c.index] = tenancy{token: op.value, sure: true}
+	l.mine[c.index] = lockView{token: op.value, sure: true}
 	until := int64(1) << 60
 	if op.ttl > 0 {
 		until = op.begun + op.ttl - l.spread
@@ -199,7 +201,7 @@ func (l *locks) got(c *client, op *operation) {
 	l.holder, l.until = c, until
 }
 
-// lockArgs are what a claim sends behind its key.
+// lockArgs returns the arguments of a conditional write after its key.
 func (op *operation) lockArgs() []string {
 	switch {
 	case op.code == opDelIfEqual:

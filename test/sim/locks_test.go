@@ -6,9 +6,9 @@ import (
 	"shoal/internal/wire"
 )
 
-// A lock stands on two owners. One loses its last second and boots, the other is gone: the third, which never had the
-// lock, and the one that has forgotten it must not give it away.
-func TestAForgottenLockIsNotGivenAway(t *testing.T) { forgottenLock(t) }
+// A lock is on two owners. One loses its last second and restarts, and the other is down. The restarted owner and the
+// third, which never had the lock, must not grant it again.
+func TestALockOnALostTailIsNotGrantedAgain(t *testing.T) { forgottenLock(t) }
 
 func forgottenLock(t testing.TB) {
 	h := newHistory(t, func(c *Config) { c.strict = false })
@@ -31,16 +31,16 @@ func forgottenLock(t testing.TB) {
 	}
 }
 
-// Two clients ask for a lock, each through an owner that cannot reach the other's; the third owner votes for the first.
-// The second hears of that after its claim was evaluated and before it is sent: what is sent must not look as if it had
-// known.
-func TestAConditionalWriteIsVotedOnAsItWasEvaluated(t *testing.T) { claimBesideAnother(t) }
+// Two clients request a lock, through two owners that cannot reach each other. The third owner votes for the first. The
+// second coordinator learns of that after it has evaluated its write and before it sends it. The row that it sends must
+// not look as if it had seen the first.
+func TestAConditionalWriteIsVotedOnAsItWasEvaluated(t *testing.T) { rivalConditionalWrites(t) }
 
-func claimBesideAnother(t testing.TB) {
+func rivalConditionalWrites(t testing.TB) {
 	h := newHistory(t, nil)
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.part(a, b, 3000)
-	h.slow(c, b, 50) // what c answers comes at once, and so within one tick
+	h.slow(c, b, 50) // c's answers arrive together, in one tick
 	second := h.lock()
 	h.start(b, second)
 	h.advance(h.now + 10)

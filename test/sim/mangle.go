@@ -9,9 +9,9 @@ import (
 	"shoal/ring"
 )
 
-// The planted bugs that live in what nodes say to each other.
+// This file holds the planted bugs that change messages between nodes.
 
-// mangleOut changes what a node sends. Without a planted bug it changes nothing.
+// mangleOut changes the messages that a node sends, if a bug is planted.
 func (n *node) mangleOut(peer int, msgs []wire.Message) []wire.Message {
 	switch {
 	case bug(ContextExtended):
@@ -100,7 +100,7 @@ func (n *node) mangleOut(peer int, msgs []wire.Message) []wire.Message {
 		}
 	case bug(SyncingReplicaReads), bug(SyncingReplicaCounts):
 		for i := range msgs {
-			n.admitFilling(peer, &msgs[i])
+			n.admitSyncing(peer, &msgs[i])
 		}
 	case bug(FlushByVector):
 		for i := range msgs {
@@ -112,7 +112,7 @@ func (n *node) mangleOut(peer int, msgs []wire.Message) []wire.Message {
 	return n.mangleHintsOut(peer, msgs)
 }
 
-// lone is the newest version of this life alone.
+// lone returns only the newest version of this node's actor.
 func (n *node) lone(row causal.Row) causal.Row {
 	for i := range row.Versions {
 		if v := row.Versions[i]; slices.Contains(n.fresh, v.Dot) {
@@ -122,8 +122,7 @@ func (n *node) lone(row causal.Row) causal.Row {
 	return row
 }
 
-// acknowledgeUnsent takes copies that hold nothing that is being written here (they are written back for a read) for
-// acknowledged.
+// acknowledgeUnsent treats the copies of read repair as acknowledged. Those hold no version that this node is writing.
 func (n *node) acknowledgeUnsent() {
 	var acks []antientropy.Out
 	for _, o := range n.Coord.Effects().Peers {
@@ -144,7 +143,7 @@ func (n *node) acknowledgeUnsent() {
 // writing reports whether a dot is of an operation that this node coordinates and has not answered.
 func (n *node) writing(d causal.Dot) bool {
 	f := n.w.oracle.byDot[d]
-	return slices.Contains(n.fresh, d) || f != nil && !f.op.done && n.w.lives[d.Actor].node == n.index
+	return slices.Contains(n.fresh, d) || f != nil && !f.op.done && n.w.actors[d.Actor].node == n.index
 }
 
 func withoutHoles(c *causal.Clock) *causal.Clock {
@@ -157,7 +156,7 @@ func withoutHoles(c *causal.Clock) *causal.Clock {
 	return &out
 }
 
-// mangleIn changes what a node hears. Without a planted bug it changes nothing.
+// mangleIn changes the messages that a node receives, if a bug is planted.
 func (n *node) mangleIn(peer int, msg *wire.Message) {
 	n.mangleHintsIn(peer, msg)
 	switch {
@@ -175,7 +174,7 @@ func (n *node) mangleIn(peer int, msg *wire.Message) {
 	case (bug(RetireWithoutFence) || bug(RetireFencesOneNode)) && msg.Kind == wire.MsgActor:
 		for i := range msg.Repair.Boots {
 			b := &msg.Repair.Boots[i]
-			if of := n.w.nodes[n.w.lives[msg.ActorID].node]; bug(RetireFencesOneNode) && b.Node == of.id {
+			if of := n.w.nodes[n.w.actors[msg.ActorID].node]; bug(RetireFencesOneNode) && b.Node == of.id {
 				continue
 			}
 			if n.boots[b.Node] != 0 {
@@ -245,7 +244,7 @@ func (n *node) mangleIn(peer int, msg *wire.Message) {
 		}
 	case bug(RestoreSuperseded) && msg.Kind == wire.MsgFetched:
 		for _, r := range msg.Rows {
-			n.putBack(msg.Partition, r)
+			n.mergeAsNew(msg.Partition, r)
 		}
 	case bug(RestoreWithoutVector) && msg.Kind == wire.MsgFetched:
 		for i := range msg.Rows {
@@ -263,8 +262,8 @@ func (n *node) mangleIn(peer int, msg *wire.Message) {
 	}
 }
 
-// admitFilling turns the refusals of a replica that is being filled into answers, and lets nobody know of it.
-func (n *node) admitFilling(peer int, msg *wire.Message) {
+// admitSyncing turns the refusals of a replica in a full sync into answers, and hides the full sync from its peers.
+func (n *node) admitSyncing(peer int, msg *wire.Message) {
 	if msg.Kind == wire.MsgSyncing {
 		msg.Blob = nil
 	}
@@ -279,7 +278,7 @@ func (n *node) admitFilling(peer int, msg *wire.Message) {
 	}
 }
 
-// dropOlder takes from a copy what is older, by hlc, than a version that stands here. The vector says that it was seen.
+// dropOlder removes from a copy the versions with a lower HLC than a local one. The vector still covers them.
 func (n *node) dropOlder(msg *wire.Message) {
 	newest := uint64(0)
 	if r := n.disk.live[msg.Partition]; r != nil {
@@ -315,7 +314,7 @@ func (n *node) replaceRange(msg *wire.Message) {
 	}
 }
 
-// extend lets this node's version cover what the peer holds.
+// extend lets this node's version cover the versions that the peer holds.
 func (n *node) extend(peer int, x wire.Ref) {
 	theirs, mine := n.w.nodes[peer].disk.live[x.Partition], n.disk.live[x.Partition]
 	if theirs == nil || mine == nil {
@@ -332,8 +331,8 @@ func (n *node) mergeRaw(ref wire.Ref, row causal.Row) {
 	}
 }
 
-// putBack merges a row as if its versions were unheard of here.
-func (n *node) putBack(p ring.Partition, r wire.KeyRow) {
+// mergeAsNew merges a row as if this replica had never processed its versions.
+func (n *node) mergeAsNew(p ring.Partition, r wire.KeyRow) {
 	rep := n.disk.live[p]
 	if rep == nil || len(r.Row.Versions) == 0 {
 		return
@@ -343,7 +342,7 @@ func (n *node) putBack(p ring.Partition, r wire.KeyRow) {
 	n.disk.Put(r.In(p), causal.Merge(row, r.Row), nil)
 }
 
-// ownVector covers nothing but what the row's own versions make it cover.
+// ownVector returns a vector that covers only the row's own versions.
 func ownVector(row causal.Row) (v causal.Vector) {
 	for i := range row.Versions {
 		v = v.With(row.Versions[i].Dot)
@@ -351,18 +350,18 @@ func ownVector(row causal.Row) (v causal.Vector) {
 	return v
 }
 
-// neverStill lets the coordinator believe that its timers went on while the node stood still.
-func (n *node) neverStill(now int64) {
+// hidePause lets the coordinator believe that its timers kept running while the node was paused.
+func (n *node) hidePause(now int64) {
 	for t := n.worked; bug(NoGracePeriod) && t != 0 && t < now; t += n.w.cfg.timeout / 2 {
 		n.Coord.Tick(t)
 	}
 	n.worked = now
 }
 
-// gone says that the connection with a peer is gone.
+// gone reports a closed connection to the state machines.
 func (n *node) gone(now int64, peer int) {
 	id := n.known[peer]
-	if !bug(NoGracePeriod) && !n.keepsWord(peer) {
+	if !bug(NoGracePeriod) && !n.hidesLostPeer(peer) {
 		n.Down(now, id)
 		return
 	}
@@ -374,8 +373,8 @@ func (n *node) gone(now int64, peer int) {
 	}
 }
 
-// keepsWord keeps from the coordinator that a peer is lost which has acknowledged a write.
-func (n *node) keepsWord(peer int) bool {
+// hidesLostPeer hides from the coordinator that a peer which has acknowledged a write is lost.
+func (n *node) hidesLostPeer(peer int) bool {
 	for q := range n.asked {
 		if bug(LostOwnerCounts) && q.peer == peer {
 			return true
@@ -396,7 +395,7 @@ func (n *node) tick(now int64) {
 	n.Coord.Buffer = buffer
 }
 
-// mangleMoves goes against the rules by which places change hands. Without a planted bug it changes nothing.
+// mangleMoves breaks the rules for moving replica positions, if a bug is planted.
 func (n *node) mangleMoves() {
 	m := n.disk.ring
 	if bug(QuorumOfOldOwners) && m != nil && n.Coord.Pending() == 0 {

@@ -6,7 +6,7 @@ import (
 	"shoal/internal/wire"
 )
 
-// model is Redis: what one client per key must see in a world without faults (G4).
+// model is a model of Redis. It predicts the replies to one client per key in a world without faults (G4).
 type model struct {
 	w    *World
 	live map[string][]*fact // in the order in which they were written
@@ -23,8 +23,8 @@ func newModel(w *World) *model {
 	return m
 }
 
-// ended proves that, without a fault, a client that waits for its answers sees exactly Redis through any node: no
-// error, the last value set, one version, and with VSET exactly the siblings that its contexts left.
+// ended checks that, without faults, a client that waits for its replies sees Redis's behavior through any node: no
+// error, the last value set, and one version. With VSET it sees exactly the siblings that its contexts left.
 func (m *model) ended(op *operation) {
 	r, was := &op.result, m.live[op.key]
 	if m.reference != nil && op.status == wire.Failed {
@@ -85,7 +85,7 @@ func (m *model) ended(op *operation) {
 	}
 }
 
-// left is what lives after a write, of what was there and what it wrote.
+// left returns the versions that are live after a write, old and new.
 func (m *model) left(op *operation, was []*fact) (left []*fact) {
 	for _, x := range was {
 		if !slices.ContainsFunc(op.facts, func(f *fact) bool { return f.seen.has(x.n) }) {

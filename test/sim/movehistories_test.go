@@ -8,9 +8,9 @@ import (
 	"shoal/ring"
 )
 
-// More histories of places that change hands. Each broke a simpler protocol. The nodes are those of mover.
+// This file holds more directed histories of moves. Each breaks a simpler protocol. The nodes are those of mover.
 
-// until advances until something is so, for 20 s at most.
+// until advances until a condition holds, for at most 20 s.
 func (h *history) until(what string, is func() bool) {
 	h.t.Helper()
 	for limit := h.now + 20_000; !is(); h.advance(h.now + 10) {
@@ -22,7 +22,7 @@ func (h *history) until(what string, is func() bool) {
 	h.holds()
 }
 
-// acts reports whether a node acts for its place.
+// acts reports whether a node serves its replica position.
 func (h *history) acts(n int) bool {
 	r := h.nodes[n].disk.live[0]
 	return h.newest().Position(0, h.nodes[n].id) >= 0 && r != nil && !r.Syncing && h.nodes[n].Syncer.InSync(0)
@@ -33,7 +33,7 @@ func (h *history) leaving(at, x int) {
 	h.becomes(at, x, ring.Leaving)
 }
 
-// becomes has an operator say at one node what another one is from now on.
+// becomes lets an operator change a member's state, through a given node.
 func (h *history) becomes(at, x int, state ring.MemberState) {
 	h.t.Helper()
 	h.commands(at, "STATE", func(m *ring.Map) (*ring.Map, error) {
@@ -41,7 +41,7 @@ func (h *history) becomes(at, x int, state ring.MemberState) {
 	})
 }
 
-// away says who cannot be reached from a node.
+// away returns a function that reports whether a member is unreachable from a node.
 func (h *history) away(at int) func(ring.NodeID) bool {
 	return func(id ring.NodeID) bool {
 		i := h.byID(id)
@@ -52,12 +52,12 @@ func (h *history) away(at int) func(ring.NodeID) bool {
 // gone reports whether a node has left and holds nothing.
 func (h *history) gone(n int) bool { return h.nodes[n].disk.ring == nil }
 
-// compared is a world in which former replicas are compared, and so are deleted.
-func compared(c *Config) { c.compares, c.closeAfter, c.keys = 200, 200, 2 }
+// compared configures a world in which retired replicas are compared, and can therefore be deleted.
+func compared(c *Config) { c.compares, c.retireAfter, c.keys = 200, 200, 2 }
 
-// The coordinator has lost its place and has not heard of that: the newcomer has the others' copies, which are enough,
-// and has not asked it. Its own copy counts no more when the map comes, which goes before the word of the other owner
-// that has one.
+// The coordinator has lost its position and does not know that yet. The new owner has synced from enough other owners,
+// and has not asked it. The map reaches the coordinator before the other owner's acknowledgement, and from then on its
+// own copy must not count.
 func endsByItsOldOwners(t testing.TB) {
 	h := mover(t, nil)
 	x, a, b, y := h.owner(0), h.owner(1), h.owner(2), 3
@@ -68,12 +68,12 @@ func endsByItsOldOwners(t testing.TB) {
 		h.slow(n, x, 600)
 	}
 	h.nodes[y].Mover.PauseUntil(0)
-	h.until("the place is taken", func() bool { return h.acts(y) })
+	h.until("the position is taken", func() bool { return h.acts(y) })
 	h.lose = func(from, to int, frame []byte) bool {
 		return (to == a || to == y) && h.carries(frame, wire.MsgWrite, wire.MsgSynced)
 	}
 	h.begin(x, opSet)
-	h.advance(h.now + 700) // it has the map and the word of b
+	h.advance(h.now + 700) // it has the map and b's acknowledgement
 	h.part(b, a, 3000)
 	h.part(b, x, 3000)
 	h.part(b, y, 3000)
@@ -84,8 +84,8 @@ func endsByItsOldOwners(t testing.TB) {
 
 func TestAnOperationEndsByTheNewestMap(t *testing.T) { endsByItsOldOwners(t) }
 
-// Of two owners one goes, just when the other has lost its tail. The one that stays is alone and has nobody else to
-// ask, but it is not whole before it has heard the one that gave its place up.
+// One of two owners leaves just as the other has lost its tail. The remaining node has no other owner to ask, but is
+// not in sync before it has synced from the one that left.
 func TestTheLastNodeAsksTheNodesThatLeft(t *testing.T) {
 	h := mover(t, func(c *Config) { c.members, c.start = 2, 2 })
 	b, x := h.owner(0), h.owner(1)
@@ -105,18 +105,18 @@ func TestTheLastNodeAsksTheNodesThatLeft(t *testing.T) {
 	h.until("it is alone", func() bool { return len(h.nodes[b].disk.ring.OwnersOf(0)) == 1 })
 	h.advance(h.now + 1000)
 	if h.nodes[b].Syncer.InSync(0) {
-		t.Fatal("whole without the only place that has the value")
+		t.Fatal("in sync without the only copy that has the value")
 	}
 	h.lose = nil
-	h.until("it is whole", func() bool { return h.acts(b) })
+	h.until("it is in sync", func() bool { return h.acts(b) })
 	if r := h.do(b, opGet); !r.result.Found() {
 		t.Fatal("the value is gone")
 	}
 }
 
-// The only owner has written alone since the other one gave its place up. A newcomer hears only that other one: one of
-// two, and no quorum of the list that there is.
-func TestAQuorumOfTheWrongList(t *testing.T) {
+// The sole owner has written alone since the other gave up its position. A new node reaches only that former owner,
+// which is one of two, but no quorum of the current list.
+func TestAQuorumOfAnOldOwnerListPromotesNoLearner(t *testing.T) {
 	h := mover(t, func(c *Config) { c.members, c.start = 3, 2 })
 	a, b, y := h.owner(0), h.owner(1), 2
 	h.do(b, opSet)
@@ -131,7 +131,7 @@ func TestAQuorumOfTheWrongList(t *testing.T) {
 	}
 	h.do(b, opSet)
 	h.nodes[y].Mover.PauseUntil(0)
-	h.until("the place is taken", func() bool { return h.newest().Position(0, h.nodes[y].id) >= 0 })
+	h.until("the position is taken", func() bool { return h.newest().Position(0, h.nodes[y].id) >= 0 })
 	h.advance(h.now + 1500)
 	if h.acts(y) {
 		t.Fatal("it acts, and has heard only who left")
@@ -141,9 +141,10 @@ func TestAQuorumOfTheWrongList(t *testing.T) {
 	h.do(y, opGet)
 }
 
-// A place went to a newcomer that is away, and who had it got another one. Three owners have lost their tails. The two
-// wait for each other: neither acts, and both know all that there is. (Of five owners.)
-func TestTwoNewcomersWaitForEachOther(t *testing.T) {
+// There are five owners. One position has moved to a new node that is down, and its previous holder has got another
+// position. Three owners have lost their tails. The two learners wait for each other: neither serves, although both
+// have all data.
+func TestTwoLearnersThatWaitForEachOtherArePromoted(t *testing.T) {
 	h := mover(t, func(c *Config) { c.members, c.start, c.n, c.r, c.w = 6, 5, 5, 3, 3 })
 	a, x, d, y := h.owner(0), h.owner(4), h.owner(3), 5
 	lossy := []int{h.owner(1), h.owner(2), d}
@@ -153,20 +154,20 @@ func TestTwoNewcomersWaitForEachOther(t *testing.T) {
 	h.syncAll()
 	h.lost(y, wire.MsgSynced)
 	h.nodes[y].Mover.PauseUntil(0)
-	h.until("the first place is taken", func() bool { return h.newest().Position(0, h.nodes[y].id) >= 0 })
+	h.until("the first position is taken", func() bool { return h.newest().Position(0, h.nodes[y].id) >= 0 })
 	h.crash(y, false)
 	h.heap.drop(evBoot)
 	h.becomes(a, x, ring.Staying)
 	h.nodes[x].Mover.PauseUntil(1 << 60)
 	h.becomes(a, d, ring.Leaving)
-	h.until("it has a guest again", func() bool { return h.nodes[x].disk.live[0].Learner != causal.NoLearner })
+	h.until("it has a learner again", func() bool { return h.nodes[x].disk.live[0].Learner != causal.NoLearner })
 	h.advance(h.now + 500)
 	h.lost(x, wire.MsgSynced)
 	all := func(ring.Partition, ring.NodeID) bool { return true }
-	// it would wait for the other one, had it heard of it
+	// It would wait for the other learner, if it knew of it.
 	h.nodes[x].adopt(h.nodes[x].disk.ring.WithPositionsTaken(h.nodes[x].id, all))
 	h.nodes[x].take(input{kind: evWork})
-	h.until("the second place is taken", func() bool { return h.newest().Position(0, h.nodes[x].id) >= 0 })
+	h.until("the second position is taken", func() bool { return h.newest().Position(0, h.nodes[x].id) >= 0 })
 	h.syncAll()
 	for _, n := range lossy {
 		h.crash(n, true)
@@ -180,9 +181,9 @@ func TestTwoNewcomersWaitForEachOther(t *testing.T) {
 	h.do(y, opGet)
 }
 
-// Who leaves takes no hint: it would be one of W copies, and end with it. Its coordinator has not heard yet that it
-// leaves.
-func hintAtWhoLeaves(t testing.TB) {
+// A leaving node takes no hint, because that would be one of W copies and would be lost with the node. The coordinator
+// does not know yet that the node is leaving.
+func hintAtLeavingNode(t testing.TB) {
 	h, y := withFallback(t)
 	a, b, x := h.owner(0), h.owner(1), h.owner(2)
 	h.lose = func(from, to int, frame []byte) bool {
@@ -202,11 +203,11 @@ func hintAtWhoLeaves(t testing.TB) {
 	h.holds()
 }
 
-func TestALeavingNodeKeepsNoHint(t *testing.T) { hintAtWhoLeaves(t) }
+func TestALeavingNodeKeepsNoHint(t *testing.T) { hintAtLeavingNode(t) }
 
-// Of two members one leaves, and is the only one that knows that this was decided: the other has accepted it, and would
-// have no majority of two for ever. So it ends only when the other has the map.
-func onlyOneWhoKnows(t testing.TB) {
+// One of two members leaves, and only it knows that this was decided. The other has accepted the map, and would never
+// have a majority of two again. The leaving node therefore exits only when the other has the map.
+func onlyNodeWithTheMap(t testing.TB) {
 	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 2, 2 })
 	b, e := h.owner(0), h.owner(1)
 	h.do(b, opSet)
@@ -238,11 +239,11 @@ func onlyOneWhoKnows(t testing.TB) {
 	h.do(e, opGet)
 }
 
-func TestTheOnlyNodeWithAWriteStays(t *testing.T) { onlyOneWhoKnows(t) }
+func TestTheOnlyNodeWithAWriteStays(t *testing.T) { onlyNodeWithTheMap(t) }
 
-// Of three members one is away. If another left now, no majority of those who stay could be reached, and nothing be
-// decided.
-func TestNobodyTakesTheMajorityAlong(t *testing.T) {
+// One of three members is down. If another left now, no majority of the remaining members would be reachable, and no
+// map could be decided.
+func TestNoNodeLeavesWithoutAReachableMajority(t *testing.T) {
 	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 3, 3 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.do(a, opSet)
@@ -265,9 +266,9 @@ func TestNobodyTakesTheMajorityAlong(t *testing.T) {
 	h.until("it has left", func() bool { return h.gone(a) })
 }
 
-// A member is cut off while all others that it knows leave, and others come. When it is back it is a stranger to
-// nobody: whoever finds it shows it the map.
-func TestNobodyItKnowsIsLeft(t *testing.T) {
+// A member is cut off while all members that it knows leave, and others join. When it returns, any node that finds it
+// sends it the map.
+func TestAMemberRejoinsAfterAllItsPeersWereReplaced(t *testing.T) {
 	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 7, 4 })
 	b := 0
 	for h.newest().Position(0, h.nodes[b].id) >= 0 {
@@ -299,9 +300,9 @@ func TestNobodyItKnowsIsLeft(t *testing.T) {
 	h.do(b, opGet)
 }
 
-// The log of who lost its place was trimmed before anybody had its last dots. It is no source that owners could be
-// behind: they would all be filled, and nobody answer.
-func TestAFormerOwnerPutsNobodyOutOfService(t *testing.T) {
+// A former owner trimmed its log before any owner had its last dots. Owners must not count as behind it, or all would
+// take a full sync and none would answer.
+func TestARetiredReplicaTriggersNoFullSync(t *testing.T) {
 	h := mover(t, nil)
 	x, a, b, y := h.owner(0), h.owner(1), h.owner(2), 3
 	h.do(a, opSet)
@@ -313,14 +314,14 @@ func TestAFormerOwnerPutsNobodyOutOfService(t *testing.T) {
 	h.begin(x, opSet)
 	h.advance(h.now + 20)
 	h.nodes[y].Mover.PauseUntil(0)
-	h.until("the place is taken", func() bool { return h.newest().Position(0, h.nodes[y].id) >= 0 })
+	h.until("the position is taken", func() bool { return h.newest().Position(0, h.nodes[y].id) >= 0 })
 	h.trimAt(h.nodes[x], 0, func(causal.Actor) bool { return true })
 	h.lose = func(from, to int, frame []byte) bool { return from == x && h.carries(frame, wire.MsgWrite) }
 	for i := range 300 {
 		h.advance(h.now + 10)
 		for _, n := range []int{a, b} {
 			if h.nodes[n].disk.live[0].Syncing {
-				t.Fatalf("node %d is filled since it is behind a former owner", n)
+				t.Fatalf("node %d takes a full sync since it is behind a former owner", n)
 			}
 		}
 		if i == 200 {
@@ -331,10 +332,10 @@ func TestAFormerOwnerPutsNobodyOutOfService(t *testing.T) {
 	h.do(b, opGet)
 }
 
-// A value was overwritten before anybody had heard of it: no owner's clock will ever have its dot. That does not hold
-// up who wrote it and has lost its place.
-func TestSupersededDotsHoldNobody(t *testing.T) {
-	h := mover(t, func(c *Config) { compared(c); c.closeAfter = 1 << 40 })
+// A value was overwritten before it was replicated, so no owner's clock will ever have its dot. That does not delay its
+// writer, which has lost its position.
+func TestSupersededDotsDoNotKeepARetiredReplica(t *testing.T) {
+	h := mover(t, func(c *Config) { compared(c); c.retireAfter = 1 << 40 })
 	x, a := h.owner(0), h.owner(1)
 	h.do(a, opSet)
 	h.lose = func(from, _ int, frame []byte) bool {
@@ -352,9 +353,9 @@ func TestSupersededDotsHoldNobody(t *testing.T) {
 	h.until("all rests", func() bool { return h.moving() == "" })
 }
 
-// A node has forwarded a write, and its replica is to be deleted when the answer comes, which is to be stored there as
-// well. It lives until what began before has ended.
-func TestAnAnswerFindsNoReplica(t *testing.T) {
+// A node has forwarded a write, and its replica is due for deletion when the answer arrives, which must be stored there
+// too. The replica stays until earlier operations have ended.
+func TestAReplicaIsKeptForAForwardedWrite(t *testing.T) {
 	h := mover(t, func(c *Config) { compared(c); c.timeout = 3000 })
 	a, x, y := h.owner(0), h.owner(2), 3
 	h.do(a, opSet)
@@ -377,7 +378,7 @@ func TestAnAnswerFindsNoReplica(t *testing.T) {
 	h.do(a, opGet)
 }
 
-// A list gets longer, and its writes need a copy more before the newcomer can make one. They wait for it, and do not
+// An owner list grows, so its writes need one more copy before the new owner can store it. They wait for it, and do not
 // fail.
 func TestWritesWaitForANewOwner(t *testing.T) {
 	h := mover(t, func(c *Config) { c.members, c.start = 2, 1 })
@@ -388,7 +389,7 @@ func TestWritesWaitForANewOwner(t *testing.T) {
 	h.until("the newcomer is near", func() bool { return h.nodes[1].Syncer.NearlyCaughtUp(0, 0) })
 	h.lost(1, wire.MsgSynced)
 	h.nodes[1].Mover.PauseUntil(0)
-	h.until("the place is taken", func() bool { return len(h.nodes[0].disk.ring.OwnersOf(0)) == 2 })
+	h.until("the position is taken", func() bool { return len(h.nodes[0].disk.ring.OwnersOf(0)) == 2 })
 	op := h.begin(0, opSet)
 	h.advance(h.now + 400)
 	if op.done {
@@ -401,9 +402,9 @@ func TestWritesWaitForANewOwner(t *testing.T) {
 	}
 }
 
-// A forwarded operation begins again at the only owner when the other one's place is given up. Were it refused there,
-// its sender would find nobody else.
-func TestBegunAgainAtTheOnlyOwner(t *testing.T) {
+// A forwarded operation restarts at the sole owner when the other owner gives up its position. If it were refused
+// there, its sender would find no other owner.
+func TestAForwardedOperationRestartsAtTheSoleOwner(t *testing.T) {
 	h := mover(t, func(c *Config) { c.members, c.start = 2, 2 })
 	a, x := h.owner(0), h.owner(1)
 	h.do(a, opSet)
@@ -411,7 +412,7 @@ func TestBegunAgainAtTheOnlyOwner(t *testing.T) {
 	h.leaving(a, x)
 	h.advance(h.now + 500)
 	h.lost(x, wire.MsgRead)
-	op := h.begin(x, opDel) // the other one looks at both replicas first
+	op := h.begin(x, opDel) // the other one reads both replicas first
 	h.advance(h.now + 20)
 	h.nodes[x].Mover.PauseUntil(0)
 	h.until("one is alone", func() bool { return len(h.newest().OwnersOf(0)) == 1 })
@@ -421,9 +422,9 @@ func TestBegunAgainAtTheOnlyOwner(t *testing.T) {
 	}
 }
 
-// All replicas are to be filled, and each waits for the third, whose disk is gone. Then an operator says so: that alone
-// must let them go on.
-func TestDeclaredLostLate(t *testing.T) {
+// All replicas need a full sync, and each waits for the third owner, whose disk is lost. An operator then declares it
+// lost, which alone must let them continue.
+func TestDeclaringAnOwnerLostUnblocksFullSyncs(t *testing.T) {
 	h := mover(t, func(c *Config) { c.members, c.start = 3, 3 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.do(a, opSet)
@@ -443,22 +444,22 @@ func TestDeclaredLostLate(t *testing.T) {
 	}
 	h.advance(h.now + 3000)
 	if h.acts(a) || h.acts(b) {
-		t.Fatal("whole without the third")
+		t.Fatal("in sync without the third")
 	}
 	h.becomes(a, c, ring.Lost)
 	h.until("both act", func() bool { return h.acts(a) && h.acts(b) })
 	h.do(b, opGet)
 }
 
-// The row of the owner that stays has vanished, and no clock knows. The copy of the one that leaves is the last: it is
-// not deleted before both were compared.
+// The row of the remaining owner has vanished, which no clock shows. The leaving owner has the last copy, and must not
+// delete it before the two were compared.
 func lastGoodCopy(t testing.TB) {
 	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 2, 2 })
 	b, x := h.owner(0), h.owner(1)
 	h.do(b, opSet)
 	h.advance(h.now + 500)
 	h.syncAll()
-	h.nodes[b].disk.do(change{kind: changeReap, key: h.keys[0]})
+	h.nodes[b].disk.do(change{kind: changeCollect, key: h.keys[0]})
 	h.nodes[b].disk.sync()
 	h.lose = func(_, _ int, frame []byte) bool { return h.carries(frame, wire.MsgHashed) }
 	h.leaving(b, x)
@@ -470,10 +471,10 @@ func lastGoodCopy(t testing.TB) {
 	}
 }
 
-func TestTheLastGoodCopy(t *testing.T) { lastGoodCopy(t) }
+func TestTheLastGoodCopyIsComparedBeforeDeletion(t *testing.T) { lastGoodCopy(t) }
 
-// One of two owners has its place, and does not act for it yet. The other, which is to leave, gives its own up only
-// when it was told so.
+// One of two owners has its position, but does not serve it yet. The other, which is leaving, gives up its own only
+// after the first has confirmed that it serves.
 func givenUpTooEarly(t testing.TB) {
 	h := mover(t, func(c *Config) { c.members, c.start = 2, 1 })
 	h.do(0, opSet)
@@ -484,7 +485,7 @@ func givenUpTooEarly(t testing.TB) {
 	h.until("the newcomer is near", func() bool { return h.nodes[1].Syncer.NearlyCaughtUp(0, 0) })
 	h.lost(1, wire.MsgSynced)
 	h.nodes[1].Mover.PauseUntil(0)
-	h.until("the place is taken", func() bool { return h.newest().Position(0, h.nodes[1].id) >= 0 })
+	h.until("the position is taken", func() bool { return h.newest().Position(0, h.nodes[1].id) >= 0 })
 	h.advance(h.now + 2000)
 	if len(h.newest().OwnersOf(0)) != 2 {
 		t.Fatal("given up, and the other does not act")
@@ -494,30 +495,30 @@ func givenUpTooEarly(t testing.TB) {
 	h.do(1, opGet)
 }
 
-func TestAPlaceIsGivenUpByAWord(t *testing.T) { givenUpTooEarly(t) }
+func TestAPositionIsGivenUpOnlyAfterConfirmation(t *testing.T) { givenUpTooEarly(t) }
 
-// A row of a newcomer cannot be read, so that its pulls bring nothing for it, and nobody compares a guest. It is filled
-// again.
+// A learner has an unreadable row, which incremental syncs cannot update, and learners take no part in comparisons. It
+// takes another full sync.
 func TestALearnerWithACorruptRow(t *testing.T) {
 	h := mover(t, nil)
 	a, x, y := h.owner(0), h.owner(2), 3
 	h.do(a, opSet)
 	h.joins(a, y)
 	h.leaves(a, x, y)
-	h.nodes[y].disk.do(change{kind: changeDamage, key: h.keys[0]})
+	h.nodes[y].disk.do(change{kind: changeCorrupt, key: h.keys[0]})
 	h.nodes[y].disk.sync()
 	h.do(a, opSet)
 	h.nodes[y].Mover.PauseUntil(0)
 	h.until("it acts", func() bool { return h.acts(y) })
-	if h.nodes[y].disk.live[0].damaged[h.keys[0]] {
-		t.Fatal("it has taken the place with a row that it cannot read")
+	if h.nodes[y].disk.live[0].corrupted[h.keys[0]] {
+		t.Fatal("it has taken the position with a row that it cannot read")
 	}
 	h.do(y, opGet)
 }
 
-// All owners are lost. One member that is left has just handed its place on, and is to leave; the other one has
-// nothing. The forced map gives the partition to the first, and the other gets it from there: if it had the place at
-// once, it would wait to be filled, and the first for somebody who takes what it has.
+// All owners are lost. One surviving member has just handed over its position and is leaving; the other has no data.
+// The forced map gives the partition to the first, and the second syncs from it. If the second got the position at
+// once, it would wait for a full sync, and the first would wait for an owner to take its data.
 func TestAReplicaWithDataContinuesAfterAForcedMap(t *testing.T) {
 	h := mover(t, func(c *Config) { c.members, c.every = 5, 100 })
 	a, b, x, y, z := h.owner(0), h.owner(1), h.owner(2), 3, 4
@@ -526,20 +527,20 @@ func TestAReplicaWithDataContinuesAfterAForcedMap(t *testing.T) {
 	h.joins(a, y)
 	h.leaves(a, x, y)
 	h.nodes[y].Mover.PauseUntil(0)
-	h.until("the place is taken", func() bool { return h.acts(y) })
+	h.until("the position is taken", func() bool { return h.acts(y) })
 	h.joins(a, z)
 	h.takeDisks([]*node{h.nodes[a], h.nodes[b], h.nodes[y]})
 	h.force()
-	for h.bringOver() {
+	for h.restartSurvivor() {
 	}
-	h.until("the other one has the place", func() bool { return h.nodes[x].up && h.nodes[z].up && h.acts(z) })
+	h.until("the other one has the position", func() bool { return h.nodes[x].up && h.nodes[z].up && h.acts(z) })
 	if r := h.do(z, opGet); string(r.result.Value) != written.value {
 		t.Fatalf("%q is read where %q was written", r.result.Value, written.value)
 	}
 }
 
-// The only owner that is left was being filled, and is to give its place to the other member that is left. That one
-// waits for the owner, which must not wait for it.
+// The only surviving owner was in a full sync, and is to hand its position to the other survivor. That one waits for
+// the owner, so the owner must not wait for it.
 func TestAnOutgoingOwnerWaitsForNoNode(t *testing.T) {
 	h := mover(t, func(c *Config) { c.every = 100 })
 	a, b, x, y := h.owner(0), h.owner(1), h.owner(2), 3
@@ -552,16 +553,16 @@ func TestAnOutgoingOwnerWaitsForNoNode(t *testing.T) {
 	}
 	h.takeDisks([]*node{h.nodes[a], h.nodes[b]})
 	h.force()
-	for h.bringOver() {
+	for h.restartSurvivor() {
 	}
-	h.until("the place is given", func() bool { return h.nodes[x].up && h.nodes[y].up && h.acts(y) })
+	h.until("the position is given", func() bool { return h.nodes[x].up && h.nodes[y].up && h.acts(y) })
 	if r := h.do(y, opGet); string(r.result.Value) != written.value {
 		t.Fatalf("%q is read where %q was written", r.result.Value, written.value)
 	}
 }
 
-// The first owner leaves, and has not heard of the map that says so. While it may answer alone the others keep quiet,
-// though another one comes first for them.
+// The first owner is leaving, and has not received the map that says so. While its lease lasts, the others withhold
+// newer writes, although they have a new first owner.
 func promisedByTheOldMap(t testing.TB) {
 	h := mover(t, func(c *Config) { c.lease = 150 })
 	x, a, y := h.owner(0), h.owner(1), 3
@@ -575,9 +576,11 @@ func promisedByTheOldMap(t testing.TB) {
 	h.until("it answers alone", alone)
 	h.lose = func(_, to int, frame []byte) bool { return to == x && h.carries(frame, wire.MsgMap, wire.MsgAgree) }
 	h.nodes[y].Mover.PauseUntil(0)
-	h.until("the place is taken", func() bool { return alone() && h.nodes[a].disk.ring.Position(0, h.nodes[x].id) < 0 })
+	h.until("the position is taken", func() bool {
+		return alone() && h.nodes[a].disk.ring.Position(0, h.nodes[x].id) < 0
+	})
 	h.advance(h.now + 200)
 	h.holds()
 }
 
-func TestAPromiseOutlivesTheMap(t *testing.T) { promisedByTheOldMap(t) }
+func TestALeaseOutlivesTheMap(t *testing.T) { promisedByTheOldMap(t) }

@@ -7,11 +7,11 @@ import (
 	"shoal/ring"
 )
 
-// Histories of places that change hands while a member is lost for ever.
+// This file holds directed histories of moves while a member is permanently lost.
 
-// Two owners are left of a partition that is to go to a third, and one of them is lost. The other stays until the
-// newcomer has come: a list of lost ones could be taken over by nobody.
-func TestNobodyLeavesItsPlaceToTheLost(t *testing.T) {
+// A partition that is moving to a third node has two owners left, one of which is lost. The other stays until the new
+// owner has joined, because no node could take over from a list of lost owners.
+func TestNoOwnerLeavesAPartitionToLostOwners(t *testing.T) {
 	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 4, 3 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.do(a, opSet)
@@ -28,9 +28,9 @@ func TestNobodyLeavesItsPlaceToTheLost(t *testing.T) {
 	h.do(3, opGet)
 }
 
-// A newcomer is lost for ever just when the map has given it the place, and had not acted for it yet. Who held the
-// place before takes it back, and does not wait for the newcomer to begin.
-func TestNobodyWaitsForTheLostToTakeTheirPlace(t *testing.T) {
+// A new node is permanently lost just after the map has given it a position, which it does not serve yet. The previous
+// holder takes the position back, and does not wait for the new node.
+func TestNoOwnerWaitsForALostLearner(t *testing.T) {
 	h := mover(t, func(c *Config) { c.every = 100 })
 	a, x, y := h.owner(0), h.owner(2), 3
 	h.do(a, opSet)
@@ -38,7 +38,7 @@ func TestNobodyWaitsForTheLostToTakeTheirPlace(t *testing.T) {
 	h.leaves(a, x, y)
 	h.nodes[y].Mover.PauseUntil(0)
 	h.lose = func(from, to int, frame []byte) bool { return to == y && h.carries(frame, wire.MsgSynced) }
-	h.until("it has the place", func() bool { return h.nodes[a].disk.ring.Position(0, h.nodes[y].id) >= 0 })
+	h.until("it has the position", func() bool { return h.nodes[a].disk.ring.Position(0, h.nodes[y].id) >= 0 })
 	h.advance(h.now + 300)
 	h.lose = nil
 	if h.acts(y) {
@@ -48,12 +48,12 @@ func TestNobodyWaitsForTheLostToTakeTheirPlace(t *testing.T) {
 	h.heap.drop(evBoot)
 	h.becomes(a, x, ring.Staying)
 	h.becomes(a, y, ring.Lost)
-	h.until("the place is taken back", func() bool { return h.newest().Moving() == 0 && h.acts(x) })
+	h.until("the position is taken back", func() bool { return h.newest().Moving() == 0 && h.acts(x) })
 	h.do(x, opGet)
 }
 
-// An owner has just gone, and may be back in a moment: no other place changes hands until it counts as away.
-func TestNoPlaceIsTakenWhileAnOwnerRestarts(t *testing.T) {
+// An owner has just disconnected, and may return in a moment. No other position moves until it counts as down.
+func TestNoPositionMovesWhileAnOwnerRestarts(t *testing.T) {
 	h := mover(t, nil)
 	a, b, x, y := h.owner(0), h.owner(1), h.owner(2), 3
 	h.joins(a, y)
@@ -63,7 +63,7 @@ func TestNoPlaceIsTakenWhileAnOwnerRestarts(t *testing.T) {
 	h.nodes[y].Mover.PauseUntil(0)
 	h.advance(h.now + 200)
 	if h.newest().Position(0, h.nodes[y].id) >= 0 {
-		t.Fatal("the place was taken at once")
+		t.Fatal("the position was taken at once")
 	}
 	h.until("the newcomer acts", func() bool { return h.acts(y) })
 }
@@ -79,8 +79,8 @@ func TestAWriteRightAfterABoot(t *testing.T) {
 	h.do(a, opSet)
 }
 
-// The only owner that is left must be filled, just after the other has given its place up. That one waits for it to
-// act, and has all that there is.
+// The only remaining owner needs a full sync, just after the other has given up its position. That former owner has all
+// data, and waits for the remaining one to serve.
 func TestASoleOwnerSyncsFromAFormerOwner(t *testing.T) {
 	h := mover(t, func(c *Config) { c.members, c.start = 2, 2 })
 	b, x := h.owner(0), h.owner(1)
@@ -94,8 +94,8 @@ func TestASoleOwnerSyncsFromAFormerOwner(t *testing.T) {
 	}
 }
 
-// The owner that stays has a damaged row. The other gives its place up and loses power before it hears that this is
-// decided: it is not whole then, and has the last good copy.
+// The remaining owner has a corrupt row. The other gives up its position, and loses power before it learns of the
+// decision. It is then not in sync, but has the last good copy.
 func TestAnOutOfSyncReplicaHandsOverTheLastGoodCopy(t *testing.T) {
 	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 2, 2 })
 	b, x := h.owner(0), h.owner(1)
@@ -105,7 +105,7 @@ func TestAnOutOfSyncReplicaHandsOverTheLastGoodCopy(t *testing.T) {
 	h.nodes[x].Mover.PauseUntil(1 << 60)
 	h.leaving(b, x)
 	h.until("both know", func() bool { return h.nodes[x].disk.ring.Epoch == h.nodes[b].disk.ring.Epoch })
-	h.nodes[b].disk.do(change{kind: changeDamage, key: h.keys[0]})
+	h.nodes[b].disk.do(change{kind: changeCorrupt, key: h.keys[0]})
 	given := h.nodes[x].disk.ring.WithPositionsReleased(h.nodes[x].id, func(ring.Partition) bool { return true })
 	h.crash(x, true)
 	h.heap.drop(evBoot)

@@ -11,22 +11,22 @@ import (
 	"shoal/ring"
 )
 
-// In some worlds an operator joins, removes, reweighs and cancels at random, several commands on top of each other,
-// while everything else goes on. Nodes that have left come again as others.
+// In some worlds an operator adds, removes and reweighs nodes and cancels plans at random, with overlapping commands,
+// while everything else continues. Nodes that have left rejoin with new identities.
 
 func (c *Config) shapeMoves(r *random) {
 	c.start = c.members
 	if !r.percent(movesShare) || c.sequence || c.fulls || c.locks {
 		return
 	}
-	if c.r+c.w != c.n+1 || min(c.r, c.w) < 2 { // lists that get shorter are not safe with one of them 1
+	if c.r+c.w != c.n+1 || min(c.r, c.w) < 2 { // shrinking owner lists are unsafe if R or W is 1
 		c.n, c.r, c.w = 3, 2, 2
 	}
 	c.joins, c.vanish, c.careful, c.anything = false, false, true, false
 	c.moves = r.between(50, 1500)
 	c.members = c.n + r.between(1, 3)
-	// a damaged row of the last copy holds up everything
-	c.force = c.faults && !c.counts && c.damages == 0 && c.moves%3 == 0
+	// A corrupt row of the last copy would block every move.
+	c.force = c.faults && !c.counts && c.corruptions == 0 && c.moves%3 == 0
 	c.start = r.between(c.n, c.members)
 	if r.percent(25) {
 		c.start = r.between(1, c.n)
@@ -36,7 +36,7 @@ func (c *Config) shapeMoves(r *random) {
 		c.strict = false
 	}
 	switch {
-	case !c.faults: // no client may notice, so no value may take longer on its way than an operation
+	case !c.faults: // no client may notice, so no value may travel longer than an operation's deadline
 		c.bulk = false
 		c.entries, c.skew, c.moves = max(c.entries, 20), min(c.skew, 300), r.between(30, 600)
 		c.flushes, c.wild, c.latency = c.flushes && c.clients == 1, false, min(c.latency, 8)
@@ -50,10 +50,10 @@ func (c *Config) shapeMoves(r *random) {
 	}
 }
 
-// movesShare is how many of a hundred worlds are such.
+// movesShare is the percentage of worlds with ring changes.
 var movesShare = 12
 
-// promised is how many copies a write is promised by whatever map its coordinator has.
+// promised returns the number of copies that a write is guaranteed, whichever map its coordinator has.
 func (w *World) promised(p ring.Partition) int {
 	least := min(w.cfg.w, w.owners())
 	if w.cfg.moves == 0 {
@@ -67,13 +67,13 @@ func (w *World) promised(p ring.Partition) int {
 	return least
 }
 
-// change is an operator's command, and plans the next.
+// change runs an operator's command, and schedules the next.
 func (w *World) change() {
 	if w.cfg.moves == 0 || w.ending {
 		return
 	}
 	w.push(event{at: w.now + int64(w.rand.between(w.cfg.moves/20+1, w.cfg.moves)), kind: evChange})
-	if w.cfg.force && w.calamity() {
+	if w.cfg.force && w.stepMajorityLoss() {
 		return
 	}
 	at := w.nodes[w.rand.below(len(w.nodes))]
@@ -83,10 +83,10 @@ func (w *World) change() {
 	m, x := at.disk.ring, w.nodes[w.rand.below(len(w.nodes))]
 	for _, dead := range m.Members {
 		if w.byID(dead.ID) < 0 && !w.waits(dead) {
-			forget := func(away func(ring.NodeID) bool) (*ring.Map, error) {
+			checkGC := func(away func(ring.NodeID) bool) (*ring.Map, error) {
 				return m.PlanState(dead.ID, away, ring.Lost)
 			}
-			if !m.Lost(dead.ID) && !w.command(at, "FORGET", forget) { // all others are to leave
+			if !m.Lost(dead.ID) && !w.command(at, "FORGET", checkGC) { // all others are to leave
 				w.command(at, "CANCEL", func(func(ring.NodeID) bool) (*ring.Map, error) { return m.Cancelled(), nil })
 			}
 			return
@@ -98,7 +98,7 @@ func (w *World) change() {
 	switch k := w.rand.below(100); {
 	case !m.Knows(x.id):
 		if x.up && x.disk.ring == nil && !w.newest().Knows(x.id) {
-			w.push(event{at: w.now + int64(w.rand.between(10, 150)), kind: evJoin, node: x.index, life: x.life})
+			w.push(event{at: w.now + int64(w.rand.between(10, 150)), kind: evJoin, node: x.index, bootID: x.bootID})
 			w.command(at, "JOIN", func(func(ring.NodeID) bool) (*ring.Map, error) {
 				return at.Roster.Successor(at.now(), at.Map(), member.JoinRequest{Member: x.member, Staged: k < 25},
 					member.Probe{})
@@ -130,7 +130,7 @@ func staying(m *ring.Map) (n int) {
 	return n
 }
 
-// command reports whether the ring can be changed so.
+// command reports whether the ring accepts the change.
 func (w *World) command(at *node, what string, plan func(away func(ring.NodeID) bool) (*ring.Map, error)) bool {
 	next, err := plan(func(id ring.NodeID) bool { return at.Roster.Away(at.now(), id) })
 	if err == nil {
@@ -139,7 +139,7 @@ func (w *World) command(at *node, what string, plan func(away func(ring.NodeID) 
 	return err == nil
 }
 
-// waits reports whether a newcomer is to take the place of a member whose disk was lost.
+// waits reports whether a new node is waiting to replace a member whose disk was lost.
 func (w *World) waits(dead ring.Member) bool {
 	return slices.ContainsFunc(w.nodes, func(n *node) bool {
 		return n.disk.replaces && n.disk.ring == nil && n.member.Name == dead.Name
@@ -173,7 +173,7 @@ func (w *World) lists(m *ring.Map) (s string) {
 	return s
 }
 
-// move proposes what this node wants next.
+// move proposes the next map that this node wants.
 func (n *node) move(now int64) {
 	busy := func() bool { return n.busy() && !bug(LeavesWithHints) }
 	if next, what := n.NextMove(now, busy); next != nil {
@@ -181,20 +181,20 @@ func (n *node) move(now int64) {
 	}
 }
 
-// busy reports whether a node that is to leave has anything left to do.
+// busy reports whether a leaving node has work left.
 func (n *node) busy() bool {
 	return len(n.disk.live.hints()) > 0 || n.Coord.Pending() > 0 ||
 		slices.ContainsFunc(n.w.ops, func(op *operation) bool { return op.node == n.index && op.begun > 0 && !op.done })
 }
 
-// goes: a map does not list this node.
+// goes handles a map that does not list this node.
 func (n *node) goes(*ring.Map) {
-	n.w.push(event{at: n.w.now, kind: evOut, node: n.index, life: n.life})
+	n.w.push(event{at: n.w.now, kind: evOut, node: n.index, bootID: n.bootID})
 }
 
-// farewell lets a node that is no member any more end, once a majority of those who stay has the map that says so: it
-// may be the only one that knows what was decided.
-func (w *World) farewell(n *node) {
+// exitRemoved stops a removed node once a majority of the remaining members has the map that removed it. Until then it
+// may be the only node that knows the decision.
+func (w *World) exitRemoved(n *node) {
 	m := n.Moves.Removal()
 	if n.MayExit(n.now(), func(id ring.NodeID) bool {
 		i := w.byID(id)
@@ -204,10 +204,10 @@ func (w *World) farewell(n *node) {
 		return
 	}
 	n.take(input{kind: evWork})
-	w.push(event{at: w.now + 50, kind: evOut, node: n.index, life: n.life})
+	w.push(event{at: w.now + 50, kind: evOut, node: n.index, bootID: n.bootID})
 }
 
-// endFormerMember ends a node that is no member any more. Another one may come.
+// endFormerMember stops a removed node. A new one may take its machine.
 func (w *World) endFormerMember(n *node) {
 	w.trace("OUT node %d", n.index)
 	for p, r := range n.disk.live[:w.cfg.q] {
@@ -227,7 +227,7 @@ func (w *World) endFormerMember(n *node) {
 	n.disk.replaces = false
 }
 
-// settleMoves proves that after the last command and the last fault everything comes to its end.
+// settleMoves checks that all moves finish after the last command and the last fault.
 func (w *World) settleMoves() {
 	for limit := w.now + 60_000; w.cfg.moves > 0 && w.broken == nil && w.moving() != ""; w.advance(w.now + 100) {
 		if w.now > limit {
@@ -236,7 +236,7 @@ func (w *World) settleMoves() {
 	}
 }
 
-// moving says what still moves; "" when nothing does.
+// moving describes a move in progress, or returns "".
 func (w *World) moving() string {
 	m := w.newest()
 	if m.Moving() > 0 {
@@ -256,21 +256,21 @@ func (w *World) moving() string {
 		case !n.up || n.disk.ring == nil || n.disk.ring.Epoch != m.Epoch:
 			return fmt.Sprintf("node %d has another map", n.index)
 		case len(n.Leaver.RetiredReplicas()) > 0:
-			return fmt.Sprintf("node %d holds partitions %v without a place", n.index, n.Leaver.RetiredReplicas())
+			return fmt.Sprintf("node %d holds partitions %v without a position", n.index, n.Leaver.RetiredReplicas())
 		case x.State == ring.Leaving && m.Without(n.id) != nil:
 			return fmt.Sprintf("node %d is to leave", n.index)
 		}
 		for p, r := range n.disk.live[:w.cfg.q] {
 			if member && r != nil && r.Syncing {
-				return fmt.Sprintf("node %d does not act for its place in partition %d", n.index, p)
+				return fmt.Sprintf("node %d does not act for its position in partition %d", n.index, p)
 			}
 		}
 	}
 	return ""
 }
 
-// serves reports whether clients are sent to a node: it is not about to go, and, where there are no faults, it has
-// found the others.
+// serves reports whether clients are sent to a node. It must not be about to leave and, in worlds without faults, must
+// be connected to the others.
 func (w *World) serves(n *node) bool {
 	if !n.up || n.disk.ring == nil || n.Moves.Draining() {
 		return false
@@ -295,16 +295,16 @@ func (w *World) members() (out []*node) {
 	return out
 }
 
-// checkDropping proves that no copy is deleted that is still needed. What was written since the place was lost counts
-// elsewhere.
+// checkDropping checks that no copy is deleted that is still needed. Writes since the position was lost have their
+// copies elsewhere.
 func (o *oracle) checkDropping(d *disk, p ring.Partition) {
 	for _, f := range o.facts {
-		if f.op.partition != p || f.at > d.hosted[p] || f.reaped || f.forgotten || f.void || !f.acked && f.op.done ||
+		if f.op.partition != p || f.at > d.hosted[p] || f.collected || f.forgotten || f.void || !f.acked && f.op.done ||
 			!o.holds(d.live[p].rows[f.key], f) || o.removedWithoutTrace(f) {
 			continue
 		}
 		copies := 0
-		for _, n := range o.w.nodes { // one may have told, and lost its disk since
+		for _, n := range o.w.nodes { // an owner may have confirmed it, and lost its disk since
 			if n.index != d.node && (f.broken.has(n.index) || n.disk.synced[p] != nil && o.reflects(n.disk.synced, f)) {
 				copies++
 			}
@@ -318,16 +318,16 @@ func (o *oracle) checkDropping(d *disk, p ring.Partition) {
 	}
 }
 
-// admits reports whether the rest of a frame may be taken in after its maps.
+// admits reports whether the rest of a frame may be processed after its maps.
 func (n *node) admits(now int64, in *input, from ring.NodeID, epoch uint64, msgs []wire.Message) bool {
 	if bug(QuorumOfOldOwners) && n.Coord.Pending() > 0 {
 		defer n.SetCoordinator(n.Coord)
-		n.NewCoordinator(n.coordinator(), n.Syncer.InSync) // which hears of the map in its place
+		n.NewCoordinator(n.coordinator(), n.Syncer.InSync) // it gets the map instead
 	}
 	if bug(NewerEpochAccepted) || n.Admit(now, from, epoch, msgs) {
 		return true
 	}
-	// there the frame with the map only comes later
+	// In such a world, the frame with the map merely arrives later.
 	if !n.w.cfg.faults && epoch > n.disk.ring.Epoch && n.Moves.Removal() == nil {
 		n.w.push(event{
 			at: n.w.now + 3, kind: evFrame, node: n.index, peer: in.peer, session: n.session[in.peer],

@@ -7,10 +7,10 @@ import (
 	"shoal/ring"
 )
 
-// Histories of places that change hands, which random search is nearly blind to. Owners a, b and x; the newcomer y is
-// to have x's place.
+// This file holds directed histories of moves, which random search rarely reaches. The owners are a, b and x, and the
+// new node y is to take x's position.
 
-// mover is a world of three owners and one node that is no member.
+// mover returns a history with three owners and one node that is not a member.
 func mover(t testing.TB, change func(*Config)) *history {
 	return newHistory(t, func(c *Config) {
 		c.members, c.start, c.moves, c.every, c.syncs, c.ranges = 4, 3, 1<<40, 200, 200, 2
@@ -20,7 +20,7 @@ func mover(t testing.TB, change func(*Config)) *history {
 	})
 }
 
-// commands has a map decided that follows a node's.
+// commands lets the members decide a successor of a node's map.
 func (h *history) commands(at int, what string, plan func(m *ring.Map) (*ring.Map, error)) {
 	h.t.Helper()
 	next, err := plan(h.nodes[at].disk.ring)
@@ -38,14 +38,14 @@ func (h *history) commands(at int, what string, plan func(m *ring.Map) (*ring.Ma
 func (h *history) joins(at, n int) {
 	h.t.Helper()
 	h.commands(at, "JOIN", func(m *ring.Map) (*ring.Map, error) { return m.PlanJoin(h.nodes[n].member, h.away(at)) })
-	h.push(event{at: h.now + 10, kind: evJoin, node: n, life: h.nodes[n].life})
+	h.push(event{at: h.now + 10, kind: evJoin, node: n, bootID: h.nodes[n].bootID})
 	for limit := h.now + 3000; h.nodes[n].disk.ring == nil && h.now < limit; {
 		h.advance(h.now + 1)
 	}
 	h.advance(h.now + 500)
 }
 
-// leaves plans a member's removal, and nobody takes its place before near says so.
+// leaves plans a member's removal. No node takes its position before near allows it.
 func (h *history) leaves(at, x, y int) {
 	h.t.Helper()
 	h.nodes[y].Mover.PauseUntil(1 << 60)
@@ -59,8 +59,8 @@ func (h *history) leaves(at, x, y int) {
 	}
 }
 
-// Two owners have not heard of the map that gives a place away, and are cut off. What they acknowledge together must be
-// seen by the others, so the newcomer may not act before the old holder has the map.
+// Two owners are cut off, and have not received the map that moves a position. The other owners must see the writes
+// that these two acknowledge, so the new owner must not serve before the previous holder has the map.
 func oldHolderCutOff(t testing.TB) {
 	h := mover(t, nil)
 	a, b, x, y := h.owner(0), h.owner(1), h.owner(2), 3
@@ -96,10 +96,10 @@ func oldHolderCutOff(t testing.TB) {
 	h.holds()
 }
 
-func TestTheOldHolderHasStopped(t *testing.T) { oldHolderCutOff(t) }
+func TestALearnerWaitsUntilItsPredecessorHasTheMap(t *testing.T) { oldHolderCutOff(t) }
 
-// taking is a world in which a value stands on a and x alone, and y has just been given x's place; what a and x answer
-// to its pulls is lost.
+// taking returns a history in which only a and x have a value, and y has just been given x's position. The answers of a
+// and x to y's syncs are lost.
 func taking(t testing.TB, before func(h *history, a, x int)) (h *history, a, b int) {
 	h = mover(t, func(c *Config) { c.every = 100 })
 	a, b, x, y := h.owner(0), h.owner(1), h.owner(2), 3
@@ -119,7 +119,7 @@ func taking(t testing.TB, before func(h *history, a, x int)) (h *history, a, b i
 	h.nodes[y].Mover.PauseUntil(0)
 	h.advance(h.now + 500)
 	if h.newest().Position(0, h.nodes[y].id) < 0 {
-		t.Fatal("the place is not given")
+		t.Fatal("the position is not given")
 	}
 	return h, a, b
 }
@@ -136,16 +136,16 @@ func (h *history) readWithout(a, b int) {
 	h.holds()
 }
 
-// Whoever takes a place has heard its old holder, or enough others: one pull is not enough.
+// A learner must sync from its predecessor, or from enough other owners. One sync is not enough.
 func takenWithoutItsHolder(t testing.TB) {
 	h, a, b := taking(t, nil)
 	h.readWithout(a, b)
 }
 
-func TestAPlaceIsTakenWithWhatItHad(t *testing.T) { takenWithoutItsHolder(t) }
+func TestALearnerGetsTheDataOfItsPosition(t *testing.T) { takenWithoutItsHolder(t) }
 
-// The old holder has lost its tail: what it tells is not all that its place had.
-func takenFromWhoLostItsTail(t testing.TB) {
+// The predecessor has lost its tail, so it lacks some data of its position.
+func promotedFromLostTail(t testing.TB) {
 	h, a, b := taking(t, func(h *history, a, x int) {
 		h.nodes[a].disk.sync()
 		before := h.lose
@@ -165,10 +165,10 @@ func takenFromWhoLostItsTail(t testing.TB) {
 	h.readWithout(a, b)
 }
 
-func TestAPlaceWhoseHolderLostItsTail(t *testing.T) { takenFromWhoLostItsTail(t) }
+func TestAPredecessorWithALostTailIsNotEnough(t *testing.T) { promotedFromLostTail(t) }
 
-// The only owner goes: the newcomer comes beside it first, and no operation fails.
-func TestTheOnlyOwnerGoes(t *testing.T) {
+// The sole owner leaves. The new node first becomes a second owner, and no operation fails.
+func TestTheSoleOwnerLeaves(t *testing.T) {
 	h := mover(t, func(c *Config) { c.members, c.start = 2, 1 })
 	h.do(0, opSet)
 	h.joins(0, 1)
@@ -184,9 +184,9 @@ func TestTheOnlyOwnerGoes(t *testing.T) {
 	}
 }
 
-// A value stands on an owner and on the one that leaves, whose place has just gone to another. Then that one and the
-// owner are lost for good. The owner that is left has not heard of the value: by the forced map it must ask the one
-// that had the place.
+// A value is on an owner and on a leaving node, whose position has just moved to another node. Then that new holder and
+// the owner are permanently lost. The surviving owner lacks the value, so under the forced map it must ask the former
+// holder.
 func forcedWithoutHearing(t testing.TB) {
 	h := mover(t, func(c *Config) { c.every = 100 })
 	b, a, x, y := h.owner(0), h.owner(1), h.owner(2), 3
@@ -200,12 +200,12 @@ func forcedWithoutHearing(t testing.TB) {
 	for limit := h.now + 3000; h.newest().Position(0, h.nodes[y].id) < 0 ||
 		h.nodes[y].disk.live[0].Syncing; h.advance(h.now + 10) {
 		if h.now > limit {
-			t.Fatal("the place is not taken")
+			t.Fatal("the position is not taken")
 		}
 	}
 	h.takeDisks([]*node{h.nodes[b], h.nodes[y]})
 	h.force()
-	for h.bringOver() {
+	for h.restartSurvivor() {
 	}
 	for limit := h.now + 5000; !h.nodes[a].up || !h.nodes[x].up; h.advance(h.now + 10) {
 		if h.now > limit {
@@ -219,8 +219,8 @@ func forcedWithoutHearing(t testing.TB) {
 
 func TestAfterAForcedMapAReplicaAsksAllRemainingNodes(t *testing.T) { forcedWithoutHearing(t) }
 
-// Two of three owners have acknowledged a value, of which the third has not heard, and both leave at once. It is not
-// left alone before it has the value.
+// Two of three owners have acknowledged a value that the third lacks, and both leave at once. They stay until the third
+// has the value.
 func TestTheLastNodeHasAllData(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.start, c.moves, c.every, c.syncs, c.ranges = 3, 1<<40, 200, 200, 2 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)

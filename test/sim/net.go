@@ -8,13 +8,12 @@ import (
 	"shoal/ring"
 )
 
-// decoder decodes frames into memory that is shared by many and never used again. The items are good until the next
-// frame.
+// decoder decodes frames into shared memory that is never reused. The items are valid until the next frame.
 type decoder struct{ wire.Decoder }
 
 func (d *decoder) decode(frame []byte) (wire.Header, []wire.Message, error) { return d.Decode(frame) }
 
-// slab is memory for many frames, allocated at once and never used again.
+// slab is memory for many frames, allocated at once and never reused.
 type slab []byte
 
 func (s *slab) clone(frame []byte) []byte {
@@ -26,7 +25,7 @@ func (s *slab) clone(frame []byte) []byte {
 	return frame
 }
 
-// encodedMaps are ring maps, each encoded once: they never change, and every node that has one says so.
+// encodedMaps caches the encodings of ring maps, which never change and which every node sends.
 type encodedMaps map[*ring.Map][]byte
 
 func (c encodedMaps) encode(m *ring.Map) []byte {
@@ -38,8 +37,8 @@ func (c encodedMaps) encode(m *ring.Map) []byte {
 	return b
 }
 
-// link is a pair of nodes. A session is one connection between one life of each; what is in flight when it ends is
-// lost unless the receiver takes it before it notices.
+// link is a pair of nodes. A session is one connection between one boot of each. Frames that are in flight when it ends
+// are lost, unless the receiver reads them before it notices.
 type link struct {
 	session int             // the newest
 	cut     [2]int64        // no frame passes from the lower (higher) node before this time
@@ -60,7 +59,7 @@ func (w *World) link(a, b int) (*link, int) {
 	return &w.links[b*len(w.nodes)+a], 1
 }
 
-// mayConnect plans a connection between two nodes that know each other.
+// mayConnect schedules a connection between two nodes that know each other.
 func (w *World) mayConnect(a, b *node) {
 	if a == b || foreign(a, b) || !a.knows(b) && !b.knows(a) || !a.up || !b.up || a.disk.ring == nil ||
 		b.disk.ring == nil {
@@ -86,7 +85,7 @@ func (n *node) knows(o *node) bool {
 	return ok
 }
 
-// connect makes a new session unless a cut or a missing end is in the way; then it is tried again.
+// connect creates a session. If the link is cut or a node is down, it is retried.
 func (w *World) connect(a, b *node) {
 	l, _ := w.link(a.index, b.index)
 	l.planned = false
@@ -98,7 +97,7 @@ func (w *World) connect(a, b *node) {
 		w.push(event{at: w.now + int64(w.rand.between(50, 300)), kind: evConnect, node: a.index, peer: b.index})
 		return
 	}
-	if !a.knows(b) || !b.knows(a) { // one was away for long: strangers talk of nothing but maps
+	if !a.knows(b) || !b.knows(a) { // one was down for long; nodes that do not know each other exchange only maps
 		w.showMaps(a, b)
 		w.showMaps(b, a)
 		return
@@ -113,7 +112,7 @@ func (w *World) connect(a, b *node) {
 	for _, e := range [][2]*node{{a, b}, {b, a}} {
 		w.push(event{
 			at: w.now + w.rand.delay(w.cfg.latency), kind: evUp,
-			node: e[0].index, life: e[0].life, peer: e[1].index, session: l.session,
+			node: e[0].index, bootID: e[0].bootID, peer: e[1].index, session: l.session,
 		})
 	}
 	l.last = [2]int64{}
@@ -133,7 +132,7 @@ func (w *World) disconnect(at, peer *node, within int) {
 	if s := at.session[peer.index]; at.up && s != 0 {
 		w.push(event{
 			at: w.now + int64(w.rand.between(0, within)), kind: evDown,
-			node: at.index, life: at.life, peer: peer.index, session: s,
+			node: at.index, bootID: at.bootID, peer: peer.index, session: s,
 		})
 	}
 }
@@ -149,7 +148,7 @@ func (w *World) onUp(n *node, e *event) {
 	n.session[e.peer] = e.session
 	n.take(input{kind: evUp, peer: e.peer, id: l.ids[1-end], actor: l.boots[1-end], level: l.levels[1-end]})
 	if peer := w.nodes[e.peer]; !peer.up || peer.actor != l.boots[1-end] {
-		w.disconnect(n, peer, 1000) // it stopped before this end had the session, and told nobody
+		w.disconnect(n, peer, 1000) // it stopped before this end had the session, so no close was sent
 	}
 }
 
@@ -162,7 +161,7 @@ func (w *World) onDown(n *node, e *event) {
 		l.ended[end] = true
 	}
 	n.take(input{kind: evDown, peer: e.peer})
-	// the other end hears of it, unless it has a newer connection already, and both try again
+	// The other end notices, unless it already has a newer connection, and both reconnect.
 	if peer := w.nodes[e.peer]; peer.session[n.index] <= e.session {
 		w.disconnect(peer, n, 200)
 	}
@@ -190,7 +189,7 @@ func (w *World) transmit(from *node, to int, frame []byte) {
 		if w.rand.percent(w.cfg.late) && !w.healing {
 			e.at += int64(w.rand.between(300, 4000))
 		}
-		// a hint that comes after its value's end
+		// The hint arrives after its value is gone.
 		if w.cfg.hints && !w.healing && w.handsOver(frame) && w.rand.percent(40) {
 			e.at += int64(w.rand.between(500, 6000))
 		}
@@ -224,7 +223,7 @@ func (w *World) losesWrite(frame []byte) bool {
 	if !w.rand.percent(w.cfg.lostWrites) {
 		return false
 	}
-	_, msgs, err := w.glances.decode(frame)
+	_, msgs, err := w.inFlight.decode(frame)
 	return err == nil && slices.ContainsFunc(msgs, func(msg wire.Message) bool { return msg.Kind == wire.MsgWrite })
 }
 

@@ -13,45 +13,45 @@ import (
 	"shoal/ring"
 )
 
-// node is one member: a disk that outlives boots, and what a boot makes.
+// node is one member: a disk that outlives boots, and the state of the current boot.
 type node struct {
 	w      *World
 	index  int
 	id     ring.NodeID
 	member ring.Member
 	offset int64      // of its clock, ms, always
-	rate   int64      // of the clock that leases go by, in thousandths
-	slept  int64      // that clock missed so much, ms, for a planted bug
-	drift  int64      // ... by which it has jumped, at the moment
+	rate   int64      // of the clock that leases use, in thousandths
+	slept  int64      // ms that this clock has missed, for a planted bug
+	drift  int64      // the current jump of its clock, ms
 	level  ring.Level // that its program supports
 	disk   *disk
 	lent   lender
 
-	life     int // boot number; 0 before the first
+	bootID   int // boot number; 0 before the first
 	up       bool
 	lostTail bool  // by the last stop
 	frozen   int64 // it stands still until then
 	worked   int64 // its own time of the last tick, for a planted bug
 	*member.Member
 	front       *frontend                    // nil unless the node is up in a world with a workload
-	actor       causal.Actor                 // the incarnation: the life of the first replica, if the boot finds it
+	actor       causal.Actor                 // the incarnation: the first replica's actor ID, if the boot finds one
 	boots       map[ring.NodeID]causal.Actor // of the peers, as last connected
-	session     []int                        // by peer: the connection that stands in this node's eyes, 0 for none
+	session     []int                        // by peer: the current connection as this node sees it; 0: none
 	heard       []int64                      // by peer: when its newest frame was sent
 	inbox       []input
 	working     bool                    // the end of the tick is planned
 	waiting     map[uint64][]*operation // by token
 	opAt        map[*byte]*operation    // by the memory of its key: the machine hands that to the store
-	asked       map[question]wire.Ref   // what was sent, for planted bugs
-	standIns    map[uint64][]int        // who was asked to keep a hint, for a planted bug
+	asked       map[question]wire.Ref   // sent requests, for planted bugs
+	standIns    map[uint64][]int        // the nodes that were asked for a hint, for a planted bug
 	lateMaps    []wire.Out              // held back, for a planted bug
 	postpones   bool                    // the release of postponed copies is planned
 	fresh       []causal.Dot            // dots that this tick made
 	early       map[ring.Partition]bool // taken too early, for a planted bug
-	known       []ring.NodeID           // by peer: who was at the other end of the newest connection
+	known       []ring.NodeID           // by peer: the node ID at the other end of the newest connection
 	emptyBuffer coord.CausalBuffer      // as it is after a boot, for a planted bug
-	backup      state                   // a copy of what was synced at some time, nil: none
-	delivered   map[string]causal.Row   // by key: hints that it had passed on, and that a backup has brought back
+	backup      state                   // an earlier copy of the synced state; nil: none
+	delivered   map[string]causal.Row   // by key: delivered hints that a backup has restored
 	job         func()                  // that has begun; nil: none
 	beforeJob   map[string]causal.Row   // by key, for a planted bug: see staleRow
 	inJob       bool                    // a job is beginning or finishing, for that bug
@@ -63,13 +63,13 @@ type question struct {
 	id   uint64
 }
 
-// forward names a forwarded operation: by who sent it, and under which id.
+// forward identifies a forwarded operation by its sender and its ID.
 type forward struct {
 	from causal.Actor
 	id   uint64
 }
 
-// input is what a tick takes in.
+// input is one input of a tick.
 type input struct {
 	kind  eventKind
 	peer  int
@@ -83,7 +83,7 @@ type input struct {
 	level ring.Level      // evUp: the peer's
 }
 
-// now is the node's own time, which never jumps; wall is what its clock shows.
+// now returns the node's monotonic time, and wall the time of its clock.
 func (n *node) now() int64 {
 	if bug(TimersByWallClock) {
 		return n.wall()
@@ -95,10 +95,10 @@ func (n *node) wall() int64 { return n.w.now + epochMs + n.offset + n.drift }
 
 const epochMs = 1_700_000_000_000
 
-// boot makes the machines on what the disk has. lost says whether a tail may have been lost since the last one.
+// boot creates the state machines from the disk. lost says whether a tail may have been lost since the last boot.
 func (n *node) boot(lost bool) {
 	w, d := n.w, n.disk
-	n.life++
+	n.bootID++
 	n.up, n.worked = true, 0
 	n.session, n.heard, n.known = make([]int, len(w.nodes)), make([]int64, len(w.nodes)), make([]ring.NodeID,
 		len(w.nodes))
@@ -106,11 +106,11 @@ func (n *node) boot(lost bool) {
 	n.early, n.beforeJob = map[ring.Partition]bool{}, map[string]causal.Row{}
 	n.waiting, n.opAt = map[uint64][]*operation{}, map[*byte]*operation{}
 	n.asked, n.standIns = map[question]wire.Ref{}, map[uint64][]int{}
-	n.actor, n.boots = w.newLife(n.index), map[ring.NodeID]causal.Actor{}
+	n.actor, n.boots = w.newActorID(n.index), map[ring.NodeID]causal.Actor{}
 	d.suspect = d.suspect || lost
 	for _, r := range d.live {
 		if r != nil {
-			clear(r.shown) // who opens a store finds all that is dead
+			clear(r.shown) // opening a store finds all dead rows
 		}
 	}
 	if bug(InSyncAfterRestart) {
@@ -162,11 +162,11 @@ func (n *node) boot(lost bool) {
 		n.begin(member.Origin{WasMember: true, Replaces: d.replaces})
 	}
 	n.Coord.Uptime = n.uptime()
-	w.push(event{at: w.now + int64(w.rand.between(1, timerEvery)), kind: evTimer, node: n.index, life: n.life})
-	w.push(event{at: w.now + int64(w.rand.between(1, int(w.cfg.syncs))), kind: evSync, node: n.index, life: n.life})
+	w.push(event{at: w.now + int64(w.rand.between(1, timerEvery)), kind: evTimer, node: n.index, bootID: n.bootID})
+	w.push(event{at: w.now + int64(w.rand.between(1, int(w.cfg.syncs))), kind: evSync, node: n.index, bootID: n.bootID})
 }
 
-// settings are those of package node, in a small world.
+// settings returns those of package node, scaled to a small world.
 func (n *node) settings() member.Config {
 	w := n.w
 	return member.Config{
@@ -184,9 +184,9 @@ func (n *node) settings() member.Config {
 		FullSync: handoff.FullSyncConfig{
 			Retry: 300, Repeat: 1000, MaxSyncs: 2, MaxRows: w.cfg.ranges, MaxBytes: 1 << 12, TickRows: 3,
 		},
-		GC: antientropy.GCConfig{Every: w.cfg.reapEvery, Partitions: 2, Rows: 10},
+		GC: antientropy.GCConfig{Every: w.cfg.gcEvery, Partitions: 2, Rows: 10},
 		Retire: antientropy.RetireConfig{
-			Incarnation: n.actor, Every: w.cfg.closeAfter / 4, After: w.cfg.closeAfter, Timeout: 1000, Rows: 2,
+			Incarnation: n.actor, Every: w.cfg.retireAfter / 4, After: w.cfg.retireAfter, Timeout: 1000, Rows: 2,
 			Partitions: 2, Actors: 3,
 		},
 		Frames: member.FramesConfig{
@@ -229,7 +229,7 @@ func (n *node) begin(origin member.Origin) {
 	}
 }
 
-// adopt takes a map from outside of any connection: the first one, or a newer one.
+// adopt installs a first or newer map that did not arrive over a connection.
 func (n *node) adopt(m *ring.Map) {
 	if n.disk.ring != nil {
 		n.Adopt(n.now(), m)
@@ -241,7 +241,7 @@ func (n *node) adopt(m *ring.Map) {
 	}
 }
 
-// installed is told of each map that the machines have.
+// installed is called with each map that the state machines install.
 func (n *node) installed(was, now *ring.Map) {
 	if bug(HintOnLeavingNode) {
 		n.Keeper.Install(n.now(), hostsHints(now))
@@ -264,21 +264,22 @@ func (n *node) take(in input) {
 	n.inbox = append(n.inbox, in)
 	if !n.working {
 		n.working = true
-		n.w.push(event{at: n.w.now + int64(n.w.rand.below(2)), kind: evWork, node: n.index, life: n.life})
+		n.w.push(event{at: n.w.now + int64(n.w.rand.below(2)), kind: evWork, node: n.index, bootID: n.bootID})
 	}
 }
 
 // later runs f in the node's next tick, unless the node stops before.
 func (n *node) later(f func(now int64)) { n.take(input{kind: evCall, call: f}) }
 
-// work is one tick: the inputs, the machines' own time, the end of the store's tick, and only then what leaves.
+// work runs one tick: it processes the inputs and timers, ends the store's tick, and only then sends frames and
+// replies.
 func (n *node) work(timer bool) {
 	n.working = false
 	now := n.now()
 	n.fresh = n.fresh[:0]
 	n.Coord.Uptime = n.uptime()
 	n.CheckDiskSpace(now, n.disk.space())
-	n.neverStill(now)
+	n.hidePause(now)
 	for i := range n.inbox {
 		n.input(now, &n.inbox[i])
 	}
@@ -294,10 +295,10 @@ func (n *node) work(timer bool) {
 		n.raiseLevel(now)
 		n.move(now)
 		if n.w.cfg.flushes && n.w.rand.percent(5) {
-			n.disk.bury()
+			n.disk.sweepFlushed()
 		}
-		// In a wild session a frame is lost and the connection stays. And clocks are judged by frames, of which
-		// members with as few partitions as here may have none for each other.
+		// In a wild session a frame may be lost while the connection stays. Clock skew is detected from frames, and
+		// members with so few partitions may have none to send to each other.
 		if (n.w.cfg.wild || n.w.cfg.judges) && n.w.rand.percent(2) {
 			for peer, s := range n.session {
 				if s != 0 {
@@ -320,10 +321,10 @@ func (n *node) work(timer bool) {
 	n.reset()
 }
 
-// endStoreTick ends the tick of the store, and checks what the node holds then.
+// endStoreTick ends the tick of the store, and checks the node's data.
 func (n *node) endStoreTick() {
 	if n.disk.suspect && n.CaughtUp() {
-		n.disk.sync() // what was pulled must not be lost while the mark that it is missing is gone
+		n.disk.sync() // synced rows must be durable before the mark that they are missing is cleared
 		n.disk.suspect = false
 	}
 	n.disk.endTick()
@@ -342,7 +343,7 @@ func (n *node) reset() {
 	n.Reset()
 }
 
-// pace has some timers come late, as on a busy machine.
+// pace delays some timers, as on a busy machine.
 func (n *node) pace(now int64) {
 	if n.w.cfg.busy == 0 {
 		return
@@ -397,7 +398,7 @@ func (n *node) batch(list []*operation) (token uint64, ops []wire.Op) {
 	return n.w.token, ops
 }
 
-// note remembers whose the keys of an operation are: one on several has them among its arguments.
+// note maps the keys of an operation to it. An operation on several keys has them among its arguments.
 func (n *node) note(x *wire.Op, op *operation) {
 	if len(x.Key) > 0 {
 		n.opAt[&x.Key[0]] = op
@@ -431,7 +432,7 @@ func (n *node) frame(now int64, in *input) {
 	if in.sent >= n.heard[in.peer] {
 		n.heard[in.peer] = in.sent
 		n.OnHeader(now, from, h, !n.w.cfg.large(in.frame))
-	} else { // TCP keeps the order: what a frame that was overtaken says of its sender is over
+	} else { // TCP keeps the order, so an overtaken frame's report about its sender is outdated
 		n.Coord.View.Heard(now, from, h.HLC)
 	}
 	if !n.admits(now, in, from, h.Epoch, msgs) {
@@ -468,7 +469,7 @@ func (n *node) frame(now int64, in *input) {
 	}
 }
 
-// send encodes what the member has for each peer: its ring map before all that is said by it.
+// send encodes the member's messages for each peer. A ring map precedes all messages that depend on it.
 func (n *node) send() {
 	h := n.Header(n.now())
 	n.Transmit(h)
@@ -481,16 +482,16 @@ func (n *node) send() {
 	n.lateMaps = nil
 	if !n.postpones && n.Frames.Waiting() {
 		n.postpones = true
-		n.w.push(event{at: n.w.now + n.w.cfg.postpone, kind: evRelease, node: n.index, life: n.life})
+		n.w.push(event{at: n.w.now + n.w.cfg.postpone, kind: evRelease, node: n.index, bootID: n.bootID})
 	}
 }
 
-// outgoing shows the oracle and the planted bugs what is about to be sent.
+// outgoing passes the outgoing messages to the oracle and the planted bugs.
 func (n *node) outgoing(to ring.NodeID, msgs []wire.Message) []wire.Message {
 	for i := range msgs {
 		switch msg := &msgs[i]; {
 		case msg.Kind == wire.MsgRetireActor:
-			n.w.oracle.closed(msg)
+			n.w.oracle.noteRetired(msg)
 		case msg.Kind == wire.MsgOp && msg.Op.Code.Keyed():
 			n.w.forwarded[forward{n.actor, msg.ID}] = n.opOf(msg.Op.Key)
 		case msg.Kind != wire.MsgMap || len(msg.Blob) == 0 || len(msgs) > 1:

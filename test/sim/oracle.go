@@ -62,17 +62,17 @@ type fact struct {
 	seen      set    // every fact that it had seen, and all that those had seen
 	acked     bool
 	ackedAt   int64
-	shown     bool // a read with R owners has shown it
+	shown     bool // a read with R owners has returned it
 	shownAt   int64
 	killed    bool // a delete, a flush or a version that can expire has seen it
-	reaped    bool
-	forgotten bool          // some node has forgotten it with a mortal row, others may have it still
+	collected bool
+	forgotten bool          // a node has collected it with a mortal row; others may still have it
 	void      bool          // declared to exist nowhere
-	withdrawn bool          // by the operation itself: nobody was promised it
-	lost      int           // crashes that took it from a place
-	broken    set           // nodes that had it durably, may have said so, and had their disk lost or put back
+	withdrawn bool          // by the operation itself, so it was never acknowledged
+	lost      int           // crashes that destroyed a copy of it
+	broken    set           // nodes that had it durably, may have reported that, and lost or restored their disk
 	dropped   *causal.Clock // by a flush
-	dead      bool          // looked for in the end and not found
+	dead      bool          // the final check has found it gone
 	want      int           // copies that were promised
 
 	proposed bool // it was sent to a vote before it was stored
@@ -86,23 +86,23 @@ type fact struct {
 // gone reports whether the fact itself is the absence of a value.
 func (f *fact) gone() bool { return f.flush || f.kind == causal.KindTombstone }
 
-// oracle knows what happened. It compresses nothing: what a write had seen is the set of versions that lay in front
-// of it, and what those had seen. Vectors and clocks are never asked, with one exception that is named at flush.
+// oracle records the history of a world without compression. A write has seen the versions that it found, and all that
+// those had seen. The oracle never consults vectors or clocks, except in flush.
 type oracle struct {
 	w          *World
 	facts      []*fact
 	allFlushes []*fact
-	endings    map[string]*fact   // by key: the newest version that says when elements end
+	endings    map[string]*fact   // by key: the newest TTL version
 	expires    map[string][]*fact // by key: the versions that EXPIRE wrote for a counter or a collection
 	ttlCleared map[string]uint64  // by key: the HLC of the newest write that leaves it without a TTL in Redis
 	byDot      map[causal.Dot]*fact
 	byValue    map[string][]*fact
-	// contexts: what stood in rows beside the listed siblings when a context of this text was made
+	// beside holds, by context, the facts that rows held besides the listed siblings when that context was made.
 	beside map[string]set
-	hiding map[string][]causal.Vector // by key: of the rows that beside knows
+	hiding map[string][]causal.Vector // by key: the vectors of the rows in beside
 	maps   map[uint64][]byte
 
-	numbers map[string]bool // keys that were counted on: a plain read shows no single version of theirs
+	numbers map[string]bool // keys with increments, of which a plain read returns no single version
 }
 
 func newOracle(w *World) *oracle {
@@ -119,7 +119,7 @@ func (o *oracle) closure(f *fact, into *set) {
 	into.add(f.n)
 }
 
-// flushes are the flushes that a replica has taken in: what they dropped, they had seen.
+// flushes returns the flushes that a replica has applied. A flush has seen all that it dropped.
 func (o *oracle) flushes(r *replica) (out []*fact) {
 	if r.Flushed.IsZero() {
 		return nil
@@ -132,7 +132,8 @@ func (o *oracle) flushes(r *replica) (out []*fact) {
 	return out
 }
 
-// looked notes what a row held besides live values: whoever gets its vector as a context has seen that too.
+// looked records the versions of a row other than live values. A client that gets the row's vector as a context has
+// seen those too.
 func (o *oracle) looked(d *disk, p ring.Partition, key string, row causal.Row) {
 	if !o.w.cfg.contexts || len(row.Vector) == 0 {
 		return
@@ -166,7 +167,7 @@ func contextName(key string, ctx causal.Context) string {
 	return key + "\x00" + string(ctx.Append(nil))
 }
 
-// contextSeen is what the holder of a context that VGET answered has seen.
+// contextSeen returns the facts that a context from VGET has seen.
 func (o *oracle) contextSeen(key string, context []byte, listed []types.Sibling) set {
 	var s set
 	for i := range listed {
@@ -191,14 +192,14 @@ func (o *oracle) contextSeen(key string, context []byte, listed []types.Sibling)
 	return s
 }
 
-// put is told of every row that a node stores.
+// put is called with every row that a node stores.
 func (o *oracle) put(d *disk, p ring.Partition, key []byte, before, after causal.Row, dots []causal.Dot) {
 	r := d.live[p]
 	for _, dot := range dots {
 		op := o.w.nodes[d.node].opOf(key)
 		f := o.byDot[dot]
 		if v := after.Find(dot); f == nil && v != nil && v.Kind == causal.KindTombstone && v.Origin != nil {
-			o.bury(d, p, string(key), v, after)
+			o.noteDroppedCopy(d, p, string(key), v, after)
 		} else if dot.Actor == r.ActorID && (f == nil || !f.proposed && op != nil && f.op != op) {
 			o.create(d, r, op, string(key), dot, before, after)
 		}
@@ -209,7 +210,7 @@ func (o *oracle) put(d *disk, p ring.Partition, key []byte, before, after causal
 	o.checkTTL(d, string(key), after)
 }
 
-// create learns of a new version from the coordinator's own store.
+// create records a new version from the coordinator's own store.
 func (o *oracle) create(
 	d *disk, r *replica, op *operation, key string, dot causal.Dot, before, after causal.Row,
 ) {
@@ -236,7 +237,7 @@ func (o *oracle) create(
 	o.checkNotYetDropped(f, op.partition)
 	beside := 0
 	for i := range after.Versions {
-		if x := &after.Versions[i]; x.Dot != dot && !x.IsTTL() { // which stays whatever is written
+		if x := &after.Versions[i]; x.Dot != dot && !x.IsTTL() { // a TTL version survives any write
 			beside++
 		}
 	}
@@ -247,7 +248,7 @@ func (o *oracle) create(
 		o.seeReplaced(f, before, after)
 	case op.code == opKeep:
 		f.seen.join(op.seen)
-	case op.code == opExpire, op.code == opPersist, (op.any || op.claims()) && beside > 0:
+	case op.code == opExpire, op.code == opPersist, (op.any || op.conditional()) && beside > 0:
 		o.seeSame(f, before, after, v)
 	case op.code == opVSet, op.code == opVDel:
 		f.seen.join(op.seen)
@@ -260,7 +261,7 @@ func (o *oracle) create(
 		}
 	}
 	o.noteLineage(d, f, v, before, after)
-	// it was refused in the end
+	// The write was withdrawn after a lost vote.
 	if x := op.newest(key); x != nil && f.gone() && !f.isTTL && (beside > 0 || op.token != "") && !x.gone() {
 		f.withdrawn, x.withdrawn = true, true
 	}
@@ -274,14 +275,14 @@ func (o *oracle) create(
 		return
 	}
 	wrote := op.values()
-	again := op.code == opSet && len(wrote) == 2 && f.seen.has(wrote[0].n) // over what the first had not seen
-	if len(wrote) > 1 && op.code != opExpire && op.code != opPersist && !again && !op.any && !op.claims() {
+	again := op.code == opSet && len(wrote) == 2 && f.seen.has(wrote[0].n) // a retry over unseen versions
+	if len(wrote) > 1 && op.code != opExpire && op.code != opPersist && !again && !op.any && !op.conditional() {
 		o.w.fail("one operation, two dots: op %d made %d", op.id, len(op.facts))
 	}
 }
 
-// seeSame: a change of expiry replaces versions with the same value only, and of those that say when elements end
-// all but the newest; one into the past deletes them all. Elements that are over go, or they would take the new end.
+// seeSame records what a TTL change has seen. It replaces only versions with the same value, and all TTL versions but
+// the newest. A deadline in the past deletes all versions. Expired elements are removed, or they would get the new TTL.
 func (o *oracle) seeSame(f *fact, before, after causal.Row, v *causal.Version) {
 	for i := range before.Versions {
 		b := &before.Versions[i]
@@ -300,8 +301,8 @@ func (o *oracle) seeSame(f *fact, before, after causal.Row, v *causal.Version) {
 	}
 }
 
-// flush learns of a range tombstone. What it had seen is what its clock names, and clocks are exact sets of dots
-// (package causal tests them against explicit sets); that some replica has processed each is checked here.
+// flush records a range tombstone. It has seen the dots of its clock, which is an exact set (package causal tests
+// clocks against explicit sets). flush checks that some replica has processed each of them.
 func (o *oracle) flush(d *disk, p ring.Partition, dot causal.Dot, dropped *causal.Clock) {
 	if f := o.byDot[dot]; f != nil {
 		o.checkDropped(d, f, dropped)
@@ -318,7 +319,7 @@ func (o *oracle) flush(d *disk, p ring.Partition, dot causal.Dot, dropped *causa
 	for _, x := range o.facts {
 		if dropped.Contains(x.dot) {
 			o.closure(x, &f.seen)
-			// an owner may lose what its clock told when it was asked
+			// An owner may lose dots after it has reported its clock.
 			if x.lost == 0 && !o.processedSomewhere(p, x.dot) {
 				o.w.fail("flush drops the unseen: %s, which no owner has processed", o.name(x.dot))
 			}
@@ -327,7 +328,7 @@ func (o *oracle) flush(d *disk, p ring.Partition, dot causal.Dot, dropped *causa
 	o.add(f)
 }
 
-// checkDropped proves that a flush drops, wherever it arrives, only what it had seen.
+// checkDropped checks that a flush drops only versions that it had seen, wherever it arrives.
 func (o *oracle) checkDropped(d *disk, f *fact, dropped *causal.Clock) {
 	for _, x := range o.facts {
 		if dropped.Contains(x.dot) && !f.seen.has(x.n) {
@@ -337,7 +338,7 @@ func (o *oracle) checkDropped(d *disk, f *fact, dropped *causal.Clock) {
 	}
 }
 
-// checkNotYetDropped proves that no flush drops what is written after it.
+// checkNotYetDropped checks that no flush drops a later write.
 func (o *oracle) checkNotYetDropped(f *fact, p ring.Partition) {
 	for _, n := range o.w.nodes {
 		if r := n.disk.live[p]; r != nil && r.Flushed.Contains(f.dot) {
@@ -381,10 +382,11 @@ func (o *oracle) add(f *fact) {
 	}
 }
 
-// reap notes that a tombstone and what it had seen are over for good: every owner has it durably.
-func (o *oracle) reap(f *fact) {
-	f.reaped = true
-	f.seen.each(func(i int) { o.facts[i].reaped = true })
+// collect records that a tombstone and the facts that it had seen are gone for good, because every owner has it
+// durably.
+func (o *oracle) collect(f *fact) {
+	f.collected = true
+	f.seen.each(func(i int) { o.facts[i].collected = true })
 }
 
 func (s set) list() (out []int) {
@@ -392,9 +394,9 @@ func (s set) list() (out []int) {
 	return out
 }
 
-// name writes a dot as the node of its life, the life's number there, and seq.
+// name formats a dot as its actor's node, the actor's number, and the seq.
 func (o *oracle) name(d causal.Dot) string {
-	if l, ok := o.w.lives[d.Actor]; ok {
+	if l, ok := o.w.actors[d.Actor]; ok {
 		return fmt.Sprintf("%c%d:%d", 'A'+l.node, l.n, d.Seq)
 	}
 	return fmt.Sprintf("?%x:%d", uint64(d.Actor), d.Seq)

@@ -9,23 +9,23 @@ import (
 	"shoal/internal/wire"
 )
 
-// Clients that write two keys of one slot as one operation, and read them so. In such worlds each owner has, after
-// every tick and every crash, the same values under both keys, and so has every read: a write is there as a whole or
-// not at all. And of clients that compared the keys (WATCH) and had seen the same, one is told that it wrote.
+// In some worlds clients write and read two keys of one slot in one operation. Each owner must have the same values
+// under both keys after every tick and every crash, and so must every read, because a write is atomic. Of the clients
+// that watched the same state of the keys, only one may succeed.
 //
-// In some of these worlds they read single keys, too, which must bring the other one along, and in some they write
-// them.
+// In some of these worlds clients also read single keys, which must bring the other key along, and in some they write
+// single keys.
 //
-// These worlds do without what brings rows one by one: hints, comparisons, refills in many steps.
+// These worlds disable everything that transfers rows one by one: hints, comparisons, and full syncs of several ranges.
 
 var opAppend = types.Named("append")
 
 const pairA, pairB = "{pair}a", "{pair}b"
 
-// pairs is what the judge knows.
+// pairs is the state of the checker.
 type pairs struct {
 	w     *World
-	sight []map[string][]byte   // by client: marks of the keys, as it has seen them last
+	sight []map[string][]byte   // by client: the marks of the keys that it saw last
 	wrote map[string]*operation // by what it had seen
 }
 
@@ -45,7 +45,7 @@ func (c *Config) shapePairs(r *random) {
 	c.singles = r.percent(50)
 	c.appends = c.singles && !c.wild && r.percent(70) // copies come in the order of their dots, as in any connection
 	c.contexts, c.expiry, c.ages, c.anything, c.flushes = false, false, false, false, false
-	c.vanish, c.compares, c.damages, c.disks, c.backups, c.caps = false, 0, 0, false, false, false
+	c.vanish, c.compares, c.corruptions, c.disks, c.backups, c.caps = false, 0, 0, false, false, false
 	c.entries, c.ranges = 1000, 10
 }
 
@@ -92,7 +92,7 @@ func (q *pairs) draw(c *client) []*operation {
 	return []*operation{op}
 }
 
-// ended judges an answer.
+// ended checks a reply.
 func (q *pairs) ended(op *operation) {
 	r := &op.result
 	if op.client == nil || op.status != wire.OK || op.partition != q.w.partition(pairA) || !op.any {
@@ -121,8 +121,8 @@ func (q *pairs) ended(op *operation) {
 	}
 }
 
-// compared: nothing is known of two who had seen no value, since that may have been so twice. Where W is no majority,
-// each side of a cut may write.
+// compared checks transactions with WATCH. It cannot judge two clients that saw no value, because the keys may have
+// been missing twice. If W is not a majority, each side of a network partition may write.
 func (q *pairs) compared(op *operation) {
 	if op.token == "|" || 2*q.w.cfg.w <= q.w.cfg.n {
 		return
@@ -142,8 +142,8 @@ func shownBy(mark []byte) string {
 	return strconv.FormatUint(m.State, 16)
 }
 
-// follows proves that who sees a value sees nothing under the other key that is older than what was written there
-// together with that value, or with one that it was made of.
+// follows checks that a client that sees a value sees nothing older under the other key than what was written there
+// together with that value, or with one of its predecessors.
 func (q *pairs) follows(op *operation, one types.Reply, key string, other types.Reply, otherKey string) {
 	if one.Form != types.Bulk {
 		return

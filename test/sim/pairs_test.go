@@ -8,7 +8,7 @@ import (
 	"shoal/internal/wire"
 )
 
-// Whatever a power cut leaves of two keys that were written together, it is both or neither.
+// A power failure keeps both or neither of two keys that were written together.
 func TestAPowerCutTearsNoPair(t *testing.T) { tornPair(t) }
 
 func tornPair(t testing.TB) {
@@ -36,8 +36,8 @@ func tornPair(t testing.TB) {
 	}
 }
 
-// A transaction stands on its coordinator alone, since its copies were lost, and one of its keys is read there, or
-// written to. Whoever is told of that key gets the other one, too: then the coordinator dies, and the others have both.
+// Only its coordinator has a transaction, because the copies were lost. One of its keys is then read or written there.
+// An owner that receives that key gets the other too, so that the owners have both after the coordinator dies.
 func TestOneKeyBringsTheOther(t *testing.T) {
 	t.Run("read", func(t *testing.T) { oneKeyBringsTheOther(t, opGet) })
 	t.Run("written", func(t *testing.T) { oneKeyBringsTheOther(t, opAppend) })
@@ -46,7 +46,7 @@ func TestOneKeyBringsTheOther(t *testing.T) {
 func oneKeyBringsTheOther(t testing.TB, code types.Code) {
 	h := newHistory(t, func(c *Config) { c.keys, c.clients, c.pairs, c.appends = 2, 1, true, true })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
-	written := h.standsAlone(a)
+	written := h.writeUnreplicated(a)
 	one := h.newOp(code, pairA)
 	if one.any = code == opAppend; one.any {
 		one.args = [][]byte{nil}
@@ -64,7 +64,7 @@ func oneKeyBringsTheOther(t testing.TB, code types.Code) {
 	}
 }
 
-// both is an operation on both keys.
+// both returns an operation on both keys.
 func (h *history) both(code types.Code) *operation {
 	op, g := h.newOp(0, pairA), types.Group{}
 	for _, key := range []string{pairA, pairB} {
@@ -78,8 +78,8 @@ func (h *history) both(code types.Code) *operation {
 	return op
 }
 
-// standsAlone writes both keys, and only the coordinator has that.
-func (h *history) standsAlone(at int) *operation {
+// writeUnreplicated writes both keys, so that only the coordinator has the write.
+func (h *history) writeUnreplicated(at int) *operation {
 	op := h.both(opSet)
 	h.losing(func(_, _ int, k wire.Kind) bool { return k == wire.MsgWriteAll }, func() {
 		h.start(at, op)
@@ -91,8 +91,8 @@ func (h *history) standsAlone(at int) *operation {
 	return op
 }
 
-// An owner that waits for the other key hears answers to what it had asked before: a question that is put again is
-// answered again. They bring nothing, however many they are.
+// An owner that waits for the other key receives answers to earlier sync requests, because a repeated request is
+// answered again. However many there are, they must not end the wait.
 func TestALateAnswerDoesNotBringTheOther(t *testing.T) { lateAnswers(t) }
 
 func lateAnswers(t testing.TB) {
@@ -106,7 +106,7 @@ func lateAnswers(t testing.TB) {
 		return false
 	}
 	h.pullAll()
-	written := h.standsAlone(a)
+	written := h.writeUnreplicated(a)
 	h.lose = nil
 	h.lost(b, wire.MsgSynced)
 	h.lost(c, wire.MsgSynced) // which is asked next
@@ -128,9 +128,9 @@ func lateAnswers(t testing.TB) {
 	}
 }
 
-// An owner is told of a write while the one before it is still on its way, and lacks that. It waits for the pull that
-// is to bring it, which is slower yet: but what it lacks comes by itself, and then the reader is answered.
-func TestWhatComesByItselfEndsTheWait(t *testing.T) { comesByItself(t) }
+// An owner receives a write whose predecessor is still in flight. It waits for a sync, which is even slower. When the
+// predecessor arrives by itself, the reader gets its answer.
+func TestAPredecessorThatArrivesEndsTheWait(t *testing.T) { comesByItself(t) }
 
 func comesByItself(t testing.TB) {
 	h := newHistory(t, nil)

@@ -1,7 +1,7 @@
 package sim
 
-// Bug names a planted bug. Each is built into the simulated surroundings of the cores (store, frames, configuration),
-// never into the cores, and behaves as the bug would.
+// Bug names a planted bug. Each is injected into the simulated surroundings of the state machines (store, frames,
+// configuration), never into the state machines themselves, and behaves as the real bug would.
 type Bug int
 
 // The planted bugs.

@@ -13,7 +13,7 @@ var Planted Bug
 
 func bug(b Bug) bool { return b == Planted }
 
-// The commands that claim do not say so where that bug is planted.
+// With HintsVote planted, conditional writes do not declare themselves as such.
 func init() {
 	for _, cmd := range types.Commands {
 		if run := cmd.Run; run != nil && cmd.Code.Write() {

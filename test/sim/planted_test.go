@@ -14,46 +14,46 @@ import (
 
 var onlyBug = flag.Int("bug", 0, "plant only this bug")
 
-// A checker that cannot fail is a defect. Each planted bug must be found within so many seeds.
+// A checker that cannot fail is a defect. Each planted bug must be found within this many seeds.
 const enough = 10_000
 
-// directed are the histories that find what random search is blind to, or meets too rarely.
+// directed holds the histories for the bugs that random search finds never or too rarely.
 var directed = map[Bug]func(testing.TB){
 	InSyncFromStale:       twoLostTails,
-	VectorNotHashed:       robbedVector,
+	VectorNotHashed:       truncatedVector,
 	RestoreCollected:      lateComparison,
 	RetireIgnoresVectors:  onlyNamed,
 	RetireSkipsOwner:      heldElsewhere,
-	RetireUnchecked:       closedBehind,
+	RetireUnchecked:       retiredWithoutADot,
 	RetireWithoutFence:    lateFrame,
-	FenceForgotten:        lateGreeting,
+	FenceForgotten:        lateHandshake,
 	RemovedNodeNotTold:    untoldThatItLeft,
 	RetireFencesOneNode:   toldAndLost,
-	BootstrapAlone:        manyFoundings,
-	BootstrapInOneRound:   foundedMeanwhile,
+	BootstrapAlone:        manyBootstraps,
+	BootstrapInOneRound:   followerJoinedMeanwhile,
 	StaleReplicaVotes:     forgottenLock,
-	VoteOnMergedRow:       claimBesideAnother,
+	VoteOnMergedRow:       rivalConditionalWrites,
 	RemovedUnseen:         removedBesideANewElement,
 	ExpiryMakesNewer:      expiryBesideANewValue,
 	GroupStoredInTwoTicks: tornPair,
-	LateMapAccepted:       manyFoundings,
+	LateMapAccepted:       manyBootstraps,
 	NewerEpochAccepted:    oldHolderCutOff,
 	PromotedAtOnce:        takenWithoutItsHolder,
 	InSyncByForcedMap:     forcedWithoutHearing,
-	PromotedFromLostTail:  takenFromWhoLostItsTail,
+	PromotedFromLostTail:  promotedFromLostTail,
 	QuorumOfOldOwners:     endsByItsOldOwners,
-	HintOnLeavingNode:     hintAtWhoLeaves,
+	HintOnLeavingNode:     hintAtLeavingNode,
 	LearnerTakenForOwner:  givenUpTooEarly,
 	RetiredNotCompared:    lastGoodCopy,
 	LeaseEndsWithMap:      promisedByTheOldMap,
 	LeavesWithHints:       leavingWithAHint,
-	LeftUnannounced:       onlyOneWhoKnows,
+	LeftUnannounced:       onlyNodeWithTheMap,
 	CopyNotBuried:         copyAfterOneCollection,
 	ExpiryTakenForRemoval: writeAfterAMissedExtension,
 	CountForgottenByGC:    lateCount,
-	LostOwnerCounts:       lostWord,
+	LostOwnerCounts:       lostAcknowledgement,
 	GCBySkewedClock:       wrongClock,
-	FlushByVector:         holeyFlush,
+	FlushByVector:         flushWithAGap,
 	LateAnswerCounts:      lateAnswers,
 	TTLVersionCollected:   hintBesidePersist,
 	ExtensionNotAwaited:   hashWithAMissedExtension,
@@ -110,10 +110,10 @@ var searchAbove = map[Bug]uint64{
 	LeaseHolderNotTold:  1230,
 }
 
-// manyFoundings is what planted bugs are to be found by.
-func manyFoundings(t testing.TB) {
+// manyBootstraps searches for the planted bugs of bootstrap.
+func manyBootstraps(t testing.TB) {
 	for seed := range uint64(50_000) {
-		if f := runFounding(seed, nil); f != nil {
+		if f := runBootstrap(seed, nil); f != nil {
 			t.Fatalf("%5d seeds: %s", seed, f.what)
 		}
 	}
@@ -124,7 +124,7 @@ func hashWithAMissedExtension(t testing.TB) {
 	missExtension(s, func(at int) { s.run(at, "hset", "field", "value") })
 }
 
-// witness is a test that is to fail.
+// witness is a testing.TB for a test that is expected to fail.
 type witness struct {
 	testing.TB
 	said string
@@ -135,7 +135,7 @@ func (w *witness) Log(...any)                   {}
 func (w *witness) Fatal(args ...any)            { w.said = fmt.Sprint(args...); panic(w) }
 func (w *witness) Fatalf(f string, args ...any) { w.said = fmt.Sprintf(f, args...); panic(w) }
 
-// witnessed runs a history and says how it failed; "" when it did not.
+// witnessed runs a history and returns its failure, or "".
 func witnessed(t *testing.T, history func(testing.TB)) (said string) {
 	w := &witness{TB: t}
 	defer func() {
@@ -158,7 +158,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 			continue
 		}
 		if b == SyncingReplicaReads && *onlyBug == 0 {
-			continue // chance rarely meets it: see TestAReadOfASyncingReplicaIsFound
+			continue // random search rarely finds it: see TestAReadOfASyncingReplicaIsFound
 		}
 		Planted = b
 		if history := directed[b]; history != nil {
@@ -181,8 +181,8 @@ func TestPlantedBugsAreFound(t *testing.T) {
 	}
 }
 
-// checked is the check that a seed violates. A planted bug may make rows that nothing is prepared for: a panic is no
-// finding of a check, and the search goes on.
+// checked returns the check that a seed violates. A planted bug may produce rows that no code expects. A panic does not
+// count as a finding, so the search continues.
 func checked(t *testing.T, seed uint64) *Failure {
 	defer func() {
 		if r := recover(); r != nil {

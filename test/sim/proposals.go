@@ -30,7 +30,7 @@ func (o *oracle) noteStored(d *disk, row causal.Row) {
 		case f.voided:
 			o.w.fail("voided and stored: node %d stores %s of op %d", d.node, o.name(f.dot), f.op.id)
 		case !f.stored:
-			f.stored, f.accepted = true, o.w.lives[f.dot.Actor].node != d.node
+			f.stored, f.accepted = true, o.w.actors[f.dot.Actor].node != d.node
 		}
 	}
 }
@@ -39,7 +39,7 @@ func (o *oracle) noteStored(d *disk, row causal.Row) {
 // proposal that every owner has refused. The operation has then written nothing.
 func (o *oracle) marked(d *disk, dots []causal.Dot) {
 	for _, dot := range dots {
-		if f := o.byDot[dot]; f != nil && !f.stored && o.w.lives[dot.Actor].node == d.node {
+		if f := o.byDot[dot]; f != nil && !f.stored && o.w.actors[dot.Actor].node == d.node {
 			f.voided = true
 			f.op.facts = slices.DeleteFunc(f.op.facts, func(x *fact) bool { return x == f })
 		}

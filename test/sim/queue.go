@@ -34,8 +34,8 @@ const (
 func shapeQueue(c *Config, r *random) bool {
 	*c = Config{
 		n: c.n, r: c.r, w: c.w, q: c.q, members: c.members, strict: c.strict, timeout: c.timeout, hedge: c.hedge,
-		every: c.every, syncs: c.syncs, entries: c.entries, ranges: c.ranges, asked: c.asked, reapEvery: c.reapEvery,
-		closeAfter: c.closeAfter, hintMax: c.hintMax, hintLate: c.hintLate, lease: c.lease, postpone: c.postpone,
+		every: c.every, syncs: c.syncs, entries: c.entries, ranges: c.ranges, asked: c.asked, gcEvery: c.gcEvery,
+		retireAfter: c.retireAfter, hintMax: c.hintMax, hintLate: c.hintLate, lease: c.lease, postpone: c.postpone,
 		grown: c.grown, heavy: c.heavy, reuses: c.reuses, latency: min(c.latency, 15),
 		faults: true, latest: true, pause: 400, storm: calm, keys: 3, clients: r.between(3, 6), burst: 60,
 		load: int64(r.between(2000, 6000)),

@@ -22,7 +22,7 @@ func (r *random) next() uint32 {
 	return bits.RotateLeft32(uint32((old>>18^old)>>27), -int(old>>59))
 }
 
-// apart is another generator, the n-th, that has nothing in common with this one, which stays as it is.
+// apart returns the n-th generator that is independent of this one, which it leaves unchanged.
 func (r *random) apart(n uint64) *random { return newRandom(r.state + n) }
 
 func (r *random) uint64() uint64 { return uint64(r.next())<<32 | uint64(r.next()) }

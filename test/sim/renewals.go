@@ -35,7 +35,7 @@ var renewalScripts = []string{
 // shapeRenewals asks for sloppy quorums, and leaves out the faults that the manual lists as breaking a lock.
 func shapeRenewals(c *Config, r *random) bool {
 	c.clients, c.load, c.expiry = r.between(4, 6), 8000, true
-	c.compares, c.damages, c.disks, c.backups, c.losses, c.jumps = 0, 0, false, false, false, 0
+	c.compares, c.corruptions, c.disks, c.backups, c.losses, c.jumps = 0, 0, false, false, false, 0
 	c.skew = min(c.skew, causal.SkewBound/2)
 	return c.faults && !c.strict && c.members > 3 && c.n == 3 && c.r == 2 && c.w == 2 && !c.force && !c.judges
 }

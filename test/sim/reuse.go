@@ -8,9 +8,9 @@ import (
 	"shoal/internal/wire"
 )
 
-// lender is the memory that a real node uses again after each tick: the lists of the rows that its store has shown
-// (engine's Recycle), and what its peers have said (node's memory). Where Config.reuses says so it is overwritten then,
-// and a history must be the same as without.
+// lender holds the memory that a real node reuses after each tick: the lists of the rows that its store has returned
+// (engine's Recycle), and the frames of its peers (node's memory). With Config.reuses it is overwritten after each
+// tick, which must not change the history.
 type lender struct {
 	rows    []causal.Row
 	frames  [][]byte
@@ -18,14 +18,14 @@ type lender struct {
 	lasting bool // a result that is handed to a client points into the frames
 }
 
-// row is a row whose lists last for this tick.
+// row returns a row whose lists are valid for this tick.
 func (l *lender) row(row causal.Row) causal.Row {
 	row.Versions, row.Vector = slices.Clone(row.Versions), slices.Clone(row.Vector)
 	l.rows = append(l.rows, row)
 	return row
 }
 
-// decode is the items of a frame, which last for this tick.
+// decode returns the items of a frame, which are valid for this tick.
 func (l *lender) decode(frame []byte) (wire.Header, []wire.Message, error) {
 	frame = bytes.Clone(frame)
 	l.frames = append(l.frames, frame)
@@ -53,7 +53,7 @@ func (l *lender) release(retained bool) {
 	l.rows, l.frames, l.lasting = l.rows[:0], l.frames[:0], false
 }
 
-// lend is a row as the store shows it.
+// lend returns a row as the store does.
 func (d *disk) lend(row causal.Row) causal.Row {
 	if !d.w.cfg.reuses {
 		return row
@@ -61,7 +61,7 @@ func (d *disk) lend(row causal.Row) causal.Row {
 	return d.w.nodes[d.node].lent.row(row)
 }
 
-// owned is a flat row or a difference that shares no memory with what it was made of.
+// owned returns a flat row or a delta that shares no memory with its source.
 func owned(row causal.Row) causal.Row {
 	row.Versions, row.Vector = slices.Clone(row.Versions), slices.Clone(row.Vector)
 	for i := range row.Versions {

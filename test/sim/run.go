@@ -10,7 +10,7 @@ import (
 	"shoal/ring"
 )
 
-// run is the history of a world: joins, load under faults, healing, rest, and a last look through every node.
+// run runs a world: joins, load under faults, healing, convergence, and final reads through every node.
 func (w *World) run() {
 	if w.cfg.faults {
 		w.push(event{at: int64(w.rand.between(1, 700)), kind: evFault})
@@ -55,22 +55,22 @@ func (w *World) run() {
 	w.heal()
 	w.advance(w.now + 2*w.cfg.timeout)
 	if n := w.finalStats().again; n > 0 && !w.cfg.faults && !w.cfg.fulls && w.cfg.moves == 0 {
-		w.fail("dear without a fault: %d SETs were written twice", n)
+		w.fail("costly without a fault: %d SETs were written twice", n)
 	}
 	w.settleMoves()
-	w.rest()
+	w.converge()
 	if w.workload != nil && w.broken == nil {
 		w.cfg.latency = min(w.cfg.latency, 20) // slower links are a fault
 		w.workload.settled()
-		w.rest()
+		w.converge()
 	}
-	w.forget()
+	w.checkGC()
 	for _, key := range w.keys {
 		if !w.cfg.contexts && w.ownersOf(key)[0].disk.live[w.partition(key)].rows[key].LiveCount(w.now+epochMs) > 1 {
 			w.stats.left++
 		}
 	}
-	w.lastLook()
+	w.finalReads()
 }
 
 func (w *World) joined() bool {
@@ -120,16 +120,16 @@ func (w *World) heal() {
 	}
 }
 
-// rest proves that after the last fault replicas become equal, and whole, by pulls alone (and comparisons, where rows
-// have vanished) and within bounded time (G6).
-func (w *World) rest() {
+// converge checks that after the last fault replicas become equal and in sync within bounded time (G6). They use only
+// incremental syncs, and comparisons where rows have vanished.
+func (w *World) converge() {
 	limit := w.now + 20_000
 	if w.cfg.caps || w.cfg.backups || w.cfg.disks {
-		limit += 10 * w.cfg.every // until a rare pull finds who is behind
+		limit += 10 * w.cfg.every // until an infrequent sync finds the replicas that are behind
 	}
 	for w.broken == nil {
 		w.advance(w.now + 200)
-		why := w.restless()
+		why := w.whyNotConverged()
 		if why == "" {
 			break
 		}
@@ -142,24 +142,24 @@ func (w *World) rest() {
 	}
 }
 
-// restless says why the cluster is not at rest; "" when it is.
-func (w *World) restless() string {
+// whyNotConverged describes why the cluster has not converged, or returns "".
+func (w *World) whyNotConverged() string {
 	if !w.noneBehind() {
-		return "a replica is behind another's horizon"
+		return "a replica is behind another's watermark"
 	}
 	for _, n := range w.members() {
 		switch {
 		case w.now < n.frozen+settles:
 			return fmt.Sprintf("node %d has just stood still", n.index)
 		case !n.CaughtUp() || n.FullSyncer.Progress().Syncing > 0:
-			return fmt.Sprintf("node %d is not whole", n.index)
+			return fmt.Sprintf("node %d is not in sync", n.index)
 		case n.Coord.Pending() > 0:
 			return fmt.Sprintf("an operation waits at node %d", n.index)
 		}
 	}
 	switch {
-	case w.cfg.damages > 0 && slices.ContainsFunc(w.keys, w.damaged):
-		return "a row is damaged"
+	case w.cfg.corruptions > 0 && slices.ContainsFunc(w.keys, w.corrupted):
+		return "a row is corrupt"
 	case !w.oracle.equal():
 		return "replicas differ"
 	case w.hintsLeft() > 0:
@@ -168,7 +168,7 @@ func (w *World) restless() string {
 	return ""
 }
 
-// noneBehind reports whether every owner's clock covers the horizons of the others.
+// noneBehind reports whether every owner's clock covers the GC watermarks of the others.
 func (w *World) noneBehind() bool {
 	m := w.newest()
 	for p := range m.Q {
@@ -187,13 +187,13 @@ func (w *World) noneBehind() bool {
 	return true
 }
 
-// lastLook proves that every node answers the same (G5), and that a healed cluster is Redis again: a SET leaves one
-// version, a DEL none, whichever nodes are asked.
-func (w *World) lastLook() {
-	w.ending, w.resting = true, nil
-	w.cfg.latency = min(w.cfg.latency, 20) // slower links are a fault: a DEL travels six times one after the other
+// finalReads checks that every node returns the same values (G5), and that a healed cluster behaves like Redis again:
+// through any nodes, a SET leaves one version and a DEL none.
+func (w *World) finalReads() {
+	w.ending, w.idleKey = true, nil
+	w.cfg.latency = min(w.cfg.latency, 20) // slower links are a fault: a DEL takes six hops in sequence
 	for _, key := range w.keys {
-		w.outwait(key)
+		w.waitPastExpiry(key)
 		first, all := "", w.members()
 		any := func() int { return all[w.rand.below(len(all))].index }
 		for i, n := range all {
@@ -216,7 +216,7 @@ func (w *World) lastLook() {
 	}
 }
 
-// look is the operation that shows what a key holds.
+// look returns the operation that reads a key.
 func (w *World) look(key string) *operation {
 	if w.cfg.elements {
 		return w.showAll(key)

@@ -206,14 +206,14 @@ func (d *disk) List(
 	r := d.live[p]
 	keys := slices.DeleteFunc(slices.Clone(d.w.keys), func(key string) bool {
 		_, stored := r.rows[key]
-		return !stored && !r.damaged[key] || cursor(key) < from
+		return !stored && !r.corrupted[key] || cursor(key) < from
 	})
 	slices.SortFunc(keys, func(a, b string) int { return cmp.Compare(cursor(a), cursor(b)) })
 	for i, key := range keys {
 		if i == limit {
 			return cursor(key), false, nil
 		}
-		if r.damaged[key] {
+		if r.corrupted[key] {
 			fn(cursor(key), []byte(key), causal.KindTombstone)
 		} else if v := r.View(r.rows[key]).Visible(now); v != nil {
 			fn(cursor(key), []byte(key), v.Kind)

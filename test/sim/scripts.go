@@ -49,7 +49,7 @@ const (
 // shapeScripts leaves out what repairs rows one at a time, as shapePairs does.
 func shapeScripts(c *Config, r *random) bool {
 	c.clients, c.load, c.entries, c.ranges = r.between(3, 4), min(c.load, 3000), 1000, 10
-	c.compares, c.damages, c.disks, c.backups, c.caps = 0, 0, false, false, false
+	c.compares, c.corruptions, c.disks, c.backups, c.caps = 0, 0, false, false, false
 	c.focusOnRivals(r)
 	return c.strict && !c.hints && !c.fulls && c.moves == 0
 }

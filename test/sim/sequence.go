@@ -9,35 +9,35 @@ import (
 	"shoal/internal/wire"
 )
 
-// sequence judges sequential clients: each key has one client, which goes from node to node and waits for each answer,
-// while links are cut and nodes stand still, die and boot. Under strict quorums (R+W > N, 2W > N) each single answer
-// must then be one that Redis could give: nothing goes back, what an acknowledged write replaced is hidden for ever,
-// and the replies of DEL, EXPIRE and PERSIST are right.
+// sequence checks sequential clients. Each key has one client, which moves from node to node and waits for each reply,
+// while links are cut and nodes pause, die and restart. Under strict quorums (R+W > N, 2W > N), each reply must be one
+// that Redis could give: no read goes back in time, a value that an acknowledged write replaced never reappears, and
+// the replies of DEL, EXPIRE and PERSIST are right.
 //
-// Only a write without an answer leaves a doubt: it may take effect at any later time, until an acknowledged write has
-// seen it. The oracle knows which have, so that one lost answer does not silence the judge for long.
+// Only an unanswered write leaves a doubt: it may take effect at any later time, until an acknowledged write has seen
+// it. The oracle knows when that happens, so one lost reply does not weaken the check for long.
 type sequence struct {
 	w    *World
-	keys map[string]*story
+	keys map[string]*keyHistory
 }
 
-// story is what a key's client knows of it.
-type story struct {
-	may    []picture    // what the key may be
+// keyHistory is what a key's client knows about it.
+type keyHistory struct {
+	may    []keyState   // what the key may be
 	open   []*operation // writes without an answer
 	last   []*fact      // of the newest acknowledged write
-	hidden set          // facts that are over: acknowledged writes had seen them, or were answered later than theirs
+	hidden set          // superseded facts: an acknowledged write had seen them, or was answered later
 }
 
-// picture is what plain commands show of a key. The zero picture: it is missing.
-type picture struct {
+// keyState is the state of a key as plain commands see it. The zero keyState is a missing key.
+type keyState struct {
 	value string
 	ends  bool // it has an expiry
 }
 
-func (p picture) there() bool { return p.value != "" }
+func (p keyState) there() bool { return p.value != "" }
 
-func (p picture) String() string {
+func (p keyState) String() string {
 	switch {
 	case !p.there():
 		return "nothing"
@@ -48,21 +48,21 @@ func (p picture) String() string {
 }
 
 func newSequence(w *World) *sequence {
-	s := &sequence{w: w, keys: map[string]*story{}}
+	s := &sequence{w: w, keys: map[string]*keyHistory{}}
 	for _, key := range w.keys {
-		s.keys[key] = &story{may: []picture{{}}}
+		s.keys[key] = &keyHistory{may: []keyState{{}}}
 	}
 	return s
 }
 
-// possible is what the key may show at present.
-func (s *story) possible() []picture {
+// possible returns the states that the key may have at present.
+func (s *keyHistory) possible() []keyState {
 	out := slices.Clone(s.may)
 	for _, op := range s.open {
 		for _, f := range op.facts {
-			p := picture{f.value, f.expires}
+			p := keyState{f.value, f.expires}
 			if f.gone() {
-				p = picture{}
+				p = keyState{}
 			} else if f.kind.Element() {
 				p.value = op.collection.entry(f)
 			}
@@ -74,14 +74,14 @@ func (s *story) possible() []picture {
 	return out
 }
 
-// unanswered notes a write whose client will never know what became of it.
+// unanswered records a write whose client will never learn its outcome.
 func (q *sequence) unanswered(op *operation) {
 	if op.code.Write() {
 		q.keys[op.key].open = append(q.keys[op.key].open, op)
 	}
 }
 
-// ended judges an answer.
+// ended checks a reply.
 func (q *sequence) ended(op *operation) {
 	if op.status != wire.OK {
 		if op.status == wire.Uncertain {
@@ -113,8 +113,8 @@ func (q *sequence) ended(op *operation) {
 	s.last = op.facts
 }
 
-// listed proves that no value stands beside the one that replaced it, where GET might find it one day.
-func (q *sequence) listed(op *operation, s *story) {
+// listed checks that no value is a sibling of the one that replaced it, where a later GET might find it.
+func (q *sequence) listed(op *operation, s *keyHistory) {
 	for _, x := range op.siblings {
 		if f := q.w.oracle.byDot[x.Dot]; f != nil && s.hidden.has(f.n) {
 			q.w.fail("not replaced: VGET op %d of %s lists %s (%s), after which a write was acknowledged",
@@ -123,11 +123,11 @@ func (q *sequence) listed(op *operation, s *story) {
 	}
 }
 
-// answers is what the key may be after an operation that was answered like this, if it may have been one of these
-// before; nothing when the answer cannot be.
-func answers(op *operation, before []picture) (after []picture) {
+// answers returns the states that the key may have after an operation with this reply, given its possible states
+// before. It returns none if the reply is impossible.
+func answers(op *operation, before []keyState) (after []keyState) {
 	r := &op.result
-	add := func(p picture) {
+	add := func(p keyState) {
 		if !slices.Contains(after, p) {
 			after = append(after, p)
 		}
@@ -139,11 +139,11 @@ func answers(op *operation, before []picture) (after []picture) {
 				if list := as.shown(reply(r)); strings.Join(list, " ") == p.value {
 					add(p)
 				}
-			case as.add: // how many are new its coordinator says by its own row
-				add(picture{value: string(op.args[0]) + "=" + op.value})
+			case as.add: // the coordinator counts new elements by its own row
+				add(keyState{value: string(op.args[0]) + "=" + op.value})
 			case as.remove:
 				if p.there() == (r.Int == 1) {
-					add(picture{})
+					add(keyState{})
 				}
 			}
 			continue
@@ -162,29 +162,29 @@ func answers(op *operation, before []picture) (after []picture) {
 				add(p)
 			}
 		case opSet:
-			add(picture{op.value, op.keep && p.ends})
+			add(keyState{op.value, op.keep && p.ends})
 		case opDel:
 			if p.there() == (r.Int == 1) {
-				add(picture{})
+				add(keyState{})
 			}
 		case opExpire:
 			switch {
 			case p.there() != (r.Int == 1):
 			case !p.there() || op.ttl < 0:
-				add(picture{})
+				add(keyState{})
 			default:
-				add(picture{p.value, true})
+				add(keyState{p.value, true})
 			}
 		case opPersist:
 			if p.ends == (r.Int == 1) {
-				add(picture{p.value, false})
+				add(keyState{p.value, false})
 			}
 		}
 	}
 	return after
 }
 
-// answer is an operation's answer in words.
+// answer formats an operation's reply.
 func answer(op *operation) string {
 	r := &op.result
 	switch op.code {
@@ -200,7 +200,7 @@ func answer(op *operation) string {
 	return fmt.Sprint(r.Int)
 }
 
-// drawSequential is an operation as applications use them.
+// drawSequential draws an operation that is typical of applications.
 func (w *World) drawSequential(key string) *operation {
 	if w.cfg.elements {
 		return w.drawField(key)
@@ -231,7 +231,7 @@ func (w *World) drawSequential(key string) *operation {
 	return w.newOp(opGet, key)
 }
 
-// drawField is an operation on a hash of one field, whose values replace each other as those of a key do.
+// drawField draws an operation on a hash of one field, whose values replace each other as those of a key do.
 func (w *World) drawField(key string) *operation {
 	as := w.collectionAt(key)
 	switch x := w.rand.below(100); {
@@ -246,7 +246,7 @@ func (w *World) drawField(key string) *operation {
 	return w.showAll(key)
 }
 
-// shapeSequence: sequential clients of a few keys under what an administrator's day brings. Nothing is lost.
+// shapeSequence runs sequential clients on a few keys, under routine faults that lose no data.
 func (c *Config) shapeSequence(r *random) {
 	if !c.faults || !r.percent(15) {
 		return
@@ -255,7 +255,7 @@ func (c *Config) shapeSequence(r *random) {
 		sequence: true, faults: true, strict: true, owned: true, kills: true, cuts: true,
 		n: 3, r: 2, w: 2, q: c.q, members: 3, keys: r.between(1, 4), clients: 4, latency: r.between(1, 10),
 		entries: c.entries,
-		every:   c.every, reapEvery: c.reapEvery, closeAfter: c.closeAfter, hedge: c.hedge, syncs: c.syncs,
+		every:   c.every, gcEvery: c.gcEvery, retireAfter: c.retireAfter, hedge: c.hedge, syncs: c.syncs,
 		timeout: c.timeout,
 		load:    int64(r.between(2000, 5000)), pause: r.between(100, 1000), storm: calm, skew: r.between(0, 500),
 		ranges:  1,
@@ -266,15 +266,15 @@ func (c *Config) shapeSequence(r *random) {
 		c.n, c.r, c.w, c.members = 5, 3, 3, 5
 	case 2:
 		c.members = 5
-	case 3: // hints are taken, too, while one node at a time stands still and all others are there
+	case 3: // hints are stored too, while one node at a time is paused and all others are up
 		c.members, c.strict, c.kills, c.cuts = 5, false, false, false
 	}
 	c.elements = r.percent(30)
 }
 
-// dayFault is what a sequential client may meet: one link is cut, one way or both, while everything else is healthy; a
-// node stands still; or it is restarted.
-func (w *World) dayFault(n *node) {
+// routineFault injects a fault that a sequential client may meet. It cuts one link in one or both directions while
+// everything else is healthy, pauses a node, or restarts it.
+func (w *World) routineFault(n *node) {
 	if !w.cfg.strict {
 		if !slices.ContainsFunc(w.nodes, func(x *node) bool {
 			return w.now < x.frozen+settles || x.disk.lacksSpace() || x.Full()
@@ -300,11 +300,11 @@ func (w *World) dayFault(n *node) {
 	}
 }
 
-// settles is how long, ms, a node that stood still needs to be connected again with the others.
+// settles is the time, in ms, that a node needs to reconnect after a pause.
 const settles = 1000
 
-// freeze lets a node stand still, as SIGSTOP does: its clock and the network go on, it does nothing. Whoever waits for
-// it long enough gives it up.
+// freeze pauses a node, as SIGSTOP does: its clock and the network continue, but it does nothing. Peers that wait long
+// enough declare it down.
 func (w *World) freeze(n *node, ms int64) {
 	if !n.up {
 		return

@@ -9,11 +9,11 @@ import (
 	"shoal/internal/wire"
 )
 
-// One client's operations, one after the other, while the link between a key's first two owners is cut and everything
-// else is healthy: both owners may coordinate, each by way of the third.
+// In these histories one client runs operations in sequence, while the link between a key's first two owners is cut and
+// everything else is healthy. Both owners may coordinate, each with the third.
 
-// newCutLink is a world in which "one" is known everywhere, and "two" was written by the second owner after the cut.
-// The client was answered both times. The clocks of the first two owners are so many ms apart.
+// newCutLink returns a history in which all owners have "one", and the second owner has written "two" after the cut.
+// Both writes were acknowledged. The clocks of the first two owners differ by the given ms.
 func newCutLink(t testing.TB, apart int64) (h *history, two *operation) {
 	h = newHistory(t, func(c *Config) { c.keys, c.sequence, c.taken = 1, true, true })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
@@ -25,7 +25,7 @@ func newCutLink(t testing.TB, apart int64) (h *history, two *operation) {
 	return h, h.do(b, opSet)
 }
 
-// healed lets the link work again and replicas become equal.
+// healed restores the link, and lets the replicas converge.
 func (h *history) healed() {
 	h.lose = nil
 	h.advance(h.now + 3000)
@@ -41,7 +41,7 @@ func (h *history) shows(value string) {
 	}
 }
 
-func TestADeleteFindsWhatAnotherOwnerWrote(t *testing.T) {
+func TestADeleteSeesAnotherOwnersWrite(t *testing.T) {
 	h, _ := newCutLink(t, 0)
 	if r := h.do(h.owner(0), opDel); r.result.Int != 1 {
 		t.Fatal("nothing was deleted")
@@ -51,7 +51,7 @@ func TestADeleteFindsWhatAnotherOwnerWrote(t *testing.T) {
 	h.shows("")
 }
 
-func TestAnExpiryIsSetOnWhatAnotherOwnerWrote(t *testing.T) {
+func TestAnExpireSeesAnotherOwnersWrite(t *testing.T) {
 	h, two := newCutLink(t, 0)
 	expire := h.newOp(opExpire, h.keys[0])
 	expire.ttl = hour
@@ -72,9 +72,9 @@ func TestADeletedKeyIsNotDeletedTwice(t *testing.T) {
 	}
 }
 
-// The first owner writes on its own row alone, is told by the third that this held a value which the write had not
-// seen, and writes again over both. The clock of the owner that wrote before is ahead; it must not decide.
-func TestASetReplacesWhatAnotherOwnerWrote(t *testing.T) {
+// The first owner writes on its own row alone. The third reports that it held a value which the write had not seen, so
+// the first writes again over both. The clock of the earlier writer is ahead, and must not decide.
+func TestASetReplacesAnotherOwnersWrite(t *testing.T) {
 	h, _ := newCutLink(t, 400)
 	three := h.do(h.owner(0), opSet)
 	if len(three.facts) != 2 {
@@ -85,9 +85,9 @@ func TestASetReplacesWhatAnotherOwnerWrote(t *testing.T) {
 	h.shows(three.value)
 }
 
-// The same where the owner that meets the earlier value is the one which forwarded the write: its copy is the second
-// place, and the coordinator has finished.
-func TestAForwardedSetReplacesWhatAnotherOwnerWrote(t *testing.T) {
+// The same holds if the owner that finds the earlier value is the one that forwarded the write. Its copy is the second
+// one, and the coordinator has already finished.
+func TestAForwardedSetReplacesAnotherOwnersWrite(t *testing.T) {
 	h, _ := newCutLink(t, 400)
 	three := h.do(h.owner(2), opSet)
 	if len(three.facts) != 2 {
@@ -98,7 +98,8 @@ func TestAForwardedSetReplacesWhatAnotherOwnerWrote(t *testing.T) {
 	h.shows(three.value)
 }
 
-// A SET is written again only while its first attempt stands. Who has seen that and deleted it must not find it back.
+// A SET is retried only while its first attempt is still live. A client that has read and deleted that value must not
+// see it again.
 func TestASetIsNotWrittenAgainOnceItWasDeleted(t *testing.T) {
 	h, _ := newCutLink(t, 400)
 	h.sequence = nil // two clients
@@ -117,8 +118,8 @@ func TestASetIsNotWrittenAgainOnceItWasDeleted(t *testing.T) {
 	h.shows("")
 }
 
-// A node that stood still finds its connections gone, and is connected again with nodes that own nothing before it
-// reaches the key's other owners. It does not take these for gone: it waits for them, and answers right.
+// After a pause, a node finds its connections closed, and reconnects to non-owners before it reaches the key's other
+// owners. It must not consider those down: it waits for them, and answers correctly.
 func TestANodeThatWasPausedWaitsForTheOthers(t *testing.T) {
 	h := newHistory(t, func(c *Config) {
 		c.members, c.strict, c.sequence, c.hintMax, c.hintLate = 5, false, true, 1<<20, 500
@@ -137,9 +138,9 @@ func TestANodeThatWasPausedWaitsForTheOthers(t *testing.T) {
 	h.shows("")
 }
 
-// An element of a collection is replaced by the later of two writes like a key, whichever owners they went through, and
-// whichever clock is ahead. So with large collections, which owners tell each other differences of.
-func TestAnElementReplacesWhatAnotherOwnerWrote(t *testing.T) {
+// Like a key, an element of a collection takes the later of two writes, whichever owners coordinated them and whichever
+// clock is ahead. That also holds for large collections, which are replicated by deltas.
+func TestAnElementReplacesAnotherOwnersWrite(t *testing.T) {
 	for _, grown := range []bool{false, true} {
 		for key := range 3 { // a hash, a set, a sorted set
 			for at := range 3 {
@@ -164,7 +165,7 @@ func TestAnElementReplacesWhatAnotherOwnerWrote(t *testing.T) {
 	}
 }
 
-// showsElement wants every node to show what the only element was given last.
+// showsElement checks that every node returns the last value of the only element.
 func (h *history) showsElement(key int, last *operation) {
 	h.t.Helper()
 	as, want := h.collectionAt(h.keys[key]), "f"
@@ -190,10 +191,9 @@ func (h *history) showsElement(key int, last *operation) {
 	}
 }
 
-// The first owner writes an element, and its copies are lost with the connections. When these are back it takes in what
-// the others wrote before, and only then sends its own: nobody can tell from that row that the write had not seen all
-// of it.
-func TestAnElementThatMetAnotherOnItsOwnRow(t *testing.T) {
+// The first owner writes an element, and its copies are lost with the connections. After reconnecting, it merges the
+// others' earlier writes, and only then sends its own. That row does not show that the write had not seen all of it.
+func TestAnElementIsRewrittenAfterASiblingJoinsItsRow(t *testing.T) {
 	for _, grown := range []bool{false, true} {
 		metOnItsOwnRow(t, grown)
 	}

@@ -17,24 +17,24 @@ var (
 	oneSeed  = flag.Int64("seed", -1, "run only this seed and print its trace when it fails")
 	seeds    = flag.Int("seeds", 2000, "how many seeds to run")
 	moving   = flag.Int("moving", movesShare, "percent of the seeds in which the ring changes")
-	compact  = flag.Bool("compact", false, "logs keep one entry for each key and life")
+	compact  = flag.Bool("compact", false, "logs keep one entry for each key and actor")
 	byScript = flag.Bool("by-script", false, "locks are released as scripts do it, not by DELIFEQ")
 	fromSeed = flag.Uint64("from", 1, "the first of them")
 	watch    = flag.Bool("watch", false, "a trace shows all items that nodes take in, and all changes of replicas")
 	most     = flag.Int("failures", 1, "end after so many seeds that fail")
 	digest   = flag.Bool("digest", false, "print one hash of all events, frames and client replies of the seeds")
-	with     = flag.String("with", "", "of these seeds only those whose worlds have: damages, fulls or heavy")
+	with     = flag.String("with", "", "of these seeds only those whose worlds have: corruption, fulls or heavy")
 )
 
 // worldsWith are the values of -with.
 var worldsWith = map[string]func(Config) bool{
-	"":        func(Config) bool { return true },
-	"damages": func(c Config) bool { return c.damages > 0 },
-	"fulls":   func(c Config) bool { return c.fulls },
-	"heavy":   func(c Config) bool { return c.heavy > 0 && c.elements },
+	"":           func(Config) bool { return true },
+	"corruption": func(c Config) bool { return c.corruptions > 0 },
+	"fulls":      func(c Config) bool { return c.fulls },
+	"heavy":      func(c Config) bool { return c.heavy > 0 && c.elements },
 }
 
-// A world is small and short-lived: collecting less often halves its price.
+// Worlds are small and short-lived, so collecting Go garbage less often halves their cost.
 func TestMain(m *testing.M) {
 	flag.Parse()
 	invariant.Enabled = true
@@ -43,7 +43,7 @@ func TestMain(m *testing.M) {
 		opDelIfEqual = types.Release
 	}
 	debug.SetGCPercent(400)
-	ballast := make([]byte, 16<<20) // the collector goes by what is live, which is next to nothing
+	ballast := make([]byte, 16<<20) // the collector's pace depends on the live heap, which is tiny
 	defer runtime.KeepAlive(ballast)
 	m.Run()
 }
@@ -101,7 +101,7 @@ func runSeeds(t *testing.T, from uint64, count int, chosen func(seed uint64) boo
 	return total
 }
 
-// report runs a failing seed again and shows how it came to it.
+// report runs a failing seed again, and prints its trace.
 func report(t *testing.T, seed uint64, lines int) {
 	t.Helper()
 	var trace []string
@@ -114,7 +114,7 @@ func report(t *testing.T, seed uint64, lines int) {
 	t.Errorf("%v\nreplay: go test ./test/sim -run TestSeeds -seed=%d\n%s", f, seed, strings.Join(trace, "\n"))
 }
 
-// The same seed is the same history, bit for bit.
+// The same seed gives the same history, bit for bit.
 func TestSameSeedSameHistory(t *testing.T) {
 	var list []uint64
 	for seed := uint64(1); seed <= 50; seed++ {

@@ -16,41 +16,38 @@ func (s *Stats) add(o *Stats) {
 
 func (s *Stats) list() []*int {
 	return []*int{
-		&s.ops, &s.ok, &s.acked, &s.frames, &s.kills, &s.losses, &s.refused, &s.cuts, &s.reap, &s.joins, &s.siblings,
-		&s.repaired, &s.sloppy, &s.readFirst, &s.uncertain, &s.flushed, &s.pulledKeys, &s.events, &s.left,
-		&s.exchanges, &s.vanished, &s.damaged, &s.putBack, &s.sloppyWrites, &s.hinted, &s.replayed, &s.trims, &s.closed,
-		&s.surveys,
-		&s.disks, &s.restored, &s.fills, &s.filledRows, &s.replaced, &s.jumps, &s.again, &s.fulls, &s.locks, &s.vetoes,
-		&s.forgotten, &s.changes, &s.taken, &s.dropped, &s.gone, &s.shown, &s.pairs, &s.forced,
-		&s.leased, &s.beside, &s.alone, &s.later, &s.scripts, &s.blocked, &s.scans, &s.combined, &s.commits,
+		&s.ops, &s.ok, &s.acked, &s.frames, &s.kills, &s.losses, &s.refused, &s.cuts, &s.collected, &s.joins,
+		&s.siblings, &s.repaired, &s.sloppy, &s.readFirst, &s.uncertain, &s.flushed, &s.pulledKeys, &s.events, &s.left,
+		&s.exchanges, &s.vanished, &s.corrupted, &s.restoredRows, &s.sloppyWrites, &s.hinted, &s.replayed, &s.trims,
+		&s.retired, &s.surveys, &s.disks, &s.restored, &s.fullSyncs, &s.fullSyncRows, &s.replaced, &s.jumps, &s.again,
+		&s.fulls, &s.locks, &s.vetoes, &s.forgotten, &s.changes, &s.taken, &s.dropped, &s.gone, &s.shown, &s.pairs,
+		&s.forced, &s.leased, &s.beside, &s.alone, &s.later, &s.scripts, &s.blocked, &s.scans, &s.combined, &s.commits,
 		&s.moved, &s.buried, &s.patches, &s.reclaimed,
 	}
 }
 
-// String is one line of what was exercised.
+// String summarizes what was exercised, in one line.
 func (s *Stats) String() string {
 	return fmt.Sprintf("%d seeds: %d operations (%d answered OK, %d uncertain), %d acknowledged writes, %d flushes, "+
-		"%d answers with siblings, %d kills, %d power cuts (%d forbidden), %d cuts, %d reaped, %d forgotten at their "+
-		"end, %d joins, %d read repairs, "+
-		"%d sloppy reads, %d writes that read first, %d keys pulled, %d frames, %d events, %d keys of plain clients "+
+		"%d answers with siblings, %d kills, %d power cuts (%d forbidden), %d cuts, %d collected, %d forgotten at "+
+		"their end, %d joins, %d read repairs, "+
+		"%d sloppy reads, %d writes that read first, %d keys synced, %d frames, %d events, %d keys of plain clients "+
 		"ended with siblings, "+
-		"%d comparisons, %d rows vanished, %d damaged, %d put back, %d sloppy writes, %d changes of hints, %d hints "+
+		"%d comparisons, %d rows vanished, %d corrupt, %d restored, %d sloppy writes, %d changes of hints, %d hints "+
 		"replayed, "+
-		"%d logs trimmed, %d actors closed by %d surveys, %d disks lost (%d replacements took their places), "+
-		"%d backups restored, %d replicas filled with %d rows, %d jumps of clocks, %d SETs written again, %d disks "+
-		"filled up, %d claims won (%d votes lost at first), "+
-		"%d changes of the ring proposed, %d places taken, %d former replicas deleted, %d members left, %d went on "+
-		"by forced maps, %d operations on two keys, "+
+		"%d logs trimmed, %d actors retired by %d surveys, %d disks lost (%d replacements took their positions), "+
+		"%d backups restored, %d full syncs of %d rows, %d jumps of clocks, %d SETs written again, %d disks "+
+		"filled up, %d conditional writes won (%d votes lost at first), "+
+		"%d changes of the ring proposed, %d positions taken, %d retired replicas deleted, %d members left, %d went "+
+		"on by forced maps, %d operations on two keys, "+
 		"%d operations by a lease (%d ticks with one, %d answers that waited for the end of one, %d looks behind it), "+
 		"%d scripts, %d blocked clients, %d complete scans, %d combined operations, %d commits after WATCH, "+
 		"%d elements moved between slots, %d copies buried, %d patches stored, %d fields reclaimed",
-		s.Seeds, s.ops, s.ok, s.uncertain, s.acked, s.flushed, s.siblings, s.kills, s.losses, s.refused, s.cuts, s.reap,
-		s.forgotten,
-		s.joins, s.repaired, s.sloppy, s.readFirst, s.pulledKeys, s.frames, s.events, s.left, s.exchanges, s.vanished,
-		s.damaged, s.putBack,
-		s.sloppyWrites, s.hinted, s.replayed, s.trims, s.closed, s.surveys, s.disks, s.replaced, s.restored, s.fills,
-		s.filledRows, s.jumps, s.again, s.fulls, s.locks, s.vetoes,
-		s.changes, s.taken, s.dropped, s.gone, s.forced, s.pairs, s.alone, s.leased, s.later, s.beside,
+		s.Seeds, s.ops, s.ok, s.uncertain, s.acked, s.flushed, s.siblings, s.kills, s.losses, s.refused, s.cuts,
+		s.collected, s.forgotten, s.joins, s.repaired, s.sloppy, s.readFirst, s.pulledKeys, s.frames, s.events, s.left,
+		s.exchanges, s.vanished, s.corrupted, s.restoredRows, s.sloppyWrites, s.hinted, s.replayed, s.trims, s.retired,
+		s.surveys, s.disks, s.replaced, s.restored, s.fullSyncs, s.fullSyncRows, s.jumps, s.again, s.fulls, s.locks,
+		s.vetoes, s.changes, s.taken, s.dropped, s.gone, s.forced, s.pairs, s.alone, s.leased, s.later, s.beside,
 		s.scripts, s.blocked, s.scans, s.combined, s.commits, s.moved, s.buried, s.patches, s.reclaimed)
 }
 
@@ -86,10 +83,10 @@ func (w *World) finalStats() Stats {
 		s.readFirst += int(m.ReadFirst)
 		s.pulledKeys += int(n.Syncer.Stats.KeysTaken)
 		s.exchanges += int(n.Comparer.Stats.Exchanges)
-		s.putBack += int(n.Comparer.Stats.Repaired)
+		s.restoredRows += int(n.Comparer.Stats.Repaired)
 		s.surveys += int(n.Retirer.Stats.Surveys)
-		s.closed += int(n.Retirer.Stats.Retired)
-		s.filledRows += int(n.FullSyncer.Stats.Rows)
+		s.retired += int(n.Retirer.Stats.Retired)
+		s.fullSyncRows += int(n.FullSyncer.Stats.Rows)
 	}
 	return s
 }

@@ -13,23 +13,23 @@ import (
 // replica is one partition replica in memory.
 type replica struct {
 	causal.Replica
-	rows    map[string]causal.Row
-	damaged map[string]bool  // rows that cannot be read
-	log     []wire.LogEntry  // by dot
-	shown   map[string]shown // dead rows, since they were put: see Dead
+	rows      map[string]causal.Row
+	corrupted map[string]bool     // rows that cannot be read
+	log       []wire.LogEntry     // by dot
+	shown     map[string]deadWait // dead rows reported since they were put: see Dead
 }
 
-func newReplica(life causal.Actor) *replica {
+func newReplica(actor causal.Actor) *replica {
 	return &replica{
-		Replica: causal.Replica{ActorID: life}, rows: map[string]causal.Row{}, damaged: map[string]bool{},
-		shown: map[string]shown{},
+		Replica: causal.Replica{ActorID: actor}, rows: map[string]causal.Row{}, corrupted: map[string]bool{},
+		shown: map[string]deadWait{},
 	}
 }
 
 func (r *replica) clone() *replica {
 	c := &replica{
-		Replica: r.Replica, rows: make(map[string]causal.Row, len(r.rows)), damaged: maps.Clone(r.damaged),
-		log: slices.Clone(r.log), shown: map[string]shown{},
+		Replica: r.Replica, rows: make(map[string]causal.Row, len(r.rows)), corrupted: maps.Clone(r.corrupted),
+		log: slices.Clone(r.log), shown: map[string]deadWait{},
 	}
 	c.Clock, c.Flushed = r.Clock.Clone(), r.Flushed.Clone()
 	for k, v := range r.rows { // order-free: a copy
@@ -46,7 +46,7 @@ func (r *replica) record(e wire.LogEntry) {
 	}
 }
 
-// state is everything of a disk that a crash may take back.
+// state is the part of a disk that a crash may roll back.
 type state []*replica // by partition, nil where there is none; the last: see hints
 
 func (s state) clone() state {
@@ -67,14 +67,14 @@ type change struct {
 	slot      ring.Slot
 	key       string
 	row       causal.Row
-	wrote     causal.Row // what the put changed, if a log would have it as a difference
+	wrote     causal.Row // the delta of the put, if a log would store one
 	dots      []causal.Dot
 	clock     *causal.Clock
-	life      causal.Actor
-	horizon   causal.Vector
+	actor     causal.Actor
+	watermark causal.Vector
 	flushed   *causal.Clock
 	on        bool
-	guest     causal.Learner
+	learner   causal.Learner
 }
 
 type changeKind uint8
@@ -84,13 +84,13 @@ const (
 	changeMark
 	changeFlush
 	changeAdopt
-	changeReap
-	changeLife
-	changeDamage
+	changeCollect
+	changeActor
+	changeCorrupt
 	changeHint
 	changeTrim
-	changeFill
-	changeGuest
+	changeFullSync
+	changeLearner
 	changeDrop
 )
 
@@ -104,26 +104,26 @@ func (s state) apply(c *change) {
 		s[c.partition] = nil
 		return
 	}
-	if c.kind == changeGuest {
+	if c.kind == changeLearner {
 		if r == nil {
-			r = newReplica(c.life)
+			r = newReplica(c.actor)
 			s[c.partition] = r
 		}
-		r.Learner, r.Syncing = c.guest, c.guest != causal.NoLearner
-		if c.life != 0 {
-			r.ActorID, r.Seq = c.life, 0
+		r.Learner, r.Syncing = c.learner, c.learner != causal.NoLearner
+		if c.actor != 0 {
+			r.ActorID, r.Seq = c.actor, 0
 		}
 		return
 	}
-	if c.kind == changeLife || c.kind == changeFill {
+	if c.kind == changeActor || c.kind == changeFullSync {
 		if r == nil {
-			r = newReplica(c.life)
+			r = newReplica(c.actor)
 			s[c.partition] = r
 		}
-		if c.kind == changeFill {
+		if c.kind == changeFullSync {
 			r.Syncing, r.Learner = c.on, causal.NoLearner
 		}
-		r.ActorID, r.Seq = c.life, 0
+		r.ActorID, r.Seq = c.actor, 0
 		return
 	}
 	if c.kind != changeMark {
@@ -132,25 +132,25 @@ func (s state) apply(c *change) {
 	switch c.kind {
 	case changePut:
 		r.rows[c.key] = c.row
-		delete(r.damaged, c.key)
-	case changeReap:
+		delete(r.corrupted, c.key)
+	case changeCollect:
 		delete(r.rows, c.key)
 		if !c.row.Empty() {
 			r.rows[c.key] = c.row
 		}
-		r.rise(c.horizon)
-	case changeDamage:
+		r.raiseWatermark(c.watermark)
+	case changeCorrupt:
 		delete(r.rows, c.key)
-		r.damaged[c.key] = true
+		r.corrupted[c.key] = true
 	case changeAdopt:
 		r.Clock.Union(c.clock)
 		if c.flushed != nil {
 			clear(r.shown)
 			r.Flushed.Union(c.flushed)
 		}
-		r.rise(c.horizon)
+		r.raiseWatermark(c.watermark)
 	case changeTrim:
-		r.rise(c.horizon)
+		r.raiseWatermark(c.watermark)
 	case changeFlush:
 		clear(r.shown)
 		r.Flush(c.clock)
@@ -164,8 +164,8 @@ func (s state) apply(c *change) {
 	}
 }
 
-// rise raises the horizon. The log shows nothing at or below it.
-func (r *replica) rise(to causal.Vector) {
+// raiseWatermark raises the GC watermark. The log returns no entry at or below it.
+func (r *replica) raiseWatermark(to causal.Vector) {
 	if len(to) == 0 {
 		return
 	}
@@ -175,37 +175,37 @@ func (r *replica) rise(to causal.Vector) {
 	}
 }
 
-// disk is a node's store: what is there now, what is synced, and the changes between.
+// disk is a node's store: the current state, the synced state, and the changes between them.
 type disk struct {
-	hosted  map[ring.Partition]int64 // since when a replica has no place
+	hosted  map[ring.Partition]int64 // since when a replica has had no position
 	w       *World
 	node    int
 	live    state
 	synced  state
 	tail    []change // applied to live, not to synced
 	tick    int
-	apart   bool // what is put now is not of one tick, for a planted bug
+	apart   bool // the current puts are in separate ticks, for a planted bug
 	always  bool // sync at the end of each tick
 	flushed bool // a flush in this tick: see coord.Store
-	// durable at once whatever the setting
+	// These are durable at once, whatever the setting.
 	ring     *ring.Map
 	acceptor ring.AcceptorState
 	full     bool // no room
-	left     int  // changes that there is still room for
+	left     int  // changes that still fit
 
 	short    wire.DiskSpace // while there is room
-	suspect  bool           // a tail may have been lost and was not pulled back since, or a replica was filled
+	suspect  bool           // a tail may have been lost and not synced back, or a replica took a full sync
 	replaces bool           // the node was made to replace another one
-	untold   bool           // ... of which the member that gave it the map knew nothing
+	untold   bool           // ... which the member that gave it the map did not know
 
-	ranges    int                              // asked for: now and then one is not ready
-	lastClock map[ring.Partition]*causal.Clock // of a fill's last range, for a planted bug
+	ranges    int                              // ranges requested; an occasional one is not ready
+	lastClock map[ring.Partition]*causal.Clock // of a full sync's last range, for a planted bug
 }
 
 func (d *disk) do(c change) {
 	d.room(c.kind)
 	if d.w.cfg.reuses {
-		c.row, c.wrote, c.horizon = owned(c.row), owned(c.wrote), slices.Clone(c.horizon)
+		c.row, c.wrote, c.watermark = owned(c.row), owned(c.wrote), slices.Clone(c.watermark)
 	}
 	c.tick = d.tick
 	if d.apart {
@@ -223,8 +223,8 @@ func (d *disk) endTick() {
 	}
 }
 
-// bury removes rows that flushes have left nothing of, as the engine does in the background.
-func (d *disk) bury() {
+// sweepFlushed removes the rows that flushes have emptied, as the engine does in the background.
+func (d *disk) sweepFlushed() {
 	if d.full {
 		return
 	}
@@ -235,7 +235,7 @@ func (d *disk) bury() {
 		for _, key := range d.w.keys {
 			row, ok := r.rows[key]
 			if view := r.View(row); ok && len(view.Versions) == 0 && r.Flushed.CoversVector(view.Vector) {
-				d.do(change{kind: changeReap, partition: ring.Partition(p), key: key})
+				d.do(change{kind: changeCollect, partition: ring.Partition(p), key: key})
 			}
 		}
 	}
@@ -249,7 +249,7 @@ func (d *disk) sync() {
 	d.tail = d.tail[:0]
 }
 
-// afterLoss is what is left when only the first ticks of the tail reached the disk.
+// afterLoss returns the state that remains if only the first ticks of the tail reached the disk.
 func (d *disk) afterLoss(keep int) state {
 	s := d.synced.clone()
 	for i := range d.tail {
@@ -266,30 +266,30 @@ func (d *disk) lose(left state) {
 	d.tail = d.tail[:0]
 }
 
-// begin gives a partition's replica a new life, durably.
-func (d *disk) begin(p ring.Partition) { d.beginAs(p, d.w.newLife(d.node)) }
+// begin durably gives a partition's replica a new actor ID.
+func (d *disk) begin(p ring.Partition) { d.beginAs(p, d.w.newActorID(d.node)) }
 
-func (d *disk) beginAs(p ring.Partition, life causal.Actor) {
+func (d *disk) beginAs(p ring.Partition, actor causal.Actor) {
 	if r := d.live[p]; r != nil && bug(ActorReused) {
 		return
 	}
-	d.do(change{kind: changeLife, partition: p, life: life})
+	d.do(change{kind: changeActor, partition: p, actor: actor})
 	d.sync()
 }
 
-// What follows is member.Store.
+// The following methods implement member.Store.
 
-// TailMayBeLost reports whether the last of what was acknowledged may be missing.
+// TailMayBeLost reports whether the last acknowledged writes may be missing.
 func (d *disk) TailMayBeLost() bool { return d.suspect }
 
-// KeepMap keeps a ring map.
+// KeepMap stores a ring map.
 func (d *disk) KeepMap(r *ring.Map) bool {
 	d.w.nodes[d.node].forgets(LeaseEndsWithMap)
 	d.ring = r
 	return true
 }
 
-// KeepAcceptor keeps what the node has promised and accepted.
+// KeepAcceptor stores the node's promises and accepted values.
 func (d *disk) KeepAcceptor(s *ring.AcceptorState) bool {
 	d.acceptor = *s
 	d.w.accepted(d.w.nodes[d.node], s)
@@ -308,15 +308,15 @@ func (d *disk) Replica(p ring.Partition) *causal.Replica {
 
 func (d *disk) Row(ref wire.Ref) (causal.Row, error) {
 	r := d.live[ref.Partition]
-	if r.damaged[string(ref.Key)] {
-		return causal.Row{}, errDamaged
+	if r.corrupted[string(ref.Key)] {
+		return causal.Row{}, errCorrupt
 	}
 	row := r.View(r.rows[string(ref.Key)])
 	d.w.oracle.looked(d, ref.Partition, string(ref.Key), row)
 	return d.lend(row), nil
 }
 
-// Look shows a collection or string as a large one in worlds where all of them are.
+// Look returns a collection or string in the large form, in worlds where all of them are large.
 func (d *disk) Look(ref wire.Ref) (causal.Row, error) {
 	if row, ok := d.w.nodes[d.node].unvalidatedRow(ref); ok {
 		return row, nil
@@ -354,7 +354,7 @@ func (d *disk) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	d.w.oracle.checkRestored(d, r, string(ref.Key), before, r.View(row), dots)
 }
 
-// Together is all that a tick is: see afterLoss.
+// Together needs no extra work, because a whole tick is atomic: see afterLoss.
 func (d *disk) Together(f func()) {
 	d.apart = bug(GroupStoredInTwoTicks)
 	f()
@@ -393,11 +393,11 @@ func (d *disk) Log(p ring.Partition, lacks *causal.Clock, fn func(wire.LogEntry)
 	return nil
 }
 
-// compactLogs lets all worlds compact their logs, as the engine does when an owner is away for long.
+// compactLogs lets all worlds compact their logs, as the engine does when an owner is down for long.
 var compactLogs bool
 
-// compacted reports whether an entry is left out, since its life has written the key again. The engine waits for
-// thousands of entries; here it is done at once.
+// compacted reports whether an entry is omitted because its actor has written the key again. The engine waits for
+// thousands of entries, but the simulator compacts at once.
 func (d *disk) compacted(p ring.Partition, e wire.LogEntry) bool {
 	return compactLogs && e.Dropped == nil && slices.ContainsFunc(d.live[p].log, func(x wire.LogEntry) bool {
 		return x.Dot.Actor == e.Dot.Actor && x.Dot.Seq > e.Dot.Seq && x.Dropped == nil && string(x.Key) == string(e.Key)
@@ -414,9 +414,9 @@ func (d *disk) EndDurably() error {
 	return nil
 }
 
-var errDamaged = causal.ErrUnreadable
+var errCorrupt = causal.ErrUnreadable
 
-// Walk shows the rows as they are when it begins.
+// Walk visits the rows as they are when it begins.
 func (d *disk) Walk(p ring.Partition, _ bool) antientropy.Walk {
 	w := &walk{d: d, r: d.live[p]}
 	for _, key := range d.w.keys {
@@ -441,8 +441,8 @@ func (w *walk) Next(limit int, fn func(ring.Slot, []byte, causal.Row, error)) bo
 		if bug(VectorNotHashed) || bug(RetireIgnoresVectors) {
 			row = causal.Row{Versions: row.Versions}
 		}
-		if w.r.damaged[w.keys[0]] {
-			fn(ring.SlotOf(key), key, causal.Row{}, errDamaged)
+		if w.r.corrupted[w.keys[0]] {
+			fn(ring.SlotOf(key), key, causal.Row{}, errCorrupt)
 		} else if ok {
 			fn(ring.SlotOf(key), key, w.d.stored(row), nil)
 		}

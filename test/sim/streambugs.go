@@ -4,7 +4,7 @@ package sim
 
 import "shoal/internal/types"
 
-// Some planted bugs of streams lie in XADD.
+// Some planted bugs of streams are injected into XADD.
 func init() {
 	cmd := types.Named("xadd").Command()
 	right := cmd.Run

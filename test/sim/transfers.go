@@ -15,8 +15,8 @@ import (
 // after WATCH, sum all accounts in reading transactions, deposit with plain writes, and follow transfers with plain
 // reads.
 //
-// While nothing fails, no operation is refused, no transaction lacks a lock, every sum is exact, and whoever has seen
-// one half of a transfer sees the other. With faults, every operation still ends and no lock is left behind.
+// While nothing fails, no operation is refused, no transaction lacks a lock, every sum is exact, and a client that has
+// seen one half of a transfer sees the other. With faults, every operation still ends and no lock is left behind.
 type transfers struct {
 	w       *World
 	exact   bool // nothing fails in this world

@@ -28,7 +28,7 @@ func (o *oracle) noteTTL(f *fact, before, after causal.Row) {
 	if f.op.code == opExpire && (f.kind == causal.KindCount || f.isTTL) {
 		o.expires[f.key] = append(o.expires[f.key], f)
 	}
-	if !o.w.cfg.elements || o.w.cfg.foundingLevel() < ring.Level3 || !f.kind.Element() {
+	if !o.w.cfg.elements || o.w.cfg.initialLevel() < ring.Level3 || !f.kind.Element() {
 		return
 	}
 	switch want := before.ExpiresAt(); {
@@ -42,7 +42,7 @@ func (o *oracle) noteTTL(f *fact, before, after causal.Row) {
 // checkTTL proves that a stored row expires as a whole if it reflects an EXPIRE of the counter or collection that is
 // newer than every write that cleared the key's TTL.
 func (o *oracle) checkTTL(d *disk, key string, row causal.Row) {
-	if o.w.cfg.foundingLevel() < ring.Level3 || !o.w.cfg.counts && !o.w.cfg.elements {
+	if o.w.cfg.initialLevel() < ring.Level3 || !o.w.cfg.counts && !o.w.cfg.elements {
 		return
 	}
 	if v := causal.NewestTTL(row.Versions); v != nil && slices.Contains(o.expires[key], o.byDot[v.Dot]) {

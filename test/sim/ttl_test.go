@@ -30,7 +30,7 @@ type split struct {
 func newSplit(t testing.TB, large bool) *split {
 	h := newHistory(t, func(c *Config) {
 		c.strict, c.members, c.hintMax, c.hintLate, c.grown, c.contexts = false, 5, 1<<20, 500, large, false
-		c.every, c.reapEvery = 100, 50
+		c.every, c.gcEvery = 100, 50
 	})
 	return &split{h, h.owner(0), h.owner(1)}
 }
@@ -68,7 +68,7 @@ func (s *split) wait(ms int64) {
 	s.holds()
 }
 
-// gone wants no owner to keep a row of the key.
+// gone checks that no owner has a row of the key.
 func (s *split) gone() {
 	for _, n := range s.ownersOf(s.keys[0]) {
 		if ttl := s.run(n.index, "pttl"); ttl != -2 {

@@ -7,42 +7,45 @@ import (
 	"shoal/ring"
 )
 
-// Rows vanish or are damaged behind a replica's back: no clock knows it, only a comparison of replicas can find it.
+// In some worlds rows vanish or are corrupted without their replica noticing. No clock shows that, so only a comparison
+// of replicas can find it.
 //
-// The adversary keeps to what nobody could repair. A vanished row counts as one of the W-1 copies that a write may
-// lose. It takes only rows that all owners hold durably, that the replica's own life did not write to (its next vector
-// would cover what is gone), and that nobody writes to until they are back: a sibling that a replica takes in before
-// the comparison raises the row's vector over what it lost, as if that had been superseded.
+// The adversary avoids losses that no protocol could repair. A vanished row counts as one of the W-1 copies that a
+// write may lose. A row vanishes only if all owners hold it durably, and the replica's current actor has not written to
+// it, because that actor's next vector would cover the lost versions. No client writes to the key until the row is
+// restored: a sibling that arrived before the comparison would raise the row's vector over the lost versions, as if
+// they were superseded.
 
-// resting is a key that clients leave alone.
-type resting struct {
+// idleKey is a key that clients leave alone.
+type idleKey struct {
 	key      string
 	since    int64
 	vanished bool
 }
 
-// settleTime is how long after its clients left it a key is no longer written to, ms: deadlines and skew are over.
+// settleTime is the time, in ms, after which an idle key gets no more writes, because deadlines and clock skew have
+// passed.
 const settleTime = 2500
 
-func (w *World) rests(key string) bool { return w.resting != nil && w.resting.key == key }
+func (w *World) isIdle(key string) bool { return w.idleKey != nil && w.idleKey.key == key }
 
-// vanish plans, does and watches one disappearance at a time.
+// vanish schedules, injects and monitors one vanished row at a time.
 func (w *World) vanish() {
 	if w.ending {
 		return
 	}
 	w.push(event{at: w.now + int64(w.rand.between(20, 200)), kind: evVanish})
-	x := w.resting
+	x := w.idleKey
 	switch {
 	case x == nil && w.now < w.loadEnds:
-		w.resting = &resting{key: w.keys[w.rand.below(len(w.keys))], since: w.now}
+		w.idleKey = &idleKey{key: w.keys[w.rand.below(len(w.keys))], since: w.now}
 	case x == nil:
-	case x.vanished && w.oracle.keyEqual(x.key) && !w.damaged(x.key) && w.onDisks(x.key):
+	case x.vanished && w.oracle.keyEqual(x.key) && !w.corrupted(x.key) && w.onDisks(x.key):
 		w.trace("key %s is back", x.key)
-		w.resting = nil
+		w.idleKey = nil
 	case !x.vanished && w.now > x.since+settleTime && w.rand.percent(60):
 		if w.now > x.since+3*settleTime && w.now > w.loadEnds {
-			w.resting = nil
+			w.idleKey = nil
 			return
 		}
 		owners := w.ownersOf(x.key)
@@ -57,10 +60,10 @@ func (w *World) vanishAt(n *node, key string) bool {
 	}
 	r := n.disk.live[p]
 	row := r.rows[key]
-	c := change{kind: changeReap, partition: p, key: key}
+	c := change{kind: changeCollect, partition: p, key: key}
 	switch w.rand.below(4) {
 	case 0:
-		c.kind = changeDamage
+		c.kind = changeCorrupt
 	case 1:
 		if v := ownVector(row); len(v) < len(row.Vector) {
 			c.kind, c.row = changePut, causal.Row{Versions: row.Versions, Vector: v}
@@ -84,13 +87,13 @@ func (w *World) vanishAt(n *node, key string) bool {
 func (w *World) mayVanish(n *node, p ring.Partition, key string) bool {
 	r := n.disk.live[p]
 	row := r.View(r.rows[key])
-	if w.hintsOf(key) > 0 { // they go by clocks, which do not know of it
+	if w.hintsOf(key) > 0 { // hints are applied by clocks, which do not show the loss
 		return false
 	}
 	values := 0
 	for i := range row.Versions {
 		if row.Versions[i].Expiry != 0 {
-			return false // nobody would miss it in a while
+			return false // it would expire, which would hide the loss
 		}
 		if row.Versions[i].Kind != causal.KindTombstone {
 			values++
@@ -112,14 +115,14 @@ func (w *World) mayVanish(n *node, p ring.Partition, key string) bool {
 	return true
 }
 
-// damage makes a row unreadable, whoever writes to its key: it is never used, so it harms nothing until it is mended.
-// It counts as one of the W-1 copies that a write may lose.
-func (w *World) damage(n *node) bool {
+// corrupt makes a row unreadable, even if its key is being written. A corrupt row is never used, so it does no harm
+// until it is repaired. It counts as one of the W-1 copies that a write may lose.
+func (w *World) corrupt(n *node) bool {
 	if !n.up {
 		return false
 	}
 	first := w.rand.below(len(w.keys))
-	i := slices.IndexFunc(w.keys, func(key string) bool { return key >= w.keys[first] && w.mayDamage(n, key) })
+	i := slices.IndexFunc(w.keys, func(key string) bool { return key >= w.keys[first] && w.mayCorrupt(n, key) })
 	if i < 0 {
 		return false
 	}
@@ -133,23 +136,23 @@ func (w *World) damage(n *node) bool {
 	}
 	for _, f := range w.oracle.facts {
 		if w.oracle.takenFrom(n, left, f) {
-			f.broken.add(n.index) // it may say that it has it until it is mended
+			f.broken.add(n.index) // it may report that it has the fact until the row is repaired
 		}
 	}
 	w.oracle.loses(n, left)
-	w.trace("DAMAGE key %s on node %d: %s", key, n.index, w.oracle.names(r.rows[key]))
-	w.stats.damaged++
-	n.disk.do(change{kind: changeDamage, partition: p, key: key})
+	w.trace("CORRUPT key %s on node %d: %s", key, n.index, w.oracle.names(r.rows[key]))
+	w.stats.corrupted++
+	n.disk.do(change{kind: changeCorrupt, partition: p, key: key})
 	n.disk.sync() // no power cut mends it
 	return true
 }
 
-// mayDamage: what no other owner has processed, or can read, cannot be mended, and nobody would miss what ends in a
-// while.
-func (w *World) mayDamage(n *node, key string) bool {
+// mayCorrupt reports whether a row may be corrupted. A version that no other owner has processed, or can read, cannot
+// be repaired, and the loss of one with a TTL would soon be hidden by its expiry.
+func (w *World) mayCorrupt(n *node, key string) bool {
 	p := w.partition(key)
 	r, owners := n.disk.live[p], w.ownersOf(key)
-	if r == nil || r.damaged[key] || len(owners) < 2 {
+	if r == nil || r.corrupted[key] || len(owners) < 2 {
 		return false
 	}
 	row := r.rows[key]
@@ -159,7 +162,7 @@ func (w *World) mayDamage(n *node, key string) bool {
 	}
 	if !slices.ContainsFunc(owners, func(o *node) bool {
 		other := o.disk.live[p]
-		return o != n && other != nil && !other.damaged[key] && causal.Same(other.rows[key], row)
+		return o != n && other != nil && !other.corrupted[key] && causal.Same(other.rows[key], row)
 	}) {
 		return false
 	}
@@ -176,16 +179,16 @@ func (w *World) mayDamage(n *node, key string) bool {
 	return true
 }
 
-// damaged reports whether some owner's row of a key cannot be read: it may be the same as the others' for want of a
-// value.
-func (w *World) damaged(key string) bool {
+// corrupted reports whether any owner's row of a key is unreadable. Such a row has no value, so it may look equal to
+// the others.
+func (w *World) corrupted(key string) bool {
 	return slices.ContainsFunc(w.ownersOf(key), func(n *node) bool {
-		return n.disk.live[w.partition(key)].damaged[key]
+		return n.disk.live[w.partition(key)].corrupted[key]
 	})
 }
 
-// onDisks reports whether every owner has a key as it is on its disk. What was put back and a power cut takes before it
-// is there has vanished again: no clock says so.
+// onDisks reports whether every owner's row of a key is durable. A restored row that a power failure takes before its
+// fsync has vanished again, which no clock shows.
 func (w *World) onDisks(key string) bool {
 	p := w.partition(key)
 	return !slices.ContainsFunc(w.ownersOf(key), func(n *node) bool {
@@ -205,14 +208,14 @@ func (o *oracle) keyEqual(key string) bool {
 	return o.sameVectors(key)
 }
 
-// sameVectors compares the vectors of rows with a value, but for what flushes and horizons cover.
+// sameVectors compares the vectors of rows with a value, except for the entries that flushes and GC watermarks cover.
 func (o *oracle) sameVectors(key string) bool {
 	p := o.w.partition(key)
-	var horizon, first causal.Vector
+	var watermark, first causal.Vector
 	owners := o.w.ownersOf(key)
 	for _, n := range owners {
 		if r := n.disk.live[p]; r != nil {
-			horizon = horizon.Join(r.Watermark)
+			watermark = watermark.Join(r.Watermark)
 		}
 	}
 	for i, n := range owners {
@@ -227,10 +230,10 @@ func (o *oracle) sameVectors(key string) bool {
 			}
 		}
 		if values == 0 {
-			return true // the versions are the same: there is no value at any
+			return true // the versions are equal, so no owner has a value
 		}
 		vector := slices.DeleteFunc(slices.Clone(row.Vector), func(d causal.Dot) bool {
-			return horizon.Covers(d) || r.Flushed.Base(d.Actor) >= d.Seq
+			return watermark.Covers(d) || r.Flushed.Base(d.Actor) >= d.Seq
 		})
 		if i == 0 {
 			first = vector
@@ -241,8 +244,8 @@ func (o *oracle) sameVectors(key string) bool {
 	return true
 }
 
-// checkRestored proves that a version which comes back to a row, although the clock had it, had not been superseded by
-// anything that this replica has processed.
+// checkRestored checks a version that returns to a row although the clock had its dot. No write that this replica has
+// processed may have superseded it.
 func (o *oracle) checkRestored(d *disk, r *replica, key string, before, after causal.Row, dots []causal.Dot) {
 	for i := range after.Versions {
 		dot := after.Versions[i].Dot
@@ -250,8 +253,8 @@ func (o *oracle) checkRestored(d *disk, r *replica, key string, before, after ca
 		if f == nil || f.gone() || before.Find(dot) != nil || slices.Contains(dots, dot) {
 			continue
 		}
-		// What replaced a mortal version is forgotten by each node's own clock, and told as a dot without a row. Nobody
-		// sees the version any more by then.
+		// Each node collects the replacement of a mortal version by its own clock, and then reports it as a dot without
+		// a row. By then no read returns the version.
 		if f.forgotten && !after.Versions[i].Live(o.w.now+epochMs-skewBound) {
 			continue
 		}

@@ -10,8 +10,8 @@ import (
 	"shoal/ring"
 )
 
-// watching makes a trace show what the verdict does not: each item that a node takes in, and each change of a replica.
-// The history stays the same.
+// watching adds details to a trace: each item that a node receives, and each change of a replica. The history stays the
+// same.
 var watching bool
 
 // traceItems shows the items of a frame. Kinds and flags are the numbers of package wire.
@@ -56,12 +56,13 @@ func (n *node) traceReplicas() {
 
 func (n *node) describe(p ring.Partition, r *replica) string {
 	o := n.w.oracle
-	text := fmt.Sprintf("whole %t filling %t guest %d clock%s horizon %s", n.Syncer.InSync(p), r.Syncing, r.Learner,
+	text := fmt.Sprintf("in sync %t full sync %t learner %d clock%s watermark %s",
+		n.Syncer.InSync(p), r.Syncing, r.Learner,
 		o.clockNames(r.Clock.Clone()), o.names(causal.Row{Vector: r.Watermark}))
 	for _, key := range slices.Sorted(maps.Keys(r.rows)) {
 		text += " " + key + " " + o.names(r.rows[key].Flat())
-		if r.damaged[key] {
-			text += " damaged"
+		if r.corrupted[key] {
+			text += " corrupt"
 		}
 	}
 	return text

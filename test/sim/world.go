@@ -28,12 +28,12 @@ type World struct {
 	ops       []*operation
 	flushing  *operation // the newest flush: at most one is under way
 	token     uint64
-	lives     map[causal.Actor]life
+	actors    map[causal.Actor]actorOrigin
 	forwarded map[forward]*operation
 	maps      encodedMaps
 	sent      slab
 	frames    decoder
-	glances   decoder // at frames on their way
+	inFlight  decoder // at frames on their way
 	oracle    *oracle
 	model     *model           // nil unless there are no faults and each key has one client
 	sequence  *sequence        // nil unless each key has one client and quorums are strict
@@ -42,37 +42,38 @@ type World struct {
 	workload  workload         // nil for the default clients
 	lua       *lua             // nil unless there is a workload
 	succeeded []*types.Command // by the commands workload
-	bad       calamity
-	resting   *resting // a key that nobody writes to
-	ending    bool     // the last look: nothing vanishes any more
+	outage    majorityLoss
+	idleKey   *idleKey // a key that nobody writes to
+	ending    bool     // the final reads have begun, so no more rows vanish
 	healing   bool     // the adversary has stopped
 	verbose   func(string)
-	lose      func(from, to int, frame []byte) bool // a directed history's own loss
+	lose      func(from, to int, frame []byte) bool // drops frames in a directed history
 	sum       uint64
 	broken    *Failure
 	stats     Stats
 }
 
-type life struct{ node, n int }
+// actorOrigin is the node that took an actor ID, and the number of that ID in its world.
+type actorOrigin struct{ node, n int }
 
-// Stats says what a run has exercised.
+// Stats counts what a run has exercised.
 type Stats struct {
-	Seeds                                                      int
-	ops, ok, acked, frames, kills, losses, refused, cuts, reap int
-	left                                                       int // keys of plain clients that ended with siblings
-	joins, siblings, repaired, sloppy, readFirst               int
-	uncertain, flushed, pulledKeys, events, forgotten          int
-	exchanges, vanished, damaged, putBack                      int
-	sloppyWrites, hinted, replayed                             int
-	trims, closed, surveys                                     int
-	disks, restored, fills, filledRows, replaced               int
-	jumps, again, fulls, locks, vetoes, pairs                  int
-	changes, taken, dropped, gone, shown, forced               int
-	scripts, blocked, scans, combined, commits                 int
-	moved                                                      int // elements, between slots
-	buried                                                     int // copies of removed values
-	patches, reclaimed                                         int
-	leased, beside, alone, later                               int
+	Seeds                                                           int
+	ops, ok, acked, frames, kills, losses, refused, cuts, collected int
+	left                                                            int // plain clients' keys that ended with siblings
+	joins, siblings, repaired, sloppy, readFirst                    int
+	uncertain, flushed, pulledKeys, events, forgotten               int
+	exchanges, vanished, corrupted, restoredRows                    int
+	sloppyWrites, hinted, replayed                                  int
+	trims, retired, surveys                                         int
+	disks, restored, fullSyncs, fullSyncRows, replaced              int
+	jumps, again, fulls, locks, vetoes, pairs                       int
+	changes, taken, dropped, gone, shown, forced                    int
+	scripts, blocked, scans, combined, commits                      int
+	moved                                                           int // elements, between slots
+	buried                                                          int // copies of removed values
+	patches, reclaimed                                              int
+	leased, beside, alone, later                                    int
 }
 
 // Failure is a violated check.
@@ -86,8 +87,8 @@ func (f *Failure) Error() string {
 	return fmt.Sprintf("seed %d at %d ms: %s", f.Seed, f.At, f.Check)
 }
 
-// Run runs the world of a seed to its end and returns the first violated check, nil when all held. verbose gets a
-// line per thing that happens; it may be nil.
+// Run runs the world of a seed to its end, and returns the first violated check, or nil. verbose gets a line for each
+// event, and may be nil.
 func Run(seed uint64, verbose func(string)) (*Failure, uint64, Stats) {
 	w := newWorld(seed, verbose)
 	w.runAsserted()
@@ -132,7 +133,7 @@ func build(seed uint64, r *random, cfg Config, verbose func(string)) *World {
 		cfg.start = cfg.members
 	}
 	w := &World{
-		seed: seed, cfg: cfg, rand: r, verbose: verbose, lives: map[causal.Actor]life{},
+		seed: seed, cfg: cfg, rand: r, verbose: verbose, actors: map[causal.Actor]actorOrigin{},
 		forwarded: map[forward]*operation{}, maps: encodedMaps{},
 	}
 	w.oracle = newOracle(w)
@@ -153,7 +154,7 @@ func build(seed uint64, r *random, cfg Config, verbose func(string)) *World {
 	if cfg.pairs {
 		w.keys[0], w.keys[1], w.pairs, mine = pairA, pairB, newPairs(w), w.keys[2:]
 	}
-	w.found()
+	w.bootstrap()
 	for i := range cfg.clients {
 		c := &client{index: i, keys: mine}
 		if cfg.owned {
@@ -200,8 +201,8 @@ func (w *World) newDisk(node int) *disk {
 	}
 }
 
-// found makes the map: whole, or for one node that the others will join.
-func (w *World) found() {
+// bootstrap creates the first map: of all initial members, or of one node that the others will join.
+func (w *World) bootstrap() {
 	cluster := ring.ClusterID{1}
 	m := ring.NewMap(cluster, [32]byte{2}, w.cfg.n, w.cfg.q, w.nodes[0].member).AtLevel(w.nodes[0].level)
 	if !w.cfg.joins {
@@ -216,7 +217,7 @@ func (w *World) found() {
 	for i, n := range w.nodes {
 		if !w.cfg.joins && i < w.cfg.start || i == 0 {
 			n.disk.ring = m
-			for p := range m.Q { // founded empty: nothing to lose
+			for p := range m.Q { // a new cluster is empty, so there is nothing to lose
 				if m.Position(ring.Partition(p), n.id) >= 0 {
 					n.disk.begin(ring.Partition(p))
 				}
@@ -229,17 +230,17 @@ func (w *World) found() {
 			w.mayConnect(a, b)
 		}
 		if a.disk.ring == nil && w.cfg.joins {
-			w.push(event{at: w.now + int64(w.rand.between(1, 100)), kind: evJoin, node: i, life: a.life})
+			w.push(event{at: w.now + int64(w.rand.between(1, 100)), kind: evJoin, node: i, bootID: a.bootID})
 		}
 	}
 }
 
-func (w *World) newLife(node int) causal.Actor {
+func (w *World) newActorID(node int) causal.Actor {
 	n := w.nodes[node]
 	for {
 		a := causal.NewActor(n.now(), w.rand.next())
-		if _, used := w.lives[a]; !used {
-			w.lives[a] = life{node, len(w.lives)}
+		if _, used := w.actors[a]; !used {
+			w.actors[a] = actorOrigin{node, len(w.actors)}
 			return a
 		}
 	}
@@ -284,14 +285,14 @@ func (w *World) newest() (m *ring.Map) {
 
 func (w *World) push(e event) { w.heap.push(e) }
 
-// trace writes a line when somebody reads it.
+// trace writes a line if tracing is on.
 func (w *World) trace(format string, args ...any) {
 	if w.verbose != nil {
 		w.verbose(fmt.Sprintf("%6d ", w.now) + fmt.Sprintf(format, args...))
 	}
 }
 
-// hash folds what happened into the sum that replays are compared by.
+// hash adds values to the digest by which replays are compared.
 func (w *World) hash(list ...uint64) {
 	for _, x := range list {
 		w.sum = (w.sum ^ x) * 0x100000001b3
@@ -307,7 +308,7 @@ func (w *World) fail(format string, args ...any) {
 	}
 }
 
-// advance dispatches events until the time, or until something is broken.
+// advance dispatches events until the time, or until a check fails.
 func (w *World) advance(until int64) {
 	for w.broken == nil && len(w.heap.list) > 0 && w.heap.list[0].at <= until {
 		e := w.heap.pop()
@@ -326,7 +327,7 @@ func (w *World) dispatch(e *event) {
 	}
 	n := w.nodes[e.node]
 	w.hash(uint64(e.at), uint64(e.kind), uint64(e.node), uint64(e.peer))
-	if e.life != 0 && (e.life != n.life || !n.up) {
+	if e.bootID != 0 && (e.bootID != n.bootID || !n.up) {
 		return
 	}
 	if w.now < n.frozen && e.kind.asksNode() {
@@ -337,7 +338,7 @@ func (w *World) dispatch(e *event) {
 	switch e.kind {
 	case evTimer:
 		n.work(true)
-		w.push(event{at: w.now + timerEvery, kind: evTimer, node: e.node, life: n.life})
+		w.push(event{at: w.now + timerEvery, kind: evTimer, node: e.node, bootID: n.bootID})
 		if q, ok := w.workload.(*queue); ok {
 			q.ticked(n)
 		}
@@ -358,7 +359,7 @@ func (w *World) dispatch(e *event) {
 		w.connect(n, w.nodes[e.peer])
 	case evSync:
 		n.disk.sync()
-		w.push(event{at: w.now + w.cfg.syncs, kind: evSync, node: e.node, life: n.life})
+		w.push(event{at: w.now + w.cfg.syncs, kind: evSync, node: e.node, bootID: n.bootID})
 	case evBoot:
 		w.bootAgain(n)
 	case evFault:
@@ -368,7 +369,7 @@ func (w *World) dispatch(e *event) {
 	case evChange:
 		w.change()
 	case evOut:
-		w.farewell(n)
+		w.exitRemoved(n)
 	case evAmbush:
 		w.ambush(n, w.nodes[e.peer])
 	case evVanish:

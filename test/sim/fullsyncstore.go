@@ -8,9 +8,9 @@ import (
 	"shoal/ring"
 )
 
-// What a refill needs of a store: handoff.FullSyncStore.
+// The methods in this file implement handoff.FullSyncStore.
 
-// Range shows rows in order; see handoff.FullSyncStore.
+// Range visits rows in order; see handoff.FullSyncStore.
 func (d *disk) Range(
 	p ring.Partition, first bool, after wire.Ref, limit, maxBytes int,
 	fn func(ring.Slot, []byte, causal.Row, error),
@@ -24,15 +24,15 @@ func (d *disk) Range(
 	for _, key := range d.w.inOrder(p) {
 		slot := ring.SlotOf([]byte(key))
 		row, ok := r.rows[key]
-		if !ok && !r.damaged[key] || !first && !before(after.Slot, string(after.Key), slot, key) {
+		if !ok && !r.corrupted[key] || !first && !before(after.Slot, string(after.Key), slot, key) {
 			continue
 		}
 		if shown >= limit || shown > 0 && bytes >= maxBytes {
 			return false, nil
 		}
 		shown++
-		if r.damaged[key] {
-			fn(slot, []byte(key), causal.Row{}, errDamaged)
+		if r.corrupted[key] {
+			fn(slot, []byte(key), causal.Row{}, errCorrupt)
 			continue
 		}
 		bytes += row.Size() + len(key)
@@ -41,7 +41,7 @@ func (d *disk) Range(
 	return true, nil
 }
 
-// inOrder lists the keys of a partition in the order of their places, then by key.
+// inOrder lists the keys of a partition in cursor order, then by key.
 func (w *World) inOrder(p ring.Partition) (out []string) {
 	for _, key := range w.keys {
 		if w.partition(key) == p {
@@ -62,8 +62,8 @@ func before(slotA ring.Slot, a string, slotB ring.Slot, b string) bool {
 	return x < y || x == y && a < b
 }
 
-// Adopt joins clock, flushes and horizon.
-func (d *disk) Adopt(p ring.Partition, clock, flushed *causal.Clock, horizon causal.Vector) {
+// Adopt joins the clock, the flushes and the GC watermark.
+func (d *disk) Adopt(p ring.Partition, clock, flushed *causal.Clock, watermark causal.Vector) {
 	if last := d.lastClock[p]; bug(FullSyncByLastClock) && last != nil {
 		clock = last
 	}
@@ -71,22 +71,22 @@ func (d *disk) Adopt(p ring.Partition, clock, flushed *causal.Clock, horizon cau
 	if flushed != nil {
 		f = flushed.Clone()
 	}
-	d.do(change{kind: changeAdopt, partition: p, clock: &c, flushed: &f, horizon: slices.Clone(horizon)})
+	d.do(change{kind: changeAdopt, partition: p, clock: &c, flushed: &f, watermark: slices.Clone(watermark)})
 }
 
-// FullSync marks a replica, durably. A boot after it must not take the replica for whole.
+// FullSync durably marks a replica, so that it does not count as in sync after a restart.
 func (d *disk) FullSync(p ring.Partition, on bool) error {
-	d.do(change{kind: changeFill, partition: p, life: d.w.newLife(d.node), on: on})
+	d.do(change{kind: changeFullSync, partition: p, actor: d.w.newActorID(d.node), on: on})
 	d.sync()
 	d.suspect = true
 	if on {
-		d.w.stats.fills++
+		d.w.stats.fullSyncs++
 	}
-	d.w.trace("  node %d: replica %d is being filled: %v", d.node, p, on)
+	d.w.trace("  node %d: replica %d is in a full sync: %v", d.node, p, on)
 	return nil
 }
 
-// Create makes replicas.
+// Create creates replicas.
 func (d *disk) Create(ps ...ring.Partition) error {
 	for _, p := range ps {
 		d.begin(p)
@@ -94,7 +94,7 @@ func (d *disk) Create(ps ...ring.Partition) error {
 	return nil
 }
 
-// CreateSyncing makes replicas that are to be filled.
+// CreateSyncing creates replicas that need a full sync.
 func (d *disk) CreateSyncing(ps ...ring.Partition) error {
 	for _, p := range ps {
 		if err := d.FullSync(p, true); err != nil {
@@ -104,15 +104,15 @@ func (d *disk) CreateSyncing(ps ...ring.Partition) error {
 	return nil
 }
 
-// SetLearner makes replicas guests, or lets guests take their places.
+// SetLearner makes replicas learners, or promotes learners.
 func (d *disk) SetLearner(g causal.Learner, ps ...ring.Partition) error {
 	for _, p := range ps {
 		if r := d.live[p]; bug(NotRetired) && r != nil && r.Learner == causal.NoLearner {
 			continue
 		}
-		life := causal.Actor(0) // it goes on
+		actor := causal.Actor(0) // it goes on
 		if g == causal.NoLearner || d.live[p] == nil {
-			life = d.w.newLife(d.node)
+			actor = d.w.newActorID(d.node)
 		}
 		if g == causal.NoLearner {
 			d.w.stats.taken++
@@ -120,8 +120,8 @@ func (d *disk) SetLearner(g causal.Learner, ps ...ring.Partition) error {
 		if d.live[p] == nil || d.live[p].Learner == causal.NoLearner {
 			d.hosted[p] = d.w.now
 		}
-		d.do(change{kind: changeGuest, partition: p, life: life, guest: g})
-		d.w.trace("  node %d: replica %d: guest %d", d.node, p, g)
+		d.do(change{kind: changeLearner, partition: p, actor: actor, learner: g})
+		d.w.trace("  node %d: replica %d: learner %d", d.node, p, g)
 	}
 	d.sync()
 	return nil

@@ -24,9 +24,9 @@ func (d *disk) Durable(p ring.Partition) *causal.Clock {
 }
 
 func (d *disk) Collect(ref wire.Ref, left causal.Row, over causal.Vector) {
-	d.w.oracle.reaped(d, ref.Partition, string(ref.Key), left, over)
+	d.w.oracle.collected(d, ref.Partition, string(ref.Key), left, over)
 	d.do(change{
-		kind: changeReap, partition: ref.Partition, slot: ref.Slot, key: string(ref.Key), row: left, horizon: over,
+		kind: changeCollect, partition: ref.Partition, slot: ref.Slot, key: string(ref.Key), row: left, watermark: over,
 	})
 }
 
@@ -38,8 +38,8 @@ func (d *disk) Trim(p ring.Partition, to causal.Vector) {
 		}
 	}
 	d.w.stats.trims++
-	d.w.oracle.checkForgotten(d, p, to)
-	d.do(change{kind: changeTrim, partition: p, horizon: to})
+	d.w.oracle.checkWatermark(d, p, to)
+	d.do(change{kind: changeTrim, partition: p, watermark: to})
 }
 
 func (d *disk) Logged(p ring.Partition) int {
@@ -49,13 +49,13 @@ func (d *disk) Logged(p ring.Partition) int {
 	return 0
 }
 
-// shown is until when a dead row is not shown again.
-type shown struct {
-	dot causal.Dot // until all owners have it; none: it was to be reaped
-	at  int64      // and until then, unix ms, 0: never
+// deadWait is the condition under which Dead reports a row again.
+type deadWait struct {
+	dot causal.Dot // when all owners have it; zero: the row was to be collected
+	at  int64      // or at this time, unix ms; 0: never
 }
 
-// Dead shows rows as the engine does, never once more than it must.
+// Dead reports rows as the engine does, and never more often than it must.
 func (d *disk) Dead(p ring.Partition, expired int64, stable causal.Vector, _ int, fn antientropy.DeadRow) bool {
 	r, endings := d.live[p], []string(nil)
 	for _, key := range d.w.keys {
@@ -67,7 +67,7 @@ func (d *disk) Dead(p ring.Partition, expired int64, stable causal.Vector, _ int
 			continue
 		}
 		if dot, ok := r.AwaitedDeletion(row); ok && !stable.Covers(dot) { // as in the engine
-			r.shown[key] = shown{dot: dot}
+			r.shown[key] = deadWait{dot: dot}
 			continue
 		}
 		row = r.View(row)
@@ -75,10 +75,10 @@ func (d *disk) Dead(p ring.Partition, expired int64, stable causal.Vector, _ int
 			row.Vector = ownVector(row)
 		}
 		if bug(CountForgottenByGC) {
-			row = forgetful(row)
+			row = withoutSeenCounts(row)
 		}
 		if bug(ExpiredRowDropped) {
-			row = endsAlone(row)
+			row = allMortal(row)
 		}
 		if d.w.cfg.grown {
 			row = row.ToLarge(1)
@@ -97,7 +97,7 @@ func (d *disk) Dead(p ring.Partition, expired int64, stable causal.Vector, _ int
 		if until != 0 && bug(DeadRowNotRevisited) {
 			until = math.MaxInt64
 		}
-		r.shown[key] = shown{dot, until}
+		r.shown[key] = deadWait{dot, until}
 	}
 	for _, key := range endings {
 		left := r.View(r.rows[key])
@@ -110,8 +110,8 @@ func (d *disk) Dead(p ring.Partition, expired int64, stable causal.Vector, _ int
 	return false
 }
 
-// endsAlone is the row as if whatever ends had replaced nothing that lasts longer.
-func endsAlone(row causal.Row) causal.Row {
+// allMortal returns the row as if no string with a TTL had replaced a longer-lived version.
+func allMortal(row causal.Row) causal.Row {
 	row.Versions = slices.Clone(row.Versions)
 	for i := range row.Versions {
 		v := &row.Versions[i]
@@ -144,18 +144,18 @@ func (d *disk) Recheck(p ring.Partition) { clear(d.live[p].shown) }
 
 func (d *disk) DeadOrExpiring() uint64 { return 0 }
 
-// reaped proves that nothing but tombstones and what has expired by every clock is reaped.
-func (o *oracle) reaped(d *disk, p ring.Partition, key string, left causal.Row, over causal.Vector) {
+// collected checks that only tombstones and versions that have expired by every clock are garbage-collected.
+func (o *oracle) collected(d *disk, p ring.Partition, key string, left causal.Row, over causal.Vector) {
 	r := d.live[p]
 	row := r.View(r.rows[key])
 	if len(over) == 0 && len(row.Versions) > 0 {
 		o.forgotten(d, key, row)
 		return
 	}
-	o.checkForgotten(d, p, over.Join(row.Vector))
-	o.w.stats.reap++
+	o.checkWatermark(d, p, over.Join(row.Vector))
+	o.w.stats.collected++
 	if o.w.verbose != nil {
-		o.w.trace("  REAP key %s on node %d: %s leaves %s", key, d.node, o.names(row), o.names(left))
+		o.w.trace("  COLLECT key %s on node %d: %s leaves %s", key, d.node, o.names(row), o.names(left))
 	}
 	for i := range row.Versions {
 		v := &row.Versions[i]
@@ -163,15 +163,16 @@ func (o *oracle) reaped(d *disk, p ring.Partition, key string, left causal.Row, 
 			continue
 		}
 		if row.Live(v, o.w.now+epochMs-skewBound) {
-			o.w.fail("reaped alive: node %d reaps %s of key %s (%s)", d.node, o.name(v.Dot), key, v.Payload)
+			o.w.fail("collected alive: node %d collects %s of key %s (%s)", d.node, o.name(v.Dot), key, v.Payload)
 		}
 		if f := o.byDot[v.Dot]; f != nil {
-			o.reap(f)
+			o.collect(f)
 		}
 	}
 }
 
-// forgotten proves of a row that goes while some owner may lack it that nothing would be seen of what it had replaced.
+// forgotten checks a mortal row that is collected while an owner may lack it: no version that it replaced may still be
+// live.
 func (o *oracle) forgotten(d *disk, key string, row causal.Row) {
 	o.w.stats.forgotten++
 	o.w.trace("  FORGET key %s on node %d: %s", key, d.node, o.names(row))
@@ -184,7 +185,7 @@ func (o *oracle) forgotten(d *disk, key string, row causal.Row) {
 	seen.each(func(i int) {
 		x := o.facts[i]
 		x.forgotten = x.forgotten || x.key == key
-		if x.key == key && !x.gone() && !x.reaped && !x.void && !o.flushed(x) &&
+		if x.key == key && !x.gone() && !x.collected && !x.void && !o.flushed(x) &&
 			(x.expiry == 0 || x.expiry > o.w.now+epochMs-skewBound) {
 			o.w.fail("forgotten too early: node %d forgets %s of key %s, which had seen %s (%s)",
 				d.node, o.names(row), key, o.name(x.dot), x.value)
@@ -192,20 +193,20 @@ func (o *oracle) forgotten(d *disk, key string, row causal.Row) {
 	})
 }
 
-// skewBound is how far a clock that counts may be from the true time, ms.
+// skewBound is the largest error of a clock that counts as correct, in ms.
 const skewBound = 500
 
-// checkForgotten proves that a horizon rises only over what no power cut can take from any owner.
-func (o *oracle) checkForgotten(d *disk, p ring.Partition, over causal.Vector) {
+// checkWatermark checks that a GC watermark rises only over dots that every owner holds durably.
+func (o *oracle) checkWatermark(d *disk, p ring.Partition, over causal.Vector) {
 	if o.w.cfg.disks || o.w.cfg.backups {
-		return // an owner may have told more than its disk is left with: it is filled again
+		return // an owner may have reported more than its disk still has; it takes a full sync
 	}
 	for _, n := range o.w.ownersOfPartition(p) {
 		if r := n.disk.live[p]; o.w.cfg.moves > 0 && (r == nil || r.Syncing) {
 			continue
 		}
 		if s := n.disk.synced[p]; s == nil || !s.Clock.CoversVector(over) {
-			o.w.fail("forgotten too early: the horizon of node %d rises over %s, which node %d does not hold durably",
+			o.w.fail("forgotten too early: the watermark of node %d rises over %s, which node %d does not hold durably",
 				d.node, o.names(causal.Row{Vector: over}), n.index)
 			return
 		}

@@ -9,28 +9,28 @@ import (
 	"shoal/ring"
 )
 
-// Histories of what lives that ended leave behind, and of what is forgotten: random search rarely meets them. The same
-// functions run with the planted bugs that they are there for (planted_test.go).
+// This file holds directed histories of actor retirement and garbage collection, which random search rarely reaches.
+// The same functions also run with the planted bugs that they detect (planted_test.go).
 
-func TestWhatAnotherOwnerHoldsIsNotVoid(t *testing.T)            { heldElsewhere(t) }
-func TestAnOwnerThatLacksADotDoesNotClose(t *testing.T)          { closedBehind(t) }
-func TestAFrameOfAnEarlierBootAfterAClosing(t *testing.T)        { lateFrame(t) }
-func TestAnEarlierBootIsHeardAfterAClosing(t *testing.T)         { lateGreeting(t) }
-func TestANonMemberIsToldSo(t *testing.T)                        { untoldThatItLeft(t) }
-func TestWhatAnEarlierBootOfAnotherToldIsWaitedFor(t *testing.T) { toldAndLost(t) }
-func TestADotThatOnlyAVectorNamesIsClosed(t *testing.T)          { onlyNamed(t) }
-func TestAComparisonAnswersAfterGarbageCollection(t *testing.T)  { lateComparison(t) }
-func TestATombstoneWaitsForAVersionOnItsWay(t *testing.T)        { lateVersion(t) }
-func TestADeletedCountMayComeOnceMore(t *testing.T)              { lateCount(t) }
-func TestWhatRemembersCountsGoesWithThem(t *testing.T)           { endedCounts(t) }
-func TestAWrongClockCollectsNothing(t *testing.T)                { wrongClock(t) }
-func TestAFlushLeavesWhatItHadNotSeen(t *testing.T)              { holeyFlush(t) }
+func TestADotThatAnotherOwnerHoldsIsNotVoid(t *testing.T)                { heldElsewhere(t) }
+func TestAnOwnerThatLacksADotDoesNotRetireItsActor(t *testing.T)         { retiredWithoutADot(t) }
+func TestAFrameOfARetiredActorIsFenced(t *testing.T)                     { lateFrame(t) }
+func TestALateHandshakeOfARetiredActorIsFenced(t *testing.T)             { lateHandshake(t) }
+func TestARemovedNodeLearnsOfItsRemoval(t *testing.T)                    { untoldThatItLeft(t) }
+func TestRetirementWaitsForFramesOfAnotherNodesEarlierBoot(t *testing.T) { toldAndLost(t) }
+func TestAnActorThatOnlyAVectorNamesIsRetired(t *testing.T)              { onlyNamed(t) }
+func TestAComparisonAnswersAfterGarbageCollection(t *testing.T)          { lateComparison(t) }
+func TestATombstoneWaitsForAVersionInFlight(t *testing.T)                { lateVersion(t) }
+func TestADeletedCountMayArriveAgain(t *testing.T)                       { lateCount(t) }
+func TestATombstoneOfCountsIsCollectedWhenTheyExpire(t *testing.T)       { endedCounts(t) }
+func TestAWrongClockCollectsNothing(t *testing.T)                        { wrongClock(t) }
+func TestAFlushKeepsUnseenWrites(t *testing.T)                           { flushWithAGap(t) }
 
-func TestARobbedVectorIsPutBack(t *testing.T) { robbedVector(t) }
+func TestATruncatedVectorIsRestored(t *testing.T) { truncatedVector(t) }
 
-// robbedVector: a row loses what its vector knew of others. Versions are the same everywhere, and only a hash that has
-// the vector in it tells; while nothing is forgotten no horizon covers it.
-func robbedVector(t testing.TB) {
+// truncatedVector makes a row's vector lose the entries of other actors. The versions are the same everywhere, so only
+// a hash that includes the vector detects it. No GC watermark covers the entries, because nothing is collected.
+func truncatedVector(t testing.TB) {
 	h := newHistory(t, func(c *Config) { c.compares = 300 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.do(a, opSet)
@@ -55,17 +55,18 @@ func robbedVector(t testing.TB) {
 	}
 }
 
-// grave is a world of two keys that forgets and closes quickly, without timers of its own but those.
-func grave(t testing.TB, change func(*Config)) *history {
+// newGCHistory returns a history with two keys, in which garbage is collected and actors are retired quickly. It has no
+// other timers.
+func newGCHistory(t testing.TB, change func(*Config)) *history {
 	return newHistory(t, func(c *Config) {
-		c.keys, c.every, c.reapEvery, c.closeAfter, c.wild = 2, 300, 100, 100, true
+		c.keys, c.every, c.gcEvery, c.retireAfter, c.wild = 2, 300, 100, 100, true
 		if change != nil {
 			change(c)
 		}
 	})
 }
 
-// put writes to one of the keys and waits for the answer, if there is to be one.
+// put writes one of the keys, and requires an acknowledgement if wait is set.
 func (h *history) put(at, key int, wait bool) *operation {
 	h.advance(h.now + 1)
 	op := h.newOp(opSet, h.keys[key])
@@ -80,7 +81,7 @@ func (h *history) put(at, key int, wait bool) *operation {
 	return op
 }
 
-// losing runs something while frames between nodes that carry a kind are lost.
+// losing calls run while the frames that lost selects are dropped.
 func (h *history) losing(lost func(from, to int, kind wire.Kind) bool, run func()) {
 	before := h.lose
 	h.lose = func(from, to int, frame []byte) bool {
@@ -94,14 +95,14 @@ func (h *history) losing(lost func(from, to int, kind wire.Kind) bool, run func(
 	h.lose = before
 }
 
-// settles proves that everything is forgotten in the end, and nothing lost.
+// settles checks that in the end all garbage is collected, and no write is lost.
 func (h *history) settles() {
 	for range 60 {
 		h.syncAll()
 		h.advance(h.now + 200)
 		h.holds()
 	}
-	h.rest()
+	h.converge()
 	h.holds()
 	if what := h.oracle.heldBack(h.now + epochMs + 100_000); what != "" {
 		h.t.Fatal("held back: " + what)
@@ -110,7 +111,7 @@ func (h *history) settles() {
 
 // A value that one other owner took, and that is missing here, must not be declared void.
 func heldElsewhere(t testing.TB) {
-	h := grave(t, nil)
+	h := newGCHistory(t, nil)
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.losing(func(_, to int, k wire.Kind) bool { return to == c && k == wire.MsgWrite }, func() { h.put(a, 0, true) })
 	pulled := func(to int, k wire.Kind) bool { return to != b && k == wire.MsgSynced }
@@ -120,14 +121,14 @@ func heldElsewhere(t testing.TB) {
 		h.crash(a, true)
 		h.advance(h.now + 700)
 		h.bootAgain(h.nodes[a])
-		h.advance(h.now + 1200) // c asks what became of its hole
+		h.advance(h.now + 1200) // c starts a survey about the gap in its clock
 	})
 	h.settles()
 }
 
-// An owner that lacks a dot which exists must not close over it.
-func closedBehind(t testing.TB) {
-	h := grave(t, nil)
+// An owner that lacks an existing dot must not retire its actor.
+func retiredWithoutADot(t testing.TB) {
+	h := newGCHistory(t, nil)
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.losing(func(_, to int, k wire.Kind) bool {
 		return to == c && (k == wire.MsgWrite || k == wire.MsgSynced)
@@ -145,10 +146,10 @@ func closedBehind(t testing.TB) {
 	h.settles()
 }
 
-// A write that died with its coordinator arrives at one owner, in a connection that has outlived it, after it was
-// closed: its vector says that it replaced a value which is safe.
+// A write that was lost with its coordinator reaches one owner over an old connection, after its actor was retired. Its
+// vector says that it replaced an acknowledged value.
 func lateFrame(t testing.TB) {
-	h := grave(t, nil)
+	h := newGCHistory(t, nil)
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.put(a, 0, true)
 	h.advance(h.now + 100)
@@ -171,10 +172,10 @@ func lateFrame(t testing.TB) {
 	h.settles()
 }
 
-// A boot ends in the middle of a greeting. The other end has told a closing that it is connected with nobody there, and
-// hears the greeting afterwards, with a write behind it.
-func lateGreeting(t testing.TB) {
-	h := grave(t, nil)
+// A node stops in the middle of a handshake. The other end answers a survey that it has no connection to that node, and
+// then receives the handshake, followed by a write.
+func lateHandshake(t testing.TB) {
+	h := newGCHistory(t, nil)
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.put(a, 0, true)
 	h.advance(h.now + 100)
@@ -207,11 +208,11 @@ func lateGreeting(t testing.TB) {
 	h.settles()
 }
 
-// The members have a map that does not list one of them any more, which has missed how it was decided.
+// The members have a map that omits one node, which has missed the decision.
 func untoldThatItLeft(t testing.TB) {
 	h := mover(t, nil)
 	a, y := h.owner(0), 3
-	h.nodes[y].Mover.PauseUntil(1 << 60) // it takes nothing, and does not leave by itself
+	h.nodes[y].Mover.PauseUntil(1 << 60) // it takes no position, and does not leave by itself
 	h.joins(a, y)
 	h.commands(a, "LEAVE", func(m *ring.Map) (*ring.Map, error) {
 		return m.PlanState(h.nodes[y].id, nil, ring.Leaving)
@@ -219,7 +220,7 @@ func untoldThatItLeft(t testing.TB) {
 	h.advance(h.now + 300)
 	next := h.nodes[a].disk.ring.Without(h.nodes[y].id)
 	if next == nil {
-		t.Fatal("it has a place")
+		t.Fatal("it has a position")
 	}
 	for n := range y {
 		h.nodes[n].adopt(next) // as if decided
@@ -232,10 +233,10 @@ func untoldThatItLeft(t testing.TB) {
 	}
 }
 
-// Two lives end. What the second had taken of the first, told, and lost, is still on its way to the third owner, which
-// has not noticed: its word that it does not know the dot would be worth nothing.
+// Two nodes crash. The second had received a write of the first, sent it on, and lost it. That copy is still in flight
+// to the third owner, which has not noticed the crash. Its answer that it lacks the dot would therefore be wrong.
 func toldAndLost(t testing.TB) {
-	h := grave(t, nil)
+	h := newGCHistory(t, nil)
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.advance(h.now + 100)
 	h.losing(func(_, to int, k wire.Kind) bool { return to == b && (k == wire.MsgWrite || k == wire.MsgSynced) },
@@ -267,7 +268,7 @@ func toldAndLost(t testing.TB) {
 	h.settles()
 }
 
-// writeBack sends a copy of the first key's row, as a read does that has met an owner without it.
+// writeBack sends a copy of the first key's row, as read repair does.
 func (h *history) writeBack(from, to int) {
 	n, key := h.nodes[from], []byte(h.keys[0])
 	msg := wire.Message{
@@ -283,9 +284,9 @@ func (h *history) writeBack(from, to int) {
 		})
 }
 
-// A dot that no clock has is named by the vector of a tombstone alone.
+// Only the vector of a tombstone names a dot that no clock has.
 func onlyNamed(t testing.TB) {
-	h := grave(t, func(c *Config) { c.wild, c.taken = false, true })
+	h := newGCHistory(t, func(c *Config) { c.wild, c.taken = false, true })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.losing(func(_, to int, k wire.Kind) bool { return to == b && k == wire.MsgWrite }, func() { h.put(a, 0, true) })
 	h.crash(a, true)
@@ -307,9 +308,10 @@ func onlyNamed(t testing.TB) {
 	h.settles()
 }
 
-// The answer to a comparison is a late message: it was read before a deletion that was reaped here meanwhile.
+// The answer to a comparison arrives late: it was read before a deletion that this owner has since collected.
 func lateComparison(t testing.TB) {
-	h := grave(t, func(c *Config) { c.keys, c.compares, c.timeout = 1, 400, 4*ripe }) // the answer is waited for
+	// The timeout is long enough to wait for the answer.
+	h := newGCHistory(t, func(c *Config) { c.keys, c.compares, c.timeout = 1, 400, 4*tombstoneAge })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	held := false
 	h.lose = func(from, to int, frame []byte) bool {
@@ -322,7 +324,7 @@ func lateComparison(t testing.TB) {
 		}
 		if from == a && to == c && kind(wire.MsgFetched) && !held {
 			held = true
-			h.slow(a, c, ripe+400)
+			h.slow(a, c, tombstoneAge+400)
 		}
 		return !held && to == c && (kind(wire.MsgWrite) || kind(wire.MsgSynced))
 	}
@@ -331,17 +333,18 @@ func lateComparison(t testing.TB) {
 		h.advance(h.now + 1)
 	}
 	h.do(b, opDel)
-	h.reapAll()
-	h.reapRipe()
+	h.collectAll()
+	h.collectOld()
 	if !held || h.rows() != 0 {
 		h.t.Fatalf("asked: %v, %d rows", held, h.rows())
 	}
 	h.settles()
 }
 
-// A tombstone waits until no owner lacks a dot below it: it is what will drop a version that is still on its way.
+// A tombstone stays until every owner has the dots below it, because it must supersede a version that is still in
+// flight.
 func lateVersion(t testing.TB) {
-	h := grave(t, func(c *Config) { c.keys, c.taken = 1, true })
+	h := newGCHistory(t, func(c *Config) { c.keys, c.taken = 1, true })
 	a, b := h.owner(0), h.owner(1)
 	h.slow(a, b, 3000)
 	h.put(a, 0, true) // at a and c; on its way to b
@@ -360,10 +363,10 @@ func lateVersion(t testing.TB) {
 	h.settles()
 }
 
-// A count that was deleted comes once more, as part of one that was made elsewhere before the deletion was known there.
-// Only the tombstone knows how much of it is over, so the tombstone waits for whatever any owner had before.
+// A deleted count arrives again, as part of a count that another owner wrote before it knew of the deletion. Only the
+// tombstone records how much of it was deleted, so the tombstone waits for all that any owner had before.
 func lateCount(t testing.TB) {
-	h := grave(t, func(c *Config) { c.keys, c.counts, c.hedge = 1, true, 20 })
+	h := newGCHistory(t, func(c *Config) { c.keys, c.counts, c.hedge = 1, true, 20 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	add := func() *operation {
 		op := h.newOp(opIncrement, h.keys[0])
@@ -376,7 +379,7 @@ func lateCount(t testing.TB) {
 		return from == b && (k == wire.MsgWrite || k == wire.MsgRow || k == wire.MsgSynced)
 	}, func() {
 		h.part(a, b, 100)
-		h.start(b, add()) // on top of the first, and nobody is told
+		h.start(b, add()) // on top of the first, and not replicated
 		h.advance(h.now + 1200)
 		h.do(a, opDel)
 		for range 10 {
@@ -390,10 +393,10 @@ func lateCount(t testing.TB) {
 	}
 }
 
-// A count that was deleted stands beside one that was made meanwhile and has an end: the deletion must be remembered as
-// long as that. When it has ended nobody writes to the key any more, nor is anything else written.
+// A deleted count is a sibling of a concurrent one with a TTL, so the tombstone must stay until that expires. It must
+// then be collected, although there are no further writes to any key.
 func endedCounts(t testing.TB) {
-	h := grave(t, func(c *Config) { c.keys, c.counts, c.hedge = 1, true, 20 })
+	h := newGCHistory(t, func(c *Config) { c.keys, c.counts, c.hedge = 1, true, 20 })
 	a, b := h.owner(0), h.owner(1)
 	add := func() *operation {
 		op := h.newOp(opIncrement, h.keys[0])
@@ -421,10 +424,10 @@ func endedCounts(t testing.TB) {
 	h.settles()
 }
 
-// An hour too early, by the clock of one owner, a version has expired. It must not be forgotten there: what that owner
-// tells of it would delete it everywhere.
+// One owner's clock is an hour ahead, so a version looks expired there. That owner must not collect it, or its row
+// would delete the version everywhere.
 func wrongClock(t testing.TB) {
-	h := grave(t, func(c *Config) { c.keys, c.expiry = 1, true })
+	h := newGCHistory(t, func(c *Config) { c.keys, c.expiry = 1, true })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.do(a, opSet)
 	op := h.newOp(opExpire, h.keys[0])
@@ -446,10 +449,10 @@ func wrongClock(t testing.TB) {
 	}
 }
 
-// The clocks that a flush is made of have a hole: the dot before the newest one is of a write that only its coordinator
-// has, which cannot be reached. The flush had not seen it.
-func holeyFlush(t testing.TB) {
-	h := grave(t, func(c *Config) { c.flushes = true })
+// The clocks that a flush is built from have a gap. The dot before the newest belongs to a write that only its
+// unreachable coordinator has, so the flush has not seen it.
+func flushWithAGap(t testing.TB) {
+	h := newGCHistory(t, func(c *Config) { c.flushes = true })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.losing(func(from, _ int, k wire.Kind) bool {
 		return from == a && (k == wire.MsgWrite || k == wire.MsgSynced)

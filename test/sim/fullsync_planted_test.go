@@ -4,11 +4,11 @@ package sim
 
 import "testing"
 
-// The history proves the check also where random search takes long.
+// This history also proves the check, for which random search takes long.
 func TestAReadOfASyncingReplicaIsFound(t *testing.T) {
 	defer func() { Planted = NoBug }()
 	Planted = SyncingReplicaReads
-	if _, broken := readWhileFilling(t); broken == nil {
+	if _, broken := readDuringFullSync(t); broken == nil {
 		t.Fatal("not found")
 	} else {
 		t.Log(broken)

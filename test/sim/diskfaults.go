@@ -10,11 +10,11 @@ import (
 	"shoal/ring"
 )
 
-// Faults after which a replica must be filled: a lost disk, a disk put back to an older state, a log that was trimmed
-// before others had it.
+// This file holds the faults after which a replica needs a full sync: a lost disk, a disk that is restored from a
+// backup, and a log that is trimmed before other owners have its entries.
 
-// ruin takes a disk, or puts it back to its backup, if the adversary's word allows it.
-func (w *World) ruin(n *node) bool {
+// diskFault destroys a disk or restores its backup, if mayLose allows that.
+func (w *World) diskFault(n *node) bool {
 	if !n.up {
 		return false
 	}
@@ -24,8 +24,8 @@ func (w *World) ruin(n *node) bool {
 	return w.cfg.backups && w.restore(n)
 }
 
-// loseDisk: the machine stops, and its disk is gone with the identity on it. A new node under the same name and
-// addresses takes its place: it asks a member to replace the old one.
+// loseDisk stops a machine and destroys its disk, including its identity. A new node with the same name and addresses
+// asks a member to replace the old one.
 func (w *World) loseDisk(n *node) bool {
 	left := newState(w.cfg.q)
 	if !w.canReplace(n) || !w.oracle.mayLose(n, left) || w.oracle.onlyFlush(n, left) {
@@ -37,7 +37,7 @@ func (w *World) loseDisk(n *node) bool {
 	w.trace("DISK of node %d is lost", n.index)
 	w.stop(n, left)
 	w.renewIdentity(n)
-	if w.cfg.moves > 0 && w.rand.percent(60) { // nobody comes in its place: the operator says that it is gone
+	if w.cfg.moves > 0 && w.rand.percent(60) { // no node replaces it; the operator declares it lost
 		n.disk.replaces = false
 		n.member.Name = fmt.Sprintf("n%d-%d", n.index, w.stats.disks)
 	}
@@ -51,8 +51,8 @@ func (w *World) renewIdentity(n *node) {
 	n.disk.replaces = true
 }
 
-// canReplace reports whether the other members can still decide a map: nobody else waits to be replaced, and a majority
-// of the newest map's members has it, this node not counted. More than that is for an operator's force.
+// canReplace reports whether the other members can still decide a map: no other node waits to be replaced, and a
+// majority of the newest map's members has that map, not counting this node. Larger losses need a forced map.
 func (w *World) canReplace(n *node) bool {
 	m, have := w.newest(), 0
 	for _, x := range m.Members {
@@ -72,16 +72,17 @@ func (w *World) canReplace(n *node) bool {
 	return have > len(m.Members)/2
 }
 
-// onlyFlush reports whether a flush stands on this node alone, and would be lost. What it dropped may have left other
-// owners by the vectors of its rows; without the flush only a comparison finds that the rest still hold it.
+// onlyFlush reports whether only this node has a flush, and would lose it. The vectors of its rows may already have
+// removed the flushed versions from some owners. Without the flush, only a comparison finds that the rest still hold
+// them.
 func (o *oracle) onlyFlush(at *node, left state) bool {
 	return o.w.cfg.compares == 0 && slices.ContainsFunc(o.allFlushes, func(f *fact) bool {
-		return o.takenFrom(at, left, f) && !o.standsElsewhere(at, f)
+		return o.takenFrom(at, left, f) && !o.existsElsewhere(at, f)
 	})
 }
 
-// mapWith is the map that a member proposes for a newcomer: nil when it does not grant it now. One that replaces
-// another waits until this member sees the old one gone.
+// mapWith returns the map that a member proposes for a new node, or nil if it does not admit the node yet. A
+// replacement waits until this member sees that the old node is gone.
 func (w *World) mapWith(at, n *node) (*ring.Map, error) {
 	if !n.disk.replaces {
 		return at.disk.ring.WithMember(n.member)
@@ -105,8 +106,8 @@ func (w *World) copyDisk() {
 	w.trace("BACKUP of node %d", n.index)
 }
 
-// restore puts a disk back to its backup: the replicas go back in time. The map and the acceptor's promises are kept
-// elsewhere, and whoever restores says so: the boot is one that may have lost acknowledged writes.
+// restore rolls a disk's replicas back to its backup. The map and the acceptor's promises are stored elsewhere. The
+// operator declares the restore, so the next boot assumes that acknowledged writes may be lost.
 func (w *World) restore(n *node) bool {
 	if n.backup == nil || !w.oracle.mayLose(n, n.backup) || w.oracle.onlyFlush(n, n.backup) {
 		w.stats.refused++
@@ -123,7 +124,7 @@ func (w *World) restore(n *node) bool {
 	return true
 }
 
-// trim is a log at its cap: a node forgets entries that others may lack.
+// trim simulates a log at its cap: a node drops entries that others may lack.
 func (w *World) trim() {
 	if w.healing {
 		return
@@ -147,6 +148,6 @@ func (w *World) trimAt(n *node, p ring.Partition, some func(causal.Actor) bool) 
 	}
 	w.stats.trims++
 	w.trace("TRIM of node %d partition %d: %s", n.index, p, w.oracle.names(causal.Row{Vector: to}))
-	n.disk.do(change{kind: changeTrim, partition: p, horizon: to})
+	n.disk.do(change{kind: changeTrim, partition: p, watermark: to})
 	n.disk.endTick()
 }

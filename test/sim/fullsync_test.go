@@ -8,12 +8,12 @@ import (
 	"shoal/internal/wire"
 )
 
-// Histories of full syncs. TestAReadReplyMayArriveAfterGarbageCollection covers late read replies. The frames of two
-// answers to one sync request cannot be mixed, because an answer is one message.
+// This file holds directed histories of full syncs. TestAReadReplyMayArriveAfterGarbageCollection covers late read
+// replies. The frames of two answers to one sync request cannot be mixed, because an answer is one message.
 
 func everyActor(causal.Actor) bool { return true }
 
-// losesDisk ends a disk and lets the newcomer boot and take the old one's place.
+// losesDisk destroys a node's disk, and lets a new node boot and replace it.
 func (h *history) losesDisk(at int) {
 	n := h.nodes[at]
 	left := newState(h.cfg.q)
@@ -25,8 +25,9 @@ func (h *history) losesDisk(at int) {
 	h.bootAgain(n)
 }
 
-// Two sides of a cut trim what the other lacks: after it each is behind the other, and all become whole and equal.
-func TestTwoCapTrimsOnBothSidesOfACut(t *testing.T) {
+// Both sides of a network partition trim log entries that the other lacks. Each is then behind the other, and all
+// replicas must get in sync and converge.
+func TestBothSidesOfANetworkPartitionTrimTheirLogs(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.every, c.ranges, c.strict = 300, 1, false })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.do(a, opSet)
@@ -43,16 +44,17 @@ func TestTwoCapTrimsOnBothSidesOfACut(t *testing.T) {
 		h.trimAt(h.nodes[n], 0, everyActor)
 	}
 	h.advance(h.now + 1000)
-	h.rest()
+	h.converge()
 	h.holds()
-	if h.stats.fills == 0 {
-		t.Fatal("nobody was filled")
+	if h.stats.fullSyncs == 0 {
+		t.Fatal("no replica took a full sync")
 	}
-	h.lastLook()
+	h.finalReads()
 	h.holds()
 }
 
-// A copy that its coordinator could not confirm, trimmed there, is on nobody else: that is no obstacle for a fill.
+// A write that its coordinator could not replicate, and then trimmed from its log, is on no other node. That does not
+// block a full sync.
 func TestACapTrimOfAnUnconfirmedWrite(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.every, c.ranges = 300, 1 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
@@ -65,13 +67,13 @@ func TestACapTrimOfAnUnconfirmedWrite(t *testing.T) {
 	h.trimAt(h.nodes[a], 0, everyActor)
 	h.lose = nil
 	h.advance(h.now + 1000)
-	h.rest()
-	h.lastLook()
+	h.converge()
+	h.finalReads()
 	h.holds()
 }
 
-// The log may be trimmed between the pieces of a pull: an answer that was cut short, a trim, and the next question.
-func TestACapTrimInsideAPull(t *testing.T) {
+// The log may be trimmed in the middle of a sync: after an incomplete answer, and before the next request.
+func TestACapTrimDuringAnIncrementalSync(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.every, c.ranges, c.entries, c.keys = 400, 1, 1, 3 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.part(b, c, 4000)
@@ -103,8 +105,8 @@ func TestACapTrimInsideAPull(t *testing.T) {
 		}
 	}
 	h.advance(h.now + 2000)
-	h.rest()
-	h.lastLook()
+	h.converge()
+	h.finalReads()
 	h.holds()
 }
 
@@ -115,8 +117,8 @@ func (h *history) doKey(at int, code types.Code, key string) *operation {
 	return h.do(at, code)
 }
 
-// The source changes a row that was read, between two ranges: the clock that is taken over must not claim the change.
-func TestTheSourceGoesOnBetweenTwoRanges(t *testing.T) {
+// Between two ranges, the source changes a row that it has already sent. The adopted clock must not cover that change.
+func TestTheSourceWritesBetweenTwoRanges(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.every, c.ranges, c.keys = 400, 1, 3 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	for _, key := range h.keys {
@@ -141,19 +143,19 @@ func TestTheSourceGoesOnBetweenTwoRanges(t *testing.T) {
 	if late == nil || !late.done || late.status != wire.OK {
 		t.Fatal("not written between two ranges")
 	}
-	h.rest()
-	h.part(a, c, 2000) // what c shows now is its own and b's
+	h.converge()
+	h.part(a, c, 2000) // c's reads now use only its own row and b's
 	h.part(a, b, 2000)
 	if r := h.doKey(c, opGet, first); string(r.result.Value) != late.value {
 		t.Fatalf("%q instead of %q", r.result.Value, late.value)
 	}
 	h.advance(h.now + 3000)
-	h.rest()
+	h.converge()
 	h.holds()
 }
 
-// The source reboots between two ranges and has lost its tail: what its first clock claimed is no longer in its rows.
-func TestTheSourceIsRebornBetweenTwoRanges(t *testing.T) {
+// The source restarts between two ranges and has lost its tail, so its rows lack dots that its first clock covered.
+func TestTheSourceLosesItsTailBetweenTwoRanges(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.every, c.ranges, c.keys = 400, 1, 3 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	for _, key := range h.keys {
@@ -180,7 +182,7 @@ func TestTheSourceIsRebornBetweenTwoRanges(t *testing.T) {
 		return false
 	}
 	h.losesDisk(c)
-	h.part(b, c, 1500) // so that it is a which is asked
+	h.part(b, c, 1500) // so that a becomes the source
 	for limit := h.now + 3000; !crashed && h.now < limit; {
 		h.advanceTo(a, &crashed)
 	}
@@ -188,7 +190,7 @@ func TestTheSourceIsRebornBetweenTwoRanges(t *testing.T) {
 		t.Fatal("no range was read")
 	}
 	h.advance(h.now + 4000)
-	h.rest()
+	h.converge()
 	if r := h.doKey(c, opGet, last); string(r.result.Value) != write.value {
 		t.Fatalf("%q instead of %q", r.result.Value, write.value)
 	}
@@ -205,7 +207,7 @@ func (h *history) advanceTo(at int, due *bool) {
 	}
 }
 
-// A newcomer under the name of a node whose disk is lost takes its places, and nothing that was acknowledged is
+// A new node with the name of a node that lost its disk takes over its replica positions, and no acknowledged write is
 // missing.
 func TestALostDiskIsReplaced(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.every, c.ranges, c.keys = 400, 2, 3 })
@@ -219,7 +221,7 @@ func TestALostDiskIsReplaced(t *testing.T) {
 	h.losesDisk(b)
 	h.lose = nil
 	h.advance(h.now + 3000)
-	h.rest()
+	h.converge()
 	m := h.newest()
 	if m.Epoch != before.Epoch+1 || m.Position(0, h.nodes[b].id) != before.Position(0, before.OwnersOf(0)[1]) {
 		t.Fatalf("epoch %d, owners %v", m.Epoch, m.OwnersOf(0))
@@ -232,8 +234,8 @@ func TestALostDiskIsReplaced(t *testing.T) {
 	h.holds()
 }
 
-// A disk that was put back holds a value whose deletion was reaped everywhere: neither a read nor a write through its
-// node brings it back.
+// A restored disk holds a value whose tombstone was collected everywhere. Neither a read nor a write through its node
+// resurrects the value.
 func TestARestoredBackupShowsNoDeletedValue(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.every, c.ranges = 1<<30, 1 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
@@ -246,7 +248,7 @@ func TestARestoredBackupShowsNoDeletedValue(t *testing.T) {
 	for _, n := range h.nodes {
 		n.disk.sync()
 	}
-	h.reapAll()
+	h.collectAll()
 	h.lost(a, wire.MsgSynced) // it does not learn yet how far it went back
 	h.oracle.loses(h.nodes[a], old)
 	h.stop(h.nodes[a], old)
@@ -265,16 +267,16 @@ func TestARestoredBackupShowsNoDeletedValue(t *testing.T) {
 	h.lose = nil
 	h.part(a, b, 10)
 	h.advance(h.now + 4000)
-	h.rest()
+	h.converge()
 	h.holds()
-	if h.stats.fills == 0 {
-		t.Fatal("it was not filled")
+	if h.stats.fullSyncs == 0 {
+		t.Fatal("it took no full sync")
 	}
 }
 
-// readWhileFilling: one owner has a value and is away, one missed it, and one is being filled. It returns what the
-// client of a strict read is told, and the check that broke.
-func readWhileFilling(t *testing.T) (*operation, *Failure) {
+// readDuringFullSync runs a strict read while one owner has a value and is down, one has missed it, and one is in a
+// full sync. It returns the client's result, and the check that failed.
+func readDuringFullSync(t *testing.T) (*operation, *Failure) {
 	h := newHistory(t, func(c *Config) { c.every, c.ranges = 400, 1 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.lost(c, wire.MsgWrite, wire.MsgSynced)
@@ -287,7 +289,7 @@ func readWhileFilling(t *testing.T) (*operation, *Failure) {
 	h.losesDisk(b)
 	h.advance(h.now + 2500)
 	if r := h.nodes[b].disk.live[0]; r == nil || !r.Syncing {
-		t.Fatal("b is not being filled")
+		t.Fatal("b is not in a full sync")
 	}
 	h.crash(a, false)
 	h.heap.drop(evBoot)
@@ -298,14 +300,14 @@ func readWhileFilling(t *testing.T) (*operation, *Failure) {
 }
 
 func TestASyncingReplicaAnswersNoRead(t *testing.T) {
-	read, broken := readWhileFilling(t)
+	read, broken := readDuringFullSync(t)
 	if broken != nil || !read.done || read.status != wire.ClusterDown {
 		t.Fatalf("%v, status %d", broken, read.status)
 	}
 }
 
-// A source that is whole ends a fill, and yet may lack what was acknowledged without it: before the replica counts it
-// must have pulled from enough others.
+// An in-sync source completes a full sync, but may lack writes that were acknowledged without it. The replica must
+// therefore sync from enough other owners before it counts.
 func TestAReplicaCatchesUpAfterAFullSyncBeforeItCounts(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.every, c.ranges = 400, 1 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
@@ -316,7 +318,7 @@ func TestAReplicaCatchesUpAfterAFullSyncBeforeItCounts(t *testing.T) {
 	h.part(a, b, 4000) // c is the source
 	h.advance(h.now + 2500)
 	if r := h.nodes[b].disk.live[0]; r == nil || r.Syncing {
-		t.Fatal("b was not filled")
+		t.Fatal("b took no full sync")
 	}
 	if h.nodes[b].Syncer.InSync(0) {
 		t.Fatal("b counts")
@@ -330,7 +332,7 @@ func TestAReplicaCatchesUpAfterAFullSyncBeforeItCounts(t *testing.T) {
 	}
 	h.lose = nil
 	h.advance(h.now + 2000)
-	h.rest()
-	h.lastLook()
+	h.converge()
+	h.finalReads()
 	h.holds()
 }

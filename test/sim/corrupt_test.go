@@ -8,15 +8,15 @@ import (
 	"shoal/ring"
 )
 
-// damageAt makes a node's row of a key unreadable.
-func (h *history) damageAt(at int, key string) {
-	h.trace("DAMAGE key %s on node %d", key, at)
-	h.nodes[at].disk.do(change{kind: changeDamage, key: key})
+// corruptAt makes a node's row of a key unreadable.
+func (h *history) corruptAt(at int, key string) {
+	h.trace("CORRUPT key %s on node %d", key, at)
+	h.nodes[at].disk.do(change{kind: changeCorrupt, key: key})
 	h.nodes[at].disk.sync()
 }
 
-// With W=3 a value survives two damaged rows: two owners that both cannot read theirs must not tell each other that
-// there is nothing, or what they write next deletes the third one.
+// With W=3, a value survives two corrupt rows. Two owners that cannot read their rows must not tell each other that the
+// key is absent, or their next write would delete the third owner's value.
 func TestTwoCorruptRowsDoNotOutvoteTheThird(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.w, c.compares, c.keys = 3, 300, 2 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
@@ -25,11 +25,11 @@ func TestTwoCorruptRowsDoNotOutvoteTheThird(t *testing.T) {
 	h.syncAll()
 	h.part(a, c, 3000)
 	h.part(b, c, 3000)
-	h.damageAt(a, key)
-	h.damageAt(b, key)
+	h.corruptAt(a, key)
+	h.corruptAt(b, key)
 	h.advance(h.now + 2000) // a and b compare
 	for _, at := range []int{a, b} {
-		if d := h.nodes[at].disk.live[0]; !d.damaged[key] {
+		if d := h.nodes[at].disk.live[0]; !d.corrupted[key] {
 			t.Fatalf("node %d holds %s", at, h.oracle.names(d.rows[key]))
 		}
 	}
@@ -42,9 +42,8 @@ func TestTwoCorruptRowsDoNotOutvoteTheThird(t *testing.T) {
 	}
 }
 
-// Each of three owners has one damaged row, of another key, and cannot take in what the others write to it. What a
-// comparison asks of the other owner is only what was written to the key itself, or they would wait for each other for
-// ever.
+// Each of three owners has a corrupt row of a different key, and cannot merge the others' writes to it. A comparison
+// requires the other owner to have only the writes to that key. Otherwise the three would wait for each other forever.
 func TestThreeCorruptRowsDoNotWaitForEachOther(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.compares, c.keys, c.every = 300, 3, 300 })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
@@ -55,7 +54,7 @@ func TestThreeCorruptRowsDoNotWaitForEachOther(t *testing.T) {
 	h.syncAll()
 	for i, at := range []int{a, b, c} {
 		h.lost(at, wire.MsgFetched)
-		h.damageAt(at, h.keys[i])
+		h.corruptAt(at, h.keys[i])
 	}
 	h.crash(a, false)
 	h.heap.drop(evBoot)
@@ -68,11 +67,11 @@ func TestThreeCorruptRowsDoNotWaitForEachOther(t *testing.T) {
 	h.advance(h.now + 500)
 	h.lose = nil
 	h.advance(h.now + 8000)
-	h.rest()
+	h.converge()
 	for i, key := range h.keys {
 		for _, at := range []int{a, b, c} {
-			if h.nodes[at].disk.live[0].damaged[key] {
-				t.Fatalf("%s is damaged on node %d", key, at)
+			if h.nodes[at].disk.live[0].corrupted[key] {
+				t.Fatalf("%s is corrupt on node %d", key, at)
 			}
 		}
 		if r := h.doKey(c, opGet, key); string(r.result.Value) != values[i] {
@@ -82,24 +81,24 @@ func TestThreeCorruptRowsDoNotWaitForEachOther(t *testing.T) {
 	h.holds()
 }
 
-// Who stays alone has written to another key since, and trimmed its log: it cannot tell any more that the other one has
-// all of the key whose row is damaged.
+// The remaining node has since written to another key and trimmed its log. It therefore cannot tell that the other node
+// has all writes to the key whose row is corrupt.
 func TestTheLastNodeRestoresACorruptRowFromTheLastCopy(t *testing.T) {
-	h := mover(t, func(c *Config) { compared(c); c.members, c.start, c.reapEvery = 2, 2, 100 })
+	h := mover(t, func(c *Config) { compared(c); c.members, c.start, c.gcEvery = 2, 2, 100 })
 	b, x := h.owner(0), h.owner(1)
 	h.do(b, opSet)
 	h.advance(h.now + 500)
 	h.lose = func(_, _ int, frame []byte) bool { return h.carries(frame, wire.MsgHashed) }
-	h.nodes[b].disk.do(change{kind: changeDamage, key: h.keys[0]})
+	h.nodes[b].disk.do(change{kind: changeCorrupt, key: h.keys[0]})
 	h.syncAll()
 	h.leaving(b, x)
 	h.until("it is alone", func() bool { return len(h.nodes[b].disk.ring.OwnersOf(0)) == 1 })
-	for range 2 { // a comparison brings the other one the second dot, and never the first
+	for range 2 { // a comparison gives the other node the second dot, but never the first
 		h.ask(b, opSet, h.keys[1])
 	}
 	h.syncAll()
 	h.until("its log is trimmed", func() bool { return h.nodes[b].disk.Logged(0) == 0 })
-	if !h.damaged(h.keys[0]) {
+	if !h.corrupted(h.keys[0]) {
 		t.Fatal("the row was mended while both were owners")
 	}
 	h.lose = nil
@@ -109,12 +108,12 @@ func TestTheLastNodeRestoresACorruptRowFromTheLastCopy(t *testing.T) {
 	}
 }
 
-// Who stays alone cannot read the row of a key of which the other has nothing any more. The key must be of use again.
+// The remaining node cannot read the row of a key that the other node does not have. The key must become usable again.
 func TestTheLastNodeDropsACorruptRowThatNoNodeHas(t *testing.T) {
 	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 2, 2 })
 	b, x := h.owner(0), h.owner(1)
 	h.lose = func(_, _ int, frame []byte) bool { return h.carries(frame, wire.MsgHashed) }
-	h.nodes[b].disk.do(change{kind: changeDamage, key: h.keys[0]})
+	h.nodes[b].disk.do(change{kind: changeCorrupt, key: h.keys[0]})
 	h.nodes[b].disk.sync()
 	h.leaving(b, x)
 	h.advance(h.now + 4000)
@@ -123,11 +122,11 @@ func TestTheLastNodeDropsACorruptRowThatNoNodeHas(t *testing.T) {
 	h.do(b, opSet)
 }
 
-// Two owners leave, one after the other, and in between a key is written. Who stays cannot read that row, and is
-// compared first with the one that left first.
+// Two owners leave in turn, and a key is written in between. The remaining node cannot read that row, and is first
+// compared with the owner that left first.
 func TestTheLastNodeRestoresACorruptRowFromTheLatestFormerOwner(t *testing.T) {
 	for _, code := range []types.Code{opSet, opDel} {
-		h := mover(t, func(c *Config) { compared(c); c.members, c.start, c.reapEvery = 3, 3, 100 })
+		h := mover(t, func(c *Config) { compared(c); c.members, c.start, c.gcEvery = 3, 3, 100 })
 		b, last, first := h.owner(0), h.owner(1), h.owner(2)
 		h.do(b, opSet)
 		h.advance(h.now + 500)
@@ -136,7 +135,7 @@ func TestTheLastNodeRestoresACorruptRowFromTheLatestFormerOwner(t *testing.T) {
 		h.until("two are left", func() bool { return len(h.nodes[b].disk.ring.OwnersOf(0)) == 2 })
 		h.advance(h.now + 200)
 		want := h.do(b, code).value
-		h.damageAt(b, h.keys[0])
+		h.corruptAt(b, h.keys[0])
 		h.leaving(b, last)
 		h.until("it is alone", func() bool { return len(h.nodes[b].disk.ring.OwnersOf(0)) == 1 })
 		for range 2 {
@@ -155,7 +154,7 @@ func TestTheLastNodeRestoresACorruptRowFromTheLatestFormerOwner(t *testing.T) {
 	}
 }
 
-// Who stays alone has written since, so that the one that it is filled from is behind for good.
+// The remaining node has written since, so the source of its full sync is permanently behind.
 func TestACorruptRowDoesNotBlockTheFullSyncOfASoleOwner(t *testing.T) {
 	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 2, 2 })
 	b, x := h.owner(0), h.owner(1)
@@ -165,7 +164,7 @@ func TestACorruptRowDoesNotBlockTheFullSyncOfASoleOwner(t *testing.T) {
 	for range 2 {
 		h.ask(b, opSet, h.keys[1])
 	}
-	h.damageAt(b, h.keys[0])
+	h.corruptAt(b, h.keys[0])
 	h.nodes[b].FullSyncer.Behind(h.nodes[b].now(), 0, 0)
 	h.until("it acts again, and the other has left", func() bool { return h.acts(b) && h.gone(x) })
 	if r := h.do(b, opGet); string(r.result.Value) != written.value {
@@ -173,8 +172,8 @@ func TestACorruptRowDoesNotBlockTheFullSyncOfASoleOwner(t *testing.T) {
 	}
 }
 
-// Who gave up its place is called back before it was compared, and cannot be filled from the only owner: that one has a
-// damaged row. A newcomer, which has no such row, asks to be filled first.
+// A former owner regains its position before it was compared. It cannot take a full sync from the sole owner, which has
+// a corrupt row. A new node, which lacks that row, requests its full sync first.
 func TestASoleOwnerRestoresACorruptRowFromAFormerOwner(t *testing.T) {
 	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 3, 2 })
 	b, x := h.owner(0), h.owner(1)
@@ -183,7 +182,7 @@ func TestASoleOwnerRestoresACorruptRowFromAFormerOwner(t *testing.T) {
 	h.lose = func(_, _ int, frame []byte) bool { return h.carries(frame, wire.MsgHashed) }
 	h.leaving(b, x)
 	h.until("it is alone", func() bool { return len(h.nodes[b].disk.ring.OwnersOf(0)) == 1 })
-	h.damageAt(b, h.keys[0])
+	h.corruptAt(b, h.keys[0])
 	h.lose = func(from, _ int, frame []byte) bool {
 		return h.carries(frame, wire.MsgHashed) || from == x && h.carries(frame, wire.MsgFetched)
 	}
@@ -192,7 +191,7 @@ func TestASoleOwnerRestoresACorruptRowFromAFormerOwner(t *testing.T) {
 	h.nodes[x].FullSyncer.Behind(h.nodes[x].now(), 0, 0)
 	h.joins(b, 2)
 	h.advance(h.now + 2000)
-	if !h.damaged(h.keys[0]) {
+	if !h.corrupted(h.keys[0]) {
 		t.Fatal("the row was mended by a newcomer's nothing")
 	}
 	h.lose = nil
@@ -202,11 +201,11 @@ func TestASoleOwnerRestoresACorruptRowFromAFormerOwner(t *testing.T) {
 	}
 }
 
-// Nobody has a copy of what is damaged on a cluster of one. The other keys must get their copies all the same.
+// In a cluster of one node, a corrupt row has no other copy. The other keys must still be replicated.
 func TestAClusterOfOneWithACorruptRowGrows(t *testing.T) {
 	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 2, 1 })
 	sound := h.doKey(0, opSet, h.keys[1])
-	h.damageAt(0, h.keys[0])
+	h.corruptAt(0, h.keys[0])
 	h.joins(0, 1)
 	h.until("the newcomer acts", func() bool { return h.acts(1) })
 	if keys := h.nodes[0].Comparer.TakeLastResorts(); len(keys) != 1 || keys[0] != h.keys[0] {
@@ -218,19 +217,20 @@ func TestAClusterOfOneWithACorruptRowGrows(t *testing.T) {
 	h.do(1, opSet)
 }
 
-// One guest has been filled, and has not taken its place yet, when the row is damaged. Another one has nothing.
+// When the row is corrupted, one learner has finished its full sync but is not promoted yet. Another learner has no
+// data.
 func TestASoleOwnerAsksAllFormerOwnersBeforeDroppingAKey(t *testing.T) {
 	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 3, 1 })
 	written := h.do(0, opSet)
 	h.nodes[1].Mover.PauseUntil(1 << 60)
 	h.joins(0, 1)
 	h.advance(h.now + 1000)
-	h.damageAt(0, h.keys[0])
+	h.corruptAt(0, h.keys[0])
 	h.lose = func(from, _ int, frame []byte) bool { return from == 1 && h.carries(frame, wire.MsgFetched) }
 	h.joins(0, 2)
 	h.advance(h.now + 5000)
 	h.lose = nil
-	h.until("the row is mended", func() bool { return !h.nodes[0].disk.live[0].damaged[h.keys[0]] })
+	h.until("the row is mended", func() bool { return !h.nodes[0].disk.live[0].corrupted[h.keys[0]] })
 	if r := h.do(0, opGet); string(r.result.Value) != written.value {
 		t.Fatalf("the key is %q", r.result.Value)
 	}
