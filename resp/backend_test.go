@@ -59,6 +59,6 @@ func (stubBackend) AwaitFsync(durable.Writes, time.Duration) (<-chan durable.Pro
 // noTurns is the registration of a blocked client whose keys never get data.
 type noTurns struct{}
 
-func (noTurns) Turns() <-chan Turn { return nil }
-func (noTurns) Missed(bool)        {}
-func (noTurns) Leave() bool        { return false }
+func (noTurns) Turns() <-chan wire.Turn { return nil }
+func (noTurns) Missed(bool)             {}
+func (noTurns) Leave() bool             { return false }

@@ -19,18 +19,11 @@ type Waiter interface {
 // Waiting is a blocked client's registration.
 type Waiting interface {
 	// Turns delivers the result of an operation that found something or failed, or a request to run the operation.
-	Turns() <-chan Turn
+	Turns() <-chan wire.Turn
 	// Missed reports that the client ran the operation, found nothing, and keeps waiting.
 	Missed(refused bool)
 	// Leave ends the wait. If running is true, an operation is in flight and its result will arrive on Turns.
 	Leave() (running bool)
-}
-
-// Turn is the result of a blocked client's operation, or a request that the client run it.
-type Turn struct {
-	Key        int
-	ClientRuns bool // the client must run the operation itself
-	Result     wire.Result
 }
 
 // unblockReason says why a blocked command ends without a result.

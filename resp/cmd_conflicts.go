@@ -23,10 +23,6 @@ type Conflicts interface {
 	ClearLog() (missed int)
 }
 
-// ConflictChannel begins the name of the channel that announces a key's conflicts. The database, "__:" and the key
-// follow.
-const ConflictChannel = "__conflict@"
-
 const (
 	defaultConflictLog = 100
 	// listsPerScan bounds the work of one CONFLICTS SCAN. Each list examines up to about 16,000 rows.
@@ -75,7 +71,7 @@ func readableBy(s *Server, c *Conn, args [][]byte) func(key []byte) bool {
 
 // conflictedKey returns the key whose conflicts a channel announces. ok is false for any other channel.
 func conflictedKey(channel []byte) (key []byte, ok bool) {
-	if channel, ok = bytes.CutPrefix(channel, []byte(ConflictChannel)); ok {
+	if channel, ok = bytes.CutPrefix(channel, []byte(conflict.Channel)); ok {
 		_, key, ok = bytes.Cut(channel, []byte("__:"))
 	}
 	return key, ok

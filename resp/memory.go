@@ -3,40 +3,13 @@ package resp
 import (
 	"strings"
 
+	"shoal/internal/evict"
 	"shoal/internal/types"
 )
 
-// Policy is a value of maxmemory-policy.
-type Policy struct {
-	Name     string
-	By       Choice
-	Expiring bool // only keys with a TTL may be evicted
-}
-
-// Choice is how eviction selects keys.
-type Choice uint8
-
-// The choices. Nothing is evicted with Refuse: then writes that may add data are refused.
-const (
-	Refuse Choice = iota
-	LRU           // the least recently used keys
-	LFU           // the least frequently used keys
-	AnyKey
-	SoonestExpiry // the keys that expire first
-)
-
-// policies are maxmemory-policy's values, in the order in which Redis lists them.
-var policies = []*Policy{
-	{"volatile-lru", LRU, true}, {"volatile-lfu", LFU, true}, {"volatile-random", AnyKey, true},
-	{"volatile-ttl", SoonestExpiry, true},
-	{"allkeys-lru", LRU, false}, {"allkeys-lfu", LFU, false}, {"allkeys-random", AnyKey, false}, noEviction,
-}
-
-var noEviction = &Policy{Name: "noeviction"}
-
 // PolicyNamed is the policy of that name, nil when there is none.
-func PolicyNamed(name string) *Policy {
-	for _, p := range policies {
+func PolicyNamed(name string) *evict.Policy {
+	for _, p := range evict.Policies {
 		if strings.EqualFold(p.Name, name) {
 			return p
 		}
@@ -46,8 +19,8 @@ func PolicyNamed(name string) *Policy {
 
 // PolicyNames lists all policies.
 func PolicyNames() []string {
-	names := make([]string, len(policies))
-	for i, p := range policies {
+	names := make([]string, len(evict.Policies))
+	for i, p := range evict.Policies {
 		names[i] = p.Name
 	}
 	return names

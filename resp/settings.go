@@ -3,6 +3,8 @@ package resp
 import (
 	"sync/atomic"
 	"time"
+
+	"shoal/internal/evict"
 )
 
 // Defaults of Settings, as CONFIG GET shows them before anything was set.
@@ -38,9 +40,9 @@ type Settings struct {
 	LatencyThreshold atomic.Int64 // latency-monitor-threshold, ms; 0: not watched
 	ListDepth        atomic.Int64 // list-compress-depth; has no effect, and exists for tools that save and restore it
 
-	MaxMemory     atomic.Int64           // maxmemory, bytes of data that the node holds; 0: no bound
-	MemorySamples atomic.Int64           // maxmemory-samples: keys that are compared for each one that is evicted
-	MemoryPolicy  atomic.Pointer[Policy] // maxmemory-policy
+	MaxMemory     atomic.Int64                 // maxmemory, bytes of data that the node holds; 0: no bound
+	MemorySamples atomic.Int64                 // maxmemory-samples: keys that are compared for each one that is evicted
+	MemoryPolicy  atomic.Pointer[evict.Policy] // maxmemory-policy
 
 	// MemoryShort is set while some owner is out of memory; OutOfMemory then says whether a key is affected.
 	// MemoryChanged is called when one of the three settings above changes. Both functions are set before the server
@@ -83,7 +85,7 @@ func NewSettings() *Settings {
 	s.LuaTimeLimit.Store(5000)
 	s.ScriptTime.Store(5000)
 	s.MemorySamples.Store(DefaultSamples)
-	s.MemoryPolicy.Store(noEviction)
+	s.MemoryPolicy.Store(evict.NoEviction)
 	s.ProtectedMode.Store(true)
 	s.TrackedKeys.Store(1_000_000)
 	s.SlowerThan.Store(10_000)

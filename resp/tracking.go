@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"shoal/internal/wire"
 	"shoal/resp/proto"
 	"shoal/ring"
 )
@@ -57,17 +58,11 @@ func (t *tracker) commandDone(cmd *Command, inTransaction bool) {
 	}
 }
 
-// Change is a write to a stored key.
-type Change struct {
-	Key []byte
-	By  int64 // ID of the writer if it is a client of this node with NOLOOP (wire.Op.ClientID), otherwise 0
-}
-
 // Tracks reports whether any client has tracking on.
 func (s *Server) Tracks() bool { return s.tracking.active.Load() > 0 }
 
 // Changed invalidates keys for the clients that track them.
-func (s *Server) Changed(changes []Change) { s.tracking.invalidateChanges(changes) }
+func (s *Server) Changed(changes []wire.Change) { s.tracking.invalidateChanges(changes) }
 
 // ChangedAll invalidates all keys for all clients that may have cached any.
 func (s *Server) ChangedAll() { s.tracking.invalidateAll() }
@@ -181,7 +176,7 @@ func (x *trackingTable) evict() {
 		return
 	}
 	for key := range x.readers {
-		x.invalidateReaders(Change{Key: []byte(key)})
+		x.invalidateReaders(wire.Change{Key: []byte(key)})
 		if len(x.readers) <= limit {
 			return
 		}
@@ -207,7 +202,7 @@ func (x *trackingTable) invalidateUnobserved(c *Conn) {
 	t.read = t.read[:0]
 }
 
-func (x *trackingTable) invalidateChanges(changes []Change) {
+func (x *trackingTable) invalidateChanges(changes []wire.Change) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	for _, change := range changes {
@@ -263,7 +258,7 @@ func (x *trackingTable) sortedIDs() []int64 {
 }
 
 // invalidateReaders notifies the readers of a key and removes it from the table. The lock is held.
-func (x *trackingTable) invalidateReaders(change Change) {
+func (x *trackingTable) invalidateReaders(change wire.Change) {
 	ids := x.readers[string(change.Key)]
 	if ids == nil {
 		return

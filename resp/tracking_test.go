@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"shoal/internal/wire"
 )
 
-func written(by int64, keys ...string) (changes []Change) {
+func written(by int64, keys ...string) (changes []wire.Change) {
 	for _, key := range keys {
-		changes = append(changes, Change{[]byte(key), by})
+		changes = append(changes, wire.Change{Key: []byte(key), By: by})
 	}
 	return changes
 }

@@ -29,3 +29,16 @@ func (c Cursor) Slot() Slot { return Slot(c >> hashBits) }
 
 // Hash returns the position within the slot, which fits in 5 bytes.
 func (c Cursor) Hash() uint64 { return uint64(c & (1<<hashBits - 1)) }
+
+// EndOf returns the cursor that follows a partition.
+func (m *Map) EndOf(p Partition) Cursor {
+	_, last := m.SlotRange(p)
+	return CursorAt(last + 1)
+}
+
+// CursorIn returns the position in a partition that a random number chooses.
+func (m *Map) CursorIn(p Partition, random uint64) Cursor {
+	first, _ := m.SlotRange(p)
+	from := CursorAt(first)
+	return from + Cursor(random%uint64(m.EndOf(p)-from))
+}

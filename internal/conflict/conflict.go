@@ -66,3 +66,6 @@ type Rival struct {
 	Written int64  `json:"Written"`          // Unix ms
 	Expiry  int64  `json:"Expiry,omitempty"` // Unix ms; 0: none
 }
+
+// Channel begins the name of the channel that announces a key's conflicts. The database, "__:" and the key follow.
+const Channel = "__conflict@"

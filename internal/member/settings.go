@@ -36,3 +36,6 @@ func (m *Member) SetQuorums(r, w int) {
 	m.Coord.SetQuorums(r, w)
 	m.Syncer.NoteQuorums(r, w)
 }
+
+// WriteQuorum returns W.
+func (m *Member) WriteQuorum() int { return m.Disks.w }

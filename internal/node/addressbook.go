@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"shoal/internal/discovery"
+	"shoal/internal/process"
 	"shoal/internal/transport/tcp"
 	"shoal/ring"
 	"shoal/ring/gossip"
@@ -21,21 +22,23 @@ type addressBook struct {
 	env
 	store     metaStore
 	transport *tcp.Transport
-	changed   func()                   // called when redial has work; must not block
+	undialed  chan struct{}            // holds a token when current has changed since the last redial
 	installed func(*ring.Map)          // is given each agreed map, and must not block
 	recheck   chan struct{}            // holds a token when an address has changed or a connection has broken
 	current   atomic.Pointer[ring.Map] // the ring map with current addresses, as clients and peers are shown it
 
-	mu       sync.Mutex
-	agreed   *ring.Map
-	known    addresses
-	unsaved  bool // known has changed since the last save
-	undialed bool // current has changed since the last redial
+	dialing sync.Mutex // keeps older addresses from replacing newer ones in the transport
+
+	mu      sync.Mutex
+	agreed  *ring.Map
+	known   addresses
+	unsaved bool // known has changed since the last save
 }
 
 // loadAddressBook reads the saved addresses. If it cannot, those of the ring map are tried.
 func loadAddressBook(e env, s metaStore) *addressBook {
-	b := &addressBook{env: e, store: s, known: addresses{}, recheck: make(chan struct{}, 1)}
+	b := &addressBook{env: e, store: s, known: addresses{}}
+	b.recheck, b.undialed = make(chan struct{}, 1), make(chan struct{}, 1)
 	if err := readJSON(s, metaAddresses, &b.known); err != nil {
 		b.log.Warn("cannot read the saved addresses of the other members", "err", err)
 	}
@@ -139,20 +142,27 @@ func (b *addressBook) publish() {
 		}
 	}
 	b.current.Store(&m)
-	b.undialed = true
-	wake(b.recheck)
-	b.changed()
+	process.Wake(b.recheck)
+	process.Wake(b.undialed)
 }
 
-// redial gives the transport the members' addresses if they have changed.
-func (b *addressBook) redial() {
-	b.mu.Lock()
-	due := b.undialed
-	b.undialed = false
-	b.mu.Unlock()
-	if !due {
-		return
+// keepDialing calls redial after each change until the node stops. A change may come under an executor's lock, where
+// redial must not run.
+func (b *addressBook) keepDialing() {
+	for {
+		select {
+		case <-b.tasks.Ctx.Done():
+			return
+		case <-b.undialed:
+			b.redial()
+		}
 	}
+}
+
+// redial gives the transport the members' current addresses. The node must have a ring map.
+func (b *addressBook) redial() {
+	b.dialing.Lock()
+	defer b.dialing.Unlock()
 	var peers []tcp.Peer
 	for _, x := range b.current.Load().Members {
 		if x.ID != b.self.ID {

@@ -11,6 +11,7 @@ import (
 	"shoal/internal/transport/tcp"
 	"shoal/internal/wire"
 	"shoal/resp"
+	"shoal/ring"
 )
 
 // assemble creates the parts and connects them. It starts nothing, and if it fails there is nothing to close.
@@ -27,7 +28,7 @@ func (n *Node) assemble() (requester, error) {
 		return requester{}, err
 	}
 	back, handler, peers := new(backend), new(peerHandler), new(cluster)
-	n.catalog, err = catalog.Open(n.tasks.ctx, catalog.Config{
+	n.catalog, err = catalog.Open(n.tasks.Ctx, catalog.Config{
 		Self: n.self.ID, Store: n.store, Timeout: n.opts.Timeout, PasswordAt: n.opts.PasswordAt, Log: n.log,
 		Peers: peers, Broadcast: peers.broadcast, NameOf: n.book.nameOf, Commands: resp.ACLCommands(),
 		LearnUsers: func(entries []byte) error { return n.server.LearnUsers(entries) },
@@ -36,29 +37,27 @@ func (n *Node) assemble() (requester, error) {
 		return requester{}, n.opts.unusable("%w", err)
 	}
 
-	n.exec = newExecutor(n.env, n.store, n.book, n.progress, n.settings)
-	n.exec.timers.stall = &stallWatch{store: n.store.Store, clock: n.clock, log: n.log}
+	n.executors = newExecutors(n.env, n.store, n.book)
 	n.transport = tcp.New(n.transportConfig(handler))
 	n.book.transport = n.transport
 	ask := requester{n.transport, n.world.Resolve}
-	post := courier{ask: ask, ring: n.book.current.Load, via: n.exec.via}
-	n.limiter = memoryLimiter{n.exec}
-	n.config = newConfiguration(n.env, n.exec, n.book, post, n.settings)
-	n.settings.OutOfMemory, n.settings.NodeParameters = n.limiter.outOfMemory, n.config.tunables.parameters()
-	n.settings.OutOfDisk = n.limiter.outOfDisk
-	snapshots, saver := newSnapshots(n.env, n.exec, post)
-	options := n.serverOptions(back, peers, commands, saver)
-	topKeys, ranked := newTopKeys(n.env, n.exec, post, n.catalog.Users)
+	post := courier{ask: ask, ring: n.book.current.Load, via: n.primary().Via}
+	n.config = newConfiguration(n.env, n.executors, n.book, post, n.settings)
+	n.settings.OutOfMemory, n.settings.OutOfDisk = n.outOfMemory, n.outOfDisk
+	n.settings.NodeParameters = n.config.tunables.parameters()
+	n.conflicts = loadConflictLog(n.env, n.store)
+	search := conflictSearch{back, peers, n.conflicts}
+	snapshots, saver := newSnapshots(n.env, n.primary().Snapshots(), post)
+	options := n.serverOptions(back, search, commands, saver)
+	topKeys, ranked := newTopKeys(n.env, n.primary().Snapshots(), post, n.catalog.Users)
 	options.TopKeys = ranked
 	n.server = resp.NewServer(options)
 	n.config.peers.server = n.server
-	n.exec.attach(n.server, n.transport, n.catalog.ScriptCache, n.id.acceptor)
-	n.resolver = newResolver(n.env, back, conflictSearch{back, peers}, n.catalog)
-	n.exec.relay.conflicts.found = n.resolver.found
-	n.progress.stop = n.exec.refuseAndStop
+	n.resolver = newResolver(n.env, back, search, n.catalog)
+	events := n.attachExecutor()
 
-	members := &membership{env: n.env, exec: n.exec, book: n.book, ask: ask, users: n.catalog.Users}
-	restart := &restarter{env: n.env, exec: n.exec, store: n.store}
+	members := &membership{env: n.env, executors: n.executors, book: n.book, ask: ask, users: n.catalog.Users}
+	restart := &restarter{env: n.env, executors: n.executors, store: n.store, progress: n.progress}
 	n.bootstrapper = newBootstrapper(n.env, n.id, n.store, members, ask, n.server.JoinUsers)
 	n.gossiper = &gossiper{env: n.env, book: n.book, ask: ask}
 	n.prober = &prober{
@@ -66,27 +65,48 @@ func (n *Node) assemble() (requester, error) {
 		remember: n.bootstrapper.remember, state: discovery.NewProber(n.self, n.boot, len(n.opts.Join) > 0),
 	}
 	n.reporter = &reporter{
-		env: n.env, exec: n.exec, config: n.config, resolver: n.resolver, waitsFor: n.bootstrapper.waitingFor,
+		env: n.env, executors: n.executors, book: n.book, store: n.store, server: n.server, meter: events.meter,
+		losses: events.losses, config: n.config, resolver: n.resolver, waitsFor: n.bootstrapper.waitingFor,
 	}
 	*peers = cluster{env: n.env, courier: post, book: n.book, own: n.reporter.holdings}
-	peers.recoverOwn = func(q admin.RecoverRequest) error { return n.exec.recoverDatabase(q) }
-	settle := &settler{env: n.env, exec: n.exec, peers: peers, server: n.server}
+	peers.recoverOwn = n.primary().Recover
+	settle := &settler{env: n.env, executors: n.executors, store: n.store, peers: peers, server: n.server}
 	*handler = peerHandler{
-		env: n.env, exec: n.exec, book: n.book, members: members, bootstrapper: n.bootstrapper, prober: n.prober,
-		restart: restart, gossiper: n.gossiper, catalog: n.catalog, config: n.config, reporter: n.reporter,
-		courier: post, snapshots: snapshots, settler: settle, topKeys: topKeys,
+		env: n.env, executors: n.executors, book: n.book, members: members, bootstrapper: n.bootstrapper,
+		prober: n.prober, restart: restart, gossiper: n.gossiper, catalog: n.catalog, config: n.config,
+		reporter: n.reporter, courier: post, snapshots: snapshots, settler: settle, conflicts: n.conflicts,
+		topKeys: topKeys,
 	}
 	*back = backend{
-		env: n.env, exec: n.exec, book: n.book, transport: n.transport, config: n.config, reporter: n.reporter,
+		env: n.env, executors: n.executors, book: n.book, transport: n.transport, config: n.config,
+		reporter: n.reporter,
 		operator: &admin.Operator{
 			Self: n.self, Membership: members, Peers: peers, Restarter: restart, Quorums: n.config.tunables.quorums,
 			Settler: admin.Settler{Map: n.book.current.Load, Ask: settle.ask},
-			Now:     n.clock.wall, Random: n.world.Random,
+			Now:     n.clock.Wall, Random: n.world.Random,
 		},
 	}
-	n.reporter.switcher = newSwitcher(n.env, n.exec, back.operator)
+	n.reporter.switcher = newSwitcher(n.env, n.primary().SwitchRows(), back.operator)
 	n.book.installed = n.reporter.switcher.Install
 	return ask, nil
+}
+
+// attachExecutor connects the executor to the server, to the transport and to the parts that observe it.
+func (n *Node) attachExecutor() *observer {
+	events := &observer{
+		env: n.env, transport: n.transport, book: n.book, progress: n.progress, conflicts: n.conflicts,
+		resolver: n.resolver, meter: &meter{server: n.server, clock: n.clock}, losses: readLosses(n.store, n.log),
+	}
+	cfg := memberConfig(n.env, n.store.Incarnation(), n.book.nameOf)
+	cfg.Acceptor, cfg.Coord.Panicked = n.id.acceptor, panicLogger(n.log, n.server.Stats())
+	// Send drops a frame if its connection is gone, which onDown reports, or leaves a large row to a later sync.
+	send := func(to ring.NodeID, frame []byte) { n.transport.Send(to, frame) }
+	n.primary().Attach(cfg, clients{n.env, n.server, n.settings, n.catalog.ScriptCache}, events, send)
+	n.progress.stop = func(err error) {
+		n.primary().Refuse(err.Error())
+		n.tasks.Fail(err)
+	}
+	return events
 }
 
 func newSettings(o *Options) *resp.Settings {
@@ -115,12 +135,12 @@ func (n *Node) transportConfig(h *peerHandler) tcp.Config {
 		IsLoopback: n.world.IsLoopback,
 		Log:        n.log,
 		Name:       n.book.nameOf,
-		Loop:       n.exec.loop,
+		Loop:       n.primary().Loop(),
 		MaxFrame:   wire.MaxFrame,
 		FrameSize:  wire.FirstMessageEnd,
 		Progress:   n.progress,
-		Stuck:      n.exec.timers.stall.stuck,
-		OnFrame:    n.exec.onFrame,
+		Stuck:      n.primary().Stuck,
+		OnFrame:    n.primary().OnFrame,
 		OnUp:       h.onUp,
 		OnDown:     h.onDown,
 		OnRequest:  h.onRequest,
@@ -128,10 +148,12 @@ func (n *Node) transportConfig(h *peerHandler) tcp.Config {
 	}
 }
 
-func (n *Node) serverOptions(b *backend, peers *cluster, commands *resp.Table, saver *online.Saver) resp.Options {
+func (n *Node) serverOptions(
+	b *backend, conflicts resp.Conflicts, commands *resp.Table, saver *online.Saver,
+) resp.Options {
 	return resp.Options{
 		Backend:     b,
-		Relay:       pubsubService{n.exec, &n.exec.relay},
+		Relay:       n.primary().PubSub(),
 		Scripts:     n.catalog.ScriptCache,
 		Libraries:   n.catalog.Functions,
 		Users:       n.catalog.Users,
@@ -142,10 +164,10 @@ func (n *Node) serverOptions(b *backend, peers *cluster, commands *resp.Table, s
 		Commands:    commands,
 		Settings:    n.settings,
 		Log:         n.log,
-		Loop:        n.exec.loop,
-		Shutdown:    func() { n.tasks.fail(resp.ErrShutdown) },
+		Loop:        n.primary().Loop(),
+		Shutdown:    func() { n.tasks.Fail(resp.ErrShutdown) },
 		Saver:       saver,
-		Conflicts:   conflictSearch{b, peers},
+		Conflicts:   conflicts,
 		Sync:        n.store.Sync,
 		ResetStats:  b.resetStats,
 		IsLoopback:  n.world.IsLoopback,
@@ -174,6 +196,6 @@ func (n *Node) configureServer() error {
 			"for low ulimit. If you need higher maxclients increase 'ulimit -n'.", n.world.openFiles(wanted), fit))
 		n.settings.MaxClients.Store(fit)
 	}
-	n.settings.FitClients, n.settings.MemoryChanged = n.world.fitClients, n.limiter.settingsChanged
+	n.settings.FitClients, n.settings.MemoryChanged = n.world.fitClients, n.primary().MemoryChanged
 	return nil
 }

@@ -6,11 +6,13 @@ import (
 	"slices"
 	"time"
 
-	"shoal/antientropy"
 	"shoal/internal/admin"
+	"shoal/internal/conflict/policy"
+	"shoal/internal/durable"
 	"shoal/internal/stats"
 	"shoal/internal/transport/loop"
 	"shoal/internal/transport/tcp"
+	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/resp"
 	"shoal/ring"
@@ -19,7 +21,7 @@ import (
 // backend is the RESP server's access to the node.
 type backend struct {
 	env
-	exec      *executor
+	executors
 	book      *addressBook
 	transport *tcp.Transport
 	config    *configuration
@@ -29,10 +31,10 @@ type backend struct {
 
 var _ resp.Backend = (*backend)(nil)
 
-func (b *backend) Exec(ops []wire.Op, out []wire.Result) { b.exec.run(ops, out) }
+func (b *backend) Exec(ops []wire.Op, out []wire.Result) { b.executorOf(ops).Run(ops, out) }
 
 func (b *backend) Start(ops []wire.Op, out []wire.Result, task *loop.Conn) (later bool) {
-	return b.exec.start(ops, out, task)
+	return b.executorOf(ops).Start(ops, out, task)
 }
 
 func (b *backend) Ready() string     { return b.reporter.loading() }
@@ -40,14 +42,14 @@ func (b *backend) Ring() *ring.Map   { return b.book.current.Load() }
 func (b *backend) Self() ring.NodeID { return b.self.ID }
 
 // Live counts a member behind a broken link as live, so that all nodes show cluster clients the same slot owners.
-func (b *backend) Live(id ring.NodeID) bool { return id == b.self.ID || b.exec.via(id) != 0 }
+func (b *backend) Live(id ring.NodeID) bool { return id == b.self.ID || b.primary().Via(id) != 0 }
 
 func (b *backend) RingCommand(args []string) (string, error) {
-	return b.operator.Run(b.tasks.ctx, b.Ring(), args)
+	return b.operator.Run(b.tasks.Ctx, b.Ring(), args)
 }
 
 func (b *backend) ConfigOnPeers(args []string) []resp.ConfigResult {
-	return b.config.peers.runOnPeers(b.tasks.ctx, args)
+	return b.config.peers.runOnPeers(b.tasks.Ctx, args)
 }
 
 // everyPartition runs one operation on each partition, with some exceptions, as one batch.
@@ -137,62 +139,33 @@ func (b *backend) Links() []resp.Link {
 }
 
 func (b *backend) Divergence() (out []resp.PeerDivergence) {
-	b.exec.locked(func() {
-		for _, d := range b.exec.member.Comparer.Divergences(b.clock.now()) {
-			out = append(out, resp.PeerDivergence{
-				Peer: d.Peer, Partitions: d.Partitions, Differed: d.Differed, AgeMs: d.Age,
-			})
-		}
-	})
-	return out
-}
-
-func (b *backend) Repair(partition int) (started int) {
-	b.exec.tick(func(now int64) {
-		b.exec.member.Comparer.Refills.GiveUp(partition, b.exec.repairs.hasOnlyCopy)
-		started = b.exec.member.Comparer.Repair(now, partition)
-	})
-	return started
-}
-
-func (b *backend) Digests() []resp.PartitionDigest {
-	var replicas []keyReplica
-	b.exec.locked(func() {
-		if !b.exec.service.closed {
-			replicas = keyReplicas(b.exec.member, b.exec.store)
-		}
-	})
-	out := make([]resp.PartitionDigest, 0, len(replicas))
-	for _, r := range replicas {
-		d := b.digest(r.stored)
-		d.Partition = r.number
-		out = append(out, d)
-	}
-	return out
-}
-
-// digest hashes this node's rows of a partition, a few at a time so that clients do not wait long for the lock.
-func (b *backend) digest(p ring.Partition) resp.PartitionDigest {
-	var sum *antientropy.Sum
-	for done := false; !done && !b.tasks.stopping(); {
-		reading := 0
-		b.exec.locked(func() {
-			switch {
-			case b.exec.service.closed:
-				done = true
-			case sum == nil:
-				sum = antientropy.NewSum(b.exec.store, p, b.clock.wall())
-			default:
-				done = sum.Next(compareRows)
-				reading, _ = b.exec.disk.loader.Reads()
-			}
+	for _, d := range b.primary().Divergences() {
+		out = append(out, resp.PeerDivergence{
+			Peer: d.Peer, Partitions: d.Partitions, Differed: d.Differed, AgeMs: d.Age,
 		})
-		if reading > 0 { // the sum may be waiting for the disk
-			b.tasks.sleep(time.Millisecond)
-		}
 	}
-	if sum == nil {
-		return resp.PartitionDigest{Partition: p}
-	}
-	return resp.PartitionDigest{Partition: p, Keys: sum.Keys, Hash: sum.Hash}
+	return out
 }
+
+func (b *backend) Repair(partition int) (started int) { return b.primary().Repair(partition) }
+
+func (b *backend) Digests() (out []resp.PartitionDigest) {
+	for _, d := range b.primary().Digests(compareRows) {
+		out = append(out, resp.PartitionDigest{Partition: d.Shard, Keys: d.Keys, Hash: d.Hash})
+	}
+	return out
+}
+
+func (b *backend) Wait(what types.Wait, ops []wire.Op) resp.Waiting {
+	if w := b.executorOf(ops).Wait(what, ops); w != nil {
+		return w
+	}
+	return nil
+}
+
+func (b *backend) AwaitFsync(writes durable.Writes, age time.Duration) (progress <-chan durable.Progress, stop func()) {
+	return b.primary().AwaitFsync(writes, age)
+}
+
+// PolicyRoles implements conflictSource.
+func (b *backend) PolicyRoles() []policy.Role { return b.primary().PolicyRoles() }

@@ -61,9 +61,9 @@ func (b *bootstrapper) run() (*ring.Map, error) {
 	logged, loggedAt := "", time.Time{}
 	if len(b.id.Seeds) == 0 && b.opts.Expect == 0 {
 		b.setWaiting("checking whether an existing cluster expects this node, before bootstrapping a new one")
-		b.tasks.sleep(listenFirst)
+		b.tasks.Sleep(listenFirst)
 	}
-	for ; !b.tasks.stopping(); b.tasks.sleep(roundEvery) {
+	for ; !b.tasks.Stopping(); b.tasks.Sleep(roundEvery) {
 		m, why, err := b.round()
 		if m != nil {
 			if err = writeJSON(b.store, metaIdentity, b.id); err == nil { // Replaces must be on disk before the map
@@ -97,7 +97,7 @@ func (b *bootstrapper) waitingFor() string {
 
 // round asks every seed once. It returns a map that lists this node, or what the node waits for, or a final error.
 func (b *bootstrapper) round() (*ring.Map, string, error) {
-	ctx, cancel := context.WithTimeout(b.tasks.ctx, roundTimeout)
+	ctx, cancel := context.WithTimeout(b.tasks.Ctx, roundTimeout)
 	defer cancel()
 	// Seekers become permanent seeds: the next boot may be unable to reach them, and must not bootstrap either.
 	for _, addr := range b.seekerAddresses() {
@@ -114,7 +114,7 @@ func (b *bootstrapper) round() (*ring.Map, string, error) {
 	addrs := b.ask.allAddresses(ctx, b.id.Seeds)
 	b.mu.Lock()
 	b.alone = false
-	message, promised := b.protocol.StartRound(b.clock.now()), b.protocol.Promised()
+	message, promised := b.protocol.StartRound(b.clock.Now()), b.protocol.Promised()
 	b.mu.Unlock()
 	var silent []string
 	level := b.opts.FeatureLevel // the founders are among the nodes that answer in this round
@@ -188,7 +188,7 @@ func (b *bootstrapper) join(r response, promised uint64) (m *ring.Map, why strin
 
 // requestAdmission returns a map that lists this node, or what the node waits for, or a final error.
 func (b *bootstrapper) requestAdmission(addr string) (*ring.Map, reply, string, error) {
-	ctx, cancel := context.WithTimeout(b.tasks.ctx, joinTimeout+2*time.Second)
+	ctx, cancel := context.WithTimeout(b.tasks.Ctx, joinTimeout+2*time.Second)
 	defer cancel()
 	r, err := b.ask.send(ctx, addr, request{
 		Join: &member.JoinRequest{Member: b.self, N: b.opts.N, Staged: b.opts.Staged},
@@ -241,7 +241,7 @@ func (b *bootstrapper) answer(asks ring.BootstrapMessage) reply {
 	if b.alone { // it must not be counted as a founder of another cluster meanwhile
 		return reply{Retry: "it was started without --join, and is about to bootstrap a cluster of its own"}
 	}
-	message := b.protocol.Answer(b.clock.now(), asks)
+	message := b.protocol.Answer(b.clock.Now(), asks)
 	return reply{Bootstrap: &message, Level: b.opts.FeatureLevel}
 }
 
@@ -249,13 +249,13 @@ func (b *bootstrapper) answer(asks ring.BootstrapMessage) reply {
 func (b *bootstrapper) remember(p discovery.Probe) addresses {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.seekers.Add(b.clock.now(), p)
+	return b.seekers.Add(b.clock.Now(), p)
 }
 
 func (b *bootstrapper) seekerAddresses() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.seekers.Addresses(b.clock.now())
+	return b.seekers.Addresses(b.clock.Now())
 }
 
 // bootstrapNow handles `shoal init`: the node stops waiting for the expected number of nodes.
@@ -266,7 +266,7 @@ func (b *bootstrapper) bootstrapNow() reply {
 	b.mu.Lock()
 	b.protocol.RequestInit()
 	b.mu.Unlock()
-	for end := time.Now().Add(initTimeout); time.Now().Before(end) && !b.tasks.stopping(); b.tasks.sleep(tickEvery) {
+	for end := time.Now().Add(initTimeout); time.Now().Before(end) && !b.tasks.Stopping(); b.tasks.Sleep(pollEvery) {
 		if m := b.members.Map(); m != nil {
 			return reply{Map: m.Append(nil)}
 		}

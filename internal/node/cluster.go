@@ -44,7 +44,7 @@ func (c *cluster) reachable(m *ring.Map) (peers []ring.Member) {
 
 // sendTo sends a request to some members, except this node, and returns the replies that arrive in time.
 func (c *cluster) sendTo(members []ring.Member, timeout time.Duration, q request) []response {
-	ctx, cancel := context.WithTimeout(c.tasks.ctx, timeout)
+	ctx, cancel := context.WithTimeout(c.tasks.Ctx, timeout)
 	defer cancel()
 	responses := make([][]response, len(members))
 	var all sync.WaitGroup
@@ -112,7 +112,7 @@ func (c *cluster) SendForced(next *ring.Map) error {
 }
 
 func (c *cluster) CheckJoinable(addr string) error {
-	ctx, cancel := context.WithTimeout(c.tasks.ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(c.tasks.Ctx, probeTimeout)
 	defer cancel()
 	err := errUnresolved
 	for _, resolved := range c.courier.ask.addresses(ctx, addr) {

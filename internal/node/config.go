@@ -9,7 +9,6 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"shoal/engine"
 	"shoal/internal/stats"
 	"shoal/resp"
 	"shoal/ring"
@@ -25,7 +24,7 @@ type configuration struct {
 }
 
 // newConfiguration connects the settings to the parts that use them. The caller sets peers.server.
-func newConfiguration(e env, x *executor, book *addressBook, post courier, settings *resp.Settings) *configuration {
+func newConfiguration(e env, x executors, book *addressBook, post courier, settings *resp.Settings) *configuration {
 	c := &configuration{settings: settings}
 	t := &c.tunables
 	t.r.Store(int64(e.opts.R))
@@ -42,21 +41,10 @@ func newConfiguration(e env, x *executor, book *addressBook, post courier, setti
 		return e.opts.initialN()
 	}
 	t.setQuorums = func(r, w int) {
-		x.tick(func(int64) {
-			x.member.SetQuorums(r, w)
-			x.scans.lister.SetReadQuorum(r)
-		})
+		x.primary().SetQuorums(r, w)
 		settings.Copies.Store(int64(w))
 	}
-	t.setDurability = func(d engine.Durability) error {
-		err := net.ErrClosed
-		x.locked(func() {
-			if !x.service.closed {
-				err = x.store.SetDurability(d)
-			}
-		})
-		return err
-	}
+	t.setDurability = x.primary().SetDurability
 
 	p := &c.peers
 	p.self, p.log, p.ring, p.courier = e.self.ID, e.log, book.current.Load, post

@@ -48,13 +48,11 @@ func (b *backend) DBSize(db int) (int64, wire.Result) {
 func (b *backend) FewestVoters(dbs ring.DatabaseSet) (n int) {
 	m := b.Ring()
 	n = m.N
-	b.exec.locked(func() {
-		for _, s := range b.exec.member.Strong.Statuses() {
-			if dbs.Has(s.DB) {
-				n = min(n, cmp.Or(len(s.Voters), len(m.OwnersOf(m.Home(s.DB)))))
-			}
+	for _, s := range b.primary().StrongStatuses() {
+		if dbs.Has(s.DB) {
+			n = min(n, cmp.Or(len(s.Voters), len(m.OwnersOf(m.Home(s.DB)))))
 		}
-	})
+	}
 	return n
 }
 

@@ -29,16 +29,16 @@ func (g *gossiper) start(m *ring.Map, seeds []string) error {
 	if err != nil {
 		return err
 	}
-	if at := g.ask.addresses(g.tasks.ctx, g.self.Peer); len(at) > 0 {
+	if at := g.ask.addresses(g.tasks.Ctx, g.self.Peer); len(at) > 0 {
 		return g.startAt(at[0], packet, m, seeds)
 	}
 	g.log.Warn("the announced host name does not resolve yet; will retry", "name", g.self.Peer)
-	g.tasks.spawn(func() {
-		for !g.tasks.stopping() {
-			g.tasks.sleep(time.Second)
-			if at := g.ask.addresses(g.tasks.ctx, g.self.Peer); len(at) > 0 {
+	g.tasks.Spawn(func() {
+		for !g.tasks.Stopping() {
+			g.tasks.Sleep(time.Second)
+			if at := g.ask.addresses(g.tasks.Ctx, g.self.Peer); len(at) > 0 {
 				if err := g.startAt(at[0], packet, m, seeds); err != nil {
-					g.tasks.fail(fmt.Errorf("gossip on %s: %w", g.opts.Peer, err))
+					g.tasks.Fail(fmt.Errorf("gossip on %s: %w", g.opts.Peer, err))
 				}
 				return
 			}
@@ -68,7 +68,7 @@ func (g *gossiper) startAt(advertise string, packet gossip.PacketConn, m *ring.M
 		return err
 	}
 	g.mu.Lock()
-	stopping := g.tasks.stopping() // close may already have run
+	stopping := g.tasks.Stopping() // close may already have run
 	if !stopping {
 		g.gossip = started
 	}
@@ -89,7 +89,7 @@ func (g *gossiper) targets(seeds []string) []string {
 			}
 		}
 	}
-	ctx, cancel := context.WithTimeout(g.tasks.ctx, time.Second)
+	ctx, cancel := context.WithTimeout(g.tasks.Ctx, time.Second)
 	defer cancel()
 	return g.ask.allAddresses(ctx, out)
 }

@@ -1,8 +1,6 @@
 package node
 
 import (
-	"cmp"
-	"slices"
 	"time"
 
 	"shoal/internal/admin"
@@ -13,16 +11,16 @@ import (
 )
 
 func (b *backend) BeginImport(dbs ring.DatabaseSet) error {
-	return b.operator.BeginImport(b.tasks.ctx, dbs)
+	return b.operator.BeginImport(b.tasks.Ctx, dbs)
 }
 
 func (b *backend) EndImport(dbs ring.DatabaseSet) error {
-	return b.operator.EndImport(b.tasks.ctx, dbs)
+	return b.operator.EndImport(b.tasks.Ctx, dbs)
 }
 
 func (b *backend) Settle(timeout time.Duration, name string, client int64, wanted func() bool) error {
 	return b.operator.Settler.Settle(
-		b.tasks.ctx, timeout, admin.Fence{Name: name, Node: b.self.ID, Client: client}, wanted)
+		b.tasks.Ctx, timeout, admin.Fence{Name: name, Node: b.self.ID, Client: client}, wanted)
 }
 
 func (b *backend) ForImporter() resp.Keyspace { return importerKeyspace{b} }
@@ -48,7 +46,8 @@ func (k importerKeyspace) List(from, to ring.Cursor, count int) (resp.Page, wire
 // settler takes the steps of IMPORT SETTLE on this node, and asks the other members to take them.
 type settler struct {
 	env
-	exec   *executor
+	executors
+	store  *store
 	peers  *cluster
 	server *resp.Server
 }
@@ -71,52 +70,33 @@ func (s *settler) ask(members []ring.Member, q admin.SettleRequest) (_ map[ring.
 	return answers, known
 }
 
-// followsStrongWrites sends a read to each strong database under import, and reports whether all have answered. A read
-// takes the way of the writes that this node has forwarded, so those have then reached the leader or failed.
-func (s *settler) followsStrongWrites() bool {
-	m := s.exec.book.current.Load()
-	results := s.exec.readIndexes((m.Imports() & m.RaftDatabases()).List())
-	return !slices.ContainsFunc(results, func(r wire.Result) bool { return r.Status != wire.OK })
-}
-
 // take waits until a step is complete, for as long as the request allows.
 func (s *settler) take(q admin.SettleRequest) (x member.Obstacle) {
-	began := s.clock.now()
+	began := s.clock.Now()
 	end := began + min(q.WaitMs, admin.MaxSettleWait.Milliseconds())
-	check := func(now int64) member.Obstacle {
-		return s.exec.member.AwaitSyncs(cmp.Or(q.Databases, ring.AllDatabases), now, began)
-	}
+	drained := func() bool { return true }
 	switch q.Step {
 	case admin.SettleClients:
 		if q.Fence.Node != s.self.ID {
 			q.Fence.Client = 0
 		}
-		done := s.server.DrainImporters(q.Fence.Name, q.Fence.Client)
-		check = func(int64) (x member.Obstacle) {
-			if !done() {
-				x.Why = member.ClientsBusy
-			}
-			return x
-		}
+		drained = s.server.DrainImporters(q.Fence.Name, q.Fence.Client)
 	case admin.SettleWrites:
-		if !s.followsStrongWrites() {
+		if !s.primary().FollowsImportedWrites() {
 			return member.Obstacle{Why: member.NoLeader}
 		}
-		check = func(int64) member.Obstacle { return s.exec.member.AwaitWrites(began) }
 	}
 	for {
-		s.exec.tick(func(now int64) {
-			x = member.Obstacle{Why: member.OtherMap}
-			if m := s.exec.member.Map(); m != nil && m.Epoch == q.Epoch && !s.exec.service.closed {
-				x = check(now)
-			}
-		})
-		if x.Why == member.NoObstacle && q.Step == admin.SettleSyncs && q.Fsync && s.exec.store.Sync() != nil {
+		x = s.primary().ObstacleToSettle(q, began)
+		if x.Why == member.NoObstacle && !drained() {
+			x.Why = member.ClientsBusy
+		}
+		if x.Why == member.NoObstacle && q.Step == admin.SettleSyncs && q.Fsync && s.store.Sync() != nil {
 			x.Why = member.NotSynced
 		}
-		if x.Why == member.NoObstacle || x.Why == member.OtherMap || s.clock.now() >= end || s.tasks.stopping() {
+		if x.Why == member.NoObstacle || x.Why == member.OtherMap || s.clock.Now() >= end || s.tasks.Stopping() {
 			return x
 		}
-		s.tasks.sleep(settlePollEvery)
+		s.tasks.Sleep(settlePollEvery)
 	}
 }

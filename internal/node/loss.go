@@ -4,26 +4,25 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"shoal/ring"
 )
 
-const (
-	lossShownFor = 24 * time.Hour // in status and metrics
-	lossesEvery  = 1000           // ms between two log lines: losses come in hundreds
-)
+const lossShownFor = 24 * time.Hour // in status and metrics
 
-// losses records the partitions of which every copy was lost.
+// losses records the partitions of which every copy was lost. It is safe for concurrent use.
 type losses struct {
-	store  metaStore
-	log    *slog.Logger
-	found  map[ring.Partition]int64 // when this node found out, unix ms
-	logged int64                    // when losses were last logged, on the monotonic clock
+	store metaStore
+	log   *slog.Logger
+
+	mu    sync.Mutex
+	found map[ring.Partition]int64 // when this node found out, unix ms
 }
 
-func readLosses(store metaStore, log *slog.Logger) losses {
-	l := losses{store: store, log: log, found: map[ring.Partition]int64{}}
+func readLosses(store metaStore, log *slog.Logger) *losses {
+	l := &losses{store: store, log: log, found: map[ring.Partition]int64{}}
 	if err := readJSON(store, metaLosses, &l.found); err != nil {
 		log.Warn("the record of lost partitions cannot be read", "err", err)
 	}
@@ -32,21 +31,17 @@ func readLosses(store metaStore, log *slog.Logger) losses {
 
 // recent lists the partitions that are still reported, in order.
 func (l *losses) recent(wall int64) []ring.Partition {
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(l.found)), func(p ring.Partition) bool {
 		return wall-l.found[p] > lossShownFor.Milliseconds()
 	})
 }
 
-// record logs and saves the partitions that take returns.
-func (l *losses) record(now, wall int64, take func() []ring.Partition) {
-	if now-l.logged < lossesEvery {
-		return
-	}
-	lost := take()
-	if len(lost) == 0 {
-		return
-	}
-	l.logged = now
+// record logs and saves partitions that were lost.
+func (l *losses) record(wall int64, lost []ring.Partition) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	for _, p := range lost {
 		l.found[p] = wall
 	}

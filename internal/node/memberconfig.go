@@ -107,7 +107,7 @@ func memberConfig(e env, incarnation causal.Actor, nameOf func(ring.NodeID) stri
 		},
 		Failed: func(err error) {
 			e.log.Error("cannot apply the ring map; stopping", "err", err)
-			e.tasks.fail(err)
+			e.tasks.Fail(err)
 		},
 	})
 }
@@ -145,4 +145,22 @@ func (o *Options) hintLimit(disk vfs.FS) int64 {
 		return minHintBytes
 	}
 	return max(minHintBytes, int64(usage.TotalBytes/100*hintDiskPercent))
+}
+
+// strongTimeouts is how many Timeouts an operation on a strong database may take, so that it outlasts an election.
+const strongTimeouts = 2
+
+// strongLogger logs the events of strong databases.
+func strongLogger(log *slog.Logger, nameOf func(ring.NodeID) string) func(strong.Notice) {
+	return func(n strong.Notice) {
+		log := log.With("database", n.DB)
+		if n.Node != 0 {
+			log = log.With("peer", nameOf(n.Node))
+		}
+		if n.Warning {
+			log.Warn("strong database: " + n.Text)
+		} else {
+			log.Info("strong database: " + n.Text)
+		}
+	}
 }

@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"errors"
-	"fmt"
 	"syscall"
 	"time"
 
@@ -20,7 +19,7 @@ const joinTimeout = 3 * time.Second
 // membership reads the ring map, proposes changes to it and admits new members. member.Roster makes the decisions.
 type membership struct {
 	env
-	exec  *executor
+	executors
 	book  *addressBook
 	ask   requester
 	users *catalog.Users
@@ -28,61 +27,23 @@ type membership struct {
 
 var _ admin.Membership = (*membership)(nil)
 
-func (s *membership) Map() *ring.Map           { return s.exec.ringMap() }
-func (s *membership) Live(id ring.NodeID) bool { return s.exec.live(id) }
+func (s *membership) Map() *ring.Map           { return s.primary().Map() }
+func (s *membership) Live(id ring.NodeID) bool { return s.primary().Live(id) }
+func (s *membership) Away(id ring.NodeID) bool { return s.primary().Away(id) }
 
-func (s *membership) Away(id ring.NodeID) (away bool) {
-	s.exec.locked(func() { away = s.exec.member.Roster.Away(s.clock.now(), id) })
-	return away
+func (s *membership) Propose(m *ring.Map, plan admin.Planner) error {
+	return s.primary().Propose(m, plan)
 }
 
-func (s *membership) Gone(x ring.Member) (err error) {
+func (s *membership) Gone(x ring.Member) error {
 	found := s.checkAddress(x)
 	found.Alive = found.Alive || errors.Is(found.Err, errBehindBrokenLink)
-	s.exec.locked(func() { err = s.exec.member.Roster.CheckGone(x, found) })
-	return err
-}
-
-// Propose runs plan under the executor's lock.
-func (s *membership) Propose(m *ring.Map, plan admin.Planner) (err error) {
-	local := s.exec.member
-	s.exec.tick(func(now int64) {
-		if local.Map().Epoch != m.Epoch {
-			err = errors.New("the ring map has just changed")
-			return
-		}
-		var next *ring.Map
-		if next, err = plan(m, func(id ring.NodeID) bool { return local.Roster.Away(now, id) }); err != nil {
-			return
-		}
-		if err = local.Propose(now, next); err != nil {
-			err = fmt.Errorf("another change of the ring map is in progress: %w", err)
-		}
-	})
-	return err
-}
-
-// adopt installs a map of this cluster, if it is newer than the node's.
-func (s *membership) adopt(m *ring.Map) {
-	s.exec.tick(func(now int64) { s.exec.member.Adopt(now, m) })
-}
-
-// hasLeft reports whether this node has left the cluster at an operator's request.
-func (s *membership) hasLeft() (left bool) {
-	s.exec.locked(func() { left = s.exec.service.leftKnownBy != nil })
-	return left
-}
-
-// confirmLeft records that a member knows that this node has left. It requires hasLeft.
-func (s *membership) confirmLeft(id ring.NodeID) {
-	s.exec.locked(func() { s.exec.service.leftKnownBy[id] = true })
+	return s.primary().CheckGone(x, found)
 }
 
 // welcome returns what a node without a ring map needs to start as a member of m.
 func (s *membership) welcome(m *ring.Map, id ring.NodeID) reply {
-	r := reply{Map: m.Append(nil), Users: s.users.All()}
-	s.exec.locked(func() { r.Replaces = s.exec.member.Roster.Replaces(id) })
-	return r
+	return reply{Map: m.Append(nil), Users: s.users.All(), Replaces: s.primary().Replaces(id)}
 }
 
 // admit checks the join request of a node at a feature level, proposes the next map and waits for agreement on it.
@@ -103,23 +64,21 @@ func (s *membership) admit(req member.JoinRequest, level ring.Level) reply {
 	if replaces {
 		found = s.checkAddress(old)
 	}
-	if err := s.Propose(m, func(m *ring.Map, _ func(ring.NodeID) bool) (*ring.Map, error) {
-		return s.exec.member.Roster.Successor(s.clock.now(), m, req, found)
-	}); err != nil {
+	if err := s.primary().ProposeJoin(m, req, found); err != nil {
 		return declined(err)
 	}
 	if replaces {
 		s.log.Warn("replacing a lost member with a node of the same name that has an empty data directory",
 			"name", old.Name, "old", old.ID.Hex(), "new", id.Hex())
 	}
-	for ; time.Now().Before(deadline); s.tasks.sleep(tickEvery) {
+	for ; time.Now().Before(deadline); s.tasks.Sleep(pollEvery) {
 		now := s.Map()
 		switch _, ok := now.Member(id); {
 		case ok:
 			return s.welcome(now, id)
 		case now.Epoch > m.Epoch:
 			return reply{Retry: "another change of the ring map came first"}
-		case s.tasks.stopping():
+		case s.tasks.Stopping():
 			return reply{Retry: "that node is stopping"}
 		}
 	}
@@ -137,10 +96,10 @@ func (s *membership) checkAddress(old ring.Member) member.Probe {
 			addr = x.Peer
 		}
 	}
-	if via := s.exec.via(old.ID); via != 0 && via != old.ID {
+	if via := s.primary().Via(old.ID); via != 0 && via != old.ID {
 		return member.Probe{Addr: addr, Err: errBehindBrokenLink}
 	}
-	ctx, cancel := context.WithTimeout(s.tasks.ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(s.tasks.Ctx, probeTimeout)
 	defer cancel()
 	err := errUnresolved
 	for _, at := range s.ask.addresses(ctx, addr) {

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"net"
 	"strconv"
-	"time"
 
 	"shoal/engine"
 	"shoal/internal/admin"
 	"shoal/internal/catalog"
 	"shoal/internal/member"
+	"shoal/internal/process"
 	"shoal/internal/stats"
 	"shoal/internal/statushttp"
 	"shoal/internal/transport/tcp"
@@ -30,12 +30,12 @@ type Node struct {
 	progress *progressKeeper
 	book     *addressBook
 
-	exec      *executor
+	executors
 	transport *tcp.Transport
 	server    *resp.Server
 	catalog   *catalog.Catalog
 	config    *configuration
-	limiter   memoryLimiter
+	conflicts *conflictLog
 	reporter  *reporter
 	resolver  *resolver
 
@@ -56,8 +56,8 @@ func Start(opts Options, world World) (*Node, error) {
 	}
 	n := &Node{ready: make(chan struct{}), settings: newSettings(&opts)}
 	n.env = env{
-		opts: &opts, world: &world, log: opts.Log.With("node", opts.Name), tasks: newTasks(),
-		clock: &clock{time.Now(), world.Now().UnixMilli(), world.Now, &n.settings.ClockOffset},
+		opts: &opts, world: &world, log: opts.Log.With("node", opts.Name), tasks: process.NewTasks(),
+		clock: process.NewClock(world.Now, &n.settings.ClockOffset),
 	}
 	if err := n.start(); err != nil {
 		_ = n.Close(context.Background())
@@ -82,7 +82,7 @@ func (n *Node) start() error {
 	if err := n.configureServer(); err != nil {
 		return err
 	}
-	if err := from.refuseCopy(n.tasks.ctx, peers); err != nil {
+	if err := from.refuseCopy(n.tasks.Ctx, peers); err != nil {
 		return err
 	}
 	if err := n.transport.Start(); err != nil {
@@ -96,14 +96,15 @@ func (n *Node) start() error {
 	}
 	n.serveClients()
 	if from.ring == nil {
-		n.tasks.spawn(n.enterCluster)
+		n.tasks.Spawn(n.enterCluster)
 	} else if err := n.begin(from.ring, true); err != nil {
 		return err
 	}
-	n.tasks.spawn(n.exec.runTimers)
-	n.tasks.spawn(func() { n.store.syncPeriodically(n.tasks.ctx, n.config.tunables.fsync) })
-	n.tasks.spawn(n.catalog.Run)
-	n.tasks.spawn(n.exec.relay.conflicts.saveLog)
+	n.tasks.Spawn(n.primary().RunTimers)
+	n.tasks.Spawn(n.book.keepDialing)
+	n.tasks.Spawn(func() { n.store.syncPeriodically(n.tasks.Ctx, n.config.tunables.fsync) })
+	n.tasks.Spawn(n.catalog.Run)
+	n.tasks.Spawn(n.conflicts.keepSaving)
 	return nil
 }
 
@@ -157,7 +158,7 @@ func (n *Node) enterCluster() {
 		err = n.begin(m, false)
 	}
 	if err != nil {
-		n.tasks.fail(err)
+		n.tasks.Fail(err)
 	}
 }
 
@@ -165,7 +166,7 @@ func (n *Node) enterCluster() {
 // this boot.
 func (n *Node) begin(m *ring.Map, wasMember bool) error {
 	from := member.Origin{WasMember: wasMember, Replaces: n.id.Replaces, RestoredAlone: n.copied.Epoch == m.Epoch}
-	if err := n.exec.install(m, from); err != nil {
+	if err := n.primary().Install(m, from); err != nil {
 		return err
 	}
 	n.book.redial()
@@ -174,21 +175,21 @@ func (n *Node) begin(m *ring.Map, wasMember bool) error {
 	}
 	close(n.ready)
 	n.log.Info("ring map loaded", "epoch", m.Epoch, "members", len(m.Members), "n", m.N)
-	n.tasks.spawn(func() { n.prober.run(n.id.Seeds) })
-	n.tasks.spawn(func() { n.resolver.run(resp.NewMerger(n.server, n.tasks.ctx.Err)) })
+	n.tasks.Spawn(func() { n.prober.run(n.id.Seeds) })
+	n.tasks.Spawn(func() { n.resolver.run(resp.NewMerger(n.server, n.tasks.Ctx.Err)) })
 	return nil
 }
 
 // serveClients accepts clients. They get -LOADING until the node has a ring map.
 func (n *Node) serveClients() {
-	n.tasks.spawn(func() { n.config.watch(n.tasks.ctx, n.ready, placementGiven(n.opts), n.boot) })
+	n.tasks.Spawn(func() { n.config.watch(n.tasks.Ctx, n.ready, placementGiven(n.opts), n.boot) })
 	for _, ln := range []net.Listener{n.clients, n.tlsClients} {
 		if ln == nil {
 			continue
 		}
-		n.tasks.spawn(func() {
-			if err := n.server.Serve(ln); err != nil && !n.tasks.stopping() {
-				n.tasks.fail(fmt.Errorf("client address %s: %w", ln.Addr(), err))
+		n.tasks.Spawn(func() {
+			if err := n.server.Serve(ln); err != nil && !n.tasks.Stopping() {
+				n.tasks.Fail(fmt.Errorf("client address %s: %w", ln.Addr(), err))
 			}
 		})
 	}
@@ -213,7 +214,7 @@ func (n *Node) startStatusHTTP() error {
 func (n *Node) Ready() <-chan struct{} { return n.ready }
 
 // Failed receives the reason when the node must stop, for example because its join was refused.
-func (n *Node) Failed() <-chan error { return n.tasks.failed }
+func (n *Node) Failed() <-chan error { return n.tasks.Failed() }
 
 // NotReady explains why the next node of a rolling restart must not be stopped yet. It is empty when the node is ready.
 func (n *Node) NotReady() string { return n.reporter.notReady() }
@@ -246,21 +247,20 @@ func (n *Node) ClientAddr() net.Addr {
 func (n *Node) Close(ctx context.Context) error {
 	var errs []error
 	if n.server != nil {
-		n.exec.resign(ctx) // first, because a slow client may use up ctx
+		n.primary().Resign(ctx) // first, because a slow client may use up ctx
 		errs = append(errs, n.server.Close(ctx))
-		n.exec.sendPostponed()
+		n.primary().SendPostponed()
 	}
-	n.tasks.cancel()
+	n.tasks.Cancel()
 	if n.http != nil {
 		errs = append(errs, n.http.Close())
 	}
 	if n.server != nil {
 		errs = append(errs, n.gossiper.close())
 		n.transport.Close()
-		n.exec.awaitLongRuns()
-		n.exec.abandon()
-		n.tasks.wg.Wait()
-		n.exec.loop.Close()
+		n.primary().Close()
+		n.tasks.Wait()
+		n.primary().Loop().Close()
 		n.progress.save(n.book.current.Load())
 	}
 	if n.store != nil {

@@ -16,7 +16,7 @@ func openStore(e env) (*store, error) {
 	_, tables := reservedFiles(e.world.openFiles(resp.DefaultMaxClients))
 	o := engine.Options{
 		Dir: e.opts.Dir, FS: e.world.FS, Durability: e.opts.Durability,
-		Now:         e.clock.wall,
+		Now:         e.clock.Wall,
 		Random:      func() uint32 { return uint32(e.world.Random()) },
 		MachineBoot: e.world.MachineBoot,
 		Restored:    e.opts.Restored,
@@ -75,7 +75,7 @@ func openStore(e env) (*store, error) {
 		return nil, err
 	}
 	for _, p := range s.Partitions() {
-		s.Expired(p, e.clock.wall()) // discards the count of keys that expired before this boot
+		s.Expired(p, e.clock.Wall()) // discards the count of keys that expired before this boot
 	}
 	return &store{Store: s, log: e.log, tasks: e.tasks, onFatal: e.opts.OnFatal}, nil
 }

@@ -143,16 +143,11 @@ const (
 	DefaultCompareEvery          = 24 * time.Hour
 
 	maxPending       = 100_000
-	tickEvery        = 10 * time.Millisecond
-	hurriedEvery     = 4 * time.Millisecond   // while operations wait, so that hedges are sent on time
-	idleEvery        = 500 * time.Millisecond // after idleAfter without work
-	idleAfter        = time.Second
-	pausedAfter      = 100 * time.Millisecond        // a timer that fires this late means the process was paused
+	pollEvery        = 10 * time.Millisecond         // while a request waits for a ring map
 	assumedDownAfter = tcp.DefaultDownAfter * 7 / 10 // the last heartbeat can be a quarter older than the last tick
 	syncEvery        = 2 * time.Second
 	syncRetry        = time.Second
 	frameBytes       = tcp.FragmentSize // a larger message is sent in fragments
-	maintainRows     = 256              // per timer tick
 	leaseFrom        = 10               // reads per ReadLease/3; with fewer, a lease costs more than it saves
 	leaseKeys        = 1 << 20          // of 8 bytes each
 )

@@ -7,6 +7,7 @@ import (
 	"shoal/internal/catalog"
 	"shoal/internal/causal"
 	"shoal/internal/member"
+	"shoal/internal/process"
 	"shoal/internal/snapshot/online"
 	"shoal/internal/topkeys"
 	"shoal/internal/transport/tcp"
@@ -17,7 +18,7 @@ import (
 // peerHandler passes the transport's events and other nodes' requests to the parts that handle them.
 type peerHandler struct {
 	env
-	exec         *executor
+	executors
 	book         *addressBook
 	members      *membership
 	bootstrapper *bootstrapper
@@ -30,6 +31,7 @@ type peerHandler struct {
 	courier      courier
 	snapshots    *online.Owner
 	settler      *settler
+	conflicts    *conflictLog
 	topKeys      *topkeys.Responder
 }
 
@@ -49,18 +51,19 @@ func (h *peerHandler) identity() tcp.Identity {
 func (h *peerHandler) onUp(id tcp.Identity) {
 	peer := id.Node
 	h.log.Info("peer up", "peer", h.book.nameOf(peer))
-	h.exec.peerUp(id)
+	h.primary().PeerUp(id)
 	h.prober.reconnected(peer)
-	if !h.tasks.stopping() {
-		h.tasks.spawn(func() { h.catalog.Compare(peer) })
+	if !h.tasks.Stopping() {
+		h.tasks.Spawn(func() { h.catalog.Compare(peer) })
 	}
 }
 
 func (h *peerHandler) onDown(peer ring.NodeID, _ uint64, cause error) {
-	if !h.tasks.stopping() {
+	if !h.tasks.Stopping() {
 		h.log.Info("peer down", "peer", h.book.nameOf(peer), "cause", cause)
 	}
-	h.exec.peerDown(peer)
+	h.primary().PeerDown(peer)
+	process.Wake(h.book.recheck)
 }
 
 func (h *peerHandler) onGossip(c net.Conn) { h.gossiper.accept(c) }
@@ -85,7 +88,7 @@ func (h *peerHandler) onRequest(from tcp.Identity, frame []byte) []byte {
 func (h *peerHandler) answer(from tcp.Identity, q request) reply {
 	switch {
 	case q.Forward != nil:
-		return h.courier.forward(h.tasks.ctx, q)
+		return h.courier.forward(h.tasks.Ctx, q)
 	case q.Bootstrap != nil && q.Bootstrap.Member.ID == from.Node:
 		return h.bootstrapper.answer(*q.Bootstrap)
 	case q.Join != nil && q.Join.Member.ID == from.Node:
@@ -103,13 +106,13 @@ func (h *peerHandler) answer(from tcp.Identity, q request) reply {
 	case q.Forced != nil:
 		return h.restart.answerForced(q.Forced)
 	case q.Snapshot != nil:
-		return reply{Snapshot: new(h.snapshots.Answer(h.tasks.ctx, *q.Snapshot))}
+		return reply{Snapshot: new(h.snapshots.Answer(h.tasks.Ctx, *q.Snapshot))}
 	case q.ConflictLog != nil:
-		return reply{Node: h.self.ID, ConflictLog: h.exec.relay.conflicts.answer(*q.ConflictLog)}
+		return reply{Node: h.self.ID, ConflictLog: h.conflicts.answer(*q.ConflictLog)}
 	case q.TopKeys != nil:
-		return reply{TopKeys: new(h.topKeys.Answer(h.tasks.ctx, *q.TopKeys))}
+		return reply{TopKeys: new(h.topKeys.Answer(h.tasks.Ctx, *q.TopKeys))}
 	case q.Recover != nil:
-		if err := h.exec.recoverDatabase(*q.Recover); err != nil {
+		if err := h.primary().Recover(*q.Recover); err != nil {
 			return reply{Refused: err.Error()}
 		}
 		return reply{Node: h.self.ID}

@@ -10,6 +10,7 @@ import (
 	"shoal/internal/catalog"
 	"shoal/internal/conflict/policy"
 	"shoal/internal/loglimit"
+	"shoal/internal/process"
 	"shoal/internal/wire"
 	"shoal/resp"
 	"shoal/ring"
@@ -26,7 +27,7 @@ const (
 type conflictSource interface {
 	Ring() *ring.Map
 	Exec(ops []wire.Op, out []wire.Result)
-	policyRoles() []policy.Role
+	PolicyRoles() []policy.Role
 }
 
 // resolver applies the merge policies to the conflicts of the partitions that this node leads. It has one goroutine,
@@ -50,7 +51,7 @@ func newResolver(e env, data conflictSource, search resp.Conflicts, c *catalog.C
 	r := &resolver{
 		env: e, data: data, search: search, policies: c.Policies, libraries: c.Functions, work: make(chan struct{}, 1),
 	}
-	r.policies.Changed = func() { wake(r.work) }
+	r.policies.Changed = func() { process.Wake(r.work) }
 	return r
 }
 
@@ -66,7 +67,7 @@ func (r *resolver) found(p ring.Partition, key []byte, leads bool) {
 	case !r.policies.Current().Active():
 	case leads:
 		r.withBacklog(func(b *policy.Backlog) { b.Add(key, p) })
-		wake(r.work)
+		process.Wake(r.work)
 	default: // this node may lead again before its next review of the roles
 		r.withBacklog(func(b *policy.Backlog) { b.Missed(p) })
 	}
@@ -79,14 +80,14 @@ func (r *resolver) run(merger policy.Merger) {
 		sweptCode  string
 		nextReview int64
 	)
-	for !r.tasks.stopping() {
-		set, now := r.policies.Current(), r.clock.now()
+	for !r.tasks.Stopping() {
+		set, now := r.policies.Current(), r.clock.Now()
 		if !set.Active() {
 			r.wait(nil)
 			continue
 		}
 		if set != swept || now >= nextReview {
-			roles, code := r.data.policyRoles(), r.libraries.Digest()
+			roles, code := r.data.PolicyRoles(), r.libraries.Digest()
 			r.withBacklog(func(b *policy.Backlog) {
 				b.SetRoles(roles)
 				if set != swept || code != sweptCode {
@@ -102,13 +103,13 @@ func (r *resolver) run(merger policy.Merger) {
 		if at := r.sweep(); at != 0 {
 			until = min(until, at)
 		}
-		r.wait(time.After(time.Duration(until-r.clock.now()) * time.Millisecond))
+		r.wait(time.After(time.Duration(until-r.clock.Now()) * time.Millisecond))
 	}
 }
 
 func (r *resolver) wait(timeout <-chan time.Time) {
 	select {
-	case <-r.tasks.ctx.Done():
+	case <-r.tasks.Ctx.Done():
 	case <-r.work:
 	case <-timeout:
 	}
@@ -117,7 +118,7 @@ func (r *resolver) wait(timeout <-chan time.Time) {
 // sweep queues the keys of the next page, if one is due. It returns when to call it again, or 0 if no sweep is wanted.
 func (r *resolver) sweep() (at int64) {
 	var page policy.Page
-	began, due := r.clock.now(), false
+	began, due := r.clock.Now(), false
 	r.withBacklog(func(b *policy.Backlog) { page, at, due = b.NextPage(began) })
 	if !due {
 		return at
@@ -130,9 +131,9 @@ func (r *resolver) sweep() (at int64) {
 			b.Add(key.Name, page.Partition)
 		}
 		if result.Status != wire.OK || listed.Next <= from {
-			b.ListFailed(r.clock.now())
+			b.ListFailed(r.clock.Now())
 		} else {
-			b.Listed(began, r.clock.now(), page.After(m, listed.Next))
+			b.Listed(began, r.clock.Now(), page.After(m, listed.Next))
 		}
 	})
 	return began
@@ -146,7 +147,7 @@ func (r *resolver) resolveQueued(set *policy.Set, merger policy.Merger) bool {
 		return false
 	}
 	// The backlog must know the roles that decide here, so that it sweeps again when one of them rises.
-	m, roles := r.data.Ring(), r.data.policyRoles()
+	m, roles := r.data.Ring(), r.data.PolicyRoles()
 	r.withBacklog(func(b *policy.Backlog) { b.SetRoles(roles) })
 	type step struct {
 		*policy.Resolution
@@ -161,7 +162,7 @@ func (r *resolver) resolveQueued(set *policy.Set, merger policy.Merger) bool {
 		}
 	}
 	var results []wire.Result
-	for len(open) > 0 && !r.tasks.stopping() {
+	for len(open) > 0 && !r.tasks.Stopping() {
 		var batch []wire.Op
 		for i, s := range open {
 			ops := s.Next(results[:s.ops], merger)
@@ -184,9 +185,9 @@ func (r *resolver) finish(done *policy.Resolution) {
 	r.failures.Add(int64(done.Failures))
 	if done.Retry {
 		p := r.data.Ring().PartitionOfSlot(ring.SlotOf(done.Key))
-		r.withBacklog(func(b *policy.Backlog) { b.Retry(r.clock.now(), p) })
+		r.withBacklog(func(b *policy.Backlog) { b.Retry(r.clock.Now(), p) })
 	}
-	if done.Failures == 0 || r.tasks.stopping() {
+	if done.Failures == 0 || r.tasks.Stopping() {
 		return
 	}
 	if skipped, due := r.logged.Of(done.Policy.Pattern).Due(policyLogEvery); due {
@@ -195,24 +196,4 @@ func (r *resolver) finish(done *policy.Resolution) {
 			"function", done.Policy.Function, "db", db, "key", fmt.Sprintf("%.200s", key),
 			"cause", fmt.Sprintf("%.500s", done.Cause), "skipped", skipped)
 	}
-}
-
-// policyRoles returns this node's role for each partition.
-func (b *backend) policyRoles() []policy.Role {
-	roles := make([]policy.Role, b.Ring().Q)
-	b.exec.locked(func() {
-		syncer := b.exec.member.Syncer
-		for p := range ring.Partition(len(roles)) {
-			switch {
-			case b.exec.service.closed || !b.exec.relay.conflicts.leads(p):
-			case syncer.InSync(p) && syncer.Current(p) && syncer.PeerClocks().AllConnected(p):
-				roles[p] = policy.LeadsAll
-			case syncer.InSync(p):
-				roles[p] = policy.Leads
-			default:
-				roles[p] = policy.LeadsWhileSyncing
-			}
-		}
-	})
-	return roles
 }

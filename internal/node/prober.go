@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"shoal/internal/discovery"
+	"shoal/internal/process"
 	"shoal/internal/transport/tcp"
 	"shoal/ring"
 )
@@ -32,14 +33,14 @@ type prober struct {
 
 // run probes in rounds until the node stops. After each round it saves what the node has learned of its peers.
 func (p *prober) run(seeds []string) {
-	for !p.tasks.stopping() {
+	for !p.tasks.Stopping() {
 		p.mu.Lock()
-		round := p.state.Round(p.clock.now(), p.book.current.Load(), seeds, p.members.Live)
+		round := p.state.Round(p.clock.Now(), p.book.current.Load(), seeds, p.members.Live)
 		p.mu.Unlock()
 		for _, out := range round.Send { // concurrently, so that a silent address delays no other
-			p.tasks.spawn(func() {
-				if err := p.act(out.Probe.For.ID, p.send(out)); err != nil && !p.tasks.stopping() {
-					p.tasks.fail(err)
+			p.tasks.Spawn(func() {
+				if err := p.act(out.Probe.For.ID, p.send(out)); err != nil && !p.tasks.Stopping() {
+					p.tasks.Fail(err)
 				}
 			})
 		}
@@ -52,7 +53,7 @@ func (p *prober) run(seeds []string) {
 			wait = probeEvery
 		}
 		select {
-		case <-p.tasks.ctx.Done():
+		case <-p.tasks.Ctx.Done():
 		case <-time.After(wait):
 		case <-p.book.recheck:
 		}
@@ -71,7 +72,7 @@ func (p *prober) forgetCopy() {
 
 // send sends a probe and has its replies evaluated.
 func (p *prober) send(out discovery.Outgoing) discovery.Findings {
-	ctx, cancel := context.WithTimeout(p.tasks.ctx, probeTimeout)
+	ctx, cancel := context.WithTimeout(p.tasks.Ctx, probeTimeout)
 	defer cancel()
 	local := discovery.Local{Map: p.members.Map()}
 	var replies []discovery.Reply
@@ -90,10 +91,10 @@ func (p *prober) send(out discovery.Outgoing) discovery.Findings {
 	}
 	current := p.members.Map()
 	local.Alone, local.Epoch = len(current.Members) == 1, current.Epoch
-	local.Left, local.Connected = p.members.hasLeft(), len(p.ask.transport.Links()) > 0
+	local.Left, local.Connected = p.members.primary().HasLeft(), len(p.ask.transport.Links()) > 0
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.state.Finish(p.clock.now(), out.Probe, replies, local)
+	return p.state.Finish(p.clock.Now(), out.Probe, replies, local)
 }
 
 // act carries out the findings of a probe for a member. The error stops the node.
@@ -102,10 +103,10 @@ func (p *prober) act(sought ring.NodeID, f discovery.Findings) (err error) {
 		p.book.merge(learned)
 	}
 	for _, m := range f.Maps {
-		p.members.adopt(m)
+		p.members.primary().Adopt(m)
 	}
 	if f.KnowsLeft {
-		p.members.confirmLeft(sought)
+		p.members.primary().ConfirmLeft(sought)
 	}
 	switch {
 	case f.Refusal != "":
@@ -128,7 +129,7 @@ func (p *prober) resolve(c *discovery.Conflict) {
 		return
 	}
 	if _, err := p.restart.resolve(*c); err != nil {
-		p.tasks.fail(err)
+		p.tasks.Fail(err)
 	}
 }
 
@@ -146,7 +147,7 @@ func (p *prober) answer(from tcp.Identity, probe discovery.Probe) reply {
 	a := p.state.Answer(m, probe, connected && other.Incarnation != from.Incarnation)
 	p.mu.Unlock()
 	if a.Probe {
-		wake(p.book.recheck)
+		process.Wake(p.book.recheck)
 	}
 	p.resolve(a.Conflict)
 	r := reply{Node: p.self.ID}

@@ -3,7 +3,12 @@ package node
 import (
 	"errors"
 	"strings"
+
+	"shoal/internal/executor"
 )
+
+// ErrLeft is the failure of a node that has finished leaving its cluster.
+var ErrLeft = executor.ErrLeft
 
 // Removed reports whether a node ended because it is no longer a member: it left, or was replaced, forgotten or
 // excluded by RING FORCE. Starting it again with the same data directory cannot change that.

@@ -22,36 +22,29 @@ var (
 // record at the next start.
 type restarter struct {
 	env
-	exec  *executor
-	store metaStore
+	executors
+	store    metaStore
+	progress *progressKeeper
 }
 
 var _ admin.Restarter = (*restarter)(nil)
 
 // resolve carries out what package discovery decides about a conflict. The error, if any, must stop the node.
 func (r *restarter) resolve(c discovery.Conflict) (held discovery.Contents, err error) {
-	var action discovery.Action
-	wasServing, x := false, r.exec
-	// Counting and refusing happen in one tick, so that no client can write in between.
-	x.tick(func(int64) {
-		x.endTick() // runs the writes that wait to be combined, which would otherwise follow the count
-		held, wasServing = contentsOf(x.store.Store, x.member.Map(), r.clock.wall()), x.service.refusal == ""
-		switch action = c.Resolve(held); action {
-		case discovery.Erase:
-			x.service.refusal = "this node is restarting with a new identity: " + c.Reason
-		case discovery.RefuseOperations:
-			x.service.refusal = c.Reason + ". It holds keys: to copy them out, start it with another --listen; " +
-				"then start it with an empty data directory"
-		}
+	outcome := r.primary().Resolve(c, map[discovery.Action]string{
+		discovery.Erase: "this node is restarting with a new identity: " + c.Reason,
+		discovery.RefuseOperations: c.Reason + ". It holds keys: to copy them out, start it with another --listen; " +
+			"then start it with an empty data directory",
 	})
-	switch action {
+	held = outcome.Held
+	switch outcome.Action {
 	case discovery.Erase:
 		r.log.Warn("the node holds no data; erasing its data directory and restarting", "reason", c.Reason)
 		return held, cmp.Or(r.store.SetMeta(metaReset, []byte(c.Reason)), ErrReset)
 	case discovery.Stop:
 		return held, r.opts.unusable("%s. It holds %d keys", c.Reason, held.Keys)
 	case discovery.RefuseOperations:
-		if wasServing {
+		if outcome.WasServing {
 			r.log.Error("refusing all operations", "reason", c.Reason, "keys", held.Keys)
 		}
 	}
@@ -64,7 +57,7 @@ func (r *restarter) ResetAndJoin(addr string) error {
 	}
 	held, stop := r.resolve(discovery.Meet(addr))
 	if stop != nil {
-		r.tasks.failAfterReply(stop)
+		r.tasks.FailAfterReply(stop)
 		return nil
 	}
 	if err := r.store.SetMeta(metaResetJoin, nil); err != nil { // a later reset must not use the address
@@ -74,7 +67,7 @@ func (r *restarter) ResetAndJoin(addr string) error {
 }
 
 func (r *restarter) FollowForced(next *ring.Map) error {
-	m := r.exec.ringMap()
+	m := r.primary().Map()
 	if m != nil && m.Cluster == next.Cluster { // it has already restarted with this map
 		return nil
 	}
@@ -86,25 +79,19 @@ func (r *restarter) FollowForced(next *ring.Map) error {
 	}
 	r.log.Warn("RING FORCE has removed lost members; restarting with the remaining ones",
 		"epoch", next.Epoch, "members", admin.Names(next.Members))
-	r.tasks.failAfterReply(ErrForced)
+	r.tasks.FailAfterReply(ErrForced)
 	return nil
 }
 
 // catchUp restarts a node that its cluster has outgrown with the cluster's map, unless its own has changed from the
 // given epoch. The next probe decides in that case.
 func (r *restarter) catchUp(next *ring.Map, epoch uint64) error {
-	x, unchanged := r.exec, false
-	x.tick(func(int64) {
-		if unchanged = x.member.Map().Epoch == epoch; unchanged {
-			x.service.refusal = ErrRolledBack.Error()
-		}
-	})
-	if !unchanged {
+	if !r.primary().RefuseAt(epoch, ErrRolledBack.Error()) {
 		return nil
 	}
 	r.log.Warn("the data directory went back in time, to before the cluster grew. The node restarts, and syncs with "+
 		"the others before it trusts its replicas", "epoch", next.Epoch, "members", admin.Names(next.Members))
-	if err := x.progress.markRolledBack(); err != nil {
+	if err := r.progress.markRolledBack(); err != nil {
 		return err
 	}
 	return cmp.Or(r.store.SetMeta(metaForced, next.Append(nil)), ErrRolledBack)

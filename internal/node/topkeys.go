@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"shoal/internal/catalog"
+	"shoal/internal/executor"
 	"shoal/internal/snapshot/online"
 	"shoal/internal/topkeys"
 	"shoal/ring"
@@ -13,15 +14,17 @@ import (
 // The node's side of the interfaces of package topkeys.
 
 // newTopKeys returns the part that ranks this node's keys, and the one that asks all nodes.
-func newTopKeys(e env, exec *executor, post courier, users *catalog.Users) (*topkeys.Responder, *topkeys.Cluster) {
+func newTopKeys(
+	e env, source executor.Snapshots, post courier, users *catalog.Users,
+) (*topkeys.Responder, *topkeys.Cluster) {
 	sampler := new(topkeys.Sampler)
-	own := topkeys.NewResponder(rankedNode{snapshotSource{exec}, users}, sampler)
+	own := topkeys.NewResponder(rankedNode{source, users}, sampler)
 	return own, &topkeys.Cluster{Members: rankedMembers{memberView{e.self.ID, post}, own}, Sampler: sampler}
 }
 
 // rankedNode implements topkeys.Node.
 type rankedNode struct {
-	snapshotSource
+	executor.Snapshots
 	*catalog.Users
 }
 

@@ -10,8 +10,8 @@ import (
 
 // vitals returns this node's load and health, for RING OVERVIEW.
 func (r *reporter) vitals() *admin.Vitals {
-	st, server := r.status(), r.exec.server
-	recent, rate := r.exec.meter.activity.Recent(r.clock.now(), server.Commands())
+	st, server := r.status(), r.server
+	recent, rate := r.meter.activity.Recent(r.clock.Now(), server.Commands())
 	v := &admin.Vitals{
 		Reaches: []string{}, OpsPerSecond: math.Round(10*rate) / 10,
 		P50: recent.Percentile(50), P99: recent.Percentile(99),
@@ -22,7 +22,7 @@ func (r *reporter) vitals() *admin.Vitals {
 		DiskFull: st.DiskFull, ClockOff: st.ClockOff, Unreadable: st.Unreadable, Refusal: st.Displaced,
 		DiskStalled: st.DiskStalled,
 	}
-	r.exec.locked(func() { v.OutOfMemory = r.exec.evictor.state.Short })
+	v.OutOfMemory = r.primary().IsShortOfMemory()
 	for _, keys := range st.ConflictKeys {
 		v.Conflicts += keys
 	}

@@ -2,7 +2,7 @@ package wire
 
 import "shoal/ring"
 
-// Part is a pure background state machine that runs alongside the coordinator. Package node and the simulator drive all
+// Part is a pure background state machine that runs alongside the coordinator. Package member drives all
 // Parts in the same way. now is in Unix milliseconds.
 type Part interface {
 	Up(now int64, peer ring.NodeID)                   // a peer connected

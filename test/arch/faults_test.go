@@ -9,13 +9,13 @@ import (
 // A page that cannot be loaded is a panic, and a panic on any goroutine ends the process. So each file that starts a
 // goroutine, in a package that can reach rows, is listed here with the boundary at which such a panic ends.
 var boundaries = map[string][]string{
-	"wire.Jobs.Start":           {"internal/node/jobs.go"},
-	"the Execute of a long run": {"internal/node/longscripts.go"},
-	"node.tasks.spawn": {
-		"internal/node/env.go", "internal/admin/switcher.go", "internal/snapshot/online/saver.go",
+	"wire.Jobs.Start":           {"internal/executor/jobs.go"},
+	"the Execute of a long run": {"internal/executor/longruns.go"},
+	"process.Tasks.Spawn": {
+		"internal/process/tasks.go", "internal/admin/switcher.go", "internal/snapshot/online/saver.go",
 	},
-	"node.guard": {
-		"internal/node/postpone.go", "internal/node/imports.go", "internal/transport/tcp/accept.go",
+	"executor.Executor.guard": {
+		"internal/executor/postpone.go", "internal/node/imports.go", "internal/transport/tcp/accept.go",
 		"internal/transport/tcp/peer.go", "internal/transport/tcp/transport.go", "resp/database_merging.go",
 	},
 	"the answer to a node's request": {

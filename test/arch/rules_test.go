@@ -22,7 +22,7 @@ var floors = [][]string{
 		"internal/sleep", "internal/invariant"},
 	{"internal/causal", "ring", "internal/rdb", "internal/conf", "internal/lua",
 		"internal/tool/migrate/spool", "internal/tool/verify"},
-	{"internal/types", "internal/lua/stdlib"},
+	{"internal/types", "internal/lua/stdlib", "internal/process"},
 	{"internal/wire", "internal/script", "internal/acl", "internal/transport/secure", "internal/snapshot",
 		"internal/tool/migrate/rewrite"},
 	{"internal/transport/loop", "internal/pubsub", "engine/format", "resp/plan", "resp/proto", "internal/topkeys",
@@ -35,6 +35,7 @@ var floors = [][]string{
 	{"engine", "handoff", "internal/webconsole", "internal/tool/migrate/compare", "internal/tool/migrate/scan"},
 	{"internal/member", "internal/stats", "internal/tool/migrate/follow"},
 	{"internal/discovery", "internal/admin"},
+	{"internal/executor"},
 	{"internal/node"},
 }
 
@@ -109,7 +110,7 @@ const maxColumns, tabColumns = 120, 4
 const maxFields = 25
 
 var (
-	smallStructs = []string{"coord", "internal/node"}
+	smallStructs = []string{"coord", "internal/executor", "internal/node"}
 	plainData    = []string{"coord.Config", "coord.Stats", "node.Options", "stats.Status"}
 )
 
@@ -145,7 +146,7 @@ var rules = []rule{
 	{"length", "a file has at most 600 lines", checkLength},
 	{"width", "a line has at most 120 columns", checkWidth},
 	{"condition", "an if or a switch hides no statement before its condition", checkConditions},
-	{"fields", "a struct of coord or node has at most 25 fields", checkFields},
+	{"fields", "a struct of coord, executor or node has at most 25 fields", checkFields},
 	{"owners", "a part holds no pointer to its owner", checkOwners},
 	{"faults", "a goroutine that can reach a paged row has a boundary for its faults", checkFaults},
 	{"sleep", "a test does not sleep", checkSleep},

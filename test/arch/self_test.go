@@ -41,7 +41,7 @@ var self = []struct {
 	breaks  string
 }{
 	{"faults", "a listed goroutine",
-		map[string]string{"internal/node/jobs.go": body("node", "go f()", "shoal/engine")}, ""},
+		map[string]string{"internal/executor/jobs.go": body("executor", "go f()", "shoal/engine")}, ""},
 	{"faults", "a goroutine without rows", map[string]string{"ring/gossip/a.go": body("gossip", "go f()")}, ""},
 	{"faults", "a new goroutine", map[string]string{"internal/node/a.go": body("node", "wg.Go(f)", "shoal/engine")},
 		"internal/node/a.go:5: starts a goroutine"},

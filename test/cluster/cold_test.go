@@ -31,7 +31,7 @@ func (s *slowReads) wrap(disk vfs.FS) vfs.FS {
 			return nil
 		}
 		switch stack := debug.Stack(); {
-		case bytes.Contains(stack, []byte("node.(*executor)")):
+		case bytes.Contains(stack, []byte("executor.(*Executor)")):
 			s.underLock.Add(1)
 		case bytes.Contains(stack, []byte("engine.(*readPool)")):
 			if held := s.held.Load(); held != nil {

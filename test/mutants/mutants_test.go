@@ -294,7 +294,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./antientropy", "TestASoleOwnerKeepsARowAfterATransientReadError",
 	},
 	{
-		"a node does not tell its peers that it has clients", "internal/node/tick.go",
+		"a node does not tell its peers that it has clients", "internal/executor/tick.go",
 		"if x.demand.busy {", "if false {",
 		"./test/cluster", "TestRepairIsThrottledWhilePeerHasClients",
 	},

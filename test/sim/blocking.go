@@ -225,7 +225,7 @@ func served(clients []*blockedClient, key string) bool {
 	return takers == 0 || woken > 0
 }
 
-// blockedClient is a client whose command found nothing and waits at its node, as in package node.
+// blockedClient is a client whose command found nothing and waits at its node, as in the executor.
 type blockedClient struct {
 	client   *client
 	code     types.Code

@@ -12,7 +12,7 @@
 //
 // # Nodes
 //
-// A node is composed as in package node. In each tick it processes a batch of inputs, ends the tick of its store, and
+// A node is composed as in the executor. In each tick it processes a batch of inputs, ends the tick of its store, and
 // only then sends frames and replies. Frames are encoded and decoded by package wire. Real disks, sockets and
 // goroutines are not simulated; test/cluster covers those.
 //

@@ -166,7 +166,7 @@ func (t *fieldTTLs) unreclaimed() *node {
 	return nil
 }
 
-// reclaimFields runs the writes that the garbage collector has asked for, as package node does.
+// reclaimFields runs the writes that the garbage collector has asked for, as the executor does.
 func (n *node) reclaimFields() {
 	list := n.Collector.Reclaims()
 	if bug(FieldReclaimedUnsynced) && n.w.rand.percent(2) {

@@ -12,7 +12,7 @@ import (
 	"shoal/ring"
 )
 
-// frontend holds the parts that package node puts between its clients and the coordinator, and drives them in the same
+// frontend holds the parts that the executor puts between its clients and the coordinator, and drives them in the same
 // order. Only the nodes of a world with a workload have one. It lasts for one boot.
 type frontend struct {
 	lister  *coord.Lister

@@ -85,7 +85,7 @@ func (w *World) setClock(n *node, drift int64) {
 	}
 }
 
-// drifted reports a clock jump to the state machines, as package node does.
+// drifted reports a clock jump to the state machines, as the executor does.
 func (n *node) drifted() {
 	n.Drift(n.now(), n.wall()-n.now())
 }

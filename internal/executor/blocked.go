@@ -1,0 +1,151 @@
+package executor
+
+import (
+	"shoal/coord"
+	"shoal/internal/causal"
+	"shoal/internal/durable"
+	"shoal/internal/member"
+	"shoal/internal/process"
+	"shoal/internal/types"
+	"shoal/internal/wire"
+)
+
+// blockedClient is a client in a blocking command such as BLPOP: see coord.Waiters. Its operation runs in the tick in
+// which its turn comes, in the order of the turns.
+type blockedClient struct {
+	id      uint64 // at the waiters
+	ops     []wire.Op
+	out     [1]wire.Result // of the operation that is running
+	running bool
+	leaving bool
+	turns   chan wire.Turn
+	last    wire.Turn // sent to the client once the tick's frames have left
+}
+
+// blockedClients holds a node's blocked clients. The executor's lock guards it and them.
+type blockedClients struct {
+	waiters *coord.Waiters
+	member  *member.Member
+	batches *batches
+	clock   *process.Clock
+	byID    map[uint64]*blockedClient
+	served  []*blockedClient // whose last turn has yet to be sent
+	fsyncs  *durable.Part    // for the clients in WAITAOF
+}
+
+func newBlockedClients(e env, m *member.Member, s *store, b *batches) blockedClients {
+	row := func(ref wire.Ref) (causal.Row, error) {
+		if ref, ok := m.Locate(ref.Key); ok {
+			return s.Look(ref)
+		}
+		return causal.Row{}, nil
+	}
+	return blockedClients{
+		waiters: coord.NewWaiters(e.self.ID, row, m.Nearest), fsyncs: newDurability(e, m, s),
+		member: m, batches: b, clock: e.clock, byID: map[uint64]*blockedClient{},
+	}
+}
+
+func (b *blockedClients) remove(now int64, c *blockedClient) {
+	b.waiters.Leave(now, c.id)
+	delete(b.byID, c.id)
+}
+
+// runTurns starts the operations whose turn has come, and reports whether there were any.
+func (b *blockedClients) runTurns(now int64) bool {
+	turns := b.waiters.Turns()
+	for _, t := range turns {
+		c := b.byID[t.ID]
+		if c == nil { // it has left
+			continue
+		}
+		if c.ops[t.Key].Code == 0 {
+			c.turns <- wire.Turn{Key: t.Key, ClientRuns: true}
+			continue
+		}
+		v := batchPool.Get().(*batch)
+		v.out, v.left, v.blocked = c.out[:], 1, c
+		c.running = true
+		b.member.Exec(now, b.batches.add(v), c.ops[t.Key:t.Key+1])
+	}
+	return len(turns) > 0
+}
+
+// settle handles the turns that have finished, and has the next ones chosen.
+func (b *blockedClients) settle() {
+	b.collectFinished()
+	b.waiters.Settle()
+}
+
+func (b *blockedClients) collectFinished() {
+	for _, c := range b.batches.turnsDone {
+		b.finishTurn(b.clock.Now(), c)
+	}
+	clear(b.batches.turnsDone)
+	b.batches.turnsDone = b.batches.turnsDone[:0]
+}
+
+// finishTurn serves a client, or has it wait on if its operation found nothing.
+func (b *blockedClients) finishTurn(now int64, c *blockedClient) {
+	r := c.out[0]
+	c.running, c.out[0] = false, wire.Result{}
+	if (r.Missed() || r.Refused()) && !c.leaving {
+		b.waiters.Missed(now, c.id, r.Refused())
+		return
+	}
+	b.remove(now, c)
+	c.last = wire.Turn{Result: r}
+	b.served = append(b.served, c)
+}
+
+// wake resumes all clients whose operations have finished, blocked or not.
+func (b *blockedClients) wake() {
+	b.batches.wake()
+	for _, c := range b.served {
+		c.turns <- c.last
+	}
+	clear(b.served)
+	b.served = b.served[:0]
+}
+
+// Waiting is a blocked client's registration. Its methods are those of resp.Waiting.
+type Waiting struct {
+	exec   *Executor
+	client blockedClient
+}
+
+// Wait blocks a client on some keys, with one operation for each. It returns nil if the client cannot wait.
+func (x *Executor) Wait(what types.Wait, ops []wire.Op) *Waiting {
+	h := &Waiting{x, blockedClient{ops: ops, turns: make(chan wire.Turn, 1)}}
+	c, all := &h.client, &x.blocked
+	x.tick(func(now int64) {
+		if !x.service.closed {
+			c.id = all.waiters.Wait(now, what)
+		}
+		if c.id != 0 {
+			all.byID[c.id] = c
+		}
+	})
+	if c.id == 0 {
+		return nil
+	}
+	return h
+}
+
+func (h *Waiting) Turns() <-chan wire.Turn { return h.client.turns }
+
+func (h *Waiting) Missed(refused bool) {
+	h.exec.tick(func(now int64) { h.exec.blocked.waiters.Missed(now, h.client.id, refused) })
+}
+
+func (h *Waiting) Leave() (running bool) {
+	c := &h.client
+	h.exec.tick(func(now int64) {
+		c.leaving = true
+		if !c.running {
+			h.exec.blocked.remove(now, c)
+		}
+		running = c.running || len(c.turns) > 0
+	})
+	return running
+}

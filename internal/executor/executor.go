@@ -1,0 +1,148 @@
+package executor
+
+import (
+	"log/slog"
+	"sync"
+
+	"shoal/engine"
+	"shoal/internal/member"
+	"shoal/internal/process"
+	"shoal/internal/pubsub"
+	"shoal/internal/transport/loop"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// Executor runs a member's state machines on a store, in ticks. Its methods are safe for concurrent use.
+type Executor struct {
+	// These fields do not change after Attach, and are safe to use without the lock.
+	env
+	loop     *loop.Loop // nil: every connection has its own goroutine
+	clients  Clients
+	observer Observer
+	stall    stallWatch
+	long     longRuns
+
+	// mu guards the fields below. Its holder never waits for anything but the disk.
+	mu      sync.Mutex
+	member  *member.Member
+	store   *store
+	service service
+	batches batches
+	inbox   frameBuffer
+	disk    diskWaits
+
+	ticks     tickState
+	timers    timers
+	postponed postponed
+	demand    demand
+
+	scans   scans
+	relay   relay
+	blocked blockedClients
+	evictor evictor
+	repairs repairLog
+	jobs    jobRunner
+}
+
+// env is what all parts of an Executor share. It does not change.
+type env struct {
+	opts  *Config
+	log   *slog.Logger
+	tasks *process.Tasks
+	clock *process.Clock
+	self  ring.Member
+}
+
+// service says whether the node takes operations.
+type service struct {
+	refusal string // why it refuses them; "" if it does not
+	closed  bool   // no more ticks will end
+	// leftKnownBy holds the members that know that this node has left the cluster; nil until it has.
+	leftKnownBy map[ring.NodeID]bool
+}
+
+// New returns an Executor whose Loop the RESP server and the transport can be built on. It cannot run until Attach.
+func New(cfg Config) *Executor {
+	x := &Executor{env: env{opts: &cfg, log: cfg.Log, tasks: cfg.Tasks, clock: cfg.Clock, self: cfg.Self}}
+	x.store = &store{Store: cfg.Store, MapStore: cfg.Maps, log: cfg.Log}
+	x.stall.store, x.stall.clock, x.stall.log = cfg.Store, cfg.Clock, cfg.Log
+	x.timers.hurry = make(chan struct{}, 1)
+	if !cfg.NoLoop {
+		x.loop = loop.New(x.endCycle)
+	}
+	return x
+}
+
+// Loop returns the event loop that ends the Executor's ticks, or nil. The caller closes it after Close.
+func (x *Executor) Loop() *loop.Loop { return x.loop }
+
+// Attach creates the state machines, and connects them to their outputs. cfg has their settings, and the Executor adds
+// what concerns itself. send transmits a frame to a peer, and must not block.
+func (x *Executor) Attach(cfg member.Config, clients Clients, observer Observer, send func(ring.NodeID, []byte)) {
+	x.clients, x.observer = clients, observer
+	topics := pubsub.NewRelay(x.self.ID, uint64(x.store.Incarnation()))
+	x.long.evaluator = clients.NewEvaluator(topics, x.evictor.scriptShortage)
+	m := x.newMember(cfg, send)
+	x.member = m
+	x.evictor = newEvictor(x.env, m, x.store, &x.batches, clients)
+	x.attachDisk(&cfg)
+	x.scans = newScans(&cfg, x.store, m.Syncer.InSync)
+	x.relay = relay{
+		env: x.env, member: m, store: x.store, clients: clients,
+		topics: topics, barriers: map[uint64]chan struct{}{}, conflicts: newConflictWatch(x.env, m, x.store, observer),
+	}
+	x.blocked = newBlockedClients(x.env, m, x.store, &x.batches)
+	x.repairs = newRepairLog(x.env, m, x.store, observer)
+	x.jobs = jobRunner{env: x.env, member: m, tick: x.tick, running: &x.long.running}
+	for _, part := range []wire.Part{x.scans.lister, x.relay.topics, x.blocked.waiters, x.blocked.fsyncs} {
+		m.AddPart(part)
+	}
+	x.store.written, x.store.ringMap = x.blocked.waiters.Changed, m.Map
+	x.store.changes.tracked, x.store.changes.writer = clients.Tracks, m.Writer
+	x.evictor.configure(x.clock.Now())
+	x.configureMember(x.clock.Now())
+	x.readUptime(x.clock.Now())
+	m.Drift(x.clock.Now(), x.clock.Wall()-x.clock.Now())
+}
+
+func (x *Executor) newMember(cfg member.Config, send func(ring.NodeID, []byte)) *member.Member {
+	cfg.Installed, cfg.Removed = x.onInstalled, x.onRemoved
+	cfg.Coord.Scripts, cfg.Coord.Keys, cfg.Coord.LongRuns = x.long.evaluator, x.store, maxLongRuns()
+	cfg.Coord.Prewrite, cfg.Coord.Miscounts = x.store.Prewrite, x.store.Holes.Miscounts
+	cfg.StrongStore = strongStore{x.store}
+	cfg.Frames.Emit = func(to ring.NodeID, frame []byte) {
+		x.ticks.framesSent++
+		send(to, frame)
+	}
+	return member.New(cfg, x.store)
+}
+
+// attachDisk starts the loader, and has the member use it.
+func (x *Executor) attachDisk(cfg *member.Config) {
+	x.disk = diskWaits{
+		member: x.member, batches: &x.batches, service: &x.service,
+		maxWait:  diskWaitTimeouts * x.opts.Timeout.Milliseconds(),
+		fullSync: cfg.FullSync, syncEntries: cfg.Sync.MaxEntries,
+		spare: new(engine.Wait), peers: map[ring.NodeID]*peerBacklog{},
+	}
+	x.disk.loader = x.store.StartLoader(func() {
+		if x.loop.Running() { // it resumes them in endCycle, and need not compete for the lock
+			x.loop.Kick()
+		} else {
+			x.tick(x.disk.resume)
+		}
+	})
+	x.member.Coord.Disk.Use(engine.NewMisses(x.disk.loader, func(miss uint64, failed bool) {
+		x.member.Coord.Disk.Loaded(x.disk.now, miss, failed)
+	}))
+	x.member.UseLoader(memberLoader{&x.disk})
+}
+
+// locked runs f under the lock, outside any tick. f must not produce frames or results, because nothing would send
+// them.
+func (x *Executor) locked(f func()) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	f()
+}

@@ -1,0 +1,42 @@
+package executor
+
+import (
+	"shoal/internal/causal"
+	"shoal/internal/wire"
+)
+
+// These methods inject faults for tests of repair.
+
+// LoseRow drops this node's replica of a key.
+func (x *Executor) LoseRow(key []byte) {
+	x.tick(func(int64) {
+		if ref := wire.RefOf(x.member.Map(), key); x.store.Replica(ref.Partition) != nil {
+			x.store.Lose(ref)
+		}
+	})
+}
+
+// CorruptRow flips a bit in this node's replica of a key.
+func (x *Executor) CorruptRow(key []byte) (err error) {
+	x.tick(func(int64) {
+		if ref := wire.RefOf(x.member.Map(), key); x.store.Replica(ref.Partition) != nil {
+			err = x.store.Corrupt(ref)
+		}
+	})
+	return err
+}
+
+// ForgetLog trims the log of every replica up to the first gap in its clock, as if the log had reached its size limit.
+func (x *Executor) ForgetLog() {
+	x.tick(func(int64) {
+		for _, p := range x.member.MergingPartitions(x.store.Partitions()) {
+			var to causal.Vector
+			for _, e := range x.store.Replica(p).Clock.Entries() {
+				if e.Base > 0 {
+					to = append(to, causal.Dot{Actor: e.Actor, Seq: e.Base})
+				}
+			}
+			x.store.Trim(p, to)
+		}
+	})
+}

@@ -1,0 +1,56 @@
+package executor
+
+import (
+	"slices"
+
+	"shoal/internal/transport/tcp"
+	"shoal/internal/wire"
+)
+
+// frameBuffer holds the frames received in a tick, and the messages decoded from them. It is reused after the tick,
+// unless something still points into it.
+type frameBuffer struct {
+	decoder wire.Decoder
+	chunk   []byte // bytes of frames, one after another
+	lasting bool   // a result handed to a client points into it
+}
+
+// frameChunk is the size of a chunk in bytes. It fits the frames of most ticks, and any frame that is copied.
+const frameChunk = tcp.FragmentSize
+
+// take copies a frame, unless it is large and therefore ours to keep (see tcp.Config), and decodes it. The messages are
+// valid until release.
+func (m *frameBuffer) take(frame []byte) (wire.Header, []wire.Message, error) {
+	if len(frame) <= tcp.FragmentSize {
+		if cap(m.chunk)-len(m.chunk) < len(frame) {
+			m.chunk = make([]byte, 0, frameChunk) // what is in the old one stays there
+		}
+		at := len(m.chunk)
+		m.chunk = append(m.chunk, frame...)
+		frame = slices.Clip(m.chunk[at:])
+	}
+	h, msgs, err := m.decoder.Decode(frame)
+	for i := range msgs {
+		r := msgs[i].Result
+		m.lasting = m.lasting || r != nil && r.Value != nil
+	}
+	return h, msgs, err
+}
+
+// release ends the tick. retained says that a state machine still holds the decoded messages. Only the part in use is
+// left to the garbage collector, because nearly every tick has one when operations are forwarded.
+func (m *frameBuffer) release(retained bool) {
+	if retained || m.lasting {
+		m.chunk, m.lasting = m.chunk[len(m.chunk):], false
+	}
+	if retained {
+		m.decoder.Detach()
+	}
+	if poison {
+		for i := range m.chunk {
+			m.chunk[i] = 0xdb
+		}
+	}
+	m.chunk = m.chunk[:0]
+	m.decoder.Reset()
+}

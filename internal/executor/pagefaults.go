@@ -1,0 +1,17 @@
+package executor
+
+import (
+	"shoal/internal/causal"
+)
+
+// guard runs f under the lock, which the caller holds. It is the last boundary for a page that cannot be loaded: see
+// causal.Try. Nothing tells what f has left half done, so the node sends nothing more, and stops.
+func (x *Executor) guard(f func()) {
+	if fault := causal.Try(f); fault != nil {
+		x.service.closed, x.service.refusal = true, "this node is stopping, because it cannot read its disk"
+		x.tasks.FailAtPage(fault)
+		x.batches.abandon()
+		x.blocked.wake()
+		x.kickLoop()
+	}
+}

@@ -1,0 +1,5 @@
+//go:build !poison
+
+package executor
+
+const poison = false

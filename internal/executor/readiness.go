@@ -1,0 +1,84 @@
+package executor
+
+import (
+	"cmp"
+	"fmt"
+
+	"shoal/internal/member"
+	"shoal/internal/strong"
+	"shoal/ring"
+)
+
+// Refusal says why the node refuses operations or is about to; "" if it does not.
+func (x *Executor) Refusal() string {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.service.closed || x.member.Coord.Election.Resigned() {
+		return "the node is stopping"
+	}
+	return x.service.refusal
+}
+
+// Backlog says what a node with a ring map waits for before it is ready for the first time; "" if nothing. uptime is in
+// ms.
+func (x *Executor) Backlog(uptime int64) string {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	m := x.member
+	return cmp.Or(describeBacklog(m.Backlog(x.clock.Now()), x.opts.NameOf),
+		describeMissingQuorum(m.Map(), x.self.ID, m.WriteQuorum(), m.Connected),
+		describeStrongBacklog(m.Map(), x.self.ID, m.Strong.Statuses(), uptime))
+}
+
+// describeBacklog says what the replicas wait for; "" if nothing.
+func describeBacklog(b member.Backlog, nameOf func(ring.NodeID) string) string {
+	if b.Behind == 0 {
+		return ""
+	}
+	why := fmt.Sprintf("%d of %d replicas are still syncing with the other nodes", b.Behind, b.Replicas)
+	if b.Awaited != 0 {
+		why += fmt.Sprintf(`; %s cannot be reached: start it, or run "shoal ring forget %[1]s" if it is gone for good`,
+			nameOf(b.Awaited))
+	}
+	return why
+}
+
+// describeMissingQuorum says why the node cannot reach a write quorum; "" if it can.
+func describeMissingQuorum(m *ring.Map, self ring.NodeID, w int, connected func(ring.NodeID) bool) string {
+	members, reachable := 0, 0
+	for _, x := range m.Members {
+		if x.State != ring.Lost {
+			members++
+		}
+		if x.ID == self || connected(x.ID) {
+			reachable++
+		}
+	}
+	if need := min(w, m.N, members); reachable < need {
+		return fmt.Sprintf("only %d of %d members can be reached, and a write needs %d: see the log for the cause",
+			reachable, members, need)
+	}
+	return ""
+}
+
+// leaderPatience is for how many ms after its start a node is not ready while a strong database has no leader. Without
+// that limit, one database that has lost its majority would keep every restarted node away from clients.
+const leaderPatience = 30_000
+
+// describeStrongBacklog says what the strong databases wait for before this node is ready; "" if nothing. A standalone
+// cluster always needs a leader for database 0. uptime is in ms.
+func describeStrongBacklog(m *ring.Map, self ring.NodeID, statuses []strong.Status, uptime int64) string {
+	modes := m.Modes()
+	for _, s := range statuses {
+		switch owner := m.Position(m.Home(s.DB), self) >= 0; {
+		case modes[s.DB].Mode != ring.Strong:
+		case s.Leader == 0 && s.DB != 0 && uptime >= leaderPatience:
+		case s.Leader == 0 || s.Role == strong.Leader && !s.Serving:
+			return fmt.Sprintf(`strong database %d cannot take writes yet: start a majority of its replicas, and see `+
+				`"shoal strong status"`, s.DB)
+		case owner && s.Role != strong.Leader && s.Role != strong.Follower:
+			return fmt.Sprintf(`the replica of strong database %d does not vote yet: see "shoal strong status"`, s.DB)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,92 @@
+package executor
+
+import (
+	"strconv"
+	"sync"
+
+	"shoal/internal/member"
+	"shoal/internal/pubsub"
+	"shoal/internal/types"
+	"shoal/ring"
+)
+
+// relay carries pub/sub messages between nodes, and tells clients about keys: keyspace events, and the invalidations of
+// CLIENT TRACKING. The executor's lock guards it.
+type relay struct {
+	env
+	member  *member.Member
+	store   *store
+	clients Clients
+
+	// delivering keeps a publisher's messages in order when they arrive on two connections. It is taken before the
+	// executor's lock.
+	delivering sync.Mutex
+
+	conflicts *conflictWatch
+
+	topics *pubsub.Relay
+	// A barrier is closed once all peers know this node's subscriptions.
+	barriers    map[uint64]chan struct{}
+	lastBarrier uint64
+	covered     []bool // by partition, the last result of SeesAllWrites; nil while no client tracks keys
+}
+
+// publishEvents publishes the keyspace events and conflicts of this tick, and the messages of its scripts.
+func (r *relay) publishEvents(events []types.KeyEvent) {
+	wanted := r.topics.Setting().Events
+	for _, ref := range r.member.Collector.ExpiredKeys() {
+		// Every owner sees the key expire, but only one publishes the event.
+		if wanted&types.ExpiredEvents != 0 && r.member.Coord.Election.Leads(ref.Partition) {
+			events = append(events, types.KeyEvent{
+				Key: ref.Key, Event: types.Event{Class: types.ExpiredEvents, Name: "expired"},
+			})
+		}
+	}
+	send := func(m pubsub.Message) {
+		r.topics.Publish(m)
+		r.clients.Deliver(m)
+	}
+	r.conflicts.announce(r.topics, send)
+	if len(events) == 0 || r.topics.NoSubscribers() {
+		return
+	}
+	publish := func(channel string, body []byte) { send(pubsub.Message{Channel: []byte(channel), Body: body}) }
+	for _, e := range events {
+		if m, ok := pubsub.ScriptMessage(e); ok {
+			send(m)
+			continue
+		}
+		db, key := ring.DatabaseOf(e.Key)
+		if e.Name == "restore" && r.member.Map().Modes()[db].Mode.Switching() { // the key has only been copied
+			continue
+		}
+		if wanted&types.ByKey != 0 {
+			publish("__keyspace@"+strconv.Itoa(db)+"__:"+string(key), []byte(e.Name))
+		}
+		if wanted&types.ByEvent != 0 {
+			publish("__keyevent@"+strconv.Itoa(db)+"__:"+e.Name, key)
+		}
+	}
+}
+
+// behindBrokenLink reports whether a node is reached only through another one.
+func (r *relay) behindBrokenLink(id ring.NodeID) bool {
+	via := r.topics.Via(id)
+	return via != 0 && via != id
+}
+
+// releaseConfirmed closes the barriers that all peers have confirmed.
+func (r *relay) releaseConfirmed() {
+	for _, token := range r.topics.Confirmed() {
+		close(r.barriers[token])
+		delete(r.barriers, token)
+	}
+}
+
+// releaseAll closes every barrier, at shutdown.
+func (r *relay) releaseAll() {
+	for _, barrier := range r.barriers {
+		close(barrier)
+	}
+	clear(r.barriers)
+}

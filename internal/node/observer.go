@@ -1,0 +1,40 @@
+package node
+
+import (
+	"shoal/internal/conflict"
+	"shoal/internal/transport/tcp"
+	"shoal/ring"
+)
+
+// observer passes an executor's events to the parts that keep them for the whole node. It implements executor.Observer.
+type observer struct {
+	env
+	transport *tcp.Transport
+	book      *addressBook
+	progress  *progressKeeper
+	meter     *meter
+	conflicts *conflictLog
+	resolver  *resolver
+	losses    *losses
+}
+
+func (o *observer) Installed(m *ring.Map) {
+	o.transport.RequireLevel(m.Level())
+	o.book.install(m)
+}
+
+func (o *observer) Stored(position uint64) { o.progress.position.Store(position) }
+
+func (o *observer) TimersFired(syncedRows int64) { o.meter.record(syncedRows) }
+
+func (o *observer) Conflicts(p ring.Partition, key []byte, found []conflict.Conflict, wall int64, leads bool) {
+	o.conflicts.add(key, found, wall)
+	o.resolver.found(p, key, leads)
+}
+
+// Lost leaves out an isolated copy. It starts without the partitions that its original did not own, which is no loss.
+func (o *observer) Lost(partitions []ring.Partition) {
+	if !o.opts.Isolated || len(o.book.current.Load().Members) > 1 {
+		o.losses.record(o.clock.Wall(), partitions)
+	}
+}

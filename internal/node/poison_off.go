@@ -1,5 +1,0 @@
-//go:build !poison
-
-package node
-
-const poison = false
