@@ -45,10 +45,10 @@ func inBothModes(t *testing.T, test func(t *testing.T, w *world, mode func(*node
 func TestANewClusterHasTheLatestLevelEvenWhileMembersAreDown(t *testing.T) {
 	inBothModes(t, func(t *testing.T, w *world, mode func(*node.Options)) {
 		n1, n2, n3 := w.three(mode)
-		if epoch := n1.status().Epoch; epoch != 1 {
-			t.Fatalf("the cluster is at epoch %d", epoch)
-		}
 		wantLevel(t, ring.LatestLevel, n1, n2, n3)
+		if strings.Contains(w.logs.String(), "all members support a higher feature level") {
+			t.Fatal("the cluster began at a lower level")
+		}
 		n2.stop()
 		n3.stop()
 		n1.kill()

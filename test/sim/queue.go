@@ -125,7 +125,7 @@ func (q *queue) fault() {
 	w.cutLink(n, peer, until, w.rand.below(3))
 }
 
-// ticked stops a node that has handed over its partitions, as package node does on SIGTERM.
+// ticked stops a node that has handed over its partitions, as the executor does on SIGTERM.
 func (q *queue) ticked(n *node) {
 	if n != q.stopping || !n.Coord.Election.Resigned() || !n.Coord.Election.HandedOver() {
 		return
