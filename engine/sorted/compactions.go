@@ -19,6 +19,8 @@ type compactions struct {
 	over    bool
 	paused  bool
 	again   *time.Timer
+
+	retryAt time.Time // no compaction starts before then
 }
 
 const lookAgain = 100 * time.Millisecond
@@ -69,7 +71,7 @@ func (c *compactions) begin(waits bool) bool {
 	if c.paused {
 		return false
 	}
-	if c.running < c.db.GetAllowedWithoutPermission() {
+	if c.running < c.db.GetAllowedWithoutPermission() && !time.Now().Before(c.retryAt) {
 		c.running++
 		return true
 	}
@@ -77,6 +79,14 @@ func (c *compactions) begin(waits bool) bool {
 		c.again.Reset(lookAgain)
 	}
 	return false
+}
+
+// failed delays the next compaction. Pebble would repeat the failed one at once, and on a full or broken disk it would
+// keep a processor busy with that.
+func (c *compactions) failed() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.retryAt = time.Now().Add(lookAgain)
 }
 
 // pause stops or resumes the starting of compactions.

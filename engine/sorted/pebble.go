@@ -28,7 +28,10 @@ func (x *Store) options(cacheBytes int64, openTables int) *pebble.Options {
 		LBaseMaxBytes:         64 << 20,
 		Logger:                pebbleLog{x},
 		EventListener: &pebble.EventListener{
-			BackgroundError: func(err error) { x.log.Error("background flush or compaction failed", "error", err) },
+			BackgroundError: func(err error) {
+				x.compactions.failed()
+				x.log.Error("background flush or compaction failed", "error", err)
+			},
 			// Without this handler, Pebble exits the process. With it, the read returns ErrUnreadable.
 			DataCorruption: func(info pebble.DataCorruptionInfo) {
 				x.Corruption.Count()
