@@ -230,7 +230,7 @@ func TestASoleOwnerAsksAllFormerOwnersBeforeDroppingAKey(t *testing.T) {
 	h.joins(0, 2)
 	h.advance(h.now + 5000)
 	h.lose = nil
-	h.until("the row is mended", func() bool { return !h.nodes[0].disk.live[0].corrupted[h.keys[0]] })
+	h.until("the row is repaired", func() bool { return !h.nodes[0].disk.live[0].corrupted[h.keys[0]] })
 	if r := h.do(0, opGet); string(r.result.Value) != written.value {
 		t.Fatalf("the key is %q", r.result.Value)
 	}
