@@ -124,6 +124,10 @@ var plantedBugs = []struct {
 	{"recover without deleting unreadable rows", []edit{
 		{"recovery.go", "if d.damaged {", "if d.damaged && !BUG {"},
 	}},
+	{"take an entry for applied that a corrupt row has stopped halfway", []edit{
+		{"apply.go", "if (fault != nil || errors.Is(err, causal.ErrUnreadable)) &&",
+			"if BUG && errors.Is(err, causal.ErrUnreadable) { err = nil }; RIGHT"},
+	}},
 
 	// The rest are bugs in the wiring.
 	{"answer a split batch by the indexes of its parts", []edit{
