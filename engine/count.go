@@ -14,7 +14,8 @@ type counts struct {
 	rows       int64
 	bytes      int64 // size of the rows, as in Stats
 	tombstones int64 // rows with tombstones and no value
-	data       int64 // bytes of rows with a value
+	data       int64 // bytes of rows with a value, until Expire finds that the last one has expired
+	queued     int64 // the earliest time under which counters.due has the partition; 0: none
 	values     map[int]int64
 	fieldTTLs  byDatabase // hashes with a field that has a TTL
 	conflicts  byDatabase
@@ -30,16 +31,20 @@ type liveCounts struct {
 	// Rows whose last value expires: at holds their number for each expiry time after settled. A time whose count fell
 	// to zero may stay in the heap for a while.
 	expiring int64
-	at       map[int64]int32
+	at       map[int64]amount
 	times    timeHeap
 	settled  int64
 	ends     int64 // sum of the expiry times, modulo 2^64
 	expired  int64 // rows that expired since the last call of Expired
+	freed    int64 // bytes of expired rows that Expire has yet to subtract
 
 	// leaving is an expiry time whose number in at is one too high, or 0. A write removes a row and then adds its
 	// successor, usually with the same expiry time, which then costs no access to at or times.
-	leaving int64
+	leaving, leavingBytes int64
 }
+
+// amount is a number of rows and their bytes.
+type amount struct{ rows, bytes int64 }
 
 func (c *counts) add(s summary, all *counters)    { c.change(s, 1, all) }
 func (c *counts) remove(s summary, all *counters) { c.change(s, -1, all) }
@@ -49,8 +54,11 @@ func (c *counts) change(s summary, by int64, all *counters) {
 		c.tombstones += by
 		all.tombstones.Add(by)
 	}
-	c.data += by * s.bytes
-	all.data += by * s.bytes
+	if s.until > c.settled {
+		c.data += by * s.bytes
+		all.data += by * s.bytes
+		c.queue(s.until, all)
+	}
 	if s.values > 1 {
 		if c.values == nil {
 			c.values = map[int]int64{}
@@ -68,7 +76,7 @@ func (c *counts) change(s summary, by int64, all *counters) {
 	if s.until != forever && s.until > c.settled && s.until <= all.now() {
 		c.expired -= by
 	}
-	c.count(s.until, by)
+	c.count(s.until, by, s.bytes)
 	if s.database > 0 && s.until > 0 {
 		if c.databases == nil {
 			c.databases = map[int]*liveCounts{}
@@ -76,7 +84,7 @@ func (c *counts) change(s summary, by int64, all *counters) {
 		if c.databases[s.database] == nil {
 			c.databases[s.database] = &liveCounts{settled: c.settled}
 		}
-		c.databases[s.database].count(s.until, by)
+		c.databases[s.database].count(s.until, by, 0)
 	}
 }
 
@@ -94,44 +102,44 @@ func (m *byDatabase) add(db int, by int64) {
 }
 
 // count adjusts the number of rows whose last value expires at until. An until of 0 means that they have no value.
-func (c *liveCounts) count(until, by int64) {
+func (c *liveCounts) count(until, by, bytes int64) {
 	switch {
 	case until == forever:
 		c.lasting += by
 	case until > c.settled:
-		c.expire(until, by)
+		c.expire(until, by, bytes)
 	}
 }
 
-func (c *liveCounts) expire(at, by int64) {
+func (c *liveCounts) expire(at, by, bytes int64) {
 	c.expiring += by
 	c.ends += at * by
 	switch {
-	case by == 1 && at == c.leaving:
+	case by == 1 && at == c.leaving && bytes == c.leavingBytes:
 		c.leaving = 0
 	case by == -1:
 		c.applyLeaving()
-		c.leaving = at
+		c.leaving, c.leavingBytes = at, bytes
 	default:
-		c.countAt(at, by)
+		c.countAt(at, by, bytes)
 	}
 }
 
 // applyLeaving makes at exact.
 func (c *liveCounts) applyLeaving() {
 	if c.leaving != 0 {
-		c.countAt(c.leaving, -1)
+		c.countAt(c.leaving, -1, c.leavingBytes)
 		c.leaving = 0
 	}
 }
 
-func (c *liveCounts) countAt(at, by int64) {
+func (c *liveCounts) countAt(at, by, bytes int64) {
 	if c.at == nil {
-		c.at = map[int64]int32{}
+		c.at = map[int64]amount{}
 	}
 	n, known := c.at[at]
-	n += int32(by)
-	if n == 0 {
+	n = amount{n.rows + by, n.bytes + by*bytes}
+	if n.rows == 0 {
 		delete(c.at, at)
 		return
 	}
@@ -155,7 +163,8 @@ func (c *liveCounts) live(now int64) int64 {
 	c.applyLeaving()
 	for len(c.times) > 0 && c.times[0] <= now {
 		at := heap.Pop(&c.times).(int64)
-		n := int64(c.at[at])
+		n := c.at[at].rows
+		c.freed += c.at[at].bytes
 		c.expiring, c.ends, c.expired = c.expiring-n, c.ends-n*at, c.expired+n
 		delete(c.at, at)
 	}
@@ -241,8 +250,61 @@ func (s *reader) Expired(p ring.Partition, now int64) int64 {
 	return n
 }
 
-// Data returns the size in bytes of all rows that hold a value, including their names, whether in memory or not. A
-// limit on data applies to this number. Expired values count until they are garbage-collected or replaced.
+// Expire takes the rows whose last value has expired at now (unix ms) out of Data. It visits only the partitions that
+// have such rows.
+func (s *reader) Expire(now int64) {
+	all := &s.stats
+	for len(all.due) > 0 && all.due[0].at <= now {
+		due := heap.Pop(&all.due).(dueCounts)
+		c := due.counts
+		if due.at != c.queued {
+			continue
+		}
+		c.live(now)
+		c.data -= c.freed
+		all.data -= c.freed
+		c.freed, c.queued = 0, 0
+		if len(c.times) > 0 {
+			c.queue(c.times[0], all)
+		}
+	}
+}
+
+// NextExpiry returns a time (unix ms) before which Expire has nothing to do.
+func (s *reader) NextExpiry() int64 {
+	if len(s.stats.due) == 0 {
+		return forever
+	}
+	return s.stats.due[0].at
+}
+
+// queue makes Expire visit the partition at a time, or earlier.
+func (c *counts) queue(at int64, all *counters) {
+	if at != forever && (c.queued == 0 || at < c.queued) {
+		c.queued = at
+		heap.Push(&all.due, dueCounts{at, c})
+	}
+}
+
+type dueCounts struct {
+	at     int64
+	counts *counts
+}
+
+type dueHeap []dueCounts
+
+func (h dueHeap) Len() int           { return len(h) }
+func (h dueHeap) Less(i, j int) bool { return h[i].at < h[j].at }
+func (h dueHeap) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
+func (h *dueHeap) Push(x any)        { *h = append(*h, x.(dueCounts)) }
+func (h *dueHeap) Pop() any {
+	last := (*h)[len(*h)-1]
+	*h = (*h)[:len(*h)-1]
+	return last
+}
+
+// Data returns the size in bytes of all rows that hold a live value as of the last Expire, including their names,
+// whether in memory or not. A limit on data applies to this number.
 func (s *reader) Data() int64 { return s.stats.data }
 
 // CountSlot returns the exact number of keys in a slot that have a visible value at now. It examines all of the

@@ -43,12 +43,13 @@ func checkCounts(t *testing.T, s *Store, p ring.Partition, now int64) {
 		if db, _ := ring.DatabaseOf(row.Key); row.State.Visible(now) != nil {
 			databases[db]++
 		}
-		if summarize(row.State).values > 0 {
+		if summarize(row.State).until > now {
 			data += int64(format.KeyAt + len(row.Key) + format.KeyEnd + len(row.State.Append(nil)))
 		}
 		return true
 	}))
-	if s.Data() != data {
+	s.Expire(now)
+	if s.Data() != data || s.Sampler().Bytes(p) != data {
 		t.Fatalf("at %d: %d bytes of data are counted, the rows say %d", now, s.Data(), data)
 	}
 	for db := range ring.Databases {

@@ -27,13 +27,13 @@ import (
 //	  number of counts of values, per count: values, rows
 //	  live counts, number of databases other than 0, per database: number, its live counts
 //	  and by database, as a number of pairs and the pairs: hashes with field TTLs; keys in conflict
-//	live counts: settled, lasting, number of expiries, per expiry: its distance from settled (ms), rows
+//	live counts: settled, lasting, number of expiries, per expiry: its distance from settled (ms), rows, bytes
 //
 // all of it unsigned varints.
 const (
 	countsFile = "counts"
 	// The name under which the file is sealed. It rejects files of earlier versions, which counted differently.
-	countsSeal = "counts, with data, bytes, large collections from 24 elements on, databases and conflicts"
+	countsSeal = "counts, with live data, bytes, large collections from 24 elements on, databases and conflicts"
 )
 
 // scanAtMost is the number of rows up to which Open scans even if it has saved counters. The scan loads a small store
@@ -64,7 +64,7 @@ func (s *Store) saveCounts() error {
 }
 
 func (c *counts) append(b []byte) []byte {
-	for _, n := range []int64{c.rows, c.bytes, c.tombstones, c.data} {
+	for _, n := range []int64{c.rows, c.bytes, c.tombstones, c.data - c.freed} {
 		b = binary.AppendUvarint(b, uint64(n))
 	}
 	b = binary.AppendUvarint(b, uint64(len(c.values)))
@@ -94,7 +94,8 @@ func (c *liveCounts) append(b []byte) []byte {
 	b = binary.AppendUvarint(b, uint64(len(c.at)))
 	for at, n := range c.at {
 		b = binary.AppendUvarint(b, uint64(at-c.settled))
-		b = binary.AppendUvarint(b, uint64(n))
+		b = binary.AppendUvarint(b, uint64(n.rows))
+		b = binary.AppendUvarint(b, uint64(n.bytes))
 	}
 	return b
 }
@@ -187,10 +188,10 @@ func (c *liveCounts) read(r *binread.Reader) {
 	if n == 0 {
 		return
 	}
-	c.at, c.times = make(map[int64]int32, n), make(timeHeap, 0, n)
+	c.at, c.times = make(map[int64]amount, n), make(timeHeap, 0, n)
 	for range n {
 		at, rows := c.settled+readNumber(r), readNumber(r)
-		c.at[at] = int32(rows)
+		c.at[at] = amount{rows, readNumber(r)}
 		c.times = append(c.times, at)
 		c.expiring += rows
 		c.ends += at * rows

@@ -155,6 +155,7 @@ func (s *opening) takeCounts() bool {
 	for i := range saved.partitions {
 		p := &saved.partitions[i]
 		s.replicas.of(p.p).counts = p.counts
+		s.replicas.of(p.p).counts.queue(1, &s.stats)
 		s.replicas.of(p.p).dead.forget()
 		s.stats.rows.Add(p.counts.rows)
 		s.stats.bytes.Add(p.counts.bytes)

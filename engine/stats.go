@@ -19,6 +19,7 @@ type counters struct {
 	withValues                           [maxSiblings + 1]atomic.Int64
 
 	data int64        // accessed only by the store's caller
+	due  dueHeap      // partitions by their next expiry; likewise
 	now  func() int64 // see Options
 }
 

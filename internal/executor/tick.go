@@ -112,6 +112,7 @@ func (x *Executor) commit() {
 		x.member.StartCombined(x.beginPart())
 	}
 	now := x.clock.Now()
+	x.store.Expire(now + x.member.Clock.Ahead())
 	x.evictor.evict(now)
 	x.configureMember(now)
 	x.member.Flush(now)
@@ -137,7 +138,7 @@ func (x *Executor) commit() {
 	x.startWaitFsync()
 	x.schedulePostponed()
 	x.blocked.wake()
-	x.timers.stirred = x.timers.stirred || x.evictor.busy() || x.blocked.fsyncs.Waits.Busy()
+	x.timers.stirred = x.timers.stirred || x.evictor.busy() || x.blocked.fsyncs.Waits.Busy() || x.awaitsExpiry(now)
 	x.endIdle()
 	x.scans.deliver()
 	x.relay.releaseConfirmed()
@@ -175,4 +176,9 @@ func (x *Executor) sendHeader() {
 			x.member.Send(peer.ID, wire.Message{Kind: wire.MsgMap})
 		}
 	}
+}
+
+// awaitsExpiry reports whether the node is out of memory and a key expires before idle timers would fire.
+func (x *Executor) awaitsExpiry(now int64) bool {
+	return x.evictor.state.Short && x.store.NextExpiry() <= now+x.member.Clock.Ahead()+idleAfter.Milliseconds()
 }
