@@ -211,7 +211,7 @@ func runDebugPopulate(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	if len(args) > 4 {
 		size, sized = types.ParseInt(args[4])
 	}
-	if !ok || !sized || count < 0 || size < 0 || size > c.settings.MaxBulk.Load() {
+	if !ok || !sized || count < 0 || size < 0 || size > c.settings.MaxBulk() {
 		w.Error(errNotInteger)
 		return
 	}

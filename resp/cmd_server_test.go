@@ -113,7 +113,7 @@ func TestConfig(t *testing.T) {
 		{"CONFIG GET save", `["save" ""]`},
 		{"CONFIG GET appendonly", `["appendonly" "yes"]`},
 		{"CONFIG GET appendfsync dir shoal-?", `["appendfsync" "always" "dir" "/data" "shoal-w" "2"]`},
-		{"CONFIG GET PROTO*", `["proto-max-bulk-len" "67108864"]`},
+		{"CONFIG GET PROTO*", `["proto-max-bulk-len" "536870912"]`},
 		{"CONFIG GET max[cm]* maxmemory", `["maxclients" "10000" "maxmemory" "0" "maxmemory-clients" "268435456" ` +
 			`"maxmemory-policy" "noeviction" "maxmemory-samples" "5"]`},
 		{"CONFIG GET nosuch", "[]"},
@@ -151,7 +151,7 @@ func TestConfig(t *testing.T) {
 		{"CONFIG SET requirepass secret protected-mode no", "+OK"},
 		{"CONFIG GET requirepass", `["requirepass" "secret"]`},
 	})
-	if s.Settings().MaxBulk.Load() != 2<<20 || s.Settings().ProtectedMode.Load() {
+	if s.Settings().MaxBulk() != 2<<20 || s.Settings().ProtectedMode.Load() {
 		t.Error("CONFIG SET changed nothing")
 	}
 }

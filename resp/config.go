@@ -117,7 +117,6 @@ func changeable(srv *Server) parameterList {
 			notifyNode(setNumber(1, math.MaxInt32, s.MemorySamples.Store))},
 		{"maxmemory-clients", s.clientMemoryText(), setClientMemory},
 		{"notify-keyspace-events", srv.opts.Relay.Events().String(), setEvents(srv.opts.Relay)},
-		{"proto-max-bulk-len", strconv.FormatInt(s.MaxBulk.Load(), 10), setBytes(1<<20, 512<<20, s.MaxBulk.Store)},
 		{"protected-mode", yesNo(s.ProtectedMode.Load()), setYesNo(s.ProtectedMode.Store)},
 		{"redis-version", versionChoices[s.redisVersion.Load()], setRedisVersion},
 		{"requirepass", s.Password(), setPassword},

@@ -12,6 +12,7 @@ var dataParameters = []struct {
 	name    string
 	setting types.Setting
 }{
+	{"proto-max-bulk-len", types.BulkLength},
 	{"stream-node-max-entries", types.StreamNodeEntries},
 	{"hash-max-listpack-entries", types.HashEntries},
 	{"hash-max-ziplist-entries", types.HashEntries},
@@ -51,6 +52,8 @@ func (d *dataSettings) parameters() (list parameterList) {
 		switch p.setting {
 		case types.StreamNodeEntries, types.SetEntries, types.SetValue:
 			set = setNumber(0, math.MaxInt64, store)
+		case types.BulkLength:
+			set = setBytes(1<<20, types.MaxString, store)
 		case types.ListSize:
 			set = setNumber(math.MinInt32, math.MaxInt32, store)
 		}

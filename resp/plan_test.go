@@ -74,6 +74,33 @@ func TestCommandsReplyAlikeInPipelinesTransactionsAndScripts(t *testing.T) {
 	}
 }
 
+func TestStringsGrowUpToProtoMaxBulkLen(t *testing.T) {
+	const badOffset = "-ERR bit offset is not an integer or out of range"
+	const tooLong = "-ERR string exceeds maximum allowed size (proto-max-bulk-len)"
+	cases := []cmdCase{
+		{"SETBIT {k}b 8388608 1", badOffset}, {"SETBIT {k}b 8388608 2", badOffset}, {"GETBIT {k}b 8388608", badOffset},
+		{"BITFIELD {k}b GET u8 0 SET u8 #1048576 1", badOffset}, {"BITFIELD_RO {k}b GET u1 8388608", badOffset},
+		{"BITFIELD {k}b SET u8 0 i8 8388608", "-" + errNotInteger},
+		{"SETRANGE {k}b 1048575 ab", tooLong}, {"EXISTS {k}b", ":0"},
+		{"SETRANGE {k}b 1048574 a", ":1048575"}, {"APPEND {k}b bc", tooLong}, {"APPEND {k}b b", ":1048576"},
+		{"APPEND {k}b c", tooLong}, {"SETBIT {k}b 8388607 1", ":0"}, {"GETBIT {k}b 8388607", ":1"},
+		{"BITFIELD {k}b SET i32 0 8388608 GET u8 #1048575", "[:0 :99]"},
+		{"HSET {k}h a 1", ":1"},
+		{"SETRANGE {k}h 1048576 a", "-WRONGTYPE Operation against a key holding the wrong kind of value"},
+	}
+	for name, call := range callers {
+		t.Run(name, func(t *testing.T) {
+			c := cmdConnect(t, scripted())
+			c.dialogue([]cmdCase{{"GETBIT b 4294967295", ":0"}, {"CONFIG SET proto-max-bulk-len 1mb", "+OK"}})
+			for _, x := range cases {
+				if got := call(c, x.ask); got != x.want {
+					t.Errorf("%s: got %s, want %s", x.ask, got, x.want)
+				}
+			}
+		})
+	}
+}
+
 func TestDebugCommandsUseTheSelectedDatabaseAndTheSettings(t *testing.T) {
 	c := cmdConnect(t, newCmdBackend())
 	c.dialogue([]cmdCase{

@@ -5,13 +5,15 @@ import (
 	"time"
 
 	"shoal/internal/evict"
+	"shoal/internal/types"
 )
 
 // Defaults of Settings, as CONFIG GET shows them before anything was set.
 const (
-	DefaultMaxBulk     = 64 << 20  // proto-max-bulk-len, bytes
-	DefaultQueryBuffer = 128 << 20 // client-query-buffer-limit, bytes
-	DefaultMaxClients  = 10000     // maxclients
+	// DefaultQueryBuffer is client-query-buffer-limit in bytes. It holds the largest value of a key with three
+	// replicas, and leaves a quarter of maxmemory-clients to the other clients.
+	DefaultQueryBuffer = 192 << 20
+	DefaultMaxClients  = 10000 // maxclients
 
 	DefaultClientMemory = 256 << 20 // maxmemory-clients, bytes
 	DefaultSamples      = 5         // maxmemory-samples
@@ -19,7 +21,6 @@ const (
 
 // Settings are the values that CONFIG SET may change while connections run. Everything is atomic.
 type Settings struct {
-	MaxBulk       atomic.Int64 // proto-max-bulk-len, bytes
 	QueryBuffer   atomic.Int64 // client-query-buffer-limit, bytes
 	MaxClients    atomic.Int64 // maxclients
 	IdleTimeout   atomic.Int64 // timeout, seconds; 0: none
@@ -78,7 +79,6 @@ type Settings struct {
 // NewSettings returns the defaults: protected mode on, no password.
 func NewSettings() *Settings {
 	s := &Settings{}
-	s.MaxBulk.Store(DefaultMaxBulk)
 	s.QueryBuffer.Store(DefaultQueryBuffer)
 	s.MaxClients.Store(DefaultMaxClients)
 	s.ClientMemory.Store(DefaultClientMemory)
@@ -94,6 +94,9 @@ func NewSettings() *Settings {
 	s.PubsubBuffer.Store(&bufferLimit{hard: 32 << 20, soft: 8 << 20, time: time.Minute})
 	return s
 }
+
+// MaxBulk is proto-max-bulk-len in bytes.
+func (s *Settings) MaxBulk() int64 { return s.data.load()[types.BulkLength] }
 
 // Password is requirepass, "" for none.
 func (s *Settings) Password() string {

@@ -36,7 +36,7 @@ func (s *socket) nextPipeline() error {
 
 // parse parses what has arrived. A command with very many arguments is parsed outside the event loop.
 func (s *socket) parse() {
-	limits := proto.Limits{MaxBulk: s.config.settings.MaxBulk.Load(), NoAuth: !s.client.Authenticated()}
+	limits := proto.Limits{MaxBulk: s.config.settings.MaxBulk(), NoAuth: !s.client.Authenticated()}
 	if s.parser.MissingArgs() < proto.PipelineArgs {
 		s.parser.Parse(limits)
 		return

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"shoal/internal/types"
 	"shoal/resp/proto"
 )
 
@@ -105,7 +106,7 @@ func TestSocketFramesRequests(t *testing.T) {
 		{"overflowing bulk", "*1\r\n$9223372036854775807\r\n", nil, proto.ErrBulkLength},
 		{"bulk wraps 64 bits", "*1\r\n$18446744073709551620\r\nPING\r\n", nil, proto.ErrBulkLength},
 		{"negative bulk", "*1\r\n$-1\r\n", nil, proto.ErrBulkLength},
-		{"bulk over proto-max-bulk-len", "*1\r\n$67108865\r\n", nil, proto.ErrBulkLength},
+		{"bulk over proto-max-bulk-len", "*1\r\n$536870913\r\n", nil, proto.ErrBulkLength},
 		{"leading zero", "*1\r\n$01\r\nx\r\n", nil, proto.ErrBulkLength},
 		{"huge multibulk", "*9223372036854775807\r\n", nil, proto.ErrMultibulkLength},
 		{"large multibulk", "*1048577\r\n", nil, proto.ErrMultibulkLength},
@@ -220,7 +221,7 @@ func TestSocketIsSplitInvariant(t *testing.T) {
 	for range 3000 {
 		data := randomRequests(rng)
 		noAuth := rng.Intn(4) == 0
-		want, wantErr := reference(data, DefaultMaxBulk, noAuth)
+		want, wantErr := reference(data, types.MaxString, noAuth)
 		for range 4 {
 			got, errText := frame(t, splits(rng, data), noAuth)
 			if !reflect.DeepEqual(got, want) || errText != wantErr {
@@ -269,7 +270,7 @@ func FuzzSocket(f *testing.F) {
 	f.Add("SET \"a\\x41\" 'b'\n*0\r\n*-1\r\n", int64(3), false)
 	f.Add("*1\r\n$100000000\r\n", int64(4), true) // beyond both the limit before AUTH and the general one
 	f.Fuzz(func(t *testing.T, data string, seed int64, noAuth bool) {
-		want, wantErr := reference(data, DefaultMaxBulk, noAuth)
+		want, wantErr := reference(data, types.MaxString, noAuth)
 		got, errText := frame(t, splits(rand.New(rand.NewSource(seed)), data), noAuth)
 		if !reflect.DeepEqual(got, want) || errText != wantErr {
 			t.Fatalf("%q\n got %q, %q\nwant %q, %q", data, got, errText, want, wantErr)

@@ -117,8 +117,10 @@ func (t Text) Write(offset int, b []byte) Text {
 func toChunks(b []byte) btree.Tree {
 	chunks := btree.Build(0)
 	for at := 0; at < len(b); at += chunkSize {
-		key := chunkKey(at)
-		chunks.Add(key[:], b[at:min(at+chunkSize, len(b))])
+		key, chunk := chunkKey(at), b[at:min(at+chunkSize, len(b))]
+		if !bytes.Equal(chunk, zeroChunk[:len(chunk)]) { // most chunks of a new bitmap are zeros
+			chunks.Add(key[:], chunk)
+		}
 	}
 	return chunks.Tree()
 }

@@ -48,6 +48,9 @@ func TestLimitOfOneKey(t *testing.T) {
 			}
 			c := run(&r, row, x.command[0], x.command[1:]...)
 			refused := strings.Contains(c.Reply.Err, "the limit is 100")
+			if x.command[0] == "append" {
+				refused = strings.HasPrefix(c.Reply.Err, "ERR string exceeds maximum allowed size")
+			}
 			if refused == allowed || len(c.Dots) > 0 != allowed {
 				t.Errorf("%s, strong=%v: %q, with %d dots", name, strong, c.Reply.Err, len(c.Dots))
 			}

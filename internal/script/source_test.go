@@ -11,7 +11,7 @@ import (
 func TestSourceEncoding(t *testing.T) {
 	changed := types.DefaultSettings
 	changed[types.StreamNodeEntries] = 2
-	const code, line = "return 1 -- 2", "\n--shoal-settings 2 512 64 512 128 64 128 64 18446744073709551614"
+	const code, line = "return 1 -- 2", "\n--shoal-settings 2 512 64 512 128 64 128 64 18446744073709551614 536870912"
 	for encoded, source := range map[string]Source{
 		code:                        {},
 		"\x00ann\x00" + code:        {User: "ann"},
@@ -38,7 +38,7 @@ func TestReferenceEncoding(t *testing.T) {
 	changed := types.DefaultSettings
 	changed[types.StreamNodeEntries] = 2
 	sha := SHA("return 1")
-	const settings = "\x04\x80\x08\x80\x01\x80\x08\x80\x02\x80\x01\x80\x02\x80\x01\x03"
+	const settings = "\x04\x80\x08\x80\x01\x80\x08\x80\x02\x80\x01\x80\x02\x80\x01\x03\x80\x80\x80\x80\x04"
 	for encoded, source := range map[string]Source{
 		"\x01" + sha + "\x00":               {},
 		"\x01" + sha + "\x03ann":            {User: "ann"},

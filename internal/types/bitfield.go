@@ -24,6 +24,10 @@ func bitfield(readOnly bool) func(*Call) {
 		if !ok {
 			return
 		}
+		if s.outgrowsKey(size) {
+			c.fail(errBitOffset)
+			return
+		}
 		grew, changed := s.size() < size, false
 		if grew {
 			s.write(size, nil)
@@ -137,7 +141,7 @@ func parseField(kind, offset []byte) (f field, errText string) {
 	if len(offset) > 0 && offset[0] == '#' {
 		times, offset = width, offset[1:]
 	}
-	if f.offset, ok = parseBitOffset(offset); !ok || f.offset*times/8 >= maxString {
+	if f.offset, ok = parseBitOffset(offset); !ok || f.offset*times/8 >= MaxString {
 		return f, errBitOffset
 	}
 	f.offset *= times

@@ -9,14 +9,15 @@ import (
 
 var bitmapCommands = []*Command{
 	{Name: "setbit", Code: 296 | Writes, Arity: 4, Flags: Grows | Combines | InPlace, Keys: oneKey, Run: setBit,
-		Help: Help{
+		WithSettings: withBitLimit, Help: Help{
 			Summary: "Sets or clears a bit of a string and returns its old value", Since: "2.2.0", Group: groupBitmap,
 			Complexity: perByte,
 			ACL:        aclBitmap, KeyFlags: keyExchange,
 			Args: []Argument{argKey, integer("offset"), integer("value")}}},
-	{Name: "getbit", Code: 297, Arity: 3, Flags: Fast | InPlace, Keys: oneKey, Run: getBit, Help: Help{
-		Summary: "Returns a bit of a string", Since: "2.2.0", Group: groupBitmap, Complexity: constant,
-		ACL: aclBitmap, KeyFlags: keyRead, Args: []Argument{argKey, integer("offset")}}},
+	{Name: "getbit", Code: 297, Arity: 3, Flags: Fast | InPlace, Keys: oneKey, Run: getBit,
+		WithSettings: withBitLimit, Help: Help{
+			Summary: "Returns a bit of a string", Since: "2.2.0", Group: groupBitmap, Complexity: constant,
+			ACL: aclBitmap, KeyFlags: keyRead, Args: []Argument{argKey, integer("offset")}}},
 	{Name: "bitcount", Code: 298, Arity: -2, Flags: InPlace, Keys: oneKey, Run: countBits, Help: Help{
 		Summary: "Counts the bits that are set in a string", Since: "2.6.0", Group: groupBitmap, Complexity: perByte,
 		ACL: aclBitmap, KeyFlags: keyRead,
@@ -33,16 +34,17 @@ var bitmapCommands = []*Command{
 					Args: []Argument{integer("end"), argIndexUnit}},
 			}}}}},
 	{Name: "bitfield", Code: 300 | Writes, Arity: -2, Flags: Grows | InPlace, Keys: oneKey, Run: bitfield(false),
-		Help: Help{
+		WithSettings: withFieldLimit, Help: Help{
 			Summary: "Reads and changes integers of any width within a string", Since: "3.2.0", Group: groupBitmap,
 			Complexity: perByte,
 			ACL:        aclBitmap, KeyFlags: keyExchange,
 			Args: []Argument{argKey, {Name: "operation", Kind: "oneof", Flags: []string{"optional", "multiple"},
 				Args: []Argument{argFieldGet, {Name: "write", Kind: "block", Args: argsFieldWrite}}}}}},
-	{Name: "bitfield_ro", Code: 301, Arity: -2, Flags: Fast | InPlace, Keys: oneKey, Run: bitfield(true), Help: Help{
-		Summary: "Reads integers of any width within a string", Since: "6.0.0", Group: groupBitmap,
-		Complexity: constant,
-		ACL:        aclBitmap, KeyFlags: keyRead, Args: []Argument{argKey, argFieldGet}}},
+	{Name: "bitfield_ro", Code: 301, Arity: -2, Flags: Fast | InPlace, Keys: oneKey, Run: bitfield(true),
+		WithSettings: withFieldLimit, Help: Help{
+			Summary: "Reads integers of any width within a string", Since: "6.0.0", Group: groupBitmap,
+			Complexity: constant,
+			ACL:        aclBitmap, KeyFlags: keyRead, Args: []Argument{argKey, argFieldGet}}},
 	{Name: "bitop", Code: 302 | Writes, Arity: -4, Flags: Stores | Grows, Keys: Keys{First: 2, Last: -1, Step: 1},
 		Across: bitOp, Help: Help{
 			Summary: "Stores the result of a bitwise operation on strings", Since: "2.6.0", Group: groupBitmap,
@@ -89,6 +91,10 @@ func setBit(c *Call) {
 	if !ok {
 		return
 	}
+	if s.outgrowsKey(offset/8 + 1) {
+		c.fail(errBitOffset)
+		return
+	}
 	var b [1]byte
 	s.read(b[:], offset/8)
 	was := bitAt(b[:], offset%8)
@@ -104,7 +110,7 @@ func setBit(c *Call) {
 // parseBitOffset parses a bit offset within the maximum string length.
 func parseBitOffset(b []byte) (offset int64, ok bool) {
 	offset, ok = ParseInt(b)
-	return offset, ok && offset >= 0 && offset/8 < maxString
+	return offset, ok && offset >= 0 && offset/8 < MaxString
 }
 
 func bitAt(b []byte, offset int64) int64 { return int64(b[offset/8] >> (7 - offset%8) & 1) }

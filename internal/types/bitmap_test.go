@@ -22,7 +22,7 @@ func TestBits(t *testing.T) {
 		setbit b 1 2 => ERR bit is not an integer or out of range
 		setbit b -1 1 => ERR bit offset is not an integer or out of range
 		setbit b x 1 => ERR bit offset is not an integer or out of range
-		setbit b 536870912 1 => ERR bit offset is not an integer or out of range
+		setbit b 4294967296 1 => ERR bit offset is not an integer or out of range
 		hset h a 1 => 1
 		setbit h 1 1 => WRONGTYPE Operation against a key holding the wrong kind of value
 		bitcount h => WRONGTYPE Operation against a key holding the wrong kind of value

@@ -38,6 +38,8 @@ type Rules struct {
 	Imports ring.DatabaseSet
 	// LargeString is the length from which strings are changed in place; 0: causal.LargeString.
 	LargeString int
+	// KeyBytes is the most that the values of one key may total; 0: no limit.
+	KeyBytes int
 	// Lacks reports commands to treat as unknown, to imitate an earlier version. It may be nil.
 	Lacks   func(Code) bool
 	Scripts Scripts // nil if scripts cannot run here

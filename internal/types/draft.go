@@ -17,6 +17,9 @@ type stringDraft struct {
 	shared int    // how many leading bytes may be in use elsewhere, so that they must not change
 }
 
+// maxDraftRoom bounds the bytes that a draft allocates for its further growth.
+const maxDraftRoom = 64 << 20
+
 // holds reports whether value is the draft's current content.
 func (d *stringDraft) holds(value []byte) bool {
 	return len(value) > 0 && len(value) == len(d.bytes) && &value[0] == &d.bytes[0]
@@ -35,7 +38,7 @@ func (d *stringDraft) edit(value []byte, from, size int) []byte {
 	} else {
 		room := size
 		if own && size > len(value) { // it grows repeatedly
-			room = min(2*size, maxString)
+			room = size + min(size, maxDraftRoom)
 		}
 		*d = stringDraft{bytes: make([]byte, size, max(size, room))}
 		causal.CopyBytes(d.bytes, value)

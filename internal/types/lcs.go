@@ -44,7 +44,7 @@ func lcs(s *Space, args [][]byte) Reply {
 
 // maxTable bounds the cells of the LCS table. Each takes 4 bytes and a few nanoseconds, during which the node does
 // nothing else.
-const maxTable = maxString / 4
+const maxTable = (64 << 20) / 4
 
 const errLCSTooLarge = "ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len"
 

@@ -21,7 +21,7 @@ func TestOversizedRepliesAreRefusedBeforeAllocating(t *testing.T) {
 	sameStream := times(300, "{k}stream") + times(300, "0")
 	for _, large := range []bool{false, true} {
 		s := newStore(t)
-		s.large = large
+		s.large, s.call.Rules.KeyBytes = large, MaxString/3
 		s.do("sadd", "{k}set", "a", "b", "c")
 		s.do("sadd", "{k}bigset", "a", big)
 		s.do("zadd", "{k}zset", "1", "a", "2.5", "b")
@@ -51,6 +51,8 @@ func TestOversizedRepliesAreRefusedBeforeAllocating(t *testing.T) {
 			"setrange {k}new 4000000000 x":                errTooLong,
 			"setbit {k}new 4000000000 1":                  errBitOffset,
 			"bitfield {k}new set u8 #4000000000 1":        errBitOffset,
+			"setrange {k}new 400000000 x":                 errTooLong,
+			"bitfield {k}new set u8 #400000000 1":         errBitOffset,
 			"lcs {k}1 {k}1":                               errLCSTooLarge,
 		} {
 			var before, after runtime.MemStats

@@ -14,6 +14,7 @@ const (
 	SetEntries                       // set-max-listpack-entries
 	SetValue                         // set-max-listpack-value
 	ListSize                         // list-max-listpack-size
+	BulkLength                       // proto-max-bulk-len
 
 	settingCount
 )
@@ -25,7 +26,7 @@ type Settings [settingCount]int64
 // DefaultSettings are Redis's defaults.
 var DefaultSettings = Settings{
 	StreamNodeEntries: 100, HashEntries: 512, HashValue: 64, IntsetEntries: 512, SortedSetEntries: 128,
-	SortedSetValue: 64, SetEntries: 128, SetValue: 64, ListSize: -2,
+	SortedSetValue: 64, SetEntries: 128, SetValue: 64, ListSize: -2, BulkLength: MaxString,
 }
 
 // IsDefault reports whether no setting is changed. A nil pointer stands for the defaults.

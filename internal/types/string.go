@@ -49,14 +49,15 @@ var stringCommands = []*Command{
 		Complexity: constant,
 		ACL:        aclString, KeyFlags: keyExchange, Args: []Argument{argKey, argValue}}},
 	{Name: "append", Code: 27 | Writes, Arity: 3, Flags: Fast | Grows | InPlace, Keys: oneKey, Run: appendTo,
-		Help: Help{
+		WithSettings: withAppendLimit, Help: Help{
 			Summary: "Appends to a value, creating the key if necessary, and returns the new length", Since: "2.0.0",
 			Group: groupString, Complexity: perByte,
 			ACL: aclString, KeyFlags: keyInsert, Args: []Argument{argKey, argValue}}},
-	{Name: "setrange", Code: 28 | Writes, Arity: 4, Flags: Grows | InPlace, Keys: oneKey, Run: setRange, Help: Help{
-		Summary: "Overwrites part of a value, extending it if necessary, and returns the new length",
-		Since:   "2.2.0", Group: groupString, Complexity: perByte,
-		ACL: aclString, KeyFlags: keyUpdate, Args: []Argument{argKey, integer("offset"), argValue}}},
+	{Name: "setrange", Code: 28 | Writes, Arity: 4, Flags: Grows | InPlace, Keys: oneKey, Run: setRange,
+		WithSettings: withRangeLimit, Help: Help{
+			Summary: "Overwrites part of a value, extending it if necessary, and returns the new length",
+			Since:   "2.2.0", Group: groupString, Complexity: perByte,
+			ACL: aclString, KeyFlags: keyUpdate, Args: []Argument{argKey, integer("offset"), argValue}}},
 }
 
 var argExpiration = Choice("expiration", append(timeChoices[:4:4], Token("keepttl", "KEEPTTL"))...)
@@ -127,7 +128,7 @@ func getSet(c *Call) {
 
 func appendTo(c *Call) {
 	if s, ok := c.openString(); ok {
-		s.splice("append", s.size(), c.Args[0])
+		s.splice("append", s.size(), c.Args[0], appendLimit(c.Args))
 	}
 }
 
@@ -147,17 +148,15 @@ func setRange(c *Call) {
 	case len(c.Args[1]) == 0:
 		c.int(s.size())
 	default:
-		s.splice("setrange", offset, c.Args[1])
+		s.splice("setrange", offset, c.Args[1], MaxString)
 	}
 }
 
-// maxString is the length to which a value may grow. It equals the longest value that a client may send.
-const maxString = 64 << 20
-
-// splice overwrites a value from an offset, keeps its TTL and replies with the new length.
-func (s *stringValue) splice(event string, offset int64, by []byte) {
+// splice overwrites a value from an offset, keeps its TTL and replies with the new length. The write must end within
+// limit.
+func (s *stringValue) splice(event string, offset int64, by []byte, limit int64) {
 	c := s.call
-	if offset > maxString-int64(len(by)) {
+	if offset > limit-int64(len(by)) || s.outgrowsKey(offset+int64(len(by))) {
 		c.fail(errTooLong)
 		return
 	}

@@ -63,7 +63,7 @@ func TestValuesThatGrow(t *testing.T) {
 		get missing => "\x00\x00v"
 		setrange k -1 v => ERR offset is out of range
 		setrange k x v => ERR value is not an integer or out of range
-		setrange k 67108864 v => ERR string exceeds maximum allowed size (proto-max-bulk-len)
+		setrange k 536870912 v => ERR string exceeds maximum allowed size (proto-max-bulk-len)
 		setrange k 9223372036854775807 v => ERR string exceeds maximum allowed size (proto-max-bulk-len)
 		strlen k => 10
 	`)

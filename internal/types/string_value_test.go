@@ -37,7 +37,7 @@ func TestPatchedStringsBehaveLikeFlatOnes(t *testing.T) {
 	r, patches := rand.New(rand.NewPCG(5, 6)), 0
 	for range 10 {
 		flat, large := newStore(t), newStore(t)
-		flat.call.Rules.LargeString, large.call.Rules.LargeString = maxString, 1
+		flat.call.Rules.LargeString, large.call.Rules.LargeString = MaxString, 1
 		var replica causal.Replica
 		var held causal.Row
 		for range 150 {
@@ -105,7 +105,7 @@ func TestNoPatchesBelowFeatureLevel3(t *testing.T) {
 
 func TestADenseHyperLogLogIsPatched(t *testing.T) {
 	flat, large := newStore(t), newStore(t)
-	flat.call.Rules.LargeString = maxString
+	flat.call.Rules.LargeString = MaxString
 	for _, s := range []*store{flat, large} {
 		s.do("set", "k", "HYLL\x00\x00\x00\x00\x09"+strings.Repeat("\x00", hllDenseSize-9)) // with a cached estimate
 	}

@@ -118,7 +118,7 @@ func newArena(ctx context.Context, h *house) (*arena, error) {
 // redisServer starts the Redis whose answers are the measure.
 func (h *house) redisServer(ctx context.Context, i int, password string) (string, error) {
 	at := launch.Place{Addr: launch.Address(h.port + i)}
-	_, err := h.group.StartRedis(ctx, at, h.redis, "--proto-max-bulk-len", "64mb", "--requirepass", password)
+	_, err := h.group.StartRedis(ctx, at, h.redis, "--requirepass", password)
 	return at.Addr, err
 }
 

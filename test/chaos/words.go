@@ -31,7 +31,7 @@ var words = []word{
 	{name: "bulk length of 2^63-1", bytes: "*1\r\n$9223372036854775807\r\n", answer: bulkError},
 	{name: "bulk length of 2^64+4", bytes: "*1\r\n$18446744073709551620\r\nPING\r\n", answer: bulkError},
 	{name: "bulk length of 2^31", bytes: "*1\r\n$2147483648\r\n", answer: bulkError},
-	{name: "bulk length beyond proto-max-bulk-len", bytes: "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$67108865\r\n",
+	{name: "bulk length beyond proto-max-bulk-len", bytes: "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$536870913\r\n",
 		answer: bulkError},
 	{name: "negative bulk length", bytes: "*1\r\n$-1\r\n", answer: bulkError},
 	{name: "bulk length that is no number", bytes: "*1\r\n$4x\r\nPING\r\n", answer: bulkError},

@@ -3,6 +3,8 @@ package cluster
 import (
 	"fmt"
 	"testing"
+
+	"github.com/redis/go-redis/v9"
 )
 
 // A command uses the settings of the node that the client is connected to, whichever node coordinates its key.
@@ -18,6 +20,24 @@ func TestScriptsUseTheSettingsOfTheClientsNode(t *testing.T) {
 			}
 			want(t, all[1], int64(0), "EVAL", trim, 1, key)
 			want(t, all[0], int64(6), "EVAL", trim, 1, key)
+		}
+	})
+}
+
+func TestTheLimitOfStringsIsThatOfTheClientsNode(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		all := clients(w.three())
+		want(t, all[0], "OK", "CONFIG", "SET", "proto-max-bulk-len", "1mb")
+		for i := range 4 {
+			key := fmt.Sprint("bits", i)
+			want(t, all[1], int64(0), "SETBIT", key, 8<<20, 1)
+			for _, call := range [][]any{{"SETBIT", key, 8 << 20, 0}, {"APPEND", key, "x"}} {
+				if err := all[0].Do(t.Context(), call...).Err(); !redis.HasErrorPrefix(err, "bit offset") &&
+					!redis.HasErrorPrefix(err, "string exceeds") {
+					t.Errorf("%v: %v", call, err)
+				}
+			}
+			want(t, all[2], int64(1<<20+2), "APPEND", key, "x")
 		}
 	})
 }

@@ -48,5 +48,5 @@ var differences = []*difference{
 	meant(`lset`, `\+OK`, `-ERR index out of range.*`, "an index near the smallest integer does not wrap around").
 		with(`.* -922337203685477580\d .*`).ends(),
 	meant(`lcs`, `.*`, `-ERR Insufficient memory, transient memory for LCS .*`,
-		"LCS of long strings: the limit goes by proto-max-bulk-len, which is lower"),
+		"LCS of long strings: its table may take 64 MiB, not proto-max-bulk-len"),
 }

@@ -22,8 +22,12 @@ type Limits struct {
 	Key      int // all elements of a key
 }
 
+// argument has the lowest default of any release.
 func (l Limits) argument() int { return cmp.Or(l.Argument, 64<<20) }
 func (l Limits) key() int      { return cmp.Or(l.Key, wire.MaxRow/3) }
+
+// commandRoom is what a command needs of the query buffer beside its largest argument: above all, room for the key.
+const commandRoom = 128 << 10
 
 // AskLimits returns the limits of a cluster. It fails if the server is not a shoal that can import.
 func AskLimits(ctx context.Context, target remote.Options) (Limits, error) {
@@ -37,8 +41,14 @@ func AskLimits(ctx context.Context, target remote.Options) (Limits, error) {
 	}
 	// A user who may not run these commands gets the defaults.
 	var l Limits
-	const setting = "proto-max-bulk-len"
-	l.Argument, _ = strconv.Atoi(c.ConfigGet(ctx, setting).Val()[setting])
+	setting := func(name string) int {
+		n, _ := strconv.Atoi(c.ConfigGet(ctx, name).Val()[name])
+		return n
+	}
+	l.Argument = setting("proto-max-bulk-len")
+	if buffer := setting("client-query-buffer-limit"); buffer > commandRoom {
+		l.Argument = min(l.Argument, buffer-commandRoom)
+	}
 	if n, _ := strconv.Atoi(c.InfoMap(ctx, "ring").Item("Ring", "ring_n")); n > 0 {
 		l.Key = wire.MaxRow / n
 	}

@@ -84,7 +84,8 @@ func TestCheck(t *testing.T) {
 		},
 		{
 			map[string]string{"a.rdb": snapshotOf("\x00\x01k\x03abc")}, Options{Limits: Limits{Argument: 2}},
-			`key "k" in database 0: it has a value of 3 B, and proto-max-bulk-len is 2 B`,
+			`key "k" in database 0: it has a value of 3 B, ` +
+				`and proto-max-bulk-len and client-query-buffer-limit allow 2 B`,
 		},
 		{
 			map[string]string{"a.rdb": snapshotOf("\x01\x01k\x02\x01a\x01b")},

@@ -58,7 +58,7 @@ func (f *Files) checkCommands(ctx context.Context, o Options, report *Report) er
 			return nil
 		}
 		if slices.ContainsFunc(args, func(arg []byte) bool { return len(arg) > o.Limits.argument() }) {
-			refusal = &rewrite.Refusal{Args: args, Reason: "an argument is larger than proto-max-bulk-len"}
+			refusal = &rewrite.Refusal{Args: args, Reason: "an argument exceeds proto-max-bulk-len or the query buffer"}
 			report.refuse("", refusal.Error())
 		}
 		report.plan(&action)

@@ -193,8 +193,9 @@ func (k *key) obstacle(l Limits) (_ Class, reason string) {
 	case len(k.Name) > types.MaxKey:
 		return Oversized, "its name is longer than " + size(types.MaxKey)
 	case k.largest > l.argument():
-		return Oversized, fmt.Sprintf("it has a value of %s, and proto-max-bulk-len is %s", size(k.largest),
-			size(l.argument()))
+		return Oversized, fmt.Sprintf(
+			"it has a value of %s, and proto-max-bulk-len and client-query-buffer-limit allow %s",
+			size(k.largest), size(l.argument()))
 	case k.bytes > l.key():
 		return Oversized, fmt.Sprintf("it has %s, and the limit for one key is %s", size(k.bytes), size(l.key()))
 	}
