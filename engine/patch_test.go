@@ -167,3 +167,22 @@ func TestAPagedStringCostsWhatIsTouched(t *testing.T) {
 		}
 	}
 }
+
+func TestALatePatchDoesNotLogTheStringAgain(t *testing.T) {
+	x, ref := newPagedStore(t, ring.Level3, 0), refOf(0, "bits")
+	newest := causal.Version{Dot: causal.Dot{Actor: 9, Seq: 100}, Kind: causal.KindString, Payload: make([]byte, 1<<16)}
+	x.Put(ref, causal.Row{}.Add(newest), []causal.Dot{newest.Dot})
+	must(t, x.EndTick())
+	before := x.wal.Bytes()
+	for seq := range uint64(99) {
+		row, err := x.Look(ref)
+		must(t, err)
+		x.Put(ref, row, []causal.Dot{{Actor: 9, Seq: 1 + seq}})
+	}
+	must(t, x.EndTick())
+	logged := x.wal.Bytes() - before
+	x.restart(true)
+	if logged > 10_000 || !x.Replica(0).Clock.CoversVector(causal.Vector{newest.Dot}) || x.Count(0, 0) != 1 {
+		t.Errorf("%d bytes are logged; clock %v", logged, x.Replica(0).Clock.Entries())
+	}
+}

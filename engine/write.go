@@ -2,6 +2,7 @@ package engine
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"shoal/engine/format"
 	"shoal/engine/pages"
@@ -22,10 +23,29 @@ func (s *writer) Put(ref Ref, row causal.Row, dots []causal.Dot) {
 	if row.Paged() {
 		row = pages.Unguarded(row)
 	}
+	if len(dots) > 0 && s.holdsString(r, ref, row, dots) {
+		s.Mark(ref, dots)
+		return
+	}
 	s.put(r, ref.Partition, s.rows.Name(ref), row, dots)
 	s.noteOwn(r, dots)
 	r.Replica.Mark(dots)
 	s.noteLogged(r, len(dots))
+}
+
+// holdsString reports whether a row is a large string that is stored already, so that the dots name only versions that
+// it has replaced. A replica that gets a string ahead of its patches would otherwise log all of it for each of them.
+func (s *writer) holdsString(r *replica, ref Ref, row causal.Row, dots []causal.Dot) bool {
+	isNew := func(v causal.Version) bool { return slices.Contains(dots, v.Dot) }
+	if row.Large() || row.Bytes() < causal.LargeString || slices.ContainsFunc(row.Versions, isNew) {
+		return false
+	}
+	rec := s.rows.Peek(r.rows, s.rows.Name(ref))
+	if !rec.Present() {
+		return false
+	}
+	stored, err := s.rows.Decode(nil, rec.Value())
+	return err == nil && causal.Same(stored, row) && pages.Failure(stored) == nil
 }
 
 func (s *writer) put(r *replica, p ring.Partition, name []byte, row causal.Row, dots []causal.Dot) {
