@@ -15,6 +15,9 @@ const memtableBytes = 1 << 20 // never written to: tables are ingested directly
 const pebbleFormat = pebble.FormatValueSeparation
 
 func (x *Store) options(cacheBytes int64, openTables int) *pebble.Options {
+	x.compactions = &compactions{}
+	failures := &failures{compactions: x.compactions, closing: make(chan struct{})}
+	x.closing = failures.closing
 	o := &pebble.Options{
 		FS:                    x.fs,
 		Lock:                  x.lock,
@@ -28,9 +31,9 @@ func (x *Store) options(cacheBytes int64, openTables int) *pebble.Options {
 		LBaseMaxBytes:         64 << 20,
 		Logger:                pebbleLog{x},
 		EventListener: &pebble.EventListener{
+			CompactionEnd: failures.compactionEnded,
 			BackgroundError: func(err error) {
-				x.compactions.failed()
-				x.log.Error("background flush or compaction failed", "error", err)
+				failures.note(err, func() { x.log.Error("background flush or compaction failed", "error", err) })
 			},
 			// Without this handler, Pebble exits the process. With it, the read returns ErrUnreadable.
 			DataCorruption: func(info pebble.DataCorruptionInfo) {
@@ -42,7 +45,6 @@ func (x *Store) options(cacheBytes int64, openTables int) *pebble.Options {
 			},
 		},
 	}
-	x.compactions = &compactions{}
 	o.Experimental.CompactionScheduler = x.compactions
 	for i := range o.Levels {
 		o.Levels[i].FilterPolicy = bloom.FilterPolicy(10)

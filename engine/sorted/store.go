@@ -47,7 +47,8 @@ type Store struct {
 	sharing    sharing
 
 	compactions *compactions
-	smallTables atomic.Bool // see SetTight
+	closing     chan struct{} // see failures
+	smallTables atomic.Bool   // see SetTight
 }
 
 // New returns an unopened sorted store in dir, which builds its tables in spill. fatal is called with any error after
@@ -121,6 +122,7 @@ func (x *Store) Close() error {
 		return nil
 	}
 	defer x.sharing.end()()
+	close(x.closing)
 	err := x.DB.Close()
 	x.DB = nil
 	return err
