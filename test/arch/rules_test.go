@@ -126,10 +126,12 @@ var backPointers = []string{
 	"types.elements -> types.Call",
 }
 
-// sleepers are the folders whose tests may call time.Sleep: chaos, harness, migration and coldreads wait for real
+// sleepers are the folders whose tests may call time.Sleep: chaos, harness, migration and benchmarks wait for real
 // processes, and all of cluster runs in testing/synctest bubbles, where time is virtual. Elsewhere a sleeping test is
 // slow and flaky at once, except in a file that imports testing/synctest or test/bubble itself.
-var sleepers = []string{"test/chaos", "internal/tool/harness", "test/cluster", "test/bench/coldreads", "test/migration"}
+var sleepers = []string{
+	"test/chaos", "internal/tool/harness", "test/cluster", "test/bench/coldreads", "test/bench/ondisk", "test/migration",
+}
 
 // bubbles is the one package that may call synctest.Test, which by itself crashes the race detector now and then.
 const bubbles = "test/bubble"
