@@ -8,6 +8,7 @@ import (
 
 	"shoal/engine/format"
 	"shoal/engine/rows"
+	"shoal/engine/sorted"
 	"shoal/engine/wal"
 	"shoal/internal/causal"
 	"shoal/ring"
@@ -44,6 +45,9 @@ type checkpoint struct {
 
 	dotsOf      []int // number of dots preserved, by partition
 	compactions []compaction
+
+	erasure    erasure // comes first
+	onlyErases bool    // no other field is set
 }
 
 // fullSegment describes a full log segment as the checkpoint found it.
@@ -112,7 +116,7 @@ func (s *checkpoints) trimsLately() bool { return s.trimmedIn > 0 && s.trimmedIn
 
 // newCheckpoint prepares a checkpoint up to a segment that has a segmentEnd. No tick may be in progress.
 func (s *checkpoints) newCheckpoint(through uint32) *checkpoint {
-	r := &checkpoint{through: through, rows: s.rows.Spill(through)}
+	r := &checkpoint{through: through, rows: s.rows.Spill(through), erasure: s.takeErasure()}
 	r.mark, r.states = s.takeEnds(through)
 	for i := range s.wal.Segments() {
 		if num, end := s.wal.At(i); num <= through {
@@ -254,6 +258,11 @@ func (s *checkpoints) salvage(r *checkpoint) {
 func (s *checkpoints) finish() {
 	r := s.checkpoint
 	s.checkpoint, s.handed = nil, false
+	s.endErasure(&r.erasure)
+	if r.onlyErases {
+		s.beginCheckpoint()
+		return
+	}
 	s.rows.Spilled(r.through)
 	s.rows.AdoptPages(&r.rows)
 	s.hintsSpilled(r.hints, r.through)
@@ -317,12 +326,11 @@ func markRow(m wal.Mark) pair {
 }
 
 // readMark reads what markRow wrote. Stores in an older format do not record the needed sequence.
-func (s *checkpoints) readMark() (m wal.Mark, err error) {
-	v, err := s.sorted.Load(format.AppendMeta(nil, markName))
+func readMark(store *sorted.Store) (m wal.Mark, err error) {
+	v, err := store.Header(format.AppendMeta(nil, markName))
 	if err != nil || v == nil {
 		return wal.Mark{Exact: true}, err
 	}
-	v = v[format.SealSize:]
 	if len(v) != 12 && len(v) != 20 {
 		return wal.Mark{}, fmt.Errorf("engine: %w: checkpoint mark in the sorted store", ErrUnreadable)
 	}

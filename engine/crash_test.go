@@ -123,65 +123,71 @@ func powerCuts(t *testing.T, seed uint64, durability Durability) {
 // The store crashes at the n-th disk operation, which may be during Open or a log rotation.
 func TestCrashesAtEveryKindOfMoment(t *testing.T) {
 	for seed := range uint64(repeats(12, 3)) {
-		rng := rand.New(rand.NewPCG(seed, 78))
-		durability := []Durability{EverySec, Always}[seed%2]
-		disk := vfs.NewCrashableMem()
-		m := &model{states: []state{{}}}
-		s := mustOpen(t, testOptions(disk, seed, durability))
-		must(t, s.Create(0))
-		if seed%4 != 0 {
-			must(t, s.RaiseFormat(ring.Level3))
-		}
-		must(t, s.Close())
-		synced := 0
-		for boot := range 4 {
-			at := rng.IntN(400)
-			var crashed *vfs.MemFS
-			atCrash := 0
-			dice := rand.New(rand.NewPCG(seed, uint64(boot))) // the hook's own
-			var mu sync.Mutex                                 // the hook runs in Pebble's goroutines too
-			hooked := &hookFS{FS: disk, hook: func() {
-				mu.Lock()
-				defer mu.Unlock()
-				at--
-				if at == 0 {
-					crashed, _ = crashClone(disk, dice)
-					atCrash = synced
-				}
-			}}
-			o := testOptions(hooked, seed, durability)
-			o.Random, o.MachineBoot = rng.Uint32, fmt.Sprint(boot)
-			if seed%3 != 0 {
-				tiny(&o)
-			}
-			s := mustOpen(t, o)
-			m.reopen(t, s, synced)
-			note := func() { mu.Lock(); synced = len(m.states) - 1; mu.Unlock() }
-			note()
-			for range 200 {
-				m.randomTick(t, s, rng, 6000)
-				must(t, s.EndTick())
-				if m.durable == len(m.states)-1 {
-					note()
-				}
-				if rng.IntN(4) == 0 {
-					_, err := s.Maintain(64) // also gives the spiller a turn
-					must(t, err)
-				}
-				if durability == Always || rng.IntN(10) == 0 {
-					must(t, s.Sync())
-					note()
-				}
-			}
-			must(t, s.Close())
-			if crashed == nil {
-				synced = len(m.states) - 1
-				continue
-			}
-			disk, synced = crashed, atCrash
-		}
-		s = mustOpen(t, testOptions(disk, seed+1, durability))
-		m.stored(t, s, synced)
-		must(t, s.Close())
+		crashAtSomeMoments(t, seed, ring.Level3, (*model).randomTick)
 	}
+}
+
+func crashAtSomeMoments(
+	t *testing.T, seed uint64, level ring.Level, tick func(*model, *testing.T, *Store, *rand.Rand, int),
+) {
+	rng := rand.New(rand.NewPCG(seed, 78))
+	durability := []Durability{EverySec, Always}[seed%2]
+	disk := vfs.NewCrashableMem()
+	m := &model{states: []state{{}}}
+	s := mustOpen(t, testOptions(disk, seed, durability))
+	must(t, s.Create(0))
+	if seed%4 != 0 {
+		must(t, s.RaiseFormat(level))
+	}
+	must(t, s.Close())
+	synced := 0
+	for boot := range 4 {
+		at := rng.IntN(400)
+		var crashed *vfs.MemFS
+		atCrash := 0
+		dice := rand.New(rand.NewPCG(seed, uint64(boot))) // the hook's own
+		var mu sync.Mutex                                 // the hook runs in Pebble's goroutines too
+		hooked := &hookFS{FS: disk, hook: func() {
+			mu.Lock()
+			defer mu.Unlock()
+			at--
+			if at == 0 {
+				crashed, _ = crashClone(disk, dice)
+				atCrash = synced
+			}
+		}}
+		o := testOptions(hooked, seed, durability)
+		o.Random, o.MachineBoot = rng.Uint32, fmt.Sprint(boot)
+		if seed%3 != 0 {
+			tiny(&o)
+		}
+		s := mustOpen(t, o)
+		m.reopen(t, s, synced)
+		note := func() { mu.Lock(); synced = len(m.states) - 1; mu.Unlock() }
+		note()
+		for range 200 {
+			tick(m, t, s, rng, 6000)
+			must(t, s.EndTick())
+			if m.durable == len(m.states)-1 {
+				note()
+			}
+			if rng.IntN(4) == 0 {
+				_, err := s.Maintain(64) // also gives the spiller a turn
+				must(t, err)
+			}
+			if durability == Always || rng.IntN(10) == 0 {
+				must(t, s.Sync())
+				note()
+			}
+		}
+		must(t, s.Close())
+		if crashed == nil {
+			synced = len(m.states) - 1
+			continue
+		}
+		disk, synced = crashed, atCrash
+	}
+	s = mustOpen(t, testOptions(disk, seed+1, durability))
+	m.stored(t, s, synced)
+	must(t, s.Close())
 }

@@ -27,7 +27,7 @@
 //	reader       point reads, scans and samples           read.go, scan.go, range.go, list.go, sample.go, count.go
 //	writer       modifies rows                            write.go, walk.go, candidates.go
 //	collector    finds rows to garbage-collect            dead.go
-//	sweeper      removes flushed rows                     flush.go
+//	sweeper      removes flushed rows                     flush.go, clear.go
 //	hints        stores hints for unreachable owners      hints.go
 //	checkpoints  ends ticks and writes checkpoints        endtick.go, checkpoint.go, spiller.go, logcap.go
 //	lifecycle    creates, renews and drops replicas       lifecycle.go, learner.go, run.go

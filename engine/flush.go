@@ -30,7 +30,7 @@ func (s *sweeper) flushed(p ring.Partition, r *replica, dropped *causal.Clock, a
 	s.tick.durably = true
 	s.sweep(p)
 	r.counts.clear(&s.stats)
-	if !all {
+	if !all && !s.clear(p, r) { // a clear counts the surviving rows too, and reads no others
 		s.recount(p, r)
 	}
 }
@@ -85,6 +85,7 @@ type sweep struct {
 	next      uint64 // hash of the next row in memory
 	from      []byte
 	ahead     readAhead
+	mustSweep bool // the replica could not be cleared
 }
 
 func (s *sweeper) sweep(p ring.Partition) {

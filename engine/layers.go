@@ -72,10 +72,12 @@ type collector struct {
 	deadBatch deadBatch
 }
 
-// sweeper applies flushes: it hides the flushed data at once, then removes it row by row.
+// sweeper applies flushes: it hides the flushed data at once, then clears the replica or removes the data row by
+// row.
 type sweeper struct {
 	collector
-	sweeps []sweep
+	sweeps  []sweep
+	cleared []ring.Partition // whose rows in the sorted store the next checkpoint erases
 }
 
 // checkpoints ends ticks and moves data from the log to the sorted store before the log fills up.

@@ -142,7 +142,7 @@ func (s *lifecycle) eraseDropped() error {
 		}
 	}
 	if t.Any() { // otherwise write nothing: every Open runs this, even on a full disk
-		m, err := s.readMark()
+		m, err := readMark(s.sorted)
 		if err != nil {
 			t.End()
 			return err

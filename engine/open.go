@@ -112,6 +112,9 @@ func (s *opening) recover() error {
 	if err := s.dropLost(); err != nil {
 		return err
 	}
+	if err := s.eraseCleared(); err != nil {
+		return err
+	}
 	if err := s.spoilLacking(); err != nil {
 		return err
 	}

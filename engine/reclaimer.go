@@ -16,7 +16,7 @@ import (
 )
 
 // reclaimer frees disk space while it is tight, on the spiller's goroutine and between checkpoints: it releases the
-// workspace, and rewrites the sorted store when that has enough garbage.
+// workspace, and rewrites the sorted store when that has enough garbage. It frees erased ranges on any disk.
 type reclaimer struct {
 	opt       *Options
 	sorted    *sorted.Store
@@ -30,6 +30,9 @@ type reclaimer struct {
 	tables     atomic.Int64 // bytes of the sorted store
 	wake       chan struct{}
 
+	erased   *sorted.Rewrite
+	cutting  bool        // erased has not reached the end of the erased ranges
+	purging  atomic.Bool // erased has work
 	rewrite  *sorted.Rewrite
 	resumeAt time.Time // of the postponed ranges
 	backoff  time.Duration
@@ -44,13 +47,14 @@ const (
 
 func newReclaimer(o *Options, store *sorted.Store, paged *pages.Store, workspace *files.Workspace) *reclaimer {
 	r := &reclaimer{opt: o, sorted: store, workspace: workspace, log: o.Log, wake: make(chan struct{}, 1)}
-	r.rewrite = store.NewRewrite(func() (spans []sorted.Span) {
+	frozen := func() (spans []sorted.Span) {
 		for _, set := range paged.Frozen() {
 			prefix := set.AppendPrefix(nil)
 			spans = append(spans, sorted.Span{From: prefix, To: format.After(prefix)})
 		}
 		return spans
-	})
+	}
+	r.rewrite, r.erased = store.NewRewrite(frozen), store.NewRewrite(frozen)
 	r.tables.Store(store.DiskBytes())
 	r.garbage.Store(r.tables.Load()) // what earlier runs left is unknown
 	return r
@@ -87,12 +91,40 @@ func (r *reclaimer) noteCheckpoint() {
 	r.owe(max(0, now-r.tables.Swap(now)) / 4)
 }
 
+// purge has the next steps free the space of erased ranges. Pebble would do that only for whole tables, and not while
+// its compactions are paused.
+func (r *reclaimer) purge(erased sorted.Spans) {
+	if len(erased) > 0 {
+		r.erased.Add(erased)
+		r.cutting = true
+		r.purging.Store(true)
+		r.wakeUp()
+	}
+}
+
+// purgeSome does one step of a purge. If the files that it has cut are mostly unused, it ends with a pass over the
+// whole store, which then copies less than it frees.
+func (r *reclaimer) purgeSome() {
+	r.step(r.erased)
+	if !r.erased.Busy() && r.cutting {
+		r.cutting = false
+		if r.sorted.MostlyCutOut() {
+			r.erased.Begin()
+		}
+	}
+	r.purging.Store(r.erased.Busy())
+}
+
 // work does one step, and reports whether more are due.
 func (r *reclaimer) work() (more bool) {
+	if r.erased.Busy() {
+		r.purgeSome()
+		return true
+	}
 	more = r.due()
 	r.workspace.Hold(!more && !r.low.Load())
 	if more {
-		r.step()
+		r.step(r.rewrite)
 	}
 	if r.tight.Load() {
 		r.tables.Store(r.sorted.DiskBytes())
@@ -126,9 +158,9 @@ func (r *reclaimer) due() (due bool) {
 // leastFree is never taken by tables, so that Pebble can record that it has added or removed one.
 const leastFree = 256 << 10
 
-func (r *reclaimer) step() {
+func (r *reclaimer) step(pass *sorted.Rewrite) {
 	avail, _ := r.available()
-	err := r.rewrite.Step(avail-leastFree, reserveOf(r.opt, r.tables.Load())/8)
+	err := pass.Step(avail-leastFree, reserveOf(r.opt, r.tables.Load())/8)
 	if err == nil || errors.Is(err, ErrFull) || files.IsDiskFull(err) {
 		return
 	}

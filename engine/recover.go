@@ -10,7 +10,7 @@ import (
 
 // recoverLog replays the log into memory. It changes nothing on disk.
 func (s *opening) recoverLog() (*wal.Recovery, error) {
-	m, err := s.readMark()
+	m, err := readMark(s.sorted)
 	if err != nil {
 		return nil, err
 	}
@@ -100,6 +100,9 @@ func (s *opening) replayEntry(r *replica, e *format.Entry) error {
 		} else {
 			r.Clock.Union(&c)
 		}
+	case format.EntryClear:
+		s.forgetLacking(r)
+		s.discardRows(e.Partition, r)
 	case format.EntryTrim, format.EntryJoin:
 		if err := r.take(e); err != nil {
 			return fmt.Errorf("%w: %w", ErrUnreadable, err)

@@ -117,6 +117,13 @@ func (s *opening) spoilLacking() error {
 		return nil
 	}
 	t := s.sorted.NewTables(s.wal.CheckSpace, nil)
+	unbounded := map[string]bool{} // the vectors of these rows are unknown
+	for name := range s.lacking {
+		unbounded[string(boundName(format.PartitionOf([]byte(name))))] = true
+	}
+	for _, name := range slices.Sorted(maps.Keys(unbounded)) {
+		t.Set([]byte(name), nil)
+	}
 	for _, name := range slices.Sorted(maps.Keys(s.lacking)) {
 		r := s.replicas.of(format.PartitionOf([]byte(name)))
 		s.log.Error("a row is corrupt; it will be repaired from other replicas",

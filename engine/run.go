@@ -119,10 +119,11 @@ func writeRun(fsys vfs.FS, dir string, r run) error {
 	return files.Replace(fsys, dir, runFile, r.append(nil))
 }
 
-// allowForms enables pages, row files and holes if the format keeps out the releases that cannot read them.
+// allowForms enables pages, row files, holes and clears if the format keeps out the releases that cannot read them.
 func (r run) allowForms(paged *pages.Store, filed *rowfiles.Set, tables *sorted.Store) {
 	if r.format >= ring.Level4 {
 		tables.EnableRepair()
+		tables.Hidden.Enable()
 	}
 	if r.format >= ring.Level3 {
 		paged.Enable()

@@ -39,7 +39,7 @@ func (s *Store) TakeSnapshot(p ring.Partition) (*Snapshot, error) {
 		replica: causal.Replica{Clock: r.Clock.Clone(), Flushed: r.Flushed.Clone()}, memory: s.rows.Snapshot(r.rows),
 		from: format.AppendSlot(nil, format.SpaceData, p, 0), to: endOf(p),
 	}
-	if !s.rows.Complete() {
+	if !s.rows.Complete() && !s.sorted.Hidden.Has(p) {
 		x.disk = new(s.sorted.Snapshot(rowSpans(p)...))
 	}
 	return x, nil

@@ -23,6 +23,7 @@ type space struct {
 	tight      bool
 	lowAt      int64 // when the level was last above wire.SpaceAmple
 	measuredAt int64
+	tablesAt   int64 // when the sorted store was last measured; it also shrinks between checkpoints
 	logged     int64 // bytes in the log at that time
 	ceiling    int64 // bytes of data above which space is scarce; set when it becomes low
 
@@ -40,9 +41,10 @@ type removal struct {
 
 // Times in ms.
 const (
-	measureEvery = 100
-	forceEvery   = 1000
-	tightAfter   = 60_000 // since space was low, so that a cleanup is finished before the disk looks ample
+	measureEvery       = 100
+	measureTablesEvery = 1000
+	forceEvery         = 1000
+	tightAfter         = 60_000 // since space was low, so that a cleanup is finished before the disk looks ample
 )
 
 // Space returns how much room the store has. It is cheap, and lags the disk by a call of Maintain.
@@ -135,8 +137,12 @@ func (s *Store) tendSpace() (busy bool) {
 	if now < x.measuredAt || now >= x.measuredAt+measureEvery {
 		x.measure()
 	}
+	if now < x.tablesAt || now >= x.tablesAt+measureTablesEvery {
+		x.tablesAt = now
+		s.measure()
+	}
 	if !x.tight {
-		return false
+		return s.reclaimer.purging.Load()
 	}
 	s.stats.diskBytes.Store(s.reclaimer.tables.Load())
 	s.beginCheckpoint()
@@ -148,7 +154,7 @@ func (s *Store) tendSpace() (busy bool) {
 		s.turn()
 		x.endsSegment, x.forcedAt = false, now
 	}
-	return due || s.checkpoint != nil || s.reclaimer.busy.Load()
+	return due || s.checkpoint != nil || s.reclaimer.busy.Load() || s.reclaimer.purging.Load()
 }
 
 // worthFreeing reports whether that much garbage justifies rewriting tables of that size.

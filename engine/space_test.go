@@ -162,6 +162,7 @@ func TestFlushingOrDroppingAReplicaFreesAFullDisk(t *testing.T) {
 			all := x.Replica(0).Clock.Clone()
 			x.Flush(0, x.Replica(0).Next(), &all)
 		},
+		"clear": func(x *smallStore) { x.flushAll() },
 		"drop": func(x *smallStore) {
 			if done, err := x.Drop(0); !done || err != nil {
 				x.t.Fatal(done, err)
@@ -172,6 +173,9 @@ func TestFlushingOrDroppingAReplicaFreesAFullDisk(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
 				x := newSmallStore(t)
+				if name == "clear" {
+					must(t, x.RaiseFormat(ring.Level4))
+				}
 				x.fill(wire.SpaceLow)
 				remove(x)
 				x.wantFreed(256 << 10)

@@ -167,6 +167,11 @@ func (w *spiller) spill(r *checkpoint) error {
 	if err := w.wal.Sync(); err != nil {
 		return err
 	}
+	erased, err := r.erasure.run(w.sorted, w.pages)
+	w.space.purge(erased)
+	if err != nil || r.onlyErases {
+		return err
+	}
 	if err := w.spillSalvaged(r); err != nil {
 		return err
 	}
@@ -193,6 +198,7 @@ func (w *spiller) spill(r *checkpoint) error {
 	if counter.name != nil {
 		states = append(states, counter)
 	}
+	states = append(states, raisedBounds(w.sorted, &r.rows)...)
 	slices.SortFunc(states, func(a, b pair) int { return bytes.Compare(a.name, b.name) })
 	for _, st := range states {
 		t.Set(st.name, st.value)

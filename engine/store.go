@@ -3,6 +3,7 @@ package engine
 import (
 	"cmp"
 	"errors"
+	"slices"
 
 	"shoal/engine/files"
 	"shoal/engine/format"
@@ -122,6 +123,10 @@ func (s *Store) Maintain(limit int) (more bool, err error) {
 			tidying = true
 		}
 	}
+	if s.tick.Len() == 0 && !slices.ContainsFunc(s.sweeps, sweep.mayClear) {
+		s.beginErasure()
+	}
+	tidying = tidying || s.checkpoint != nil && s.checkpoint.onlyErases
 	if s.tick.Len() == 0 && s.tendSpace() {
 		tidying = true
 	}
@@ -136,6 +141,9 @@ func (s *Store) Maintain(limit int) (more bool, err error) {
 	s.stats.memory.Store(s.rows.Used())
 	if len(s.sweeps) == 0 || limit <= 0 || s.Full() != nil {
 		return len(s.sweeps) > 0 || tidying, s.failure()
+	}
+	if s.sorted.Hidden.Enabled() && s.clearSome(limit) {
+		return true, nil
 	}
 	w := &s.sweeps[0]
 	done, err := s.sweepSome(w, s.replicas.of(w.partition), limit)

@@ -22,6 +22,7 @@ import (
 //	join     partition, what was taken over: clock, clock of what flushes dropped, GC watermark
 //	hint     name | value, as in put
 //	drop     partition, snapshot of the replica: no row before it counts
+//	clear    partition, an empty block: no row before it counts, but the clocks and log entries stay; format 4
 //
 // Names, values, clocks and snapshots are prefixed with their length, a varint that need not be minimal. Dots are
 // prefixed with their number. The checksum covers the kind and everything before the bar, or the whole entry if there
@@ -38,6 +39,7 @@ const (
 	EntryJoin    = 8
 	EntryHint    = 9
 	EntryDrop    = 10
+	EntryClear   = 11
 )
 
 // EntryHeader is the size of the kind and the checksum, in bytes.
@@ -135,7 +137,7 @@ func (e *Entry) Decode(b []byte, whole bool) (rest []byte, err error) {
 		if err != nil {
 			return nil, ErrEntry
 		}
-	case EntryFlush, EntryAdopt, EntryReplica, EntryTrim, EntryJoin, EntryDrop:
+	case EntryFlush, EntryAdopt, EntryReplica, EntryTrim, EntryJoin, EntryDrop, EntryClear:
 		e.Partition = ring.Partition(binary.BigEndian.Uint16(b))
 		b = b[2:]
 		if e.Kind == EntryFlush {

@@ -1,6 +1,7 @@
 package rows
 
 import (
+	"cmp"
 	"slices"
 
 	"shoal/engine/format"
@@ -175,5 +176,29 @@ func (m *Memory) Spilled(through uint32) {
 	m.spilled, m.barren = through, 0
 	for len(m.dirty) > 0 && m.dirty[0].segment <= through {
 		m.dirty = slices.Delete(m.dirty, 0, 1)
+	}
+}
+
+// Vectors calls fn for each partition with gathered rows, after AddPages, with the join of their vectors. An error
+// means that a row cannot be decoded.
+func (x *Spill) Vectors(fn func(p ring.Partition, all causal.Vector, err error)) {
+	var arena causal.Arena
+	var all causal.Vector
+	var failed error
+	for i, rec := range x.rows {
+		row, large := x.large[string(rec.Name())]
+		if !large && rec.Present() {
+			var err error
+			arena.Reset()
+			row, err = arena.Decode(rec.Value()[format.SealSize:])
+			failed = cmp.Or(failed, err)
+		}
+		if !all.CoversAll(row.Vector) {
+			all = slices.Clone(all.Join(row.Vector)) // the join may be the row's own vector
+		}
+		if p := format.PartitionOf(rec.Name()); i+1 == len(x.rows) || format.PartitionOf(x.rows[i+1].Name()) != p {
+			fn(p, all, failed)
+			all, failed = nil, nil
+		}
 	}
 }

@@ -46,6 +46,10 @@ func (c *Chunk) Reaches(to []byte) bool { return bytes.Compare(c.to, to) >= 0 }
 // scan needs to see that it must stop. It ends before anything unreadable. Any goroutine may call it.
 func (x *Store) ReadChunk(from, to []byte, limit, maxBytes int) *Chunk {
 	c := &Chunk{from: from, to: from, ingests: x.ingests.Load()}
+	if x.Hidden.hasName(from) {
+		c.to = to
+		return c
+	}
 	it, err := x.Iter(from, to)
 	if err != nil {
 		return c

@@ -22,7 +22,8 @@ func TestAnUnreadableTableIsTriedAgainAfterAPause(t *testing.T) {
 		var broken atomic.Bool
 		var tries atomic.Int64
 		disk := errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
-			if broken.Load() && op.Kind == errorfs.OpOpen && strings.HasSuffix(op.Path, ".sst") && tries.Add(1) < spinning {
+			opensTable := op.Kind == errorfs.OpOpen && strings.HasSuffix(op.Path, ".sst")
+			if opensTable && broken.Load() && tries.Add(1) < spinning {
 				return errorfs.ErrInjected
 			}
 			return nil

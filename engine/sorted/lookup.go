@@ -23,6 +23,9 @@ func FiltersFit(rows, cacheBytes int64) bool { return rows*filterBits/8 <= cache
 // Pebble's Get ignores the Bloom filters of the bottom level, which holds most rows, so it reads a block even for an
 // absent name. With allFilters, Lookup uses them.
 func (x *Store) Lookup(name []byte, allFilters bool) (value []byte, err error) {
+	if x.Hidden.hasName(name) {
+		return nil, nil
+	}
 	began := time.Now()
 	it, err := x.DB.NewIter(&pebble.IterOptions{UseL6Filters: allFilters})
 	if err != nil {

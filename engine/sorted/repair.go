@@ -10,8 +10,6 @@ import (
 	"slices"
 	"sync"
 
-	"shoal/engine/format"
-
 	"github.com/cockroachdb/pebble/v2"
 )
 
@@ -206,10 +204,8 @@ func (m *tableRepair) excise(all []table, span Span, path string) error {
 		return err
 	}
 	kept := x.NewTables(m.room, m.stop)
-	for _, name := range slices.Sorted(maps.Keys(x.header)) {
-		if span.Has([]byte(name)) {
-			kept.Set([]byte(name), x.header[name])
-		}
+	for _, p := range x.header.within(span) {
+		kept.Set(p.Name, p.Value)
 	}
 	body := Span{later(span.From, headerNames.To), span.To}
 	unreadable, err := m.copyReadable(all, body, kept)
@@ -403,26 +399,4 @@ func (p *probe) close() {
 		_ = p.it.Close() // seek has returned its errors
 		p.it = nil
 	}
-}
-
-// headerNames are the store's own metadata and the snapshots of the replicas. No other node can restore them, so the
-// Store keeps a copy in memory for Repair.
-var headerNames = Span{allNames.From, []byte{format.SpaceLog}}
-
-// loadHeader reads the copy of headerNames.
-func (x *Store) loadHeader() error {
-	it, err := x.Iter(headerNames.From, headerNames.To)
-	if err != nil {
-		return err
-	}
-	x.header = map[string][]byte{}
-	for ok := it.First(); ok && err == nil; ok = it.Next() {
-		var value []byte
-		value, err = it.ValueAndErr()
-		x.header[string(it.Key())] = bytes.Clone(value)
-	}
-	if err = cmp.Or(err, it.Close()); err != nil {
-		return Unreadable(err)
-	}
-	return nil
 }

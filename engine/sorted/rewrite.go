@@ -41,6 +41,22 @@ func (r *Rewrite) Begin() {
 	r.todo, r.postponed, r.peak, r.budget = []Span{everything}, nil, r.store.cutBytes(), 0
 }
 
+// Add has the pass rewrite some more ranges, whose rows are mostly deleted. It forgets the postponed ones, which Pebble
+// compacts when their snapshots end.
+func (r *Rewrite) Add(spans Spans) {
+	for _, span := range spans {
+		r.todo = Spans(r.todo).With(span)
+	}
+	r.postponed = nil
+}
+
+// MostlyCutOut reports whether less than half of the tables' files is still in use. A file stays whole for as long as
+// any range of it has not been replaced.
+func (x *Store) MostlyCutOut() bool {
+	m := x.DB.Metrics()
+	return uint64(m.Total().TablesSize) < m.Table.Local.LiveSize/2
+}
+
 // cutBytes estimates the size of the tables that a pass has cut at one time: one of each level and sublevel. What it
 // has copied from them is on the disk twice.
 func (x *Store) cutBytes() (n int64) {

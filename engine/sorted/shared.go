@@ -74,6 +74,8 @@ func (x *Store) read(at *frozen, name []byte, use func(payload []byte)) error {
 	var from pebble.Reader = x.DB
 	if at != nil {
 		from = at.snapshot
+	} else if x.Hidden.hasName(name) {
+		return nil
 	}
 	value, closer, err := x.get(from, name)
 	if at != nil && errors.Is(err, pebble.ErrNotFound) && x.sharing.excluded(at, spanOf(name)) != nil {

@@ -28,10 +28,11 @@ type Store struct {
 	fatal      func(error)
 	Corruption corruption
 	Holes      Holes
+	Hidden     Hidden
 	suspects   suspects
 	files      tableFiles
-	turn       chan struct{}     // semaphore that serializes all changes
-	header     map[string][]byte // see headerNames; guarded by turn
+	turn       chan struct{} // semaphore that serializes all changes
+	header     header
 
 	lock       *pebble.Lock
 	DB         *pebble.DB // nil: closed
@@ -55,10 +56,12 @@ type Store struct {
 // which nothing may be written.
 func New(fs *files.FS, dir, spill string, log *slog.Logger, fatal func(error)) *Store {
 	turn := make(chan struct{}, 1)
-	return &Store{
+	x := &Store{
 		fs: fs, dir: dir, spill: spill, log: log, fatal: fatal, turn: turn, Holes: Holes{fs: fs, dir: dir, turn: turn},
 		suspects: suspects{signal: make(chan struct{}, 1), paths: map[string]bool{}},
 	}
+	x.Hidden.ingests = &x.ingests
+	return x
 }
 
 // ErrClosed is returned by calls on a closed store.
@@ -165,6 +168,9 @@ func (x *Store) Load(name []byte) ([]byte, error) {
 	if x.Closed() {
 		return nil, ErrClosed
 	}
+	if x.Hidden.hasName(name) {
+		return nil, nil
+	}
 	if c, rows := x.chunkAt(name); c != nil {
 		if len(rows) == 0 || !bytes.Equal(rows[0].name, name) {
 			return nil, x.Holes.absent(name)
@@ -199,6 +205,9 @@ func (x *Store) Load(name []byte) ([]byte, error) {
 // finds nothing readable, so a corrupt index costs a few attempts instead of one per slot. If it has skipped no
 // block but has passed a hole, the error wraps causal.ErrHole.
 func (x *Store) Scan(from, to []byte, fn func(name, value []byte, err error) bool) error {
+	if x.Hidden.hasName(from) {
+		return nil
+	}
 	passed, visit := Span{from, to}, fn
 	if x.Holes.Spans().Overlaps(passed) {
 		visit = func(name, value []byte, err error) bool {

@@ -147,8 +147,6 @@ func (t *tables) ingest() error {
 	if err != nil {
 		return err
 	}
-	for _, p := range t.header {
-		x.header[string(p.Name)] = p.Value
-	}
+	x.header.set(t.header...)
 	return nil
 }

@@ -130,7 +130,8 @@ var backPointers = []string{
 // processes, and all of cluster runs in testing/synctest bubbles, where time is virtual. Elsewhere a sleeping test is
 // slow and flaky at once, except in a file that imports testing/synctest or test/bubble itself.
 var sleepers = []string{
-	"test/chaos", "internal/tool/harness", "test/cluster", "test/bench/coldreads", "test/bench/ondisk", "test/migration",
+	"test/chaos", "internal/tool/harness", "test/cluster", "test/bench/coldreads", "test/bench/ondisk",
+	"test/migration",
 }
 
 // bubbles is the one package that may call synctest.Test, which by itself crashes the race detector now and then.

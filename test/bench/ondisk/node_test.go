@@ -57,7 +57,8 @@ func (x *node) set(n, valueBytes int, key func(i int, r *rand.Rand) int) {
 			for from := c * pipelined; from < n; from += clients * pipelined {
 				_, _ = source.Read(values) // never fails
 				for i := range min(pipelined, n-from) {
-					pipeline.Set(x.b.Context(), fmt.Sprint("key:", key(from+i, r)), values[i*valueBytes:][:valueBytes], 0)
+					name := fmt.Sprint("key:", key(from+i, r))
+					pipeline.Set(x.b.Context(), name, values[i*valueBytes:][:valueBytes], 0)
 				}
 				if _, err := pipeline.Exec(x.b.Context()); err != nil {
 					x.b.Error(err)
