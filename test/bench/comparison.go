@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -21,7 +22,7 @@ type comparison struct {
 
 var comparisons = []comparison{
 	{"valkey", measureCommands, true}, {"cliffs", measureCliffs, true}, {"import", measureLoading, false},
-	{"strong", measureStrong, true},
+	{"strong", measureStrong, true}, {"cache", measureCache, true},
 }
 
 var (
@@ -31,8 +32,9 @@ var (
 
 // findings is the result of a comparison.
 type findings struct {
-	table table
-	chart []byte // SVG; nil: none
+	table  table
+	chart  []byte // SVG; nil: none
+	rounds int    // 0: as many as -rounds asks for
 }
 
 // publish measures, prints the table, and saves it in the directory out and in the pages. A chart is saved beside each.
@@ -46,7 +48,7 @@ func (c comparison) publish(ctx context.Context, b *bench, stdout io.Writer, out
 		peer = ", Valkey " + serverVersion(ctx, b.launcher.valkey)
 	}
 	text := fmt.Sprintf("\n%s\nRounds: %d.\nMeasured on %s, commit %s: %d processors (%s)%s.\n\n",
-		f.table.markdown(), b.rounds, m.Date, m.Commit, m.Processors, m.CPU, peer)
+		f.table.markdown(), cmp.Or(f.rounds, b.rounds), m.Date, m.Commit, m.Processors, m.CPU, peer)
 	if _, err := io.WriteString(stdout, text); err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@
 //	go run ./test/bench -suite all          every suite
 //	go run ./test/bench -suite valkey,cliffs   beside Valkey with two replicas; needs valkey-server
 //	go run ./test/bench -suite strong       a strong database beside a merging one and Valkey, all with fsync
+//	go run ./test/bench -suite cache        hit ratios under maxmemory, beside Valkey
 //	go run ./test/bench -suite import       shoal import and shoal restore beside pipelined SETs
 //	go run ./test/bench -suite rate,stop -rounds 5 -out /tmp/results
 //

@@ -85,7 +85,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	pages := f.String("pages", "", "comma-separated Markdown `files` whose bench blocks get a summary of the suite")
 	f.StringVar(&o.shoal, "shoal", "", "a built shoal (default: build ./cmd/shoal)")
 	f.StringVar(&o.before, "before", "", "an earlier shoal, built, for the suites before and types")
-	f.StringVar(&o.valkey, "valkey", "valkey-server", "the `program` for the suites valkey, cliffs and strong")
+	f.StringVar(&o.valkey, "valkey", "valkey-server", "the `program` for the suites valkey, cliffs, strong and cache")
 	if err := f.Parse(args); err != nil {
 		return o, err
 	}
