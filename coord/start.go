@@ -135,6 +135,7 @@ func (m *Machine) startGroup(op *wire.Op, o origin) {
 		res, _ = m.Eval.commitAll(op, g, res)
 		m.deliver(o, res)
 	default:
+		m.reportGroup(op, g)
 		m.deliver(o, res)
 	}
 }

@@ -67,6 +67,8 @@ func (m *Machine) receive(from ring.NodeID, it *wire.Message) {
 		m.responder.onFlush(from, it)
 	case wire.MsgRead, wire.MsgReadAll:
 		m.answerRead(from, it)
+	case wire.MsgUsed:
+		m.respondGuarded(func() { m.onUsed(it) })
 	case wire.MsgClockRead:
 		m.responder.onClockRead(from, it)
 	case wire.MsgSyncing:

@@ -29,7 +29,7 @@ type Sampled struct {
 func NeverExpires(row causal.Row) bool { return summarize(row).until == forever }
 
 // NotInMemory is the Idle of a row that has left memory. It exceeds that of every other row.
-const NotInMemory = 1 << 24
+const NotInMemory = 1 << 40
 
 // sampleLooks is how many cells, or rows of the sorted store, are examined per requested row.
 const sampleLooks = 10

@@ -18,8 +18,8 @@ const (
 	// Level3 adds the row forms with which TTL changes merge, patches of large strings, and the messages that cross a
 	// broken link.
 	Level3
-	// Level4 adds holes in the sorted store and the messages that repair them, types.KeepNewest, and the marks of
-	// types.CheckedMark and types.EvictMark.
+	// Level4 adds holes in the sorted store and the messages that repair them, types.KeepNewest, the marks of
+	// types.CheckedMark and types.EvictMark, and the surveys and reports of uses for eviction.
 	Level4
 
 	LatestLevel = Level4 // the highest that this release supports

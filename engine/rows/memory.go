@@ -277,9 +277,7 @@ func (m *Memory) write(r *Part, name, value []byte, flags byte, seg uint32) {
 			m.slabs.release(c.slab, c.off)
 			return
 		}
-		if m.uses.kept != NoAccessStat {
-			use = old.uses()
-		}
+		use = m.uses.rewritten(old)
 		if old.segment() == seg {
 			dirtied -= m.slabs.large.memoryOf(old.Value())
 		}

@@ -44,10 +44,11 @@ func (m *Memory) Used() int64 {
 // Tend must be called periodically. It reads the clock, lets orders be built and expire, and compacts the slabs a
 // little if hardly anything is being written. It reports whether more compaction remains.
 func (m *Memory) Tend() (more bool) {
-	m.uses.now = m.now()
-	m.Orders.tend(m.uses.now)
+	now := m.now()
+	m.uses.setTime(now)
+	m.Orders.tend(now)
 	pageBudget{m}.tend()
-	return reclaimer{m}.tidy(m.activity.quiet(m.uses.now, m.slabs.added))
+	return reclaimer{m}.tidy(m.activity.quiet(now, m.slabs.added))
 }
 
 // TakeDirtied returns the share of the allowed dirty memory that writes to large rows have taken since it last returned

@@ -14,10 +14,10 @@ import (
 // and the collector sees a few pointers per megabyte rather than several per row.
 //
 // The header is little endian: name length (4 bytes), value length (4), log segment of the row's last write (4), flags
-// (1), access statistic (3; see uses.go). An empty value marks a row that was deleted since the last checkpoint. A
+// (1), access statistic (4; see uses.go). An empty value marks a row that was deleted since the last checkpoint. A
 // value can also be a placeholder for a large collection (large.go).
 const (
-	recordHeader = 16
+	recordHeader = 17
 	slabBytes    = 256 << 10
 	largeRecord  = slabBytes / 4 // a larger record has a slab of its own
 )
@@ -115,7 +115,9 @@ func (m *slabs) add(name, value []byte, segment uint32, flags byte, use uses) (i
 	size := recordHeader + len(name) + len(value)
 	id, off, b := m.room(size, segment, len(value) == 0)
 	binary.LittleEndian.PutUint64(b, uint64(len(name))|uint64(len(value))<<32)
-	binary.LittleEndian.PutUint64(b[8:], uint64(segment)|uint64(flags)<<32|uint64(use)<<40)
+	binary.LittleEndian.PutUint32(b[8:], segment)
+	b[12] = flags
+	Record(b).setUses(use)
 	copy(b[recordHeader:], name)
 	causal.CopyBytes(b[recordHeader+len(name):], value)
 	m.added += int64(size)

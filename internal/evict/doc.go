@@ -4,10 +4,12 @@
 // A key is never dropped locally, because repair would bring it back. It is deleted on all its owners, normally by its
 // coordinator, which has seen every use of the key.
 //
-//   - A Budget divides a node's limit into one quota for each coordinator of its partitions (budget.go).
-//   - An Evictor keeps the quotas that its node was given. It chooses victims in the tick that stores the writes, so
-//     both reach the replicas together (evictor.go, pool.go).
-//   - A Gate holds back writes that may add data, while too many are in progress or a node is overfull (gate.go).
+//   - A Budget compares a node's data with its limit (budget.go). Above the limit, it asks the coordinators of the
+//     node's partitions for surveys of their keys, and gives quotas to those whose keys are needed least (rounds.go,
+//     shares.go).
+//   - An Evictor meets the quotas that its node was given, and answers with the surveys (evictor.go, survey.go). It
+//     samples each database, as Redis does (strata.go, pool.go).
+//   - A Gate holds back writes that may add data, while too many are in progress or an owner is overfull (gate.go).
 //
 // The package is pure. Time is passed in as now, in milliseconds.
 package evict

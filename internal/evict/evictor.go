@@ -24,25 +24,26 @@ type Store interface {
 
 const (
 	maxSamples    = 1024 // calls of Store.Sample per tick, and therefore victims, so that clients wait little
-	maxFruitless  = 64   // consecutive samples without a victim, before a pause
+	maxFruitless  = 64   // consecutive attempts without a victim, after which a quota is given up
 	maxInProgress = 8192 // deletions
-	pause         = 10   // ms after a failure
+	warmUp        = 3    // attempts that fill an empty pool
 	quotaLasts    = 3 * refreshEvery
 )
 
-// Evictor chooses the keys that a node deletes to keep its quotas.
+// Evictor chooses the keys that a node deletes to meet its quotas. It meets each quota once: what is written
+// afterwards is left to the owner's next round, which may find better victims elsewhere.
 type Evictor struct {
-	store  Store
-	random uint64
-	quotas []*quota
+	store    Store
+	order    Order
+	random   random
+	quotas   []*quota
+	requests []request // for surveys
+	last     lastSurvey
+	failures failures
 
-	inProgress  int   // deletions
-	promised    int64 // bytes that they have yet to free
-	pausedUntil int64
-	behind      bool
-
-	chosen map[uint64]bool // hashes of this tick's victims
-	keys   []int64         // scratch space: the running sum of the keys in a quota's partitions
+	inProgress int             // deletions
+	promised   int64           // bytes that they have yet to free
+	chosen     map[uint64]bool // hashes of their keys, and of some earlier victims
 }
 
 // quota is a wire.Quota of one owner.
@@ -51,27 +52,36 @@ type quota struct {
 	owner  ring.NodeID
 	until  int64
 	pool   pool
-	excess int64 // bytes that this tick has yet to evict
+	excess int64 // bytes that remain to be evicted
 }
 
 // NewEvictor returns an Evictor without quotas.
 func NewEvictor(store Store, seed uint64) *Evictor {
-	return &Evictor{store: store, random: seed, chosen: map[uint64]bool{}}
+	return &Evictor{store: store, random: random(seed), chosen: map[uint64]bool{}, failures: failures{}}
+}
+
+// SetOrder must be called when the policy changes, because scores of different policies cannot be compared.
+func (e *Evictor) SetOrder(o Order) {
+	e.order, e.last = o, lastSurvey{}
+	for _, q := range e.quotas {
+		q.pool, q.excess = pool{}, 0
+	}
 }
 
 // SetQuota replaces the quota of an owner, which may be this node. The zero quota removes it.
 func (e *Evictor) SetQuota(now int64, owner ring.NodeID, q wire.Quota) {
-	i := slices.IndexFunc(e.quotas, func(q *quota) bool { return q.owner == owner })
-	if i < 0 {
-		i, e.quotas = len(e.quotas), append(e.quotas, &quota{owner: owner})
-	}
-	have := e.quotas[i]
-	if !slices.Equal(have.Partitions, q.Partitions) {
-		have.pool = pool{}
-	}
-	have.Quota, have.until = q, now+quotaLasts
+	e.quotas = slices.DeleteFunc(e.quotas, func(q *quota) bool { return q.owner == owner })
 	if q.Window == 0 {
-		e.quotas = slices.Delete(e.quotas, i, i+1)
+		e.dropRequest(owner)
+		return
+	}
+	excess := -q.Bytes - e.promised
+	for _, p := range q.Partitions {
+		excess += e.store.Bytes(p)
+	}
+	e.quotas = append(e.quotas, &quota{Quota: q, owner: owner, until: now + quotaLasts, excess: excess})
+	if q.Round != 0 {
+		e.addRequest(now, owner, q)
 	}
 }
 
@@ -85,67 +95,78 @@ func (e *Evictor) Window() (bytes int64) {
 	return bytes
 }
 
-// ForgetCandidates must be called when the policy changes, because scores of different policies cannot be compared.
-func (e *Evictor) ForgetCandidates() {
-	for _, q := range e.quotas {
-		q.pool = pool{}
-	}
+// Busy reports whether a quota remains to be met or answered, so that the next tick should follow soon.
+func (e *Evictor) Busy() bool {
+	return len(e.requests) > 0 || slices.ContainsFunc(e.quotas, (*quota).unmet)
 }
 
-// Behind reports whether the last Choose left a quota exceeded, so that the next should follow soon.
-func (e *Evictor) Behind() bool { return e.behind }
+func (q *quota) unmet() bool { return q.excess > 0 }
 
-// Choose returns the deletions that bring the data within all quotas, as far as one tick allows, and the bytes that
-// they free. The caller must run them, and call Started and Finished.
-func (e *Evictor) Choose(now int64) (ops []wire.Op, bytes int64) {
+// Deletions are the victims of one Choose.
+type Deletions struct {
+	Ops   []wire.Op
+	Bytes int64 // that they free
+
+	partitions []ring.Partition // of each
+	startedAt  int64
+	promised   int64
+}
+
+// Choose returns the deletions that meet all quotas, as far as one tick allows. If there are any, the caller must run
+// them, and call Started and Finished.
+func (e *Evictor) Choose(now int64) Deletions {
 	e.quotas = slices.DeleteFunc(e.quotas, func(q *quota) bool { return now > q.until })
-	e.behind = false
-	for _, q := range e.quotas {
-		q.excess = -q.Bytes - e.promised
-		for _, p := range q.Partitions {
-			q.excess += e.store.Bytes(p)
-		}
-		e.behind = e.behind || q.excess > 0
+	if !slices.ContainsFunc(e.quotas, (*quota).unmet) {
+		return Deletions{}
 	}
-	if !e.behind || now < e.pausedUntil {
-		return nil, 0
+	if e.inProgress == 0 || len(e.chosen) > 2*maxInProgress {
+		clear(e.chosen)
 	}
-	clear(e.chosen)
 	t := turn{samples: min(maxSamples, maxInProgress-e.inProgress)}
+	t.startedAt = now
 	for i := range e.quotas {
-		e.keep(e.quotas[(i+int(now))%len(e.quotas)], &t) // no quota is always the last
+		if q := e.quotas[(i+int(now))%len(e.quotas)]; q.unmet() { // no quota is always the last
+			e.meet(q, e.strata(now, q.Partitions), &t)
+		}
 	}
-	e.behind = slices.ContainsFunc(e.quotas, func(q *quota) bool { return q.excess > 0 })
-	if len(t.ops) == 0 {
-		e.pausedUntil = now + pause
-	}
-	return t.ops, t.bytes
+	return t.Deletions
 }
 
 // turn is the work of one Choose.
 type turn struct {
+	Deletions
 	samples int // that are left
-	ops     []wire.Op
-	bytes   int64
 }
 
-// keep chooses victims until a quota is kept. Each victim counts for all quotas that have its partition.
-func (e *Evictor) keep(q *quota, t *turn) {
-	if q.excess <= 0 || !e.countKeys(q.Partitions) {
-		return
-	}
-	offer := q.pool.offer
-	for fruitless := 0; q.excess > 0 && t.samples > 0 && fruitless < maxFruitless; t.samples-- {
-		if !q.pool.unbeatable() {
-			e.store.Sample(q.Partitions[e.draw()], e.next(), offer)
+// strata groups the partitions in which keys can be evicted.
+func (e *Evictor) strata(now int64, partitions []ring.Partition) strata {
+	return newStrata(partitions, func(p ring.Partition) Holding {
+		if e.failures.avoids(now, p) {
+			return Holding{}
 		}
-		c, mark, ok := e.take(&q.pool)
+		return e.store.Holding(p)
+	})
+}
+
+// meet chooses victims until a quota is met, or gives it up if it finds none. Each victim counts for all quotas that
+// have its partition.
+func (e *Evictor) meet(q *quota, x strata, t *turn) {
+	offer := q.pool.offer
+	for fruitless := 0; q.unmet() && t.samples > 0; {
+		if len(x.list) == 0 || fruitless == maxFruitless {
+			q.excess = 0
+			return
+		}
+		t.samples -= max(1, e.sample(&q.pool, x, offer))
+		c, mark, ok := e.take(q)
 		if !ok {
 			fruitless++
 			continue
 		}
 		fruitless = 0
-		t.ops, t.bytes = append(t.ops, wire.Op{Code: types.Evict, Key: c.Key, Args: [][]byte{mark}}), t.bytes+c.Bytes
+		t.Ops = append(t.Ops, wire.Op{Code: types.Evict, Key: c.Key, Args: [][]byte{mark}})
+		t.partitions = append(t.partitions, c.Partition)
+		t.Bytes += c.Bytes
 		for _, other := range e.quotas {
 			if _, has := slices.BinarySearch(other.Partitions, c.Partition); has {
 				other.excess -= c.Bytes
@@ -154,9 +175,32 @@ func (e *Evictor) keep(q *quota, t *turn) {
 	}
 }
 
-// take returns the best candidate of a pool that can still be evicted.
-func (e *Evictor) take(p *pool) (c Candidate, mark []byte, ok bool) {
-	for c, ok = p.take(); ok; c, ok = p.take() {
+// sample offers keys of every stratum to a pool, and returns the calls of Store.Sample. It begins with a stratum that
+// is drawn by its size, because the first of equal candidates wins.
+func (e *Evictor) sample(p *pool, x strata, offer func(Candidate)) (calls int) {
+	n := len(x.list)
+	switch {
+	case e.order == Random:
+		n = 1
+	case p.empty():
+		n *= warmUp
+	}
+	for first := e.random.draw(x.keys); calls < n && !p.unbeatable(); calls++ {
+		e.sampleStratum(&x.list[(first+calls)%len(x.list)], offer)
+	}
+	return calls
+}
+
+func (e *Evictor) sampleStratum(s *stratum, offer func(Candidate)) {
+	e.store.Sample(s.partitions[e.random.draw(s.keys)], e.random.next(), offer)
+}
+
+// take returns the best candidate of a quota's pool that can still be evicted.
+func (e *Evictor) take(q *quota) (c Candidate, mark []byte, ok bool) {
+	for c, ok = q.pool.take(); ok; c, ok = q.pool.take() {
+		if q.Round != 0 && c.Score < q.Floor {
+			return c, nil, false
+		}
 		if hash := xxhash.Sum64(c.Key); !e.chosen[hash] {
 			e.chosen[hash] = true
 			if mark, ok = e.store.Mark(c.Ref); ok {
@@ -167,48 +211,26 @@ func (e *Evictor) take(p *pool) (c Candidate, mark []byte, ok bool) {
 	return c, mark, ok
 }
 
-// countKeys prepares draw, and reports whether the partitions have any key to evict.
-func (e *Evictor) countKeys(partitions []ring.Partition) bool {
-	e.keys = e.keys[:0]
-	sum := int64(0)
-	for _, p := range partitions {
-		sum += e.store.Holding(p).Keys
-		e.keys = append(e.keys, sum)
-	}
-	return sum > 0
+// Started records that deletions are in progress. freed is the part of their bytes that the store has dropped at once.
+// The rest waits for other nodes, and is not evicted a second time.
+func (e *Evictor) Started(d *Deletions, freed int64) {
+	d.promised = max(0, d.Bytes-freed)
+	e.inProgress += len(d.Ops)
+	e.promised += d.promised
+	e.last = lastSurvey{}
 }
 
-// draw returns the index of a partition, with a probability proportional to its keys.
-func (e *Evictor) draw() int {
-	i, _ := slices.BinarySearch(e.keys, 1+int64(e.next()%uint64(e.keys[len(e.keys)-1])))
-	return i
-}
-
-// next returns a pseudo-random number (SplitMix64).
-func (e *Evictor) next() uint64 {
-	e.random += 0x9e3779b97f4a7c15
-	z := (e.random ^ e.random>>30) * 0xbf58476d1ce4e5b9
-	z = (z ^ z>>27) * 0x94d049bb133111eb
-	return z ^ z>>31
-}
-
-// Started records that deletions are in progress. promised is the part of their bytes that the store still holds,
-// because they wait for other nodes. It is not evicted a second time.
-func (e *Evictor) Started(deletions int, promised int64) {
-	e.inProgress, e.promised = e.inProgress+deletions, e.promised+promised
-}
-
-// Finished takes the results of the deletions of one Started, and returns how many keys they evicted. If there was
-// none, the keys have changed or their owners are unreachable, and the Evictor pauses.
-func (e *Evictor) Finished(now int64, results []wire.Result, promised int64) (evicted int) {
-	e.inProgress, e.promised = e.inProgress-len(results), e.promised-promised
-	for i := range results {
-		if results[i].Status == wire.OK && results[i].Int == 1 {
-			evicted++
+// Finished takes the results of deletions, and returns how many keys they evicted.
+func (e *Evictor) Finished(now int64, d *Deletions, results []wire.Result) (evicted int) {
+	e.inProgress -= len(d.Ops)
+	e.promised -= d.promised
+	for i, p := range d.partitions {
+		if results[i].Status != wire.OK {
+			e.failures.note(d.startedAt, now, p)
+			continue
 		}
-	}
-	if evicted == 0 {
-		e.pausedUntil = now + pause
+		delete(e.failures, p)
+		evicted += int(results[i].Int)
 	}
 	return evicted
 }

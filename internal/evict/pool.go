@@ -52,6 +52,8 @@ func (p *pool) offer(c Candidate) {
 	p.best[at-1] = c
 }
 
+func (p *pool) empty() bool { return len(p.best) == 0 }
+
 // unbeatable reports whether the best candidate has BestScore.
 func (p *pool) unbeatable() bool { return len(p.best) > 0 && p.best[len(p.best)-1].Score == BestScore }
 

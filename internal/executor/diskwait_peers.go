@@ -203,7 +203,7 @@ func (d *diskWaits) eachRow(msg *wire.Message, fn func(ref wire.Ref, in *causal.
 	switch msg.Kind {
 	case wire.MsgWrite:
 		fn(msg.Ref(), &msg.Row)
-	case wire.MsgRead, wire.MsgLacks:
+	case wire.MsgRead, wire.MsgLacks, wire.MsgUsed:
 		fn(msg.Ref(), nil)
 	case wire.MsgWritten:
 		if ref, ok := d.member.Coord.AwaitedRow(msg.ID); ok {

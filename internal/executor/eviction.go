@@ -29,7 +29,7 @@ type evictor struct {
 	state    evict.State
 	peers    map[ring.NodeID]evict.State // as their frames report; a zero State is omitted
 	anyShort bool                        // this node or a peer is out of memory
-	granted  bool                        // peers hold quotas of this node
+	ordered  bool                        // this node has given itself a quota since its last deletions
 	evicted  uint64                      // keys
 }
 
@@ -48,44 +48,45 @@ func (x *evictor) data() int64 { return dataBytes(x.member, x.store) }
 func (x *evictor) install(m *ring.Map) {
 	x.view.install(m)
 	x.gate.Ordered = m.RaftDatabases()
+	x.budget.Compares = m.Level() >= ring.Level4
+	x.applyStates(x.clock.Now()) // the owners may have changed
 }
 
 // configure applies maxmemory and its policy.
 func (x *evictor) configure(now int64) {
 	limit, policy, _ := x.clients.MaxMemory()
 	x.budget.Configure(now, limit, policy.By != evict.Refuse, x.data())
-	x.victims.ForgetCandidates()
+	x.victims.SetOrder(policy.By)
 	x.trackUses(limit, policy)
 }
 
-// evict starts the deletions that make room for the tick's writes. It must run after them, and before the tick is
-// stored.
+// evict starts the deletions that the quotas ask for. It must run before the tick is stored.
 func (x *evictor) evict(now int64) {
-	x.view.wall = now + x.member.Clock.Ahead()
-	ops, bytes := x.victims.Choose(now)
-	if len(ops) == 0 {
-		return
+	x.view.wall, x.ordered = now+x.member.Clock.Ahead(), false
+	if d := x.victims.Choose(now); len(d.Ops) > 0 {
+		x.start(now, d)
 	}
-	results, before, promised := make([]wire.Result, len(ops)), x.data(), int64(0)
-	token := x.batches.add(&batch{out: results, left: len(ops), then: func() {
-		x.evicted += uint64(x.victims.Finished(x.clock.Now(), results, promised))
+}
+
+func (x *evictor) start(now int64, d evict.Deletions) {
+	results, before := make([]wire.Result, len(d.Ops)), x.data()
+	token := x.batches.add(&batch{out: results, left: len(d.Ops), then: func() {
+		x.evicted += uint64(x.victims.Finished(x.clock.Now(), &d, results))
 	}})
-	x.member.Exec(now, token, ops)
-	promised = max(0, bytes-(before-x.data()))
-	x.victims.Started(len(ops), promised)
+	x.member.Exec(now, token, d.Ops)
+	x.victims.Started(&d, before-x.data())
 }
 
 // checkLimit compares the data with maxmemory at the end of each tick. It reports whether the node's state has changed,
 // which the peers must then be told.
 func (x *evictor) checkLimit(now int64) (changed bool) {
-	if x.budget.Observe(now, x.data()) && x.member.Map() != nil {
-		x.divide(now)
-	}
+	x.budget.Observe(now, x.data())
+	x.divide(now)
 	was := x.state
 	if x.state = x.budget.State(now); x.state == was {
 		return false
 	}
-	x.applyStates()
+	x.applyStates(now)
 	if x.state.Short && !was.Short {
 		limit, _, _ := x.clients.MaxMemory()
 		x.log.Warn("this node holds more data than maxmemory and can evict nothing; refusing writes that may add data",
@@ -94,9 +95,12 @@ func (x *evictor) checkLimit(now int64) (changed bool) {
 	return true
 }
 
-// divide gives this node and each connected peer its quota. This node evicts in place of a coordinator that does not
-// obey quotas, such as one of an earlier release.
+// divide sends quotas, if that is due. This node evicts in place of a coordinator that does not obey quotas, such as
+// one of an earlier release.
 func (x *evictor) divide(now int64) {
+	if !x.budget.Due(now) || x.member.Map() == nil {
+		return
+	}
 	nodes := []ring.NodeID{x.self.ID}
 	for _, peer := range x.member.Map().Members {
 		if peer.ID != x.self.ID && x.member.Connected(peer.ID) {
@@ -106,48 +110,70 @@ func (x *evictor) divide(now int64) {
 	var replicas []evict.Replica
 	for _, r := range x.member.Replicas(x.store.Partitions()) {
 		p, by := r.Shard, x.member.Coordinator(r.Shard)
-		if !x.peers[by].Evicts || !slices.Contains(nodes, by) {
+		switch {
+		case by == x.self.ID, x.peers[by].Evicts && slices.Contains(nodes, by):
+		case x.budget.Compares && !slices.Contains(nodes, by) && x.view.isStrong(p):
+			by = 0 // it has no leader, and a follower does not know which keys are read
+		default:
 			by = x.self.ID
 		}
 		replicas = append(replicas, evict.Replica{Partition: p, Evictor: by, Holding: x.view.Holding(p)})
 	}
-	quotas := x.budget.Divide(now, nodes, replicas)
-	x.setQuota(now, x.self.ID, quotas[0])
-	grants := quotas[0].Window > 0
-	for i := 1; i < len(nodes) && (grants || x.granted); i++ {
-		x.member.Send(nodes[i], wire.Message{Kind: wire.MsgQuota, Blob: quotas[i].Encode()})
+	for _, g := range x.budget.Divide(now, nodes, replicas) {
+		if g.To == x.self.ID {
+			x.setQuota(now, g.To, g.Quota)
+			x.ordered = len(g.Partitions) > 0
+		} else {
+			x.member.Send(g.To, wire.Message{Kind: wire.MsgQuota, Blob: g.Encode()})
+		}
 	}
-	x.granted = grants
+}
+
+// answer sends the surveys that owners have asked for. It must run after the tick's results are delivered.
+func (x *evictor) answer(now int64) {
+	for _, a := range x.victims.Answers(now) {
+		if a.To == x.self.ID {
+			x.budget.OnSurvey(now, a.To, a.Survey)
+			x.divide(now)
+		} else {
+			x.member.Send(a.To, wire.Message{Kind: wire.MsgSurvey, Blob: a.Encode()})
+		}
+	}
 }
 
 func (x *evictor) setQuota(now int64, owner ring.NodeID, q wire.Quota) {
 	x.victims.SetQuota(now, owner, q)
-	x.applyStates()
+	x.gate.SetWindow(x.victims.Window())
 }
 
-// onFrame takes a peer's state and quota from its frame.
+// onFrame takes a peer's state, quota and survey from its frame.
 func (x *evictor) onFrame(now int64, peer ring.NodeID, h wire.Header, msgs []wire.Message) {
-	x.setPeerState(peer, evict.State{
+	x.setPeerState(now, peer, evict.State{
 		Evicts:   h.State&wire.StateEvicts != 0,
 		Overfull: h.State&wire.StateOverfull != 0,
 		Short:    h.State&wire.StateOutOfMemory != 0,
 	})
 	for i := range msgs {
-		if msgs[i].Kind != wire.MsgQuota {
-			continue
-		}
-		if q, ok := wire.DecodeQuota(msgs[i].Blob); ok {
-			x.setQuota(now, peer, q)
+		switch msgs[i].Kind {
+		case wire.MsgQuota:
+			if q, ok := wire.DecodeQuota(msgs[i].Blob); ok {
+				x.setQuota(now, peer, q)
+			}
+		case wire.MsgSurvey:
+			if s, ok := wire.DecodeSurvey(msgs[i].Blob); ok {
+				x.budget.OnSurvey(now, peer, s)
+			}
 		}
 	}
 }
 
 func (x *evictor) peerDown(now int64, peer ring.NodeID) {
-	x.setPeerState(peer, evict.State{})
+	x.setPeerState(now, peer, evict.State{})
 	x.setQuota(now, peer, wire.Quota{})
+	x.budget.Forget(peer)
 }
 
-func (x *evictor) setPeerState(peer ring.NodeID, s evict.State) {
+func (x *evictor) setPeerState(now int64, peer ring.NodeID, s evict.State) {
 	was := x.peers[peer]
 	if s == was {
 		return
@@ -159,18 +185,44 @@ func (x *evictor) setPeerState(peer ring.NodeID, s evict.State) {
 	if s.Evicts != was.Evicts {
 		x.budget.Invalidate()
 	}
-	x.applyStates()
+	x.applyStates(now)
 }
 
-// applyStates makes writes wait or fail, as the states and quotas of all nodes require.
-func (x *evictor) applyStates() {
+// applyStates makes writes wait or fail, as the states of all nodes require.
+func (x *evictor) applyStates(now int64) {
 	overfull, short := x.state.Overfull, x.state.Short
 	for _, s := range x.peers {
 		overfull, short = overfull || s.Overfull, short || s.Short
 	}
-	x.gate.Set(x.victims.Window(), overfull)
+	if overfull {
+		x.gate.Close(now, x.ownerIsOverfull)
+	} else {
+		x.gate.Close(now, nil)
+	}
 	x.anyShort = short
 	x.clients.SetMemoryShort(short)
+}
+
+// busy reports whether the timers must fire often, because keys remain to be evicted or writes are held back.
+func (x *evictor) busy() bool {
+	return x.victims.Busy() || x.state.Evicts && x.budget.Over() || x.gate.Waiting()
+}
+
+// anyOwner reports whether the state of an owner of a home slot passes a test.
+func (x *evictor) anyOwner(slot ring.Slot, test func(evict.State) bool) bool {
+	m := x.member.Map()
+	return m != nil && slices.ContainsFunc(m.OwnersOf(m.PartitionOfSlot(slot)), func(id ring.NodeID) bool {
+		return test(x.peers[id]) || id == x.self.ID && test(x.state)
+	})
+}
+
+// ownerIsShort reports whether an owner of a slot is out of memory.
+func (x *evictor) ownerIsShort(slot ring.Slot) bool {
+	return x.anyOwner(slot, func(s evict.State) bool { return s.Short })
+}
+
+func (x *evictor) ownerIsOverfull(key []byte) bool {
+	return x.member.Map() != nil && x.anyOwner(x.member.HomeSlot(key), func(s evict.State) bool { return s.Overfull })
 }
 
 // stateBits returns this node's state for the header of its frames.
@@ -185,19 +237,6 @@ func (x *evictor) stateBits() (bits uint32) {
 		bits |= wire.StateOutOfMemory
 	}
 	return bits
-}
-
-// busy reports whether the timers must fire often, because keys remain to be evicted or writes are held back.
-func (x *evictor) busy() bool {
-	return x.state.Evicts && (x.victims.Behind() || x.budget.Over()) || x.gate.Waiting()
-}
-
-// ownerIsShort reports whether an owner of a slot is out of memory.
-func (x *evictor) ownerIsShort(slot ring.Slot) bool {
-	m := x.member.Map()
-	return m != nil && slices.ContainsFunc(m.OwnersOf(m.PartitionOfSlot(slot)), func(id ring.NodeID) bool {
-		return x.peers[id].Short || id == x.self.ID && x.state.Short
-	})
 }
 
 // refusesScriptWrite is ownerIsShort with a fast path for a cluster in which no node is short.

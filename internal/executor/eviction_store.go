@@ -27,6 +27,8 @@ type policyView struct {
 	ring                      *ring.Map
 	firstStrong               ring.Partition   // the number of strong database 0
 	keptMerging, keptStrongly ring.DatabaseSet // not evicted from merging partitions, and from strong replicas
+
+	numbered map[ring.Partition]ring.DatabaseSet // databases 1 to 15, by their merging partitions
 }
 
 // install takes a ring map. Nothing is evicted from a database that is under import or switching.
@@ -35,6 +37,10 @@ func (v *policyView) install(m *ring.Map) {
 	v.ring, v.firstStrong = m, ring.Partition(m.Q)
 	v.marker.Rules.Level = m.Level()
 	v.keptMerging, v.keptStrongly = imports|m.RaftDatabases(), imports
+	v.numbered = map[ring.Partition]ring.DatabaseSet{}
+	for db := 1; db < ring.Databases; db++ {
+		v.numbered[m.Home(db)] |= ring.OneDatabase(db)
+	}
 	for db, x := range m.Modes() {
 		if x.Mode.Switching() {
 			v.keptStrongly |= ring.OneDatabase(db)
@@ -42,9 +48,11 @@ func (v *policyView) install(m *ring.Map) {
 	}
 }
 
+func (v *policyView) isStrong(shard ring.Partition) bool { return shard >= v.firstStrong }
+
 // locate returns where the store has a replica, and the databases whose keys must stay in it.
 func (v *policyView) locate(shard ring.Partition) (p ring.Partition, kept ring.DatabaseSet, ok bool) {
-	if shard < v.firstStrong {
+	if !v.isStrong(shard) {
 		return shard, v.keptMerging, true
 	}
 	p, ok = v.locateShard(shard)
@@ -66,6 +74,7 @@ func (v *policyView) Holding(shard ring.Partition) (h evict.Holding) {
 	h.Bytes = v.store.Sampler().Bytes(p)
 	if _, policy, _ := v.clients.MaxMemory(); policy.By != evict.Refuse && h.Bytes > 0 {
 		h.Keys = v.store.Sampler().Keys(p, v.wall, policy.Expiring) - v.keysOf(kept, p, policy.Expiring)
+		h.Apart = v.isStrong(shard) || v.keysOf(v.numbered[p]&^kept, p, policy.Expiring) > 0
 	}
 	return h
 }
@@ -94,7 +103,7 @@ func (v *policyView) Sample(shard ring.Partition, random uint64, offer func(evic
 		n = 1
 	}
 	from := ring.Cursor(random) % ring.CursorEnd
-	if shard < v.firstStrong {
+	if !v.isStrong(shard) {
 		from = v.ring.CursorIn(p, random)
 	}
 	v.store.Sampler().Sample(p, from, v.wall, n, policy.Expiring, func(s engine.Sampled) {
@@ -102,9 +111,12 @@ func (v *policyView) Sample(shard ring.Partition, random uint64, offer func(evic
 			return
 		}
 		c := evict.Candidate{Ref: wire.Ref{Partition: shard, Slot: s.Slot, Key: s.Key}, Score: s.Idle, Bytes: s.Bytes}
-		if policy.By == evict.SoonestExpiry {
+		switch {
+		case policy.By == evict.Random:
+			c.Score = 0
+		case policy.By == evict.SoonestExpiry:
 			c.Score = -s.Until
-		} else if s.Idle == engine.NotInMemory {
+		case s.Idle == engine.NotInMemory:
 			c.Score = evict.BestScore
 		}
 		offer(c)

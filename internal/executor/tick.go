@@ -69,6 +69,7 @@ func (x *Executor) soon(f func(now int64)) {
 func (x *Executor) beginPart() int64 {
 	now := x.readClocks()
 	x.checkDiskSpace(now)
+	x.store.SetUseTime(now + x.member.Clock.Ahead())
 	return now
 }
 
@@ -97,6 +98,10 @@ func (x *Executor) readUptime(now int64) {
 // endTick makes the tick's changes as durable as configured, and only then releases frames and results.
 func (x *Executor) endTick() {
 	x.commit()
+	// A node that has gone above maxmemory surveys its keys and then evicts some, without waiting for another event.
+	for i := 0; i < 2 && x.evictor.ordered && !x.service.closed; i++ {
+		x.commit()
+	}
 	// The commands of unblocked clients, and writes that were held back, need a commit of their own.
 	for x.blocked.runTurns(x.clock.Now()) || !x.service.closed && x.releaseHeld() {
 		x.commit()
@@ -130,6 +135,7 @@ func (x *Executor) commit() {
 		x.sendHeader()
 	}
 	x.deliverResults(effects)
+	x.evictor.answer(now)
 	x.startMemberFsync()
 	x.blocked.settle()
 	x.startLongRuns(effects.LongRuns)

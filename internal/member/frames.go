@@ -123,6 +123,7 @@ func mayWait(items []wire.Message) bool {
 	for i := range items {
 		switch it := &items[i]; it.Kind {
 		case wire.MsgLease, wire.MsgLeased: // leases are renewed long before they expire
+		case wire.MsgUsed:
 		case wire.MsgWrite, wire.MsgWriteAll:
 			if it.ID != 0 {
 				return false

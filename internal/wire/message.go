@@ -113,6 +113,10 @@ const (
 	// MsgFsynced answers it: ID, Blob (FsyncReport.Encode). With ID 0 it only tells of a power failure.
 	MsgFsynced
 	MsgStrong // a message of package strong, which encodes it: Blob
+	MsgSurvey // answers a MsgQuota that has a round, at feature level 4: Blob (Survey.Encode)
+	// MsgUsed tells the coordinator of a read that the sender has answered alone, at feature level 4: Partition, Slot,
+	// Key, Digest (the sender's frequency counter of the key, or 0).
+	MsgUsed
 	itemKinds
 )
 

@@ -34,7 +34,7 @@ func (msg *Message) appendBody(b []byte) []byte {
 		b = binary.BigEndian.AppendUint64(b, uint64(msg.ActorID))
 		b = appendDot(b, msg.Dot)
 		b = appendSized(b, msg.Clock.Append)
-	case MsgRead, MsgTurn, MsgLeave, MsgLacks:
+	case MsgRead, MsgTurn, MsgLeave, MsgLacks, MsgUsed:
 		b = msg.appendKey(b)
 		b = binary.BigEndian.AppendUint64(b, msg.Digest)
 	case MsgAwait:
@@ -83,7 +83,7 @@ func (msg *Message) appendBody(b []byte) []byte {
 		}
 	case MsgSynced:
 		b = msg.appendSynced(b)
-	case MsgMap, MsgAgree, MsgSyncing, MsgStream, MsgRetired, MsgQuota, MsgFsync, MsgFsynced, MsgStrong:
+	case MsgMap, MsgAgree, MsgSyncing, MsgStream, MsgRetired, MsgQuota, MsgFsync, MsgFsynced, MsgStrong, MsgSurvey:
 		b = appendBytes(b, msg.Blob)
 	case MsgWritten:
 		b = binary.BigEndian.AppendUint64(b, uint64(msg.ActorID))
@@ -219,7 +219,7 @@ func (r *reader) body(msg *Message) {
 		msg.Dot = r.dot()
 		msg.Clock = r.clock()
 	case MsgAck, MsgLease:
-	case MsgRead, MsgTurn, MsgLeave, MsgLacks:
+	case MsgRead, MsgTurn, MsgLeave, MsgLacks, MsgUsed:
 		r.key(msg)
 		msg.Digest = r.uint64()
 	case MsgAwait:
@@ -270,7 +270,7 @@ func (r *reader) body(msg *Message) {
 		}
 	case MsgSynced:
 		r.synced(msg)
-	case MsgMap, MsgAgree, MsgSyncing, MsgStream, MsgRetired, MsgQuota, MsgFsync, MsgFsynced, MsgStrong:
+	case MsgMap, MsgAgree, MsgSyncing, MsgStream, MsgRetired, MsgQuota, MsgFsync, MsgFsynced, MsgStrong, MsgSurvey:
 		msg.Blob = r.bytes()
 	case MsgWritten:
 		msg.ActorID = causal.Actor(r.uint64())

@@ -1,6 +1,8 @@
 package wire
 
 import (
+	"bytes"
+	"math"
 	"reflect"
 	"slices"
 	"testing"
@@ -11,7 +13,7 @@ import (
 func TestQuotaIsDecoded(t *testing.T) {
 	want := Quota{Bytes: 1 << 40, Window: 300, Partitions: []ring.Partition{0, 3, 255}}
 	blob := want.Encode()
-	if got, ok := DecodeQuota(append(blob, 7)); !ok || !reflect.DeepEqual(got, want) {
+	if got, ok := DecodeQuota(blob); !ok || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v", got, ok)
 	}
 	for n := range blob {
@@ -23,6 +25,35 @@ func TestQuotaIsDecoded(t *testing.T) {
 		if _, ok := DecodeQuota(bad.Encode()); ok {
 			t.Errorf("accepted %+v", bad)
 		}
+	}
+}
+
+func TestTheRoundOfAQuotaFollowsTheFieldsOfEarlierReleases(t *testing.T) {
+	earlier := Quota{Bytes: 1000, Window: 300, Partitions: []ring.Partition{4}}
+	want := earlier
+	want.Round, want.Floor = 9, -1<<40
+	blob := want.Encode()
+	if !bytes.HasPrefix(blob, earlier.Encode()) {
+		t.Errorf("%x does not begin with %x", blob, earlier.Encode())
+	}
+	if got, ok := DecodeQuota(append(blob, 7)); !ok || !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, %v", got, ok)
+	}
+}
+
+func TestSurveyIsDecoded(t *testing.T) {
+	want := Survey{Round: 300, Tiers: []Tier{{Score: math.MaxInt64, Bytes: 1 << 40}, {Score: -1 << 41, Bytes: 1}}}
+	blob := want.Encode()
+	if got, ok := DecodeSurvey(append(blob, 7)); !ok || !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, %v", got, ok)
+	}
+	for n := range blob {
+		if _, ok := DecodeSurvey(blob[:n]); ok {
+			t.Errorf("accepted the first %d bytes", n)
+		}
+	}
+	if got, _ := DecodeSurvey(Survey{Tiers: []Tier{{Bytes: -1}}}.Encode()); got.Tiers[0].Bytes != maxTierBytes {
+		t.Errorf("a tier has %d bytes", got.Tiers[0].Bytes)
 	}
 }
 

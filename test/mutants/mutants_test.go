@@ -32,6 +32,36 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./internal/admin", "TestASwitchLosesNoKeyWhicheverStepFails",
 	},
 	{
+		"evictors shrink in proportion, whatever their keys", "internal/evict/shares.go",
+		"if total < bytes {", "if true {",
+		"./internal/evict", "TestKeysInUseOutliveUnreadKeysOfOtherDatabases",
+	},
+	{
+		"a round does not wait for a missing survey", "internal/evict/rounds.go",
+		"complete = complete && !e.awaited", "_ = e.awaited",
+		"./internal/evict", "TestAFailoverDoesNotShiftEvictionToKeysInUse",
+	},
+	{
+		"a survey is used for other partitions", "internal/evict/rounds.go",
+		" && slices.Equal(h.partitions, e.partitions)", "",
+		"./internal/evict", "TestAFailoverDoesNotShiftEvictionToKeysInUse",
+	},
+	{
+		"eviction insists on keys that cannot be deleted", "internal/evict/evictor.go",
+		"if e.failures.avoids(now, p) {", "if false {",
+		"./internal/evict", "TestKeysThatCannotBeDeletedDoNotStopEviction",
+	},
+	{
+		"a read that an owner answers alone is not reported", "coord/uses.go",
+		"use != before {", "use != before && false {",
+		"./test/cluster", "TestAReadThatAnyOwnerAnswersCountsAsAUse",
+	},
+	{
+		"the time of a use is kept in whole seconds", "engine/rows/uses.go",
+		"uses(ms<<8/1000)", "uses(ms/1000<<8)",
+		"./test/cluster", "TestEvictionComparesKeysAcrossDatabasesAndNodes",
+	},
+	{
 		"expired keys are collected during an import", "antientropy/gc_import.go",
 		"return dot, never, nil", "return m.waits(now, p, t, rep, row, stable, now)",
 		"./antientropy", "TestAnImportKeepsExpiredRowsUntilItEnds",

@@ -27,7 +27,7 @@ var dimensions = []dimension{
 		{"blocking", 35, func(s *scenario) { s.blocking = true; s.often(2, blockingCommand) }},
 		{"tracking", 35, func(s *scenario) { s.tracking = true; s.often(3, cachedRead) }},
 		{"ttls", 60, func(s *scenario) { s.ttls = true; s.aimed = append(s.aimed, expiry) }},
-		{"maxmemory", 15, func(s *scenario) { s.once = append(s.once, memoryLimit, eviction) }},
+		{"maxmemory", 15, func(s *scenario) { s.once = append(s.once, memoryLimit, eviction, unreadPages) }},
 		{"acls", 25, func(s *scenario) { s.acls = true; s.often(1, permissionChange) }},
 	}},
 	{name: "state", options: []option{

@@ -1,0 +1,66 @@
+package coord
+
+import (
+	"bytes"
+
+	"shoal/internal/runner"
+	"shoal/internal/types"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// The coordinator of a key decides whether it is evicted, so it must hear of every use. A quorum read asks it anyway.
+// An owner that answers a read by itself tells it with MsgUsed, in a frame that it sends anyway or a little later.
+
+// reportsUseTo returns the node that must be told of a read that this owner answers, or 0.
+func (m *Machine) reportsUseTo(op *wire.Op) ring.NodeID {
+	if m.Eval.runner.Uses == nil || runner.IsNoUse(op) || !m.View.readsLocally(op) || m.ring.Level() < ring.Level4 {
+		return 0
+	}
+	if to, _ := m.View.Preferred(op.Partition); to != m.cfg.Self {
+		return to
+	}
+	return 0
+}
+
+// startReportedRead starts a read of one key, and reports it if it has changed the key's statistic. That happens at
+// most once a second, or a few times in a thousand reads of a frequent key.
+func (m *Machine) startReportedRead(op *wire.Op, o origin, to ring.NodeID) {
+	ref := op.Ref()
+	before := m.Eval.runner.Uses.Of(ref)
+	m.startRead(op, o)
+	if use := m.Eval.runner.Uses.Of(ref); use != before {
+		m.reportUse(to, ref, use)
+	}
+}
+
+// reportGroup reports the keys that a transaction or script has read at this owner alone.
+func (m *Machine) reportGroup(op *wire.Op, g *group) {
+	to := m.reportsUseTo(op)
+	for i := 0; to != 0 && i < len(g.keys); i++ {
+		ref := op.Ref().WithKey(bytes.Clone(g.keys[i].Key)) // the next script reuses its memory
+		m.reportUse(to, ref, m.Eval.runner.Uses.Of(ref))
+	}
+}
+
+func (m *Machine) reportUse(to ring.NodeID, ref wire.Ref, use types.Use) {
+	it := m.out.send(to, wire.MsgUsed, 0)
+	it.Partition, it.Slot, it.Key = ref.Partition, ref.Slot, ref.Key
+	if use.By == types.Rate {
+		it.Digest = uint64(use.N)
+	}
+}
+
+// onUsed counts a peer's read as a use. A frequency counter rises at least to the peer's.
+func (m *Machine) onUsed(it *wire.Message) {
+	uses, ref := m.Eval.runner.Uses, it.Ref()
+	if uses == nil || m.store.Replica(ref.Partition) == nil {
+		return
+	}
+	if _, err := m.store.Look(ref); err != nil { // the lookup is the use
+		return
+	}
+	if own, rate := uses.Of(ref), int(uint8(it.Digest)); own.By == types.Rate && own.N < rate {
+		uses.Set(ref, types.Use{By: types.Rate, N: rate})
+	}
+}

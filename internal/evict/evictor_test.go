@@ -1,0 +1,108 @@
+package evict
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"testing"
+
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// fakeStore has the given number of keys of 100 bytes in each partition. Every sample is a new key.
+type fakeStore struct {
+	keys    []int64
+	score   int64
+	samples int
+	hidden  bool // samples find nothing
+}
+
+func (s *fakeStore) Bytes(p ring.Partition) int64 { return 100 * s.keys[p] }
+func (s *fakeStore) Mark(wire.Ref) ([]byte, bool) { return nil, true }
+
+func (s *fakeStore) Holding(p ring.Partition) Holding {
+	return Holding{Bytes: s.Bytes(p), Keys: s.keys[p]}
+}
+
+func (s *fakeStore) Sample(p ring.Partition, _ uint64, offer func(Candidate)) {
+	s.samples++
+	if !s.hidden {
+		key := fmt.Append([]byte{byte(p)}, s.samples)
+		offer(Candidate{Ref: wire.Ref{Partition: p, Key: key}, Score: s.score, Bytes: 100})
+	}
+}
+
+func quotaOf(bytes int64, partitions ...ring.Partition) wire.Quota {
+	return wire.Quota{Bytes: bytes, Window: 1, Partitions: partitions}
+}
+
+func TestExcessIsEvictedOnce(t *testing.T) {
+	e := NewEvictor(&fakeStore{keys: []int64{100, 0, 100}}, 1)
+	e.SetQuota(0, 1, quotaOf(9000, 0, 1))
+	e.SetQuota(0, 2, quotaOf(9500, 0))
+	d := e.Choose(0)
+	if len(d.Ops) != 10 || d.Bytes != 1000 || slices.ContainsFunc(d.Ops, func(op wire.Op) bool { return op.Key[0] != 0 }) {
+		t.Fatalf("%d bytes in %v", d.Bytes, d.Ops)
+	}
+	e.Started(&d, 0)
+	e.SetQuota(1, 3, quotaOf(9000, 0))
+	if again := e.Choose(1); len(again.Ops) > 0 {
+		t.Errorf("%d more victims while the first are in progress", len(again.Ops))
+	}
+	e.Finished(2, &d, make([]wire.Result, len(d.Ops))) // all keys had changed
+	e.SetQuota(3, 1, quotaOf(9000, 0, 1))
+	if again := e.Choose(3); len(again.Ops) != 10 {
+		t.Errorf("%d victims for the next quota", len(again.Ops))
+	}
+	if again := e.Choose(3 + quotaLasts + 1); len(again.Ops) > 0 || e.Window() != 0 {
+		t.Error("the quotas did not expire")
+	}
+}
+
+func TestWorkOfATickIsBounded(t *testing.T) {
+	for hidden, most := range map[bool]int{false: maxSamples + warmUp, true: maxFruitless * warmUp} {
+		s := &fakeStore{keys: []int64{1e6}, hidden: hidden}
+		e := NewEvictor(s, 1)
+		e.SetQuota(0, 1, quotaOf(0, 0))
+		e.Choose(0)
+		if s.samples > most || s.samples < most-warmUp || e.Busy() == hidden {
+			t.Errorf("%d samples, want about %d; busy: %v", s.samples, most, e.Busy())
+		}
+	}
+}
+
+func TestNoKeyBelowTheFloorIsEvicted(t *testing.T) {
+	for floor, want := range map[int64]int{math.MinInt64: 10, 7: 10, 8: 0} {
+		e := NewEvictor(&fakeStore{keys: []int64{100}, score: 7}, 1)
+		q := quotaOf(9000, 0)
+		q.Round, q.Floor = 1, floor
+		e.SetQuota(0, 1, q)
+		if d := e.Choose(0); len(d.Ops) != want {
+			t.Errorf("floor %d: %d victims, want %d", floor, len(d.Ops), want)
+		}
+	}
+}
+
+func TestASurveyFollowsTheDeletionsOrATimeLimit(t *testing.T) {
+	for _, finish := range []bool{true, false} {
+		e := NewEvictor(&fakeStore{keys: []int64{640}, score: 7}, 1)
+		q := quotaOf(60_000, 0)
+		q.Round = 5
+		e.SetQuota(0, 1, q)
+		d := e.Choose(0)
+		e.Started(&d, 0)
+		if early := e.Answers(answerWithin - 1); len(early) > 0 {
+			t.Fatalf("%v while deletions are in progress", early)
+		}
+		now := int64(answerWithin)
+		if finish {
+			now--
+			e.Finished(now, &d, make([]wire.Result, len(d.Ops)))
+		}
+		a := e.Answers(now)
+		if len(a) != 1 || a[0].To != 1 || a[0].Round != 5 || !slices.Equal(a[0].Tiers, []wire.Tier{{Score: 7, Bytes: 64_000}}) {
+			t.Errorf("got %+v", a)
+		}
+	}
+}
