@@ -39,6 +39,7 @@ func openStore(e env) (*store, error) {
 	// The replicas cannot be trusted under a forced map: quorums of the old map may not have included this node.
 	o.Behind = len(forced) > 0
 	o.OnlyCopy = !o.Restored && hasOnlyCopy(o)
+	e.log.Info("opening the data directory", "dir", o.Dir)
 	s, err := engine.Open(o)
 	if err == nil && o.OnlyCopy {
 		err = checkStrongState(s)
