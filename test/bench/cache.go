@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os/exec"
 
 	"golang.org/x/sync/errgroup"
 
@@ -121,6 +122,10 @@ func replayOnShoal(ctx context.Context, b *bench, system int, cells []cacheCell,
 		return nil, err
 	}
 	defer cluster.stop()
+	settle := exec.CommandContext(ctx, b.launcher.shoal, "ring", "status", "--wait", "--at", cluster.addrs[0])
+	if out, err := settle.CombinedOutput(); err != nil { // all databases have their voters before a node is killed
+		return nil, fmt.Errorf("%s does not settle: %w\n%s", s.name, err, out)
+	}
 	up := s.nodes - s.down
 	for _, p := range cluster.Processes[up:] {
 		p.Kill()
