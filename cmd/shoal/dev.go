@@ -50,7 +50,8 @@ func devCommand() *cobra.Command {
 		},
 	}, 0, 0, "")
 	c.Flags().IntVar(&f.nodes, "nodes", 3, "number of nodes")
-	c.Flags().IntVar(&f.port, "port", 6379, "client port of the first node; the others follow, and peer ports are 10000 higher")
+	c.Flags().IntVar(&f.port, "port", 6379,
+		"client port of the first node; the others follow, and peer ports are 10000 higher")
 	c.Flags().StringVar(&f.console, "console", defaultDevConsole,
 		"`host:port` of the web console, or off; if the port is taken, a free one is used")
 	c.Flags().StringVar(&f.dir, "dir", "",

@@ -90,7 +90,8 @@ func (b *Budget) Configure(now, limit int64, evicts bool, data int64) {
 	b.limit, b.evicts = limit, evicts
 	b.data, b.ceiling, b.fineAt = data, data, now
 	b.rounds.reset()
-	for id, w := range b.sent { // a new quota ends any eviction for the old limit
+	// A new quota ends any eviction for the old limit.
+	for id, w := range b.sent { // order-free: each entry changes by itself
 		b.sent[id] = sentWindow{bytes: w.bytes}
 	}
 	b.Invalidate()

@@ -42,7 +42,8 @@ func TestExcessIsEvictedOnce(t *testing.T) {
 	e.SetQuota(0, 1, quotaOf(9000, 0, 1))
 	e.SetQuota(0, 2, quotaOf(9500, 0))
 	d := e.Choose(0)
-	if len(d.Ops) != 10 || d.Bytes != 1000 || slices.ContainsFunc(d.Ops, func(op wire.Op) bool { return op.Key[0] != 0 }) {
+	elsewhere := func(op wire.Op) bool { return op.Key[0] != 0 }
+	if len(d.Ops) != 10 || d.Bytes != 1000 || slices.ContainsFunc(d.Ops, elsewhere) {
 		t.Fatalf("%d bytes in %v", d.Bytes, d.Ops)
 	}
 	e.Started(&d, 0)
@@ -100,8 +101,8 @@ func TestASurveyFollowsTheDeletionsOrATimeLimit(t *testing.T) {
 			now--
 			e.Finished(now, &d, make([]wire.Result, len(d.Ops)))
 		}
-		a := e.Answers(now)
-		if len(a) != 1 || a[0].To != 1 || a[0].Round != 5 || !slices.Equal(a[0].Tiers, []wire.Tier{{Score: 7, Bytes: 64_000}}) {
+		a, want := e.Answers(now), []wire.Tier{{Score: 7, Bytes: 64_000}}
+		if len(a) != 1 || a[0].To != 1 || a[0].Round != 5 || !slices.Equal(a[0].Tiers, want) {
 			t.Errorf("got %+v", a)
 		}
 	}

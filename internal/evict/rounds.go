@@ -51,7 +51,7 @@ func (r *rounds) due(now int64) bool {
 	if age >= roundTimeout {
 		return true
 	}
-	for _, e := range r.evictors {
+	for _, e := range r.evictors { // order-free: any one decides
 		if e.awaited {
 			return false
 		}
@@ -82,7 +82,7 @@ func (r *rounds) start(now int64, holders []holder, bytes int64, compares bool) 
 		shares, floor = leastNeeded(surveyed, bytes)
 	}
 	r.progressed = !complete
-	for id, share := range shares {
+	for id, share := range shares { // order-free: each evictor changes by itself
 		r.evictors[id].awaited = share > 0
 	}
 	return quotasOf(holders, shares, wire.Quota{Round: r.number, Floor: floor})
@@ -94,7 +94,7 @@ func (r *rounds) track(now int64, holders []holder) {
 	if r.evictors == nil {
 		r.evictors = map[ring.NodeID]*partner{}
 	}
-	maps.DeleteFunc(r.evictors, func(id ring.NodeID, e *partner) bool {
+	maps.DeleteFunc(r.evictors, func(id ring.NodeID, e *partner) bool { // order-free: each is tested by itself
 		return !slices.ContainsFunc(holders, func(h holder) bool {
 			return h.evictor == id && slices.Equal(h.partitions, e.partitions)
 		})

@@ -173,75 +173,9 @@ func (x *evictor) peerDown(now int64, peer ring.NodeID) {
 	x.budget.Forget(peer)
 }
 
-func (x *evictor) setPeerState(now int64, peer ring.NodeID, s evict.State) {
-	was := x.peers[peer]
-	if s == was {
-		return
-	}
-	x.peers[peer] = s
-	if s == (evict.State{}) {
-		delete(x.peers, peer)
-	}
-	if s.Evicts != was.Evicts {
-		x.budget.Invalidate()
-	}
-	x.applyStates(now)
-}
-
-// applyStates makes writes wait or fail, as the states of all nodes require.
-func (x *evictor) applyStates(now int64) {
-	overfull, short := x.state.Overfull, x.state.Short
-	for _, s := range x.peers {
-		overfull, short = overfull || s.Overfull, short || s.Short
-	}
-	if overfull {
-		x.gate.Close(now, x.ownerIsOverfull)
-	} else {
-		x.gate.Close(now, nil)
-	}
-	x.anyShort = short
-	x.clients.SetMemoryShort(short)
-}
-
 // busy reports whether the timers must fire often, because keys remain to be evicted or writes are held back.
 func (x *evictor) busy() bool {
 	return x.victims.Busy() || x.state.Evicts && x.budget.Over() || x.gate.Waiting()
-}
-
-// anyOwner reports whether the state of an owner of a home slot passes a test.
-func (x *evictor) anyOwner(slot ring.Slot, test func(evict.State) bool) bool {
-	m := x.member.Map()
-	return m != nil && slices.ContainsFunc(m.OwnersOf(m.PartitionOfSlot(slot)), func(id ring.NodeID) bool {
-		return test(x.peers[id]) || id == x.self.ID && test(x.state)
-	})
-}
-
-// ownerIsShort reports whether an owner of a slot is out of memory.
-func (x *evictor) ownerIsShort(slot ring.Slot) bool {
-	return x.anyOwner(slot, func(s evict.State) bool { return s.Short })
-}
-
-func (x *evictor) ownerIsOverfull(key []byte) bool {
-	return x.member.Map() != nil && x.anyOwner(x.member.HomeSlot(key), func(s evict.State) bool { return s.Overfull })
-}
-
-// stateBits returns this node's state for the header of its frames.
-func (x *evictor) stateBits() (bits uint32) {
-	if x.state.Evicts {
-		bits |= wire.StateEvicts
-	}
-	if x.state.Overfull {
-		bits |= wire.StateOverfull
-	}
-	if x.state.Short {
-		bits |= wire.StateOutOfMemory
-	}
-	return bits
-}
-
-// refusesScriptWrite is ownerIsShort with a fast path for a cluster in which no node is short.
-func (x *evictor) refusesScriptWrite(slot ring.Slot) bool {
-	return x.anyShort && x.ownerIsShort(slot)
 }
 
 // trackUses has the store record what the eviction policy needs: the last use of each key, its frequency, or nothing.
@@ -257,10 +191,4 @@ func (x *evictor) trackUses(limit int64, policy *evict.Policy) {
 		x.store.SetAccessStat(engine.NoAccessStat)
 		x.uses = nil
 	}
-}
-
-// OutOfMemory reports whether an owner of a stored key is out of memory.
-func (x *Executor) OutOfMemory(key []byte) (short bool) {
-	x.locked(func() { short = x.evictor.ownerIsShort(x.member.HomeSlot(key)) })
-	return short
 }

@@ -114,7 +114,9 @@ func oneOfEach() []Message {
 		{Kind: MsgBallot, ID: 3, Digest: 2, Blob: Ballot{7, 0, 7}.Encode()},
 		{Kind: MsgQuota, Blob: Quota{Bytes: 1 << 30, Window: 1 << 20, Partitions: []ring.Partition{0, 9}}.Encode()},
 		{Kind: MsgSurvey, Blob: Survey{Round: 3, Tiers: []Tier{{Score: -5, Bytes: 1 << 20}}}.Encode()},
-		{Kind: MsgQuota, Blob: Quota{Bytes: 9, Window: 1, Partitions: []ring.Partition{2}, Round: 3, Floor: -5}.Encode()},
+		{Kind: MsgQuota, Blob: Quota{
+			Bytes: 9, Window: 1, Partitions: []ring.Partition{2}, Round: 3, Floor: -5,
+		}.Encode()},
 		{Kind: MsgUsed, Partition: 1, Slot: 2, Key: []byte("k"), Digest: 9},
 		{Kind: MsgFsync, ID: 4, Blob: someFsyncRequest.Encode()},
 		{Kind: MsgFsynced, ID: 4, Blob: someFsyncReport().Encode()},
