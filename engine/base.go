@@ -53,6 +53,6 @@ func (s *base) Replica(p ring.Partition) *causal.Replica {
 }
 
 func (s *base) measure() {
-	s.stats.diskBytes.Store(s.sorted.DiskBytes())
+	s.stats.diskBytes.Store(s.sorted.DiskBytes() + s.stats.timeline.DiskBytes())
 	s.stats.memory.Store(s.rows.Used())
 }

@@ -32,6 +32,12 @@ func (c *change) write(t testing.TB, key string, size int) {
 	c.next.write(key, set(t, c.s, 0, key, string(value), 0))
 }
 
+// writeExpiring gives a key a small value that expires.
+func (c *change) writeExpiring(t testing.TB, key string, at int64) {
+	t.Helper()
+	c.next.write(key, set(t, c.s, 0, key, string(randomBytes(c.rng, 20)), at))
+}
+
 // each writes a key that each tick writes, so that no two ticks have the same clock.
 func (c *change) each(t testing.TB) {
 	t.Helper()
@@ -115,8 +121,8 @@ func (c *change) dropHint(key string) {
 // lookForDead asks for collectable rows, and checks that none of them has a visible value.
 func (c *change) lookForDead(t testing.TB) {
 	t.Helper()
-	c.s.Dead(0, 1<<60, nil, 3, func(_ ring.Slot, key []byte, _ causal.Row) (causal.Dot, int64) {
-		if d, shown := c.next.newest[string(key)]; shown {
+	c.s.Dead(0, 1<<60, nil, 3, func(_ ring.Slot, key []byte, row causal.Row) (causal.Dot, int64) {
+		if d, shown := c.next.newest[string(key)]; shown && NeverExpires(row) {
 			t.Fatalf("%q is dead and shows %v", key, d)
 		}
 		return roundDot(1), 0

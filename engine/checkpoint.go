@@ -186,8 +186,7 @@ const (
 func (s *checkpoints) advance(limit int) {
 	if !s.handed {
 		if s.gather(s.checkpoint, limit) {
-			s.spiller.in <- s.checkpoint // never blocks: the buffer holds one, and only one exists
-			s.handed = true
+			s.hand()
 		}
 		return
 	}
@@ -202,7 +201,7 @@ func (s *checkpoints) finishOrSalvage() {
 	if r := s.checkpoint; r.lacksSpace {
 		s.rows.DropReplaced(&r.rows, r.through)
 		r.lacksSpace, r.needs = false, s.wal.Seq()
-		s.spiller.in <- r
+		s.hand()
 		return
 	}
 	if !s.checkpoint.needsSalvage {
@@ -210,7 +209,14 @@ func (s *checkpoints) finishOrSalvage() {
 		return
 	}
 	s.salvage(s.checkpoint)
-	s.spiller.in <- s.checkpoint
+	s.hand()
+}
+
+// hand passes the checkpoint to the spiller, with counts that are as new as the log that it needs.
+func (s *checkpoints) hand() {
+	s.stageCounts()
+	s.spiller.in <- s.checkpoint // never blocks: the buffer holds one, and only one exists
+	s.handed = true
 }
 
 // salvage recovers the dots in the parts of segments that the spiller could not read. The index knows all of them, and

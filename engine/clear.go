@@ -60,7 +60,7 @@ func (s *sweeper) clear(p ring.Partition, r *replica) (ok bool) {
 	}
 	s.sweeps = slices.DeleteFunc(s.sweeps, func(w sweep) bool { return w.partition == p })
 	s.tick.b = format.AppendBlocked(s.tick.b, format.EntryClear, p, nil, nil)
-	s.collector.uncount(p, r)
+	s.collector.forgetDead(p, r)
 	s.discardRows(p, r)
 	report := s.onConflict
 	s.onConflict = nil // the survivors' conflicts are not new
@@ -72,9 +72,10 @@ func (s *sweeper) clear(p ring.Partition, r *replica) (ok bool) {
 	return true
 }
 
-// discardRows is the effect of format.EntryClear on the rows.
+// discardRows is the effect of format.EntryClear on the rows and their counts.
 func (s *sweeper) discardRows(p ring.Partition, r *replica) {
 	s.rows.Drop(r.rows)
+	r.counts.replace(counts{}, &s.stats)
 	s.loader.rowsDropped()
 	r.coldDead.names = nil
 	s.sorted.Hidden.Set(p, true)

@@ -47,7 +47,8 @@ func SetAside(o Options) error {
 func Erase(o Options) error {
 	o.defaults()
 	for _, name := range []string{
-		"rows", "rows" + wal.CorruptSuffix, "log", "log" + wal.CorruptSuffix, "spill", countsFile, runFile, "meta",
+		"rows", "rows" + wal.CorruptSuffix, "log", "log" + wal.CorruptSuffix, "spill", countsDir, oldCountsFile,
+		runFile, "meta",
 	} {
 		if err := o.FS.RemoveAll(o.FS.PathJoin(o.Dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err

@@ -25,7 +25,9 @@ func valueOf(i int) string { return strings.Repeat(fmt.Sprint("value", i, "-"), 
 // filled is a store of 2000 keys, closed.
 func filled(t *testing.T) *vfs.MemFS {
 	fs := vfs.NewCrashableMem()
-	s := mustOpen(t, testOptions(fs, 1, EverySec))
+	o := testOptions(fs, 1, EverySec)
+	o.scanAtMost = -1 // it saves its counts
+	s := mustOpen(t, o)
 	must(t, s.Create(0))
 	for i := range 2000 {
 		set(t, s, 0, fmt.Sprint("key", i), valueOf(i), 0)

@@ -1,8 +1,7 @@
 package engine
 
 import (
-	"container/heap"
-
+	"shoal/engine/expiries"
 	"shoal/engine/format"
 	"shoal/engine/rows"
 	"shoal/ring"
@@ -10,61 +9,54 @@ import (
 
 // counts holds the exact counters of one partition. Rows and their bytes are counted as stored; the other counters
 // exclude flushed data.
+//
+// A row that expires is counted until the store's timeline reaches its deadline. The timeline has the rows of each
+// counts under an account. Counts that are cleared give up their account, which voids its entries.
 type counts struct {
 	rows       int64
-	bytes      int64 // size of the rows, as in Stats
+	bytes      int64   // size of the rows, as in Stats
+	data       int64   // bytes of rows with a live value
+	inert      int64   // rows that never have anything to garbage-collect
+	next       *counts // a recount in progress, which gets every change too; nil: none
+	liveCounts         // over all databases
+
+	account uint64 // 0: none yet
+	floor   int64  // rows that expire up to this time are not counted; see rewind
+	expired int64  // rows that expired since the last call of Expired
+
 	tombstones int64 // rows with tombstones and no value
-	data       int64 // bytes of rows with a value, until Expire finds that the last one has expired
-	queued     int64 // the earliest time under which counters.due has the partition; 0: none
 	values     map[int]int64
 	fieldTTLs  byDatabase // hashes with a field that has a TTL
 	conflicts  byDatabase
-
-	liveCounts                     // over all databases
 	databases  map[int]*liveCounts // per database, except database 0
+
+	hidden bool // it is the next of another, and not a part of the store's totals
+	stale  bool // it may differ from the rows, and is to be counted again
+	wrong  bool // it is stale by a whole corrupt block, so clients are not told it
 }
 
 // liveCounts counts the rows that have a visible value.
 type liveCounts struct {
-	lasting int64 // rows with a value that does not expire
-
-	// Rows whose last value expires: at holds their number for each expiry time after settled. A time whose count fell
-	// to zero may stay in the heap for a while.
-	expiring int64
-	at       map[int64]amount
-	times    timeHeap
-	settled  int64
-	ends     int64 // sum of the expiry times, modulo 2^64
-	expired  int64 // rows that expired since the last call of Expired
-	freed    int64 // bytes of expired rows that Expire has yet to subtract
-
-	// leaving is an expiry time whose number in at is one too high, or 0. A write removes a row and then adds its
-	// successor, usually with the same expiry time, which then costs no access to at or times.
-	leaving, leavingBytes int64
+	lasting  int64 // rows with a value that does not expire
+	expiring int64 // rows whose last value expires
+	ends     int64 // sum of their expiry times, modulo 2^64
 }
-
-// amount is a number of rows and their bytes.
-type amount struct{ rows, bytes int64 }
 
 func (c *counts) add(s summary, all *counters)    { c.change(s, 1, all) }
 func (c *counts) remove(s summary, all *counters) { c.change(s, -1, all) }
 
 func (c *counts) change(s summary, by int64, all *counters) {
-	if s.values == 0 && s.tombstones > 0 {
-		c.tombstones += by
-		all.tombstones.Add(by)
+	if c.next != nil {
+		c.next.change(s, by, all)
 	}
-	if s.until > c.settled {
-		c.data += by * s.bytes
-		all.data += by * s.bytes
-		c.queue(s.until, all)
+	if s.inert {
+		c.inert += by
+	}
+	if s.values == 0 && s.tombstones > 0 {
+		c.countTombstones(by, all)
 	}
 	if s.values > 1 {
-		if c.values == nil {
-			c.values = map[int]int64{}
-		}
-		c.values[s.values] += by
-		all.siblings(s.values, by)
+		c.countValues(s.values, by, all)
 	}
 	if s.fieldTTLs {
 		c.fieldTTLs.add(s.database, by)
@@ -72,20 +64,86 @@ func (c *counts) change(s summary, by int64, all *counters) {
 	if s.conflict {
 		c.conflicts.add(s.database, by)
 	}
+	if s.until != forever && !c.schedule(s, by, all) {
+		return
+	}
+	c.countLive(s.database, s.until, by, by*s.bytes, all)
+}
+
+// schedule enters a row's deadline into the timeline. It returns false if the row is not live.
+func (c *counts) schedule(s summary, by int64, all *counters) bool {
+	if s.until <= max(all.settled, c.floor) {
+		return false
+	}
 	// A row that is replaced after its expiry counts as expired. A row that arrives already expired does not.
-	if s.until != forever && s.until > c.settled && s.until <= all.now() {
+	if s.until <= all.now() {
 		c.expired -= by
 	}
-	c.count(s.until, by, s.bytes)
-	if s.database > 0 && s.until > 0 {
-		if c.databases == nil {
-			c.databases = map[int]*liveCounts{}
-		}
-		if c.databases[s.database] == nil {
-			c.databases[s.database] = &liveCounts{settled: c.settled}
-		}
-		c.databases[s.database].count(s.until, by, 0)
+	if c.account == 0 {
+		all.lastAccount++
+		c.account = all.lastAccount
+		all.accounts[c.account] = c
 	}
+	account := c.account<<expiries.SubaccountBits | uint64(s.database)
+	all.timeline.Add(expiries.Change{At: s.until, Account: account, Rows: by, Bytes: by * s.bytes})
+	return true
+}
+
+// countLive adds live rows of a database, whose last value expires at until, and their bytes.
+func (c *counts) countLive(db int, until, rows, bytes int64, all *counters) {
+	c.data += bytes
+	if !c.hidden {
+		all.data += bytes
+	}
+	c.count(until, rows)
+	if db > 0 {
+		c.database(db).count(until, rows)
+	}
+}
+
+func (c *counts) database(db int) *liveCounts {
+	if c.databases == nil {
+		c.databases = map[int]*liveCounts{}
+	}
+	x := c.databases[db]
+	if x == nil {
+		x = &liveCounts{}
+		c.databases[db] = x
+	}
+	return x
+}
+
+func (c *counts) countTombstones(by int64, all *counters) {
+	c.tombstones += by
+	if !c.hidden {
+		all.tombstones.Add(by)
+	}
+}
+
+func (c *counts) countValues(values int, by int64, all *counters) {
+	if c.values == nil {
+		c.values = map[int]int64{}
+	}
+	c.values[values] += by
+	if !c.hidden {
+		all.siblings(values, by)
+	}
+}
+
+// resize adds stored rows and their bytes.
+func (c *counts) resize(rows, bytes int64, all *counters) {
+	if c.next != nil {
+		c.next.resize(rows, bytes, all)
+	}
+	c.rows += rows
+	c.bytes += bytes
+	if c.hidden {
+		return
+	}
+	if rows != 0 {
+		all.rows.Add(rows)
+	}
+	all.bytes.Add(bytes)
 }
 
 // byDatabase holds a number of rows for each database. No entry is 0.
@@ -101,104 +159,103 @@ func (m *byDatabase) add(db int, by int64) {
 	}
 }
 
-// count adjusts the number of rows whose last value expires at until. An until of 0 means that they have no value.
-func (c *liveCounts) count(until, by, bytes int64) {
-	switch {
-	case until == forever:
+func (c *liveCounts) count(until, by int64) {
+	if until == forever {
 		c.lasting += by
-	case until > c.settled:
-		c.expire(until, by, bytes)
+		return
 	}
-}
-
-func (c *liveCounts) expire(at, by, bytes int64) {
 	c.expiring += by
-	c.ends += at * by
-	switch {
-	case by == 1 && at == c.leaving && bytes == c.leavingBytes:
-		c.leaving = 0
-	case by == -1:
-		c.applyLeaving()
-		c.leaving, c.leavingBytes = at, bytes
-	default:
-		c.countAt(at, by, bytes)
-	}
+	c.ends += until * by
 }
 
-// applyLeaving makes at exact.
-func (c *liveCounts) applyLeaving() {
-	if c.leaving != 0 {
-		c.countAt(c.leaving, -1, c.leavingBytes)
-		c.leaving = 0
-	}
-}
+// live returns the number of rows with a visible value, as of the last call of settle.
+func (c *liveCounts) live() int64 { return c.lasting + c.expiring }
 
-func (c *liveCounts) countAt(at, by, bytes int64) {
-	if c.at == nil {
-		c.at = map[int64]amount{}
+// keyspace returns the result of live, the number of rows with a TTL, and the sum of those TTLs at now, in ms.
+func (c *liveCounts) keyspace(now int64) (keys, expires, left int64) {
+	if c == nil {
+		return 0, 0, 0
 	}
-	n, known := c.at[at]
-	n = amount{n.rows + by, n.bytes + by*bytes}
-	if n.rows == 0 {
-		delete(c.at, at)
-		return
-	}
-	c.at[at] = n
-	if known {
-		return
-	}
-	if len(c.times) > 2*len(c.at)+64 { // keys whose TTL is extended leave stale times behind
-		c.times = c.times[:0]
-		for t := range c.at {
-			c.times = append(c.times, t)
-		}
-		heap.Init(&c.times)
-		return
-	}
-	heap.Push(&c.times, at)
-}
-
-// live returns the number of rows with a visible value at now. If now goes backwards, the latest time seen applies.
-func (c *liveCounts) live(now int64) int64 {
-	c.applyLeaving()
-	for len(c.times) > 0 && c.times[0] <= now {
-		at := heap.Pop(&c.times).(int64)
-		n := c.at[at].rows
-		c.freed += c.at[at].bytes
-		c.expiring, c.ends, c.expired = c.expiring-n, c.ends-n*at, c.expired+n
-		delete(c.at, at)
-	}
-	c.settled = max(c.settled, now)
-	return c.lasting + c.expiring
+	return c.live(), c.expiring, c.ends - now*c.expiring
 }
 
 // clear resets all counters except those of the stored rows.
 func (c *counts) clear(all *counters) {
-	all.tombstones.Add(-c.tombstones)
-	all.data -= c.data
-	for n, keys := range c.values {
-		all.siblings(n, -keys)
+	c.replace(counts{rows: c.rows, bytes: c.bytes, stale: c.stale, wrong: c.wrong}, all)
+}
+
+// replace puts other counts in the place of these, also in the totals, and ends a recount.
+func (c *counts) replace(other counts, all *counters) {
+	c.endRecount(all)
+	delete(all.accounts, c.account)
+	all.include(c, -1)
+	*c = other
+	c.hidden = false
+	all.include(c, 1)
+	if c.account != 0 {
+		all.accounts[c.account] = c
 	}
-	*c = counts{rows: c.rows, bytes: c.bytes, liveCounts: liveCounts{settled: c.settled}}
 }
 
-type timeHeap []int64
-
-func (h timeHeap) Len() int           { return len(h) }
-func (h timeHeap) Less(i, j int) bool { return h[i] < h[j] }
-func (h timeHeap) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
-func (h *timeHeap) Push(x any)        { *h = append(*h, x.(int64)) }
-func (h *timeHeap) Pop() any {
-	last := (*h)[len(*h)-1]
-	*h = (*h)[:len(*h)-1]
-	return last
+func (c *counts) endRecount(all *counters) {
+	if c.next != nil {
+		delete(all.accounts, c.next.account)
+		c.next = nil
+	}
 }
+
+// doubt records that the rows have changed by an unknown amount.
+func (c *counts) doubt() {
+	c.stale = true
+	if c.next != nil {
+		c.next.stale = true
+	}
+}
+
+// include adds a partition's counts to the totals, or subtracts them if sign is -1.
+func (all *counters) include(c *counts, sign int64) {
+	all.rows.Add(sign * c.rows)
+	all.bytes.Add(sign * c.bytes)
+	all.tombstones.Add(sign * c.tombstones)
+	all.data += sign * c.data
+	for n, keys := range c.values {
+		all.siblings(n, sign*keys)
+	}
+}
+
+// clockSlack is how far the time of a count may be ahead of Options.Now, in ms. A strong database has its leader's
+// time. Without a limit, one wrong clock would expire the keys of all partitions.
+const clockSlack = 1000
+
+// settle takes the rows that have expired at now out of all counts. If now goes backwards, the latest time applies.
+func (all *counters) settle(now int64) {
+	if now <= all.settled {
+		return
+	}
+	all.settled = max(all.settled, min(now, all.now()+clockSlack))
+	all.timeline.Advance(all.settled, all.expire)
+}
+
+func (all *counters) expire(x expiries.Change) {
+	if c := all.accounts[x.Account>>expiries.SubaccountBits]; c != nil {
+		c.expired += x.Rows
+		c.countLive(int(x.Account%ring.Databases), x.At, -x.Rows, -x.Bytes, all)
+	}
+}
+
+// Expire takes the rows whose last value has expired at now (unix ms) out of Data. Its cost is proportional to the
+// number of deadlines that have passed.
+func (s *reader) Expire(now int64) { s.stats.settle(now) }
+
+// NextExpiry returns a time (unix ms) before which Expire has nothing to do.
+func (s *reader) NextExpiry() int64 { return s.stats.timeline.Next() }
 
 // Count returns the exact number of keys in a partition that have a visible value at now (unix ms). It does no work per
 // key, and expired versions drop out automatically. If now goes backwards, the latest time seen applies.
 func (s *reader) Count(p ring.Partition, now int64) int64 {
+	s.stats.settle(now)
 	if r := s.replicas.of(p); r != nil {
-		return r.counts.live(now)
+		return r.counts.live()
 	}
 	return 0
 }
@@ -210,6 +267,7 @@ func (s *reader) CountDatabase(p ring.Partition, db int, now int64) (keys, expir
 	if r == nil {
 		return 0, 0, 0
 	}
+	s.stats.settle(now)
 	if db > 0 {
 		return r.counts.databases[db].keyspace(now)
 	}
@@ -229,78 +287,16 @@ func (s *Store) CountFieldTTLs(p ring.Partition, db int) int64 {
 	return 0
 }
 
-// keyspace returns the result of live, the number of rows with a TTL, and the sum of those TTLs in ms.
-func (c *liveCounts) keyspace(now int64) (keys, expires, left int64) {
-	if c == nil {
-		return 0, 0, 0
-	}
-	keys = c.live(now)
-	return keys, c.expiring, c.ends - now*c.expiring
-}
-
 // Expired returns how many keys of a partition have expired since the last call, or since Open.
 func (s *reader) Expired(p ring.Partition, now int64) int64 {
 	r := s.replicas.of(p)
 	if r == nil {
 		return 0
 	}
-	r.counts.live(now)
+	s.stats.settle(now)
 	n := r.counts.expired
 	r.counts.expired = 0
 	return n
-}
-
-// Expire takes the rows whose last value has expired at now (unix ms) out of Data. It visits only the partitions that
-// have such rows.
-func (s *reader) Expire(now int64) {
-	all := &s.stats
-	for len(all.due) > 0 && all.due[0].at <= now {
-		due := heap.Pop(&all.due).(dueCounts)
-		c := due.counts
-		if due.at != c.queued {
-			continue
-		}
-		c.live(now)
-		c.data -= c.freed
-		all.data -= c.freed
-		c.freed, c.queued = 0, 0
-		if len(c.times) > 0 {
-			c.queue(c.times[0], all)
-		}
-	}
-}
-
-// NextExpiry returns a time (unix ms) before which Expire has nothing to do.
-func (s *reader) NextExpiry() int64 {
-	if len(s.stats.due) == 0 {
-		return forever
-	}
-	return s.stats.due[0].at
-}
-
-// queue makes Expire visit the partition at a time, or earlier.
-func (c *counts) queue(at int64, all *counters) {
-	if at != forever && (c.queued == 0 || at < c.queued) {
-		c.queued = at
-		heap.Push(&all.due, dueCounts{at, c})
-	}
-}
-
-type dueCounts struct {
-	at     int64
-	counts *counts
-}
-
-type dueHeap []dueCounts
-
-func (h dueHeap) Len() int           { return len(h) }
-func (h dueHeap) Less(i, j int) bool { return h[i].at < h[j].at }
-func (h dueHeap) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
-func (h *dueHeap) Push(x any)        { *h = append(*h, x.(dueCounts)) }
-func (h *dueHeap) Pop() any {
-	last := (*h)[len(*h)-1]
-	*h = (*h)[:len(*h)-1]
-	return last
 }
 
 // Data returns the size in bytes of all rows that hold a live value as of the last Expire, including their names,

@@ -1,9 +1,7 @@
 package engine
 
 import (
-	"encoding/binary"
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"testing"
 
@@ -49,6 +47,7 @@ func checkCounts(t *testing.T, s *Store, p ring.Partition, now int64) {
 		return true
 	}))
 	s.Expire(now)
+	agreesWithRecount(t, s, p)
 	if s.Data() != data || s.Sampler().Bytes(p) != data {
 		t.Fatalf("at %d: %d bytes of data are counted, the rows say %d", now, s.Data(), data)
 	}
@@ -175,6 +174,7 @@ func TestExpiredKeysAreCountedOnce(t *testing.T) {
 	if _, keys, left := s.CountDatabase(0, 0, 500); keys != 10 || left != 10*500+4500 {
 		t.Errorf("%d keys that end, %d ms all together", keys, left)
 	}
+	clock = 999
 	expired(999, 0)
 	expired(1150, 2)
 	clock = 1350
@@ -186,21 +186,8 @@ func TestExpiredKeysAreCountedOnce(t *testing.T) {
 	if _, keys, left := s.CountDatabase(0, 0, 2000); keys != 2 || left != 2*3000 {
 		t.Errorf("%d keys that end, %d ms all together", keys, left)
 	}
+	clock = 9000
 	expired(9000, 5+2)
-}
-
-func TestMovingExpiriesDoNotPileUp(t *testing.T) {
-	s := mustOpen(t, testOptions(vfs.NewMem(), 1, EverySec))
-	defer func() { must(t, s.Close()) }()
-	must(t, s.Create(0))
-	for i := range 5000 {
-		set(t, s, 0, "key", "v", 1_000_000+int64(i))
-	}
-	c := &s.replicas.of(0).counts
-	c.applyLeaving()
-	if len(c.times) > 200 || len(c.at) != 1 {
-		t.Errorf("%d times for %d keys", len(c.times), len(c.at))
-	}
 }
 
 func TestFlushCountsAtOnceAndMaintainRemovesTheBytes(t *testing.T) {
@@ -309,36 +296,15 @@ func TestAPlainRowIsOneValue(t *testing.T) {
 	}
 }
 
-// A rate limiter writes its key many times under one TTL.
-func TestAnUnchangedExpiryIsNotQueuedAgain(t *testing.T) {
+func TestAKeyWhoseTTLWasRemovedDoesNotExpire(t *testing.T) {
 	s := mustOpen(t, testOptions(vfs.NewMem(), 1, EverySec))
 	defer func() { must(t, s.Close()) }()
 	must(t, s.Create(0))
 	for range 10 {
 		set(t, s, 0, "key", "v", 1_000_000)
 	}
-	if times := s.replicas.of(0).counts.times; len(times) != 1 {
-		t.Errorf("%d times for one key", len(times))
-	}
 	set(t, s, 0, "key", "v", 0)
 	if n, expired := s.Count(0, 2_000_000), s.Expired(0, 2_000_000); n != 1 || expired != 0 {
 		t.Errorf("%d keys, and %d expired, after the TTL was removed", n, expired)
-	}
-}
-
-func TestTheCountsByDatabaseAreSaved(t *testing.T) {
-	b := binary.AppendUvarint(binary.AppendUvarint(nil, 7), 1) // the log's sequence number, and one partition
-	want := counts{fieldTTLs: byDatabase{2: 9}, conflicts: byDatabase{0: 1, 15: 3}}
-	b = want.append(append(b, 5, 0))
-	saved, err := decodeCounts(b)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := saved.partitions[0].counts; !maps.Equal(got.fieldTTLs, want.fieldTTLs) ||
-		!maps.Equal(got.conflicts, want.conflicts) {
-		t.Errorf("got %+v", got)
-	}
-	if _, err := decodeCounts(append(b, 6)); err == nil {
-		t.Error("bytes after the last partition are accepted")
 	}
 }

@@ -1,109 +1,140 @@
 package engine
 
 import (
-	"container/heap"
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
+	"maps"
 	"math"
+	"slices"
 
-	"shoal/engine/files"
-	"shoal/engine/format"
+	"shoal/engine/expiries"
+	"shoal/engine/wal"
 	"shoal/internal/binread"
 	"shoal/ring"
 )
 
-// A clean shutdown saves the counters to a file, so that the next Open need not scan every row. The file names the log
-// record at which they were correct, and is used only if the log ends there. A stale, missing or corrupt file therefore
-// costs a scan and is otherwise harmless. The file is not written if an unreadable row was found during the run,
-// because the counters are then inexact and the scan corrects them.
+// The counts are saved with the timeline (engine/expiries), as of one record of the log. Open takes them when its
+// replay has passed that record, and counts the later records as a write does: by the row that each replaces.
 //
-// The file is a sealed value:
+// That needs the rows as they were at the saved record. Pebble and the log yield every state from the mark's Needs on,
+// and no earlier one. So the counts are saved before each checkpoint is ingested, and Open refuses those from before
+// Needs. It also refuses, and removes, those of a record that the log has lost, because its number will be used again.
+// Refused, missing or corrupt counts cost a scan and are otherwise harmless.
 //
-//	sequence of the last record of the log, number of partitions
-//	per partition: number, 1 when a sweep goes on, rows, their bytes, tombstones, data,
-//	  number of counts of values, per count: values, rows
-//	  live counts, number of databases other than 0, per database: number, its live counts
-//	  and by database, as a number of pairs and the pairs: hashes with field TTLs; keys in conflict
-//	live counts: settled, lasting, number of expiries, per expiry: its distance from settled (ms), rows, bytes
+// The note of the timeline consists of varints:
 //
-// all of it unsigned varints.
+//	version, sequence of the record, settled time, last account, number of partitions
+//	per partition: number, 1 when a sweep goes on, the numbers of counts.scalars,
+//	  and as a number of entries and the entries: rows by their number of values; hashes with field TTLs by
+//	  database; keys in conflict by database; live counts by database
+//
+// A partition whose counts are stale is left out, and Open scans it.
 const (
-	countsFile = "counts"
-	// The name under which the file is sealed. It rejects files of earlier versions, which counted differently.
-	countsSeal = "counts, with live data, bytes, large collections from 24 elements on, databases and conflicts"
+	countsDir = "expiries"
+	// countsVersion must be raised whenever a row gets another summary.
+	countsVersion = 1
+	// oldCountsFile is where earlier releases save the counts at a clean stop.
+	oldCountsFile = "counts"
 )
 
-// scanAtMost is the number of rows up to which Open scans even if it has saved counters. The scan loads a small store
+// scanAtMost is the number of rows up to which Open scans, and the counts are not saved. The scan loads a small store
 // into memory at once, and the store then knows every row that exists.
 const scanAtMost = 500_000
 
-var errCounts = errors.New("malformed key counts file")
+// Between checkpoints, the counts are saved after saveWork rows and dots, which limits the rows that Open looks up.
+const (
+	saveWork  = 128 << 10
+	saveEvery = 1000 // ms, at least
+)
 
-// saveCounts writes the file, after the last write to the log. Without the file, the next Open takes longer.
-func (s *Store) saveCounts() error {
-	// A stale file must not remain: if the log loses records, other records reuse their sequence numbers.
-	if err := s.fs.Remove(s.fs.PathJoin(s.opt.Dir, countsFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
+var errCounts = errors.New("malformed key counts")
+
+// countSaving decides when the counts are saved.
+type countSaving struct {
+	work   int   // rows and dots since the last time
+	wanted bool  // Open would have to scan some rows
+	at     int64 // the last time, unix ms
+}
+
+// newTimeline returns the timeline of an opening store.
+func (s *base) newTimeline() *expiries.Timeline {
+	return expiries.New(expiries.Config{
+		FS: s.fs, Dir: s.fs.PathJoin(s.opt.Dir, countsDir), HeapChanges: s.opt.heapChanges,
+		Accounts: s.stats.accountsInUse, Room: s.wal.CheckSpace, Prepare: s.wal.Sync, Lost: s.lostExpiries,
+		Failed: func(err error) {
+			if _, due := s.stats.failureLog.Due(failureLogEvery); due {
+				s.log.Warn("cannot write the key counts; a start may have to count all rows", "error", err)
+			}
+		},
+	})
+}
+
+func (all *counters) accountsInUse() map[uint64]bool {
+	out := make(map[uint64]bool, len(all.accounts))
+	for account := range all.accounts {
+		out[account] = true
 	}
-	if s.sorted.Corruption.Total() > 0 {
-		return nil
+	return out
+}
+
+// tendCounts advances the timeline's background work, and saves the counts if that is due. No tick may be in progress.
+func (s *checkpoints) tendCounts() {
+	x, timeline := &s.saving, s.stats.timeline
+	timeline.Tend()
+	if x.work < saveWork && !x.wanted && !timeline.HasRetired() || timeline.Saving() {
+		return
 	}
-	b := make([]byte, format.SealSize, 4096)
-	b = binary.AppendUvarint(b, s.wal.Seq())
-	b = binary.AppendUvarint(b, s.replicas.count())
+	if now := s.opt.Now(); now >= x.at+saveEvery || now < x.at {
+		s.stageCounts()
+		timeline.WriteStagedSoon()
+	}
+}
+
+// saveCounts durably replaces or removes the saved counts.
+func (s *checkpoints) saveCounts() error {
+	s.stageCounts()
+	return s.stats.timeline.WriteStaged()
+}
+
+// stageCounts takes the counts as of the last record, for the timeline to save.
+func (s *checkpoints) stageCounts() {
+	s.saving = countSaving{at: s.opt.Now()}
+	timeline := s.stats.timeline
+	if !s.stats.anyExpires() { // the timeline has only void entries, and those that cancel each other
+		timeline.Clear()
+	}
+	if s.stats.rows.Load() <= s.opt.scanAtMost || s.tick.Len() > 0 {
+		timeline.Stage(nil)
+		return
+	}
+	saved := savedCounts{seq: s.wal.Seq(), settled: s.stats.settled, lastAccount: s.stats.lastAccount}
+	holes := s.sorted.Holes.Spans()
 	for p, r := range s.replicas.all() {
-		b = binary.AppendUvarint(b, uint64(p))
-		b = binary.AppendUvarint(b, s.sweepsPartition(p))
-		b = r.counts.append(b)
+		if !r.gone && !r.counts.stale && !hasHole(holes, p) {
+			saved.partitions = append(saved.partitions, savedPartition{p, s.sweepsPartition(p) == 1, r.counts})
+		}
 	}
-	format.Seal([]byte(countsSeal), b)
-	return files.Replace(s.fs, s.opt.Dir, countsFile, b)
+	timeline.Stage(saved.append(nil))
 }
 
-func (c *counts) append(b []byte) []byte {
-	for _, n := range []int64{c.rows, c.bytes, c.tombstones, c.data - c.freed} {
-		b = binary.AppendUvarint(b, uint64(n))
+// anyExpires reports whether a counted row may still expire.
+func (all *counters) anyExpires() bool {
+	for _, c := range all.accounts {
+		if c.expiring != 0 || c.stale || c.hidden {
+			return true
+		}
 	}
-	b = binary.AppendUvarint(b, uint64(len(c.values)))
-	for values, n := range c.values {
-		b = binary.AppendUvarint(b, uint64(values))
-		b = binary.AppendUvarint(b, uint64(n))
-	}
-	b = c.liveCounts.append(b)
-	b = binary.AppendUvarint(b, uint64(len(c.databases)))
-	for db, x := range c.databases {
-		b = x.append(binary.AppendUvarint(b, uint64(db)))
-	}
-	return c.conflicts.append(c.fieldTTLs.append(b))
+	return false
 }
 
-func (m byDatabase) append(b []byte) []byte {
-	b = binary.AppendUvarint(b, uint64(len(m)))
-	for db, n := range m {
-		b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(db)), uint64(n))
-	}
-	return b
-}
-
-func (c *liveCounts) append(b []byte) []byte {
-	c.applyLeaving()
-	b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(c.settled)), uint64(c.lasting))
-	b = binary.AppendUvarint(b, uint64(len(c.at)))
-	for at, n := range c.at {
-		b = binary.AppendUvarint(b, uint64(at-c.settled))
-		b = binary.AppendUvarint(b, uint64(n.rows))
-		b = binary.AppendUvarint(b, uint64(n.bytes))
-	}
-	return b
-}
-
-// savedCounts is the decoded counts file.
+// savedCounts is the note of the timeline.
 type savedCounts struct {
-	seq        uint64
-	partitions []savedPartition
+	seq         uint64
+	settled     int64
+	lastAccount uint64
+	partitions  []savedPartition
 }
 
 type savedPartition struct {
@@ -112,89 +143,114 @@ type savedPartition struct {
 	counts counts
 }
 
-// readCounts returns the saved counters, or nil if there are none for a log that ends at seq.
-func (s *opening) readCounts(seq uint64) (*savedCounts, error) {
-	f, err := s.fs.Open(s.fs.PathJoin(s.opt.Dir, countsFile))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+func appendNumbers(b []byte, numbers ...int64) []byte {
+	for _, n := range numbers {
+		b = binary.AppendVarint(b, n)
 	}
-	if err != nil {
-		return nil, err
-	}
-	b, err := io.ReadAll(f)
-	if cerr := f.Close(); err == nil {
-		err = cerr
-	}
-	if err != nil {
-		return nil, err
-	}
-	if b, err = format.Unseal([]byte(countsSeal), b); err != nil {
-		return nil, err
-	}
-	if at, n := binary.Uvarint(b); n <= 0 || at != seq {
-		return nil, nil
-	}
-	return decodeCounts(b)
+	return b
 }
 
-// readNumber reads a number that fits into an int64.
-func readNumber(r *binread.Reader) int64 { return int64(r.UvarintUpTo(math.MaxInt64)) }
+func (x *savedCounts) append(b []byte) []byte {
+	b = appendNumbers(b, countsVersion, int64(x.seq), x.settled, int64(x.lastAccount))
+	b = binary.AppendUvarint(b, uint64(len(x.partitions)))
+	for i := range x.partitions {
+		p, sweeps := &x.partitions[i], byte(0)
+		if p.sweeps {
+			sweeps = 1
+		}
+		b = p.counts.append(append(binary.AppendUvarint(b, uint64(p.p)), sweeps))
+	}
+	return b
+}
 
-// minItemBytes is the size of the smallest item of any list in the file: a pair of numbers.
+func (c *counts) scalars() []*int64 {
+	return append(c.liveCounts.scalars(), &c.rows, &c.bytes, &c.data, &c.inert, &c.tombstones)
+}
+
+func (c *liveCounts) scalars() []*int64 { return []*int64{&c.lasting, &c.expiring, &c.ends} }
+
+func appendScalars(b []byte, scalars []*int64) []byte {
+	for _, n := range scalars {
+		b = binary.AppendVarint(b, *n)
+	}
+	return b
+}
+
+func (c *counts) append(b []byte) []byte {
+	b = appendScalars(binary.AppendUvarint(b, c.account), c.scalars())
+	for _, m := range []map[int]int64{c.values, c.fieldTTLs, c.conflicts} {
+		b = binary.AppendUvarint(b, uint64(len(m)))
+		for _, key := range slices.Sorted(maps.Keys(m)) {
+			b = binary.AppendVarint(binary.AppendUvarint(b, uint64(key)), m[key])
+		}
+	}
+	b = binary.AppendUvarint(b, uint64(len(c.databases)))
+	for _, db := range slices.Sorted(maps.Keys(c.databases)) {
+		b = appendScalars(binary.AppendUvarint(b, uint64(db)), c.databases[db].scalars())
+	}
+	return b
+}
+
+// minItemBytes is the size of the smallest item of any list in the note: a pair of numbers.
 const minItemBytes = 2
 
 func decodeCounts(b []byte) (*savedCounts, error) {
 	r := binread.New(b)
-	out := &savedCounts{seq: uint64(readNumber(r))}
+	if version := r.Varint(); version != countsVersion {
+		return nil, fmt.Errorf("key counts of version %d, but this release reads %d", version, countsVersion)
+	}
+	out := &savedCounts{seq: uint64(r.Varint()), settled: r.Varint(), lastAccount: uint64(r.Varint())}
 	for range r.Count(minItemBytes) {
-		p := savedPartition{p: ring.Partition(readNumber(r)), sweeps: readNumber(r) == 1}
+		p := savedPartition{p: ring.Partition(r.UvarintUpTo(math.MaxUint16)), sweeps: r.Bool()}
 		p.counts.read(r)
 		out.partitions = append(out.partitions, p)
 	}
 	if !r.Done() {
-		return nil, fmt.Errorf("engine: %w: %w", ErrUnreadable, errCounts)
+		return nil, errCounts
 	}
 	return out, nil
 }
 
-func (c *counts) read(r *binread.Reader) {
-	c.rows, c.bytes, c.tombstones, c.data = readNumber(r), readNumber(r), readNumber(r), readNumber(r)
-	if n := r.Count(minItemBytes); n > 0 {
-		c.values = make(map[int]int64, n)
-		for range n {
-			values := int(readNumber(r))
-			c.values[values] = readNumber(r)
-		}
-	}
-	c.liveCounts.read(r)
-	if n := r.Count(minItemBytes); n > 0 {
-		c.databases = make(map[int]*liveCounts, n)
-		for range n {
-			db, x := int(readNumber(r)), new(liveCounts)
-			x.read(r)
-			c.databases[db] = x
-		}
-	}
-	for _, m := range []*byDatabase{&c.fieldTTLs, &c.conflicts} {
-		for range r.Count(minItemBytes) {
-			m.add(int(readNumber(r)), readNumber(r))
-		}
+func readScalars(r *binread.Reader, scalars []*int64) {
+	for _, n := range scalars {
+		*n = r.Varint()
 	}
 }
 
-func (c *liveCounts) read(r *binread.Reader) {
-	c.settled, c.lasting = readNumber(r), readNumber(r)
-	n := r.Count(minItemBytes)
-	if n == 0 {
-		return
+func (c *counts) read(r *binread.Reader) {
+	c.account = r.Uvarint()
+	readScalars(r, c.scalars())
+	for _, m := range []*byDatabase{(*byDatabase)(&c.values), &c.fieldTTLs, &c.conflicts} {
+		for range r.Count(minItemBytes) {
+			m.add(int(r.UvarintUpTo(math.MaxInt32)), r.Varint())
+		}
 	}
-	c.at, c.times = make(map[int64]amount, n), make(timeHeap, 0, n)
-	for range n {
-		at, rows := c.settled+readNumber(r), readNumber(r)
-		c.at[at] = amount{rows, readNumber(r)}
-		c.times = append(c.times, at)
-		c.expiring += rows
-		c.ends += at * rows
+	for range r.Count(minItemBytes) {
+		readScalars(r, c.database(int(r.UvarintUpTo(ring.Databases-1))).scalars())
 	}
-	heap.Init(&c.times)
+}
+
+// forgetForeignCounts removes the saved counts if another release has run since, which has not kept them valid.
+func (s *opening) forgetForeignCounts() error {
+	if s.last.counted {
+		return nil
+	}
+	if err := s.fs.Remove(s.fs.PathJoin(s.opt.Dir, oldCountsFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return s.stats.timeline.Forget()
+}
+
+// loadCounts reads the saved counts, if they are usable with a mark.
+func (s *opening) loadCounts(m wal.Mark) {
+	note, err := s.stats.timeline.Load()
+	if err == nil && note != nil {
+		s.saved, err = decodeCounts(note)
+	}
+	if err != nil {
+		s.log.Warn("saved key counts are unusable; recounting all rows", "error", err)
+	}
+	if s.saved != nil && (!m.Exact || s.saved.seq < m.Needs) {
+		s.saved = nil
+	}
 }

@@ -15,7 +15,8 @@
 //     in its older segments to sorted tables, with the clocks as of the end of those segments. Pebble ingests the
 //     tables atomically, and the segments are reused. Pebble has no log of its own and gets no other writes.
 //
-// Package engine/files provides the file system, and engine/format defines the encodings.
+// Package engine/files provides the file system, engine/format defines the encodings, and engine/expiries keeps the
+// times at which rows leave the counts.
 //
 // # Layers
 //
@@ -31,8 +32,9 @@
 //	hints        stores hints for unreachable owners      hints.go
 //	checkpoints  ends ticks and writes checkpoints        endtick.go, checkpoint.go, spiller.go, logcap.go
 //	lifecycle    creates, renews and drops replicas       lifecycle.go, learner.go, run.go
-//	Store        the public type; Close                   store.go, meta.go, countfile.go
-//	opening      Open and crash recovery                  open.go, load.go, recover.go, replayrow.go, lost.go
+//	Store        the public type; Close                   store.go, meta.go, recount.go
+//	opening      Open and crash recovery                  open.go, load.go, recover.go, replayrow.go, lost.go,
+//	                                                      countreplay.go
 //
 // A Snapshot (snapshot.go) freezes one replica for a backup, and is read on another goroutine.
 //
@@ -49,8 +51,8 @@
 // the step saw, so Pebble never holds what the log could still lose, and never depends on a record that could be lost.
 // Open reads Pebble, then replays the log from the mark to its end.
 //
-// Open then counts the rows, which verifies every checksum and warms memory. After a clean shutdown the counts are in a
-// file (countfile.go), which Open uses if the sorted store is large. Rows are then read and verified on demand.
+// The counts of keys are saved as of a record, and Open counts the records after it (countfile.go). Rows are then read
+// and verified on demand. A small store, or one without usable counts, is scanned instead, which also warms memory.
 //
 // Each log record states how much of the log was durable when it was written. If a record is unreadable and no later
 // one says that it was durable, a crash tore it, and the log is truncated there. That cannot happen after a clean
@@ -77,6 +79,8 @@
 // after Close. The store has two lasting goroutines, one that prepares the next segment and one that writes to Pebble.
 // Close ends both. EndTick waits for the second only when the log is at its size limit. No method sleeps, and no mutex
 // is held across a wait.
+//
+// Saving the counts, sorting their deadlines and a recount take goroutines that end with their task, or with Close.
 //
 // A Loader adds a bounded pool of goroutines that read the sorted store ahead of the caller (loader.go, prefetch.go).
 //

@@ -27,6 +27,7 @@ func (s *checkpoints) EndTick() error {
 	s.tick.pushed, s.tick.durably, s.tick.own = false, false, false
 	s.stats.ticks.Add(1)
 	s.space.watch()
+	s.saving.work += s.tick.work
 	s.turn()
 	s.background(s.tick.work)
 	s.tick.work = 0
@@ -68,5 +69,6 @@ func (s *checkpoints) background(work int) {
 			s.capLog()
 		}
 	}
+	s.tendCounts()
 	s.rows.Reclaim(work)
 }

@@ -38,8 +38,8 @@ func (s *sweeper) endErasure(e *erasure) {
 // progress. No tick may be in progress.
 func (s *checkpoints) beginErasure() {
 	if s.checkpoint == nil && len(s.cleared) > 0 && !s.dropsWait {
-		s.checkpoint, s.handed = &checkpoint{erasure: s.takeErasure(), onlyErases: true}, true
-		s.spiller.in <- s.checkpoint
+		s.checkpoint = &checkpoint{erasure: s.takeErasure(), onlyErases: true}
+		s.hand()
 	}
 }
 

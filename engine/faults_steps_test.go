@@ -15,6 +15,7 @@ import (
 
 // live runs one turn of the node that uses the store.
 func (x *faultRun) live() {
+	x.s.Expire(x.now.Add(x.rng.Int64N(40)))
 	if x.syncing && x.rng.IntN(60) == 0 {
 		x.full.Store(!x.full.Load())
 	}
@@ -71,7 +72,7 @@ func (x *faultRun) tick() {
 }
 
 func (x *faultRun) act(c *change, key string) {
-	switch dice := x.rng.IntN(60); {
+	switch dice := x.rng.IntN(67); {
 	case dice < 2:
 		c.collect(x.t, key)
 	case dice == 2:
@@ -89,7 +90,9 @@ func (x *faultRun) act(c *change, key string) {
 	case dice == 14: // a row that had left memory is there again
 		_, err := x.s.Row(refOf(0, key))
 		must(x.t, err)
-	case dice < 35:
+	case dice < 25:
+		c.writeExpiring(x.t, "expiring"+key, x.now.Load()+x.rng.Int64N(1<<x.rng.IntN(15)))
+	case dice < 42:
 		c.edit(x.t, key, x.size)
 	default:
 		c.write(x.t, key, x.size)

@@ -52,7 +52,7 @@ func TestRandomDiskFaults(t *testing.T) {
 		return
 	}
 	for _, what := range []string{"cuts", "cuts in Open", "flips", "flips in the open", "went back", "emptied",
-		"started over",
+		"started over", "saved counts after a cut",
 		"ticks that met a full disk", "stopped with a full disk", "spills", "evictions"} {
 		if met[what] == 0 {
 			t.Errorf("%d seeds had none of: %s", n, what)
@@ -68,6 +68,7 @@ type faultRun struct {
 	seed uint64
 	boot int
 	met  map[string]int
+	now  atomic.Int64 // unix ms
 
 	durability Durability
 	size, keys int
@@ -76,11 +77,12 @@ type faultRun struct {
 	syncing    bool                           // the disk is full now and then
 	offered    map[string]map[causal.Dot]bool // all hints ever put
 
-	s       *Store
-	disk    *vfs.MemFS
-	full    atomic.Bool
-	ticking bool // the last state of the model is of a tick that has not ended: it met a full disk
-	durably bool // that tick is durable when it ends, whatever the durability
+	s         *Store
+	disk      *vfs.MemFS
+	full      atomic.Bool
+	ticking   bool // the last state of the model is of a tick that has not ended: it met a full disk
+	cutBefore bool // the previous boot ended with a power failure
+	durably   bool // that tick is durable when it ends, whatever the durability
 
 	mu   sync.Mutex // the disk is used by the store's goroutines too
 	left int        // operations until the power failure; negative: none is scheduled
@@ -128,6 +130,7 @@ func newFaultRun(t *testing.T, seed uint64, met map[string]int) *faultRun {
 		offered:    map[string]map[causal.Dot]bool{},
 	}
 	x.flushes = true
+	x.now.Store(1_700_000_000_000)
 	return x
 }
 
@@ -172,7 +175,8 @@ func (x *faultRun) options() Options {
 	o.LogBytes = []int64{128 << 10, 256 << 10, 512 << 10}[x.rng.IntN(3)]
 	o.MemoryBytes = []int64{16 << 10, 64 << 10, 1 << 20}[x.rng.IntN(3)]
 	o.largeLeast = 1 + int(x.seed%3)
-	o.scanAtMost = []int64{0, -1}[x.rng.IntN(2)]
+	o.scanAtMost = []int64{0, -1, -1, -1}[x.rng.IntN(4)]
+	o.heapChanges, o.Now = 1<<x.rng.IntN(6), x.now.Load
 	return o
 }
 
@@ -218,6 +222,9 @@ func (x *faultRun) open() {
 	s, err := Open(x.options())
 	must(x.t, err)
 	x.s = s
+	if x.cutBefore && s.stats.settled > 0 {
+		x.met["saved counts after a cut"]++
+	}
 	if x.seed%4 != 0 {
 		s.rows.Pages.Enable()
 	}
@@ -341,7 +348,7 @@ func (x *faultRun) stop() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.left = -1
-	if x.cut != nil {
+	if x.cutBefore = x.cut != nil; x.cutBefore {
 		x.met["cuts"]++
 		x.disk, x.owes = x.cut.disk, x.cut.owes
 	}

@@ -30,6 +30,7 @@ func (s *sweeper) flushed(p ring.Partition, r *replica, dropped *causal.Clock, a
 	s.tick.durably = true
 	s.sweep(p)
 	r.counts.clear(&s.stats)
+	s.saving.wanted = true
 	if !all && !s.clear(p, r) { // a clear counts the surviving rows too, and reads no others
 		s.recount(p, r)
 	}
@@ -73,6 +74,7 @@ func (s *sweeper) recount(p ring.Partition, r *replica) {
 		err = scan()
 	}
 	if err != nil {
+		r.counts.doubt()
 		s.log.Error("corrupt rows found while recounting after FLUSHDB; reported key counts are too low",
 			"partition", p, "error", err)
 	}

@@ -25,13 +25,9 @@ type Holes struct {
 	relogging  []ring.Partition // whose rows in memory are still to be logged again
 	position   uint64           // in the first of them; see rows.Memory.Slice
 	reviewAt   int64            // unix ms
-	skipped    []ring.Partition // whose count at the start has skipped a corrupt block that is not removed yet
 }
 
-const (
-	reviewHolesEvery = 1000    // ms
-	maxRecount       = 100_000 // rows of a partition that are counted again at once
-)
+const reviewHolesEvery = 1000 // ms
 
 // namesOf returns the names of a partition in a keyspace.
 func namesOf(space byte, p ring.Partition) sorted.Span {
@@ -46,12 +42,14 @@ func (h *Holes) Intact(p ring.Partition) bool {
 
 // Miscounts reports whether a partition's counts of keys are wrong until its corrupt blocks are made up for.
 func (h *Holes) Miscounts(p ring.Partition) bool {
-	return slices.Contains(h.skipped, p) || h.has(p)
+	r := h.s.replicas.of(p)
+	return r != nil && r.counts.wrong || h.has(p)
 }
 
-func (h *Holes) has(p ring.Partition) bool {
-	spans := h.s.sorted.Holes.Spans()
-	return len(spans) > 0 && spans.Overlaps(namesOf(format.SpaceData, p))
+func (h *Holes) has(p ring.Partition) bool { return hasHole(h.s.sorted.Holes.Spans(), p) }
+
+func hasHole(holes sorted.Spans, p ring.Partition) bool {
+	return len(holes) > 0 && holes.Overlaps(namesOf(format.SpaceData, p))
 }
 
 // Open returns the partitions with holes that only other nodes can fill, in order, and the generation of those holes.
@@ -73,39 +71,11 @@ func (h *Holes) partitionsIn(spans sorted.Spans, space byte) []ring.Partition {
 // opened since that generation. It ends the current tick and is durable on return.
 func (h *Holes) Close(p ring.Partition, generation uint64) error {
 	s := h.s
-	if err := h.keep(s.sorted.Holes.Spans().Without(namesOf(format.SpaceData, p)), generation); err != nil {
-		return err
+	if r := s.replicas.of(p); r != nil { // the lost rows may have been counted twice
+		r.counts.endRecount(&s.stats)
+		r.counts.stale, r.counts.wrong = true, true
 	}
-	return h.recount(p) // the lost rows may have been counted twice
-}
-
-// recount counts the rows of a partition again, unless that would take too long for a tick.
-func (h *Holes) recount(p ring.Partition) error {
-	s := h.s
-	r := s.replicas.of(p)
-	if r == nil || r.counts.rows > maxRecount {
-		return nil
-	}
-	s.collector.uncount(p, r)
-	err := s.sweeper.countPartition(p, r)
-	if errors.Is(err, ErrUnreadable) { // another corrupt block
-		h.skipped = append(h.skipped, p)
-		return nil
-	}
-	return err
-}
-
-// recountSkipped counts one partition again whose corrupt blocks were removed. One with a hole is left to Close.
-func (h *Holes) recountSkipped() error {
-	if len(h.skipped) == 0 || !h.s.sorted.Repaired() {
-		return nil
-	}
-	p := h.skipped[0]
-	h.skipped = h.skipped[1:]
-	if h.has(p) {
-		return nil
-	}
-	return h.recount(p)
+	return h.keep(s.sorted.Holes.Spans().Without(namesOf(format.SpaceData, p)), generation)
 }
 
 // keep closes all holes but some, once the writes that make up for them are durable.
@@ -113,14 +83,16 @@ func (h *Holes) keep(spans sorted.Spans, generation uint64) error {
 	if err := h.s.EndDurably(); err != nil {
 		return err
 	}
+	// Without the holes, a replay from earlier counts would take the lost rows for new ones.
+	if err := h.s.saveCounts(); err != nil {
+		return err
+	}
+	h.s.saving.wanted = true
 	return h.s.sorted.Holes.Keep(spans, generation)
 }
 
 // tend examines up to limit rows, and reports whether more remain.
 func (h *Holes) tend(limit int) (more bool, _ error) {
-	if err := h.recountSkipped(); err != nil {
-		return false, err
-	}
 	s := h.s
 	spans, generation := s.sorted.Holes.Get()
 	if len(spans) == 0 || s.Full() != nil || generation != h.generation && !s.sorted.Repaired() {

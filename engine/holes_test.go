@@ -131,6 +131,7 @@ func TestCorruptBlocksAreRemoved(t *testing.T) {
 				}
 				must(t, s.Holes.Close(p, generation))
 			}
+			awaitRecounts(t, s)
 			if lost := readLayered(t, s, want); len(lost) > 0 || s.Count(0, 0)+s.Count(1, 0) != int64(len(want)) {
 				t.Fatalf("unreadable: %v; %d and %d keys of %d", lost, s.Count(0, 0), s.Count(1, 0), len(want))
 			}

@@ -78,6 +78,7 @@ type sweeper struct {
 	collector
 	sweeps  []sweep
 	cleared []ring.Partition // whose rows in the sorted store the next checkpoint erases
+	saving  countSaving
 }
 
 // checkpoints ends ticks and moves data from the log to the sorted store before the log fills up.
@@ -108,6 +109,8 @@ type Store struct {
 	Prewriter
 	Holes Holes
 	meta  *metaFiles
+
+	recounter recounter
 }
 
 // opening is a store during Open, while it recovers the state of the previous run.
@@ -116,6 +119,8 @@ type opening struct {
 	last      run              // as the previous run left it
 	afterStop bool             // the last run stopped cleanly
 	lacking   map[string]error // rows that cannot be rebuilt from what was read so far, and why
+	saved     *savedCounts     // until the replay reaches their record; nil: none
+	counting  bool             // it has, and counts the records after it
 }
 
 // scratch holds buffers that the store's caller reuses.

@@ -92,6 +92,7 @@ func (s *lifecycle) Drop(ps ...ring.Partition) (done bool, err error) {
 	if err := s.Sync(); err != nil {
 		return false, err
 	}
+	_ = s.saveCounts() // as before a checkpoint; without them, Open refuses the older ones
 	if err := s.eraseDropped(); err != nil { // retried by addReplica and by Open
 		s.log.Warn("cannot erase the rows of dropped replicas; will retry", "error", err)
 	}
@@ -107,25 +108,20 @@ func (s *lifecycle) Drop(ps ...ring.Partition) (done bool, err error) {
 func (s *lifecycle) forgetReplica(p ring.Partition) {
 	r := s.replicas.of(p)
 	s.sweeps = slices.DeleteFunc(s.sweeps, func(w sweep) bool { return w.partition == p })
-	s.collector.uncount(p, r)
+	s.collector.forgetDead(p, r)
 	s.stats.logEntries.Add(-int64(r.logged.n))
-	r.counts = counts{}
 	s.dropRows(r, s.wal.Seq()+1)
 	r.Replica, r.gone, r.erase = causal.Replica{}, true, nil
 	s.tick.b = format.AppendBlocked(s.tick.b, format.EntryDrop, p, nil, appendReplica(nil, r, nil))
 	s.noteLogged(r, 0)
 }
 
-// uncount removes a partition's rows from the counters and from the candidates for garbage collection.
-func (s *collector) uncount(p ring.Partition, r *replica) {
+// forgetDead removes a partition's rows from the candidates for garbage collection.
+func (s *collector) forgetDead(p ring.Partition, r *replica) {
 	if s.deadWalk.p == p {
 		s.deadWalk = deadWalk{}
 	}
 	r.dead = deadRows{walkAt: forever}
-	r.counts.clear(&s.stats)
-	s.stats.rows.Add(-r.counts.rows)
-	s.stats.bytes.Add(-r.counts.bytes)
-	r.counts.rows, r.counts.bytes = 0, 0
 }
 
 // eraseDropped deletes the data of dropped replicas from Pebble. No checkpoint may be in progress. Afterwards Pebble
@@ -174,6 +170,7 @@ func (s *lifecycle) eraseDropped() error {
 func (s *lifecycle) dropRows(r *replica, seq uint64) {
 	s.indexDots()
 	s.rows.Drop(r.rows)
+	r.counts.replace(counts{}, &s.stats)
 	s.loader.rowsDropped()
 	r.coldDead.names = nil
 	s.countIndexed(-r.dots.size())

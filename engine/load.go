@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"errors"
 	"fmt"
 	"math"
 
@@ -60,40 +59,17 @@ func (s *opening) loadReplica(it *pebble.Iterator) error {
 	return nil
 }
 
-// loadRows counts every row during Open if there are no usable saved counters. It also verifies every checksum, loads
-// as many rows into memory as the budget allows, and finds flushed rows that still need sweeping.
-func (s *opening) loadRows() error {
-	defer s.sorted.LimitCache()()
-	s.rows.SetComplete(true)
-	for _, p := range s.Partitions() {
-		err := s.sweeper.countPartition(p, s.replicas.of(p))
-		if errors.Is(err, ErrUnreadable) {
-			s.rows.SetComplete(false)
-			s.log.Error("data blocks are corrupt, and their keys are not counted", "partition", p, "error", err)
-			if s.run.format >= ring.Level4 { // otherwise the blocks stay
-				s.Holes.skipped = append(s.Holes.skipped, p)
-			}
-		} else if err != nil {
-			return err
-		}
-	}
-	s.measure()
-	return nil
-}
-
-// countPartition adds the rows of a partition to the counters.
-func (s *sweeper) countPartition(p ring.Partition, r *replica) error {
+// countPartition adds the rows of a partition to the counters. It also verifies every checksum, loads as many rows into
+// memory as the budget allows, and finds flushed rows that still need sweeping.
+func (s *opening) countPartition(p ring.Partition, r *replica) error {
 	sweeping := false
 	count := func(name, value []byte, c causal.Row) {
 		view := r.roughView(c)
 		sweeping = sweeping || !same(view, c) || fullyFlushed(r, view)
 		size := rows.StoredSize(c, value)
-		r.counts.rows++
 		r.counts.add(r.summarize(name, c, size), &s.stats)
 		s.noteDead(r, name, c.GarbageAt())
-		r.counts.bytes += int64(len(name) + size)
-		s.stats.rows.Add(1)
-		s.stats.bytes.Add(int64(len(name) + size))
+		r.counts.resize(1, int64(len(name)+size), &s.stats)
 	}
 	s.rows.From(r.rows, 0, math.MaxInt, func(rec rows.Record) bool { // from the log
 		if rec.Present() {
@@ -125,50 +101,4 @@ func (s *sweeper) countPartition(p ring.Partition, r *replica) error {
 		s.sweep(p)
 	}
 	return err
-}
-
-// takeCounts uses the saved counters instead of a scan, if they match this log and save enough work. Rows that were not
-// in the log are then loaded on demand.
-func (s *opening) takeCounts() bool {
-	saved, err := s.readCounts(s.wal.Seq())
-	if err != nil {
-		s.log.Warn("saved key counts are unusable; recounting all rows", "error", err)
-	}
-	if saved == nil || err != nil {
-		return false
-	}
-	rows, here, inMemory := int64(0), 0, int64(0)
-	for _, r := range s.replicas.all() {
-		inMemory += int64(r.rows.Len())
-		here++
-	}
-	for i := range saved.partitions {
-		p := &saved.partitions[i]
-		rows += p.counts.rows
-		if s.replicas.of(p.p) == nil {
-			return false
-		}
-	}
-	if here != len(saved.partitions) || s.opt.scanAtMost >= 0 && rows-inMemory <= s.opt.scanAtMost {
-		return false
-	}
-	for i := range saved.partitions {
-		p := &saved.partitions[i]
-		s.replicas.of(p.p).counts = p.counts
-		s.replicas.of(p.p).counts.queue(1, &s.stats)
-		s.replicas.of(p.p).dead.forget()
-		s.stats.rows.Add(p.counts.rows)
-		s.stats.bytes.Add(p.counts.bytes)
-		s.stats.tombstones.Add(p.counts.tombstones)
-		s.stats.data += p.counts.data
-		for values, n := range p.counts.values {
-			s.stats.siblings(values, n)
-		}
-		if p.sweeps {
-			s.sweep(p.p)
-		}
-	}
-	s.rows.SetComplete(false)
-	s.measure()
-	return true
 }

@@ -104,9 +104,6 @@ func (s *opening) dropLost() error {
 			return err
 		}
 	}
-	for _, r := range s.replicas.all() {
-		s.afterStop = s.afterStop && !(r.drops && !r.gone) // the saved counters no longer apply
-	}
 	return s.eraseDropped()
 }
 
@@ -119,14 +116,18 @@ func (s *opening) dropUnprocessed(proven bool) error {
 	if err != nil {
 		return err
 	}
-	for ok := it.First(); ok; ok = it.Next() {
+	for ok := it.First(); ok; {
 		d, wellFormed := format.ParseDot(it.Key())
-		r := s.replicas.of(format.PartitionOf(it.Key()))
-		if r != nil && r.drops { // all its entries are erased anyway, which needs no space
-			continue
-		}
-		if r == nil || !wellFormed || !r.Clock.Contains(d) {
+		p := format.PartitionOf(it.Key())
+		switch r := s.replicas.of(p); {
+		case r != nil && r.drops: // all its entries are erased anyway, which needs no space
+			ok = it.SeekGE(namesOf(format.SpaceLog, p).To)
+		case r == nil || !wellFormed || !r.Clock.Contains(d):
 			t.Set(slices.Clone(it.Key()), nil)
+			ok = it.Next()
+		default: // the clock has every dot up to its base, so a long replication log is not read
+			d.Seq = max(d.Seq, r.Clock.Base(d.Actor))
+			ok = it.SeekGE(append(format.AppendDot(nil, p, d), 0))
 		}
 	}
 	if err := errors.Join(it.Error(), it.Close()); sorted.IsCorrupt(err) && !proven {

@@ -199,13 +199,16 @@ func readHints(t testing.TB, s *Store) map[string]causal.Dot {
 
 func (m *model) agreesOnRows(t testing.TB, s *Store, want *state) {
 	t.Helper()
-	rows, stored := map[string]causal.Dot{}, int64(0)
+	rows, stored, expired := map[string]causal.Dot{}, int64(0), 0
 	must(t, s.Scan(0, 0, func(row Row) bool {
 		if row.Err != nil { // to end the test here would leave the scan open, and Close would panic
 			t.Error(row.Err)
 			return false
 		}
 		stored++
+		if until := summarize(row.State).until; until > 0 && until <= s.stats.settled {
+			expired++
+		}
 		if n := len(row.State.Versions); n > 1 && !isCollection(row.Key) || n == 0 && !m.flushes {
 			t.Fatalf("%q holds %v", row.Key, row.State.Versions)
 		}
@@ -213,9 +216,10 @@ func (m *model) agreesOnRows(t testing.TB, s *Store, want *state) {
 		return true
 	}))
 	want.shows(t, "scan", rows)
-	if keys := keysOf(rows); s.Count(0, 0) != int64(keys) || s.Stats().Rows != stored {
+	if keys := keysOf(rows) - expired; s.Count(0, 0) != int64(keys) || s.Stats().Rows != stored {
 		t.Fatalf("counted %d keys and %d rows, want %d and %d", s.Count(0, 0), s.Stats().Rows, keys, stored)
 	}
+	agreesWithRecount(t, s, 0)
 }
 
 func (st *state) agreesWhenWalked(t testing.TB, s *Store) {

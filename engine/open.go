@@ -11,7 +11,7 @@ import (
 func (s *opening) open() error {
 	in := func(name string) string { return s.fs.PathJoin(s.opt.Dir, name) }
 	if err := files.MakeDirs(s.fs, s.opt.Dir, in("rows"), in("log"), in("meta"), in("spill"),
-		in("ballast")); err != nil {
+		in("ballast"), in(countsDir)); err != nil {
 		return err
 	}
 	if err := s.sorted.Lock(s.opt.Dir); err != nil {
@@ -50,6 +50,9 @@ func (s *opening) beginRun() error {
 		}
 	}
 	s.last, s.afterStop = last, found && last.clean
+	if err := s.forgetForeignCounts(); err != nil {
+		return err
+	}
 	s.run = last.next(s.opt.MachineBoot, s.opt.Durability != Always)
 	s.run.tailLost = s.run.tailLost || s.opt.Restored || s.opt.Behind
 	s.run.stateLost = s.run.stateLost || s.opt.Restored
@@ -73,6 +76,9 @@ func (s *opening) recover() error {
 	if err := s.refuseLoss(r); err != nil {
 		return err
 	}
+	if err := s.endReplayCounting(r.Next - 1); err != nil {
+		return err
+	}
 	if r.Cut && !r.Corrupt {
 		s.log.Warn("discarded an incomplete record at the end of the write-ahead log", "last", r.Next-1)
 		if err := s.wal.EndTail(r); err != nil { // or an Open after a clean stop would see corruption
@@ -93,7 +99,6 @@ func (s *opening) recover() error {
 		if err := s.setAside(r); err != nil {
 			return err
 		}
-		s.afterStop = false
 	}
 	if err := s.wal.Settle(r); err != nil {
 		return err
@@ -127,10 +132,7 @@ func (s *opening) recover() error {
 	if err := s.settleWatermarks(); err != nil {
 		return err
 	}
-	if s.afterStop && s.takeCounts() {
-		return nil
-	}
-	return s.loadRows()
+	return s.countRows()
 }
 
 // settleRun updates the run file, once everything from the previous run is durable and all clocks are known.

@@ -14,10 +14,12 @@ func (s *opening) recoverLog() (*wal.Recovery, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.loadCounts(m)
 	return s.wal.Recover(m, s.afterStop, func(segment uint32, rec *wal.Record) error {
 		if segment != s.rows.Segment() {
 			s.rows.BeginSegment(segment)
 		}
+		s.countFrom(rec.Seq - 1)
 		return s.replay(segment, rec, rec.Seq > m.Seq)
 	})
 }
@@ -85,6 +87,18 @@ func (s *opening) replayReplica(e *format.Entry) error {
 
 func (s *opening) replayEntry(r *replica, e *format.Entry) error {
 	r.changed = true
+	if s.counting && (e.Kind == format.EntryFlush || e.Kind == format.EntryJoin) {
+		clock, flushed := r.Clock.Clone(), r.Flushed.Clone()
+		err := s.applyEntry(r, e)
+		if e.Kind == format.EntryFlush || !flushed.Covers(&r.Flushed) {
+			s.countFlush(e.Partition, r, &clock)
+		}
+		return err
+	}
+	return s.applyEntry(r, e)
+}
+
+func (s *opening) applyEntry(r *replica, e *format.Entry) error {
 	r.Replica.Mark(e.Dots)
 	switch e.Kind {
 	case format.EntryPut, format.EntryCollect:

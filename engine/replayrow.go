@@ -103,9 +103,10 @@ func (s *opening) replayFiled(r *replica, e *format.Entry) error {
 	return nil
 }
 
-// replayed puts a replayed row into memory. Rows are counted after the whole log is replayed.
+// replayed puts a replayed row into memory.
 func (s *opening) replayed(r *replica, e *format.Entry, row causal.Row, value []byte, segment uint32) {
 	delete(s.lacking, string(e.Name))
+	row = s.countReplayed(r, e, row, value)
 	s.rows.Put(r.rows, e.Name, row, value, segment)
 	s.rows.Reclaim(2) // a row and a dot, as in the tick that wrote it
 }

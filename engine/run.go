@@ -27,6 +27,7 @@ type run struct {
 	deferred    bool   // some of its writes may not have been fsynced
 	tailLost    bool   // recent writes may be lost, and TailRestored has not been called
 	stateLost   bool   // even fsynced writes may be lost, and ForgetStateLost has not been called
+	counted     bool   // it kept the saved counts valid; earlier releases clear the flag
 	boot        string // Options.MachineBoot
 }
 
@@ -41,6 +42,7 @@ const (
 	runDeferred
 	runTailLost
 	runStateLost
+	runCounted
 )
 
 var runSums = crc32.MakeTable(crc32.Castagnoli)
@@ -52,7 +54,7 @@ func (r run) next(boot string, deferred bool) run {
 	return run{
 		format:   r.format,
 		tailLost: lost, stateLost: r.stateLost,
-		boot: boot,
+		boot: boot, counted: true,
 		// Until what the last run left unsynced is in a synced table, this run inherits the risk.
 		deferred: deferred || !r.clean && r.deferred,
 	}
@@ -60,7 +62,7 @@ func (r run) next(boot string, deferred bool) run {
 
 func (r run) append(b []byte) []byte {
 	var flags byte
-	for i, set := range []bool{r.clean, r.deferred, r.tailLost, r.stateLost} {
+	for i, set := range []bool{r.clean, r.deferred, r.tailLost, r.stateLost, r.counted} {
 		if set {
 			flags |= 1 << i
 		}
@@ -86,6 +88,7 @@ func decodeRun(b []byte) (run, error) {
 		deferred:    b[1]&runDeferred != 0,
 		tailLost:    b[1]&runTailLost != 0,
 		stateLost:   b[1]&runStateLost != 0,
+		counted:     b[1]&runCounted != 0,
 		incarnation: causal.Actor(binary.BigEndian.Uint64(b[2:])),
 		boot:        string(b[10 : len(b)-4]),
 	}, nil

@@ -48,8 +48,9 @@ func (x Sampler) Keys(p ring.Partition, now int64, expiring bool) int64 {
 	if r == nil {
 		return 0
 	}
-	if all := r.counts.live(now); !expiring {
-		return all
+	x.s.stats.settle(now)
+	if !expiring {
+		return r.counts.live()
 	}
 	return r.counts.expiring
 }
@@ -155,7 +156,7 @@ func (d *draw) notInMemory() int64 {
 // weighDatabases moves a cursor into the slot of a database other than 0, as often as that database's share of the
 // partition's keys.
 func (d *draw) weighDatabases(from ring.Cursor) ring.Cursor {
-	at := int64(d.next() % uint64(max(1, d.r.counts.live(d.now))))
+	at := int64(d.next() % uint64(max(1, d.r.counts.live())))
 	for db := 1; db < ring.Databases; db++ {
 		keys, _, _ := d.r.counts.databases[db].keyspace(d.now)
 		at -= keys

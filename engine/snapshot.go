@@ -24,6 +24,8 @@ type Snapshot struct {
 	pairs    []sorted.Pair // read ahead
 	key      []byte        // scratch
 	arena    causal.Arena  // scratch
+
+	skipsCorruptRows bool // of disk; a corrupt block is still an error
 }
 
 // snapshotReadAhead is how many bytes a Snapshot reads from the sorted store at once.
@@ -61,11 +63,11 @@ func (x *Snapshot) Clock() *causal.Clock { return &x.replica.Clock }
 // are valid until the next call. Any corruption is an error. Reading a paged row needs causal.Try.
 func (x *Snapshot) Next() (key []byte, row causal.Row, err error) {
 	x.arena.Reset()
-	name, row, err := x.nextStored()
+	stored, row, err := x.nextStored()
 	if err != nil {
 		return nil, causal.Row{}, err
 	}
-	ref, ok := format.ParseRowInto(x.key[:0], name)
+	ref, ok := format.ParseRowInto(x.key[:0], stored.Name)
 	x.key = ref.Key
 	if !ok {
 		return nil, causal.Row{}, fmt.Errorf("engine: %w: row with a malformed name", ErrUnreadable)
@@ -76,7 +78,7 @@ func (x *Snapshot) Next() (key []byte, row causal.Row, err error) {
 	return x.key, row, err
 }
 
-func (x *Snapshot) nextStored() (name []byte, row causal.Row, err error) {
+func (x *Snapshot) nextStored() (stored sorted.Pair, row causal.Row, err error) {
 	if rec := x.memory.NextUnlocked(); rec != nil {
 		if !x.memory.IsLarge(rec.Value()) { // in memory it has no checksum
 			_, err = format.Unseal(rec.Name(), rec.Value())
@@ -84,7 +86,7 @@ func (x *Snapshot) nextStored() (name []byte, row causal.Row, err error) {
 		if err == nil {
 			row, err = x.memory.Decode(&x.arena, rec.Value())
 		}
-		return rec.Name(), row, err
+		return sorted.Pair{Name: rec.Name(), Value: rec.Value()}, row, err
 	}
 	pair, err := x.nextOnDisk()
 	switch {
@@ -94,14 +96,18 @@ func (x *Snapshot) nextStored() (name []byte, row causal.Row, err error) {
 	default:
 		row, err = x.arena.Decode(pair.Value[format.SealSize:])
 	}
-	return pair.Name, row, err
+	return pair, row, err
 }
 
 // nextOnDisk returns the next row of the sorted store that memory had neither a newer state nor a deletion of.
 func (x *Snapshot) nextOnDisk() (pair sorted.Pair, err error) {
 	for x.disk != nil {
 		if len(x.pairs) == 0 {
-			if x.pairs, err = x.disk.Pairs(x.from, x.to, snapshotReadAhead); err != nil {
+			read := x.disk.Pairs
+			if x.skipsCorruptRows {
+				read = x.disk.ReadablePairs
+			}
+			if x.pairs, err = read(x.from, x.to, snapshotReadAhead); err != nil {
 				return pair, err
 			}
 			if len(x.pairs) == 0 {

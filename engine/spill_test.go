@@ -374,6 +374,7 @@ func closeSpilled(s *Store) error {
 	s.noteEnd(s.rows.Segment())
 	r := s.newCheckpoint(s.rows.Segment())
 	s.gather(r, 1<<62)
+	s.stageCounts()
 	w := s.newSpiller()
 	w.hurry.Store(true)
 	err = errors.Join(err, w.spill(r), s.failure())

@@ -27,6 +27,8 @@ type spiller struct {
 	space  *reclaimer
 	log    *slog.Logger
 
+	saveCounts func() error // writes the counts that were staged with the checkpoint
+
 	in      chan *checkpoint
 	done    chan struct{}
 	failing chan struct{} // signalled when an attempt fails
@@ -45,7 +47,8 @@ const retryEvery = time.Second
 func (s *journal) newSpiller() *spiller {
 	return &spiller{
 		sorted: s.sorted, pages: s.rows.Pages, wal: s.wal, space: s.reclaimer, log: s.log,
-		in: make(chan *checkpoint, 1), done: make(chan struct{}, 1), failing: make(chan struct{}, 1),
+		saveCounts: s.stats.timeline.WriteStaged,
+		in:         make(chan *checkpoint, 1), done: make(chan struct{}, 1), failing: make(chan struct{}, 1),
 		stop: make(chan struct{}), stopped: make(chan struct{}),
 	}
 }
@@ -167,6 +170,7 @@ func (w *spiller) spill(r *checkpoint) error {
 	if err := w.wal.Sync(); err != nil {
 		return err
 	}
+	_ = w.saveCounts() // without them, Open refuses the older ones
 	erased, err := r.erasure.run(w.sorted, w.pages)
 	w.space.purge(erased)
 	if err != nil || r.onlyErases {

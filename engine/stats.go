@@ -3,6 +3,8 @@ package engine
 import (
 	"sync/atomic"
 
+	"shoal/engine/expiries"
+	"shoal/internal/loglimit"
 	"shoal/ring"
 )
 
@@ -18,9 +20,14 @@ type counters struct {
 	hints, hintBytes                     atomic.Int64
 	withValues                           [maxSiblings + 1]atomic.Int64
 
-	data int64        // accessed only by the store's caller
-	due  dueHeap      // partitions by their next expiry; likewise
-	now  func() int64 // see Options
+	// Only the store's caller accesses the rest.
+	data        int64
+	settled     int64 // the rows that expire up to this time (unix ms) have left the counts
+	timeline    *expiries.Timeline
+	accounts    map[uint64]*counts // of the timeline
+	lastAccount uint64
+	failureLog  loglimit.Limit
+	now         func() int64 // see Options
 }
 
 func (c *counters) siblings(values int, by int64) { c.withValues[min(values, maxSiblings)].Add(by) }

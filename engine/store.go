@@ -39,7 +39,7 @@ func Open(o Options) (*Store, error) {
 	s.Prewriter = Prewriter{s.rowFiles, o.Log}
 	s.Holes.s = &s.checkpoints
 	s.tick.reset()
-	s.stats.now = o.Now
+	s.stats.now, s.stats.accounts, s.stats.timeline = o.Now, map[uint64]*counts{}, s.newTimeline()
 	var err error
 	if fault := causal.Try(func() { err = (&opening{Store: s}).open() }); fault != nil {
 		err = fault
@@ -69,6 +69,7 @@ func (s *Store) Close() error {
 		return nil
 	}
 	s.loader.Close()
+	s.recounter.close()
 	err := s.EndTick()
 	s.spiller.close()
 	s.workspace.Hold(false)
@@ -77,6 +78,12 @@ func (s *Store) Close() error {
 		err = s.failure()
 	}
 	clean := err == nil
+	if clean {
+		if cerr := s.saveCounts(); cerr != nil {
+			s.log.Warn("cannot save the key counts", "error", cerr)
+		}
+	}
+	s.stats.timeline.Close()
 	s.wal.Close()
 	return errors.Join(err, s.releaseRun(clean))
 }
@@ -84,9 +91,6 @@ func (s *Store) Close() error {
 func (s *Store) releaseRun(clean bool) error {
 	err := s.sorted.Close()
 	if clean && err == nil && s.failed.Load() == nil {
-		if cerr := s.saveCounts(); cerr != nil {
-			s.log.Warn("cannot save key counts; the next start will recount all rows", "error", cerr)
-		}
 		s.run.clean = true
 		err = writeRun(s.fs, s.opt.Dir, s.run)
 	}
@@ -94,6 +98,7 @@ func (s *Store) releaseRun(clean bool) error {
 }
 
 func (s *Store) release() error {
+	s.stats.timeline.Close()
 	s.rowFiles.Close()
 	s.wal.Close()
 	return errors.Join(s.sorted.Close(), s.sorted.Unlock())
@@ -137,7 +142,7 @@ func (s *Store) Maintain(limit int) (more bool, err error) {
 	if err != nil {
 		return len(s.sweeps) > 0, err
 	}
-	tidying = tidying || relogging
+	tidying = s.tendRecount() || tidying || relogging
 	s.stats.memory.Store(s.rows.Used())
 	if len(s.sweeps) == 0 || limit <= 0 || s.Full() != nil {
 		return len(s.sweeps) > 0 || tidying, s.failure()

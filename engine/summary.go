@@ -19,6 +19,7 @@ type summary struct {
 	bytes      int64 // of the row with its name, if it holds a value: see Data
 	database   int   // of the key
 	fieldTTLs  bool  // it is a hash with a field that has a TTL
+	inert      bool  // it has a value, and never anything to garbage-collect
 	conflict   bool  // see causal.Row.MayHaveConflict
 }
 
@@ -72,6 +73,7 @@ func (r *replica) summarize(name []byte, row causal.Row, stored int) summary {
 			stored = len(view.Append(nil))
 		}
 		s.bytes = int64(len(name) + stored)
+		s.inert = s.until == forever && view.GarbageAt() == forever
 	}
 	return s
 }
@@ -79,7 +81,8 @@ func (r *replica) summarize(name []byte, row causal.Row, stored int) summary {
 // plain returns the summary of the most common row: one value without a TTL.
 func plain(name []byte, stored int) summary {
 	database, _ := ring.DatabaseOf(name[format.KeyAt:])
-	return summary{values: 1, until: forever, due: forever, bytes: int64(len(name) + stored), database: database}
+	bytes := int64(len(name) + stored)
+	return summary{values: 1, until: forever, due: forever, bytes: bytes, database: database, inert: true}
 }
 
 // same reports whether the view of a row equals the stored row, that is, whether nothing of it was flushed.

@@ -58,6 +58,8 @@ type Options struct {
 	pagedLeast int   // 0: the constant
 	filedLeast int   // 0: the constant
 
+	heapChanges int // see expiries.Config
+
 	OnFatal func(error) // a failed fsync or log write: the process must stop; nil: log, then panic
 }
 

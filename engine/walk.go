@@ -174,21 +174,9 @@ func (s *writer) dropCorrupt(r *replica, c rows.Cell, rec rows.Record) {
 	}
 	s.loader.rowsDropped()
 	r.dead.forget()
-	if s.rows.Clean(rec) {
-		return
+	if !s.rows.Clean(rec) {
+		r.counts.doubt()
 	}
-	if bad, err := s.rows.ScratchDecode(rec.Value()); err == nil {
-		r.counts.remove(r.summarize(rec.Name(), bad, len(rec.EncodedRow())), &s.stats)
-	}
-	was, now := len(rec.Value()), 0
-	if older, err := s.sorted.Load(rec.Name()); err == nil && older != nil {
-		now = len(older)
-		if row, err := s.rows.Unpack(older); err == nil {
-			now = rows.StoredSize(row, older) + format.SealSize
-			r.counts.add(r.summarize(rec.Name(), row, now-format.SealSize), &s.stats)
-		}
-	}
-	s.resize(r, len(rec.Name()), was, now)
 }
 
 // rewrite writes a row again from memory, because its copy in the sorted store is corrupt.

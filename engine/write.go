@@ -117,6 +117,7 @@ func (s *writer) forgetRow(r *replica, p ring.Partition, name []byte) (was int, 
 	old, err := s.rows.Find(r.rows, name)
 	if err != nil { // unreadable: replaced now, and its part in the counters is unknown
 		s.log.Error("replacing an unreadable row", "partition", p, "error", err)
+		r.counts.doubt()
 		return 0, forever
 	}
 	if !old.Present() {
@@ -139,12 +140,7 @@ func (s *writer) resize(r *replica, name, was, now int) {
 	case was > 0 && now == 0:
 		rows, size = -1, size-int64(name-format.SealSize)
 	}
-	r.counts.rows += rows
-	r.counts.bytes += size
-	if rows != 0 {
-		s.stats.rows.Add(rows)
-	}
-	s.stats.bytes.Add(size)
+	r.counts.resize(rows, size, &s.stats)
 }
 
 // Mark logs processed dots of a key without touching its row, in the current tick, and marks them in the clock.

@@ -83,12 +83,15 @@ const (
 	tableSuffix   = ".sst" // of the sorted store
 	SegmentSuffix = ".log" // of the log
 	RowSuffix     = ".row" // of a collection that the log refers to
+
+	CountsSuffix = ".counts" // of the key counts and their expiry times
 )
 
 // mayDrop reports whether writing a file may consume ballast. Files that hold rows may not, as their size is unbounded.
+// Nor may the key counts, which a scan can replace.
 func mayDrop(path string) bool {
 	return !strings.HasSuffix(path, tableSuffix) && !strings.HasSuffix(path, SegmentSuffix) &&
-		!strings.HasSuffix(path, RowSuffix)
+		!strings.HasSuffix(path, RowSuffix) && !strings.HasSuffix(strings.TrimSuffix(path, ".new"), CountsSuffix)
 }
 
 // IsDiskFull reports whether an error means that the disk is full.

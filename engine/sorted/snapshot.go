@@ -39,7 +39,16 @@ type Pair struct{ Name, Value []byte }
 
 // Pairs returns copies of the first verified rows in [from, to), of about maxBytes. It returns none at the end. Unlike
 // Store.Scan, it skips nothing that is corrupt, but fails.
-func (s Snapshot) Pairs(from, to []byte, maxBytes int) (pairs []Pair, err error) {
+func (s Snapshot) Pairs(from, to []byte, maxBytes int) ([]Pair, error) {
+	return s.pairs(from, to, maxBytes, false)
+}
+
+// ReadablePairs is Pairs without the rows that fail their own checksum. It fails at a corrupt block.
+func (s Snapshot) ReadablePairs(from, to []byte, maxBytes int) ([]Pair, error) {
+	return s.pairs(from, to, maxBytes, true)
+}
+
+func (s Snapshot) pairs(from, to []byte, maxBytes int, skipsRows bool) (pairs []Pair, err error) {
 	s.store.sharing.reading.RLock()
 	defer s.store.sharing.reading.RUnlock()
 	if s.store.Closed() {
@@ -51,10 +60,14 @@ func (s Snapshot) Pairs(from, to []byte, maxBytes int) (pairs []Pair, err error)
 	}
 	for ok := it.First(); ok && maxBytes > 0; ok = it.Next() {
 		var value []byte
-		if value, err = it.ValueAndErr(); err == nil {
-			_, err = format.Unseal(it.Key(), value)
+		if value, err = it.ValueAndErr(); err != nil {
+			break
 		}
-		if err != nil {
+		_, bad := format.Unseal(it.Key(), value)
+		if bad != nil && skipsRows {
+			continue
+		}
+		if err = bad; err != nil {
 			break
 		}
 		pairs = append(pairs, Pair{bytes.Clone(it.Key()), bytes.Clone(value)})

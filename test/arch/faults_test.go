@@ -26,6 +26,7 @@ var boundaries = map[string][]string{
 	"resp.Server.serve":       {"resp/redcon.go", "resp/inprocess.go"},
 	"engine.Loader.readPages": {"engine/readpool.go"},
 	"engine.spiller.persist":  {"engine/store.go"},
+	"engine.recount.run":      {"engine/recount.go"},
 	"none, because it reads no paged row": {
 		"engine/rowfiles/set.go", "engine/sorted/compactions.go", "internal/node/courier.go",
 		"internal/snapshot/online/owner.go", "internal/tool/migrate/load/writer.go",

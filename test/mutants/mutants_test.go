@@ -107,6 +107,56 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./engine", "TestASnapshotShowsNoLaterWrite",
 	},
 	{
+		"an expired row counts toward maxmemory", "engine/count.go",
+		"-x.Rows, -x.Bytes, all)", "-x.Rows, 0, all)",
+		"./engine", "TestCountsAreExact",
+	},
+	{
+		"an idle node stays out of memory after its keys expire", "internal/executor/tick.go",
+		"return x.evictor.state.Short &&", "return false &&",
+		"./test/cluster", "TestExpiredKeysMakeRoomAtOnce",
+	},
+	{
+		"counts from before a checkpoint are used", "engine/countfile.go",
+		"s.saved.seq < m.Needs", "s.saved.seq < m.Seq",
+		"./engine", "TestCountsOlderThanAnOmittedRowAreRefused",
+	},
+	{
+		"a checkpoint saves no counts", "engine/spiller.go",
+		"_ = w.saveCounts()", "_ = w.saveCounts",
+		"./engine", "TestOpenAfterACrashDoesNotReadTheData",
+	},
+	{
+		"counts of a lost record are kept", "engine/countreplay.go",
+		"return s.stats.timeline.Forget()", "return nil",
+		"./engine", "TestCountersOfWhatTheLogLost",
+	},
+	{
+		"counts are trusted after an earlier release", "engine/countfile.go",
+		"if s.last.counted {", "if true {",
+		"./engine", "TestCountersThatCannotBeUsedCostAScan",
+	},
+	{
+		"a replayed flush spares no row", "engine/countreplay.go",
+		"!r.Flushed.Covers(before)", "before == nil",
+		"./engine", "TestCountsAreExactAfterStopsAndCrashes",
+	},
+	{
+		"a recount misses concurrent writes", "engine/count.go",
+		"c.next.change(s, by, all)", "_ = s",
+		"./engine", "TestARecountBesideWritesIsExact",
+	},
+	{
+		"a new run repeats deadlines that have passed", "engine/expiries/timeline.go",
+		"t.write.pass(now)", "t.write.pass(0)",
+		"./engine/expiries", "TestEveryChangeIsAppliedOnce",
+	},
+	{
+		"a run of deadlines is saved without an fsync", "engine/expiries/save.go",
+		"if p.run.synced {", "if true {",
+		"./engine/expiries", "TestEveryChangeIsAppliedOnce",
+	},
+	{
 		"a new consumer group skips concurrent entries", "internal/types/stream_group.go",
 		"to.compare(m.id) < 0 || to.compare(g.s.last) > 0", "true",
 		"./test/sim", "TestAGroupGetsEntriesConcurrentWithItsCreation",
