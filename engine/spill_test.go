@@ -273,6 +273,8 @@ func TestAStartOnAFullDisk(t *testing.T) {
 			if time.Now().After(deadline) {
 				t.Fatalf("full: %v", s.Full())
 			}
+			_, err := s.Maintain(1) // the next segment may be waiting for the checkpoint that Open began
+			must(t, err)
 		}
 	}
 	s = mustOpen(t, o)
