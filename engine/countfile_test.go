@@ -12,6 +12,7 @@ import (
 	"shoal/engine/files"
 	"shoal/engine/wal"
 	"shoal/internal/causal"
+	"shoal/ring"
 	"shoal/test/bubble"
 	"shoal/test/golden"
 
@@ -44,6 +45,7 @@ func TestCountsAreExactAfterStopsAndCrashes(t *testing.T) {
 			tiny(&o)
 		}
 		s := mustOpen(t, o)
+		must(t, s.RaiseFormat([]ring.Level{ring.Level4, ring.Level4, ring.Level2}[seed%3]))
 		must(t, s.Create(0))
 		for range 12 {
 			for range rng.IntN(150) {

@@ -92,7 +92,8 @@ func (s *lifecycle) Drop(ps ...ring.Partition) (done bool, err error) {
 	if err := s.Sync(); err != nil {
 		return false, err
 	}
-	_ = s.saveCounts() // as before a checkpoint; without them, Open refuses the older ones
+	// As before a checkpoint. After an error, Open refuses the older counts.
+	_ = s.saveCounts()
 	if err := s.eraseDropped(); err != nil { // retried by addReplica and by Open
 		s.log.Warn("cannot erase the rows of dropped replicas; will retry", "error", err)
 	}
