@@ -60,7 +60,7 @@ func (m *Comparer) restoreHeavy(now int64, fetched *wire.Message) bool {
 		Run: func() {
 			for _, r := range list {
 				r.compute()
-				if r.Changed && !r.Row.DroppedCopy() {
+				if r.Changed && !r.Row.NeedsBurial() {
 					r.Row = r.Row.ToLarge(1)
 				}
 				r.fresh = causal.ClockOf(r.Fresh)

@@ -328,7 +328,8 @@ func (m *Collector) collect(
 				!slices.ContainsFunc(m.expiredKeys[ended:], isKey) {
 				m.expiredKeys = append(m.expiredKeys, wire.Ref{Partition: p, Slot: slot, Key: slices.Clone(key)})
 			}
-			waitsFor, until, over := m.waits(now, p, t, rep, row, stable, expired)
+			ref := wire.Ref{Partition: p, Slot: slot, Key: key}
+			waitsFor, until, over := m.waits(now, ref, t, rep, row, stable, expired)
 			if waitsFor != (causal.Dot{}) {
 				m.Stats.Blocked++
 			}
@@ -338,7 +339,7 @@ func (m *Collector) collect(
 			} else if at := row.ExpiresAt(); m.reportExpired && at > expired && (until == 0 || at < until) {
 				until = at // the row may still be waiting when its last value expires
 			}
-			if at := m.reclaim(now, wire.Ref{Partition: p, Slot: slot, Key: key}, row, expired); at != 0 {
+			if at := m.reclaim(now, ref, row, expired); at != 0 {
 				until = min(cmp.Or(until, at), at)
 			}
 			return waitsFor, until
@@ -382,9 +383,9 @@ func (m *Collector) remainder(ref wire.Ref, expired int64) (kept causal.Row, ok 
 // waits returns what a dead row waits for: a dot that not all owners have, and a time. If it waits for neither, it can
 // be collected, and the GC watermark must rise to cover over.
 func (m *Collector) waits(
-	now int64, p ring.Partition, t *partitionGC, rep *causal.Replica, row causal.Row, stable causal.Vector,
-	expired int64,
+	now int64, ref wire.Ref, t *partitionGC, rep *causal.Replica, row causal.Row, stable causal.Vector, expired int64,
 ) (dot causal.Dot, until int64, over causal.Vector) {
+	p := ref.Partition
 	for _, d := range row.Vector {
 		if !stable.Covers(d) {
 			dot = d
@@ -392,6 +393,10 @@ func (m *Collector) waits(
 		if rep.Clock.Base(d.Actor) < d.Seq {
 			t.block(now, d)
 		}
+	}
+	if row.HasEviction() {
+		dot, until = m.clearEviction(now, ref, rep, row, stable, expired)
+		return dot, until, nil
 	}
 	if dot == (causal.Dot{}) && affectsUnseen(row, expired) {
 		if until = countsUntil(row, expired); until != 0 {

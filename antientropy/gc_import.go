@@ -2,6 +2,7 @@ package antientropy
 
 import (
 	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
 )
 
@@ -12,8 +13,8 @@ import (
 func (m *Collector) waitsInImport(
 	now int64, p ring.Partition, t *partitionGC, rep *causal.Replica, row causal.Row, stable causal.Vector,
 ) (dot causal.Dot, until int64, over causal.Vector) {
-	if row.GarbageAt() == 0 {
-		if dot, until, over = m.waits(now, p, t, rep, row, stable, 0); until == 0 {
+	if row.GarbageAt() == 0 && !row.HasEviction() {
+		if dot, until, over = m.waits(now, wire.Ref{Partition: p}, t, rep, row, stable, 0); until == 0 {
 			return dot, 0, over
 		}
 	}

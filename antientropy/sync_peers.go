@@ -128,6 +128,15 @@ func (m *PeerClocks) Current(p ring.Partition, a causal.Actor) bool {
 	return int(p) < len(m.known) && slices.ContainsFunc(m.known[p], func(x peerClock) bool { return x.actor == a })
 }
 
+// currentActors returns the actor IDs for which Current is true.
+func (m *PeerClocks) currentActors(p ring.Partition) []causal.Actor {
+	list := []causal.Actor{m.store.Replica(p).ActorID}
+	for i := range m.known[p] {
+		list = append(list, m.known[p][i].actor)
+	}
+	return list
+}
+
 // maxRetired bounds the retired actors remembered per partition. A forgotten actor is retired again.
 const maxRetired = 1024
 

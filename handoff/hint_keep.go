@@ -56,6 +56,10 @@ func (m *Keeper) keep(now int64, msg *wire.Message) bool {
 		m.Stats.Unreadable++
 		return false
 	}
+	// The owners may have cleared and collected this eviction. A later write has then not seen it, and must survive.
+	if have.Evicts(msg.Row) && !have.Vector.CoversAll(msg.Row.Vector) {
+		return false
+	}
 	row := causal.Merge(have, msg.Row)
 	if !causal.Same(have, row) {
 		more := row.Size() - have.Size()

@@ -115,7 +115,7 @@ func PlainText(v *Version) []byte {
 func deletion(versions []Version) (newest *Version) {
 	for i := range versions {
 		v := &versions[i]
-		if v.IsDeletion() && v.Flags&FlagDeletes != 0 && (newest == nil || v.Compare(newest) > 0) {
+		if v.IsDeletion() && v.Flags == FlagDeletes && (newest == nil || v.Compare(newest) > 0) {
 			newest = v
 		}
 	}

@@ -71,7 +71,7 @@ func hasRemoved(c Row, o Origin, seen Vector) (removed bool) {
 
 // withoutRemovedCopies returns the join c of the rows a and b without the copies of values that either has removed.
 func withoutRemovedCopies(c, a, b Row) Row {
-	c.since = cmp.Or(a.since, b.since)
+	c.since = cmp.Or(c.since, a.since, b.since)
 	removed := func(v Version) bool {
 		gone := v.isCopy() && (hasRemoved(a, *v.Origin, b.Vector) || hasRemoved(b, *v.Origin, a.Vector))
 		if gone {
@@ -85,11 +85,12 @@ func withoutRemovedCopies(c, a, b Row) Row {
 	return c
 }
 
-// DroppedCopy reports whether a row comes from a merge that dropped a copy. It must go through Bury to be stored.
-func (c Row) DroppedCopy() bool { return c.since != nil && c.since.dropped != nil }
+// NeedsBurial reports whether a row comes from a merge that dropped a value which no write had seen: a copy, or one
+// that is concurrent with an eviction. It must go through Bury to be stored.
+func (c Row) NeedsBurial() bool { return c.since != nil && c.since.dropped != nil }
 
-// Bury adds a tombstone with the replica's next dot to a row that has dropped a copy, and appends that dot to dots. The
-// tombstone names the copy's origin.
+// Bury adds a tombstone with the replica's next dot to a row that NeedsBurial, and appends that dot to dots. The
+// tombstone names the origin of a dropped value.
 //
 // Two kinds of replica leave this to the other owners. One in a full sync issues no dots. One with dots that it has
 // issued but not stored may have proposed a write to this key, which a later dot would claim to have seen.

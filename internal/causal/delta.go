@@ -106,6 +106,8 @@ func (r *Replica) admitDelta(row, in Row) Admitted {
 		return Admitted{Row: row, Lacks: true}
 	case d.Kind == KindString: // a summary
 		return Admitted{Row: row}
+	case row.Evicts(in) && !row.Vector.CoversAll(in.Vector): // its versions are dropped, like those that it omits
+		return r.admit(row.Flat(), Row{Versions: in.Versions, Vector: in.Vector}, nil)
 	case row.Elements == nil || row.Elements.kind != d.Kind || losesTTL(row, in) ||
 		slices.ContainsFunc(in.Versions, func(v Version) bool { return v.Flags != 0 && v.Kind.Element() }):
 		return r.admitDeltaFlat(row.Flat(), in)
@@ -115,7 +117,8 @@ func (r *Replica) admitDelta(row, in Row) Admitted {
 	}
 	out, e, others := Admitted{}, row.Edit(), []Version(nil)
 	for i := range in.Versions {
-		if v := &in.Versions[i]; v.IsTTL() && !r.Flushed.Contains(v.Dot) {
+		v := &in.Versions[i]
+		if v.IsTTL() && !r.Flushed.Contains(v.Dot) && !row.Vector.Covers(v.Dot) { // else it is applied or superseded
 			e.ApplyTTL(*v)
 		}
 	}
@@ -178,6 +181,7 @@ func (r *Replica) admitUsual(row, in Row) (out Admitted, ok bool) {
 			if !seen || v.HLC > was.ttl.hlc || !row.holds(v) {
 				return Admitted{}, false
 			}
+		case seen && v.IsEviction() && row.holds(v): // likewise
 		case seen || row.Vector.Covers(v.Dot): // a late message
 			return Admitted{}, false
 		default:

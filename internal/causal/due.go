@@ -8,7 +8,7 @@ import (
 // GarbageAt returns when the row first contains garbage, in Unix milliseconds: 0 for now, and math.MaxInt64 for never.
 // A large collection is collected only as a whole; its other dead versions go with the next write. A version that holds
 // a collection's TTL stays as long as any element does, and while it would cover a new one. An expired hash field
-// is garbage too, although only a write removes it.
+// or an eviction is garbage too, although only a write removes it.
 func (c Row) GarbageAt() int64 {
 	at := deadVersionsAt(&c)
 	if at != 0 {
@@ -22,6 +22,9 @@ func (c Row) GarbageAt() int64 {
 func deadVersionsAt(c *Row) int64 {
 	first, hasTTL, elements := int64(math.MaxInt64), false, false
 	if c.Elements != nil {
+		if c.HasEviction() {
+			return 0
+		}
 		if at := c.Elements.Expiry(); at != 0 {
 			return at
 		}

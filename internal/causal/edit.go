@@ -19,7 +19,7 @@ type since struct {
 	delta  Row       // the cached delta, if any
 	others []Version // the row's non-element versions for which delta is valid
 
-	dropped *Origin // of a copy that a merge dropped; only for a flat row, and then nothing else is set
+	dropped *Origin // of a value that a merge dropped; only for a flat row, and then nothing else is set
 }
 
 // cache stores the delta of the row whose non-element versions are others.

@@ -41,7 +41,14 @@ func TestEncodingsOfAllVersionsAreRead(t *testing.T) {
 			{Dot: Dot{7, 300}, Kind: KindTombstone, HLC: 127, Origin: origin},
 		},
 	}
-	for name, want := range map[string]Row{"row": row, "difference": delta, "row with origins": copies} {
+	first, second := Version{Dot: Dot{7, 299}, HLC: 9}, Version{Dot: Dot{9, 1}, HLC: 10}
+	first.AsEviction(Row{})
+	second.AsEviction(Row{}.Add(first))
+	rows := map[string]Row{
+		"row": row, "difference": delta, "row with origins": copies,
+		"row with evictions": Row{}.Add(first).Add(second),
+	}
+	for name, want := range rows {
 		for _, form := range c.Forms(name, want.Append(nil)) {
 			got, err := DecodeRow(form)
 			if err != nil || !Same(got, want) || (got.Delta == nil) != (want.Delta == nil) {

@@ -43,7 +43,7 @@ func (r *Replica) Prepare(local, in, flat Row, strip func(local, in Row) Row) *P
 	case len(merged.Versions) == len(flat.Versions) && &merged.Versions[0] == &flat.Versions[0] &&
 		slices.Equal(merged.Vector, flat.Vector):
 		*merged = in
-	case !(*merged).DroppedCopy():
+	case !(*merged).NeedsBurial():
 		*merged = merged.ToLarge(1)
 	}
 	return p

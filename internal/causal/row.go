@@ -22,7 +22,7 @@ type Row struct {
 	Text     *Text     // nil except for large strings that were changed in place
 	Delta    *Delta    // nil unless the row is a delta
 
-	since *since // what has happened to the row since it was stored: see Edit and DroppedCopy. nil: unknown
+	since *since // what has happened to the row since it was stored: see Edit and NeedsBurial. nil: unknown
 }
 
 // Empty reports whether the row carries no information.
@@ -48,14 +48,15 @@ func (c Row) Find(d Dot) *Version {
 }
 
 // Merge returns the CRDT join of two rows. A version is kept if both rows hold it, or if one holds it and the other's
-// vector does not cover its dot, unless it is a copy of a value that the other has removed: see Origin. Merge is
-// commutative, associative and idempotent. If one dot names two values, which violates an invariant, a's value wins.
+// vector does not cover its dot, unless it is a copy of a value that the other has removed (see Origin), or the other
+// row evicts it (see Evicts). Merge is commutative, associative and idempotent. If one dot names two values, which
+// violates an invariant, a's value wins.
 func Merge(a, b Row) Row {
 	a, b = a.Flat(), b.Flat()
 	return withoutRemovedCopies(join(a, b), a, b)
 }
 
-// join merges two flat rows by their dots alone.
+// join merges two flat rows by their dots and generations alone.
 //
 // Invariant: the result's vector covers both vectors, even if no version is left. The vector is the only record of a
 // removal, so without it the next merge would bring the removed version back.
@@ -68,6 +69,12 @@ func join(a, b Row) Row {
 	}
 	if absorbs(b, a) && agrees(b, a) {
 		return b
+	}
+	if a.Evicts(b) {
+		return joinOverEvicted(a, b)
+	}
+	if b.Evicts(a) {
+		return joinOverEvicted(b, a)
 	}
 	out := Row{
 		Versions: make([]Version, 0, max(len(a.Versions), len(b.Versions))),

@@ -42,7 +42,7 @@ type Version struct {
 	Expiry  int64  // Unix ms; 0: none
 	Payload []byte // for a tombstone: the counts that it had seen, if any
 
-	Origin *Origin // of a string that a TTL change copied, or of the copy that a tombstone buries; otherwise nil
+	Origin *Origin // of a string that a TTL change copied, or of the value that a tombstone buries; else nil
 }
 
 // Live reports whether the version shows a value at now (unix ms): neither a tombstone nor expired. A count
@@ -53,5 +53,6 @@ func (v *Version) Live(now int64) bool {
 
 // Counts reports whether the version holds information about counts that merging may need, even after it is dead.
 func (v *Version) Counts() bool {
-	return v.Kind == KindCount || v.Kind == KindOverCounts || v.Kind == KindTombstone && len(v.Payload) > 0
+	return v.Kind == KindCount || v.Kind == KindOverCounts ||
+		v.Kind == KindTombstone && len(v.Payload) > 0 && !v.IsEviction()
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // notifyingStore wraps the member's Store. It notifies the coordinator and the Syncer of writes, whichever state
-// machine makes them, and buries the copies that their merges dropped.
+// machine makes them, and buries the values that their merges dropped.
 type notifyingStore struct {
 	Store
 	writes interface {
@@ -19,7 +19,7 @@ type notifyingStore struct {
 }
 
 func (s *notifyingStore) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
-	if row.DroppedCopy() {
+	if row.NeedsBurial() {
 		row, dots = s.Replica(ref.Partition).Bury(row, dots)
 	}
 	if len(s.watch.merges) > 0 {

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math"
 	"math/big"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -117,13 +118,13 @@ const (
 	Mantissa    = 64
 	maxBits     = 16384 // exponents of two
 	minBits     = -16445
-	maxExponent = 20_000 // of ten, in a text: larger ones need not be worked out to be refused
-	maxFloatLen = 5 * 1024
+	maxExponent = 20_000   // of ten, in a text: larger ones need not be worked out to be refused
+	MaxTextLen  = 5 * 1024 // a number is shorter, as in Redis
 )
 
 // ParseFloat reads what strtold does, but for spaces in front.
 func ParseFloat(b []byte) (*big.Float, bool) {
-	if len(b) == 0 || len(b) >= maxFloatLen {
+	if len(b) == 0 || len(b) >= MaxTextLen {
 		return nil, false
 	}
 	s, base := string(b), 10
@@ -161,6 +162,16 @@ func OfText(text []byte) (Amount, bool) {
 		return Amount{}, false
 	}
 	return OfFloat(f), true
+}
+
+// IsNumber reports whether OfText accepts a text. It rejects most other texts without allocating.
+func IsNumber(text []byte) bool {
+	foreign := func(b byte) bool { return strings.IndexByte("0123456789+-.abcdefABCDEFxXpP", b) < 0 }
+	if len(text) >= MaxTextLen || slices.ContainsFunc(text, foreign) {
+		return false
+	}
+	_, ok := OfText(text)
+	return ok
 }
 
 // IsZero reports whether the amount is nothing.

@@ -109,6 +109,8 @@ func (c *Call) run() {
 		c.evict()
 	case c.Code == Reclaim && len(c.Args) == 1:
 		reclaim(c, stored)
+	case c.Code == ClearEviction && len(c.Args) == 1:
+		clearEviction(c, stored)
 	case c.Code == Drop:
 		c.drop()
 	case c.Code&^Writes == chainCode:
@@ -127,9 +129,19 @@ func (c *Call) run() {
 		c.fail(errNotHere)
 	}
 	if len(c.Dots) > 0 {
-		flagReplacements(c)
-		c.keepTTLVersion()
+		finishWrite(c)
 	}
+}
+
+// finishWrite runs after every write. It adds to After what does not depend on the command.
+func finishWrite(c *Call) {
+	// An eviction needs nothing of the earlier generation, and ClearEviction leaves the rest of the row as it is.
+	if c.Code == Evict && c.After.HasEviction() || c.Code == ClearEviction {
+		return
+	}
+	flagReplacements(c)
+	c.keepTTLVersion()
+	keepEvictions(c)
 }
 
 // inPlace reports whether an operation has the InPlace property. cmd is its command, or nil if it is not in the table.

@@ -39,7 +39,7 @@ func threeSides(t *testing.T, before string, sides []string) (rows []causal.Row,
 // admit stores another replica's row of the key k, as a member does.
 func (s *store) admit(in causal.Row) {
 	a := s.r.Admit(s.rows["k"], in)
-	if a.Row.DroppedCopy() {
+	if a.Row.NeedsBurial() {
 		a.Row, a.Fresh = s.r.Bury(a.Row, a.Fresh)
 	}
 	s.rows["k"] = a.Row

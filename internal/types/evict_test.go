@@ -68,3 +68,31 @@ func TestEvictionThatNeedsNoQuorumRead(t *testing.T) {
 		}
 	}
 }
+
+// Only a value that a concurrent write could change in part begins a generation, and only where rows merge.
+func TestWhichEvictionsBeginAGeneration(t *testing.T) {
+	for _, x := range []struct {
+		create         string
+		level          ring.Level
+		strong, begins bool
+	}{
+		{"hset f v", ring.Level4, false, true},
+		{"incr", ring.Level4, false, true},
+		{"set 1.5", ring.Level4, false, true},
+		{"incr; set 7", ring.Level4, false, true},
+		{"set cafe", ring.Level4, false, false},
+		{"hset f v", ring.Level3, false, false},
+		{"hset f v", ring.Level4, true, false},
+	} {
+		s := newStore(t)
+		s.call.Rules.Level, s.call.Rules.Strong = x.level, x.strong
+		s.happen(x.create)
+		mark := s.evictMark()
+		c := s.try("exists", "k")
+		c.Code, c.Args = Evict, [][]byte{mark}
+		c.Run()
+		if c.Reply.Int != 1 || c.After.HasEviction() != x.begins {
+			t.Errorf("%+v: reply %d, row %+v", x, c.Reply.Int, c.After)
+		}
+	}
+}

@@ -33,7 +33,7 @@ func (c *Call) Renew(set []causal.Version, newest causal.Dot) (ok bool) {
 	}
 	if shown && e.changed {
 		e.close()
-		c.keepTTLVersion()
+		finishWrite(c)
 	}
 	return true
 }

@@ -241,8 +241,7 @@ func (s *Space) on(key []byte, inPlace bool, run func(*Call)) Reply {
 	s.Swaps = s.Swaps || c.Swaps && !x.replaced
 	x.foundAbsent = x.foundAbsent || !c.Code.Write() && !x.was && !x.written
 	if len(c.Dots) > 0 {
-		flagReplacements(c)
-		c.keepTTLVersion()
+		finishWrite(c)
 		s.grown += c.After.Bytes() - x.row.Bytes()
 		s.save(x)
 		x.renewal.noteWrite(c)

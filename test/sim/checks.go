@@ -58,10 +58,11 @@ func (o *oracle) checkRow(d *disk, r *replica, key string, before, after causal.
 				d.node, o.name(f.dot), key, f.value, o.names(after))
 		}
 		o.checkCopies(d, f, after)
+		o.checkWhole(d, f, after)
 		for j := range after.Versions[:i] {
 			g := o.byDot[after.Versions[j].Dot]
 			if g != nil && g.dot.Actor == f.dot.Actor && f.op.plain() && !after.Versions[i].IsTTL() &&
-				!after.Versions[j].IsTTL() {
+				!after.Versions[j].IsTTL() && !after.Versions[j].IsEviction() {
 				o.w.fail("two siblings of one actor: node %d stores plain write %s beside %s: %s",
 					d.node, o.name(f.dot), o.name(g.dot), o.names(after))
 			}
@@ -257,7 +258,7 @@ func (o *oracle) reflects(s state, f *fact) bool {
 func (o *oracle) holds(row causal.Row, f *fact) bool {
 	for i := range row.Versions {
 		if x := o.byDot[row.Versions[i].Dot]; x == f || x != nil && x.seen.has(f.n) ||
-			x != nil && row.Vector.Covers(f.dot) && overrules(x, f) {
+			x != nil && row.Vector.Covers(f.dot) && (overrules(x, f) || o.evicted(f)) {
 			return true
 		}
 	}

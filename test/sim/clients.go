@@ -367,7 +367,8 @@ func (w *World) released(c *client) {
 // disconnected ends the operations of a node that has stopped. Their clients never learn the outcome.
 func (w *World) disconnected(n *node) {
 	for _, op := range w.ops {
-		if op.node == n.index && op.code == types.Reclaim && !op.done { // it has no client
+		reclaims := op.code == types.Reclaim || op.code == types.ClearEviction
+		if op.node == n.index && reclaims && !op.done { // it has no client
 			op.done, op.status = true, wire.Uncertain
 		}
 		if op.node == n.index && op.begun > 0 && !op.done && op.client != nil {

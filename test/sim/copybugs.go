@@ -8,7 +8,8 @@ import (
 
 // mangleCopies plants the bugs of the rule for copies in a row that a replica is about to store.
 func mangleCopies(r *causal.Replica, row causal.Row, dots []causal.Dot) (causal.Row, []causal.Dot) {
-	if !bug(CopyWithoutOrigin) && !bug(ExpiryTakenForRemoval) && !bug(CopyNotBuried) {
+	unburied := bug(CopyNotBuried) || bug(EvictedValueNotBuried)
+	if !bug(CopyWithoutOrigin) && !bug(ExpiryTakenForRemoval) && !unburied {
 		return row, dots
 	}
 	for i := range row.Versions {
@@ -18,7 +19,7 @@ func mangleCopies(r *causal.Replica, row causal.Row, dots []causal.Dot) (causal.
 			v.Origin = nil
 		case bug(ExpiryTakenForRemoval) && isString(v.Kind):
 			v.Flags |= causal.FlagReplaces
-		case bug(CopyNotBuried) && v.Kind == causal.KindTombstone && v.Origin != nil:
+		case unburied && v.Kind == causal.KindTombstone && v.Origin != nil:
 			return row.Discard(causal.Context{Dots: []causal.Dot{v.Dot}}), dots[:len(dots)-1]
 		}
 	}

@@ -166,16 +166,17 @@ func (t *fieldTTLs) unreclaimed() *node {
 	return nil
 }
 
-// reclaimFields runs the writes that the garbage collector has asked for, as the executor does.
-func (n *node) reclaimFields() {
+// reclaim runs the writes that the garbage collector has asked for, as the executor does.
+func (n *node) reclaim() {
 	list := n.Collector.Reclaims()
 	if bug(FieldReclaimedUnsynced) && n.w.rand.percent(2) {
-		list = append(list, wire.Op{Key: []byte(n.w.keys[0]), Args: types.ReclaimArgs(n.wall() - 2*causal.SkewBound)})
+		args := types.ReclaimArgs(n.wall() - 2*causal.SkewBound)
+		list = append(list, wire.Op{Code: types.Reclaim, Key: []byte(n.w.keys[0]), Args: args})
 	}
-	for _, x := range list {
-		op := n.w.newOp(types.Reclaim, string(x.Key))
+	for _, x := range append(list, n.earlyClearings()...) {
+		op := n.w.newOp(x.Code, string(x.Key))
 		op.any, op.args, op.node, op.begun = true, x.Args, n.index, n.w.now
-		n.w.trace("node %d reclaims fields: op %d key %s", n.index, op.id, op.key)
+		n.w.trace("node %d reclaims: op %d code %d key %s", n.index, op.id, op.code&^types.Writes, op.key)
 		n.take(input{kind: evClient, ops: []*operation{op}})
 	}
 }

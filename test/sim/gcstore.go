@@ -80,6 +80,9 @@ func (d *disk) Dead(p ring.Partition, expired int64, stable causal.Vector, _ int
 		if bug(ExpiredRowDropped) {
 			row = allMortal(row)
 		}
+		if bug(EvictionCollected) {
+			row = evictionsAsDeletions(row)
+		}
 		if d.w.cfg.grown {
 			row = row.ToLarge(1)
 		}

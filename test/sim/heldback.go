@@ -44,6 +44,9 @@ func (o *oracle) heldBack(soon int64) string {
 				if ok && len(row.Versions) == 0 {
 					return fmt.Sprintf("%s has a row without a version, key %s: %s", at, key, o.names(row))
 				}
+				if row.HasEviction() {
+					return fmt.Sprintf("%s has an eviction, key %s: %s", at, key, o.names(row))
+				}
 				if n.w.cfg.grown && row.ToLarge(1).Large() && (row.Visible(soon) != nil || n.skewed()) {
 					continue // garbage beside the elements of a large collection goes with the next write
 				}

@@ -32,10 +32,11 @@ func laterFrame(frame []byte) []byte {
 	return out
 }
 
-// laterFlags marks versions that the node has just made. The flags of TTL versions are all in use.
+// laterFlags marks versions that the node has just made. The flags of tombstones are all in use.
 func laterFlags(row causal.Row, actor causal.Actor, dots []causal.Dot) {
 	for i := range row.Versions {
-		if v := &row.Versions[i]; v.Dot.Actor == actor && slices.Contains(dots, v.Dot) && !v.IsTTL() {
+		if v := &row.Versions[i]; v.Dot.Actor == actor && slices.Contains(dots, v.Dot) &&
+			v.Kind != causal.KindTombstone {
 			v.Flags |= 1
 			if !isString(v.Kind) && v.Kind != causal.KindCount { // those use the other bit
 				v.Flags |= 2

@@ -289,7 +289,7 @@ func (n *node) work(timer bool) {
 	if timer {
 		n.pace(now)
 		n.tick(now)
-		n.reclaimFields()
+		n.reclaim()
 		n.checkLosses()
 		n.mangleMoves()
 		n.raiseLevel(now)

@@ -31,6 +31,15 @@ func (s *set) join(o set) {
 	}
 }
 
+func (s set) meets(o set) bool {
+	for i := range min(len(s), len(o)) {
+		if s[i]&o[i] != 0 {
+			return true
+		}
+	}
+	return false
+}
+
 // each calls f for the members in order.
 func (s set) each(f func(int)) {
 	for i, x := range s {
@@ -81,6 +90,7 @@ type fact struct {
 	voided   bool // a proposal that its coordinator has given up, because every owner refused it
 
 	lineage
+	heritage
 }
 
 // gone reports whether the fact itself is the absence of a value.
@@ -95,6 +105,7 @@ type oracle struct {
 	endings    map[string]*fact   // by key: the newest TTL version
 	expires    map[string][]*fact // by key: the versions that EXPIRE wrote for a counter or a collection
 	ttlCleared map[string]uint64  // by key: the HLC of the newest write that leaves it without a TTL in Redis
+	evictions  map[string][]*fact // by key: the evictions that began a generation
 	byDot      map[causal.Dot]*fact
 	byValue    map[string][]*fact
 	// beside holds, by context, the facts that rows held besides the listed siblings when that context was made.
@@ -109,7 +120,7 @@ func newOracle(w *World) *oracle {
 	return &oracle{
 		w: w, byDot: map[causal.Dot]*fact{}, endings: map[string]*fact{}, byValue: map[string][]*fact{},
 		beside: map[string]set{}, hiding: map[string][]causal.Vector{},
-		expires: map[string][]*fact{}, ttlCleared: map[string]uint64{},
+		expires: map[string][]*fact{}, ttlCleared: map[string]uint64{}, evictions: map[string][]*fact{},
 		maps: map[uint64][]byte{}, numbers: map[string]bool{},
 	}
 }
@@ -199,7 +210,7 @@ func (o *oracle) put(d *disk, p ring.Partition, key []byte, before, after causal
 		op := o.w.nodes[d.node].opOf(key)
 		f := o.byDot[dot]
 		if v := after.Find(dot); f == nil && v != nil && v.Kind == causal.KindTombstone && v.Origin != nil {
-			o.noteDroppedCopy(d, p, string(key), v, after)
+			o.noteBurial(d, p, string(key), v, after)
 		} else if dot.Actor == r.ActorID && (f == nil || !f.proposed && op != nil && f.op != op) {
 			o.create(d, r, op, string(key), dot, before, after)
 		}
@@ -237,7 +248,7 @@ func (o *oracle) create(
 	o.checkNotYetDropped(f, op.partition)
 	beside := 0
 	for i := range after.Versions {
-		if x := &after.Versions[i]; x.Dot != dot && !x.IsTTL() { // a TTL version survives any write
+		if x := &after.Versions[i]; x.Dot != dot && !x.IsTTL() && !x.IsEviction() { // these survive any write
 			beside++
 		}
 	}
@@ -261,6 +272,7 @@ func (o *oracle) create(
 		}
 	}
 	o.noteLineage(d, f, v, before, after)
+	o.noteHeritage(d, r, f, v, before)
 	// The write was withdrawn after a lost vote.
 	if x := op.newest(key); x != nil && f.gone() && !f.isTTL && (beside > 0 || op.token != "") && !x.gone() {
 		f.withdrawn, x.withdrawn = true, true

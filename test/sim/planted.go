@@ -142,6 +142,13 @@ const (
 	FieldReclaimedUnsynced    // expired hash fields are reclaimed without regard to missed TTL changes
 	FieldTTLRewritesValue     // HPERSIST writes the field's value again
 	FieldTakenWithoutVote     // HGETDEL is not a conditional write
+	EvictionIsDeletion        // the tombstone of an eviction begins no generation
+	EvictionDroppedByWrite    // a write that creates an evicted key again does not keep the eviction
+	EvictionClearedEarly      // an eviction is cleared before the concurrent writes have arrived
+	EvictionClearedOverHints  // ... or as soon as it is stable, although a hint holds such a write
+	EvictionCollected         // a replica collects a stable eviction like any other tombstone
+	EvictionsNotCounted       // every eviction begins generation 1
+	EvictedValueNotBuried     // a replica drops a value that is concurrent with an eviction, and tells nobody
 	bugs
 )
 
@@ -277,6 +284,13 @@ var bugNames = [bugs]string{
 	"fields reclaimed despite a missed TTL change",
 	"a field's TTL change writes its value again",
 	"HGETDEL is not voted on",
+	"an eviction is an ordinary deletion",
+	"a write drops the eviction before it",
+	"eviction cleared before concurrent writes arrive",
+	"eviction cleared despite hints",
+	"eviction collected without being cleared",
+	"all evictions have one generation",
+	"evicted value not buried",
 }
 
 func (b Bug) String() string { return bugNames[b] }

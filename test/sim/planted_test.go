@@ -69,6 +69,9 @@ var directed = map[Bug]func(testing.TB){
 	PreparedMergeMissesWrites: writesBesideAPreparedMerge,
 	FieldReclaimedUnsynced:    func(t testing.TB) { missedFieldPersist(t, false) },
 	FieldTTLRewritesValue:     func(t testing.TB) { fieldPersistBesideRemoval(t, false) },
+	EvictionClearedOverHints:  hintBesideEviction,
+	EvictionCollected:         recreatedAfterOneCollection,
+	EvictedValueNotBuried:     flushedEviction,
 }
 
 // foundBy names the workload that finds a bug. The default clients find the others.
@@ -95,7 +98,11 @@ var foundBy = map[Bug]string{
 	ForwarderSkipsVote:      "scriptlock",
 	SwapNotVotedOn:          "swaps",
 
-	FieldTakenWithoutVote: "fields",
+	FieldTakenWithoutVote:  "fields",
+	EvictionIsDeletion:     "evictions",
+	EvictionDroppedByWrite: "evictions",
+	EvictionClearedEarly:   "evictions",
+	EvictionsNotCounted:    "evictions",
 }
 
 // searchAbove shortens the longest searches by starting them just below a seed that finds the bug. If a change to the

@@ -30,7 +30,7 @@ type split struct {
 func newSplit(t testing.TB, large bool) *split {
 	h := newHistory(t, func(c *Config) {
 		c.strict, c.members, c.hintMax, c.hintLate, c.grown, c.contexts = false, 5, 1<<20, 500, large, false
-		c.every, c.gcEvery = 100, 50
+		c.every, c.gcEvery, c.retireAfter = 100, 50, 200
 	})
 	return &split{h, h.owner(0), h.owner(1)}
 }

@@ -50,6 +50,7 @@ var workloadKinds = []workloadKind{
 	{"fields", shapeFields, startFields},
 	{"renewals", shapeRenewals, startRenewals},
 	{"absences", shapeAbsences, startAbsences},
+	{"evictions", shapeEvictions, startEvictions},
 }
 
 // workloadSeeds is the size of a range of seeds. The first range belongs to the default clients, and each workload has

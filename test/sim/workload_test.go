@@ -38,6 +38,7 @@ func TestSeedsOfWorkloads(t *testing.T) {
 		"fields":      func(s *Stats) int { return s.reclaimed },
 		"renewals":    func(s *Stats) int { return s.locks },
 		"absences":    func(s *Stats) int { return s.commits },
+		"evictions":   func(s *Stats) int { return s.evicted },
 	}
 	if *onlyWorkload != "" && exercised[*onlyWorkload] == nil {
 		t.Fatalf("-workload %s: no such workload", *onlyWorkload)

@@ -72,7 +72,7 @@ type Stats struct {
 	scripts, blocked, scans, combined, commits                      int
 	moved                                                           int // elements, between slots
 	buried                                                          int // copies of removed values
-	patches, reclaimed                                              int
+	patches, reclaimed, evicted                                     int
 	leased, beside, alone, later                                    int
 }
 
