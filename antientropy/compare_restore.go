@@ -42,7 +42,7 @@ func (m *Comparer) restoration(
 }
 
 func (r *restoration) compute() {
-	row, in := r.row.Flat(), r.in.Flat()
+	row, in := r.row.Flat().Unpacked(), r.in.Flat().Unpacked()
 	r.differs = Fingerprint(r.rep, r.key, row, r.at, r.watermark) != Fingerprint(r.rep, r.key, in, r.at, r.watermark)
 	r.counts = r.differs && (!r.retired || lacks(in, row)) // otherwise it was merely written after the replica retired
 	// The row's vector deletes omitted versions on every replica, so only a node with a correct clock may omit expired
@@ -67,7 +67,7 @@ func (r *restoration) holds(rep *causal.Replica, row causal.Row, err error, cloc
 // lacks reports whether an owner's row may have lost a version that a retired replica's row has: one that is neither
 // present nor superseded.
 func lacks(owner, retired causal.Row) bool {
-	owner, retired = owner.Flat(), retired.Flat()
+	owner, retired = owner.Flat().Unpacked(), retired.Flat()
 	return slices.ContainsFunc(retired.Versions, func(v causal.Version) bool {
 		return owner.Find(v.Dot) == nil && (len(owner.Versions) == 0 || !owner.Vector.Covers(v.Dot))
 	})

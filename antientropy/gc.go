@@ -51,6 +51,7 @@ type GCConfig struct {
 // GCStats holds the Collector's cumulative counters.
 type GCStats struct {
 	Collected uint64 // rows that were removed or lost tombstones
+	Shed      uint64 // expired rows that lost their values while they wait
 	Trimmed   uint64 // log entries dropped
 	Blocked   uint64 // times that a row could not be collected yet
 }
@@ -80,6 +81,7 @@ type Collector struct {
 	found         []found
 	reportExpired bool       // see ReportExpired
 	expiredKeys   []wire.Ref // see ExpiredKeys
+	expiredHashes [][]byte   // see ExpiredHashes
 	behind        bool       // see Busy
 	bursting      bool       // likewise
 	reclaims      []wire.Op  // see Reclaims
@@ -110,6 +112,19 @@ type found struct {
 	key  []byte
 	over causal.Vector // nil: the GC watermark need not rise
 	gone bool          // nothing of the row remains, so it need not be read again
+
+	shed  causal.Row // the row without its values, if it is only shed
+	large bool       // it is a large collection, which is shed if its elements permit that
+}
+
+// visit is what the Collector knows about a partition while it examines its rows.
+type visit struct {
+	now       int64
+	expired   int64 // what had expired by then (Unix ms) is garbage; 0: nothing
+	partition ring.Partition
+	rep       *causal.Replica
+	stable    causal.Vector
+	ended     int // the length of ExpiredKeys at the start
 }
 
 // NewCollector returns a Collector without a ring map. syncer supplies the other owners' clocks, and is hurried when
@@ -136,29 +151,6 @@ func (m *Collector) Drift(ms int64) {
 	if back {
 		m.recheckAll()
 	}
-}
-
-// ReportExpired turns the reporting of expired keys on or off. See ExpiredKeys.
-func (m *Collector) ReportExpired(now int64, on bool) {
-	if on && !m.reportExpired {
-		for i := range m.partitions {
-			m.partitions[i].reported = now + m.drift - skewMargin
-		}
-	}
-	m.reportExpired = on
-}
-
-// ExpiredKeys returns the keys whose last value expired since the last Reset. Each is reported a second or two after it
-// expires, normally once, but possibly twice when very many expire together.
-func (m *Collector) ExpiredKeys() []wire.Ref { return m.expiredKeys }
-
-// ExpiryReported returns the time (Unix ms) up to which a partition's expired keys have been reported. A write that
-// replaces a value that expired later must report it, because the Collector will not find it.
-func (m *Collector) ExpiryReported(p ring.Partition) int64 {
-	if int(p) >= len(m.partitions) {
-		return 0
-	}
-	return m.partitions[p].reported
 }
 
 // Install switches to the ring map r, which the Syncer must already have. It keeps the blocking dots: the store will
@@ -199,15 +191,15 @@ func (m *Collector) Tick(now int64) {
 	if m.store.Full() {
 		return
 	}
-	forgotten := m.Stats.Trimmed + m.Stats.Collected
+	forgotten := m.Stats.Trimmed + m.Stats.Collected + m.Stats.Shed
 	full := m.trim(now)
 	dying := m.store.DeadOrExpiring()
 	m.owed += 2 * int(dying-m.dying)
 	m.dying = dying
 	rows := max(m.rows, min(m.owed, maxOwed*m.cfg.Rows))
-	left := m.visit(now, rows)
+	left := m.visitDue(now, rows)
 	m.owed = max(0, m.owed-(rows-left))
-	m.behind = (full || left == 0) && m.Stats.Trimmed+m.Stats.Collected > forgotten
+	m.behind = (full || left == 0) && m.Stats.Trimmed+m.Stats.Collected+m.Stats.Shed > forgotten
 }
 
 // Busy reports whether the last Tick removed something and used its whole budget, so that the next should follow soon.
@@ -215,8 +207,8 @@ func (m *Collector) Tick(now int64) {
 // It is also true while expired hash fields are being reclaimed.
 func (m *Collector) Busy() bool { return m.behind || m.bursting }
 
-// visit examines up to rows rows and returns the unused part of that budget.
-func (m *Collector) visit(now int64, rows int) int {
+// visitDue examines up to rows rows and returns the unused part of that budget.
+func (m *Collector) visitDue(now int64, rows int) int {
 	left := m.cfg.Partitions
 	if m.reportExpired {
 		left *= 8
@@ -306,64 +298,101 @@ func (t *partitionGC) block(now int64, d causal.Dot) {
 func (m *Collector) collect(
 	now int64, p ring.Partition, t *partitionGC, rep *causal.Replica, stable causal.Vector, rows int,
 ) (left int, more bool) {
-	expired := int64(0)
+	s := &visit{now: now, partition: p, rep: rep, stable: stable, ended: len(m.expiredKeys)}
 	if !m.clockOff && !m.keepExpired {
-		expired = now + m.drift - skewMargin
+		s.expired = now + m.drift - skewMargin
 	}
 	m.found = m.found[:0]
-	ended := len(m.expiredKeys)
-	more = m.store.Dead(p, expired, stable, rows,
+	more = m.store.Dead(p, s.expired, stable, rows,
 		func(slot ring.Slot, key []byte, row causal.Row) (causal.Dot, int64) {
 			rows--
-			if m.imports.HasKey(key) {
-				waitsFor, until, over := m.waitsInImport(now, p, t, rep, row, stable)
-				if waitsFor == (causal.Dot{}) && until == 0 {
-					m.found = append(m.found, found{slot, slices.Clone(key), slices.Clone(over), false})
-				}
-				return waitsFor, until
-			}
-			isKey := func(r wire.Ref) bool { return r.Slot == slot && string(r.Key) == string(key) }
-			// The store may present a row more than once.
-			if m.reportExpired && expiredSince(row, t.reported, expired) &&
-				!slices.ContainsFunc(m.expiredKeys[ended:], isKey) {
-				m.expiredKeys = append(m.expiredKeys, wire.Ref{Partition: p, Slot: slot, Key: slices.Clone(key)})
-			}
-			ref := wire.Ref{Partition: p, Slot: slot, Key: key}
-			waitsFor, until, over := m.waits(now, ref, t, rep, row, stable, expired)
-			if waitsFor != (causal.Dot{}) {
-				m.Stats.Blocked++
-			}
-			if waitsFor == (causal.Dot{}) && until == 0 {
-				gone := row.Uncollectable(expired).Empty()
-				m.found = append(m.found, found{slot, slices.Clone(key), slices.Clone(over), gone})
-			} else if at := row.ExpiresAt(); m.reportExpired && at > expired && (until == 0 || at < until) {
-				until = at // the row may still be waiting when its last value expires
-			}
-			if at := m.reclaim(now, ref, row, expired); at != 0 {
-				until = min(cmp.Or(until, at), at)
-			}
-			return waitsFor, until
+			return m.examine(s, wire.Ref{Partition: p, Slot: slot, Key: key}, row)
 		})
 	for i := range m.found {
-		f := &m.found[i]
-		ref, kept, ok := wire.Ref{Partition: p, Slot: f.slot, Key: f.key}, causal.Row{}, true
-		if !f.gone {
-			kept, ok = m.remainder(ref, expired)
-		}
-		if ok {
-			// Once the row is gone, only the clock rejects a late copy of what the row had replaced.
-			if invariant.Enabled {
-				invariant.Check(rep.Clock.CoversVector(f.over), "a row is collected only under the clock")
-			}
-			m.store.Collect(ref, kept, f.over)
-			m.Stats.Collected++
-		}
+		rows -= m.forget(s, &m.found[i])
 	}
 	clear(m.found)
-	if !more && expired > 0 {
-		t.reported = expired
+	if !more && s.expired > 0 {
+		t.reported = s.expired
 	}
 	return rows, more
+}
+
+// examine decides about a row that the store has presented, and returns what it waits for.
+func (m *Collector) examine(s *visit, ref wire.Ref, row causal.Row) (waitsFor causal.Dot, until int64) {
+	t, f := &m.partitions[s.partition], found{slot: ref.Slot}
+	if m.imports.HasKey(ref.Key) {
+		waitsFor, until, f.over = m.waitsInImport(s.now, s.partition, t, s.rep, row, s.stable)
+		if waitsFor == (causal.Dot{}) && until == 0 {
+			m.note(ref.Key, f)
+		}
+		return waitsFor, until
+	}
+	reportAt := m.report(s, ref, row)
+	waitsFor, until, f.over = m.waits(s.now, ref, t, s.rep, row, s.stable, s.expired)
+	reclaimAt := m.reclaim(s.now, ref, row, s.expired)
+	if waitsFor == (causal.Dot{}) && until == 0 {
+		f.gone = row.Uncollectable(s.expired).Empty()
+		m.note(ref.Key, f)
+		if reclaimAt == 0 {
+			return waitsFor, 0
+		}
+		return waitsFor, earliest(reclaimAt, reportAt)
+	}
+	due, shedAt := m.shedDue(s, row)
+	switch {
+	case !due:
+	case isOutline(row):
+		m.note(ref.Key, found{slot: ref.Slot, large: true})
+		shedAt = m.shedRetryAt(s, row)
+	case m.mayShed(s, row):
+		m.note(ref.Key, found{slot: ref.Slot, shed: row.Shed()})
+		return causal.Dot{}, 0 // the store presents what is left
+	default:
+		shedAt = m.shedRetryAt(s, row)
+	}
+	if waitsFor != (causal.Dot{}) {
+		m.Stats.Blocked++
+	}
+	return waitsFor, earliest(earliest(until, shedAt), earliest(reclaimAt, reportAt))
+}
+
+// earliest returns the earlier of two times, of which 0 is none.
+func earliest(a, b int64) int64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
+
+// isOutline reports whether a row stands for a large collection: see causal.Row.Outline.
+func isOutline(row causal.Row) bool {
+	return len(row.Versions) > 0 && row.Versions[len(row.Versions)-1].Dot == (causal.Dot{})
+}
+
+// note adds a row to those that forget gets when the store has presented all.
+func (m *Collector) note(key []byte, f found) {
+	f.key, f.over = slices.Clone(key), slices.Clone(f.over)
+	m.found = append(m.found, f)
+}
+
+// forget collects or sheds a row, and returns how much more work that was than one row.
+func (m *Collector) forget(s *visit, f *found) (work int) {
+	ref, kept, ok := wire.Ref{Partition: s.partition, Slot: f.slot, Key: f.key}, causal.Row{}, true
+	switch {
+	case f.large:
+		return m.shedLarge(s, ref)
+	case !f.shed.Empty():
+		m.store.Collect(ref, f.shed, nil)
+		m.Stats.Shed++
+		return 0
+	case !f.gone:
+		kept, ok = m.remainder(ref, s.expired)
+	}
+	if ok {
+		// Once the row is gone, only the clock rejects a late copy of what the row had replaced.
+		if invariant.Enabled {
+			invariant.Check(s.rep.Clock.CoversVector(f.over), "a row is collected only under the clock")
+		}
+		m.store.Collect(ref, kept, f.over)
+		m.Stats.Collected++
+	}
+	return 0
 }
 
 // remainder returns a row without its garbage. ok is false if the row must stay as it is.
@@ -432,12 +461,6 @@ func recentTombstone(row causal.Row, expired int64) (at int64) {
 		}
 	}
 	return at
-}
-
-// expiredSince reports whether the last value of a row expired after since and no later than by.
-func expiredSince(row causal.Row, since, by int64) bool {
-	at := row.ExpiresAt()
-	return at != 0 && since < at && at <= by
 }
 
 // affectsUnseen reports whether the row has a dead version that changes the meaning of a concurrent write: it records
@@ -522,9 +545,3 @@ func (m *Collector) Up(int64, ring.NodeID)                   {}
 func (m *Collector) Down(int64, ring.NodeID)                 {}
 func (m *Collector) Step(int64, ring.NodeID, []wire.Message) {}
 func (m *Collector) Outs() []Out                             { return nil }
-
-// Reset empties ExpiredKeys.
-func (m *Collector) Reset() {
-	clear(m.expiredKeys)
-	m.expiredKeys = m.expiredKeys[:0]
-}

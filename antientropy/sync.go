@@ -114,6 +114,7 @@ type Syncer struct {
 	nextID    uint64
 	lags      []Lag
 	inflow    Inflow
+	downAt    map[ring.NodeID]int64         // when each peer last disconnected
 	retiredAt map[ring.NodeID]*wire.Syncing // the retired replicas that each peer holds
 	ready     []ring.Partition              // learners that can be promoted: see promote
 	promoted  bool                          // a learner was promoted: see TakePromoted
@@ -134,7 +135,7 @@ type Out = wire.Out
 func New(cfg Config, store Store) *Syncer {
 	m := &Syncer{
 		cfg: cfg, store: store, maxOpen: cfg.MaxInFlight, peers: newPeerClocks(cfg.Self, store),
-		up: map[ring.NodeID]bool{}, retiredAt: map[ring.NodeID]*wire.Syncing{},
+		up: map[ring.NodeID]bool{}, downAt: map[ring.NodeID]int64{}, retiredAt: map[ring.NodeID]*wire.Syncing{},
 	}
 	m.peers.up = m.up
 	return m
@@ -259,7 +260,7 @@ func (m *Syncer) Up(now int64, peer ring.NodeID) {
 // Down records that a peer disconnected. Syncs with the other owners become due, because this node may now take over as
 // coordinator. No state of this connection may carry over to the next: a restarted peer reuses request IDs.
 func (m *Syncer) Down(now int64, peer ring.NodeID) {
-	m.up[peer] = false
+	m.up[peer], m.downAt[peer] = false, now
 	m.inflow.Forget(peer)
 	m.out = slices.DeleteFunc(m.out, func(o Out) bool { return o.To == peer })
 	m.each(peer, func(e *peerSync) {

@@ -36,7 +36,7 @@ func summarize(view causal.Row) summary {
 	}
 	for i := range view.Versions {
 		v := &view.Versions[i]
-		if v.Kind == causal.KindTombstone {
+		if v.Kind == causal.KindTombstone || v.IsShed() {
 			s.tombstones++
 			continue
 		}

@@ -133,7 +133,7 @@ func (m *FullSyncer) takeRow(rep *causal.Replica, f *fullSync, s *sweep, r *wire
 			return
 		}
 		var fresh []causal.Dot
-		for _, v := range r.Row.Flat().Versions {
+		for _, v := range r.Row.Flat().Unpacked().Versions {
 			if !rep.Clock.Contains(v.Dot) {
 				fresh = append(fresh, v.Dot)
 			}
@@ -155,7 +155,7 @@ func (k *sourceState) merge(rep *causal.Replica, row, theirs causal.Row) (_ caus
 	if p := rep.PreparedFor(row, theirs); p != nil {
 		return p.Admitted(row), p.Stripped
 	}
-	theirs = theirs.Flat()
+	theirs = theirs.Flat().Unpacked()
 	left, dropped := k.strip(row, theirs)
 	return rep.Admit(left, theirs), dropped
 }

@@ -49,8 +49,12 @@ func (k *sourceState) strip(row, theirs causal.Row) (left causal.Row, dropped in
 		}
 	}
 	row = row.Flat()
-	left = k.stripFlat(row, theirs)
-	return left, len(row.Versions) - len(left.Versions)
+	all := row.Unpacked()
+	left = k.stripFlat(all, theirs)
+	if dropped = len(all.Versions) - len(left.Versions); dropped == 0 {
+		return row, 0
+	}
+	return left, dropped
 }
 
 // allDead reports whether every element of a row with that vector is certainly dead.

@@ -211,7 +211,7 @@ func cutOrigin(b []byte) (o *Origin, rest []byte, ok bool) {
 		return nil, nil, false
 	}
 	kind := Kind(b[0] & (1<<kindBits - 1))
-	return o, b, kind == KindString || kind == KindOverCounts || kind == KindTombstone
+	return o, b, kind == KindString || kind == KindOverCounts || kind == KindShedString || kind == KindTombstone
 }
 
 // cutUvarint reads a minimal varint from the front of b. Collections contain thousands, so it reads up to nine bytes at

@@ -85,8 +85,8 @@ func withoutRemovedCopies(c, a, b Row) Row {
 	return c
 }
 
-// NeedsBurial reports whether a row comes from a merge that dropped a value which no write had seen: a copy, or one
-// that is concurrent with an eviction. It must go through Bury to be stored.
+// NeedsBurial reports whether a row comes from a merge that dropped a value which no write had seen: a copy, one
+// that is concurrent with an eviction, or one that was shed. It must go through Bury to be stored.
 func (c Row) NeedsBurial() bool { return c.since != nil && c.since.dropped != nil }
 
 // Bury adds a tombstone with the replica's next dot to a row that NeedsBurial, and appends that dot to dots. The

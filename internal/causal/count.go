@@ -54,7 +54,7 @@ func (c *Row) ExpiryOf(v *Version) int64 {
 // Live reports whether the row's version v shows a value at now. Unlike Version.Live, it is exact for counts.
 func (c *Row) Live(v *Version, now int64) bool {
 	at := c.ExpiryOf(v)
-	return v.Kind != KindTombstone && (at == 0 || now < at)
+	return v.Kind != KindTombstone && (at == 0 || now < at) && !v.IsShed()
 }
 
 // countExpiry is ExpiryOf for a count. It never extends the count's own expiry: the increments of an expired count stay

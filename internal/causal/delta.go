@@ -106,6 +106,8 @@ func (r *Replica) admitDelta(row, in Row) Admitted {
 		return Admitted{Row: row, Lacks: true}
 	case d.Kind == KindString: // a summary
 		return Admitted{Row: row}
+	case row.HasShed():
+		return r.admitOldDelta(row, in)
 	case row.Evicts(in) && !row.Vector.CoversAll(in.Vector): // its versions are dropped, like those that it omits
 		return r.admit(row.Flat(), Row{Versions: in.Versions, Vector: in.Vector}, nil)
 	case row.Elements == nil || row.Elements.kind != d.Kind || losesTTL(row, in) ||

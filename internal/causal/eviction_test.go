@@ -65,3 +65,18 @@ func TestMergeLawsWithEvictions(t *testing.T) {
 		}
 	})
 }
+
+// A field is added to a value that another replica evicts. It must not pass for a field of a third one's generation.
+func TestASecondEvictionOutranksAConcurrentFirst(t *testing.T) {
+	evicted := func(row Row, dot Dot) Row {
+		v := Version{Dot: dot}
+		v.AsEviction(row)
+		return row.Discard(row.Context()).Add(v)
+	}
+	field := func(dot Dot) Version { return Version{Dot: dot, Kind: KindHash} }
+	again := evicted(Row{}, Dot{1, 1}).Add(field(Dot{1, 2}))
+	added := Merge(again.Add(field(Dot{2, 1})), evicted(Row{}, Dot{3, 1}))
+	if got := Merge(added, evicted(again, Dot{1, 3})); got.Visible(0) != nil {
+		t.Fatalf("%v has a part of the value", got)
+	}
+}

@@ -31,6 +31,16 @@ func (c Row) Deadlines() Deadlines {
 	return flatDeadlines(c.Versions, 0)
 }
 
+// DeadlineAfter returns the earliest deadline of a flat row's fields that is later than a time, or 0 if there is none.
+func (c Row) DeadlineAfter(then int64) (first int64) {
+	for _, m := range timedFields(c.Versions, 0) {
+		if at := m.Deadline(); at > then && (first == 0 || at < first) {
+			first = at
+		}
+	}
+	return first
+}
+
 // flatDeadlines considers the versions whose key has not expired at now.
 func flatDeadlines(versions []Version, now int64) (d Deadlines) {
 	lasting := false

@@ -47,6 +47,8 @@ func TestEncodingsOfAllVersionsAreRead(t *testing.T) {
 	rows := map[string]Row{
 		"row": row, "difference": delta, "row with origins": copies,
 		"row with evictions": Row{}.Add(first).Add(second),
+		"row with placeholders": copies.Add(Version{Dot: Dot{8, 1}, Kind: KindSet, HLC: 7, Expiry: 128}).
+			Add(Version{Dot: Dot{8, 4}, Kind: KindSet, HLC: 8, Expiry: 128}).Shed(),
 	}
 	for name, want := range rows {
 		for _, form := range c.Forms(name, want.Append(nil)) {

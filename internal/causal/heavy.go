@@ -86,6 +86,7 @@ func (c *Clock) ContainsRow(row Row) bool {
 	if c.CoversVector(row.Vector) {
 		return true
 	}
+	row = row.Unpacked()
 	if e := row.Elements; e != nil {
 		for x := range e.named.From(0) {
 			if !c.Contains(e.read(x.Value).dot) {

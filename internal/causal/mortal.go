@@ -38,6 +38,32 @@ func (c Row) ReplacedBy(v *Version, gone []Version) {
 	v.Mortal, v.Expiry = true, until
 }
 
+// MortalFrom returns the earliest expiry of a mortal string that replaces the whole row, or 0 if none is mortal.
+func (c Row) MortalFrom() (from int64) {
+	if c.Large() || len(c.Versions) == 0 && len(c.Vector) > 0 {
+		return 0
+	}
+	for i := range c.Versions {
+		if !c.Versions[i].Mortal {
+			return 0
+		}
+		from = max(from, c.Versions[i].Expiry)
+	}
+	return max(from, 1)
+}
+
+// MarkMortal marks the row's only version as mortal if it is a string that qualifies. The row must not have been shared
+// yet, and from is the MortalFrom of the stored row that it replaces. Versions between the two were never visible, so a
+// SET without a TTL does not count if an EXPIRE follows in the same operation.
+func (c *Row) MarkMortal(from int64) {
+	if from == 0 || len(c.Versions) != 1 {
+		return
+	}
+	if v := &c.Versions[0]; v.Kind == KindString && v.Expiry >= from {
+		v.Mortal = true
+	}
+}
+
 // RemovableAt returns when the row can be removed without consulting other owners, in Unix milliseconds, or 0 for
 // never.
 func (r *Replica) RemovableAt(row Row) (at int64) {

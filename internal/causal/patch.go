@@ -190,7 +190,8 @@ func (r *Replica) Lacks(row, in Row) bool {
 	if in.IsPatch() {
 		return stringAt(row, in.Delta.From[0]) == nil && r.needsValue(row, &in.Versions[0])
 	}
-	return in.Delta != nil && !row.Vector.CoversAll(in.Delta.From)
+	return in.Delta != nil &&
+		(!row.Vector.CoversAll(in.Delta.From) || row.HasShed() && !row.Vector.CoversAll(in.Vector))
 }
 
 // admitPatch is Admit for a patch.

@@ -28,7 +28,7 @@ func (r *Replica) Snapshot() *Replica {
 // first removes versions from the flat local row. r must be a Snapshot.
 func (r *Replica) Prepare(local, in, flat Row, strip func(local, in Row) Row) *Prepared {
 	p := &Prepared{In: in, actor: r.ActorID, local: local, flushed: r.Flushed}
-	own := local.Flat()
+	own := local.Flat().Unpacked()
 	p.hasVoid = r.hasVoid(own, flat)
 	if strip != nil {
 		all := len(own.Versions)

@@ -72,9 +72,10 @@ func (r *Replica) look(row Row) Row {
 		}
 		row = row.Flat()
 	}
-	for i := range row.Versions {
-		if row.Versions[i].FlushedBy(&r.Flushed) {
-			return r.unflushed(row)
+	all := row.Unpacked()
+	for i := range all.Versions {
+		if all.Versions[i].FlushedBy(&r.Flushed) {
+			return packed(r.unflushed(all))
 		}
 	}
 	return row
@@ -115,7 +116,7 @@ func (r *Replica) Missing(rows ...Row) (d Dot, some bool) {
 			with.Union(&p.fresh)
 			continue
 		}
-		for _, v := range c.Flat().Versions {
+		for _, v := range c.Flat().Unpacked().Versions {
 			with.Add(v.Dot)
 		}
 	}
@@ -149,7 +150,7 @@ func (r *Replica) Admit(row, in Row) Admitted {
 	case in.Delta != nil:
 		return r.admitDelta(row, in)
 	case row.Elements != nil && in.Elements == nil && in.Vector.CoversAll(row.Vector) &&
-		len(in.Versions) <= max(maxOthers, row.Elements.Versions()/8):
+		len(in.Versions) <= max(maxOthers, row.Elements.Versions()/8) && !in.HasShed():
 		return r.admitOver(row, in)
 	}
 	return r.admit(row.Flat(), in.Flat(), nil)
@@ -166,6 +167,14 @@ func (r *Replica) incoming(in Row) Row {
 
 // admit is Admit, but accepts the versions for which lost returns true even if they are late. lost may be nil.
 func (r *Replica) admit(row, in Row, lost func(Dot) bool) Admitted {
+	if row.HasShed() || in.HasShed() {
+		return r.admitShed(row, in, lost)
+	}
+	return r.admitUnpacked(row, in, lost)
+}
+
+// admitUnpacked is admit for rows that list all their dots, with the same version under each dot that they share.
+func (r *Replica) admitUnpacked(row, in Row, lost func(Dot) bool) Admitted {
 	if invariant.Enabled {
 		checkRow(&row)
 		checkRow(&in)
@@ -234,7 +243,7 @@ func (r *Replica) Voids(row, in Row) bool {
 	if p := r.PreparedFor(row, in); in.Delta != nil || p != nil && !p.hasVoid {
 		return false
 	}
-	in = in.Flat()
+	in = in.Flat().Unpacked()
 	replaced := func(v Version) bool {
 		return in.Vector.Covers(v.Dot) && in.Find(v.Dot) == nil &&
 			!(v.Kind == KindTombstone && r.Watermark.Covers(v.Dot))

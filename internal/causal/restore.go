@@ -41,7 +41,7 @@ type Restored struct {
 // another dot. Dots of the current actor may be among those lost, and the next vector would cover them without having
 // seen them.
 func (r *Replica) Restore(row, in Row, theirs *Clock) Restored {
-	row, in = row.Flat(), r.incoming(in).Flat()
+	row, in = row.Flat(), r.incoming(in).Flat().Unpacked()
 	out := Restored{Admitted: Admitted{Row: row}}
 	decidable := theirs.CoversVector(r.Watermark)
 	for i := range in.Versions {
@@ -79,7 +79,7 @@ func laterExpiries(versions, theirs []Version) (out []Version, changed bool) {
 		if len(theirs) == 0 {
 			break
 		}
-		if x := &theirs[0]; x.Dot != v.Dot || !v.Kind.Element() || v.Expiry == 0 ||
+		if x := &theirs[0]; x.Dot != v.Dot || !v.Kind.Element() || v.IsShed() || v.Expiry == 0 ||
 			x.Expiry != 0 && x.Expiry <= v.Expiry {
 			continue
 		}

@@ -53,6 +53,10 @@ func (c Row) Find(d Dot) *Version {
 // violates an invariant, a's value wins.
 func Merge(a, b Row) Row {
 	a, b = a.Flat(), b.Flat()
+	if a.HasShed() || b.HasShed() {
+		a, b = aligned(a, b)
+		return withoutRevived(withoutRemovedCopies(join(a, b), a, b), a, b)
+	}
 	return withoutRemovedCopies(join(a, b), a, b)
 }
 

@@ -47,7 +47,7 @@ func (r *Replica) replacesWithSingle(row, in *Row) []Dot {
 	}
 	d := in.Versions[0].Dot
 	if row.Vector.Covers(d) || !in.Vector.CoversAll(row.Vector) || r.Clock.Contains(d) ||
-		in.Versions[0].FlushedBy(&r.Flushed) {
+		in.Versions[0].FlushedBy(&r.Flushed) || in.Versions[0].IsShed() {
 		return nil
 	}
 	for i := range in.Vector {

@@ -182,7 +182,7 @@ func (r *Replica) flushedTTL(row Row) bool {
 // withoutTTL returns a copy of versions in which no element expires. A replica that learns of a flush late has applied
 // the flushed TTL version to the elements written since, and undoes that.
 func withoutTTL(versions []Version) []Version {
-	versions = slices.Clone(versions)
+	versions = slices.DeleteFunc(slices.Clone(versions), func(v Version) bool { return v.Kind == KindShedElements })
 	for i := range versions {
 		if versions[i].Kind.Element() {
 			versions[i].Expiry = 0

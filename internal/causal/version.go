@@ -17,13 +17,16 @@ const (
 	KindList       Kind = 7 // an element of a list
 	KindStream     Kind = 8 // an entry of a stream, or its header
 
+	KindShedString   Kind = 14                            // the placeholder of an expired string: see Row.Shed
+	KindShedElements      = firstElement + KindShedString // the placeholders of expired elements
+
 	originMark   Kind = 15 // no kind: in a stored version, the origin and then the kind follow
 	firstElement Kind = 16
 )
 
 const kindBits = 5 // bits of a stored version's kind byte; the rest are flags
 
-// Known reports whether this release understands versions of the kind.
+// Known reports whether commands of this release understand values of the kind.
 func (k Kind) Known() bool { return k <= KindStream }
 
 // Element reports whether a version of this kind is one element of a collection. The key's other elements coexist with
@@ -48,7 +51,7 @@ type Version struct {
 // Live reports whether the version shows a value at now (unix ms): neither a tombstone nor expired. A count
 // can expire earlier than it says itself: see Row.Live.
 func (v *Version) Live(now int64) bool {
-	return v.Kind != KindTombstone && (v.Expiry == 0 || now < v.Expiry)
+	return v.Kind != KindTombstone && (v.Expiry == 0 || now < v.Expiry) && !v.IsShed()
 }
 
 // Counts reports whether the version holds information about counts that merging may need, even after it is dead.

@@ -33,7 +33,7 @@ func (x *Executor) FillStatus(st *stats.Status, current *ring.Map) {
 
 	es := x.store.Stats()
 	st.RowBytes, st.LogBytes, st.DiskBytes = es.MemoryBytes, es.LogBytes, es.DiskBytes
-	st.DataBytes = dataBytes(m, x.store)
+	st.DataBytes, st.StoredBytes = dataBytes(m, x.store), es.Bytes
 	st.Rows, st.Tombstones, st.SiblingsKeys, st.SiblingsMax = es.Rows, es.Tombstones, es.SiblingsKeys, es.SiblingsMax
 	st.Hints, st.HintBytes, st.LogEntries, st.LogTrimmed = int(es.Hints), es.HintBytes, es.LogEntries, es.LogTrimmed
 	st.BlockingReads, st.PageReads = es.BlockingReads, es.PageReads

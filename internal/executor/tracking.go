@@ -47,6 +47,9 @@ func (r *relay) sendInvalidations(all bool) {
 		for _, ref := range r.member.Collector.ExpiredKeys() {
 			c.list = append(c.list, wire.Change{Key: ref.Key})
 		}
+		for _, key := range r.member.Collector.ExpiredHashes() {
+			c.list = append(c.list, wire.Change{Key: key})
+		}
 		if c.all || all {
 			r.clients.ChangedAll()
 		} else if len(c.list) > 0 {

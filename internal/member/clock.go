@@ -23,6 +23,7 @@ type Clock struct {
 	jumps    uint16
 	peers    map[ring.NodeID]offset
 	skewed   bool  // this node's clock is the skewed one
+	agreed   bool  // most members have agreed with this clock since it last jumped
 	checked  int64 // when the skew was last checked, Unix ms
 }
 
@@ -46,7 +47,7 @@ func (c *Clock) setDrift(drift int64) bool {
 	if !beyond(drift-c.lastJump, jumpMs) {
 		return false
 	}
-	c.lastJump = drift
+	c.lastJump, c.agreed = drift, false
 	c.jumps++
 	return true
 }
@@ -108,9 +109,12 @@ func (c *Clock) compare(r *ring.Map) verdict {
 		}
 	}
 	v.skewed = v.disagreeing*2 > v.live
-	// Garbage collection cannot be undone, so it needs a majority of all members to agree on the time. A member that is
-	// isolated or has just started may coordinate with its clock, but not collect expired keys.
-	v.unsure = v.skewed || r == nil || (v.live-v.disagreeing)*2 <= len(r.Members)
+	// Garbage collection cannot be undone, so it needs a majority of all members to agree on the time. That agreement
+	// outlasts a network partition while this clock does not jump, and another shows that it keeps its rate. A member
+	// that is isolated or has just started may coordinate with its clock, but not collect expired keys.
+	agreeing := v.live - v.disagreeing
+	c.agreed = !v.skewed && r != nil && (c.agreed || agreeing*2 > len(r.Members))
+	v.unsure = !c.agreed || agreeing == 1 && len(r.Members) > 1
 	return v
 }
 

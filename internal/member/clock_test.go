@@ -69,3 +69,28 @@ func TestAMemberStopsCoordinatingWhenMostClocksDiffer(t *testing.T) {
 	b.Down(b.now, other)
 	expect(false, "one against one")
 }
+
+// The agreement of most members on the time outlasts a network partition, but neither a jump nor isolation.
+func TestHalfOfTheMembersMayTrustTheirClocks(t *testing.T) {
+	c, r := &newFixture(t).Clock, &ring.Map{Members: make([]ring.Member, 4)}
+	const now = 1_000_000
+	expect := func(unsure bool, when string) {
+		t.Helper()
+		if got := c.compare(r).unsure; got != unsure {
+			t.Fatalf("%s: unsure: %v", when, got)
+		}
+	}
+	c.observe(now, peer, now<<16)
+	expect(true, "started in a network partition")
+	c.observe(now, other, now<<16)
+	expect(false, "with a majority")
+	c.forget(other)
+	expect(false, "with half")
+	c.forget(peer)
+	expect(true, "isolated")
+	c.observe(now, peer, now<<16)
+	expect(false, "with half again")
+	c.setDrift(60_000)
+	c.observe(now, peer, (now+60_000)<<16|1)
+	expect(true, "after both have jumped")
+}

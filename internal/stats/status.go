@@ -57,6 +57,7 @@ type Status struct {
 	PolicyFailures    int64
 
 	RowBytes    int64 // rows in memory
+	StoredBytes int64 // all rows, in memory or not, with tombstones and expired values
 	DiskBytes   int64
 	LogBytes    int64  // the log's share of DiskBytes
 	DataBytes   int64  // keys with their values, in memory or not: what maxmemory limits

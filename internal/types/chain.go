@@ -154,6 +154,7 @@ func (c *Call) runChain() {
 	if len(c.Dots) > 0 {
 		next := c.Last
 		c.Dots = c.After.Renumber(c.Last, &next, c.Dots[:0])
+		c.After.MarkMortal(c.Row.MortalFrom())
 	}
 }
 

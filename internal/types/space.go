@@ -76,10 +76,11 @@ type place struct {
 	row      causal.Row // current state; dots after Space.last are provisional, see Changes
 	draft    stringDraft
 	renewal  renewal
-	index    int  // in Space.places
-	savedIn  int  // the last attempt that saved it
-	missing  bool // the row was not given
-	was      bool // the key had a value
+	mortal   int64 // causal.Row.MortalFrom of the row that was given
+	index    int   // in Space.places
+	savedIn  int   // the last attempt that saved it
+	missing  bool  // the row was not given
+	was      bool  // the key had a value
 	written  bool
 	replaced bool // nothing of the row that was given is left
 
@@ -126,7 +127,7 @@ func (s *Space) Begin(slot ring.Slot, p Snapshot) {
 
 // AddRow adds a key with its row as Replica.View shows it. The key's bytes must not change while the Space is used.
 func (s *Space) AddRow(key []byte, row causal.Row) {
-	s.add(place{key: key, row: row, was: row.LiveCount(s.snapshot.Now) > 0})
+	s.add(place{key: key, row: row, mortal: row.MortalFrom(), was: row.LiveCount(s.snapshot.Now) > 0})
 }
 
 // NeedCurrent reports whether the replica has every acknowledged write of the partition, as a command that lists keys
@@ -297,7 +298,7 @@ func (s *Space) find(key []byte) (x *place, errText string) {
 		}
 		if s.Row != nil {
 			if row, ok := s.Row(key); ok {
-				s.add(place{key: key, row: row, was: row.LiveCount(s.snapshot.Now) > 0})
+				s.add(place{key: key, row: row, mortal: row.MortalFrom(), was: row.LiveCount(s.snapshot.Now) > 0})
 				return &s.places[len(s.places)-1], ""
 			}
 		}
@@ -359,6 +360,7 @@ func (s *Space) Changes() []Change {
 		if x := &s.places[i]; x.written {
 			c := Change{Key: x.key, After: x.row}
 			c.Dots, dots = c.After.Renumber(s.last, &next, dots), nil
+			c.After.MarkMortal(x.mortal)
 			list = append(list, c)
 		}
 	}

@@ -63,8 +63,18 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"expired keys are collected during an import", "antientropy/gc_import.go",
-		"return dot, never, nil", "return m.waits(now, p, t, rep, row, stable, now)",
+		"return dot, never, nil", "return m.waits(now, wire.Ref{Partition: p}, t, rep, row, stable, now)",
 		"./antientropy", "TestAnImportKeepsExpiredRowsUntilItEnds",
+	},
+	{
+		"all evictions begin the same generation", "internal/causal/eviction.go",
+		"max(generation, last+1)", "max(generation, min(last, 0)+1)",
+		"./internal/causal", "TestASecondEvictionOutranksAConcurrentFirst",
+	},
+	{
+		"a delta is merged into a row that has shed its values", "internal/causal/patch.go",
+		" || row.HasShed() && !row.Vector.CoversAll(in.Vector))", ")",
+		"./internal/causal", "TestAShedRowLacksWhatADeltaFollows",
 	},
 	{
 		"the importer's write leaves an expired sibling", "coord/local.go",

@@ -17,6 +17,7 @@ func (o *oracle) checkVersions(d *disk, key string, row causal.Row) {
 		switch {
 		case f == nil:
 			o.w.fail("invention: node %d holds %s of key %s, which no coordinator wrote", d.node, o.name(v.Dot), key)
+		case v.IsShed() && f.key == key && f.shedAt != 0:
 		case f.key != key || f.kind != v.Kind || f.value != string(v.Payload) || f.hlc != v.HLC:
 			o.w.fail("one dot, two values: node %d holds %s of key %s as %q, it was written as %q of key %s",
 				d.node, o.name(v.Dot), key, v.Payload, f.value, f.key)
@@ -256,9 +257,10 @@ func (o *oracle) reflects(s state, f *fact) bool {
 
 // holds reports whether the fact, or something that had seen it, is in a row.
 func (o *oracle) holds(row causal.Row, f *fact) bool {
+	row = row.Unpacked()
 	for i := range row.Versions {
 		if x := o.byDot[row.Versions[i].Dot]; x == f || x != nil && x.seen.has(f.n) ||
-			x != nil && row.Vector.Covers(f.dot) && (overrules(x, f) || o.evicted(f)) {
+			x != nil && row.Vector.Covers(f.dot) && (overrules(x, f) || o.evicted(f) || o.lapsed(f)) {
 			return true
 		}
 	}

@@ -114,9 +114,9 @@ func overrules(g, f *fact) bool {
 		(g.seen.has(x.n) || x.collected || x.forgotten)
 }
 
-// overruled reports whether a fact is a copy that a write or a flush overrules, or one that an eviction may drop.
+// overruled reports whether a fact is a copy that a write or a flush overrules, or one that was evicted or shed.
 func (o *oracle) overruled(f *fact) bool {
-	return o.evicted(f) || f.origin != nil &&
+	return o.evicted(f) || o.lapsed(f) || f.origin != nil &&
 		(o.flushed(f.origin) || slices.ContainsFunc(o.facts, func(g *fact) bool { return overrules(g, f) }))
 }
 
@@ -140,8 +140,8 @@ func (o *oracle) checkCopies(d *disk, f *fact, row causal.Row) {
 	}
 }
 
-// noteBurial records the tombstone that a replica writes when it drops a copy or an evicted value. A copy may have been
-// in the incoming row only, so the vector tells which copies the tombstone has seen.
+// noteBurial records the tombstone that a replica writes when it drops a value that no write has seen. A copy may have
+// been in the incoming row only, so the vector tells which copies the tombstone has seen.
 func (o *oracle) noteBurial(d *disk, p ring.Partition, key string, v *causal.Version, after causal.Row) {
 	op := &operation{id: -1, code: opDel, key: key, partition: p, any: true}
 	f, justified := &fact{n: len(o.facts), dot: v.Dot, key: key, op: op, kind: v.Kind, hlc: v.HLC, at: o.w.now}, false
@@ -151,7 +151,7 @@ func (o *oracle) noteBurial(d *disk, p ring.Partition, key string, v *causal.Ver
 			justified = justified || o.overruled(x)
 		}
 	}
-	if x := o.byDot[v.Origin.Dot]; x != nil && o.evicted(x) {
+	if x := o.byDot[v.Origin.Dot]; x != nil && (o.evicted(x) || o.lapsed(x)) {
 		justified = true
 	}
 	o.noteHeritage(d, d.live[p], f, v, after)

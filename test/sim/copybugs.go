@@ -8,7 +8,7 @@ import (
 
 // mangleCopies plants the bugs of the rule for copies in a row that a replica is about to store.
 func mangleCopies(r *causal.Replica, row causal.Row, dots []causal.Dot) (causal.Row, []causal.Dot) {
-	unburied := bug(CopyNotBuried) || bug(EvictedValueNotBuried)
+	unburied := bug(CopyNotBuried) || bug(EvictedValueNotBuried) || bug(ShedElementNotBuried)
 	if !bug(CopyWithoutOrigin) && !bug(ExpiryTakenForRemoval) && !unburied {
 		return row, dots
 	}

@@ -54,6 +54,7 @@
 //	queue      one broken link or a clean restart repeats no job and no number
 //	patching   every replica rebuilds the string that a patch stands for, and without faults no APPEND is lost
 //	evictions  an eviction leaves no part of a collection or counter, and drops no write that came after it
+//	expiries   replicas shed expired values while owners are away, and lose none that a TTL change has kept
 //
 // Cluster bootstrap has a separate simulation, in which nodes with empty data directories form a cluster while they
 // crash, lose their data and are partitioned (bootstrap.go).

@@ -11,7 +11,7 @@ import (
 // mangleEvictions plants the bugs of the rule for evictions in a row that a replica is about to store. It changes the
 // versions in place, so that the coordinator sends them like that.
 func mangleEvictions(r *causal.Replica, row causal.Row, dots []causal.Dot) causal.Row {
-	if !bug(EvictionIsDeletion) && !bug(EvictionsNotCounted) && !bug(EvictionDroppedByWrite) {
+	if !bug(EvictionIsDeletion) && !bug(EvictionDroppedByWrite) {
 		return row
 	}
 	own := func(d causal.Dot) bool { return d.Actor == r.ActorID }
@@ -27,8 +27,6 @@ func mangleEvictions(r *causal.Replica, row causal.Row, dots []causal.Dot) causa
 			}
 		case bug(EvictionIsDeletion):
 			v.Flags, v.Payload = 0, nil
-		case bug(EvictionsNotCounted):
-			v.Payload = nil
 		}
 	}
 	return row
@@ -58,7 +56,8 @@ func (n *node) earlyClearings() (list []wire.Op) {
 		}
 		seen := r.rows[key].Vector
 		if stable, _ := n.Syncer.PeerClocks().Stable(p); bug(EvictionClearedEarly) || stable.CoversAll(seen) {
-			list = append(list, wire.Op{Code: types.ClearEviction, Key: []byte(key), Args: types.ClearEvictionArgs(seen)})
+			args := types.ClearEvictionArgs(seen)
+			list = append(list, wire.Op{Code: types.ClearEviction, Key: []byte(key), Args: args})
 		}
 	}
 	return list

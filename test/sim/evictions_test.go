@@ -147,13 +147,12 @@ func recreatedAfterOneCollection(t testing.TB) {
 	s := newSplit(t, false)
 	s.run(s.left, "hset", "old", "1")
 	s.wait(3000)
-	s.nodes[s.left].Collector.ClockOff(true) // it keeps recent tombstones
 	s.evict(s.left)
+	s.nodes[s.left].disk.live[0].shown[s.keys[0]] = deadWait{} // its collector lags until the next write
 	s.wait(3000)
 	s.cut(1000)
 	first := len(s.ops)
 	s.run(s.right, "hset", "new", "1")
-	s.nodes[s.left].Collector.ClockOff(false)
 	s.wait(9000)
 	s.wantOnly(first, first)
 }
@@ -165,19 +164,19 @@ func flushedEviction(t testing.TB) {
 	s := &split{history: newHistory(t, func(c *Config) {
 		c.strict, c.w, c.r, c.contexts, c.flushes, c.every, c.gcEvery = false, 1, 1, false, true, 100, 50
 	})}
-	a, b, c := s.owner(0), s.owner(1), s.owner(2)
-	s.run(a, "hset", "old", "1")
+	writer, evictor, third := s.owner(0), s.owner(1), s.owner(2)
+	s.run(writer, "hset", "old", "1")
 	s.wait(400)
-	s.part(a, c, 4000)
-	s.part(b, c, 4000)
-	s.evict(a)
-	s.wait(200)
-	s.part(a, b, 6000)
-	s.do(a, wire.OpFlush)
-	s.run(c, "hset", "new", "1")
-	s.part(b, c, 6000)
-	s.part(a, c, 300)
-	s.wait(1000) // a and c keep the field
+	s.part(writer, evictor, 4000)
+	s.slow(third, writer, 4000)
+	s.evict(evictor)
+	s.advance(s.now + 50)
+	s.part(evictor, third, 6000)
+	s.run(writer, "hset", "new", "1")
+	s.advance(s.now + 50)
+	s.part(writer, third, 6000)
+	s.do(evictor, wire.OpFlush)
+	s.part(writer, evictor, 300)
 	s.wait(12_000)
 	if !s.oracle.equal() {
 		s.fail("not equal: the owners differ after the network partition")

@@ -71,6 +71,10 @@ func (d *disk) Dead(p ring.Partition, expired int64, stable causal.Vector, _ int
 			continue
 		}
 		row = r.View(row)
+		if left, ok := shedByBug(row, expired); ok {
+			d.Collect(refOf(p, key), left, nil)
+			continue
+		}
 		if bug(GCByDots) {
 			row.Vector = ownVector(row)
 		}
@@ -151,7 +155,11 @@ func (d *disk) DeadOrExpiring() uint64 { return 0 }
 func (o *oracle) collected(d *disk, p ring.Partition, key string, left causal.Row, over causal.Vector) {
 	r := d.live[p]
 	row := r.View(r.rows[key])
-	if len(over) == 0 && len(row.Versions) > 0 {
+	if len(over) == 0 && !left.Empty() {
+		o.shed(d, key, row, left)
+		return
+	}
+	if row = row.Unpacked(); len(over) == 0 && len(row.Versions) > 0 {
 		o.forgotten(d, key, row)
 		return
 	}

@@ -91,6 +91,7 @@ type fact struct {
 
 	lineage
 	heritage
+	shedding
 }
 
 // gone reports whether the fact itself is the absence of a value.
@@ -206,6 +207,7 @@ func (o *oracle) contextSeen(key string, context []byte, listed []types.Sibling)
 // put is called with every row that a node stores.
 func (o *oracle) put(d *disk, p ring.Partition, key []byte, before, after causal.Row, dots []causal.Dot) {
 	r := d.live[p]
+	before, after = before.Unpacked(), after.Unpacked()
 	for _, dot := range dots {
 		op := o.w.nodes[d.node].opOf(key)
 		f := o.byDot[dot]
@@ -241,6 +243,7 @@ func (o *oracle) create(
 		expires: v.Expiry != 0, expiry: v.Expiry, at: o.w.now,
 	}
 	o.endElements(f, v)
+	o.noteHeld(f, after)
 	o.noteTTL(f, before, after)
 	for _, x := range o.flushes(r) {
 		o.closure(x, &f.seen)

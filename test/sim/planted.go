@@ -147,8 +147,10 @@ const (
 	EvictionClearedEarly      // an eviction is cleared before the concurrent writes have arrived
 	EvictionClearedOverHints  // ... or as soon as it is stable, although a hint holds such a write
 	EvictionCollected         // a replica collects a stable eviction like any other tombstone
-	EvictionsNotCounted       // every eviction begins generation 1
 	EvictedValueNotBuried     // a replica drops a value that is concurrent with an eviction, and tells nobody
+	ShedWithoutDots           // a replica drops expired values without placeholders
+	ShedRegardless            // ... or sheds a collection of which an absent owner has only some elements
+	ShedElementNotBuried      // a replica drops a placeholder that a later deadline needs, and tells nobody
 	bugs
 )
 
@@ -289,8 +291,10 @@ var bugNames = [bugs]string{
 	"eviction cleared before concurrent writes arrive",
 	"eviction cleared despite hints",
 	"eviction collected without being cleared",
-	"all evictions have one generation",
 	"evicted value not buried",
+	"expired values dropped without placeholders",
+	"collection shed that an owner has in part",
+	"dropped placeholder not buried",
 }
 
 func (b Bug) String() string { return bugNames[b] }

@@ -72,6 +72,9 @@ var directed = map[Bug]func(testing.TB){
 	EvictionClearedOverHints:  hintBesideEviction,
 	EvictionCollected:         recreatedAfterOneCollection,
 	EvictedValueNotBuried:     flushedEviction,
+	ShedWithoutDots:           func(t testing.TB) { persistBesideShedding(t, false) },
+	ShedRegardless:            persistBesideNewElement,
+	ShedElementNotBuried:      laterTTLBesideOneShedding,
 }
 
 // foundBy names the workload that finds a bug. The default clients find the others.
@@ -102,7 +105,6 @@ var foundBy = map[Bug]string{
 	EvictionIsDeletion:     "evictions",
 	EvictionDroppedByWrite: "evictions",
 	EvictionClearedEarly:   "evictions",
-	EvictionsNotCounted:    "evictions",
 }
 
 // searchAbove shortens the longest searches by starting them just below a seed that finds the bug. If a change to the

@@ -51,6 +51,7 @@ var workloadKinds = []workloadKind{
 	{"renewals", shapeRenewals, startRenewals},
 	{"absences", shapeAbsences, startAbsences},
 	{"evictions", shapeEvictions, startEvictions},
+	{"expiries", shapeExpiries, startExpiries},
 }
 
 // workloadSeeds is the size of a range of seeds. The first range belongs to the default clients, and each workload has

@@ -39,6 +39,7 @@ func TestSeedsOfWorkloads(t *testing.T) {
 		"renewals":    func(s *Stats) int { return s.locks },
 		"absences":    func(s *Stats) int { return s.commits },
 		"evictions":   func(s *Stats) int { return s.evicted },
+		"expiries":    func(s *Stats) int { return s.shed },
 	}
 	if *onlyWorkload != "" && exercised[*onlyWorkload] == nil {
 		t.Fatalf("-workload %s: no such workload", *onlyWorkload)

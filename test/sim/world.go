@@ -14,6 +14,8 @@ import (
 
 // World is one cluster, its clients and its adversary in virtual time.
 type World struct {
+	absence absence // see expiries
+
 	seed      uint64
 	cfg       Config
 	rand      *random
@@ -72,7 +74,7 @@ type Stats struct {
 	scripts, blocked, scans, combined, commits                      int
 	moved                                                           int // elements, between slots
 	buried                                                          int // copies of removed values
-	patches, reclaimed, evicted                                     int
+	patches, reclaimed, evicted, shed                               int
 	leased, beside, alone, later                                    int
 }
 
