@@ -434,9 +434,9 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestAMixedChainIsNotEvaluatedAgain",
 	},
 	{
-		"a transaction detects rivals by the number of versions", "coord/conditional.go",
+		"a second vote overlooks the writes of rivals", "coord/conditional.go",
 		"unchanged(*row, *was, actor)", "true",
-		"./coord", "TestOfTwoGroupsThatWatchAHashAndWriteDifferentFieldsOneCommits",
+		"./coord", "TestAMixedChainIsNotEvaluatedAgain",
 	},
 	{
 		"a node with a wrong clock restores a row without versions that have a TTL", "antientropy/compare_restore.go",
