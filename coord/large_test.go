@@ -140,6 +140,7 @@ func TestValuesThatCouldNotBeReplicatedAreRefused(t *testing.T) {
 	x := newCluster(t)
 	for _, m := range x.machines {
 		m.cfg.MaxRow = 3000
+		m.Eval.runner.Install(m.ring)
 	}
 	refused := func(at int, o wire.Op) {
 		t.Helper()
@@ -181,6 +182,7 @@ func TestATransactionMayWriteSeveralKeysThatAreNearTheirLimit(t *testing.T) {
 	x := newCluster(t)
 	for _, m := range x.machines {
 		m.cfg.MaxRow = 3000
+		m.Eval.runner.Install(m.ring)
 	}
 	value := strings.Repeat("v", 900)
 	x.group(a, "2 2", "hset {k}a f 1 g "+value, "hset {k}b f 1 g "+value)
