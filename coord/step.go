@@ -31,9 +31,10 @@ func (m *Machine) Exec(now int64, token uint64, ops []wire.Op) {
 		if i%prefetchWindow == 0 {
 			m.prefetch.operations(ops[i:min(i+prefetchWindow, len(ops))])
 		}
+		weight := m.cfg.Travel.Weight(&ops[i]) + m.cfg.Travel.Growth(&ops[i])
 		m.route(&ops[i], origin{
 			token: token, index: i, partition: ops[i].Partition, arrived: now,
-			deadline: now + m.cfg.Timeout + m.cfg.Travel.Time(m.cfg.Travel.Weight(&ops[i])),
+			deadline: now + m.cfg.Timeout + m.cfg.Travel.Time(weight),
 		})
 	}
 	m.gate.serve()

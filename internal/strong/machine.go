@@ -105,16 +105,17 @@ func (m *Machine) Exec(now int64, token uint64, ops []wire.Op) {
 	e.now = now
 	for first, end := 0, 0; first < len(ops); first = end {
 		db, _ := ops[first].Database()
-		weight := 0
+		weight, growth := 0, 0
 		for ; end < len(ops); end++ {
 			if next, _ := ops[end].Database(); next != db {
 				break
 			}
 			weight += e.cfg.Travel.Weight(&ops[end])
+			growth = max(growth, e.cfg.Travel.Growth(&ops[end]))
 		}
 		m.router.add(&request{
 			db: db, ops: ops[first:end], token: token, first: first,
-			deadline: now + e.cfg.Timeout + e.cfg.Travel.Time(weight),
+			deadline: now + e.cfg.Timeout + e.cfg.Travel.Time(weight+growth),
 		})
 	}
 }

@@ -8,7 +8,7 @@ import (
 )
 
 var bitmapCommands = []*Command{
-	{Name: "setbit", Code: 296 | Writes, Arity: 4, Flags: Grows | Combines | InPlace, Keys: oneKey, Run: setBit,
+	{Name: "setbit", Code: codeSetBit, Arity: 4, Flags: Grows | Combines | InPlace, Keys: oneKey, Run: setBit,
 		WithSettings: withBitLimit, Help: Help{
 			Summary: "Sets or clears a bit of a string and returns its old value", Since: "2.2.0", Group: groupBitmap,
 			Complexity: perByte,
@@ -33,7 +33,7 @@ var bitmapCommands = []*Command{
 				{Name: "end_index", Kind: "block", Flags: []string{"optional"},
 					Args: []Argument{integer("end"), argIndexUnit}},
 			}}}}},
-	{Name: "bitfield", Code: 300 | Writes, Arity: -2, Flags: Grows | InPlace, Keys: oneKey, Run: bitfield(false),
+	{Name: "bitfield", Code: codeBitField, Arity: -2, Flags: Grows | InPlace, Keys: oneKey, Run: bitfield(false),
 		WithSettings: withFieldLimit, Help: Help{
 			Summary: "Reads and changes integers of any width within a string", Since: "3.2.0", Group: groupBitmap,
 			Complexity: perByte,

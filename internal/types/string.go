@@ -53,7 +53,7 @@ var stringCommands = []*Command{
 			Summary: "Appends to a value, creating the key if necessary, and returns the new length", Since: "2.0.0",
 			Group: groupString, Complexity: perByte,
 			ACL: aclString, KeyFlags: keyInsert, Args: []Argument{argKey, argValue}}},
-	{Name: "setrange", Code: 28 | Writes, Arity: 4, Flags: Grows | InPlace, Keys: oneKey, Run: setRange,
+	{Name: "setrange", Code: codeSetRange, Arity: 4, Flags: Grows | InPlace, Keys: oneKey, Run: setRange,
 		WithSettings: withRangeLimit, Help: Help{
 			Summary: "Overwrites part of a value, extending it if necessary, and returns the new length",
 			Since:   "2.2.0", Group: groupString, Complexity: perByte,

@@ -78,3 +78,47 @@ func (s *stringValue) outgrowsKey(end int64) bool {
 	limit := int64(s.call.Rules.KeyBytes)
 	return limit > 0 && end > max(limit, s.size())
 }
+
+const codeSetBit, codeSetRange, codeBitField = 296 | Writes, 28 | Writes, 300 | Writes
+
+// Reach returns the highest offset, in bytes, at which an operation asks to write into a string. It looks into chains
+// and groups, but not into scripts.
+func Reach(code Code, args [][]byte) (offset int64) {
+	switch {
+	case code == chainCode|Writes:
+		return reachOfAll(args, 0)
+	case code == groupCode|Writes:
+		return reachOfAll(args, 1)
+	case code == codeSetBit && len(args) > 0:
+		offset, _ = ParseInt(args[0])
+		offset /= 8
+	case code == codeSetRange && len(args) > 0:
+		offset, _ = ParseInt(args[0])
+	case code == codeBitField:
+		for i := 0; i+2 < len(args); i++ {
+			if Is(args[i], "set") || Is(args[i], "incrby") {
+				f, _ := parseField(args[i+1], args[i+2])
+				offset = max(offset, f.offset/8)
+			}
+		}
+	}
+	if offset < 0 || offset >= MaxString { // the command is refused
+		return 0
+	}
+	return offset
+}
+
+// reachOfAll is Reach for the commands of a chain or a group, whose arguments follow that many keys.
+func reachOfAll(args [][]byte, keys int) (offset int64) {
+	for len(args) > 0 {
+		code, n, ok := head(args[0])
+		if !ok || n < keys || n >= len(args) {
+			break
+		}
+		if code == codeSetBit || code == codeSetRange || code == codeBitField {
+			offset = max(offset, Reach(code, args[1+keys:1+n]))
+		}
+		args = args[1+n:]
+	}
+	return offset
+}

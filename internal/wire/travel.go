@@ -1,5 +1,7 @@
 package wire
 
+import "shoal/internal/types"
+
 // Travel estimates the transfer time of a large message, so that deadlines can grow with its size. A longer deadline
 // does not delay failure detection, because the connection closes when the peer falls silent.
 type Travel struct {
@@ -33,6 +35,16 @@ func (t Travel) Time(bytes int) int64 {
 
 // Weight returns the size by which an operation's Time is computed.
 func (t Travel) Weight(op *Op) int { return op.Size() + t.PerArg*len(op.Args) }
+
+// Growth returns a further weight of an operation that writes far into a string. It may have to create the string,
+// which takes time before any message can announce its size. Most such operations find it, so it is only a share.
+func (Travel) Growth(op *Op) int {
+	const quick, share = 8 << 20, 4
+	if reach := int(types.Reach(op.Code, op.Args)); reach >= quick {
+		return reach / share
+	}
+	return 0
+}
 
 // answers reports whether the message is an answer that may be large and has a deadline.
 func (msg *Message) answers() bool {
