@@ -37,7 +37,7 @@ func (r *Runner) TooLarge(changes []types.Change, before func(key []byte) causal
 // A key that is over the limit already can still be emptied. In a strong database it can be rewritten too, as long as
 // it does not grow, because the new value cannot become the sibling of another.
 func (r *Runner) keyTooLarge(c *types.Change, before func(key []byte) causal.Row) (errText string) {
-	most, bytes := r.Rules.KeyBytes, c.After.Bytes()
+	most, bytes := r.cfg.MaxRow/r.owners, c.After.Bytes()
 	if bytes <= most || r.cfg.MaxRow == 0 || r.Rules.Strong && bytes <= before(c.Key).Bytes() || onlyRemoves(c) {
 		return ""
 	}

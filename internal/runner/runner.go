@@ -29,8 +29,9 @@ type Runner struct {
 	Uses  Uses        // nil: usage is not tracked
 	Space types.Space // the outcome of RunGroup, or of an adopted LongRun
 
-	cfg  *Config
-	call types.Call
+	cfg    *Config
+	owners int // of a partition
+	call   types.Call
 }
 
 // New returns a Runner without a ring map. rules has what is particular to the mode.
@@ -38,7 +39,7 @@ func New(cfg *Config, rules types.Rules) Runner {
 	// The arena is never reset, because a store may keep rows.
 	rules.Arena, rules.Scripts, rules.LargeString = new(causal.Arena), cfg.Scripts, cfg.PatchFrom
 	rules.KeyBytes = cfg.MaxRow
-	r := Runner{Rules: &rules, cfg: cfg}
+	r := Runner{Rules: &rules, cfg: cfg, owners: 1}
 	r.DropRows()
 	return r
 }
@@ -47,7 +48,8 @@ func New(cfg *Config, rules types.Rules) Runner {
 func (r *Runner) Install(m *ring.Map) {
 	r.Rules.Signer = types.ContextSigner{OriginID: m.OriginID[:], Secret: m.ContextKey[:]}
 	r.Rules.Level, r.Rules.Imports = m.Level(), m.Imports()
-	r.Rules.KeyBytes = r.cfg.MaxRow / max(1, m.N)
+	r.owners = max(1, m.N)
+	r.Rules.KeyBytes = r.cfg.MaxRow / r.owners
 }
 
 // Run evaluates an operation on one key, whose row is in the snapshot and is stored at ref. The call is valid until the
