@@ -43,8 +43,8 @@ func TestSamplesKnowTheLastUse(t *testing.T) {
 		t.Errorf("%d keys, %d that expire", len(all), len(expiring))
 	}
 	for key, idle := range all {
-		if want := map[bool]int64{true: 0, false: 100}[key == "key2"]; idle != want {
-			t.Errorf("%s was used %d s ago, not %d", key, want, idle)
+		if want := map[bool]int64{true: 0, false: 100 * 256}[key == "key2"]; idle != want {
+			t.Errorf("%s was used %d 256ths of a second ago, not %d", key, want, idle)
 		}
 	}
 	must(t, s.Close())
