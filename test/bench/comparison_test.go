@@ -16,7 +16,7 @@ func TestAComparisonReplacesOnlyItsTableAndSavesItsChart(t *testing.T) {
 	const before, after = "intro\n<!-- begin cliffs -->\n", "<!-- end cliffs -->\nrest\n"
 	path, read := writePage(t, before+"stale\n"+after)
 	c := comparison{name: "cliffs", measure: func(context.Context, *bench) (findings, error) {
-		return findings{table{{"Operation"}, {"SETBIT"}}, []byte("<svg/>")}, nil
+		return findings{table: table{{"Operation"}, {"SETBIT"}}, chart: []byte("<svg/>")}, nil
 	}}
 	var printed bytes.Buffer
 	if err := c.publish(t.Context(), &bench{launcher: &launcher{}}, &printed, "", []string{path}); err != nil {

@@ -62,7 +62,7 @@ func (h *house) newStagedFleet(ctx context.Context, founders, staged int, flags 
 	for i, n := range f.nodes {
 		n.Args = append(n.Args, "--announce-peer", f.net.Fronts[i].Address())
 		if i < founders {
-			n.Args = append(n.Args, launch.Founding(fronts[:founders])...)
+			n.Args = append(n.Args, launch.Bootstrapping(fronts[:founders])...)
 		} else {
 			if _, err := live(ctx, i, time.Minute, f.nodes[:i]...); err != nil {
 				return nil, errors.Join(err, f.close())

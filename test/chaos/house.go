@@ -165,7 +165,7 @@ func cluster(ctx context.Context, nodes ...*node) error {
 		peers = append(peers, n.Peer)
 	}
 	for _, n := range nodes {
-		n.Args = append(n.Args, launch.Founding(peers)...)
+		n.Args = append(n.Args, launch.Bootstrapping(peers)...)
 		if err := n.Start(); err != nil {
 			return err
 		}

@@ -103,5 +103,5 @@ func (f *fleet) invite(i int) {
 		fronts = append(fronts, front.Address())
 	}
 	n := f.nodes[i]
-	n.Args = append(slices.Clone(n.Args[:announced(n.Args)+1]), launch.Founding(fronts)...)
+	n.Args = append(slices.Clone(n.Args[:announced(n.Args)+1]), launch.Bootstrapping(fronts)...)
 }

@@ -147,7 +147,7 @@ func TestShoal(t *testing.T) {
 		must(t, err)
 		_, err = g.Node(program, "--bogus")
 		must(t, err)
-		wantError(t, Found(t.Context(), g.Processes), "n2 has ended", "unknown flag")
+		wantError(t, Bootstrap(t.Context(), g.Processes), "n2 has ended", "unknown flag")
 	})
 	t.Run("all nodes of dev take commands", func(t *testing.T) {
 		dev, err := ForTest(t).StartDev(t.Context(), program, 2, false)

@@ -42,8 +42,8 @@ func (g *Group) Node(program string, flags ...string) (*Process, error) {
 
 func (g *Group) nextName(prefix string) string { return prefix + strconv.Itoa(len(g.Processes)+1) }
 
-// Founding returns the flags with which nodes at these peer addresses found a cluster together.
-func Founding(peers []string) []string {
+// Bootstrapping returns the flags with which nodes at these peer addresses bootstrap a cluster together.
+func Bootstrapping(peers []string) []string {
 	return []string{"--join", strings.Join(peers, ","), "--expect", strconv.Itoa(len(peers))}
 }
 
@@ -55,11 +55,11 @@ func Peers(nodes []*Process) (peers []string) {
 	return peers
 }
 
-// Found starts new nodes as one cluster, and waits until it has settled.
-func Found(ctx context.Context, nodes []*Process) error {
+// Bootstrap starts new nodes as one cluster, and waits until it has settled.
+func Bootstrap(ctx context.Context, nodes []*Process) error {
 	for _, n := range nodes {
 		if len(nodes) > 1 {
-			n.Args = append(n.Args, Founding(Peers(nodes))...)
+			n.Args = append(n.Args, Bootstrapping(Peers(nodes))...)
 		}
 		if err := n.Start(); err != nil {
 			return err
@@ -68,7 +68,7 @@ func Found(ctx context.Context, nodes []*Process) error {
 	return AwaitSettled(ctx, nodes)
 }
 
-// StartCluster founds a cluster of count nodes, with any further flags of shoal serve.
+// StartCluster bootstraps a cluster of count nodes, with any further flags of shoal serve.
 func (g *Group) StartCluster(ctx context.Context, program string, count int, flags ...string) ([]*Process, error) {
 	var nodes []*Process
 	for range count {
@@ -78,7 +78,7 @@ func (g *Group) StartCluster(ctx context.Context, program string, count int, fla
 		}
 		nodes = append(nodes, n)
 	}
-	return nodes, Found(ctx, nodes)
+	return nodes, Bootstrap(ctx, nodes)
 }
 
 // AwaitSettled waits until, in one pass, each node answers, sees so many nodes, has all its replicas in sync, and knows

@@ -80,7 +80,7 @@ func newCluster(r release, s scenario, dir string, firstPort int) cluster {
 		}
 		switch {
 		case r.rolling() && s.nodes > 1:
-			p.args = append(p.args, launch.Founding(peers)...)
+			p.args = append(p.args, launch.Bootstrapping(peers)...)
 		case !r.rolling():
 			p.args = append(p.args, "--timeout", "5s")
 			if i > 0 {

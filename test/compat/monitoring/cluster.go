@@ -54,7 +54,7 @@ func start(ctx context.Context, g *launch.Group) (_ *cluster, err error) {
 		}
 	}
 	c := &cluster{nodes: g.Processes}
-	if err := launch.Found(ctx, c.nodes); err != nil {
+	if err := launch.Bootstrap(ctx, c.nodes); err != nil {
 		return nil, err
 	}
 	return c, c.makeStrong(ctx)
