@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	cacheLimit = 4 << 20 // bytes, beyond what an empty Valkey uses
+	cacheLimit = 2 << 20 // bytes, beyond what an empty Valkey uses
 
 	// Seconds of a replay.
 	cacheFills    = 6  // after which the limit is corrected

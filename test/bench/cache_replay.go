@@ -17,7 +17,7 @@ import (
 
 // A replay is paced, so that a key stays cached for several seconds. Valkey could not order faster uses.
 const (
-	cacheRate  = 3000 // lookups per second
+	cacheRate  = 1500 // lookups per second
 	cacheBatch = 150
 )
 

@@ -55,7 +55,7 @@ const cacheDatabases = 6
 var cacheWorkloads = []cacheWorkload{
 	{"Zipf", func(rng *rand.Rand, _ int) lookup { return popularPage(rng) }},
 	{"Zipf with scans", func(rng *rand.Rand, i int) lookup {
-		if i%10_000 < 3000 {
+		if i%5000 < 1500 {
 			return unrepeated(0, i)
 		}
 		return popularPage(rng)
@@ -63,7 +63,7 @@ var cacheWorkloads = []cacheWorkload{
 	{"Six databases", func(rng *rand.Rand, i int) lookup {
 		switch n := rng.IntN(10); {
 		case n < 4:
-			return lookup{db: 1 + n, key: fmt.Sprintf("user:%08d", rng.IntN(50<<n)), ttl: 7200}
+			return lookup{db: 1 + n, key: fmt.Sprintf("user:%08d", rng.IntN(25<<n)), ttl: 7200}
 		case n < 6:
 			return unrepeated(5, i)
 		}
@@ -84,10 +84,10 @@ func popularPage(rng *rand.Rand) lookup {
 
 func unrepeated(db, i int) lookup { return lookup{db: db, key: fmt.Sprintf("once:%08d", i), ttl: 3600} }
 
-// zipfSums is the running sum of the weights of 50,000 keys, with the exponent 0.9.
+// zipfSums is the running sum of the weights of 25,000 keys, with the exponent 0.9.
 var zipfSums = sync.OnceValue(func() (sums []float64) {
 	sum := 0.0
-	for rank := range 50_000 {
+	for rank := range 25_000 {
 		sum += math.Pow(float64(rank+1), -0.9)
 		sums = append(sums, sum)
 	}
