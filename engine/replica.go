@@ -40,13 +40,6 @@ func (x replicas) all() iter.Seq2[ring.Partition, *replica] {
 	}
 }
 
-func (x replicas) count() (n uint64) {
-	for range x.all() {
-		n++
-	}
-	return n
-}
-
 func newReplica(r causal.Replica) *replica {
 	return &replica{Replica: r, dead: deadRows{walkAt: forever}}
 }

@@ -30,7 +30,7 @@ type counters struct {
 	now         func() int64 // see Options
 }
 
-func (c *counters) siblings(values int, by int64) { c.withValues[min(values, maxSiblings)].Add(by) }
+func (all *counters) siblings(values int, by int64) { all.withValues[min(values, maxSiblings)].Add(by) }
 
 // Stats returns the counters. It is safe for concurrent use, but during a write the numbers may be mutually
 // inconsistent.
