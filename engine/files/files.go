@@ -7,7 +7,6 @@ import (
 	"io"
 	"io/fs"
 	"path/filepath"
-	"strings"
 	"syscall"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -45,10 +44,7 @@ func (fs *FS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, err
 		f, err = fs.FS.Create(name, category)
 		return err
 	})
-	if f, err = fs.wrap(name, f, err); err == nil && strings.HasSuffix(name, tableSuffix) {
-		f = newTableWriter(f)
-	}
-	return f, err
+	return fs.wrap(name, f, err)
 }
 
 // ReuseForWrite implements vfs.FS.

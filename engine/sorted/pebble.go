@@ -10,10 +10,6 @@ import (
 
 const memtableBytes = 1 << 20 // never written to: tables are ingested directly
 
-// blockBytes is the size of a block. Pebble's 4 KiB would hold one value of 2 KB, so that each row had its own
-// checksum, index entry and system call.
-const blockBytes = 16 << 10
-
 // pebbleFormat is the format of Pebble's files in every release so far. Pebble irreversibly upgrades a directory to the
 // version it is opened with, so raising this locks out earlier releases and needs a new data directory format.
 const pebbleFormat = pebble.FormatValueSeparation
@@ -30,9 +26,9 @@ func (x *Store) options(cacheBytes int64, openTables int) *pebble.Options {
 		DisableWAL:            true,
 		CacheSize:             cacheBytes,
 		MaxOpenFiles:          openTables,
-		L0CompactionThreshold: 2 * x.layers, // Pebble counts each layer twice
+		L0CompactionThreshold: 4,
 		L0StopWritesThreshold: 64,
-		LBaseMaxBytes:         baseLevelBytes,
+		LBaseMaxBytes:         64 << 20,
 		Logger:                pebbleLog{x},
 		EventListener: &pebble.EventListener{
 			CompactionEnd: failures.compactionEnded,
@@ -52,7 +48,6 @@ func (x *Store) options(cacheBytes int64, openTables int) *pebble.Options {
 	o.Experimental.CompactionScheduler = x.compactions
 	for i := range o.Levels {
 		o.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
-		o.Levels[i].BlockSize = blockBytes
 		// End a block before a value that does not fit, however empty the block is. By default it must be almost full,
 		// so a value of dozens of megabytes would share a block with the preceding keys and be read with each of them.
 		o.Levels[i].BlockSizeThreshold = 1

@@ -47,7 +47,6 @@ type Store struct {
 	chunks     []*Chunk     // oldest first
 	sharing    sharing
 
-	layers      int // see ExpectCheckpoints
 	compactions *compactions
 	closing     chan struct{} // see failures
 	smallTables atomic.Bool   // see SetTight
@@ -59,7 +58,7 @@ func New(fs *files.FS, dir, spill string, log *slog.Logger, fatal func(error)) *
 	turn := make(chan struct{}, 1)
 	x := &Store{
 		fs: fs, dir: dir, spill: spill, log: log, fatal: fatal, turn: turn, Holes: Holes{fs: fs, dir: dir, turn: turn},
-		layers: minLayers, suspects: suspects{signal: make(chan struct{}, 1), paths: map[string]bool{}},
+		suspects: suspects{signal: make(chan struct{}, 1), paths: map[string]bool{}},
 	}
 	x.Hidden.ingests = &x.ingests
 	return x

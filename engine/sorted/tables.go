@@ -17,7 +17,7 @@ func (x *Store) tableBytes() int {
 	if x.smallTables.Load() {
 		return 1 << 20
 	}
-	return layerTableBytes / x.layers
+	return 8 << 20
 }
 
 var errStopping = errors.New("engine: the store is being closed")
