@@ -118,7 +118,7 @@ func TestOpenAfterACrashDoesNotReadTheData(t *testing.T) {
 	o.LogBytes, o.heapChanges = 256<<10, 500
 	s := mustOpen(t, o)
 	must(t, s.Create(0))
-	const keys = 10_000
+	const keys = 30_000 // a full log holds about 7,000, however late the checkpoints are
 	for i := range keys {
 		set(t, s, 0, fmt.Sprint("key", i), "v", 5000+int64(i))
 		if i%50 == 0 {
