@@ -7,6 +7,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"path"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -14,6 +15,7 @@ import (
 	"shoal/internal/causal"
 	"shoal/ring"
 
+	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
@@ -54,6 +56,21 @@ func tablesIn(t *testing.T, fs vfs.FS) (paths []string) {
 		}
 	}
 	return paths
+}
+
+// liveTables stops compactions until the store's next tick, and returns its tables.
+func liveTables(t *testing.T, s *Store) []pebble.SSTableInfo {
+	s.sorted.SetTight(false, true)
+	for s.sorted.DB.Metrics().Compact.NumInProgress > 0 {
+		runtime.Gosched()
+	}
+	levels, err := s.sorted.DB.SSTables()
+	must(t, err)
+	return slices.Concat(levels...)
+}
+
+func tablePath(table pebble.SSTableInfo) string {
+	return fmt.Sprintf("data/rows/%s.sst", table.BackingSSTNum)
 }
 
 // readLayered reads all keys, of which each must be current or unreadable, and returns the unreadable ones.
@@ -160,20 +177,15 @@ func TestRowsInMemoryReplaceCorruptBlocks(t *testing.T) {
 		o := testOptions(fs, 9, EverySec)
 		o.CacheBytes = 1
 		s := mustOpen(t, o)
-		paths := tablesIn(t, fs)
-		name := paths[rng.IntN(len(paths))]
+		tables := liveTables(t, s)
+		name := tablePath(tables[rng.IntN(len(tables))])
 		info, err := fs.Stat(name)
-		if err != nil {
-			name = tablesIn(t, fs)[0] // a compaction has replaced it
-			info, err = fs.Stat(name)
-		}
 		must(t, err)
 		flipBit(t, fs, name, []int64{0, rng.Int64N(info.Size()), info.Size() - 1 - rng.Int64N(900)}[seed%3], rng)
 		s.sorted.Suspect(name)
+		s.sorted.SetTight(false, false)
 		repair(t, s)
-		if spans := s.sorted.Holes.Spans(); len(spans) > 0 {
-			t.Fatalf("seed %d: holes remain: %x", seed, spans)
-		}
+		settle(t, s, func() bool { return len(s.sorted.Holes.Spans()) == 0 })
 		must(t, s.Close())
 		s = mustOpen(t, o)
 		if lost := readLayered(t, s, want); len(lost) > 0 {
@@ -189,7 +201,9 @@ func holed(t *testing.T) *Store {
 	for _, name := range tablesIn(t, fs) {
 		info, err := fs.Stat(name)
 		must(t, err)
-		flipBit(t, fs, name, info.Size()/2, rand.New(rand.NewPCG(1, 1)))
+		if info.Size() > 8<<10 { // not the table of the clocks
+			flipBit(t, fs, name, info.Size()/2, rand.New(rand.NewPCG(1, 1)))
+		}
 	}
 	return mustOpen(t, testOptions(fs, 2, EverySec))
 }
@@ -210,6 +224,9 @@ func TestHolesAreNotPassedOn(t *testing.T) {
 	early, err := s.TakeSnapshot(0)
 	must(t, err)
 	must(t, s.RaiseFormat(ring.Level4))
+	if err := s.Log(0, nil, 0, func(LogEntry) bool { return true }); !errors.Is(err, ErrUnreadable) {
+		t.Fatalf("reading the corrupt log: %v", err)
+	}
 	repair(t, s)
 	late, err := s.TakeSnapshot(0)
 	must(t, err)

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"shoal/engine/rows"
+	"shoal/engine/sorted"
 	"shoal/engine/wal"
 	"shoal/internal/wire"
 )
@@ -82,7 +83,8 @@ func (x *space) measure() {
 	if x.level > wire.SpaceAmple {
 		x.lowAt = now
 	}
-	x.tight = min(free, avail) < reserve+x.opt.ReserveBytes+x.opt.LogBytes || x.lowAt > 0 && now < x.lowAt+tightAfter
+	margin := max(x.opt.ReserveBytes, min(tables, sorted.UsualCompaction)) + x.opt.LogBytes
+	x.tight = min(free, avail) < reserve+margin || x.lowAt > 0 && now < x.lowAt+tightAfter
 	x.wal.SetTight(x.tight)
 	x.reclaimer.sorted.SetTight(x.tight, x.tight && avail < min(tables, largeCompaction)+reserve/2)
 	x.reclaimer.set(x.tight, x.level > wire.SpaceAmple)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"shoal/engine/format"
 	"shoal/internal/causal"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -411,4 +412,35 @@ func TestCountsOfAFlushThatMeetsAFullDisk(t *testing.T) {
 		t.Fatalf("%d keys", s.Count(0, 0))
 	}
 	checkCounts(t, s, 0, 1)
+}
+
+// The replication log gets a layer of tables for each segment. Those must not count as layers of the rows, which Pebble
+// would then rewrite several times as often.
+func TestCheckpointsKeepRowsApartFromTheReplicationLog(t *testing.T) {
+	o := testOptions(vfs.NewMem(), 1, EverySec)
+	o.LogBytes = 1 << 20
+	s := mustOpen(t, o)
+	must(t, s.Create(0))
+	for i := 0; s.Stats().Spills < 3; i++ {
+		set(t, s, 0, fmt.Sprint("key", i), strings.Repeat("v", 2000), 0)
+		must(t, s.EndTick())
+		turned(t, s)
+	}
+	levels, err := s.sorted.DB.SSTables()
+	must(t, err)
+	withRows := 0
+	for _, table := range levels[0] {
+		first, last := table.Smallest.UserKey[0], table.Largest.UserKey[0]
+		if last != format.SpaceData {
+			continue
+		}
+		withRows++
+		if first != format.SpaceData {
+			t.Errorf("a table with rows begins in the keyspace %d", first)
+		}
+	}
+	if withRows == 0 {
+		t.Error("no layer has rows")
+	}
+	must(t, s.Close())
 }

@@ -210,6 +210,9 @@ func (w *spiller) spill(r *checkpoint) error {
 	for _, x := range r.erase {
 		t.Erase(x.from, x.to)
 	}
+	// Each segment's dots add a layer of tables. If a table with rows reached across them, Pebble would count those
+	// layers for the rows too, and rewrite all rows after every checkpoint.
+	t.End()
 	n := 0
 	r.rows.Each(func(name, value []byte) {
 		t.Set(name, value)

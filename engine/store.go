@@ -16,6 +16,9 @@ import (
 	"shoal/internal/wire"
 )
 
+// checkpointsPerLog is about how many checkpoints of new rows amount to Options.LogBytes.
+const checkpointsPerLog = 4
+
 // Open opens the store in o.Dir, creating it if necessary, and gives every replica a new actor ID. On return, that ID
 // and everything that the previous run left are fsynced.
 //
@@ -34,6 +37,7 @@ func Open(o Options) (*Store, error) {
 		CheckSpace: s.wal.CheckSpace,
 	})
 	s.sorted = sorted.New(s.fs, o.FS.PathJoin(o.Dir, "rows"), o.FS.PathJoin(o.Dir, "spill"), o.Log, s.fatal)
+	s.sorted.ExpectCheckpoints(o.LogBytes/checkpointsPerLog, o.ReserveBytes/4)
 	s.rows = rows.New(s.sorted, o.Now, o.MemoryBytes, o.largeLeast, cmp.Or(o.pagedLeast, pages.MinPaged))
 	s.Usage = s.rows.Usage()
 	s.Prewriter = Prewriter{s.rowFiles, o.Log}

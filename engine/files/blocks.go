@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"math/bits"
+	"slices"
 	"strings"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -39,6 +40,9 @@ func (fs *FS) Open(name string, opts ...vfs.OpenOption) (vfs.File, error) {
 	if err != nil {
 		_ = f.Close()
 		return nil, err
+	}
+	if slices.Contains(opts, vfs.SequentialReadsOption) {
+		f = &tableReader{File: f}
 	}
 	return &blockFile{File: f, name: name, size: info.Size()}, nil
 }

@@ -5,6 +5,7 @@
 //   - Small files can be written on a full disk, by releasing reserved space (ballast.go).
 //   - Other programs cannot take the space that deletions need (workspace.go).
 //   - Corrupt blocks of sorted tables are detected before Pebble reads them (blocks.go).
+//   - Sorted tables are written and compacted with few system calls (tablewriter.go, tablereader.go).
 //   - Replace, SyncDir and MakeDirs are atomic across a power failure.
 //
 // The package does not interpret the contents of the files.

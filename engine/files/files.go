@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"path/filepath"
+	"strings"
 	"syscall"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -44,7 +45,11 @@ func (fs *FS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, err
 		f, err = fs.FS.Create(name, category)
 		return err
 	})
-	return fs.wrap(name, f, err)
+	f, err = fs.wrap(name, f, err)
+	if err == nil && strings.HasSuffix(name, tableSuffix) {
+		f = newTableWriter(f)
+	}
+	return f, err
 }
 
 // ReuseForWrite implements vfs.FS.

@@ -26,9 +26,9 @@ func (x *Store) options(cacheBytes int64, openTables int) *pebble.Options {
 		DisableWAL:            true,
 		CacheSize:             cacheBytes,
 		MaxOpenFiles:          openTables,
-		L0CompactionThreshold: 4,
+		L0CompactionThreshold: 2 * x.layout.layers, // Pebble counts each layer twice
 		L0StopWritesThreshold: 64,
-		LBaseMaxBytes:         64 << 20,
+		LBaseMaxBytes:         baseLevelBytes,
 		Logger:                pebbleLog{x},
 		EventListener: &pebble.EventListener{
 			CompactionEnd: failures.compactionEnded,

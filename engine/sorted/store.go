@@ -47,6 +47,7 @@ type Store struct {
 	chunks     []*Chunk     // oldest first
 	sharing    sharing
 
+	layout      layout // see ExpectCheckpoints
 	compactions *compactions
 	closing     chan struct{} // see failures
 	smallTables atomic.Bool   // see SetTight
@@ -58,6 +59,7 @@ func New(fs *files.FS, dir, spill string, log *slog.Logger, fatal func(error)) *
 	turn := make(chan struct{}, 1)
 	x := &Store{
 		fs: fs, dir: dir, spill: spill, log: log, fatal: fatal, turn: turn, Holes: Holes{fs: fs, dir: dir, turn: turn},
+		layout:   layout{minLayers, maxTableBytes},
 		suspects: suspects{signal: make(chan struct{}, 1), paths: map[string]bool{}},
 	}
 	x.Hidden.ingests = &x.ingests

@@ -15,9 +15,9 @@ import (
 // tableBytes returns the size at which a table ends.
 func (x *Store) tableBytes() int {
 	if x.smallTables.Load() {
-		return 1 << 20
+		return min(x.layout.tableBytes, 1<<20)
 	}
-	return 8 << 20
+	return x.layout.tableBytes
 }
 
 var errStopping = errors.New("engine: the store is being closed")
