@@ -10,7 +10,7 @@ import (
 type deadWalk struct {
 	p       ring.Partition
 	walk    *Walk    // nil: none
-	found   [][]byte // names of rows that will be due and have not been examined
+	found   [][]byte // names of rows that are due and have not been examined
 	over    bool     // the walk has reached the end
 	skipped int      // calls for other partitions that it blocked since it last advanced
 }
@@ -169,8 +169,8 @@ func (s *collector) walkDead(p ring.Partition, r *replica, expired int64, limit 
 	w.skipped = 0
 	if len(w.found) == 0 {
 		w.over = w.walk.Next(walkedPerLook*limit, func(row Row) { // as it was when the walk began
-			if row.Err == nil && row.State.GarbageAt() < forever {
-				w.found = append(w.found, format.AppendRow(nil, Ref{Partition: p, Slot: row.Slot, Key: row.Key}))
+			if row.Err == nil {
+				s.noteWalked(r, Ref{Partition: p, Slot: row.Slot, Key: row.Key}, row.State.GarbageAt(), expired)
 			}
 		})
 	}
@@ -184,4 +184,15 @@ func (s *collector) walkDead(p ring.Partition, r *replica, expired int64, limit 
 		w.walk = nil
 	}
 	return true
+}
+
+// noteWalked records a row that the walk has passed. Only a row that is due is read again: loading the others would
+// displace the rows in use from memory. If one has changed meanwhile, that write has recorded it.
+func (s *collector) noteWalked(r *replica, ref Ref, at, expired int64) {
+	switch {
+	case at <= expired:
+		s.deadWalk.found = append(s.deadWalk.found, format.AppendRow(nil, ref))
+	case at < r.dead.walkAt:
+		s.noteDead(r, format.AppendRow(nil, ref), at)
+	}
 }

@@ -452,3 +452,27 @@ func TestCandidatesLeaveTheHeapInOrder(t *testing.T) {
 		want = want[1:]
 	}
 }
+
+// After Open, a walk finds the rows with TTLs. Loading them all would displace the rows in use from memory.
+func TestAWalkLoadsOnlyRowsThatAreDue(t *testing.T) {
+	const keys, due = 3000, 30
+	o := testOptions(vfs.NewMem(), 1, EverySec)
+	o.scanAtMost = -1 // Open loads no row
+	s := mustOpen(t, o)
+	must(t, s.Create(0))
+	for i := range keys {
+		set(t, s, 0, fmt.Sprint("key", i), "value", int64(5001+i))
+	}
+	must(t, closeSpilled(s))
+
+	s = mustOpen(t, o)
+	before := s.Stats().BlockingReads
+	if found, _ := deadRound(t, s, 5000+due, 100); len(found) != due {
+		t.Errorf("%d rows are dead, want %d", len(found), due)
+	}
+	if reads := s.Stats().BlockingReads - before; reads > keys/10 {
+		t.Errorf("%d reads of the sorted store for %d rows that are due", reads, due)
+	}
+	checkDead(t, s, 5000+keys, 100)
+	must(t, s.Close())
+}
