@@ -67,7 +67,7 @@ func (m *Syncer) Restart(now int64, p ring.Partition) {
 		e.synced, e.peerInSync, e.current, e.drained, e.noReplica = false, false, false, false, false
 		e.idle, e.due = 0, now
 	}
-	if len(m.syncs[p]) == 0 && m.ring.Position(p, m.cfg.Self) >= 0 { // there is no peer to sync from
+	if m.allDrained(p) && m.ring.Position(p, m.cfg.Self) >= 0 { // there is no peer to sync from, or all are lost
 		m.updateInSync(p)
 		m.checkReady(p)
 		m.promote(now)

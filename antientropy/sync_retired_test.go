@@ -45,3 +45,24 @@ func TestALearnerWhoseOwnersAreAllLostIsNear(t *testing.T) {
 		t.Errorf("owners %v, wanted %v: nobody takes a place", r.OwnersOf(0), r.NextOf(0))
 	}
 }
+
+// No answer will come that could mark it, and the lost owner cannot be removed before the replica is in sync.
+func TestAReplicaWhoseOtherOwnersAreLostIsInSyncAfterItsFullSync(t *testing.T) {
+	here := func(ring.NodeID) bool { return false }
+	r, err := ring.NewMap(ring.ClusterID{1}, [32]byte{}, 3, 1, member(1), member(2)).PlanState(1, here, ring.Lost)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &oneReplica{replica: causal.Replica{Syncing: true}}
+	m := New(Config{Self: 2, R: 2, W: 2}, s)
+	m.Install(1, r, func(ring.Partition) bool { return false })
+	m.Restart(2, 0)
+	if m.InSync(0) {
+		t.Error("the replica is in sync during its full sync")
+	}
+	s.replica.Syncing = false
+	m.Restart(3, 0)
+	if !m.InSync(0) {
+		t.Error("the replica is not in sync after its full sync")
+	}
+}
