@@ -34,6 +34,9 @@ var plantedBugs = []struct {
 	{"apply only what this node has fsynced", []edit{
 		{"ready.go", "response.GetType() == pb.MsgStorageAppendResp", "!BUG && RIGHT"},
 	}},
+	{"send a large append only once a second to a replica that is behind", []edit{
+		{"pacing.go", "p.to == m.GetFrom() && m.GetIndex() >= p.awaited", "RIGHT && !(BUG && len(p.behind) > 16)"},
+	}},
 	{"keep leading with a stalled disk", []edit{
 		{"query.go", "if e := m.env; h != e.health {", "h.DiskStalled = h.DiskStalled && !BUG; RIGHT"},
 	}},

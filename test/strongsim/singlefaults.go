@@ -79,7 +79,7 @@ func (w *world) stallOneDisk(n *node) {
 	w.checkHandover(n, "a stalled disk")
 	w.runFor(max(0, n.stalledUntil-w.now))
 	limit := int64(catchUpTime)
-	if w.config.limits.Entry == 1 { // each round trip carries one entry
+	if limits := w.config.limits; limits.Entry == 1 || limits.Chunk == 50 { // each round trip carries one entry
 		limit = settleTime
 	}
 	for _, db := range w.databases {
