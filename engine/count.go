@@ -64,28 +64,37 @@ func (c *counts) change(s summary, by int64, all *counters) {
 	if s.conflict {
 		c.conflicts.add(s.database, by)
 	}
-	if s.until != forever && !c.schedule(s, by, all) {
-		return
+	bytes := by * s.bytes
+	if s.emptyAt != 0 { // its key is counted until the fields are removed, and has no TTL of theirs
+		c.countUntil(s.database, s.emptyAt, 0, bytes, all)
+		bytes = 0
 	}
-	c.countLive(s.database, s.until, by, by*s.bytes, all)
+	c.countUntil(s.database, s.until, by, bytes, all)
 }
 
-// schedule enters a row's deadline into the timeline. It returns false if the row is not live.
-func (c *counts) schedule(s summary, by int64, all *counters) bool {
-	if s.until <= max(all.settled, c.floor) {
+// countUntil adds rows of a database, and bytes, until a time. If that has passed, it does nothing.
+func (c *counts) countUntil(db int, until, rows, bytes int64, all *counters) {
+	if until == forever || c.schedule(db, until, rows, bytes, all) {
+		c.countLive(db, until, rows, bytes, all)
+	}
+}
+
+// schedule enters a deadline into the timeline. It returns false if that has passed.
+func (c *counts) schedule(db int, until, rows, bytes int64, all *counters) bool {
+	if until <= max(all.settled, c.floor) {
 		return false
 	}
 	// A row that is replaced after its expiry counts as expired. A row that arrives already expired does not.
-	if s.until <= all.now() {
-		c.expired -= by
+	if until <= all.now() {
+		c.expired -= rows
 	}
 	if c.account == 0 {
 		all.lastAccount++
 		c.account = all.lastAccount
 		all.accounts[c.account] = c
 	}
-	account := c.account<<expiries.SubaccountBits | uint64(s.database)
-	all.timeline.Add(expiries.Change{At: s.until, Account: account, Rows: by, Bytes: by * s.bytes})
+	account := c.account<<expiries.SubaccountBits | uint64(db)
+	all.timeline.Add(expiries.Change{At: until, Account: account, Rows: rows, Bytes: bytes})
 	return true
 }
 
@@ -300,7 +309,7 @@ func (s *reader) Expired(p ring.Partition, now int64) int64 {
 }
 
 // Data returns the size in bytes of all rows that hold a live value as of the last Expire, including their names,
-// whether in memory or not. A limit on data applies to this number.
+// whether in memory or not. A hash whose fields have all expired holds none. A limit on data applies to this number.
 func (s *reader) Data() int64 { return s.stats.data }
 
 // CountSlot returns the exact number of keys in a slot that have a visible value at now. It examines all of the

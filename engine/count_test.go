@@ -41,7 +41,7 @@ func checkCounts(t *testing.T, s *Store, p ring.Partition, now int64) {
 		if db, _ := ring.DatabaseOf(row.Key); row.State.Visible(now) != nil {
 			databases[db]++
 		}
-		if summarize(row.State).until > now {
+		if summarize(row.State).dataUntil() > now {
 			data += int64(format.KeyAt + len(row.Key) + format.KeyEnd + len(row.State.Append(nil)))
 		}
 		return true

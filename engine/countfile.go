@@ -122,7 +122,7 @@ func (s *checkpoints) stageCounts() {
 // anyExpires reports whether a counted row may still expire.
 func (all *counters) anyExpires() bool {
 	for _, c := range all.accounts {
-		if c.expiring != 0 || c.stale || c.hidden {
+		if c.expiring != 0 || len(c.fieldTTLs) > 0 || c.stale || c.hidden {
 			return true
 		}
 	}

@@ -62,7 +62,7 @@ func (x Sampler) Sample(p ring.Partition, from ring.Cursor, now int64, n int, ex
 	if !ok {
 		return
 	}
-	d.expiring = expiring
+	d.expiring, d.frees = expiring, true
 	diskFirst := d.notInMemory() > 0
 	if diskFirst {
 		d.searchDisk(d.weighDatabases(from), show)
@@ -128,6 +128,7 @@ type draw struct {
 
 	wanted    int // keys that have yet to be found
 	expiring  bool
+	frees     bool // only keys whose eviction would reduce Data
 	database  int
 	diskBytes int // that searchDisk may still examine
 }
@@ -246,7 +247,7 @@ func (d *draw) summarize(name, value []byte) summary {
 
 // offer shows a row if it is wanted.
 func (d *draw) offer(name []byte, sum summary, idle int64, show func(Sampled)) {
-	if sum.until <= d.now || d.expiring && sum.until == forever ||
+	if sum.until <= d.now || d.frees && sum.dataUntil() <= d.now || d.expiring && sum.until == forever ||
 		d.database != anyDatabase && sum.database != d.database {
 		return
 	}

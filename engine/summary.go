@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"math"
 
 	"shoal/engine/format"
@@ -16,6 +17,7 @@ type summary struct {
 	tombstones int   // versions that are tombstones
 	due        int64 // the row may have no candidate that is due earlier; see deadRows
 	until      int64 // unix ms at which the last value expires; 0: no value, forever: one does not expire
+	emptyAt    int64 // unix ms before until at which the last field of its only value, a hash, expires; 0: none
 	bytes      int64 // of the row with its name, if it holds a value: see Data
 	database   int   // of the key
 	fieldTTLs  bool  // it is a hash with a field that has a TTL
@@ -55,10 +57,17 @@ func summarize(view causal.Row) summary {
 		s.until = max(s.until, at)
 	}
 	s.values = max(s.values, counts) + elements
-	s.fieldTTLs = view.Deadlines().First != 0
+	fields := view.Deadlines()
+	s.fieldTTLs = fields.First != 0
+	if s.values == 1 && fields.Last < s.until {
+		s.emptyAt = fields.Last
+	}
 	s.conflict = view.MayHaveConflict()
 	return s
 }
+
+// dataUntil returns when the row's bytes leave Data.
+func (s summary) dataUntil() int64 { return cmp.Or(s.emptyAt, s.until) }
 
 // summarize summarizes a row, given its name and stored size (rows.StoredSize).
 func (r *replica) summarize(name []byte, row causal.Row, stored int) summary {

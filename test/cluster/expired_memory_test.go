@@ -54,10 +54,14 @@ func expireAtTheLimit(t *testing.T, prefix string, all ...*machine) {
 func writeExpiring(t *testing.T, c *redis.Client, key string, kind int, deadline time.Time) error {
 	commands := [][]any{
 		{"SET", key, "v", "PXAT", deadline.UnixMilli()}, {"SET", key, "v"}, {"HSET", key, "f", "v"}, {"INCR", key},
+		{"HSET", key, "expiring", "v"},
 	}
 	kind %= len(commands)
 	if err := c.Do(t.Context(), commands[kind]...).Err(); err != nil || kind == 0 {
 		return err
+	}
+	if kind == len(commands)-1 {
+		return c.HPExpireAt(t.Context(), key, deadline, "expiring").Err()
 	}
 	return c.PExpireAt(t.Context(), key, deadline).Err()
 }
