@@ -13,8 +13,8 @@ type Uses interface {
 	Overlook(bool)
 }
 
-// IsNoUse reports whether a read is left out of the usage: it asks about the usage, or its client has set NO-TOUCH.
-func IsNoUse(op *wire.Op) bool { return op.NoTouch || op.Code.ReadsUse() }
+// IsNoUse reports whether a read is left out of the usage: it asks only about the key, or NO-TOUCH is set.
+func IsNoUse(op *wire.Op) bool { return op.NoTouch || op.Code.Peeks() }
 
 // InitialUse returns the usage that a command gives its key, as RESTORE can. ok is false if there is none to record.
 func (r *Runner) InitialUse(op *wire.Op) (u types.Use, ok bool) {

@@ -11,14 +11,15 @@ var keyCommands = []*Command{
 		Help: Help{
 			Summary: "Removes keys, the same as DEL", Since: "4.0.0", Group: groupGeneric, Complexity: perKey,
 			ACL: aclKeyspace, Tips: tipsSum, KeyFlags: keyRemove, Args: []Argument{argKeys}}},
-	{Name: "exists", Code: 82, Arity: -2, Flags: Fast | InPlace, Keys: allKeys, Join: Sum, Run: exists, Help: Help{
-		Summary: "Counts the keys that exist", Since: "1.0.0", Group: groupGeneric, Complexity: perKey,
-		ACL: aclKeyspace, Tips: tipsSum, KeyFlags: keyLook, Args: []Argument{argKeys}}},
+	{Name: "exists", Code: 82, Arity: -2, Flags: Fast | InPlace | Peeks, Keys: allKeys, Join: Sum, Run: exists,
+		Help: Help{
+			Summary: "Counts the keys that exist", Since: "1.0.0", Group: groupGeneric, Complexity: perKey,
+			ACL: aclKeyspace, Tips: tipsSum, KeyFlags: keyLook, Args: []Argument{argKeys}}},
 	{Name: "touch", Code: 83, Arity: -2, Flags: Fast | InPlace, Keys: allKeys, Join: Sum, Run: exists, Help: Help{
 		Summary: "Counts the keys that exist, the same as EXISTS", Since: "3.2.1", Group: groupGeneric,
 		Complexity: perKey,
 		ACL:        aclKeyspace, Tips: tipsSum, KeyFlags: keyLook, Args: []Argument{argKeys}}},
-	{Name: "type", Code: 84, Arity: 2, Flags: Fast | InPlace, Keys: oneKey, Run: typeOf, Help: Help{
+	{Name: "type", Code: 84, Arity: 2, Flags: Fast | InPlace | Peeks, Keys: oneKey, Run: typeOf, Help: Help{
 		Summary: "Returns the type of a key's value", Since: "1.0.0", Group: groupGeneric, Complexity: constant,
 		ACL: aclKeyspace, KeyFlags: keyLook, Args: []Argument{argKey}}},
 }

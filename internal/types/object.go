@@ -8,18 +8,19 @@ import (
 
 // objectCommands report the same properties of a value as in Redis.
 var objectCommands = []*Command{
-	{Name: "object|encoding", Code: 88, Arity: 3, Keys: secondKey, Run: encoding, WithSettings: withEncodingLimits,
-		Help: helpObject("Returns the encoding that Redis would use for the value", "2.2.3", nil)},
-	{Name: "object|refcount", Code: 89, Arity: 3, Keys: secondKey, Run: references,
+	{Name: "object|encoding", Code: 88, Arity: 3, Flags: Peeks, Keys: secondKey, Run: encoding,
+		WithSettings: withEncodingLimits,
+		Help:         helpObject("Returns the encoding that Redis would use for the value", "2.2.3", nil)},
+	{Name: "object|refcount", Code: 89, Arity: 3, Flags: Peeks, Keys: secondKey, Run: references,
 		Help: helpObject("Returns 1: values are not shared", "2.2.3", nil)},
-	{Name: "object|idletime", Code: codeIdle, Arity: 3, Keys: secondKey, Run: idle,
+	{Name: "object|idletime", Code: codeIdle, Arity: 3, Flags: Peeks, Keys: secondKey, Run: idle,
 		Help: helpObject(
 			"Returns the seconds since the last access, or since the last write if accesses are not tracked",
 			"2.2.3", tipsVaries)},
-	{Name: "object|freq", Code: codeRate, Arity: 3, Keys: secondKey, Run: frequency,
+	{Name: "object|freq", Code: codeRate, Arity: 3, Flags: Peeks, Keys: secondKey, Run: frequency,
 		Help: helpObject("Returns the key's logarithmic access counter, which the LFU eviction policies use", "4.0.0",
 			tipsVaries)},
-	{Name: "memory|usage", Code: 92, Arity: -3, Keys: secondKey, Run: usage, Help: Help{
+	{Name: "memory|usage", Code: 92, Arity: -3, Flags: Peeks, Keys: secondKey, Run: usage, Help: Help{
 		Summary: "Returns the bytes that a key and its value take on one replica", Since: "4.0.0", Group: groupGeneric,
 		Complexity: constant,
 		KeyFlags:   keyLook,

@@ -69,6 +69,7 @@ const (
 	// has one key, but may set Call.Swaps, which only a Space honors. So it runs on one, and never in a chain.
 	MaySwap
 	Retimes // writes only the TTL of a key or of its fields, unless that has passed; see HolderCheck
+	Peeks   // does not count as a use of its key, for eviction
 )
 
 // Keys says which arguments are keys. The arguments between one key and the next belong to the first.

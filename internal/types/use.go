@@ -17,8 +17,14 @@ const (
 	Rate                // LFU: a logarithmic counter up to 255 that decays over time
 )
 
-// ReadsUse reports whether a command returns a key's access statistic. Such a command does not count as an access.
+// ReadsUse reports whether a command returns a key's access statistic.
 func (c Code) ReadsUse() bool { return c == codeIdle || c == codeRate }
+
+// Peeks reports whether a command has the flag Peeks.
+func (c Code) Peeks() bool {
+	command := c.Command()
+	return command != nil && command.Flags&Peeks != 0
+}
 
 const (
 	codeIdle    Code = 90

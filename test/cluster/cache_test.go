@@ -188,3 +188,29 @@ func TestAStrongCacheLargerThanMemorySurvivesASnapshotAndAFailover(t *testing.T)
 		want(t, leader.client(), value(written-1), "GET", fmt.Sprint("page", written-1))
 	})
 }
+
+// A monitor that polls TTLs must not keep unread keys in the cache.
+func TestAskingAboutAKeyIsNoUse(t *testing.T) {
+	for mode, changes := range map[string][]change{"merging": nil, "strong": {standalone}} {
+		t.Run(mode, func(t *testing.T) {
+			inBubble(t, func(t *testing.T, w *world) {
+				n1, n2, n3 := w.three(append(changes, cacheWith("allkeys-lru"))...)
+				w.awaitReadiness(n1, n2, n3)
+				do(t, n1.client(), "SET", "k", "v")
+				time.Sleep(10 * time.Second)
+				for _, c := range clients(n1, n2, n3) {
+					for _, command := range []string{"EXISTS", "TYPE", "TTL", "PTTL", "EXPIRETIME", "PEXPIRETIME"} {
+						do(t, c, command, "k")
+					}
+					do(t, c, "OBJECT", "ENCODING", "k")
+					do(t, c, "MEMORY", "USAGE", "k")
+				}
+				if idle := do(t, n1.client(), "OBJECT", "IDLETIME", "k").(int64); idle < 10 {
+					t.Errorf("the key has been idle for %d s", idle)
+				}
+				do(t, n2.client(), "TOUCH", "k")
+				want(t, n1.client(), 0, "OBJECT", "IDLETIME", "k")
+			})
+		})
+	}
+}
