@@ -20,13 +20,14 @@ func inWorlds(t *testing.T, test func(*testing.T, *world)) {
 type sessions struct {
 	w      *world
 	pageDB int
+	slow   int64 // further ms before it goes on to the next session
 	pages  uint64
 	misses int
 }
 
 func (s *sessions) read() {
 	for db := 1; db <= 4; db++ {
-		if !s.w.use(db, uint64(s.w.now%20)) {
+		if !s.w.use(db, uint64(s.w.now/(1+s.slow)%20)) {
 			s.misses++
 		}
 	}
@@ -103,6 +104,21 @@ func TestAFailoverDoesNotShiftEvictionToKeysInUse(t *testing.T) {
 		s.checkFull(t, simLimit)
 		s.check(t)
 	})
+}
+
+// The cache turns over in 600 ms, and each session is read every 200 ms.
+func TestAHandoverEvictsNoKeysInUse(t *testing.T) {
+	for name, db := range map[string]int{"of sessions": 1, "of unread pages": 5} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(1, 3, simLimit)
+			s := sessions{w: w, pageDB: 5, slow: 9}
+			w.run(2500, s.load)
+			w.partitions[partitionOf(db, 0)].handOver()
+			w.run(1500, s.load)
+			s.checkFull(t, simLimit)
+			s.check(t)
+		})
+	}
 }
 
 func TestKeysThatCannotBeDeletedDoNotStopEviction(t *testing.T) {

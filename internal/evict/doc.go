@@ -8,7 +8,8 @@
 //     node's partitions for surveys of their keys, and gives quotas to those whose keys are needed least (rounds.go,
 //     shares.go).
 //   - An Evictor meets the quotas that its node was given, and answers with the surveys (evictor.go, survey.go). It
-//     samples each database, as Redis does (strata.go, pool.go).
+//     samples each database, as Redis does (strata.go, pool.go), and allows for the reads that it has missed
+//     (takeovers.go).
 //   - A Gate holds back writes that may add data, while too many are in progress or an owner is overfull (gate.go).
 //
 // The package is pure. Time is passed in as now, in milliseconds.

@@ -41,6 +41,8 @@ type Evictor struct {
 	last     lastSurvey
 	failures failures
 
+	takeovers takeovers
+
 	inProgress int             // deletions
 	promised   int64           // bytes that they have yet to free
 	chosen     map[uint64]bool // hashes of their keys, and of some earlier victims
@@ -57,7 +59,10 @@ type quota struct {
 
 // NewEvictor returns an Evictor without quotas.
 func NewEvictor(store Store, seed uint64) *Evictor {
-	return &Evictor{store: store, random: random(seed), chosen: map[uint64]bool{}, failures: failures{}}
+	return &Evictor{
+		store: store, random: random(seed), chosen: map[uint64]bool{}, failures: failures{},
+		takeovers: takeovers{of: map[ring.Partition]takeover{}},
+	}
 }
 
 // SetOrder must be called when the policy changes, because scores of different policies cannot be compared.
@@ -82,6 +87,7 @@ func (e *Evictor) SetQuota(now int64, owner ring.NodeID, q wire.Quota) {
 	e.quotas = append(e.quotas, &quota{Quota: q, owner: owner, until: now + quotaLasts, excess: excess})
 	if q.Round != 0 {
 		e.addRequest(now, owner, q)
+		e.takeovers.noteFloor(q.Floor)
 	}
 }
 
@@ -157,7 +163,7 @@ func (e *Evictor) meet(q *quota, x strata, t *turn) {
 			q.excess = 0
 			return
 		}
-		t.samples -= max(1, e.sample(&q.pool, x, offer))
+		t.samples -= max(1, e.sample(t.startedAt, &q.pool, x, offer))
 		c, mark, ok := e.take(q)
 		if !ok {
 			fruitless++
@@ -177,7 +183,7 @@ func (e *Evictor) meet(q *quota, x strata, t *turn) {
 
 // sample offers keys of every stratum to a pool, and returns the calls of Store.Sample. It begins with a stratum that
 // is drawn by its size, because the first of equal candidates wins.
-func (e *Evictor) sample(p *pool, x strata, offer func(Candidate)) (calls int) {
+func (e *Evictor) sample(now int64, p *pool, x strata, offer func(Candidate)) (calls int) {
 	n := len(x.list)
 	switch {
 	case e.order == Random:
@@ -186,13 +192,14 @@ func (e *Evictor) sample(p *pool, x strata, offer func(Candidate)) (calls int) {
 		n *= warmUp
 	}
 	for first := e.random.draw(x.keys); calls < n && !p.unbeatable(); calls++ {
-		e.sampleStratum(&x.list[(first+calls)%len(x.list)], offer)
+		e.sampleStratum(now, &x.list[(first+calls)%len(x.list)], offer)
 	}
 	return calls
 }
 
-func (e *Evictor) sampleStratum(s *stratum, offer func(Candidate)) {
-	e.store.Sample(s.partitions[e.random.draw(s.keys)], e.random.next(), offer)
+func (e *Evictor) sampleStratum(now int64, s *stratum, offer func(Candidate)) {
+	p := s.partitions[e.random.draw(s.keys)]
+	e.store.Sample(p, e.random.next(), e.takeovers.correct(now, p, offer))
 }
 
 // take returns the best candidate of a quota's pool that can still be evicted.

@@ -107,3 +107,23 @@ func TestASurveyFollowsTheDeletionsOrATimeLimit(t *testing.T) {
 		}
 	}
 }
+
+// A restarted node has no frequencies, and a follower's have decayed. One read must not make such a key a victim.
+func TestAfterATakeoverNoKeyIsLessFrequentThanTheVictims(t *testing.T) {
+	const class = 1 << 24
+	x := takeovers{scale: Scale{Mask: class - 1, Per256: 256}, of: map[ring.Partition]takeover{0: {at: 5000}}}
+	x.noteFloor(250*class + 1000)
+	for _, c := range []struct{ now, score, want int64 }{
+		{5100, 254*class + 20, 250*class + 20},
+		{5100, 255*class + 90_000, 250*class + 600},
+		{5100, 240*class + 300, 240*class + 300},
+		{5100, BestScore, BestScore},
+		{6000, 255*class + 90_000, 255*class + 90_000},
+	} {
+		got := int64(0)
+		x.correct(c.now, 0, func(k Candidate) { got = k.Score })(Candidate{Score: c.score})
+		if got != c.want {
+			t.Errorf("at %d, the score %x becomes %x, want %x", c.now, c.score, got, c.want)
+		}
+	}
+}

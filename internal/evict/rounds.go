@@ -28,7 +28,8 @@ const keepAll = math.MaxInt64 / 4
 type rounds struct {
 	number     uint64
 	startedAt  int64
-	progressed bool // data was freed since, or the round asked only for surveys
+	floor      int64 // of the last round that had all surveys; a new evictor needs it for its own
+	progressed bool  // data was freed since, or the round asked only for surveys
 	evictors   map[ring.NodeID]*partner
 }
 
@@ -77,15 +78,15 @@ func (r *rounds) start(now int64, holders []holder, bytes int64, compares bool) 
 	}
 	r.track(now, holders)
 	surveyed, complete := r.surveyed(now, holders)
-	shares, floor := map[ring.NodeID]int64{}, int64(0)
+	shares := map[ring.NodeID]int64{}
 	if complete {
-		shares, floor = leastNeeded(surveyed, bytes)
+		shares, r.floor = leastNeeded(surveyed, bytes)
 	}
 	r.progressed = !complete
 	for id, share := range shares { // order-free: each evictor changes by itself
 		r.evictors[id].awaited = share > 0
 	}
-	return quotasOf(holders, shares, wire.Quota{Round: r.number, Floor: floor})
+	return quotasOf(holders, shares, wire.Quota{Round: r.number, Floor: r.floor})
 }
 
 // track notes that each holder is about to be asked, and forgets all other evictors. A survey is void once its

@@ -76,21 +76,21 @@ func (e *Evictor) survey(now int64, partitions []ring.Partition) []wire.Tier {
 	var tiers []wire.Tier
 	x := e.strata(now, partitions)
 	for i := range x.list {
-		tiers = append(tiers, e.surveyStratum(&x.list[i])...)
+		tiers = append(tiers, e.surveyStratum(now, &x.list[i])...)
 	}
 	e.last = lastSurvey{partitions, merged(tiers), now + surveyShared}
 	return e.last.tiers
 }
 
 // surveyStratum returns a tier for each sampled key, which stands for an equal part of the stratum's keys.
-func (e *Evictor) surveyStratum(s *stratum) (tiers []wire.Tier) {
+func (e *Evictor) surveyStratum(now int64, s *stratum) (tiers []wire.Tier) {
 	add := func(c Candidate) {
 		if e.inProgress == 0 || !e.chosen[xxhash.Sum64(c.Key)] {
 			tiers = append(tiers, wire.Tier{Score: c.Score, Bytes: c.Bytes})
 		}
 	}
 	for calls := 0; calls < surveyCalls && len(tiers) < surveyKeys; calls++ {
-		e.sampleStratum(s, add)
+		e.sampleStratum(now, s, add)
 	}
 	for i := range tiers {
 		tiers[i].Bytes = int64(float64(tiers[i].Bytes) * float64(last(s.keys)) / float64(len(tiers)))

@@ -43,6 +43,7 @@ type simPartition struct {
 	refuses    bool // deletions fail
 	keys       []uint64
 	lastUse    map[uint64]int64
+	writtenAt  map[uint64]int64
 }
 
 const simKeyBytes = 1000
@@ -51,7 +52,7 @@ const simKeyBytes = 1000
 func newWorld(seed uint64, nodes int, limit int64) *world {
 	w := &world{rng: rand.New(rand.NewPCG(seed, 0)), now: 1}
 	for p := range 20 {
-		x := &simPartition{apart: p >= 15, lastUse: map[uint64]int64{}}
+		x := &simPartition{apart: p >= 15, lastUse: map[uint64]int64{}, writtenAt: map[uint64]int64{}}
 		for i := range min(3, nodes) {
 			x.owners = append(x.owners, ring.NodeID((p+i)%nodes+1))
 		}
@@ -61,6 +62,7 @@ func newWorld(seed uint64, nodes int, limit int64) *world {
 		n := &simNode{w: w, id: ring.NodeID(i + 1), held: make([]int64, 20), arrival: map[ring.NodeID]int64{}}
 		n.evictor, n.budget.Compares = NewEvictor(n, seed), true
 		n.evictor.SetOrder(LRU)
+		n.evictor.SetScale(Scale{Mask: 1<<32 - 1, Per256: 256})
 		n.budget.Configure(w.now, limit, true, 0)
 		w.nodes = append(w.nodes, n)
 	}
@@ -79,7 +81,7 @@ func (w *world) use(db int, key uint64) (hit bool) {
 	p := partitionOf(db, key)
 	x := w.partitions[p]
 	if _, hit = x.lastUse[key]; !hit {
-		x.keys = append(x.keys, key)
+		x.keys, x.writtenAt[key] = append(x.keys, key), w.now
 		w.replicate(p, simKeyBytes)
 	}
 	x.lastUse[key] = w.now
@@ -124,6 +126,7 @@ func (w *world) run(ms int, load func()) {
 		}
 		load()
 		for _, n := range w.nodes {
+			n.noteRoles()
 			n.evict()
 			n.divide()
 			for _, a := range n.evictor.Answers(w.now) {
@@ -131,6 +134,27 @@ func (w *world) run(ms int, load func()) {
 			}
 		}
 	}
+}
+
+// handOver makes the next owner the coordinator of a partition. It has seen the writes, but no read.
+func (x *simPartition) handOver() {
+	x.owners = append(x.owners[1:], x.owners[0])
+	for _, key := range x.keys {
+		x.lastUse[key] = x.writtenAt[key]
+	}
+}
+
+func (n *simNode) noteRoles() {
+	if n.w.now%250 != 2 {
+		return
+	}
+	var own []ring.Partition
+	for p, x := range n.w.partitions {
+		if x.owners[0] == n.id {
+			own = append(own, ring.Partition(p))
+		}
+	}
+	n.evictor.Coordinates(n.w.now, own)
 }
 
 func (n *simNode) evict() {

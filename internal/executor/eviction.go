@@ -30,6 +30,7 @@ type evictor struct {
 	peers    map[ring.NodeID]evict.State // as their frames report; a zero State is omitted
 	anyShort bool                        // this node or a peer is out of memory
 	ordered  bool                        // this node has given itself a quota since its last deletions
+	rolesAt  int64                       // when the victims are next told which partitions this node coordinates
 	evicted  uint64                      // keys
 }
 
@@ -57,7 +58,14 @@ func (x *evictor) configure(now int64) {
 	limit, policy, _ := x.clients.MaxMemory()
 	x.budget.Configure(now, limit, policy.By != evict.Refuse, x.data())
 	x.victims.SetOrder(policy.By)
+	x.victims.SetScale(scales[policy.By])
 	x.trackUses(limit, policy)
+}
+
+// scales describes engine.Sampled.Idle for the orders that go by it.
+var scales = map[evict.Order]evict.Scale{
+	evict.LRU: {Mask: 1<<32 - 1, Per256: 1000},
+	evict.LFU: {Mask: 1<<24 - 1, Per256: 60_000},
 }
 
 // evict starts the deletions that the quotas ask for. It must run before the tick is stored.
@@ -80,6 +88,7 @@ func (x *evictor) start(now int64, d evict.Deletions) {
 // checkLimit compares the data with maxmemory at the end of each tick. It reports whether the node's state has changed,
 // which the peers must then be told.
 func (x *evictor) checkLimit(now int64) (changed bool) {
+	x.noteRoles(now)
 	x.budget.Observe(now, x.data())
 	x.divide(now)
 	was := x.state
@@ -93,6 +102,23 @@ func (x *evictor) checkLimit(now int64) (changed bool) {
 			"data", x.data(), "maxmemory", limit)
 	}
 	return true
+}
+
+const rolesEvery = 250 // ms
+
+// noteRoles tells the victims which partitions this node coordinates, if that is due.
+func (x *evictor) noteRoles(now int64) {
+	if x.uses == nil || now < x.rolesAt || x.member.Map() == nil {
+		return
+	}
+	x.rolesAt = now + rolesEvery
+	var own []ring.Partition
+	for _, r := range x.member.Replicas(x.store.Partitions()) {
+		if x.member.Coordinator(r.Shard) == x.self.ID {
+			own = append(own, r.Shard)
+		}
+	}
+	x.victims.Coordinates(now, own)
 }
 
 // divide sends quotas, if that is due. This node evicts in place of a coordinator that does not obey quotas, such as

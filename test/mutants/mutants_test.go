@@ -37,6 +37,16 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./internal/evict", "TestKeysInUseOutliveUnreadKeysOfOtherDatabases",
 	},
 	{
+		"a new coordinator judges keys by their last writes", "internal/evict/takeovers.go",
+		"if watched >= turnover {", "if true {",
+		"./internal/evict", "TestAHandoverEvictsNoKeysInUse",
+	},
+	{
+		"a new coordinator takes its keys for new", "internal/evict/takeovers.go",
+		"turnover/2+watched", "watched/2",
+		"./internal/evict", "TestAHandoverEvictsNoKeysInUse",
+	},
+	{
 		"a round does not wait for a missing survey", "internal/evict/rounds.go",
 		"complete = complete && !e.awaited", "_ = e.awaited",
 		"./internal/evict", "TestAFailoverDoesNotShiftEvictionToKeysInUse",
