@@ -256,6 +256,9 @@ func TestANodeThatFilledAloneIsEmptied(t *testing.T) {
 		})
 		x.wantFreed(before, 8<<20)
 		w.together(60*time.Second, x.nodes...)
+		if strong { // its replica was deleted, and votes again once it has been copied
+			w.awaitStrongLeader(x.db, 3, x.nodes...)
+		}
 		x.nodes[1].stop()
 		w.eventually(10*time.Second, "the node is part of a quorum", func() string {
 			if err := c.Set(context.Background(), "after", "v", 0).Err(); err != nil {
