@@ -247,6 +247,9 @@ func (m *Machine) finish(p *operation) {
 	if p.wrote() && r.Status != wire.OK && r.Status != wire.Uncertain && !scriptError {
 		r = uncertain(1, quorum(m.cfg.W, p.owners))
 	}
+	if g := p.group; g != nil && g.settled && g.current && !p.early {
+		m.reportGroup(p.op, g)
+	}
 	p.origin.known = p.origin.known || p.knownToFirst()
 	if !p.timer.hedged && p.hedgeable() {
 		m.hedger.observe(m.now - p.timer.begun)

@@ -135,7 +135,7 @@ func (m *Machine) coordinateRead(op *wire.Op, o origin) {
 		m.reroute(op, o, stepHandOver, preferred)
 	case m.Eval.runsAsGroup(op):
 		m.startGroup(op, o)
-	case preferred != m.cfg.Self && m.reportsUseTo(op) != 0:
+	case preferred != m.cfg.Self && m.reportsUseTo(op) != 0 && m.View.readsLocally(op):
 		m.startReportedRead(op, o, preferred)
 	default:
 		m.startRead(op, o)

@@ -10,11 +10,12 @@ import (
 )
 
 // The coordinator of a key decides whether it is evicted, so it must hear of every use. A quorum read asks it anyway.
-// An owner that answers a read by itself tells it with MsgUsed, in a frame that it sends anyway or a little later.
+// An owner that answers a read by itself, or a group after a barrier, which names no keys, tells it with MsgUsed. That
+// travels in a frame that is sent anyway, or a little later.
 
-// reportsUseTo returns the node that must be told of a read that this owner answers, or 0.
+// reportsUseTo returns the node that must be told of a read that does not ask it, or 0.
 func (m *Machine) reportsUseTo(op *wire.Op) ring.NodeID {
-	if m.Eval.runner.Uses == nil || runner.IsNoUse(op) || !m.View.readsLocally(op) || m.ring.Level() < ring.Level4 {
+	if m.Eval.runner.Uses == nil || runner.IsNoUse(op) || m.ring.Level() < ring.Level4 {
 		return 0
 	}
 	if to, _ := m.View.Preferred(op.Partition); to != m.cfg.Self {

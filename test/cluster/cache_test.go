@@ -121,7 +121,10 @@ func TestAReadThatAnyOwnerAnswersCountsAsAUse(t *testing.T) {
 	}
 	for _, c := range []struct {
 		policy, how string
-	}{{"allkeys-lru", "READONLY"}, {"allkeys-lfu", "R=1"}, {"allkeys-lru", "script"}} {
+	}{
+		{"allkeys-lru", "READONLY"}, {"allkeys-lfu", "R=1"}, {"allkeys-lru", "script"},
+		{"allkeys-lru", "quorum script"}, {"allkeys-lfu", "quorum script"},
+	} {
 		t.Run(c.policy+" "+c.how, func(t *testing.T) {
 			inBubble(t, func(t *testing.T, w *world) {
 				n1, n2, _ := w.three(cacheWith(c.policy))
@@ -130,8 +133,11 @@ func TestAReadThatAnyOwnerAnswersCountsAsAUse(t *testing.T) {
 					reader = n2.client()
 					do(t, reader, "CONFIG", "SET", "r", 1)
 				}
+				if c.how == "quorum script" {
+					reader = n2.client()
+				}
 				load := newCacheLoad(t, n1.client(), reader)
-				if c.how == "script" {
+				if strings.HasSuffix(c.how, "script") {
 					load.read = func(c redis.Pipeliner, key string) *redis.Cmd {
 						return c.EvalRO(background, "return redis.call('get', KEYS[1])", []string{key})
 					}

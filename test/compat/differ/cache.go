@@ -85,6 +85,7 @@ func (t *trial) addPages(n *node) error {
 	if err == nil {
 		_, err = n.ask(t.database, append([]string{"touch", "none"}, texts(keys)...)...)
 	}
+	t.pause(300 * time.Millisecond) // the coordinator may hear of the uses after the reply
 	return err
 }
 
