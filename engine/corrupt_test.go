@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"path"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -65,14 +64,14 @@ func TestFlippedBitsAreNeverData(t *testing.T) {
 	clean := filled(t)
 	rng := rand.New(rand.NewPCG(3, 3))
 	found, refused := 0, 0
-	for range repeats(60, 10) {
+	for round := range repeats(60, 10) {
 		fs := clean.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rng})
-		names, err := fs.List("data/rows")
-		must(t, err)
+		names := largeTablesIn(t, fs)
+		if round%3 == 0 {
+			names = tablesIn(t, fs)
+		}
 		for _, name := range names {
-			if path.Ext(name) == ".sst" {
-				flip(t, fs, "data/rows/"+name, rng)
-			}
+			flip(t, fs, name, rng)
 		}
 		s, err := Open(testOptions(fs, 2, EverySec))
 		if err != nil {

@@ -58,6 +58,15 @@ func tablesIn(t *testing.T, fs vfs.FS) (paths []string) {
 	return paths
 }
 
+// largeTablesIn omits the table of the clocks, without which the store does not open.
+func largeTablesIn(t *testing.T, fs vfs.FS) []string {
+	return slices.DeleteFunc(tablesIn(t, fs), func(name string) bool {
+		info, err := fs.Stat(name)
+		must(t, err)
+		return info.Size() <= 8<<10
+	})
+}
+
 // liveTables stops compactions until the store's next tick, and returns its tables.
 func liveTables(t *testing.T, s *Store) []pebble.SSTableInfo {
 	s.sorted.SetTight(false, true)
@@ -198,12 +207,10 @@ func TestRowsInMemoryReplaceCorruptBlocks(t *testing.T) {
 // holed opens a store with a corrupt block among the rows of partition 0. Until RaiseFormat, the block stays.
 func holed(t *testing.T) *Store {
 	fs := filled(t)
-	for _, name := range tablesIn(t, fs) {
+	for _, name := range largeTablesIn(t, fs) {
 		info, err := fs.Stat(name)
 		must(t, err)
-		if info.Size() > 8<<10 { // not the table of the clocks
-			flipBit(t, fs, name, info.Size()/2, rand.New(rand.NewPCG(1, 1)))
-		}
+		flipBit(t, fs, name, info.Size()/2, rand.New(rand.NewPCG(1, 1)))
 	}
 	return mustOpen(t, testOptions(fs, 2, EverySec))
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"path"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -58,12 +57,8 @@ func TestCorruptBlocksAreReported(t *testing.T) {
 	salvaged := 0
 	for range 20 {
 		fs := clean.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rng})
-		names, err := fs.List("data/rows")
-		must(t, err)
-		for _, name := range names {
-			if path.Ext(name) == ".sst" {
-				flip(t, fs, "data/rows/"+name, rng)
-			}
+		for _, name := range largeTablesIn(t, fs) {
+			flip(t, fs, name, rng)
 		}
 		s, err := Open(testOptions(fs, 2, EverySec))
 		if err != nil {
