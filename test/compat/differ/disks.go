@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"time"
 
 	"shoal/test/smalldisk"
 )
@@ -189,7 +190,11 @@ func corruptFile(t *trial, victim *node, r *rand.Rand) (*change, error) {
 			if _, err := victim.ask(0, "cluster", "repair"); err != nil {
 				return err
 			}
-			return poll(t.ctx, t.patience/4, t.cluster.converged)
+			if err := poll(t.ctx, t.patience/4, t.cluster.converged); err != nil {
+				return err
+			}
+			t.pause(holesLoggedWithin)
+			return poll(t.ctx, t.patience/4, victim.hasNoHoles)
 		})
 		if err != nil {
 			return err
@@ -206,6 +211,22 @@ func corruptFile(t *trial, victim *node, r *rand.Rand) (*change, error) {
 		}
 		return t.eventually("the ring settles", t.cluster.settled)
 	}}, victim.launch()
+}
+
+const holesLoggedWithin = 1500 * time.Millisecond
+
+// hasNoHoles fails while the node's log says that it is restoring the keys of a corrupt block. Its digests agree before
+// that ends, but it takes no key of the block for absent until it has heard from every other owner.
+func (n *node) hasNoHoles() error {
+	log, err := os.ReadFile(n.Log)
+	if err != nil {
+		return err
+	}
+	last := func(text string) int { return bytes.LastIndex(log, []byte(text)) }
+	if last("has made keys unreadable") > max(last("no keys are unreadable"), last("opening the data directory")) {
+		return fmt.Errorf("%s is still restoring the keys of a corrupt block", n.Name)
+	}
+	return nil
 }
 
 // flipBit flips one bit of a table that holds keys of this seed: next to one of them, or anywhere.
