@@ -13,6 +13,7 @@ const (
 	near     = "near"     // numbers that time has gone by for
 	distant  = "distant"  // the same, if a fault may have delayed one of the servers
 	aged     = "aged"     // descriptions of consumers, with times that have gone by
+	placed   = "placed"   // descriptions of streams and groups: only the names and the last IDs
 	size     = "size"     // chosen at random: the type and the number of items
 	cursor   = "cursor"   // [cursor, items in any order], of a scan that takes one call
 	cursors  = "cursors"  // the same of pairs

@@ -24,6 +24,9 @@ func lag(compare string, n int) int {
 // age matches a consumer's idle or inactive time, unless that is -1.
 var age = regexp.MustCompile(`("idle"|"inactive")\W+?:\d+`)
 
+// position matches the fields of XINFO STREAM and XINFO GROUPS that decide the replies of other commands.
+var position = regexp.MustCompile(`"(name|last-generated-id|last-delivered-id)" \$"[^"]*"`)
+
 // same compares what both servers answered to a call.
 func same(compare string, theirs, ours resptest.Reply) bool {
 	switch compare {
@@ -43,6 +46,8 @@ func same(compare string, theirs, ours resptest.Reply) bool {
 		}
 	case aged:
 		return age.ReplaceAllString(theirs.String(), "$1") == age.ReplaceAllString(ours.String(), "$1")
+	case placed:
+		return slices.Equal(position.FindAllString(theirs.String(), -1), position.FindAllString(ours.String(), -1))
 	case near, distant:
 		if len(theirs.Items) > 0 {
 			return slices.EqualFunc(theirs.Items, ours.Items, func(a, b resptest.Reply) bool {

@@ -22,7 +22,8 @@ type observation struct {
 	reply resptest.Reply
 }
 
-// describe returns the commands that read all of a key of a type.
+// describe returns the commands that read all of a key of a type. Whatever a later reply can depend on must be among
+// it, or resolve cannot tell whether a write with an unknown outcome was applied.
 func describe(key, keyType string) []call {
 	calls := []call{{args: []string{"type", key}}, {args: []string{"pexpiretime", key}, compare: distant}}
 	switch keyType {
@@ -42,8 +43,14 @@ func describe(key, keyType string) []call {
 	case "list":
 		return append(calls, call{args: []string{"lrange", key, "0", "-1"}})
 	}
-	return append(calls, call{args: []string{"xrange", key, "-", "+"}},
-		call{args: []string{"xpending", key, "g1"}}, call{args: []string{"xpending", key, "g2"}})
+	calls = append(calls, call{args: []string{"xrange", key, "-", "+"}},
+		call{args: []string{"xinfo", "stream", key}, compare: placed},
+		call{args: []string{"xinfo", "groups", key}, compare: placed})
+	for _, group := range []string{"g1", "g2"} {
+		calls = append(calls, call{args: []string{"xpending", key, group}},
+			call{args: []string{"xinfo", "consumers", key, group}, compare: aged})
+	}
+	return calls
 }
 
 // readContents reads the selected database. It fails if SCAN and KEYS disagree, or on any cluster error.

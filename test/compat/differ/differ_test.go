@@ -48,6 +48,8 @@ func TestRepliesAreCompared(t *testing.T) {
 		{near, ":-1\r\n", ":-2\r\n", false},
 		{size, "*1\r\n:1\r\n", "*1\r\n:2\r\n", true},
 		{size, "*1\r\n:1\r\n", "*0\r\n", false},
+		{placed, "*3\r\n$4\r\nname\r\n$1\r\na\r\n:1\r\n", "*3\r\n$4\r\nname\r\n$1\r\na\r\n:2\r\n", true},
+		{placed, "*3\r\n$4\r\nname\r\n$1\r\na\r\n:1\r\n", "*3\r\n$4\r\nname\r\n$1\r\nb\r\n:1\r\n", false},
 	} {
 		if got := same(x.compare, replyOf(t, x.theirs), replyOf(t, x.ours)); got != x.same {
 			t.Errorf("%q and %q, %s: %v", x.theirs, x.ours, x.compare, got)
