@@ -75,7 +75,7 @@ func (m *Syncer) onSynced(now int64, from ring.NodeID, msg *wire.Message) {
 		return
 	}
 	if msg.Has(wire.FlagRefused) {
-		if e.retired && (rep.Learner == causal.NoLearner || m.ring.PriorOf(msg.Partition, m.cfg.Self) != e.peer) {
+		if e.retired && (rep.Learner == causal.NoLearner || !m.dependsOn(msg.Partition, e.peer)) {
 			// An owner never takes a full sync from a retired replica, which pushes its rows instead: see
 			// handoff.Leaver.
 			e.due = now + m.cfg.Every

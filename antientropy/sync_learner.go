@@ -172,6 +172,20 @@ func (m *Syncer) allDrained(p ring.Partition) bool {
 	})
 }
 
+// dependsOn reports whether a learner needs the rows of a retired replica for its promotion: those of its predecessor,
+// or those of another former owner once the owners have nothing more to give.
+//
+// Invariant: a learner waits only for replicas that it can merge. A retired one offers its rows only to owners that
+// serve, so it would wait for the learner in turn.
+func (m *Syncer) dependsOn(p ring.Partition, retired ring.NodeID) bool {
+	prior := m.ring.PriorOf(p, m.cfg.Self)
+	if retired == prior {
+		return true
+	}
+	hasMore := func(e peerSync) bool { return (!e.retired || e.peer == prior) && !e.drained && !m.ring.Lost(e.peer) }
+	return m.ring.WasOwner(p, retired) && !slices.Contains(m.ready, p) && !slices.ContainsFunc(m.syncs[p], hasMore)
+}
+
 // NearlyCaughtUp reports whether a learner has nearly caught up: on the current connections, its last sync completed
 // with the first answer, either from the owner that it replaces or from enough other owners, or from all that are
 // not lost. It reports false while another owner is still syncing or awaiting promotion.

@@ -469,9 +469,14 @@ func (m *FullSyncer) sole(p ring.Partition) bool {
 
 // sources returns the nodes to copy a replica from, normally the owners. A sole owner has only the retired replicas,
 // which wait for it to serve. Any of them may be the newest, so all are merged.
-func (m *FullSyncer) sources(p ring.Partition) (list []ring.NodeID) {
+func (m *FullSyncer) sources(f *fullSync) (list []ring.NodeID) {
+	p := f.partition
 	if !m.sole(p) {
-		return slices.Clone(m.ring.OwnersOf(p))
+		list = slices.Clone(m.ring.OwnersOf(p))
+		if m.behindFormerOwner(f) {
+			list = append(list, f.wanted)
+		}
+		return list
 	}
 	for _, x := range m.ring.Members {
 		if m.ring.WasOwner(p, x.ID) || m.syncer.PeerHasRetired(x.ID, p) {
@@ -481,10 +486,16 @@ func (m *FullSyncer) sources(p ring.Partition) (list []ring.NodeID) {
 	return list
 }
 
+// behindFormerOwner reports whether a learner has fallen behind a former owner, which it must sync from.
+func (m *FullSyncer) behindFormerOwner(f *fullSync) bool {
+	return f.wanted != 0 && m.ring.WasOwner(f.partition, f.wanted) &&
+		m.store.Replica(f.partition).Learner != causal.NoLearner
+}
+
 // choose picks a source. In order of preference: the peer that this replica fell behind, one that may be in sync, any
 // that is not merged yet, and one that is merged but may have become in sync since.
 func (m *FullSyncer) choose(f *fullSync) bool {
-	owners := m.sources(f.partition)
+	owners := m.sources(f)
 	if prior := m.ring.PriorOf(f.partition, m.cfg.Self); prior != 0 && prior != m.cfg.Self {
 		owners = append(owners, prior)
 	}
@@ -545,7 +556,7 @@ func (m *FullSyncer) finish(now int64, f *fullSync, watermark causal.Vector, flu
 
 // remainingSources counts the sources that are neither merged nor lost.
 func (m *FullSyncer) remainingSources(f *fullSync) (n int) {
-	for _, id := range m.sources(f.partition) {
+	for _, id := range m.sources(f) {
 		if id != m.cfg.Self && !slices.Contains(f.merged, id) && !m.ring.Lost(id) {
 			n++
 		}

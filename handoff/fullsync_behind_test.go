@@ -1,10 +1,12 @@
 package handoff
 
 import (
+	"slices"
 	"testing"
 
 	"shoal/internal/causal"
 	"shoal/internal/wire"
+	"shoal/ring"
 )
 
 // A replica in a full sync does not sync incrementally, is not in sync, and does not tell others that they are behind.
@@ -110,5 +112,40 @@ func TestATrimmedDotOfOnesOwnIsNoObstacle(t *testing.T) {
 	x.equal()
 	if x.stores[2].rows["k"].Find(last) == nil {
 		t.Fatal("the value did not come")
+	}
+}
+
+// A new owner is promoted once it has synced from every current and former owner that is not lost. If a former owner's
+// log no longer reaches back, only a full sync can do that, whether or not the new owner has taken its position.
+func TestALearnerTakesAFullSyncFromTheLastFormerOwner(t *testing.T) {
+	const learner, former, lost = 0, 1, 2
+	for _, succeeds := range []bool{false, true} {
+		x := newSyncWorld(t, 3, nil)
+		x.part(lost, learner, true)
+		x.part(lost, former, true)
+		dot := x.stores[former].write("k")
+		x.stores[former].trim()
+		x.stores[former].SetLearner(causal.LearnerRetired)
+		x.stores[learner].SetLearner(causal.LearnerReady)
+
+		m := *x.ring
+		m.Epoch++
+		m.Members = slices.Clone(m.Members)
+		at := slices.IndexFunc(m.Members, func(y ring.Member) bool { return y.ID == x.ids[lost] })
+		m.Members[at].State = ring.Lost
+		m.Owners = [][]ring.NodeID{{x.ids[lost], x.ids[learner]}}
+		m.Prior, m.Left = [][]ring.NodeID{{0, x.ids[learner]}}, [][]ring.NodeID{{x.ids[former]}}
+		if succeeds {
+			m.Prior, m.Left = [][]ring.NodeID{{0, x.ids[former]}}, nil
+		}
+		x.ring = &m
+		x.install(former, false)
+		x.install(learner, false)
+		x.pass(4000)
+
+		s := x.stores[learner]
+		if s.replica.Learner != causal.NoLearner || s.rows["k"].Find(dot) == nil {
+			t.Errorf("as the successor: %v; learner state %d, row %v", succeeds, s.replica.Learner, s.rows["k"])
+		}
 	}
 }

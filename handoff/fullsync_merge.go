@@ -50,7 +50,7 @@ func (m *FullSyncer) onRange(now int64, from ring.NodeID, msg *wire.Message) {
 	case m.store.Full():
 		f.drop(now)
 		return
-	case msg.Has(wire.FlagNoReplica) && m.sole(f.partition):
+	case msg.Has(wire.FlagNoReplica) && (m.sole(f.partition) || from == f.wanted && m.behindFormerOwner(f)):
 		f.refused = append(f.refused, from)
 		if !slices.Contains(f.merged, from) {
 			f.merged = append(f.merged, from)
