@@ -12,6 +12,7 @@ type handover struct {
 	asked     bool   // Raft is transferring the leadership
 	endsAt    int64
 	nextAt    int64 // no attempt begins earlier
+	yieldAt   int64 // nor one that only restores the order of the owners
 
 	wantedUntil int64       // a peer has asked for a new term: see msgNewTerm
 	relay       ring.NodeID // that has passed its request on; 0: none
@@ -41,19 +42,21 @@ func (s *steward) beginHandover(nodes []ring.NodeID) bool {
 
 // yieldToEarlierOwner begins a handover if both nodes have been there for a while. A leader that is no owner yields to
 // any, at once.
+//
+// Invariant: a failed attempt delays by long only its own repetition. Requests wait for the other handovers.
 func (s *steward) yieldToEarlierOwner() bool {
 	owners := s.owners(s.disk.db)
 	rank := slices.Index(owners, s.cfg.Self)
 	if rank < 0 {
 		return s.beginHandover(owners)
 	}
-	if s.now < s.since+preferAfter {
+	if s.now < s.since+preferAfter || s.now < s.handover.yieldAt {
 		return false
 	}
 	for i, owner := range owners[:rank] {
 		at, connected := s.findPeer(owner)
 		if connected && s.now >= s.peers[at].since+preferAfter && s.beginHandover(owners[i:i+1]) {
-			s.handover.nextAt += preferAfter
+			s.handover.yieldAt = s.handover.nextAt + preferAfter
 			return true
 		}
 	}

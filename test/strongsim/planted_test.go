@@ -87,6 +87,10 @@ var plantedBugs = []struct {
 	{"ask for no new term when a link fails", []edit{
 		{"forwarded.go", "r.now >= r.askAt[db]", "!BUG && RIGHT"},
 	}},
+	{"refuse every handover after a failed yield", []edit{
+		{"handover.go", "s.handover.yieldAt = s.handover.nextAt + preferAfter",
+			"RIGHT; if BUG { s.handover.nextAt += preferAfter }"},
+	}},
 	{"give up on a blocking pop at its deadline", []edit{
 		{"router.go", "command.Wait != nil", "!BUG && RIGHT"},
 	}},

@@ -25,13 +25,17 @@ var singleFaults = []fault{
 	{name: "full disks", inject: (*world).fillDisksAlone},
 	{name: "skewed clock", inject: (*world).skewOneClock},
 	{name: "graceful restart", inject: (*world).restartAfterHandover},
+	cutBeforeYield,
 }
+
+var cutBeforeYield = fault{name: "cut link to a returned owner", inject: (*world).cutLinkBeforeYield}
 
 // Times in ms.
 const (
 	stallNoticedAfter = 1000 // of a running fsync
 	handoverTime      = 2500 // for which an unfit node may keep a database that another node can lead
 	catchUpTime       = 3000 // after a stall
+	yieldAfter        = 5000 // of a leadership, an earlier owner takes over
 )
 
 // checkHandover requires that a node which has just become unfit soon leads no database.
@@ -65,6 +69,26 @@ func (w *world) restartAfterHandover(n *node) {
 	require(w.runUntil(handoverTime, 10, done), "node %d does not finish its handover", n.id)
 	w.crash(n, false)
 	w.settle()
+}
+
+// cutLinkBeforeYield has the leader hand over for a moment, and cuts it off from its successor just before that returns
+// the database. So the handover fails, while the former leader's requests need another.
+func (w *world) cutLinkBeforeYield(*node) {
+	w.settle()
+	db := w.databases[0]
+	first, _ := w.leader(db)
+	w.setClock(first, 2*causal.SkewBound)
+	handedOver := func() bool {
+		leader, _ := w.leader(db)
+		return leader != nil && leader != first
+	}
+	require(w.runUntil(handoverTime, 5, handedOver), "node %d leads with a skewed clock", first.id)
+	w.setClock(first, 0)
+	w.runFor(yieldAfter - w.random.ms(100, 300))
+	if second, _ := w.leader(db); second != nil && second != first {
+		w.hurry(60)
+		w.cut(w.linkOf(first, second), w.lasting(2500), 0, 1)
+	}
 }
 
 // stallOneDisk stalls a disk for longer than any deadline, and checks that its node hands over.

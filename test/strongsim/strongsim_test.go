@@ -86,6 +86,24 @@ func TestSeeds(t *testing.T) {
 	}
 }
 
+// runSingleFault runs some seeds in which three nodes meet only one kind of fault.
+func runSingleFault(t *testing.T, f fault, seeds uint64) {
+	draw := func(r random) config {
+		c := drawConfig(r)
+		c.useSingleFaults([]fault{f}, 2)
+		return c
+	}
+	for seed := *fromFlag; seed < *fromFlag+seeds; seed++ {
+		if r := runWith(seed, nil, draw); r.err != nil {
+			t.Errorf("seed %d: %v", seed, r.err)
+		}
+	}
+}
+
+func TestAFailedYieldDelaysNoOtherHandover(t *testing.T) {
+	runSingleFault(t, cutBeforeYield, *seedsFlag/15)
+}
+
 func TestASeedReplaysExactly(t *testing.T) {
 	for seed := *fromFlag; seed < *fromFlag+*seedsFlag/10; seed++ {
 		if a, b := run(seed, nil), run(seed, nil); a.digest != b.digest || !maps.Equal(a.coverage, b.coverage) {

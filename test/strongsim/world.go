@@ -63,14 +63,7 @@ func drawConfig(r random) config {
 		return c
 	}
 	if r.percent(10) {
-		c.replicas, c.nodes, c.limits.Log, c.timeout, c.families[0] = 3, 3, 1<<20, 2000, listFamily
-		c.limits.CatchUpLog = c.limits.Log // a snapshot would hide outcomes
-		if c.limits.Entry == 300 {
-			// An append above Chunk takes a round trip of its own. With so few entries in each, the speed of catching
-			// up would be close to that of the clients.
-			c.limits.Chunk = 4000
-		}
-		c.oneAtATime, c.faults, c.faultCount = true, singleFaults, r.between(2, 5)
+		c.useSingleFaults(singleFaults, r.between(2, 5))
 		return c
 	}
 	c.lossPerMille, c.overtaking, c.clockJitter = pick(r, 0, 0, 5, 40), pick(r, 0, 10, 40), r.percent(30)
@@ -82,6 +75,19 @@ func drawConfig(r random) config {
 		}
 	}
 	return c
+}
+
+// useSingleFaults makes the cluster three nodes, which meet one fault at a time.
+func (c *config) useSingleFaults(faults []fault, count int) {
+	c.replicas, c.nodes, c.limits.Log, c.timeout, c.families[0] = 3, 3, 1<<20, 2000, listFamily
+	c.limits.CatchUpLog = c.limits.Log // a snapshot would hide outcomes
+	if c.limits.Entry == 300 {
+		// An append above Chunk takes a round trip of its own. With so few entries in each, the speed of catching
+		// up would be close to that of the clients.
+		c.limits.Chunk = 4000
+	}
+	c.lossPerMille, c.overtaking, c.clockJitter = 0, 0, false
+	c.oneAtATime, c.faults, c.faultCount = true, faults, count
 }
 
 // drawMerging draws the settings of the merging partitions. A cluster whose database 0 is strong has no merging one.
@@ -148,10 +154,13 @@ type result struct {
 }
 
 // run simulates the world of a seed. trace may be nil.
-func run(seed uint64, trace io.Writer) (r result) {
+func run(seed uint64, trace io.Writer) result { return runWith(seed, trace, drawConfig) }
+
+// runWith is run with another choice of the settings.
+func runWith(seed uint64, trace io.Writer, draw func(random) config) (r result) {
 	w := &world{random: newRandom(seed), trace: trace, now: startTime}
 	w.links, w.coverage = map[[2]*node]*link{}, coverage{}
-	w.config, w.interpreter = drawConfig(w.random), interpreters.Get().(*interpreter)
+	w.config, w.interpreter = draw(w.random), interpreters.Get().(*interpreter)
 	defer func() {
 		switch cause := recover().(type) {
 		case nil:
