@@ -10,9 +10,10 @@ import (
 type handover struct {
 	successor uint64 // 0: there is no attempt
 	asked     bool   // Raft is transferring the leadership
+	yielding  bool   // the attempt only restores the order of the owners
 	endsAt    int64
 	nextAt    int64 // no attempt begins earlier
-	yieldAt   int64 // nor one that only restores the order of the owners
+	yieldAt   int64 // nor does one that yields
 
 	wantedUntil int64       // a peer has asked for a new term: see msgNewTerm
 	relay       ring.NodeID // that has passed its request on; 0: none
@@ -43,7 +44,7 @@ func (s *steward) beginHandover(nodes []ring.NodeID) bool {
 // yieldToEarlierOwner begins a handover if both nodes have been there for a while. A leader that is no owner yields to
 // any, at once.
 //
-// Invariant: a failed attempt delays by long only its own repetition. Requests wait for the other handovers.
+// Invariant: a failed attempt delays only its own repetition. Requests wait for the other handovers.
 func (s *steward) yieldToEarlierOwner() bool {
 	owners := s.owners(s.disk.db)
 	rank := slices.Index(owners, s.cfg.Self)
@@ -56,7 +57,8 @@ func (s *steward) yieldToEarlierOwner() bool {
 	for i, owner := range owners[:rank] {
 		at, connected := s.findPeer(owner)
 		if connected && s.now >= s.peers[at].since+preferAfter && s.beginHandover(owners[i:i+1]) {
-			s.handover.yieldAt = s.handover.nextAt + preferAfter
+			h := &s.handover
+			h.yielding, h.yieldAt, h.nextAt = true, h.nextAt+preferAfter, 0
 			return true
 		}
 	}
@@ -89,8 +91,16 @@ func (s *steward) handOver() {
 	}
 }
 
+// endLateHandover gives up an attempt whose time has passed. One that is needed lasts as long as Raft keeps trying.
 func (s *steward) endLateHandover() {
-	if h := &s.handover; s.now >= h.endsAt && s.node.BasicStatus().LeadTransferee == 0 {
-		h.successor, h.asked = 0, false
+	h := &s.handover
+	if !s.handingOver() || s.now < h.endsAt {
+		return
+	}
+	if h.yielding {
+		s.node.TransferLeader(s.links.self) // this cancels a transfer
+	}
+	if s.node.BasicStatus().LeadTransferee == 0 {
+		h.successor, h.asked, h.yielding = 0, false, false
 	}
 }

@@ -121,8 +121,8 @@ func (s *steward) settled() bool {
 
 // tick takes the next step. busy says that a long script is running.
 func (s *steward) tick(fit, busy bool) {
+	s.endLateHandover()
 	if s.handingOver() {
-		s.endLateHandover()
 		return
 	}
 	state := &s.disk.state

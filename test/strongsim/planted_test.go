@@ -88,8 +88,7 @@ var plantedBugs = []struct {
 		{"forwarded.go", "r.now >= r.askAt[db]", "!BUG && RIGHT"},
 	}},
 	{"refuse every handover after a failed yield", []edit{
-		{"handover.go", "s.handover.yieldAt = s.handover.nextAt + preferAfter",
-			"RIGHT; if BUG { s.handover.nextAt += preferAfter }"},
+		{"handover.go", "true, h.nextAt+preferAfter, 0", "RIGHT; if BUG { h.nextAt = h.yieldAt }"},
 	}},
 	{"give up on a blocking pop at its deadline", []edit{
 		{"router.go", "command.Wait != nil", "!BUG && RIGHT"},
