@@ -35,6 +35,7 @@ type Executor struct {
 	ticks     tickState
 	timers    timers
 	postponed postponed
+	alarm     alarm
 	demand    demand
 
 	scans   scans

@@ -20,6 +20,9 @@ func (x *Executor) endCycle() (rest time.Duration) {
 		x.ticks.open = true
 		x.postponed.release(&x.member.Frames, x.opts.Postpone)
 	}
+	if x.alarm.at != 0 && x.clock.Now() >= x.alarm.at {
+		x.alarm.at, x.ticks.open = 0, true
+	}
 	if x.ticks.open {
 		x.guard(x.endTick)
 		x.ticks.group.joins = 0
@@ -45,6 +48,11 @@ func (x *Executor) loopTimeout() time.Duration {
 	by := x.timersDue()
 	if x.postponed.waiting && (by.IsZero() || x.postponed.until.Before(by)) {
 		by = x.postponed.until
+	}
+	if x.alarm.at != 0 {
+		if at := time.Now().Add(x.alarm.left(x.clock.Now())); by.IsZero() || at.Before(by) {
+			by = at
+		}
 	}
 	switch {
 	case x.ticks.open || len(x.batches.ended) > 0:

@@ -121,6 +121,7 @@ func (x *Executor) commit() {
 	x.evictor.evict(now)
 	x.configureMember(now)
 	x.member.Flush(now)
+	x.setAlarm(now)
 	if err := x.store.EndTick(); err != nil {
 		if !errors.Is(err, engine.ErrFull) {
 			x.opts.DiskFailed(err)

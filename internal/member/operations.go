@@ -149,6 +149,14 @@ func (m *Member) Writer() int64 {
 	return m.Strong.Writer()
 }
 
+// WakeAt returns when the driver must run a tick, even if nothing else happens; 0: it need not. Flush sets it.
+func (m *Member) WakeAt() int64 {
+	if m.Strong == nil {
+		return 0
+	}
+	return m.Strong.WakeAt()
+}
+
 // BeginSync reports whether the driver must now start an fsync of the store, and call Synced when that has ended.
 func (m *Member) BeginSync() bool { return m.Strong != nil && m.Strong.BeginSync() }
 

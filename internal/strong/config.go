@@ -63,6 +63,7 @@ func (h Health) fit() bool { return h == Health{} }
 // Stats counts events since the Machine was created.
 type Stats struct {
 	Proposed, Applied                uint64 // log entries
+	Deferred                         uint64 // entries that a follower was sent late, because no majority needed it
 	Elections                        uint64 // that this node has won
 	Forwarded, Relayed               uint64 // requests
 	Refused, Uncertain               uint64 // operations of this node's clients that ended so

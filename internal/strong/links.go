@@ -18,6 +18,7 @@ type links struct {
 	contacts   []contact     // the replicas that were heard on the current connections; one for each node
 	notices    []*pb.Message // postponed: see postpone
 	pacers     []pacer
+	lanes      []*lane // of a leader
 }
 
 type contact struct {
@@ -35,6 +36,7 @@ func (l *links) heard(id uint64, node ring.NodeID) {
 }
 
 func (l *links) down(node ring.NodeID) {
+	l.lanes = slices.DeleteFunc(l.lanes, func(x *lane) bool { return l.nodeOf(x.to) == node })
 	l.pacers = slices.DeleteFunc(l.pacers, func(p pacer) bool { return l.nodeOf(p.to) == node })
 	l.contacts = slices.DeleteFunc(l.contacts, func(c contact) bool { return c.node == node })
 }
@@ -75,12 +77,31 @@ func marshal(b []byte, m proto.Message) []byte {
 }
 
 func (l *links) transmit(m *pb.Message) {
-	size := entryBytes(m.Entries)
-	if m.GetType() == pb.MsgApp {
+	switch size := entryBytes(m.Entries); m.GetType() {
+	case pb.MsgApp:
 		l.dropNotice(m.GetTo())
-		if !l.pace(m, size) {
-			return
+		if !l.withhold(m, size) {
+			l.sendAppend(m, size)
 		}
+	case pb.MsgHeartbeat:
+		if !l.withhold(m, size) {
+			l.emit(m, size)
+		}
+	default:
+		l.emit(m, size)
+	}
+}
+
+// sendAppend sends an append whose entries have the given size, as soon as it cannot overtake another.
+func (l *links) sendAppend(m *pb.Message, size int) {
+	if l.pace(m, size) {
+		l.emit(m, size)
+	}
+}
+
+func (l *links) emit(m *pb.Message, size int) {
+	if x := l.findLane(m.GetTo()); x != nil {
+		x.sent(l.now, m)
 	}
 	l.send(l.nodeOf(m.GetTo()), marshal(newMessage(msgRaft, l.disk.db, l.generation, size+entryOverhead), m))
 }
@@ -100,6 +121,21 @@ func (l *links) dropNotice(to uint64) {
 func (l *links) tick() {
 	l.endPacing(func(p *pacer) bool { return l.now >= p.until })
 	l.sendNotices(func(ring.NodeID) bool { return true })
+	for _, x := range l.lanes {
+		l.release(x)
+	}
+}
+
+// waiting reports whether the next tick has messages to send.
+func (l *links) waiting() bool {
+	return len(l.notices) > 0 || slices.ContainsFunc(l.lanes, (*lane).waiting)
+}
+
+// timeAnswer notes a message of the current term from another replica, or from this one's disk.
+func (l *links) timeAnswer(m *pb.Message) {
+	if x := l.findLane(m.GetFrom()); x != nil {
+		x.answered(l.now, m)
+	}
 }
 
 // sendNotices sends the postponed appends for some nodes.

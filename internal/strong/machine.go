@@ -123,6 +123,11 @@ func (m *Machine) Exec(now int64, token uint64, ops []wire.Op) {
 // Flush does the work that the tick has made possible. The driver calls it before it stores the tick and sends Outs.
 func (m *Machine) Flush(now int64) {
 	e := m.env
+	for db, at := range &e.wakeAt {
+		if at != 0 && now >= at {
+			e.touch(db)
+		}
+	}
 	for e.now = now; e.touched != 0 && e.ring != nil; {
 		touched := e.touched
 		e.touched = 0
@@ -143,6 +148,7 @@ func (m *Machine) Flush(now int64) {
 
 func (m *Machine) flush(db int) {
 	g := m.groups[db]
+	m.env.wakeAt[db] = 0
 	if g != nil && g.replica != nil {
 		g.replica.advance()
 		if g.replica.failure != nil {
@@ -161,6 +167,7 @@ func (m *Machine) flush(db int) {
 		m.env.touch(db)
 	}
 	r.links.sendNotices(func(to ring.NodeID) bool { return m.env.caches(to, db) })
+	m.env.wakeAt[db] = r.economize()
 }
 
 // publish updates this node's advert of a database, and its route to the leader.
@@ -226,7 +233,7 @@ func (m *Machine) step(from *peer, k kind, db int, generation uint64, body *binr
 			m.env.touched |= m.active
 		}
 	case msgRequest:
-		m.router.onRequest(from.id, db, generation, body)
+		m.router.onRequest(from, db, generation, body)
 	case msgResults:
 		m.router.onResults(from.id, body)
 	case msgApplied:

@@ -71,7 +71,8 @@ func (s *steward) catchingUp() uint64 {
 // inSync returns the replicas that respond and have caught up.
 func (s *steward) inSync() (ids []uint64) {
 	s.node.WithProgress(func(id uint64, _ raft.ProgressType, p tracker.Progress) {
-		if p.State == tracker.StateReplicate && p.Match+caughtUpWithin >= s.disk.state.index && s.links.responds(id) {
+		caughtUp := p.Match+s.links.heldBack(id)+caughtUpWithin >= s.disk.state.index
+		if p.State == tracker.StateReplicate && caughtUp && s.links.responds(id) {
 			ids = append(ids, id)
 		}
 	})

@@ -33,6 +33,8 @@ type peer struct {
 	id      ring.NodeID
 	since   int64
 	adverts [ring.Databases]advert
+
+	blockingUntil [ring.Databases]int64 // its clients count as blocked on the database
 }
 
 // advert is what a node tells all others about a database, so that they find its leader and the leader finds replicas.

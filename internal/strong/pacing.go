@@ -57,7 +57,7 @@ func (l *links) endPacing(which func(*pacer) bool) {
 		return true
 	})
 	for _, m := range behind {
-		l.transmit(m)
+		l.sendAppend(m, entryBytes(m.Entries))
 	}
 }
 

@@ -18,7 +18,7 @@ type pacedLinks struct {
 }
 
 func newPacedLinks(t *testing.T) pacedLinks {
-	e := &env{cfg: Config{Limits: DefaultLimits}, peers: []*peer{{id: 2}, {id: 3}}}
+	e := &env{cfg: Config{Limits: DefaultLimits}, stats: &Stats{}, peers: []*peer{{id: 2}, {id: 3}}}
 	l := &links{env: e, disk: &disk{env: e}, self: 1}
 	l.heard(2, 2)
 	l.heard(3, 3)

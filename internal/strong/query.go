@@ -50,7 +50,7 @@ func (m *Machine) Busy() bool {
 		}
 		r := g.live()
 		return m.router.routes[g.disk.db].leader == 0 || r != nil &&
-			(len(r.links.notices) > 0 || r.lead != nil && (r.lead.sweeping || !r.disk.state.confirmed))
+			(r.links.waiting() || r.lead != nil && (r.lead.sweeping || !r.disk.state.confirmed))
 	})
 }
 

@@ -78,6 +78,7 @@ func (r *replica) observe(ready *raft.Ready) {
 	case r.lead == nil && r.leader == r.id:
 		r.lead = &leadership{env: r.env, disk: r.disk, node: r.node, term: r.term}
 		r.steward = &steward{env: r.env, disk: r.disk, node: r.node, links: r.links, since: r.now}
+		r.links.lanes = nil // a commit notice of an earlier term may have made one
 		r.stats.Elections++
 		r.notify(Notice{DB: r.disk.db, Text: "this node is now the leader"})
 	case r.lead == nil && r.leader != 0 && r.election.campaignAt != 0 && r.links.responds(r.leader):
@@ -107,6 +108,9 @@ func (r *replica) persist(m *pb.Message) {
 		d.term, d.vote = r.term, r.vote
 		d.append(m.Entries)
 		d.prefetch(m.Entries)
+		if r.lead != nil && len(m.Entries) > 0 {
+			r.links.lane(r.id).appends.sent(r.now, d.last)
+		}
 		if size := entryBytes(m.Entries); size > 2*r.cfg.Limits.Entry {
 			r.slowUntil = max(r.slowUntil, r.now+r.cfg.Timeout+r.cfg.Travel.Time(size))
 		}
@@ -155,6 +159,7 @@ func (r *replica) releaseSynced() {
 func (r *replica) deliver(m *pb.Message) {
 	switch {
 	case m.GetTo() == r.id:
+		r.links.timeAnswer(m)
 		_ = r.node.Step(m)
 	case m.GetType() == pb.MsgSnap:
 		r.startTransfer(m)

@@ -115,6 +115,9 @@ func (r *replica) step(from ring.NodeID, m *pb.Message) {
 	if fromLeader && current {
 		r.election.heard(r.now)
 	}
+	if current {
+		r.links.timeAnswer(m)
+	}
 	if kind == pb.MsgAppResp && current {
 		r.links.answered(m)
 	}
@@ -247,6 +250,19 @@ func (r *replica) serve() {
 	}
 }
 
+// economize has a leader choose the followers whose messages wait. It returns when it must do so again, or 0. A leader
+// that may soon have a successor, or other voters, keeps all followers up to date.
+func (r *replica) economize() (wakeAt int64) {
+	if r.lead == nil {
+		return 0
+	}
+	if !r.serving() || !r.fit() || !r.disk.state.confirmed || r.disk.state.index < r.steward.changing {
+		r.links.deferNone()
+		return 0
+	}
+	return r.links.economize()
+}
+
 // resign ends the leadership, if there is one. Proposed writes wait for the outcome of their entries.
 func (r *replica) resign() {
 	if r.lead == nil {
@@ -262,6 +278,7 @@ func (r *replica) resign() {
 			return true
 		})
 	}
-	r.lead, r.steward, r.links.pacers = nil, nil, nil
+	r.links.deferNone()
+	r.lead, r.steward, r.links.pacers, r.links.lanes = nil, nil, nil, nil
 	r.endTransfers(func(*sender) bool { return true })
 }

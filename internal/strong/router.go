@@ -121,8 +121,8 @@ func (r *router) forward(x *request, to route, local *replica) {
 // maxBudget bounds, in ms, the time that a peer may give a request.
 const maxBudget = 3_600_000
 
-func (r *router) onRequest(from ring.NodeID, db int, generation uint64, body *binread.Reader) {
-	x := &request{db: db, from: from, token: body.Uvarint(), term: body.Uvarint()}
+func (r *router) onRequest(from *peer, db int, generation uint64, body *binread.Reader) {
+	x := &request{db: db, from: from.id, token: body.Uvarint(), term: body.Uvarint()}
 	x.deadline = r.now + int64(min(body.Uvarint(), maxBudget))
 	var err error
 	if x.ops, err = wire.DecodeOps(bytes.Clone(body.Rest())); err != nil || body.Failed() {
@@ -136,6 +136,9 @@ func (r *router) onRequest(from ring.NodeID, db int, generation uint64, body *bi
 	if generation != r.modes[db].Generation || len(x.ops) == 0 {
 		r.end(x)
 		return
+	}
+	if slices.ContainsFunc(x.ops, blocks) {
+		from.blockingUntil[db] = r.now + blockingLingers
 	}
 	allowListings(x.ops)
 	r.add(x)
@@ -214,7 +217,9 @@ func (r *router) deservesTime(x *request, stalled bool) bool {
 	return x.inDoubt && slices.ContainsFunc(x.ops[x.done:x.next], blockingWrite)
 }
 
-func blockingWrite(op wire.Op) bool {
+func blocks(op wire.Op) bool {
 	command := op.Code.Command()
-	return op.Code.Write() && command != nil && command.Wait != nil
+	return command != nil && command.Wait != nil
 }
+
+func blockingWrite(op wire.Op) bool { return op.Code.Write() && blocks(op) }

@@ -15,6 +15,7 @@ var boundaries = map[string][]string{
 		"internal/process/tasks.go", "internal/admin/switcher.go", "internal/snapshot/online/saver.go",
 	},
 	"executor.Executor.guard": {
+		"internal/executor/alarm.go",
 		"internal/executor/postpone.go", "internal/node/imports.go", "internal/transport/tcp/accept.go",
 		"internal/transport/tcp/peer.go", "internal/transport/tcp/transport.go", "resp/database_merging.go",
 	},

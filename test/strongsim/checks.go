@@ -348,6 +348,7 @@ func (c coverage) addStats(m *member.Member) {
 		"entries": s.Proposed, "elections": s.Elections, "forwarded requests": s.Forwarded, "relays": s.Relayed,
 		"snapshots": s.SnapshotsReceived, "lost replicas": s.ReplicasLost, "expired keys": s.Expired,
 		"expired fields": s.ExpiredFields, "long scripts": s.LongScripts, "combined operations": m.CombinedOperations(),
+		"deferred entries": s.Deferred,
 	})
 }
 

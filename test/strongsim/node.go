@@ -19,11 +19,13 @@ type node struct {
 	disk, backup      *disk
 	origin            member.Origin // of its next start
 	clock             int64         // by how much its wall clock is ahead
-	slowUntil         int64         // its fsyncs are slow
-	stalledUntil      int64         // none of its fsyncs ends
-	avoidedUntil      int64         // only probes are sent to it
-	undiscoveredUntil int64         // it has no connection, and learns no ring map
-	removed           bool          // it has left the cluster, or is lost for good
+	linkLag, diskLag  int64         // ms that each of its packets, and each of its fsyncs, takes longer
+	fsyncsBegun       int
+	slowUntil         int64 // its fsyncs are slow
+	stalledUntil      int64 // none of its fsyncs ends
+	avoidedUntil      int64 // only probes are sent to it
+	undiscoveredUntil int64 // it has no connection, and learns no ring map
+	removed           bool  // it has left the cluster, or is lost for good
 	process
 }
 
@@ -35,6 +37,7 @@ type process struct {
 	clockAtStart int64 // its monotonic time starts at its wall clock
 	pausedUntil  int64
 	timerDue     int64
+	alarmAt      int64   // the last member.Member.WakeAt for which a tick was scheduled
 	fsyncs       []int64 // when those that are running began, in order
 	stopping     bool
 	proposing    bool
@@ -203,6 +206,7 @@ func (n *node) endTick(now int64) {
 	}
 	m.Transmit(m.Header(now))
 	n.schedulePostponed()
+	n.setAlarm(now)
 	if run := m.Jobs.Start(); run != nil {
 		n.later(w.random.delay(w.config.job), func() {
 			run()
@@ -230,6 +234,22 @@ func (n *node) schedulePostponed() {
 			n.postponing = false
 			n.member.Frames.Release()
 		})
+	})
+}
+
+// setAlarm runs a tick when the member asks for one.
+func (n *node) setAlarm(now int64) {
+	at := n.member.WakeAt()
+	if at == 0 || at == n.alarmAt {
+		return
+	}
+	require(at > now, "node %d wants to be woken in the past", n.id)
+	n.alarmAt = at
+	n.later(at-now, func() {
+		if n.member.WakeAt() == at {
+			n.w.coverage["overdue answers"]++
+			n.post(func(int64) {})
+		}
 	})
 }
 
@@ -286,7 +306,8 @@ func (n *node) proposeMap(now int64) {
 // fsync makes all writes so far durable after some time, and then calls done.
 func (n *node) fsync(done func()) {
 	w, records, began := n.w, n.disk.written(), n.w.now
-	delay := w.random.delay(w.config.fsync)
+	n.fsyncsBegun++
+	delay := w.random.delay(w.config.fsync) + n.diskLag
 	if w.now < n.slowUntil {
 		delay += w.random.ms(20, 600)
 	}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -24,10 +25,12 @@ type edit struct{ file, right, wrong string }
 // the state machines moves them.
 const plantedSeeds = 5000
 
-var plantedBugs = []struct {
+type plantedBug struct {
 	name  string
 	edits []edit
-}{
+}
+
+var plantedBugs = []plantedBug{
 	{"acknowledge before fsync", []edit{
 		{"ready.go", "r.unsynced[0].fsync <= r.fsyncs.ended", "(BUG || RIGHT)"},
 	}},
@@ -89,6 +92,9 @@ var plantedBugs = []struct {
 	}},
 	{"refuse every handover after a failed yield", []edit{
 		{"handover.go", "true, h.nextAt+preferAfter, 0", "RIGHT; if BUG { h.nextAt = h.yieldAt }"},
+	}},
+	{"join appends that do not follow each other", []edit{
+		{"lane.go", "m.GetIndex() == lastIndexOf(x.batch)", "(BUG || RIGHT)"},
 	}},
 	{"give up on a blocking pop at its deadline", []edit{
 		{"router.go", "command.Wait != nil", "!BUG && RIGHT"},
@@ -183,6 +189,23 @@ var plantedBugs = []struct {
 	}},
 }
 
+// plantedCosts are bugs that cost only time, so that no seed fails. The tests of thriftTests must find them.
+var plantedCosts = []plantedBug{
+	{"defer nothing", []edit{{"thrift.go", "!slices.Contains(needed, x)", "!BUG && RIGHT"}}},
+	{"defer a follower whose clients cache keys", []edit{{"thrift.go", "l.caches(node, l.disk.db)", "!BUG && RIGHT"}}},
+	{"defer a follower whose clients are blocked", []edit{
+		{"router.go", "slices.ContainsFunc(x.ops, blocks)", "!BUG && RIGHT"},
+	}},
+	{"count on a slow replica", []edit{{"stopwatch.go", "s.smoothed <= int64(p+p/4)+slowMargin", "(BUG || RIGHT)"}}},
+	{"count on an overdue replica", []edit{{"stopwatch.go", "now >= s.overdueAt(p)", "!BUG && RIGHT"}}},
+	{"count on the leader's disk", []edit{{"ready.go", "r.lead != nil && len(m.Entries) > 0", "!BUG && RIGHT"}}},
+	{"defer the first to campaign", []edit{
+		{"thrift.go", "needed := prompt[:majority]", "if BUG { slices.Reverse(prompt[1:]) }; RIGHT"},
+	}},
+}
+
+const thriftTests = "OnlyAMajority|ClientsWait|SlowReplica|FirstCandidate"
+
 // plantedSwitch is a file that the bugs add to package member.
 const plantedSwitch = `package member
 
@@ -234,6 +257,17 @@ func TestPlantedBugsAreFound(t *testing.T) {
 			}
 		})
 	}
+	for _, bug := range plantedCosts {
+		t.Run(bug.name, func(t *testing.T) {
+			cmd := exec.CommandContext(t.Context(), program, "-test.run="+thriftTests, "-test.failfast")
+			cmd.Env = append(os.Environ(), "PLANTED_BUG="+bug.name)
+			out, _ := cmd.CombinedOutput()
+			if !strings.Contains(string(out), "--- FAIL") {
+				t.Fatalf("the tests do not find it:\n%s", out)
+			}
+			t.Logf("%.300s", out)
+		})
+	}
 }
 
 // find runs seeds with a bug until one fails, and returns the first line of that failure. The seed must pass without
@@ -271,7 +305,7 @@ func plantedSources(t *testing.T) overlay.Sources {
 	); err != nil {
 		t.Fatal(err)
 	}
-	for _, bug := range plantedBugs {
+	for _, bug := range slices.Concat(plantedBugs, plantedCosts) {
 		for _, e := range bug.edits {
 			wrong := strings.NewReplacer("BUG", fmt.Sprintf("(plantedBug == %q)", bug.name), "RIGHT", e.right)
 			if err := sources.Replace(filepath.Join(dir, e.file), e.right, wrong.Replace(e.wrong)); err != nil {

@@ -32,7 +32,8 @@ var reached = []string{
 	"relays", "lost replicas", "nodes removed", "recoveries", "recovered prefixes checked",
 	"lossless recoveries checked", "expired keys", "expired fields", "long scripts", "stalled fsyncs",
 	"outgrown copies", "skewed clocks", "handovers checked", "batches of both modes", "combined operations",
-	"answered merging operations", "failed merging operations", "merging writes kept",
+	"answered merging operations", "failed merging operations", "merging writes kept", "deferred entries",
+	"overdue answers",
 }
 
 func TestMain(m *testing.M) {
@@ -94,7 +95,7 @@ func runSingleFault(t *testing.T, f fault, seeds uint64) {
 		return c
 	}
 	for seed := *fromFlag; seed < *fromFlag+seeds; seed++ {
-		if r := runWith(seed, nil, draw); r.err != nil {
+		if r := runWith(seed, nil, draw, (*world).play); r.err != nil {
 			t.Errorf("seed %d: %v", seed, r.err)
 		}
 	}

@@ -154,10 +154,10 @@ type result struct {
 }
 
 // run simulates the world of a seed. trace may be nil.
-func run(seed uint64, trace io.Writer) result { return runWith(seed, trace, drawConfig) }
+func run(seed uint64, trace io.Writer) result { return runWith(seed, trace, drawConfig, (*world).play) }
 
-// runWith is run with another choice of the settings.
-func runWith(seed uint64, trace io.Writer, draw func(random) config) (r result) {
+// runWith is run with another choice of the settings, and of what happens between the start and the final checks.
+func runWith(seed uint64, trace io.Writer, draw func(random) config, play func(*world)) (r result) {
 	w := &world{random: newRandom(seed), trace: trace, now: startTime}
 	w.links, w.coverage = map[[2]*node]*link{}, coverage{}
 	w.config, w.interpreter = draw(w.random), interpreters.Get().(*interpreter)
@@ -174,6 +174,20 @@ func runWith(seed uint64, trace io.Writer, draw func(random) config) (r result) 
 	}()
 	w.log("%+v", w.config)
 	w.bootstrap()
+	play(w)
+	w.stopClients()
+	w.settle()
+	w.audit()
+	if w.config.bothModes {
+		w.checkMerging()
+	}
+	w.checkAtRest()
+	w.checkHistories()
+	return r
+}
+
+// play runs the clients, and the faults that the seed has chosen.
+func (w *world) play() {
 	switch {
 	case len(w.config.faults) == 0:
 		w.settle()
@@ -190,15 +204,6 @@ func runWith(seed uint64, trace io.Writer, draw func(random) config) (r result) 
 		w.injectFaults()
 		w.endFaults()
 	}
-	w.stopClients()
-	w.settle()
-	w.audit()
-	if w.config.bothModes {
-		w.checkMerging()
-	}
-	w.checkAtRest()
-	w.checkHistories()
-	return r
 }
 
 func (w *world) log(format string, args ...any) {
