@@ -14,6 +14,7 @@ func (x strongStore) Replica(p ring.Partition) *causal.Replica { return x.s.Repl
 func (x strongStore) Create(ps ...ring.Partition) error        { return x.s.Create(ps...) }
 func (x strongStore) Drop(ps ...ring.Partition) (bool, error)  { return x.s.Drop(ps...) }
 func (x strongStore) Together(f func())                        { x.s.Together(f) }
+func (x strongStore) Touch(refs []wire.Ref)                    { x.s.Touch(refs) }
 func (x strongStore) Look(ref wire.Ref) (causal.Row, error)    { return x.s.Look(ref) }
 func (x strongStore) Keep(ref wire.Ref, row causal.Row)        { x.s.Store.Put(ref, row, nil) }
 func (x strongStore) StateLost() bool                          { return x.s.StateLost() }

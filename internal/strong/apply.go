@@ -58,7 +58,10 @@ func (a *applier) apply(e *pb.Entry) (err error) {
 
 func (a *applier) applyRecords(data []byte) (allHave uint64, err error) {
 	r, s := binread.New(data), &a.state
-	for r.More() && err == nil {
+	for untouched := len(data); r.More() && err == nil; {
+		if r.Len() <= untouched {
+			untouched = a.touchRecords(r.Rest())
+		}
 		switch recordKind(r.Uvarint()) {
 		case recordPut:
 			if key, row := readRow(r, &a.arena); !r.Failed() {

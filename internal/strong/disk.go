@@ -27,6 +27,7 @@ type disk struct {
 	stuck   bool // the next entry changes such a row, and may be applied in part
 	filling bool // the spare partition is receiving a snapshot
 	scratch []byte
+	refs    []wire.Ref // scratch space for Store.Touch
 }
 
 var headerKey = []byte("header")

@@ -40,12 +40,21 @@ type rowStore struct {
 	Store
 	rows    map[string]causal.Row
 	cleared causal.Vector
+	touched [][]string // the keys of each call
 }
 
 func (s *rowStore) Look(ref wire.Ref) (causal.Row, error) { return s.rows[string(ref.Key)], nil }
 func (s *rowStore) Put(ref wire.Ref, row causal.Row)      { s.rows[string(ref.Key)] = causal.Keep(row) }
 func (s *rowStore) Delete(ref wire.Ref)                   { delete(s.rows, string(ref.Key)) }
 func (s *rowStore) Expire(ref wire.Ref)                   { s.Delete(ref) }
+
+func (s *rowStore) Touch(refs []wire.Ref) {
+	var keys []string
+	for _, ref := range refs {
+		keys = append(keys, string(ref.Key))
+	}
+	s.touched = append(s.touched, keys)
+}
 
 func (s *rowStore) Clear(_ ring.Partition, _ causal.Dot, upTo causal.Vector) {
 	clear(s.rows)

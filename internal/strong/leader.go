@@ -22,6 +22,7 @@ type leadership struct {
 	queue    []*request
 	blocked  obstacle // of the next operation of the queue's first request
 	run      *longRun
+	warm     int  // how many of the queue's next operations have had their rows touched
 	proposed int  // entries that are not applied yet
 	clearing bool // an entry that removes all keys is not applied yet
 	sweeping bool // more rows are due
@@ -55,6 +56,7 @@ func (l *leadership) serve() {
 	if l.run != nil && l.run.ended {
 		l.adopt()
 	}
+	l.warm = 0
 	for len(l.queue) > 0 && l.hasRoom() {
 		r := l.queue[0]
 		if !r.ended && r.next < len(r.ops) {
@@ -86,6 +88,10 @@ func (l *leadership) evaluate(r *request) {
 	l.hold(r, func() {
 		open, replies := l.eval.open, valueBytes(r.results[:r.next])
 		for r.next < len(r.ops) && !open.clears && len(open.data) < splitBytes {
+			if l.warm == 0 {
+				l.warm = l.disk.touchQueue(l.queue)
+			}
+			l.warm--
 			drained := l.proposed == 0 && len(open.data) == 0
 			if r.results[r.next], l.blocked = l.eval.run(&r.ops[r.next], drained); l.blocked != noObstacle {
 				break

@@ -27,21 +27,69 @@ func (d *disk) prefetch(entries []*pb.Entry) {
 	}
 	for _, e := range entries {
 		for r := binread.New(e.Data); e.GetType() == pb.EntryNormal && r.More(); {
-			switch recordKind(r.Uvarint()) {
-			case recordPut:
-				d.loader.Prefetch(d.ref(r.Bytes()))
-				readSized(r)
-			case recordFlushed:
-			case recordWriter:
-				r.Uvarint()
-			case recordResults:
-				r.Uvarint()
-				readSized(r)
-			case recordExpire, recordCollect:
-				d.loader.Prefetch(d.ref(r.Bytes()))
-			default: // no key follows
-				r.Fail()
+			if key, ok := skipRecord(r); ok {
+				d.loader.Prefetch(d.ref(key))
 			}
 		}
 	}
+}
+
+// skipRecord reads a record of an entry, and returns its key if it has one. After the last key, it may skip the rest.
+func skipRecord(r *binread.Reader) (key []byte, ok bool) {
+	switch recordKind(r.Uvarint()) {
+	case recordPut:
+		key = r.Bytes()
+		readSized(r)
+		return key, !r.Failed()
+	case recordExpire, recordCollect:
+		key = r.Bytes()
+		return key, !r.Failed()
+	case recordFlushed:
+	case recordWriter:
+		r.Uvarint()
+	case recordResults:
+		r.Uvarint()
+		readSized(r)
+	default: // no key follows
+		r.Fail()
+	}
+	return nil, false
+}
+
+// touchWindow is how many rows are loaded into the CPU's cache together, so that their cache misses overlap. With more,
+// the first would leave the fastest cache before they are used.
+const touchWindow = 32
+
+// touchRecords touches the rows of an entry's next records. It returns the length of the records after those.
+func (d *disk) touchRecords(records []byte) (left int) {
+	r := binread.New(records)
+	for r.More() && len(d.refs) < touchWindow {
+		if key, ok := skipRecord(r); ok {
+			d.refs = append(d.refs, d.ref(key))
+		}
+	}
+	d.touchRefs()
+	return r.Len()
+}
+
+// touchQueue touches the rows of the operations that a leader evaluates next, and returns the number of those.
+func (d *disk) touchQueue(queue []*request) (operations int) {
+	for _, r := range queue[:min(len(queue), touchWindow)] {
+		for i := r.next; !r.ended && i < len(r.ops) && operations < touchWindow; i++ {
+			operations++
+			if op := &r.ops[i]; op.Code.Keyed() {
+				d.refs = append(d.refs, d.ref(op.Key))
+			}
+		}
+	}
+	d.touchRefs()
+	return operations
+}
+
+func (d *disk) touchRefs() {
+	if len(d.refs) > 1 {
+		d.store.Touch(d.refs)
+	}
+	clear(d.refs)
+	d.refs = d.refs[:0]
 }

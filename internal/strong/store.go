@@ -15,6 +15,7 @@ type Store interface {
 	Create(ps ...ring.Partition) error
 	Drop(ps ...ring.Partition) (done bool, err error)
 	Together(f func())
+	Touch(refs []wire.Ref)
 
 	// Look, Put, Expire and Clear are for the keys of clients, who may be blocked on them or cache them.
 	Look(ref wire.Ref) (causal.Row, error)

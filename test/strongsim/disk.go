@@ -236,6 +236,8 @@ func (d *disk) Together(f func()) {
 	d.together = false
 }
 
+func (d *disk) Touch([]wire.Ref) {}
+
 func (d *disk) Look(ref wire.Ref) (causal.Row, error) {
 	p := d.partitions[ref.Partition]
 	switch x := p.rows[string(ref.Key)]; {
