@@ -22,6 +22,7 @@ type Executor struct {
 	observer Observer
 	stall    stallWatch
 	long     longRuns
+	fsyncs   memberFsyncs
 
 	// mu guards the fields below. Its holder never waits for anything but the disk.
 	mu      sync.Mutex

@@ -1,10 +1,12 @@
 package executor
 
 import (
+	"sync/atomic"
 	"time"
 
 	"shoal/internal/durable"
 	"shoal/internal/member"
+	"shoal/internal/process"
 	"shoal/ring"
 )
 
@@ -29,20 +31,65 @@ func (x *Executor) startWaitFsync() {
 	}
 }
 
+// memberFsyncs is the state of the goroutine that fsyncs for the member, one fsync at a time. Strong databases need
+// thousands a second, and a new goroutine for each would grow its stack again.
+type memberFsyncs struct {
+	wanted chan struct{} // holds a token while an fsync is yet to begin; nil until the first
+	ended  atomic.Bool   // the event loop has yet to tell the member
+}
+
 // startMemberFsync starts an fsync outside the lock, if the member needs one. The lock is held.
 func (x *Executor) startMemberFsync() {
-	if !x.tasks.Stopping() && x.member.BeginSync() {
-		x.fsyncThen(x.member.Synced)
+	if x.tasks.Stopping() || !x.member.BeginSync() {
+		return
 	}
+	if x.fsyncs.wanted == nil {
+		x.fsyncs.wanted = make(chan struct{}, 1)
+		x.tasks.Spawn(x.runMemberFsyncs)
+	}
+	process.Wake(x.fsyncs.wanted)
+}
+
+// runMemberFsyncs returns when the node stops. It leaves the tick after an fsync to the event loop, if there is one,
+// because it would compete with that for the lock, and then have to wake it for the replies anyway.
+func (x *Executor) runMemberFsyncs() {
+	for {
+		select {
+		case <-x.tasks.Ctx.Done():
+			return
+		case <-x.fsyncs.wanted:
+		}
+		switch {
+		case !x.fsync():
+			return
+		case x.loop.Running():
+			x.fsyncs.ended.Store(true)
+			x.loop.Kick()
+		default:
+			x.tick(x.memberSynced)
+		}
+	}
+}
+
+func (x *Executor) memberSynced(now int64) {
+	if !x.service.closed {
+		x.member.Synced(now)
+	}
+}
+
+// fsync fsyncs the store outside the lock, and reports whether that has succeeded. If not, the node stops.
+func (x *Executor) fsync() bool {
+	err := x.store.Sync()
+	if err != nil && !x.tasks.Stopping() {
+		x.opts.DiskFailed(err)
+	}
+	return err == nil
 }
 
 // fsyncThen fsyncs the store outside the lock, and then calls done in a tick.
 func (x *Executor) fsyncThen(done func(now int64)) {
 	x.tasks.Spawn(func() {
-		if err := x.store.Sync(); err != nil {
-			if !x.tasks.Stopping() {
-				x.opts.DiskFailed(err)
-			}
+		if !x.fsync() {
 			return
 		}
 		x.tick(func(now int64) {

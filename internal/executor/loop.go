@@ -12,6 +12,10 @@ func (x *Executor) endCycle() (rest time.Duration) {
 		x.guard(func() { x.fireTimers(x.beginPart()) })
 		x.ticks.open = true
 	}
+	if x.fsyncs.ended.Swap(false) {
+		x.guard(func() { x.memberSynced(x.beginPart()) })
+		x.ticks.open = true
+	}
 	if x.disk.loader.Ready() {
 		x.guard(func() { x.disk.resume(x.beginPart()) })
 		x.ticks.open = true
