@@ -47,6 +47,7 @@ type seat struct {
 	fit     bool   // as of the last review
 	runsIn  uint64 // the version of the first ballot of this candidacy; 0: this node is no candidate
 	elected bool
+	led     bool  // it has been elected at some time in this candidacy
 	drainBy int64 // when this candidate withdraws even with unfinished work; 0: it is not about to withdraw
 }
 
@@ -117,6 +118,7 @@ func (e *Election) review() {
 		}
 		changed, e.votes[p] = changed || vote != e.votes[p], vote
 		s.elected = s.runsIn != 0 && c.elects(s.runsIn, s.elected)
+		s.led = s.elected || s.led && s.runsIn != 0
 		// Other owners defer to a candidate for as long as its ballot names it.
 		if invariant.Enabled {
 			invariant.Check(!s.elected || e.votes[p] == e.cfg.Self, "a coordinator votes for itself")
@@ -211,8 +213,12 @@ func (e *Election) routeOf(p ring.Partition) route {
 	return r
 }
 
-// drains reports whether this node accepts no new work for a partition, but finishes what it has accepted.
-func (e *Election) drains(p ring.Partition) bool { return e.seats[p].drainBy != 0 }
+// drains reports whether this node accepts no new work for a partition, but finishes what it has accepted. That
+// includes a coordinator that awaits its re-election: it has not withdrawn, so no successor can have been elected.
+func (e *Election) drains(p ring.Partition) bool {
+	s := &e.seats[p]
+	return s.drainBy != 0 || s.led && s.route.kind == routeWait
+}
 
 // Leads reports whether this node coordinates a partition.
 func (e *Election) Leads(p ring.Partition) bool {
@@ -220,7 +226,7 @@ func (e *Election) Leads(p ring.Partition) bool {
 		return false
 	}
 	if r := e.seats[p].route; r.kind != routeNone {
-		return r.kind == routeHere || e.drains(p)
+		return r.kind == routeHere || e.seats[p].drainBy != 0
 	}
 	preferred, _ := e.view.Preferred(p)
 	return preferred == e.cfg.Self
