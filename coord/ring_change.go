@@ -10,6 +10,8 @@ import (
 // made under a map no newer than this node's, so a node that takes over that replica position later gets the copy too.
 //
 // While a position changes hands, briefly no node serves it. An operation that needs it waits instead of failing.
+//
+// A map that only reorders owners ends no lock: the election hands over once the locks have been released.
 
 // Install makes r the ring map. Operations in progress continue with its owners.
 func (m *Machine) Install(now int64, r *ring.Map) {
@@ -21,7 +23,10 @@ func (m *Machine) Install(now int64, r *ring.Map) {
 	m.imports, m.strong, m.modes = r.Imports(), r.RaftDatabases(), r.Modes()
 	m.View.at(now)
 	m.View.installedAt = now
-	m.keeper.install(was)
+	reordered := was != nil && r.OnlyReorders(was)
+	if !reordered {
+		m.keeper.install(was)
+	}
 	m.Election.review()
 	defer m.gate.serve()
 	for p := range m.ops.all {
@@ -30,18 +35,25 @@ func (m *Machine) Install(now int64, r *ring.Map) {
 			continue
 		}
 		p.owners, p.self, p.moved = owners, slices.Index(owners, m.cfg.Self), true
+		restart := stepRestart
+		if reordered && p.op.Lock != 0 && p.origin.claim.held() {
+			restart = stepAdmit // begins again without releasing its transaction's lock
+		}
 		switch {
 		case p.phase == phaseForward || p.phase == phaseParked:
 			p.forward.refused = 0
 		case p.phase == phaseLong:
-			m.advance(p, p.abort(stepRestart))
+			if reordered && p.run != nil && !p.run.ended && p.run.exit == stepWait {
+				p.origin.long.runs-- // no other writer has spoiled this run
+			}
+			m.advance(p, p.abort(restart))
 		case p.phase == phaseWrite:
 			p.write.remap(was, owners)
 			m.guardOperation(p, func() { m.takeSteps(p, m.writer.resume(p)) })
 		case p.wrote():
 			m.advance(p, stepRetry)
 		default:
-			m.advance(p, stepRestart)
+			m.advance(p, restart)
 		}
 	}
 }

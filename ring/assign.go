@@ -6,7 +6,8 @@ import (
 )
 
 // assign computes the owners of every partition. It is a pure function, so every node gets the same lists. members is
-// sorted by ID, and previous holds the lists of the previous map (nil at bootstrap).
+// sorted by ID, and previous holds the lists of the previous map (nil at bootstrap). preferred is the member that comes
+// first wherever it is an owner, or 0; it has no effect on who the owners are.
 //
 // Every partition gets min(n, len(members)) distinct nodes. The further goals, in order, are as many distinct zones per
 // partition as possible, load proportional to weight (also for preferred coordinators), and few moved replicas.
@@ -15,7 +16,7 @@ import (
 // zone gets, which nodes of the zone hold them, and which holder is the preferred coordinator. Each layer's targets are
 // the exact shares that the layers above allow, so an integer solution within one of the targets always exists, and
 // augmenting paths find it.
-func assign(members []Member, q, n int, previous [][]NodeID) [][]NodeID {
+func assign(members []Member, q, n int, previous [][]NodeID, preferred NodeID) [][]NodeID {
 	n = min(n, len(members))
 	p := newPlacement(members, q, n, previous)
 	perZone := p.spreadZones()
@@ -23,10 +24,15 @@ func assign(members []Member, q, n int, previous [][]NodeID) [][]NodeID {
 	for z := range p.zones {
 		p.spreadNodes(z, perZone, held)
 	}
-	first := p.spreadFirsts(held)
 	out := make([][]NodeID, q)
-	for i := range out {
-		out[i] = p.list(Partition(i), held[i*len(members):(i+1)*len(members)], first[i])
+	for k, has := range held {
+		if has {
+			i := k / len(members)
+			out[i] = append(out[i], members[k%len(members)].ID)
+		}
+	}
+	for i, first := range spreadFirsts(members, out, p.previous, preferred) {
+		out[i] = ordered(Partition(i), out[i], first)
 	}
 	return out
 }
@@ -64,10 +70,7 @@ func newPlacement(members []Member, q, n int, previous [][]NodeID) *placement {
 	}
 	for i, list := range previous {
 		for _, id := range list {
-			at, ok := slices.BinarySearchFunc(members, id, func(m Member, id NodeID) int {
-				return cmp.Compare(m.ID, id)
-			})
-			if ok {
+			if at, ok := searchMembers(members, id); ok {
 				p.previous[i] = append(p.previous[i], at)
 			}
 		}
@@ -137,47 +140,4 @@ func (p *placement) spreadNodes(z int, perZone []uint8, held []bool) {
 			held[k/len(in)*len(p.members)+in[k%len(in)]] = true
 		}
 	}
-}
-
-// spreadFirsts chooses each partition's preferred coordinator, so that a member coordinates 1/n of its replicas.
-func (p *placement) spreadFirsts(held []bool) []int {
-	bins := len(p.members)
-	s := newSpread(p.q, bins)
-	for k, has := range held {
-		if has {
-			s.max[k] = 1
-			s.hi[k%bins]++
-		}
-	}
-	for b := range bins {
-		s.key[b] = ^uint64(p.members[b].ID) // differs from the placement key, or new nodes would always come first
-		s.lo[b], s.hi[b] = s.hi[b]/p.n, (s.hi[b]+p.n-1)/p.n
-	}
-	for i, list := range p.previous {
-		s.need[i] = 1
-		if len(list) > 0 {
-			s.was[i*bins+list[0]] = 1
-		}
-	}
-	first := make([]int, p.q)
-	for k, x := range s.solve() {
-		if x > 0 {
-			first[k/bins] = k % bins
-		}
-	}
-	return first
-}
-
-// list orders a partition's holders: the preferred coordinator first, then the rest by score, so that many nodes share
-// the work of one that is down.
-func (p *placement) list(part Partition, held []bool, first int) []NodeID {
-	out := make([]NodeID, 1, p.n)
-	out[0] = p.members[first].ID
-	for b, has := range held {
-		if has && b != first {
-			out = append(out, p.members[b].ID)
-		}
-	}
-	byScore(out[1:], part)
-	return out
 }

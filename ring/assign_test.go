@@ -19,7 +19,7 @@ func TestAssignGrowsEverySmallClusterExactly(t *testing.T) {
 			for size := 1; size <= 12; size++ {
 				members = join(members, member(NodeID(mix(uint64(size))), "", 1))
 				was := lists
-				lists = assign(members, q, n, was)
+				lists = assign(members, q, n, was, 0)
 				what := fmt.Sprintf("Q=%d N=%d nodes=%d", q, n, size)
 				checkLists(t, what, members, q, n, lists)
 				load, first := loads(lists)
@@ -47,7 +47,7 @@ func TestAssignKeepsItsRulesOverAnyJoins(t *testing.T) {
 			weight := rapid.SampledFrom([]uint32{1, 1, 1, 2, 3, 10, MaxWeight}).Draw(t, "weight")
 			members = join(members,
 				member(NodeID(rapid.Uint64Range(1, 1<<40).Draw(t, "id")<<8|uint64(i)), zone, weight))
-			lists = assign(members, q, n, lists)
+			lists = assign(members, q, n, lists, 0)
 			what := fmt.Sprintf("Q=%d N=%d nodes=%d", q, n, len(members))
 			checkLists(t, what, members, q, n, lists)
 			checkWeights(t, what, members, q, n, lists)
@@ -58,7 +58,7 @@ func TestAssignKeepsItsRulesOverAnyJoins(t *testing.T) {
 				}
 			}
 		}
-		again := assign(members, q, n, lists)
+		again := assign(members, q, n, lists, 0)
 		if moved(lists, again) != 0 {
 			t.Fatalf("assigning again with nothing changed moved %d copies", moved(lists, again))
 		}
@@ -76,7 +76,7 @@ func TestAssignMovesLittle(t *testing.T) {
 			weight := rapid.Uint32Range(1, 8).Draw(t, "weight")
 			members = join(members, member(id, "", weight))
 			was := lists
-			lists = assign(members, q, n, was)
+			lists = assign(members, q, n, was, 0)
 			load, _ := loads(lists)
 			if got, most := moved(was, lists), load[id]*11/10+len(members); got > most {
 				t.Fatalf("N=%d nodes=%d weight=%d: %d copies moved, newcomer holds %d",
@@ -96,7 +96,7 @@ func TestAssignMovesLittleAcrossZones(t *testing.T) {
 			id := NodeID(mix(uint64(i) + 31))
 			members = join(members, member(id, fmt.Sprintf("z%d", i%zones), 1))
 			was := lists
-			lists = assign(members, 256, 3, was)
+			lists = assign(members, 256, 3, was, 0)
 			if load, _ := loads(lists); i >= 5 {
 				needed, all = needed+load[id], all+moved(was, lists)
 			}
@@ -113,7 +113,7 @@ func TestAssignSpansZonesAsSoonAsItCan(t *testing.T) {
 	var lists [][]NodeID
 	for i := range 9 {
 		members = join(members, member(NodeID(mix(uint64(i)+77)), []string{"a", "b", "c"}[i/3], 1))
-		lists = assign(members, 256, 3, lists)
+		lists = assign(members, 256, 3, lists, 0)
 		checkLists(t, fmt.Sprintf("nodes=%d", len(members)), members, 256, 3, lists)
 	}
 	load, _ := loads(lists)
@@ -126,12 +126,12 @@ func TestAssignWithoutALeaver(t *testing.T) {
 	var lists [][]NodeID
 	for i := range 7 {
 		members = join(members, member(NodeID(mix(uint64(i)+5)), "", 1))
-		lists = assign(members, 256, 3, lists)
+		lists = assign(members, 256, 3, lists, 0)
 	}
 	load, _ := loads(lists)
 	gone := members[3].ID
 	rest := slices.Delete(slices.Clone(members), 3, 4)
-	after := assign(rest, 256, 3, lists)
+	after := assign(rest, 256, 3, lists, 0)
 	checkLists(t, "after leaving", rest, 256, 3, after)
 	if got := moved(lists, after); got > load[gone]+len(rest) {
 		t.Errorf("%d copies moved, the leaver held %d", got, load[gone])
@@ -144,7 +144,7 @@ func TestAssignMixesTheOwners(t *testing.T) {
 	var lists [][]NodeID
 	for i := range 10 {
 		members = join(members, member(NodeID(mix(uint64(i)+5)), "", 1))
-		lists = assign(members, 256, 3, lists)
+		lists = assign(members, 256, 3, lists, 0)
 	}
 	second := map[NodeID]map[NodeID]int{}
 	for _, list := range lists {
@@ -165,9 +165,9 @@ func BenchmarkAssignJoin(b *testing.B) {
 	for i := range 50 {
 		members = join(members, member(NodeID(mix(uint64(i)+5)), "", 1))
 	}
-	lists := assign(members[1:], 1024, 3, nil)
+	lists := assign(members[1:], 1024, 3, nil, 0)
 	for b.Loop() {
-		assign(members, 1024, 3, lists)
+		assign(members, 1024, 3, lists, 0)
 	}
 }
 

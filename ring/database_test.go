@@ -37,7 +37,7 @@ func TestDatabasesAreSpreadOverTheInitialMembers(t *testing.T) {
 	for id := range NodeID(3) {
 		members = append(members, Member{ID: id + 1, Weight: 1})
 	}
-	firsts, of := assign(members, 256, 3, nil), map[NodeID]int{}
+	firsts, of := assign(members, 256, 3, nil, 0), map[NodeID]int{}
 	for db := 1; db < Databases; db++ {
 		first := firsts[int(SlotOfDatabase(db))*256/Slots][0]
 		of[first]++

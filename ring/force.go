@@ -65,7 +65,7 @@ func (m *Map) Forced(lost []NodeID) (*Map, error) {
 			stay = append(stay, x)
 		}
 	}
-	fresh := assign(stay, m.Q, m.N, nil)
+	fresh := assign(stay, m.Q, m.N, nil, 0)
 	for p, list := range next.Owners {
 		var owners, prior []NodeID
 		for i, id := range list {

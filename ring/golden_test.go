@@ -29,8 +29,12 @@ func goldenMaps() map[string]*Map {
 		0: {Mode: Strong, Generation: 77}, 3: {Mode: BecomingStrong, Attempt: 8},
 		15: {Mode: BecomingMerging, Generation: 5},
 	})
+	preferring := still.AtLevel(Level4)
+	preferring.Owners = [][]NodeID{{5, 3}, {5, 3}}
+	preferring.setPreference("b")
 	return map[string]*Map{
 		"at rest": still, "with what a later version says": &later, "moving": &moving, "with strong databases": strong,
+		"with a preferred member": preferring,
 	}
 }
 

@@ -36,7 +36,7 @@ type Map struct {
 	Prior    [][]NodeID
 	Left     [][]NodeID // per partition, the nodes that gave up a position without a successor
 	Step     uint8      // reserved, 0
-	Sections []Section  // the feature level, imports, modes, and extensions of later versions; sorted by Tag
+	Sections []Section  // the feature level, imports, modes, the preference, and later extensions; sorted by Tag
 }
 
 // Section is an optional part of a map. A version that does not know its tag preserves it byte for byte.
@@ -57,7 +57,7 @@ func NewMap(cluster ClusterID, contextKey [32]byte, n, q int, members ...Member)
 	if err := ValidateShape(n, q); err != nil {
 		panic(err)
 	}
-	m.Owners = assign(m.Members, q, n, nil)
+	m.Owners = assign(m.Members, q, n, nil, 0)
 	if err := m.validate(); err != nil {
 		panic(err)
 	}
@@ -86,7 +86,7 @@ func (m *Map) WithMember(add Member) (*Map, error) {
 	next := m.successor()
 	i, _ := m.search(add.ID)
 	next.Members = slices.Insert(next.Members, i, add)
-	next.Owners = assign(next.Members, m.Q, m.N, m.Owners)
+	next.Owners = assign(next.Members, m.Q, m.N, m.Owners, m.preferredID())
 	return next.tidy(), nil
 }
 
@@ -148,10 +148,13 @@ func (m *Map) Member(id NodeID) (Member, bool) {
 // Position returns the node's replica position, its index among the partition's owners, or -1 if it is not an owner.
 func (m *Map) Position(p Partition, id NodeID) int { return slices.Index(m.Owners[p], id) }
 
-func (m *Map) search(id NodeID) (int, bool) {
+func (m *Map) search(id NodeID) (int, bool) { return searchMembers(m.Members, id) }
+
+// searchMembers finds an ID among members that are sorted by it.
+func searchMembers(members []Member, id NodeID) (int, bool) {
 	// Search by index, because a Member is expensive to copy.
-	i := sort.Search(len(m.Members), func(i int) bool { return m.Members[i].ID >= id })
-	return i, i < len(m.Members) && m.Members[i].ID == id
+	i := sort.Search(len(members), func(i int) bool { return members[i].ID >= id })
+	return i, i < len(members) && members[i].ID == id
 }
 
 // majority returns the size of a quorum of the map's members.

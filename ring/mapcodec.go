@@ -279,6 +279,9 @@ func (m *Map) validateSections() error {
 		if err := m.validateModes(s); err != nil {
 			return err
 		}
+		if err := m.validatePreference(s); err != nil {
+			return err
+		}
 		size += 6 + len(s.Body)
 	}
 	if size > MaxSections {

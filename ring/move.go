@@ -29,6 +29,14 @@ func of(lists [][]NodeID, p int) []NodeID {
 // NextOf returns a partition's target owners, or nil if it is not moving.
 func (m *Map) NextOf(p Partition) []NodeID { return of(m.Next, int(p)) }
 
+// FinalOwnersOf returns a partition's owners once its move, if any, has ended.
+func (m *Map) FinalOwnersOf(p Partition) []NodeID {
+	if next := m.NextOf(p); next != nil {
+		return next
+	}
+	return m.Owners[p]
+}
+
 // IsLearner reports whether a node is a target owner of a partition but not yet an owner.
 func (m *Map) IsLearner(p Partition, id NodeID) bool {
 	return slices.Contains(m.NextOf(p), id) && m.Position(p, id) < 0
@@ -86,6 +94,14 @@ func (m *Map) SameOwners(o *Map, p Partition) bool {
 		slices.Equal(of(m.Left, i), of(o.Left, i))
 }
 
+// OnlyReorders reports whether every partition has the same owners as in an earlier map, in any order.
+func (m *Map) OnlyReorders(was *Map) bool { return slices.EqualFunc(m.Owners, was.Owners, sameNodes) }
+
+// sameNodes reports whether two lists of distinct nodes differ at most in their order.
+func sameNodes(a, b []NodeID) bool {
+	return len(a) == len(b) && !slices.ContainsFunc(a, func(id NodeID) bool { return !slices.Contains(b, id) })
+}
+
 // successor returns a modifiable copy with the next epoch. The per-partition lists are shared, and must be replaced
 // rather than modified.
 func (m *Map) successor() *Map {
@@ -121,7 +137,7 @@ func (m *Map) forget(id NodeID) {
 }
 
 // plan computes the target owners among the staying members. An unreachable member keeps what it has and gets nothing
-// new. A list that only changes its order changes immediately.
+// new. A list that only changes its order changes immediately. A preference ends unless its member is staying.
 func (m *Map) plan(away func(NodeID) bool) *Map {
 	var stay []Member
 	for _, x := range m.Members {
@@ -129,9 +145,15 @@ func (m *Map) plan(away func(NodeID) bool) *Map {
 			stay = append(stay, x)
 		}
 	}
-	for p, want := range assign(stay, m.Q, m.N, m.Owners) {
-		m.Next[p] = m.reachable(Partition(p), want, away)
-		m.settle(Partition(p))
+	preferred := m.preferredID()
+	if preferred == 0 {
+		m.setPreference("")
+	}
+	for i, want := range assign(stay, m.Q, m.N, m.Owners, preferred) {
+		p := Partition(i)
+		m.Next[p] = toFront(m.reachable(p, want, away), preferred)
+		m.reorder(p, toFront(m.Owners[p], preferred)) // a forced map may have made it an owner
+		m.settle(p)
 	}
 	return m.tidy()
 }
@@ -158,11 +180,15 @@ func (m *Map) reachable(p Partition, want []NodeID, away func(NodeID) bool) []No
 
 // settle finishes the move of a partition whose owners equal its target owners, and puts them in the target order.
 func (m *Map) settle(p Partition) {
-	want, have := m.Next[p], m.Owners[p]
-	if len(want) != len(have) || slices.ContainsFunc(want, func(id NodeID) bool { return !slices.Contains(have, id) }) {
-		return
+	if want := m.Next[p]; sameNodes(want, m.Owners[p]) {
+		m.Next[p] = nil
+		m.reorder(p, want)
 	}
-	m.Next[p] = nil
+}
+
+// reorder puts a partition's owners in the given order. Each keeps its predecessor.
+func (m *Map) reorder(p Partition, want []NodeID) {
+	have := m.Owners[p]
 	if slices.Equal(want, have) {
 		return
 	}
@@ -259,6 +285,7 @@ func (m *Map) Cancelled() *Map {
 // if nothing changes.
 func (m *Map) WithPositionsTaken(by NodeID, may func(p Partition, from NodeID) bool) *Map {
 	var next *Map
+	preferred := m.preferredID()
 	for i := range m.Q {
 		p := Partition(i)
 		if !m.IsLearner(p, by) {
@@ -280,6 +307,7 @@ func (m *Map) WithPositionsTaken(by NodeID, may func(p Partition, from NodeID) b
 			list[at], prior[at] = by, from
 		}
 		next.Owners[p], next.Prior[p] = list, prior
+		next.reorder(p, toFront(list, preferred))
 		next.Left[p] = slices.DeleteFunc(slices.Clone(next.Left[p]), func(id NodeID) bool { return id == by })
 		next.settle(p)
 	}

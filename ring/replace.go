@@ -10,8 +10,9 @@ import (
 var ErrUnknownID = errors.New("ring: no member with this node id is in the map")
 
 // WithReplacement returns the next map, in which add takes every replica position of the permanently lost member old,
-// and old is removed. add may reuse old's name and addresses. No partition moves between the other members. The error
-// wraps ErrUnknownID, ErrKnownID, ErrKnownName or ErrBadMember.
+// and old is removed. add may reuse old's name and addresses. No partition moves between the other members. If old
+// is preferred, so is add if it has the same name; otherwise the preference ends. The error wraps ErrUnknownID,
+// ErrKnownID, ErrKnownName or ErrBadMember.
 func (m *Map) WithReplacement(old NodeID, add Member) (*Map, error) {
 	add = add.normal()
 	if err := add.Validate(); err != nil {
@@ -42,6 +43,10 @@ func (m *Map) WithReplacement(old NodeID, add Member) (*Map, error) {
 		}
 	}
 	next.forget(old)
+	if m.preferredID() == old && next.preferredID() == 0 {
+		next.setPreference("")
+		next.chooseFirsts()
+	}
 	return next.tidy(), nil
 }
 
