@@ -17,6 +17,7 @@ func ringCommands() []*Command {
 		sub("replace", 4, FlagAdmin),
 		sub("weight", 4, FlagAdmin),
 		sub("zone", 4, FlagAdmin),
+		sub("prefer", 3, FlagAdmin),
 		sub("cancel", 2, FlagAdmin),
 		{Name: "backed-up", Arity: 3, Flags: FlagAdmin | FlagNoscript | FlagNoMulti, Run: runRingBackedUp},
 		{Name: "config", Arity: -3, Flags: FlagAdmin | FlagNoscript | FlagStale, Run: runRingConfig},

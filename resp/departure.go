@@ -36,13 +36,15 @@ func (s *Server) Follow(m *ring.Map, draining bool) {
 	if m == d.seen {
 		return
 	}
+	before := d.seen
 	d.seen = m
 	if d.led == nil {
 		d.led = make([]bool, m.Q)
 	}
 	self, _ := m.Member(s.opts.Backend.Self())
 	begins := self.State == ring.Leaving && d.leaving.Load() == nil
-	if begins || m.Next == nil && len(m.OwnersOf(0)) > 1 { // a single node leads everything, which is no evidence
+	// A single node leads everything and a preferred one all that it owns, which is no evidence.
+	if begins && !prefers(before, self.ID) || m.Next == nil && len(m.OwnersOf(0)) > 1 && !prefers(m, self.ID) {
 		for p := range d.led {
 			d.led[p] = d.led[p] || m.Position(ring.Partition(p), self.ID) == 0
 		}
@@ -52,6 +54,15 @@ func (s *Server) Follow(m *ring.Map, draining bool) {
 	} else if self.State != ring.Leaving {
 		d.leaving.Store(nil)
 	}
+}
+
+// prefers reports whether a map, which may be nil, prefers a member.
+func prefers(m *ring.Map, id ring.NodeID) bool {
+	if m == nil {
+		return false
+	}
+	x, ok := m.Preferred()
+	return ok && x.ID == id
 }
 
 // redirect returns the MOVED error for a command on a leaving node, or "" if the node serves it.

@@ -451,6 +451,13 @@ var docs = map[string]types.Help{
 		Complexity: "O(N) where N is the number of partitions", Args: []types.Argument{
 			text("node"), {Name: "weight", Kind: "integer"},
 		}},
+	"ring|prefer": {Summary: "Makes a node the first owner of all its partitions; NONE spreads them evenly again",
+		Since: "0.4.0", Group: groupCluster,
+		Complexity: "O(N) where N is the number of partitions", Args: []types.Argument{
+			{Name: "choice", Kind: "oneof", Args: []types.Argument{
+				text("node"), types.Token("none", "NONE"),
+			}},
+		}},
 	"ring|cancel": {Summary: "Cancels rebalancing and leaves partitions where they are now", Since: "0.1.0",
 		Group:      groupCluster,
 		Complexity: "O(N) where N is the number of partitions"},

@@ -10,20 +10,25 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"shoal/internal/admin"
 )
 
 // ringCommand runs RING on any member. It takes the same arguments as RING does in redis-cli.
 func ringCommand() *cobra.Command {
-	commands := []string{"status", "plan", "commit", "cancel", "leave", "replace", "forget", "weight", "zone", "force"}
+	commands := []string{
+		"status", "plan", "commit", "cancel", "leave", "replace", "forget", "weight", "zone", "prefer", "force",
+	}
 	c := checked(&cobra.Command{
 		Use: "ring status | plan ... | commit | cancel | leave NODE | replace OLD NEW | forget NODE | weight NODE " +
-			"W | zone NODE Z | force LOST ...",
+			"W | zone NODE Z | prefer NODE | force LOST ...",
 		Short: "Show or change the nodes and the partitions that they own",
 		Long: "Show or change the nodes and the partitions that they own. Nodes join by themselves: see shoal " +
 			"serve --join. `plan` before " +
 			"another command shows what that would do.",
 		Example: "  shoal ring status --json\n  shoal ring status --wait --nodes 3 --timeout 2m\n" +
-			"  shoal ring plan leave n2\n  shoal ring leave n2 --wait\n  shoal ring replace n2 n5",
+			"  shoal ring plan leave n2\n  shoal ring leave n2 --wait\n  shoal ring replace n2 n5\n" +
+			"  shoal ring prefer n1\n  shoal ring prefer --none",
 		ValidArgs: commands,
 	}, 1, math.MaxInt, "ring needs a command: "+strings.Join(commands, ", "))
 	var r ringRun
@@ -31,6 +36,8 @@ func ringCommand() *cobra.Command {
 	f.BoolVar(&r.wait, "wait", false, "show progress until the ring has settled")
 	r.ask = addClientFlags(c)
 	f.BoolVar(&r.json, "json", false, "print the status as JSON; with --wait, once the ring has settled")
+	f.BoolVar(&r.none, "none", false, "with prefer: prefer no node, and spread the first owners evenly again "+
+		"(command line only)")
 	f.IntVar(&r.nodes, "nodes", 0, "with --wait: also wait until the ring has at least this `number` of nodes "+
 		"(command line only)")
 	f.DurationVar(&r.timeout, "timeout", 0, "with --wait: exit with status 1 after this `time`, for example 2m "+
@@ -43,6 +50,7 @@ func ringCommand() *cobra.Command {
 type ringRun struct {
 	ask        *nodeClient
 	wait, json bool
+	none       bool
 	nodes      int
 	timeout    time.Duration
 }
@@ -51,12 +59,20 @@ func (r *ringRun) check(args []string) error {
 	switch {
 	case r.json && !strings.EqualFold(args[0], "status"):
 		return errors.New("--json works only with shoal ring status")
+	case r.none && !isBarePrefer(args):
+		return errors.New("--none works only with shoal ring prefer, in place of a node")
 	case r.nodes < 0 || r.timeout < 0:
 		return errors.New("--nodes and --timeout cannot be negative")
 	case !r.wait && (r.nodes > 0 || r.timeout > 0):
 		return errors.New("--nodes and --timeout work only with --wait")
 	}
 	return nil
+}
+
+// isBarePrefer reports whether the arguments are "prefer" or "plan prefer".
+func isBarePrefer(args []string) bool {
+	words := strings.ToLower(strings.Join(args, " "))
+	return words == "prefer" || words == "plan prefer"
 }
 
 func (r *ringRun) run(c *cobra.Command, args []string) error {
@@ -66,6 +82,9 @@ func (r *ringRun) run(c *cobra.Command, args []string) error {
 	ctx, words := c.Context(), command("RING", args...)
 	if r.json {
 		words = append(words, "JSON")
+	}
+	if r.none {
+		words = append(words, admin.NoNode)
 	}
 	if !r.wait {
 		return r.print(ctx, c.OutOrStdout(), words)

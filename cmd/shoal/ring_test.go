@@ -83,6 +83,25 @@ func TestRingWaitAndJSON(t *testing.T) {
 	}
 }
 
+func TestRingPreferNone(t *testing.T) {
+	addr := scriptedNode(t, map[string]string{
+		"RING PREFER N1": bulkReply("one"), "RING PREFER NONE": bulkReply("none"),
+		"RING PLAN PREFER NONE": bulkReply("plan"),
+	})
+	for args, want := range map[string]string{
+		"prefer n1": "one\n", "prefer --none": "none\n", "plan prefer --none": "plan\n",
+	} {
+		if out, err := runAgainst(ringCommand(), addr, args); err != nil || out != want {
+			t.Errorf("%s: %q, %v; want %q", args, out, err, want)
+		}
+	}
+	for _, args := range []string{"prefer n1 --none", "leave --none"} {
+		if _, err := runAgainst(ringCommand(), addr, args); !errors.As(err, new(usageError)) {
+			t.Errorf("%s: %v, want a usage error", args, err)
+		}
+	}
+}
+
 func TestNewCommandsExplainAnOlderNode(t *testing.T) {
 	addr := scriptedNode(t, map[string]string{
 		"RING STATUS JSON": "-ERR wrong number of arguments for 'ring|status' command\r\n",

@@ -75,6 +75,8 @@ func (o *Operator) parseChange(m *ring.Map, args []string) (s change, err error)
 			plan: func(m *ring.Map, away func(ring.NodeID) bool) (*ring.Map, error) { return m.Planned(away), nil },
 			done: o.committed,
 		}, nil
+	case "prefer":
+		return parsePreference(m, args[1:])
 	}
 	if len(args) < 2 {
 		return s, fmt.Errorf("RING %s needs the name of a node", strings.ToUpper(args[0]))

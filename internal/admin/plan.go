@@ -31,6 +31,8 @@ type preview struct {
 	SharingZoneAfter int             `json:"sharing_zone_after"`
 	StrongMoving     []int           `json:"strong_databases_moving,omitempty"`
 	StrongFragile    []int           `json:"strong_databases_without_spare,omitempty"` // left with 1 or 2 replicas
+	Preferred        string          `json:"preferred_node,omitempty"`
+	PreferredAfter   string          `json:"preferred_node_after,omitempty"`
 }
 
 type memberPreview struct {
@@ -41,6 +43,8 @@ type memberPreview struct {
 	KeysAfter       int64  `json:"keys_after"`
 	Bytes           int64  `json:"bytes"`
 	BytesAfter      int64  `json:"bytes_after"`
+	FirstOwned      int    `json:"first_owned"` // partitions whose first owner it is
+	FirstOwnedAfter int    `json:"first_owned_after"`
 }
 
 // plan is RING PLAN [JSON] [command].
@@ -88,11 +92,16 @@ func (o *Operator) planned(m *ring.Map, args []string) (*ring.Map, error) {
 }
 
 func (s *survey) preview(next *ring.Map) *preview {
-	v := &preview{Zones: zones(next), SharingZone: sharingZone(s.ring), SharingZoneAfter: sharingZone(next)}
+	v := &preview{
+		Zones: zones(next), SharingZone: sharingZone(s.ring), SharingZoneAfter: sharingZone(next),
+		Preferred: preferredName(s.ring), PreferredAfter: preferredName(next),
+	}
 	bytes := func(keys int64) int64 { return int64(float64(keys)*s.size + 0.5) }
 	for _, x := range byName(next.Members) {
 		has, _ := s.owned(s.ring, x.ID)
 		_, will := s.owned(next, x.ID)
+		first, _ := firstOwned(s.ring, x.ID)
+		_, firstAfter := firstOwned(next, x.ID)
 		incoming := int64(0) // keys
 		for p := range ring.Partition(next.Q) {
 			if slices.Contains(next.NextOf(p), x.ID) && s.ring.Position(p, x.ID) < 0 {
@@ -104,6 +113,7 @@ func (s *survey) preview(next *ring.Map) *preview {
 		v.Seconds = max(v.Seconds, incoming/typicalKeyRate, bytes(incoming)/typicalByteRate)
 		v.Nodes = append(v.Nodes, memberPreview{
 			x.Name, has.replicas, will.replicas, has.keys, will.keys, bytes(has.keys), bytes(will.keys),
+			first, firstAfter,
 		})
 	}
 	v.BytesMoving = bytes(v.KeysMoving)
@@ -133,6 +143,7 @@ func (v *preview) text() string {
 		fmt.Fprintf(&b, ", in %s or more", formatSeconds(v.Seconds))
 	}
 	b.WriteByte('\n')
+	b.WriteString(v.preferenceText())
 	if v.StrongMoving != nil {
 		fmt.Fprintf(&b, "strong databases whose replicas change: %s\n", joinNumbers(v.StrongMoving, ", "))
 	}

@@ -26,6 +26,7 @@ type ringStatus struct {
 	FullDisks   []string                  `json:"full_disks,omitempty"`   // node names
 	Imports     []int                     `json:"importing_databases,omitempty"`
 	Databases   []DatabaseStatus          `json:"strong_databases,omitempty"`
+	Preferred   string                    `json:"preferred_node,omitempty"` // its name
 
 	zoned bool // the members are in several zones
 }
@@ -41,6 +42,7 @@ type memberStatus struct {
 	Zone        string                 `json:"zone"`
 	Weight      uint32                 `json:"weight"`
 	Partitions  int                    `json:"partitions"`
+	FirstOwned  int                    `json:"first_owned"` // partitions whose first owner it is
 	ToTake      int                    `json:"to_take"`
 	ToGive      int                    `json:"to_give"`
 	Keys        int64                  `json:"keys"`
@@ -60,7 +62,7 @@ func (s *survey) status(reachable func(ring.NodeID) bool) *ringStatus {
 	st := &ringStatus{
 		Epoch: s.ring.Epoch, Settled: now.done(), Summary: now.String(), Waiting: []string{}, zoned: zones(s.ring) > 1,
 		Partitions: s.ring.Q, Lost: s.lost(), BrokenLinks: s.brokenLinks(), Imports: s.ring.Imports().List(),
-		Databases: s.databases(), FullDisks: now.full,
+		Databases: s.databases(), FullDisks: now.full, Preferred: preferredName(s.ring),
 	}
 	settings := map[string]stats.SharedSettings{}
 	for _, x := range byName(s.ring.Members) {
@@ -85,6 +87,7 @@ func (s *survey) member(x ring.Member) memberStatus {
 		State:      stateNames[x.State],
 		Partitions: has.replicas, ToTake: take, ToGive: has.replicas + take - will.replicas, Keys: has.keys,
 	}
+	m.FirstOwned, _ = firstOwned(s.ring, x.ID)
 	if x.State != ring.Lost && s.ring.Idle(x.ID) {
 		m.State = "staged"
 	}
@@ -125,6 +128,7 @@ func (st *ringStatus) text() string {
 	}
 	_ = t.Flush() // a strings.Builder does not fail
 	fmt.Fprintf(&b, "epoch %d: %s\n", st.Epoch, st.Summary)
+	b.WriteString(st.preferenceText())
 	if len(st.Lost) > 0 {
 		fmt.Fprintf(&b, "DATA LOSS: every copy of %d of %d partitions was lost in the last 24 hours; "+
 			"restore their keys from a backup\n", len(st.Lost), st.Partitions)

@@ -27,14 +27,10 @@ func byName(members []ring.Member) []ring.Member {
 func (s *survey) owned(m *ring.Map, id ring.NodeID) (has, will owned) {
 	for i := range m.Q {
 		p := ring.Partition(i)
-		list := m.OwnersOf(p)
-		if slices.Contains(list, id) {
+		if m.Position(p, id) >= 0 {
 			has = owned{has.replicas + 1, has.keys + max(0, s.keys[i])}
 		}
-		if next := m.NextOf(p); next != nil {
-			list = next
-		}
-		if slices.Contains(list, id) {
+		if slices.Contains(m.FinalOwnersOf(p), id) {
 			will = owned{will.replicas + 1, will.keys + max(0, s.keys[i])}
 		}
 	}
@@ -55,10 +51,7 @@ func zones(m *ring.Map) int {
 // sharingZone counts the partitions that have two replicas in one zone once all moves are done.
 func sharingZone(m *ring.Map) (n int) {
 	for i := range m.Q {
-		list := m.OwnersOf(ring.Partition(i))
-		if next := m.NextOf(ring.Partition(i)); next != nil {
-			list = next
-		}
+		list := m.FinalOwnersOf(ring.Partition(i))
 		seen := map[string]bool{}
 		for _, id := range list {
 			x, _ := m.Member(id)

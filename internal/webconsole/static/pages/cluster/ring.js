@@ -38,7 +38,7 @@ function sector(outer, inner, from, to) {
   return `M${at(outer, from)}${side(outer, 1, to)}L${at(inner, to)}${side(inner, 0, from)}Z`;
 }
 
-export function Ring({ overview: { nodes, owners, partitions } }) {
+export function Ring({ overview: { nodes, owners, partitions, preferred_node: preferred } }) {
   const [pointed, setPointed] = useState(null);
   const width = (outerRadius - innerRadius) / Math.max(3, ...owners.map((list) => list.length));
   const pointer = (index) => ({ onMouseEnter: () => setPointed(index), onMouseLeave: () => setPointed(null) });
@@ -63,6 +63,7 @@ export function Ring({ overview: { nodes, owners, partitions } }) {
             ${indexes.map((i) => html`
               <dd ...${pointer(i)}>
                 <${Swatch} color=${nodeColor(i)} />${nodes[i].name} <span class="muted">${nodes[i].partitions}</span>
+                ${nodes[i].name === preferred && html`<span class="muted">, preferred</span>`}
               </dd>`)}
           </div>`)}
       </dl>
