@@ -61,6 +61,7 @@ type Config struct {
 	fulls       bool  // disks fill up
 	counts      bool  // keys are numbers that clients add to
 	moves       int   // longest pause between two ring changes; 0: none
+	prefers     int   // longest pause between two changes of the preferred node; 0: none
 	start       int   // members at bootstrap
 	force       bool  // a majority is lost at once, and an operator forces a map: see majorityLoss
 	asked       int   // concurrent sync requests per node

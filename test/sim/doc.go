@@ -56,6 +56,8 @@
 //	evictions  an eviction leaves no part of a collection or counter, and drops no write that came after it
 //	expiries   replicas shed expired values while owners are away, and lose none that a TTL change has kept
 //
+// Adding 10^15 to any of these seeds adds an operator who keeps changing the preferred node (prefer.go).
+//
 // Cluster bootstrap has a separate simulation, in which nodes with empty data directories form a cluster while they
 // crash, lose their data and are partitioned (bootstrap.go).
 //

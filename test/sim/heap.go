@@ -42,6 +42,7 @@ const (
 	evAmbush  // an acceptor stops and the proposer is cut off
 	evRelease // postponed copies have waited long enough
 	evCall    // an input only: a client calls into its node
+	evPrefer  // an operator changes the preferred node
 )
 
 // asksNode reports whether the node itself handles the event, which it cannot while it is paused.

@@ -250,6 +250,7 @@ func (n *node) installed(was, now *ring.Map) {
 		n.front.install(now)
 	}
 	n.w.checkLevel(now)
+	n.w.checkPreference(now)
 	n.w.oracle.decided(now.Epoch, n.w.maps.encode(now), n.index)
 	if was != nil {
 		n.w.trace(" node %d has map %d", n.index, now.Epoch)

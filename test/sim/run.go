@@ -44,6 +44,7 @@ func (w *World) run() {
 	if w.cfg.moves > 0 {
 		w.push(event{at: w.now + int64(w.rand.between(1, w.cfg.moves)), kind: evChange})
 	}
+	w.planPreference()
 	w.loadEnds = w.now + w.cfg.load
 	w.planFull()
 	for i, c := range w.clients {

@@ -278,9 +278,11 @@ func (t *transfers) follow(c *client, key string) []*operation {
 		if bug(ReadIgnoresLock) {
 			token = t.tokens[other.key]
 		}
+		handsOver := t.w.watchHandover(other.key)
 		t.send(c, t.batch(token, opsOn(opGet, other.key), func(res []wire.Result, ok bool) {
 			got := parseAccount(other.key, res[0])
-			if t.exact && ok && got.version < other.version && !t.mayBypass(t.w.nodes[c.node], other.key) {
+			if t.exact && ok && got.version < other.version && !t.mayBypass(t.w.nodes[c.node], other.key) &&
+				!handsOver() {
 				t.w.fail("half a transfer: client %d has read %s, and then version %d of %s instead of %d",
 					c.index, key, got.version, other.key, other.version)
 			}

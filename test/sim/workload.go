@@ -60,6 +60,9 @@ const workloadSeeds = 1_000_000_000_000
 
 // workloadOf returns the workload that a seed runs, or nil for the default clients.
 func workloadOf(seed uint64) *workloadKind {
+	if hasPreferences(seed) {
+		seed -= preferenceSeeds
+	}
 	if i := seed / workloadSeeds; i > 0 && i <= uint64(len(workloadKinds)) {
 		return &workloadKinds[i-1]
 	}
@@ -148,7 +151,7 @@ func (c *Config) focusOnRivals(r *random) {
 
 // separateRivals partitions the first two owners of the last key from each other.
 func (w *World) separateRivals() {
-	if owners := w.ownersOf(w.keys[len(w.keys)-1]); len(owners) > 2 {
+	if owners := w.rivals(w.keys[len(w.keys)-1]); len(owners) > 2 {
 		w.stats.cuts++
 		w.cutLink(owners[0], owners[1], w.now+int64(w.rand.between(1500, 3000)), 0)
 	}

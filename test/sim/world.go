@@ -74,7 +74,7 @@ type Stats struct {
 	scripts, blocked, scans, combined, commits                      int
 	moved                                                           int // elements, between slots
 	buried                                                          int // copies of removed values
-	patches, reclaimed, evicted, shed                               int
+	patches, reclaimed, evicted, shed, preferences                  int
 	leased, beside, alone, later                                    int
 }
 
@@ -126,6 +126,9 @@ func configureSeed(seed uint64, r *random) Config {
 	if !c.latest {
 		c.shapeLevel(r.apart(98))
 		c.noElection = c.noElection || r.apart(97).percent(35)
+	}
+	if hasPreferences(seed) {
+		c.shapePreferences(r.apart(96))
 	}
 	return c
 }
@@ -368,6 +371,8 @@ func (w *World) dispatch(e *event) {
 		w.fault()
 	case evJoin:
 		w.join(n)
+	case evPrefer:
+		w.changePreference()
 	case evChange:
 		w.change()
 	case evOut:

@@ -139,5 +139,6 @@ func (w *world) checkCertainty(b *batch, op *operation) {
 	pops := slices.ContainsFunc(request, func(x *operation) bool { return x.commands[0][0] == "blpop" })
 	require(!w.config.oneAtATime || op.status != wire.Uncertain || w.isolating && !pops, "after one fault, %v", op)
 	require(!w.stalling || op.answered(), "with one stalled disk, %v", op)
+	require(!w.preferring || op.answered(), "while the preferred node changes, %v", op)
 	w.checkFullDisks(b, op)
 }

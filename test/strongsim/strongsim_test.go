@@ -50,6 +50,19 @@ func TestSeeds(t *testing.T) {
 		}
 		return
 	}
+	runSeeds(t, *fromFlag, *seedsFlag, reached)
+}
+
+// A tenth as many runs have an operator who changes the preferred node.
+func TestSeedsWithPreferences(t *testing.T) {
+	if *seedFlag >= 0 {
+		t.Skip("-seed applies to TestSeeds")
+	}
+	runSeeds(t, preferenceSeeds+*fromFlag, *seedsFlag/10, []string{"preferences followed"})
+}
+
+// runSeeds runs a range of seeds in parallel. 300 or more must reach what is named.
+func runSeeds(t *testing.T, from, count uint64, reached []string) {
 	var (
 		next    atomic.Uint64
 		digest  atomic.Uint64 // a sum, because the seeds end in any order
@@ -60,11 +73,11 @@ func TestSeeds(t *testing.T) {
 	total := coverage{}
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
-			for i := next.Add(1) - 1; i < *seedsFlag && failed.Load() < *failsFlag; i = next.Add(1) - 1 {
-				r := run(*fromFlag+i, nil)
+			for i := next.Add(1) - 1; i < count && failed.Load() < *failsFlag; i = next.Add(1) - 1 {
+				r := run(from+i, nil)
 				if r.err != nil {
 					failed.Add(1)
-					t.Errorf("seed %d: %v", *fromFlag+i, r.err)
+					t.Errorf("seed %d: %v", from+i, r.err)
 				}
 				digest.Add(r.digest)
 				mu.Lock()
@@ -75,13 +88,13 @@ func TestSeeds(t *testing.T) {
 	}
 	workers.Wait()
 	if *digestFlag {
-		fmt.Printf("digest of %d seeds from %d: %016x\n", *seedsFlag, *fromFlag, digest.Load())
+		fmt.Printf("digest of %d seeds from %d: %016x\n", count, from, digest.Load())
 	}
 	for _, name := range slices.Sorted(maps.Keys(total)) {
 		t.Logf("%10d %s", total[name], name)
 	}
 	for _, name := range reached {
-		if total[name] == 0 && *seedsFlag >= 300 && !t.Failed() {
+		if total[name] == 0 && count >= 300 && !t.Failed() {
 			t.Errorf("the seeds reach no %s", name)
 		}
 	}

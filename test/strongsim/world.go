@@ -35,6 +35,7 @@ type config struct {
 	faultCount               int
 	clockJitter              bool
 	oneAtATime               bool // see injectSingleFaults
+	prefers                  bool // see addPreferences
 
 	clients  int
 	families []int
@@ -106,16 +107,17 @@ type world struct {
 	random random
 	trace  io.Writer // may be nil
 
-	now       int64 // the true time
-	order     int64 // counts events and moments
-	events    eventQueue
-	faulty    bool  // faults are being injected
-	faultsEnd int64 // when all that were injected have ended
-	isolating bool  // the last of the single faults has left a node without a majority
-	filling   bool  // the last of the single faults is full disks
-	stalling  bool  // the last of the single faults is a stalled disk
-	corrupted bool  // a row has been made unreadable
-	busy      int64 // clients hurry until then
+	now        int64 // the true time
+	order      int64 // counts events and moments
+	events     eventQueue
+	faulty     bool  // faults are being injected
+	faultsEnd  int64 // when all that were injected have ended
+	isolating  bool  // the last of the single faults has left a node without a majority
+	filling    bool  // the last of the single faults is full disks
+	stalling   bool  // the last of the single faults is a stalled disk
+	preferring bool  // nothing is wrong, and the preferred node changes
+	corrupted  bool  // a row has been made unreadable
+	busy       int64 // clients hurry until then
 
 	maps        []*ring.Map // all that were decided, by epoch from 1
 	nodes       []*node     // all that ever existed; IDs count from 1
@@ -161,6 +163,9 @@ func runWith(seed uint64, trace io.Writer, draw func(random) config, play func(*
 	w := &world{random: newRandom(seed), trace: trace, now: startTime}
 	w.links, w.coverage = map[[2]*node]*link{}, coverage{}
 	w.config, w.interpreter = draw(w.random), interpreters.Get().(*interpreter)
+	if hasPreferences(seed) {
+		w.config.addPreferences()
+	}
 	defer func() {
 		switch cause := recover().(type) {
 		case nil:
@@ -194,6 +199,9 @@ func (w *world) play() {
 		w.startClients()
 		w.busy = w.now + 300
 		w.runFor(1500)
+		if w.config.prefers {
+			w.preferAlone(nil)
+		}
 	case w.config.oneAtATime:
 		w.settle()
 		w.startClients()
