@@ -156,6 +156,7 @@ type cluster struct {
 	nodes     [maxNodes]*node // nil where there is no member
 	founders  int
 	changedAt time.Time // when it last settled after a change
+	prefers   bool      // a node may be preferred
 	created   int       // nodes so far
 }
 

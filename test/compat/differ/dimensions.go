@@ -30,6 +30,10 @@ var dimensions = []dimension{
 		{"maxmemory", 15, func(s *scenario) { s.once = append(s.once, memoryLimit, eviction, unreadPages) }},
 		{"acls", 25, func(s *scenario) { s.acls = true; s.often(1, permissionChange) }},
 	}},
+	{name: "coordinators", options: []option{
+		{"spread", 3, func(*scenario) {}},
+		{"preferred", 1, func(s *scenario) { s.prefers = true; s.often(1, changePreference) }},
+	}},
 	{name: "state", options: []option{
 		{"healthy", 8, func(*scenario) {}},
 		{"down", 3, func(s *scenario) { s.state = nodeDown }},

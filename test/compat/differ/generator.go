@@ -48,6 +48,9 @@ func generate(s *scenario, reference references) []step {
 		g.words.tags = append(g.words.tags, fmt.Sprintf("{%s%c}", tagStem(s.seed), 'a'+i))
 	}
 	g.chooseForms(reference)
+	if s.prefers {
+		g.add(preference{g.IntN(s.nodes)})
+	}
 	g.fillAll()
 	episodes := slices.Clone(s.once)
 	begin, end := stepsPerSeed/5, stepsPerSeed*4/5

@@ -124,6 +124,9 @@ func (t *trial) prepare() (err error) {
 		_, err := t.cluster.serving()[0].ask(0, "flushall")
 		return err
 	})
+	if err == nil && t.cluster.prefers { // as an earlier seed has left it
+		err = preference{noNode}.run(t)
+	}
 	if err == nil && t.strong {
 		t.elections, err = t.cluster.sum(electionsField)
 	}
