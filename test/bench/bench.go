@@ -33,6 +33,8 @@ type bench struct {
 	progress io.Writer
 	only     *regexp.Regexp // nil: everything
 	profiles string         // directory, "": none
+
+	selection selection
 }
 
 // cells is what is measured of a system in a stage.
@@ -157,7 +159,7 @@ func (b *bench) measure(ctx context.Context, m *meter, x cell, seed uint64) ([]s
 	var all []sample
 	best := 0
 	for try := 1; try <= tries; try++ {
-		profiled := b.profile(m.c, x)
+		profiled := b.profile(m.c, x.label())
 		s, err := m.measure(ctx, x, seed)
 		if err = errors.Join(err, profiled()); err != nil {
 			return nil, err

@@ -32,9 +32,10 @@ var (
 
 // findings is the result of a comparison.
 type findings struct {
-	table  table
-	chart  []byte // SVG; nil: none
-	rounds int    // 0: as many as -rounds asks for
+	table   table
+	details table  // follows table; nil: none
+	chart   []byte // SVG; nil: none
+	rounds  int    // 0: as many as -rounds asks for
 }
 
 // publish measures, prints the table, and saves it in the directory out and in the pages. A chart is saved beside each.
@@ -47,8 +48,12 @@ func (c comparison) publish(ctx context.Context, b *bench, stdout io.Writer, out
 	if c.valkey {
 		peer = ", Valkey " + serverVersion(ctx, b.launcher.valkey)
 	}
+	tables := f.table.markdown()
+	if f.details != nil {
+		tables += "\n" + f.details.markdown()
+	}
 	text := fmt.Sprintf("\n%s\nRounds: %d.\nMeasured on %s, commit %s: %d processors (%s)%s.\n\n",
-		f.table.markdown(), cmp.Or(f.rounds, b.rounds), m.Date, m.Commit, m.Processors, m.CPU, peer)
+		tables, cmp.Or(f.rounds, b.rounds), m.Date, m.Commit, m.Processors, m.CPU, peer)
 	if _, err := io.WriteString(stdout, text); err != nil {
 		return err
 	}

@@ -84,7 +84,13 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	f.StringVar(&o.out, "out", "", "`directory` for SUITE.md, SUITE.json and SUITE.svg (default: print only)")
 	pages := f.String("pages", "", "comma-separated Markdown `files` whose bench blocks get a summary of the suite")
 	f.StringVar(&o.shoal, "shoal", "", "a built shoal (default: build ./cmd/shoal)")
-	f.StringVar(&o.before, "before", "", "an earlier shoal, built, for the suites before and types")
+	f.StringVar(&o.before, "before", "",
+		"an earlier shoal, as a `program` or a commit, for the suites before, types and valkey")
+	setupList := f.String("setups", "",
+		"for the suite valkey, comma-separated: default, preferred, standalone, spread, five (default all)")
+	commandList := f.String("commands", "", "for the suite valkey, comma-separated: set, get, hset, incr, limiter, "+
+		"hset-large, xadd (default: those of each set-up)")
+	pipelineList := f.String("pipelines", "", "for the suite valkey: 16 or 1 (default both)")
 	f.StringVar(&o.valkey, "valkey", "valkey-server", "the `program` for the suites valkey, cliffs, strong and cache")
 	if err := f.Parse(args); err != nil {
 		return o, err
@@ -127,7 +133,8 @@ func parse(args []string, stderr io.Writer) (options, error) {
 			return o, fmt.Errorf("no system is called %s: want some of %s", name, systemNames())
 		}
 	}
-	return o, nil
+	o.bench.selection = selection{list(*setupList), list(*commandList), list(*pipelineList)}
+	return o, o.bench.selection.check()
 }
 
 func systemNames() string {
@@ -165,6 +172,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (err erro
 		if o.shoal, err = launch.Build(ctx, dir); err != nil {
 			return err
 		}
+	}
+	if o.before, err = earlierProgram(ctx, o.before, dir); err != nil {
+		return err
 	}
 	o.bench.launcher = &launcher{dir: dir, redis: server, valkey: o.valkey, shoal: o.shoal, before: o.before,
 		http: o.bench.profiles != ""}

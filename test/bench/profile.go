@@ -15,11 +15,11 @@ import (
 
 // profile begins a CPU profile of each node of a cluster, if profiles are wanted and it has any. The function that it
 // returns waits until they are written: to SYSTEM-...-OPERATION-...-NODE.pprof, of which the last try stays.
-func (b *bench) profile(c *cluster, x cell) (end func() error) {
+func (b *bench) profile(c *cluster, label string) (end func() error) {
 	if !c.profiled {
 		return func() error { return nil }
 	}
-	name := strings.NewReplacer(" ", "-", ",", "", "/", "-").Replace(c.name + " " + x.label())
+	name := strings.NewReplacer(" ", "-", ",", "", "/", "-").Replace(c.name + " " + label)
 	errs := make([]error, len(c.Processes))
 	var all sync.WaitGroup
 	for i, p := range c.Processes {

@@ -63,6 +63,14 @@ type launcher struct {
 	http   bool   // profiles of shoal's nodes are wanted
 }
 
+// programOf returns the build of shoal that a system runs.
+func (l *launcher) programOf(s system) string {
+	if s.name == earlier {
+		return l.before
+	}
+	return l.shoal
+}
+
 // cluster is a running system.
 type cluster struct {
 	*launch.Group
@@ -197,11 +205,7 @@ func startShoal(ctx context.Context, l *launcher, s system, c *cluster) error {
 
 // addShoal starts a node, which joins the first one if there is one.
 func (c *cluster) addShoal(ctx context.Context, l *launcher, s system) error {
-	program := l.shoal
-	if s.name == earlier {
-		program = l.before
-	}
-	n, err := c.Node(program, append([]string{"--appendfsync", s.fsync}, s.more...)...)
+	n, err := c.Node(l.programOf(s), append([]string{"--appendfsync", s.fsync}, s.more...)...)
 	if err != nil {
 		return err
 	}
