@@ -33,7 +33,7 @@ const (
 // mustWait reports whether a message is a delta of a single key that cannot be applied to row yet.
 func (x *CausalBuffer) mustWait(it *wire.Message, row causal.Row) bool {
 	return it.Row.Delta != nil && !it.Row.IsSummary() &&
-		(x.deltas[string(it.Key)] != nil || x.replicaOf(it.Partition).Lacks(row, it.Row))
+		(x.deltas[string(it.Key)] != nil || x.store.Replica(it.Partition).Lacks(row, it.Row))
 }
 
 // holdDelta keeps a delta for which mustWait is true, and reports false if the buffer is full.

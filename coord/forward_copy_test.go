@@ -110,3 +110,21 @@ func TestAForwarderThatHoldsANewerTombstoneIsUncertain(t *testing.T) {
 	x, r := refusedByForwarder(t, causal.Version{Kind: causal.KindTombstone, HLC: 1 << 62})
 	x.expect(r, wire.Uncertain)
 }
+
+func TestAPatchMayAnswerAForwarderThatIsNoLongerAnOwner(t *testing.T) {
+	x := newCluster(t)
+	x.held[[2]int{b, a}] = true
+	id := x.begin(b, plainSet("v"))
+	next := *x.machines[b].ring
+	next.Epoch++
+	next.Owners = [][]ring.NodeID{{x.ids[a], x.ids[d], x.ids[c]}}
+	x.machines[b].Install(x.now, &next)
+	base, dot := causal.Dot{Actor: 9, Seq: 1}, causal.Dot{Actor: 9, Seq: 2}
+	patch := causal.Row{
+		Vector: causal.Vector{dot}, Versions: []causal.Version{{Dot: dot, Kind: causal.KindString}},
+		Delta: &causal.Delta{Kind: causal.KindString, From: causal.Vector{base}},
+	}
+	x.answer(b, a, wire.Message{Kind: wire.MsgWritten, ActorID: 9, Row: patch, Result: &wire.Result{}})
+	x.wait(3000)
+	x.ends(id, wire.Uncertain)
+}
