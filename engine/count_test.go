@@ -42,7 +42,7 @@ func checkCounts(t *testing.T, s *Store, p ring.Partition, now int64) {
 			databases[db]++
 		}
 		if summarize(row.State).dataUntil() > now {
-			data += int64(format.KeyAt + len(row.Key) + format.KeyEnd + len(row.State.Append(nil)))
+			data += int64(len(format.AppendRow(nil, Ref{Key: row.Key})) + len(row.State.Append(nil)))
 		}
 		return true
 	}))

@@ -42,7 +42,7 @@ type journal struct {
 	tick           tick
 	logged         loggedDots
 	indexed        int        // dots in the indexes of all replicas
-	candidateBytes int64      // of all replicas, as of the last Maintain
+	candidateBytes int64      // of all replicas, as of a recent Maintain
 	spiller        *spiller   // writes checkpoints, which free log segments
 	reclaimer      *reclaimer // frees disk space while it is tight
 }
@@ -110,7 +110,8 @@ type Store struct {
 	Holes Holes
 	meta  *metaFiles
 
-	recounter recounter
+	recounter  recounter
+	maintained uint // calls of Maintain
 }
 
 // opening is a store during Open, while it recovers the state of the previous run.
@@ -128,4 +129,5 @@ type scratch struct {
 	name, key  []byte
 	entry      format.Entry
 	entryBytes []byte
+	refs       []Ref
 }

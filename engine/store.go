@@ -111,12 +111,18 @@ func (s *Store) release() error {
 // lowSweepFactor speeds up the removal of flushed rows while writers wait for their space.
 const lowSweepFactor = 8
 
+// measureCandidatesEvery is the number of calls of Maintain that share one walk over all partitions.
+const measureCandidatesEvery = 8
+
 // Maintain does a slice of background work in the current tick. It examines up to limit rows of flushed partitions,
 // removes their flushed data, and advances a checkpoint. It reports whether rows remain to be swept, gathered or moved.
 // Checkpoints also advance without it, as long as there are ticks.
 func (s *Store) Maintain(limit int) (more bool, err error) {
-	// Every partition may have a minimum of candidates, which must not displace all rows of a small budget.
-	s.candidateBytes = min(candidateBytes(s.replicas), s.opt.MemoryBytes/4)
+	if s.maintained%measureCandidatesEvery == 0 {
+		// Every partition may have a minimum of candidates, which must not displace all rows of a small budget.
+		s.candidateBytes = min(candidateBytes(s.replicas), s.opt.MemoryBytes/4)
+	}
+	s.maintained++
 	s.countIndexed(0)
 	tidying := s.rows.Tend()
 	s.sorted.Tend()

@@ -22,6 +22,7 @@ type tick struct {
 	work     int  // rows and dots; background work is proportional to it
 
 	counted tickCounts
+	last    lastPut
 }
 
 // tickCounts batches updates to the store's atomic counters. An atomic addition per row would stall until the row's
@@ -47,7 +48,7 @@ func (t *tick) reset() {
 	if cap(t.b) > 2*maxTick || t.b == nil {
 		t.b = make([]byte, wal.HeaderSize, 64<<10)
 	}
-	t.b, t.dots = t.b[:wal.HeaderSize], t.dots[:0]
+	t.b, t.dots, t.last = t.b[:wal.HeaderSize], t.dots[:0], lastPut{}
 }
 
 // push writes the buffered part of the tick to the log.

@@ -16,7 +16,7 @@ import (
 // in its clock or in dots. The arguments are not retained.
 func (s *writer) Put(ref Ref, row causal.Row, dots []causal.Dot) {
 	r := s.replicas.of(ref.Partition)
-	s.prefetching.wrote = true
+	s.prefetching.wrote, s.tick.last.entry = true, nil
 	if row.Large() && len(dots) >= manyDots {
 		dots = s.tick.condense(r, ref, dots)
 	}
@@ -49,22 +49,32 @@ func (s *writer) holdsString(r *replica, ref Ref, row causal.Row, dots []causal.
 }
 
 func (s *writer) put(r *replica, p ring.Partition, name []byte, row causal.Row, dots []causal.Dot) {
-	was, wasDue := s.forgetRow(r, p, name)
+	old, err := s.rows.Find(r.rows, name)
+	was, wasDue := s.forgetRecord(r, p, old, err)
+	s.noteGarbage(r, name, row, wasDue)
+	logged, segment, flat := row, s.rows.Segment(), !s.rows.MayBeLarge(&row)
+	if !flat {
+		row = s.rows.StoredForm(row)
+		logged, segment = s.rows.Follow(r.rows, name, row)
+	}
+	at, replaced := len(s.tick.b), sealedValue(old)
+	value := s.logPut(r, p, name, logged, dots)
+	if flat && err == nil && len(replaced) == was && len(dots) > 0 { // a large row has only a placeholder
+		s.tick.last = lastPut{entry: s.tick.b[at:], replaced: replaced, plain: rows.IsPlain(row)}
+	}
+	s.keep(r, p, name, row, value, was, segment)
+	s.tick.counted.rows++
+	s.tick.work++
+}
+
+// noteGarbage records when a new row has something to garbage-collect. wasDue is that time of the row it replaces.
+func (s *writer) noteGarbage(r *replica, name []byte, row causal.Row, wasDue int64) {
 	if dot, ok := r.AwaitedDeletion(row); ok {
 		s.noteDeleted(r, name, dot)
 	} else if at := row.GarbageAt(); at < wasDue || wasDue <= r.dead.upto {
 		// If the old row's candidate already waits, its dot may now be irrelevant or never arrive.
 		s.noteDead(r, name, at)
 	}
-	logged, segment := row, s.rows.Segment()
-	if s.rows.MayBeLarge(&row) {
-		row = s.rows.StoredForm(row)
-		logged, segment = s.rows.Follow(r.rows, name, row)
-	}
-	value := s.logPut(r, p, name, logged, dots)
-	s.keep(r, p, name, row, value, was, segment)
-	s.tick.counted.rows++
-	s.tick.work++
 }
 
 // keep counts a logged row and puts it into memory. value is its encoding in the log, and was is the size of the row
@@ -115,6 +125,11 @@ func (s *writer) remove(r *replica, p ring.Partition, name []byte, was int) {
 // (rows.Memory.Size; 0 if there is none) and its due time.
 func (s *writer) forgetRow(r *replica, p ring.Partition, name []byte) (was int, wasDue int64) {
 	old, err := s.rows.Find(r.rows, name)
+	return s.forgetRecord(r, p, old, err)
+}
+
+// forgetRecord is forgetRow for the outcome of the lookup.
+func (s *writer) forgetRecord(r *replica, p ring.Partition, old rows.Record, err error) (was int, wasDue int64) {
 	if err != nil { // unreadable: replaced now, and its part in the counters is unknown
 		s.log.Error("replacing an unreadable row", "partition", p, "error", err)
 		r.counts.doubt()

@@ -77,6 +77,16 @@ func ParseRow(name []byte) (ref wire.Ref, ok bool) {
 	return ParseRowInto(make([]byte, 0, len(name)), name)
 }
 
+// ParseRowInPlace is ParseRow for a key that needs no escaping, which it does not copy. ok is false for any other.
+func ParseRowInPlace(name []byte) (ref wire.Ref, ok bool) {
+	end := len(name) - KeyEnd
+	if end < KeyAt || name[0] != SpaceData || [KeyEnd]byte(name[end:]) != [...]byte{escape, terminator, rowContainer} ||
+		bytes.IndexByte(name[KeyAt:end], escape) >= 0 {
+		return wire.Ref{}, false
+	}
+	return wire.Ref{Partition: PartitionOf(name), Slot: SlotOfRow(name), Key: name[KeyAt:end:end]}, true
+}
+
 // ParseRowInto appends the key to buf, which is empty.
 func ParseRowInto(buf, name []byte) (ref wire.Ref, ok bool) {
 	if len(name) == 0 || name[0] != SpaceData {

@@ -260,6 +260,9 @@ func (m *Memory) Put(r *Part, name []byte, row causal.Row, value []byte, segment
 	m.write(r, name, value, flags, segment)
 }
 
+// PutPlain is Put for the sealed value of a plain row.
+func (m *Memory) PutPlain(r *Part, name, value []byte) { m.write(r, name, value, flagPlain, m.segment) }
+
 // Remove notes that a row is deleted in the current tick.
 func (m *Memory) Remove(r *Part, name []byte) { m.write(r, name, nil, 0, m.segment) }
 

@@ -75,12 +75,21 @@ func (r *reader) op(op *Op) {
 }
 
 // append encodes a command's reply, even an error reply, as a reply, and any other failure as its status.
-func (x *Result) append(b []byte) []byte {
+// Append appends the encoding of a result.
+func (x *Result) Append(b []byte) []byte {
 	if x.Status != OK && x.Form != types.Error {
 		return appendBytes(append(b, byte(x.Status), x.Reached, x.Wanted), []byte(x.Err))
 	}
 	reply := types.Reply{Form: x.Form, Int: x.Int, Value: x.Value, Err: x.Err}
 	return reply.Append(append(b, byte(OK), x.Reached, x.Wanted))
+}
+
+// Decode reads the result at the front of b, which it then aliases, and returns the rest.
+func (x *Result) Decode(b []byte) (rest []byte, err error) {
+	r := reader{b: b}
+	*x = Result{}
+	r.result(x)
+	return r.b, r.err
 }
 
 func (r *reader) result(x *Result) {

@@ -25,6 +25,8 @@ func (msg *Message) refuse(request Kind) {
 		msg.Kind = MsgRowAll
 	case MsgClockRead:
 		msg.Kind = MsgClock
+	case MsgCheck:
+		msg.Kind = MsgChecked
 	case MsgLock:
 		msg.Kind = MsgLocked
 	}

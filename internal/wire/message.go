@@ -117,6 +117,16 @@ const (
 	// MsgUsed tells the coordinator of a read that the sender has answered alone, at feature level 4: Partition, Slot,
 	// Key, Digest (the sender's frequency counter of the key, or 0).
 	MsgUsed
+	// MsgEntries is a block of copies as log entries (package shipping), at feature level 4: Blob, FlagAwaited. Digest
+	// is their number, and is not encoded.
+	MsgEntries
+	MsgStored // acknowledges some of them: Blob (shipping.IDs)
+	// MsgCheck requests the digests of replica clocks, at feature level 4: ID, Blob (partitions, 2 bytes each).
+	MsgCheck
+	MsgChecked // its answer: ID, Blob (for each, causal.Clock.Digest in 8 bytes; 0: refused)
+	// MsgDurables reports durable clocks unasked, at feature level 4: Blob (AppendDurableClocks).
+	MsgDurables
+	MsgUses // is MsgUsed for several keys: Blob (shipping.Keys)
 	itemKinds
 )
 
@@ -184,6 +194,9 @@ const FlagLacks = FlagShared
 
 // FlagRevealable on MsgClock means that no read lease makes the sender withhold the writes in its clock.
 const FlagRevealable = FlagShared
+
+// FlagAwaited on MsgEntries means that an operation waits for one of the copies.
+const FlagAwaited = FlagSame
 
 // FlagRepeated on MsgBallot means that no answer to this version has arrived.
 const FlagRepeated = FlagSame

@@ -24,7 +24,7 @@ func (msg *Message) appendBody(b []byte) []byte {
 	case MsgOp:
 		b = msg.Op.append(b)
 	case MsgResult:
-		b = msg.Result.append(b)
+		b = msg.Result.Append(b)
 	case MsgWrite, MsgHint:
 		b = msg.appendKey(b)
 		b = binary.BigEndian.AppendUint64(b, uint64(msg.ActorID))
@@ -83,12 +83,13 @@ func (msg *Message) appendBody(b []byte) []byte {
 		}
 	case MsgSynced:
 		b = msg.appendSynced(b)
-	case MsgMap, MsgAgree, MsgSyncing, MsgStream, MsgRetired, MsgQuota, MsgFsync, MsgFsynced, MsgStrong, MsgSurvey:
+	case MsgMap, MsgAgree, MsgSyncing, MsgStream, MsgRetired, MsgQuota, MsgFsync, MsgFsynced, MsgStrong, MsgSurvey,
+		MsgEntries, MsgStored, MsgCheck, MsgChecked, MsgDurables, MsgUses:
 		b = appendBytes(b, msg.Blob)
 	case MsgWritten:
 		b = binary.BigEndian.AppendUint64(b, uint64(msg.ActorID))
 		b = appendSized(b, msg.sharedRow().Append)
-		b = msg.Result.append(b)
+		b = msg.Result.Append(b)
 	case MsgSums, MsgKeys, MsgHashed, MsgFetch, MsgFetched, MsgList, MsgListed:
 		b = msg.appendCompare(b)
 	case MsgDurable, MsgAdvert, MsgFullSync, MsgFullSynced, MsgActor, MsgActorKnown, MsgRetireActor:
@@ -270,7 +271,8 @@ func (r *reader) body(msg *Message) {
 		}
 	case MsgSynced:
 		r.synced(msg)
-	case MsgMap, MsgAgree, MsgSyncing, MsgStream, MsgRetired, MsgQuota, MsgFsync, MsgFsynced, MsgStrong, MsgSurvey:
+	case MsgMap, MsgAgree, MsgSyncing, MsgStream, MsgRetired, MsgQuota, MsgFsync, MsgFsynced, MsgStrong, MsgSurvey,
+		MsgEntries, MsgStored, MsgCheck, MsgChecked, MsgDurables, MsgUses:
 		msg.Blob = r.bytes()
 	case MsgWritten:
 		msg.ActorID = causal.Actor(r.uint64())

@@ -104,7 +104,7 @@ const minOpBytes, minResultBytes = 9, 4
 func AppendResults(b []byte, results []Result) []byte {
 	b = binary.AppendUvarint(b, uint64(len(results)))
 	for i := range results {
-		b = results[i].append(b)
+		b = results[i].Append(b)
 	}
 	return b
 }

@@ -30,7 +30,7 @@ var floors = [][]string{
 		"internal/tool/migrate/aof", "internal/tool/remote"},
 	{"engine/wal", "engine/sorted", "engine/pages", "internal/catalog", "internal/statushttp", "ring/gossip",
 		"internal/tool/migrate/apply", "internal/tool/migrate/psync", "internal/tool/backup", "internal/strong",
-		"engine/expiries"},
+		"engine/expiries", "internal/shipping"},
 	{"engine/rows", "engine/rowfiles", "engine/format1", "internal/transport/tcp", "coord", "antientropy",
 		"resp", "internal/tool/migrate/load"},
 	{"engine", "handoff", "internal/webconsole", "internal/tool/migrate/compare", "internal/tool/migrate/scan"},
@@ -62,6 +62,7 @@ var pure = []string{
 	"internal/script", "internal/acl", "internal/wire", "internal/pubsub", "engine/format", "coord", "handoff",
 	"antientropy", "internal/conflict", "internal/member", "internal/evict", "internal/durable", "internal/snapshot",
 	"internal/tool/migrate/rewrite", "internal/conflict/policy", "internal/strong", "internal/invariant",
+	"internal/shipping",
 	"internal/runner",
 }
 
