@@ -1,7 +1,8 @@
 // Package antientropy makes replicas converge in the background, without client requests. It has four pure state
 // machines, each in the files that start with the name in parentheses:
 //
-//   - Syncer (sync) fetches from every other owner the writes that the local clock lacks.
+//   - Syncer (sync) fetches from every other owner the writes that the local clock lacks. Between owners that are in
+//     step, reports of durable clocks replace that.
 //   - Comparer (compare) finds, by comparing hashes, what clocks cannot reveal: missing or corrupt rows.
 //   - Collector (gc) removes tombstones and log entries that all owners hold durably.
 //   - Retirer (retire) voids dots that were lost with their actor and would block garbage collection.

@@ -74,6 +74,7 @@ type Collector struct {
 	owed          int              // rows that must be examined regardless of the rate limit: see Tick
 	partitions    []partitionGC    // by partition
 	next          int
+	visitAt       int64 // see visitsPerInterval
 	trims         int   // the partition at which trimming resumes
 	clockOff      bool  // this node's clock is skewed, or has not been checked yet
 	keepExpired   bool  // see KeepExpired
@@ -157,6 +158,7 @@ func (m *Collector) Drift(ms int64) {
 // not present those rows again until the dots arrive, and the Retirer needs to know about them.
 func (m *Collector) Install(now int64, r *ring.Map) {
 	was := m.partitions
+	m.visitAt = now
 	m.ring, m.partitions, m.next, m.trims, m.dying = r, make([]partitionGC, r.Q), 0, 0, m.store.DeadOrExpiring()
 	for i := range m.partitions {
 		if len(was) == len(m.partitions) {
@@ -207,8 +209,14 @@ func (m *Collector) Tick(now int64) {
 // It is also true while expired hash fields are being reclaimed.
 func (m *Collector) Busy() bool { return m.behind || m.bursting }
 
+// visitsPerInterval bounds how often in Every the Collector looks at all partitions, while it keeps up with them.
+const visitsPerInterval = 12
+
 // visitDue examines up to rows rows and returns the unused part of that budget.
 func (m *Collector) visitDue(now int64, rows int) int {
+	if now < m.visitAt {
+		return rows
+	}
 	left := m.cfg.Partitions
 	if m.reportExpired {
 		left *= 8
@@ -233,6 +241,9 @@ func (m *Collector) visitDue(now int64, rows int) int {
 			}
 		}
 		m.next++
+	}
+	if !m.bursting {
+		m.visitAt = now + m.cfg.Every/visitsPerInterval
 	}
 	return rows
 }
@@ -535,7 +546,7 @@ func (m *Collector) hurry(now int64, p ring.Partition) {
 	}
 	for _, peer := range m.ring.OwnersOf(p) {
 		if c := m.syncer.peers.Durable(p, peer); peer != m.cfg.Self && (c == nil || !c.Covers(own)) {
-			m.syncer.Hurry(now, p, peer)
+			m.syncer.AwaitClock(now, p, peer)
 		}
 	}
 }

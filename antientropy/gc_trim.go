@@ -12,16 +12,12 @@ import (
 func (m *Collector) trim(now int64) (full bool) {
 	left := m.cfg.Partitions
 	for range m.partitions {
-		m.trims++
-		if m.trims >= len(m.partitions) {
-			m.trims = 0
-		}
-		p := ring.Partition(m.trims)
+		p := ring.Partition((m.trims + 1) % len(m.partitions))
 		t := &m.partitions[p]
-		if now < t.trim {
-			continue
+		if now < t.trim { // they are due in turn, so no other one is
+			break
 		}
-		t.trim = now + m.cfg.Every
+		m.trims, t.trim = int(p), now+m.cfg.Every
 		if m.store.Logged(p) == 0 && !m.watermarkLags(p) {
 			continue
 		}

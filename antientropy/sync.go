@@ -2,6 +2,7 @@ package antientropy
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"shoal/internal/causal"
@@ -61,6 +62,8 @@ type peerSync struct {
 	current   bool  // synced since the peer connected and since this node became the preferred coordinator
 	retired   bool  // the peer is not an owner, but used to be
 	renewed   bool  // a row was lost here, which the clocks do not show
+	inStep    bool  // the replica covered the peer's last report; see sync_report.go
+	wanted    bool  // a caller of Hurry waits for the next sync
 	due       int64 // when to send the next request
 	// pulled is sentAt of the latest request that an in-sync replica answered completely: see Complete.
 	pulled      int64
@@ -99,27 +102,32 @@ const maxRetryShift = 4
 type Syncer struct {
 	// Exhausted reports whether a full disk lacks room even for removals. If it is nil, that is always so.
 	Exhausted func() bool
+	// TakesReports reports whether a peer that has just connected understands wire.MsgDurables. nil: none does.
+	TakesReports func(peer ring.NodeID) bool
 
-	cfg       Config
-	store     Store
-	peers     *PeerClocks
-	ring      *ring.Map
-	up        map[ring.NodeID]bool
-	syncs     [][]peerSync // by partition; empty for partitions not assigned to this node
-	inSync    []bool
-	booted    int64 // when the first ring map was installed
-	maxOpen   int   // limit on concurrent requests
-	next      int   // the partition at which Tick resumes
-	asked     int
-	nextID    uint64
-	lags      []Lag
-	inflow    Inflow
-	downAt    map[ring.NodeID]int64         // when each peer last disconnected
-	retiredAt map[ring.NodeID]*wire.Syncing // the retired replicas that each peer holds
-	ready     []ring.Partition              // learners that can be promoted: see promote
-	promoted  bool                          // a learner was promoted: see TakePromoted
-	out       []Out
-	Stats     Stats
+	cfg        Config
+	store      Store
+	peers      *PeerClocks
+	ring       *ring.Map
+	up         map[ring.NodeID]bool
+	syncs      [][]peerSync // by partition; empty for partitions not assigned to this node
+	inSync     []bool
+	isCurrent  []bool // by partition: Current has been true since the last event that can end it
+	reporters  []reporter
+	quietUntil int64 // no sync is due before then
+	booted     int64 // when the first ring map was installed
+	maxOpen    int   // limit on concurrent requests
+	next       int   // the partition at which Tick resumes
+	asked      int
+	nextID     uint64
+	lags       []Lag
+	inflow     Inflow
+	downAt     map[ring.NodeID]int64         // when each peer last disconnected
+	retiredAt  map[ring.NodeID]*wire.Syncing // the retired replicas that each peer holds
+	ready      []ring.Partition              // learners that can be promoted: see promote
+	promoted   bool                          // a learner was promoted: see TakePromoted
+	out        []Out
+	Stats      Stats
 
 	Succession Succession
 
@@ -158,11 +166,12 @@ func (m *Syncer) Current(p ring.Partition) bool {
 	if int(p) >= len(m.syncs) {
 		return false
 	}
-	for i := range m.syncs[p] {
+	for i := 0; !m.isCurrent[p] && i < len(m.syncs[p]); i++ {
 		if e := &m.syncs[p][i]; !e.current && !e.retired && m.up[e.peer] {
 			return false
 		}
 	}
+	m.isCurrent[p] = true
 	return true
 }
 
@@ -193,6 +202,7 @@ func (m *Syncer) Install(now int64, r *ring.Map, trusted func(ring.Partition) bo
 		m.booted = now
 	}
 	m.ring, m.syncs, m.inSync, m.asked = r, make([][]peerSync, r.Q), make([]bool, r.Q), 0
+	m.isCurrent, m.quietUntil = make([]bool, r.Q), 0
 	m.peers.install(r)
 	m.Succession.install(r, m.cfg.Self)
 	for i := range m.syncs {
@@ -219,6 +229,8 @@ func (m *Syncer) Install(now int64, r *ring.Map, trusted func(ring.Partition) bo
 		m.updateInSync(p) // even if the owners are unchanged: an awaited node may have been declared lost
 		m.checkReady(p)
 	}
+	m.leaveStep(now)
+	clear(m.isCurrent) // it may have been asked about a partition whose syncs were not installed yet
 	m.promote(now)
 }
 
@@ -249,7 +261,9 @@ func (m *Syncer) inFullSync(p ring.Partition) bool {
 
 // Up records that a peer is connected, and makes all syncs with it due.
 func (m *Syncer) Up(now int64, peer ring.NodeID) {
-	m.up[peer] = true
+	m.up[peer], m.quietUntil = true, 0
+	clear(m.isCurrent)
+	m.connectReporter(now, peer, true)
 	m.retiredAt[peer] = new(wire.Syncing)
 	m.each(peer, func(e *peerSync) {
 		m.close(e)
@@ -261,6 +275,9 @@ func (m *Syncer) Up(now int64, peer ring.NodeID) {
 // coordinator. No state of this connection may carry over to the next: a restarted peer reuses request IDs.
 func (m *Syncer) Down(now int64, peer ring.NodeID) {
 	m.up[peer], m.downAt[peer] = false, now
+	m.quietUntil = 0
+	m.connectReporter(now, peer, false)
+	m.leaveStep(now)
 	m.inflow.Forget(peer)
 	m.out = slices.DeleteFunc(m.out, func(o Out) bool { return o.To == peer })
 	m.each(peer, func(e *peerSync) {
@@ -280,7 +297,8 @@ func (m *Syncer) Renewed(p ring.Partition) {
 	}
 	for i := range m.syncs[p] {
 		m.close(&m.syncs[p][i])
-		m.syncs[p][i].due, m.syncs[p][i].renewed = 0, true
+		m.syncs[p][i].renewed = true
+		m.schedule(&m.syncs[p][i], 0)
 	}
 }
 
@@ -302,17 +320,25 @@ func (m *Syncer) DurableAt(p ring.Partition, peer ring.NodeID) *causal.Clock {
 	return m.peers.Durable(p, peer)
 }
 
-// Hurry cancels the backoff, so that the next sync of a partition from a peer happens within Every. Callers use it when
-// they wait for the peer's clock.
+// Hurry makes the next sync of a partition from a peer happen within Every. Callers use it when they wait for Complete.
 func (m *Syncer) Hurry(now int64, p ring.Partition, peer ring.NodeID) {
-	if int(p) >= len(m.syncs) {
-		return
+	if e := m.syncWith(p, peer); e != nil {
+		e.wanted = true
+		m.hurry(now, e)
 	}
-	for i := range m.syncs[p] {
-		if e := &m.syncs[p][i]; e.peer == peer && e.due > now+m.cfg.Every {
-			e.idle, e.due = 0, now+m.cfg.Every
-		}
+}
+
+// hurry cancels the backoff.
+func (m *Syncer) hurry(now int64, e *peerSync) {
+	if e.due > now+m.cfg.Every {
+		e.idle = 0
+		m.schedule(e, now+m.cfg.Every)
 	}
+}
+
+// schedule sets when a sync is due.
+func (m *Syncer) schedule(e *peerSync, due int64) {
+	e.due, m.quietUntil = due, min(m.quietUntil, due)
 }
 
 // Fetch syncs from another owner at once. It reports whether the result is worth waiting for, which it is not when
@@ -366,10 +392,16 @@ func (m *Syncer) park(e *peerSync) {
 // Tick sends the due requests, round-robin by partition, with at most MaxInFlight open at once. A request that times
 // out is parked, because peers without a ring map or a replica do not answer.
 func (m *Syncer) Tick(now int64) {
+	m.report(now)
+	if now < m.quietUntil {
+		m.Eager = false
+		return
+	}
 	defer func() { m.Eager = m.asked >= m.maxOpen }()
 	if m.asked >= m.maxOpen {
 		m.parkOverdue(now)
 	}
+	next := now + m.cfg.Every<<maxIdleShift
 	for range m.syncs {
 		if m.asked >= m.maxOpen {
 			return
@@ -377,18 +409,32 @@ func (m *Syncer) Tick(now int64) {
 		if m.next >= len(m.syncs) {
 			m.next = 0
 		}
-		// The longest-waiting peer goes first, so that none is starved.
-		if list := m.syncs[m.next]; m.asked+len(list) > m.maxOpen {
-			slices.SortFunc(list, func(a, b peerSync) int { return cmp.Compare(a.due, b.due) })
-		}
-		for i := range m.syncs[m.next] {
-			if e := &m.syncs[m.next][i]; now >= e.due && m.up[e.peer] && m.shouldAsk(e) &&
-				(e.id != 0 && !e.parked || m.asked < m.maxOpen) && (e.id != 0 || !followingUp(m.syncs[m.next])) {
-				m.ask(now, e)
-			}
-		}
+		next = min(next, m.askDue(now, m.syncs[m.next]))
 		m.next++
 	}
+	m.quietUntil = next
+}
+
+// askDue sends the due requests of one partition, and returns when it must be visited again.
+func (m *Syncer) askDue(now int64, list []peerSync) (next int64) {
+	if m.asked+len(list) > m.maxOpen { // the longest-waiting peer goes first, so that none is starved
+		slices.SortFunc(list, func(a, b peerSync) int { return cmp.Compare(a.due, b.due) })
+	}
+	next = math.MaxInt64
+	for i := range list {
+		e := &list[i]
+		switch {
+		case now < e.due:
+		case !m.up[e.peer]:
+			continue
+		case m.needless(e):
+			e.due = math.MaxInt64
+		case m.shouldAsk(e) && (e.id != 0 && !e.parked || m.asked < m.maxOpen) && (e.id != 0 || !followingUp(list)):
+			m.ask(now, e)
+		}
+		next = min(next, e.due)
+	}
+	return next
 }
 
 func (m *Syncer) parkOverdue(now int64) {
@@ -422,7 +468,8 @@ func (m *Syncer) ask(now int64, e *peerSync) {
 		e.parked = false
 		m.asked++
 	}
-	e.due = now + m.cfg.Retry<<min(e.tries, maxRetryShift)
+	e.inStep, e.wanted = false, false
+	m.schedule(e, now+m.cfg.Retry<<min(e.tries, maxRetryShift))
 	e.tries++
 	m.Stats.Syncs++
 	flags := wire.Flags(0)
@@ -483,13 +530,17 @@ func (m *Syncer) Step(now int64, from ring.NodeID, msgs []wire.Message) {
 		case wire.MsgSync:
 			m.onSync(from, &msgs[i])
 		case wire.MsgSynced:
+			m.quietUntil = 0
 			m.onSynced(now, from, &msgs[i])
 			if p := int(msgs[i].Partition); p < len(m.syncs) {
 				m.Eager = m.Eager || slices.ContainsFunc(m.syncs[p], func(e peerSync) bool { return e.due <= now })
 			}
 		case wire.MsgLargeAnswer:
 			m.onComing(now, from, &msgs[i])
+		case wire.MsgDurables:
+			m.onReport(now, from, msgs[i].Blob)
 		case wire.MsgRetired:
+			m.quietUntil = 0
 			m.onRetired(now, from, &msgs[i])
 		}
 	}

@@ -60,7 +60,7 @@ func (m *Syncer) Restart(now int64, p ring.Partition) {
 	if int(p) >= len(m.syncs) {
 		return
 	}
-	m.inSync[p] = false
+	m.inSync[p], m.isCurrent[p], m.quietUntil = false, false, 0
 	for i := range m.syncs[p] {
 		e := &m.syncs[p][i]
 		m.close(e)

@@ -129,7 +129,7 @@ func (m *Syncer) promote(now int64) {
 		return
 	}
 	for _, p := range m.ready {
-		m.inSync[p] = true
+		m.inSync[p], m.isCurrent[p], m.quietUntil = true, false, 0
 		for i := range m.syncs[p] {
 			e := &m.syncs[p][i]
 			m.close(e)

@@ -217,18 +217,23 @@ func (m *Machine) begin(op *wire.Op, o origin) *operation {
 
 // newOperation is begin for a caller that sets retains itself, if the operation does not end at once.
 func (m *Machine) newOperation(op *wire.Op, o origin) *operation {
-	var p *operation
+	p := m.blankOperation(op)
+	p.origin = o
+	p.timer = timer{begun: m.now, drift: m.drift, hedgeAt: m.now + m.hedger.delay(m.cfg.Hedge)}
+	m.locks.enter(o.claim)
+	m.ops.add(p)
+	return p
+}
+
+// blankOperation returns an operation that knows only its request and its owners.
+func (m *Machine) blankOperation(op *wire.Op) (p *operation) {
 	if n := len(m.ops.free); n > 0 {
 		p, m.ops.free = m.ops.free[n-1], m.ops.free[:n-1]
 	} else {
 		p = new(operation)
 	}
-	p.op, p.origin = op, o
-	p.timer = timer{begun: m.now, drift: m.drift, hedgeAt: m.now + m.hedger.delay(m.cfg.Hedge)}
-	p.owners = m.ring.OwnersOf(op.Partition)
+	p.op, p.owners = op, m.ring.OwnersOf(op.Partition)
 	p.self = slices.Index(p.owners, m.cfg.Self)
-	m.locks.enter(o.claim)
-	m.ops.add(p)
 	return p
 }
 

@@ -83,6 +83,12 @@ func newCausalBuffer(l *local, view *View, out *sender, ops *opTable) CausalBuff
 	}
 }
 
+// mayHold reports whether the buffer might keep a copy of a flat row, or has deltas that would follow it.
+func (x *CausalBuffer) mayHold(p ring.Partition, key []byte) bool {
+	return len(x.refused) > 0 && len(x.refused[p]) > 0 || len(x.deltas) > 0 && x.deltas[string(key)] != nil ||
+		x.readsAloneAfterAbsence(p)
+}
+
 // hasSpace reports whether a message fits into the buffer.
 func (x *CausalBuffer) hasSpace(on dependency, it *wire.Message) bool {
 	return x.bytes[on]+len(it.Key)+it.RowSize() <= maxBufferBytes

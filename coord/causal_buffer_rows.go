@@ -94,6 +94,10 @@ func (x *CausalBuffer) mayFollow(p ring.Partition, it *wire.Message) bool {
 	if len(x.refused) > 0 && x.refused.precede(x.replicaOf(p), p, it) {
 		return true
 	}
+	return x.readsAloneAfterAbsence(p)
+}
+
+func (x *CausalBuffer) readsAloneAfterAbsence(p ring.Partition) bool {
 	return x.cfg.R == 1 && x.view.current != nil && !x.view.current(p)
 }
 

@@ -25,12 +25,13 @@ func (d *decider) propose(p *operation, c *types.Call) step {
 		c.Events = c.Events[:0]
 	}
 	d.eval.commit(p.op, c)
+	rows := d.justStored(c.After)
 	if !p.wrote() && !p.found.diverged && !c.Mixed && len(c.Dots) == 1 &&
-		d.answerWithRow(p.op, p.origin, p.owners, &res, c.After, wire.FlagConditional) {
+		d.answerWithRow(p.op, p.origin, p.owners, &res, rows, wire.FlagConditional) {
 		return stepAnswered
 	}
 	a.conditional, a.mixed, a.dot, a.moreDots = true, c.Mixed, c.Dots[0], slices.Clone(c.Dots[1:])
-	return p.replicate(res, oneRow(c.After))
+	return p.replicate(res, rows)
 }
 
 // voteAgain continues after a lost vote, on the rows that a quorum has reported since. The written versions may have

@@ -88,10 +88,11 @@ func (d *decider) write(p *operation) step {
 		return p.finish(d.view.unavailable(p.op, p.owners))
 	}
 	d.eval.commit(p.op, c)
-	if !p.found.diverged && d.answerWithRow(p.op, p.origin, p.owners, &res, c.After, wire.FlagComplete) {
+	rows := d.justStored(c.After)
+	if !p.found.diverged && d.answerWithRow(p.op, p.origin, p.owners, &res, rows, wire.FlagComplete) {
 		return stepAnswered
 	}
-	return p.replicate(res, oneRow(c.After))
+	return p.replicate(res, rows)
 }
 
 // confirm returns a result once R owners hold the rows it is based on. Otherwise a later read could miss the value if

@@ -28,6 +28,9 @@
 // command between rounds. They use the View to choose nodes and the Evaluator to run commands. The responder is the
 // other side: it answers the requests of other coordinators. Leases and Grants are the two sides of read leases.
 //
+// Three shortcuts serve the usual case, and end in the phases above whenever anything else happens. A brief stands for
+// a write that waits for one answer, a shipped log entry (ship.go) for a copy, and a check for many quorum reads.
+//
 // Locks isolate transactions over several slots and long scripts. The lockTable queues them, the lockGate makes
 // operations wait, and lockAcquirer and lockKeeper are the two sides of the protocol.
 //

@@ -21,19 +21,27 @@ type forwarder struct {
 
 func (f *forwarder) start(p *operation) step {
 	p.forward.tries++
-	it, op := f.out.sendOp(p, p.forward.target), p.op
+	it := f.out.sendOp(p.id, p.op, p.origin.deadline, p.forward.target)
 	if p.forward.handOver {
 		it.Flags = wire.FlagHandedOver
-	} else if op.Code.Write() && op.Code.Keyed() && f.canServe(p) && !f.view.skewed[f.cfg.Self] {
-		it.Flags = wire.FlagShared // see answerWithRow
+	} else {
+		it.Flags = f.flagsOf(p.op)
 	}
 	return stepWait
 }
 
+// flagsOf returns the flags of a request that is not handed over; see answerWithRow.
+func (f *forwarder) flagsOf(op *wire.Op) wire.Flags {
+	if op.Code.Write() && op.Code.Keyed() && f.canServe(op) && !f.view.skewed[f.cfg.Self] {
+		return wire.FlagShared
+	}
+	return 0
+}
+
 // canServe reports whether this node is an in-sync owner, with free space if the operation writes.
-func (f *forwarder) canServe(p *operation) bool {
-	return p.self >= 0 && f.replicaOf(p.op.Partition) != nil && f.inSync(p.op.Partition) &&
-		(!p.op.Code.Write() || f.view.hasSpace(f.cfg.Self))
+func (f *forwarder) canServe(op *wire.Op) bool {
+	return f.replicaOf(op.Partition) != nil && f.inSync(op.Partition) &&
+		(!op.Code.Write() || f.view.hasSpace(f.cfg.Self))
 }
 
 // onReply processes the coordinator's result. If a hedged read fails on one of its two nodes, the other may still
@@ -60,7 +68,7 @@ func (f *forwarder) onReply(p *operation, from ring.NodeID, it *wire.Message) st
 // onTooLong continues after a coordinator of an earlier release has given up on a long-running script. No other owner
 // may run one that writes: its lock would not stop the writes that the coordinator accepts.
 func (f *forwarder) onTooLong(p *operation) step {
-	if p.op.Code.Write() || !f.canServe(p) {
+	if p.op.Code.Write() || !f.canServe(p.op) {
 		return p.finish(wire.Result{Status: wire.TryAgain, Err: errLongEarlier})
 	}
 	p.origin.long.known, p.origin.handedOver = true, true
@@ -87,7 +95,7 @@ func (f *forwarder) onRefused(p *operation, from ring.NodeID) step {
 	}
 	target, ok := f.view.alternative(p.op, p.owners, p.forward.refused)
 	switch inTime := f.now < p.origin.deadline; {
-	case f.canServe(p):
+	case f.canServe(p.op):
 		p.origin.handedOver = true
 		return stepCoordinate
 	case p.origin.from != 0:
@@ -133,7 +141,7 @@ func (f *forwarder) hedge(p *operation) {
 			return true
 		}
 		p.forward.second = p.owners[i]
-		f.out.sendOp(p, p.forward.second)
+		f.out.sendOp(p.id, p.op, p.origin.deadline, p.forward.second)
 		return false
 	})
 }

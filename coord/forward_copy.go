@@ -17,7 +17,7 @@ import (
 // the write had not seen: with FlagConditional it stores nothing and continues the vote, with FlagComplete it does
 // nothing special, and with neither it retries the write.
 func (d *decider) answerWithRow(
-	op *wire.Op, o origin, owners []ring.NodeID, res *wire.Result, row causal.Row, f wire.Flags,
+	op *wire.Op, o origin, owners []ring.NodeID, res *wire.Result, rows rowSet, f wire.Flags,
 ) bool {
 	if !o.takesCopy || o.orphan || !d.view.up[o.from] || !slices.Contains(owners, o.from) ||
 		d.grants.Quiet(op.Partition, false) {
@@ -31,16 +31,11 @@ func (d *decider) answerWithRow(
 	if vote && d.cfg.Travel.Time(len(res.Value)) > 0 {
 		return false // the write's tombstone could be collected before a large result arrives, and the vote with it
 	}
-	row, _ = wireForm(row, vote, d.cfg.HeavyFrom)
-	it := d.out.answer(o.from, wire.MsgWritten, o.reply, res)
-	it.ActorID, it.Row, it.Flags = d.store.Replica(op.Partition).ActorID, row, f
-	if row.Delta == nil && !row.Large() && len(row.Versions) == 1 && len(op.Args) > 0 &&
-		aliases(row.Versions[0].Payload, op.Args[0]) {
-		it.Flags |= wire.FlagShared // the peer has the value already
-	}
+	rows.one, _ = wireForm(rows.one, vote, d.cfg.HeavyFrom)
+	d.out.sendWritten(op, &o, res, &rows, f)
 	for _, owner := range owners {
 		if owner != o.from && d.view.acceptsCopy(owner, op.Partition) {
-			d.out.sendRows(owner, 0, op, oneRow(row)).Flags = f & wire.FlagConditional
+			d.out.sendCopy(owner, 0, op, &rows, f&wire.FlagConditional)
 		}
 	}
 	return true
@@ -63,9 +58,6 @@ func (p *operation) adoptGroup(row causal.Row) {
 	g.wrote, g.dots = append(g.wrote, true), append(g.dots, p.attempt.dot)
 	g.creates, g.delegated, p.attempt.rows = true, true, oneRow(detached(row))
 }
-
-// aliases reports whether two slices are the same memory.
-func aliases(a, b []byte) bool { return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0]) }
 
 // newestOf is an actor's newest dot in a row: the one just written, if the row has other elements too.
 func newestOf(actor causal.Actor, row causal.Row) (d causal.Dot) {

@@ -244,16 +244,16 @@ func (d *decider) commitGroup(p *operation, res wire.Result, vote bool) step {
 	if len(changes) > 1 || !bytes.Equal(changes[0].Key, p.op.Key) {
 		return p.replicate(res, rowList(changedRows(p.op, changes)))
 	}
-	row := changes[0].After
+	rows := d.justStored(changes[0].After)
 	f := wire.FlagComplete
 	if vote {
 		f = wire.FlagConditional
 	}
-	if !p.found.diverged && (!vote || d.delegatesVote(p, row)) &&
-		d.answerWithRow(p.op, p.origin, p.owners, &res, row, f) {
+	if !p.found.diverged && (!vote || d.delegatesVote(p, rows.one)) &&
+		d.answerWithRow(p.op, p.origin, p.owners, &res, rows, f) {
 		return stepAnswered
 	}
-	return p.replicate(res, oneRow(row))
+	return p.replicate(res, rows)
 }
 
 // concedeGroup ends a group that has lost its vote to a rival. rest is its rows without its own versions. A group that

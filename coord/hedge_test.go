@@ -205,7 +205,7 @@ func TestAHedgedReadShowsNothingThatOnlyItsOwnerHas(t *testing.T) {
 	m.View.lagging[x.ids[c]] = x.now + 1 // b is asked
 	x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
 	id := x.begin(a, op("llen"))
-	question := m.ops.oldest.id
+	question := m.ops.first().id
 	x.begin(a, op("rpush", "nobody hears of it"))
 	x.wait(10)
 	m.Step(x.now, x.ids[b], []wire.Message{{Kind: wire.MsgRow, ID: question, Flags: wire.FlagSame | wire.FlagInSync}})

@@ -129,7 +129,7 @@ func (ls *Leases) use(p ring.Partition) bool {
 		return true
 	}
 	for _, l := range others {
-		if ls.Uptime < l.until && !ls.synced(p, l) {
+		if ls.Uptime < l.until && (!ls.synced(p, l) || len(ls.doubted) > 0 && ls.inDoubt(p)) {
 			ls.cfg.Others.Hurry(ls.now, p, l.peer)
 		}
 	}

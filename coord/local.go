@@ -2,6 +2,7 @@ package coord
 
 import (
 	"shoal/internal/causal"
+	"shoal/internal/shipping"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -26,7 +27,9 @@ type local struct {
 	drift   int64                     // see Machine.Drift
 	retains bool                      // see Machine.Retains
 
+	hedger    hedger
 	proposals proposalTable
+	lastEntry shipping.Entry // see justStored
 }
 
 // wall is the wall-clock time of the current step.

@@ -294,7 +294,7 @@ func (a *lockAcquirer) tick() {
 		return
 	}
 	a.sweepAt = a.now + a.cfg.Timeout/16
-	for p := a.ops.oldest; p != nil; p = p.newer {
+	for p := a.ops.first(); p != nil; p = p.newer {
 		// An operation without its lock may be waiting for a transaction that waits for this one.
 		if s := a.sessions[p.op.Lock]; s != nil && !s.lacking {
 			s.usedAt = a.now

@@ -133,7 +133,7 @@ func (g *lockGate) admit(p *operation) {
 // unfinished returns the partitions with writes or locks that this node coordinates.
 func (g *lockGate) unfinished() map[ring.Partition]bool {
 	set := map[ring.Partition]bool{}
-	for p := g.ops.oldest; p != nil; p = p.newer {
+	for p := g.ops.first(); p != nil; p = p.newer {
 		if needsCoordinator(p.op) && p.phase != phaseForward && p.phase != phaseParked {
 			set[p.op.Partition] = true
 		}

@@ -38,13 +38,12 @@ func isLong(errText string) bool { return errText == types.ErrLongScript }
 // LongRunner handles phaseLong, and receives the driver's reports.
 type LongRunner struct {
 	*local
-	host   interface{ advance(p *operation, s step) }
-	gate   *lockGate
-	view   *View
-	out    *sender
-	eval   *Evaluator
-	ops    *opTable
-	hedger *hedger
+	host interface{ advance(p *operation, s step) }
+	gate *lockGate
+	view *View
+	out  *sender
+	eval *Evaluator
+	ops  *opTable
 
 	running  int                  // runs that the driver has not reported yet
 	stopping bool                 // see Stop
@@ -166,7 +165,7 @@ func (l *LongRunner) ended(p *operation, stopped bool) step {
 		return stepRan
 	}
 	// A large commit stalls all owners, so the writes that follow it need the same time.
-	for waiting := l.ops.oldest; waiting != nil; waiting = waiting.newer {
+	for waiting := l.ops.first(); waiting != nil; waiting = waiting.newer {
 		if waiting.phase == phaseLocked && waiting.op.Slot == p.op.Slot {
 			l.out.extend(waiting, size)
 		}

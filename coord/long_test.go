@@ -87,7 +87,7 @@ func (x *longCluster) writeBeside(at int, value string) {
 // declineAsEarlierRelease answers the request that a node has forwarded as an earlier release would.
 func (x *longCluster) declineAsEarlierRelease(at int) {
 	m := x.machines[at]
-	p := m.ops.oldest
+	p := m.ops.first()
 	m.Step(x.now, p.forward.target, []wire.Message{{
 		Kind: wire.MsgResult, ID: p.id,
 		Result: &wire.Result{Status: wire.Failed, Form: types.Error, Err: types.ErrLongScript},

@@ -67,6 +67,9 @@ type Config struct {
 	LeaseKeys  int                   // the size of the cache of rows that R owners hold; a power of two
 	LongRuns   int                   // how many long-running scripts may run at once; 0: one
 	Others     Others                // required with leases
+	Entries    EntryStore            // nil: all copies travel as messages
+	BlockBytes int                   // the largest block of entries
+	NoChecks   bool                  // act like a release in which every read asks for its row; see checker
 	// Prewrite, if set, is told of a heavy collection that will probably be stored, so that Store.Put has less to do.
 	// It is called outside the tick, and changes no outcome.
 	Prewrite func(ref wire.Ref, row causal.Row)
@@ -88,6 +91,9 @@ type Stats struct {
 	Late                               uint64 // forwarded requests that arrived after their deadline
 	Hits, Misses                       uint64 // reads coordinated here, by whether the local row had a value
 	LeaseReads                         uint64 // operations that skipped the quorum read because of a lease
+	CheckedReads                       uint64 // reads that shared a request; see checker
+	Shipped, Appended                  uint64 // copies sent as log entries, and those stored without a merge
+	MalformedBlocks                    uint64 // of such copies; never expected
 	WithheldReplies                    uint64 // replies withheld until a lease grant expired
 	LongScripts                        uint64 // operations whose scripts exceeded the limits of a short run
 	LockedTransactions                 uint64 // this node's clients' requests for locks
@@ -111,6 +117,7 @@ type Machine struct {
 
 	forwarder forwarder
 	reader    reader
+	checker   checker
 	barrier   barrier
 	flusher   flusher
 	writer    writer
@@ -124,18 +131,17 @@ type Machine struct {
 
 	ops      opTable
 	prefetch prefetcher
-	hedger   hedger
 }
 
 // New makes a machine without a ring map; until Install, every request fails with Loading. inSync reports whether this
 // node's replica of a partition counts toward a read quorum.
 func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 	m := &Machine{
-		local:  local{cfg: cfg, store: store, inSync: inSync},
-		hedger: hedger{budget: maxHedgeBudget},
+		local: local{cfg: cfg, store: store, inSync: inSync, hedger: hedger{budget: maxHedgeBudget}},
 	}
 	l, view, out, eval, grants := &m.local, &m.View, &m.out, &m.Eval, &m.Grants
 	m.View, m.out = newView(l), sender{local: l}
+	m.ops.expand = m.expandBrief
 	m.prefetch = prefetcher{local: l, ops: &m.ops}
 	m.Election = Election{local: l, view: view, out: out, work: &m.gate}
 	election, mail := &m.Election, &lockMail{view: view, out: out}
@@ -154,10 +160,11 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 	}
 	m.reader = reader{local: l, view: view, out: out, eval: eval, responder: &m.responder}
 	m.barrier = barrier{local: l, view: view, buffer: &m.Buffer, requests: newClockRequests(out, &m.ops)}
+	m.checker = checker{local: l, view: view, out: out, eval: eval, ops: &m.ops}
 	m.flusher = flusher{local: l, view: view, out: out}
-	m.writer = writer{local: l, view: view, out: out, eval: eval, leases: &m.Leases, hedger: &m.hedger}
+	m.writer = writer{local: l, view: view, out: out, eval: eval, leases: &m.Leases}
 	m.Long = LongRunner{
-		local: l, host: m, view: view, out: out, eval: eval, ops: &m.ops, gate: &m.gate, hedger: &m.hedger,
+		local: l, host: m, view: view, out: out, eval: eval, ops: &m.ops, gate: &m.gate,
 		locking: map[ring.Slot]uint64{},
 	}
 	m.decider = decider{local: l, view: view, out: out, eval: eval, leases: &m.Leases, grants: grants, long: &m.Long}
@@ -223,6 +230,7 @@ func (m *Machine) Reset() {
 	}
 	m.out.reset()
 	m.barrier.requests.sent()
+	m.checker.sent()
 	m.retains = false
 }
 
@@ -232,7 +240,7 @@ func (m *Machine) Retains() bool { return m.retains }
 
 // Pending is the number of operations and withheld replies that are waiting, and of transactions with locks.
 func (m *Machine) Pending() int {
-	return m.ops.n + len(m.Grants.withheld) + len(m.keeper.holders) + len(m.acquirer.sessions)
+	return m.ops.n + m.checker.waiting + len(m.Grants.withheld) + len(m.keeper.holders) + len(m.acquirer.sessions)
 }
 
 // Ended counts the operations that waited for other nodes and have ended.

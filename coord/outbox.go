@@ -16,11 +16,25 @@ type Outbox struct {
 	Items []wire.Message
 
 	awaited bool // an operation waits for one of the messages, so the frame will not be delayed
+
+	block, stored, digests, uses growingBlob // of MsgEntries, MsgStored, MsgChecked and MsgUses
 }
 
 func (o *Outbox) empty() {
 	clear(o.Items)
 	o.Items, o.awaited = o.Items[:0], false
+	o.block.reset()
+	o.stored.reset()
+	o.digests.reset()
+	o.uses.reset()
+}
+
+// add appends a message.
+func (o *Outbox) add(kind wire.Kind, id uint64) *wire.Message {
+	o.Items = slices.Grow(o.Items, 1)[:len(o.Items)+1] // the spare capacity is already cleared
+	it := &o.Items[len(o.Items)-1]
+	it.Kind, it.ID = kind, id
+	return it
 }
 
 // Effects is what the caller must send once the store's tick has ended. The slices are reused after Reset.
@@ -31,7 +45,12 @@ type Effects struct {
 
 // awaitedBy reports whether this tick has a message for a peer that cannot be delayed.
 func (e *Effects) awaitedBy(peer ring.NodeID) bool {
-	return slices.ContainsFunc(e.Peers, func(o Outbox) bool { return o.To == peer && o.awaited })
+	for i := range e.Peers {
+		if o := &e.Peers[i]; o.To == peer {
+			return o.awaited
+		}
+	}
+	return false
 }
 
 // sender builds the effects of a tick. It does not choose recipients.
@@ -70,21 +89,27 @@ func (s *sender) reset() {
 
 // send appends a message to a peer's outbox and returns it for the caller to fill in.
 func (s *sender) send(to ring.NodeID, kind wire.Kind, id uint64) *wire.Message {
-	i := slices.IndexFunc(s.Peers, func(o Outbox) bool { return o.To == to })
-	if i < 0 {
-		// A node has no connection to itself, so the message would be lost.
-		if invariant.Enabled {
-			invariant.Check(to != 0 && to != s.cfg.Self, "a message goes to a peer")
-		}
-		i = len(s.Peers)
-		s.Peers = append(s.Peers, Outbox{To: to})
-	}
-	o := &s.Peers[i]
+	o := s.box(to)
 	o.awaited = o.awaited || id != 0 && kind != wire.MsgLease && kind != wire.MsgLeased
-	o.Items = slices.Grow(o.Items, 1)[:len(o.Items)+1] // the spare capacity is already cleared
-	it := &o.Items[len(o.Items)-1]
-	it.Kind, it.ID = kind, id
-	return it
+	if !passesCopies(kind) {
+		o.block.close()
+	}
+	return o.add(kind, id)
+}
+
+// box returns a peer's outbox.
+func (s *sender) box(to ring.NodeID) *Outbox {
+	for i := range s.Peers {
+		if o := &s.Peers[i]; o.To == to {
+			return o
+		}
+	}
+	// A node has no connection to itself, so the message would be lost.
+	if invariant.Enabled {
+		invariant.Check(to != 0 && to != s.cfg.Self, "a message goes to a peer")
+	}
+	s.Peers = append(s.Peers, Outbox{To: to})
+	return &s.Peers[len(s.Peers)-1]
 }
 
 // answer sends a message with a copy of a result, which is valid until the reset.
@@ -139,9 +164,9 @@ func (s *sender) refuse(o origin) {
 
 // sendOp forwards a request. The requests in a frame share a deadline, so it is rounded down to a value that is the
 // same for a whole tick.
-func (s *sender) sendOp(p *operation, target ring.NodeID) *wire.Message {
-	it, deadline := s.send(target, wire.MsgOp, p.id), p.origin.deadline
-	it.Op, it.Deadline = p.op, deadline-deadline%max(1, s.cfg.Timeout/16)+s.drift
+func (s *sender) sendOp(id uint64, op *wire.Op, deadline int64, target ring.NodeID) *wire.Message {
+	it := s.send(target, wire.MsgOp, id)
+	it.Op, it.Deadline = op, deadline-deadline%max(1, s.cfg.Timeout/16)+s.drift
 	return it
 }
 

@@ -13,16 +13,29 @@ type prefetcher struct {
 	refs []wire.Ref // scratch space
 }
 
-// operations skips the writes that will probably be forwarded. Their rows are fetched when the results arrive.
-func (f *prefetcher) operations(ops []wire.Op) {
+// operations skips the writes that will probably be forwarded, and the reads that wait for a check. Their rows are
+// fetched when the answers arrive.
+func (f *prefetcher) operations(ops []wire.Op, checked []bool) {
 	if len(ops) < 2 {
 		return
 	}
 	f.refs = f.refs[:0]
 	for i := range ops {
-		if op := &ops[i]; !op.Code.Write() || !op.Code.Keyed() || f.ring.OwnersOf(op.Partition)[0] == f.cfg.Self {
+		op := &ops[i]
+		if !checked[i] && (!op.Code.Write() || !op.Code.Keyed() || f.ring.OwnersOf(op.Partition)[0] == f.cfg.Self) {
 			f.refs = append(f.refs, op.Ref())
 		}
+	}
+	f.store.Touch(f.refs)
+}
+
+func (f *prefetcher) reads(reads []checkedRead) {
+	if len(reads) < 2 {
+		return
+	}
+	f.refs = f.refs[:0]
+	for i := range reads {
+		f.refs = append(f.refs, reads[i].op.Ref())
 	}
 	f.store.Touch(f.refs)
 }

@@ -38,7 +38,7 @@ func TestAWriteUnderWayKeepsItsQuorum(t *testing.T) {
 	if _, done := x.done[waiting]; done {
 		t.Fatal("a write that began under W=3 ended with two copies")
 	}
-	x.machines[a].Step(x.now, x.ids[c], []wire.Message{{Kind: wire.MsgAck, ID: x.machines[a].ops.oldest.id}})
+	x.machines[a].Step(x.now, x.ids[c], []wire.Message{{Kind: wire.MsgAck, ID: x.machines[a].ops.first().id}})
 	x.settle()
 	if r, done := x.done[waiting]; !done || r.Status != wire.OK {
 		t.Fatalf("with three copies: %+v, done %v", r, done)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"shoal/internal/causal"
+	"shoal/internal/shipping"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -23,6 +24,8 @@ type responder struct {
 	staged      []stagedRow // see stage; empty between messages
 	inFullUntil int64       // see maySummarize
 	reserveUsed int         // see useReserve
+
+	copies [prefetchWindow]shipping.Copy // scratch space of onEntries
 }
 
 // onRead answers a request for one row or several. A non-owner answers from its hints, which never count toward R.

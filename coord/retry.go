@@ -39,7 +39,7 @@ func (d *decider) writeAgain(p *operation, row causal.Row) step {
 		return p.complete()
 	}
 	d.eval.commit(p.op, c)
-	return p.replicate(p.result, oneRow(c.After))
+	return p.replicate(p.result, d.justStored(c.After))
 }
 
 // repeat evaluates the second attempt; the call is nil if there is nothing to write. A first attempt that another write

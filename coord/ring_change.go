@@ -16,6 +16,7 @@ import (
 // Install makes r the ring map. Operations in progress continue with its owners.
 func (m *Machine) Install(now int64, r *ring.Map) {
 	was := m.ring
+	m.ops.first() // a brief relies on the map of its beginning
 	m.ring, m.View.fallbacks = r, nil
 	m.Leases.install()
 	m.Grants.install(was)
@@ -29,6 +30,8 @@ func (m *Machine) Install(now int64, r *ring.Map) {
 	}
 	m.Election.review()
 	defer m.gate.serve()
+	m.checker.partitions = make([]checkedPartition, r.Q)
+	defer m.abandonChecks(func(*check) bool { return true })
 	for p := range m.ops.all {
 		was, owners := p.owners, r.OwnersOf(p.op.Partition)
 		if slices.Equal(was, owners) {

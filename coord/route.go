@@ -203,6 +203,9 @@ func (m *Machine) rerouteCorrupt(op *wire.Op, o origin, err error) {
 }
 
 func (m *Machine) forward(op *wire.Op, o origin, target ring.NodeID, handOver bool) {
+	if !handOver && m.forwardBriefly(op, &o, target) {
+		return
+	}
 	p := m.begin(op, o)
 	m.advance(p, p.forwardTo(target, handOver))
 }

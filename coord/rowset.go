@@ -7,6 +7,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"shoal/internal/causal"
+	"shoal/internal/shipping"
 	"shoal/internal/wire"
 )
 
@@ -16,6 +17,7 @@ type rowSet struct {
 	one   causal.Row    // unless multi
 	list  []wire.KeyRow // if multi; it may be empty
 	multi bool
+	entry *shipping.Entry // that has stored one, until it is first sent; see local.justStored
 }
 
 func oneRow(row causal.Row) rowSet      { return rowSet{one: row} }
@@ -23,7 +25,7 @@ func rowList(list []wire.KeyRow) rowSet { return rowSet{list: list, multi: true}
 
 // rowsIn is the rows in a copy or in an answer to a read request.
 func rowsIn(it *wire.Message) rowSet {
-	return rowSet{it.Row, it.Rows, it.Kind == wire.MsgRowAll || it.Kind == wire.MsgWriteAll}
+	return rowSet{one: it.Row, list: it.Rows, multi: it.Kind == wire.MsgRowAll || it.Kind == wire.MsgWriteAll}
 }
 
 func (s *rowSet) len() int {

@@ -13,17 +13,9 @@ import (
 
 // startRead starts a read of one key.
 func (m *Machine) startRead(op *wire.Op, o origin) {
-	row, err := m.store.Look(op.Ref())
-	if err != nil {
-		m.rerouteCorrupt(op, o, err)
-		return
-	}
-	if row.Visible(m.wall()) != nil {
-		m.Stats.Hits++
-	} else {
-		m.Stats.Misses++
-	}
+	row, ok := m.lookToRead(op, &o)
 	switch {
+	case !ok:
 	case m.View.readsLocally(op):
 		m.deliver(o, m.Eval.evalRead(m.wall(), op, row))
 	case m.Leases.use(op.Partition) && m.Leases.replicated(op.Partition, op.Key, &row):
@@ -35,6 +27,20 @@ func (m *Machine) startRead(op *wire.Op, o origin) {
 		p.early, p.result = true, m.Eval.evalRead(m.wall(), op, row)
 		m.advance(p, p.readQuorum(row.Digest()))
 	}
+}
+
+// lookToRead returns the local row of a read. If that is corrupt, it passes the read on and returns false.
+func (m *Machine) lookToRead(op *wire.Op, o *origin) (row causal.Row, ok bool) {
+	row, err := m.store.Look(op.Ref())
+	switch {
+	case err != nil:
+		m.rerouteCorrupt(op, *o, err)
+	case row.Visible(m.wall()) != nil:
+		m.Stats.Hits++
+	default:
+		m.Stats.Misses++
+	}
+	return row, err == nil
 }
 
 // startWrite starts a write of one key.
@@ -70,23 +76,29 @@ func (m *Machine) startWrite(op *wire.Op, o origin, owners []ring.NodeID) {
 		m.deliver(o, res)
 		return
 	}
-	row, dot, f := c.After, causal.Dot{}, wire.FlagComplete
+	rows, dot, f := m.justStored(c.After), causal.Dot{}, wire.FlagComplete
 	if vote {
 		dot, f = c.Dots[0], wire.FlagConditional
 	} else if (c.Replaces || c.Renews) && !c.ReadsState {
 		dot, f = c.Dots[0], 0
 	}
-	if !(vote && len(c.Dots) > 1) && m.decider.answerWithRow(op, o, owners, &res, row, f) {
+	if !(vote && len(c.Dots) > 1) && m.decider.answerWithRow(op, o, owners, &res, rows, f) {
 		return
 	}
+	leaseTag, lastSeq := m.Leases.watch(op, &rows.one), c.Dots[len(c.Dots)-1].Seq
+	if !vote {
+		if b := m.replicateBriefly(op, &o, owners, &rows); b != nil {
+			b.dot, b.lastSeq, b.leaseTag, b.result = dot, lastSeq, leaseTag, res
+			return
+		}
+	}
 	p := m.begin(op, o)
-	p.leaseTag = m.Leases.watch(op, &row)
 	a := &p.attempt
-	a.dot, a.lastSeq, a.conditional = dot, c.Dots[len(c.Dots)-1].Seq, vote
+	a.dot, a.lastSeq, a.conditional, p.leaseTag = dot, lastSeq, vote, leaseTag
 	if vote {
 		a.moreDots = slices.Clone(c.Dots[1:])
 	}
-	m.advance(p, p.replicate(res, oneRow(row)))
+	m.advance(p, p.replicate(res, rows))
 }
 
 // readFirst reads a quorum before a write. That is needed when the replica may be stale, and for a read-modify-write:

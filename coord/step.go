@@ -27,17 +27,29 @@ func (m *Machine) Exec(now int64, token uint64, ops []wire.Op) {
 			op.Partition = m.ring.PartitionOfSlot(op.Slot)
 		}
 	}
+	for first := 0; first < len(ops); first += prefetchWindow {
+		m.execWindow(token, first, ops[first:min(first+prefetchWindow, len(ops))])
+	}
+	m.gate.serve()
+}
+
+// execWindow starts up to prefetchWindow operations. first is the index of ops[0] in its batch.
+func (m *Machine) execWindow(token uint64, first int, ops []wire.Op) {
+	var checked [prefetchWindow]bool
 	for i := range ops {
-		if i%prefetchWindow == 0 {
-			m.prefetch.operations(ops[i:min(i+prefetchWindow, len(ops))])
+		checked[i] = m.Pending() < m.cfg.MaxPending && m.checker.add(&ops[i], token, first+i)
+	}
+	m.prefetch.operations(ops, checked[:])
+	for i := range ops {
+		if checked[i] {
+			continue
 		}
 		weight := m.cfg.Travel.Weight(&ops[i]) + m.cfg.Travel.Growth(&ops[i])
 		m.route(&ops[i], origin{
-			token: token, index: i, partition: ops[i].Partition, arrived: now,
-			deadline: now + m.cfg.Timeout + m.cfg.Travel.Time(weight),
+			token: token, index: first + i, partition: ops[i].Partition, arrived: m.now,
+			deadline: m.now + m.cfg.Timeout + m.cfg.Travel.Time(weight),
 		})
 	}
-	m.gate.serve()
 }
 
 // Step processes a peer's messages in the order they were sent, and ignores those meant for other packages. Their
@@ -48,20 +60,33 @@ func (m *Machine) Step(now int64, from ring.NodeID, items []wire.Message) {
 		if i%prefetchWindow == 0 {
 			m.prefetch.messages(items[i:min(i+prefetchWindow, len(items))])
 		}
-		if it := &items[i]; !m.Buffer.holdRows(from, it) {
-			m.receive(from, it)
-		}
+		m.dispatch(from, &items[i])
 	}
 	m.gate.serve()
 }
 
-// receive dispatches one message.
+// dispatch processes a message, unless it must wait for the writes that it depends on.
+func (m *Machine) dispatch(from ring.NodeID, it *wire.Message) {
+	if !m.Buffer.holdRows(from, it) {
+		m.receive(from, it)
+	}
+}
+
+// receive processes one message.
 func (m *Machine) receive(from ring.NodeID, it *wire.Message) {
 	switch it.Kind {
 	case wire.MsgOp:
 		m.onOp(from, it)
 	case wire.MsgWrite, wire.MsgWriteAll:
 		m.respondGuarded(func() { m.responder.onWrite(from, it) })
+	case wire.MsgEntries:
+		m.onEntries(from, it.Blob)
+	case wire.MsgStored:
+		m.onStored(from, it.Blob)
+	case wire.MsgCheck:
+		m.responder.onCheck(from, it)
+	case wire.MsgChecked:
+		m.onChecked(from, it)
 	case wire.MsgLacks:
 		m.respondGuarded(func() { m.responder.onLacks(from, it) })
 	case wire.MsgFlush:
@@ -70,6 +95,8 @@ func (m *Machine) receive(from ring.NodeID, it *wire.Message) {
 		m.answerRead(from, it)
 	case wire.MsgUsed:
 		m.respondGuarded(func() { m.onUsed(it) })
+	case wire.MsgUses:
+		m.respondGuarded(func() { m.onUses(it.Blob) })
 	case wire.MsgClockRead:
 		m.responder.onClockRead(from, it)
 	case wire.MsgSyncing:
@@ -93,7 +120,9 @@ func (m *Machine) receive(from ring.NodeID, it *wire.Message) {
 		m.Grants.onLease(from, it)
 	case wire.MsgLeased:
 		m.Leases.onLeased(from, it)
-	case wire.MsgResult, wire.MsgWritten, wire.MsgAck, wire.MsgRow, wire.MsgRowAll:
+	case wire.MsgResult:
+		m.onResult(from, it)
+	case wire.MsgWritten, wire.MsgAck, wire.MsgRow, wire.MsgRowAll:
 		m.onReply(it.ID, from, it)
 	case wire.MsgClock:
 		m.onClock(from, it)
@@ -180,6 +209,7 @@ func (m *Machine) Down(now int64, peer ring.NodeID) {
 		}
 		m.guardOperation(p, func() { m.takeSteps(p, m.handlers[p.phase].onDown(p, peer)) })
 	}
+	m.abandonChecks(func(k *check) bool { return k.peer == peer })
 	m.barrier.requests.disconnected(peer)
 	m.keeper.disconnected(peer)
 	m.acquirer.disconnected(peer)
@@ -195,7 +225,9 @@ func (m *Machine) Tick(now int64) {
 	m.Buffer.tick(m)
 	m.barrier.requests.tick()
 	m.Election.tick()
-	for p := range m.ops.all {
+	m.hedgeChecks()
+	m.ops.expandDue(now)
+	for p := range m.ops.expanded {
 		m.guardOperation(p, func() { m.tickOperation(p) })
 	}
 	m.keeper.tick()
@@ -252,7 +284,7 @@ func (m *Machine) Fetched(now int64, p ring.Partition, peer ring.NodeID) {
 	defer m.gate.serve()
 	m.View.at(now)
 	m.Buffer.fetched(m, p, peer)
-	for op := range m.ops.all {
+	for op := range m.ops.expanded {
 		if op.phase == phaseBarrier && op.op.Partition == p {
 			m.guardOperation(op, func() { m.takeSteps(op, m.barrier.onSynced(op, peer)) })
 		}
@@ -262,9 +294,10 @@ func (m *Machine) Fetched(now int64, p ring.Partition, peer ring.NodeID) {
 // Paused reports that this node was stalled for ms. Replies may have arrived meanwhile and still be unread, so the
 // operations get that time back.
 func (m *Machine) Paused(ms int64) {
+	m.checker.paused(ms)
 	m.keeper.paused(ms)
 	m.acquirer.paused(ms)
-	for p := m.ops.oldest; p != nil; p = p.newer {
+	for p := m.ops.first(); p != nil; p = p.newer {
 		p.origin.deadline += ms
 		p.origin.untold += ms
 		p.timer.hedgeAt += ms

@@ -2,8 +2,10 @@ package coord
 
 import (
 	"bytes"
+	"slices"
 
 	"shoal/internal/runner"
+	"shoal/internal/shipping"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -11,7 +13,7 @@ import (
 
 // The coordinator of a key decides whether it is evicted, so it must hear of every use. A quorum read asks it anyway.
 // An owner that answers a read by itself, or a group after a barrier, which names no keys, tells it with MsgUsed. That
-// travels in a frame that is sent anyway, or a little later.
+// travels in a frame that is sent anyway, or a little later. The keys of a check go with it, as MsgUses.
 
 // reportsUseTo returns the node that must be told of a read that does not ask it, or 0.
 func (m *Machine) reportsUseTo(op *wire.Op) ring.NodeID {
@@ -63,5 +65,36 @@ func (m *Machine) onUsed(it *wire.Message) {
 	}
 	if own, rate := uses.Of(ref), int(uint8(it.Digest)); own.By == types.Rate && own.N < rate {
 		uses.Set(ref, types.Use{By: types.Rate, N: rate})
+	}
+}
+
+// sendUse adds a key to the peer's list of uses.
+func (s *sender) sendUse(to ring.NodeID, ref wire.Ref) {
+	o := s.box(to)
+	if len(o.uses.open())+len(ref.Key) > s.cfg.BlockBytes {
+		o.uses.close()
+	}
+	it := o.uses.message(o, wire.MsgUses)
+	o.uses.bytes = shipping.Keys(o.uses.bytes).Add(ref)
+	it.Blob = o.uses.open()
+}
+
+// onUses counts a peer's reads as uses.
+func (m *Machine) onUses(keys shipping.Keys) {
+	if m.Eval.runner.Uses == nil {
+		return
+	}
+	refs := m.prefetch.refs[:0]
+	for ref := range keys.All {
+		if m.store.Replica(ref.Partition) != nil {
+			refs = append(refs, ref)
+		}
+	}
+	m.prefetch.refs = refs
+	for window := range slices.Chunk(refs, prefetchWindow) {
+		m.store.Touch(window)
+		for _, ref := range window {
+			_, _ = m.store.Look(ref) // the lookup is the use, and repair finds a corrupt row
+		}
 	}
 }

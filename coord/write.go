@@ -16,7 +16,6 @@ type writer struct {
 	out    *sender
 	eval   *Evaluator
 	leases *Leases
-	hedger *hedger
 }
 
 // start sends the write to all reachable owners. The local copy counts toward W.
@@ -57,7 +56,7 @@ func (w *writer) setQuorum(p *operation) {
 // if one fails or is slow. For a large row all are asked, so that it is never sent twice, and for a proposal, whose
 // fate depends on every copy.
 func (w *writer) broadcast(p *operation) {
-	q, rows := &p.write, p.attempt.rows
+	q, rows := &p.write, &p.attempt.rows
 	want, chosen := q.need-q.acked.count()-q.required.count(), q.required
 	if w.out.extend(p, rows.size()) || p.attempt.proposal != nil {
 		want = len(p.owners)
@@ -82,9 +81,10 @@ func (w *writer) broadcast(p *operation) {
 			id = p.id
 			p.askToStore(i)
 		}
-		w.out.sendRows(p.owners[i], id, p.op, rows).Flags = p.copyFlags()
+		w.out.sendCopy(p.owners[i], id, p.op, rows, p.copyFlags())
 		return true
 	})
+	rows.entry = nil
 }
 
 // startWriteBack sends the rows that a read is about to return to the owners that decider.confirm found stale.

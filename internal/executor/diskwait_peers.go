@@ -7,6 +7,7 @@ import (
 
 	"shoal/engine"
 	"shoal/internal/causal"
+	"shoal/internal/shipping"
 	"shoal/internal/transport/tcp"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -28,6 +29,8 @@ type peerFrame struct {
 	boot  causal.Actor
 	epoch uint64
 	bytes []byte // valid during the transport's call, unless the frame is large
+
+	unpacked bool // its blocks of copies were replaced with messages, each of which can wait by itself
 }
 
 // keptFrame is a frame with waiting messages, decoded into memory that is never reused.
@@ -57,9 +60,14 @@ const (
 
 func (f *keptFrame) size() int { return len(f.bytes) + len(f.msgs)*messageBytes }
 
-// setAside keeps the messages that must wait, and returns the others, in the memory of msgs.
+// setAside keeps the messages that must wait, and returns the others. It may overwrite msgs.
 func (d *diskWaits) setAside(now int64, f peerFrame, msgs []wire.Message) []wire.Message {
-	if d.bytes >= maxKeptBytes || !d.begin(now) && !hasSyncRequest(msgs) {
+	if d.bytes >= maxKeptBytes {
+		return msgs
+	}
+	if f.unpacked = d.begin(now); f.unpacked {
+		msgs = shipping.Unpack(msgs)
+	} else if !hasSyncRequest(msgs) {
 		return msgs
 	}
 	var kept *keptFrame
@@ -103,6 +111,9 @@ func (d *diskWaits) keep(f peerFrame) *keptFrame {
 	}
 	kept := &keptFrame{peerFrame: f, backlog: d.peers[f.from]}
 	_, kept.msgs, _ = wire.DecodeFrame(f.bytes) // it has been decoded before
+	if f.unpacked {
+		kept.msgs = shipping.Unpack(kept.msgs)
+	}
 	d.bytes += kept.size()
 	return kept
 }

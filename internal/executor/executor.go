@@ -112,6 +112,7 @@ func (x *Executor) newMember(cfg member.Config, send func(ring.NodeID, []byte)) 
 	cfg.Installed, cfg.Removed = x.onInstalled, x.onRemoved
 	cfg.Coord.Scripts, cfg.Coord.Keys, cfg.Coord.LongRuns = x.long.evaluator, x.store, maxLongRuns()
 	cfg.Coord.Prewrite, cfg.Coord.Miscounts = x.store.Prewrite, x.store.Holes.Miscounts
+	cfg.Coord.Entries = x.store
 	cfg.StrongStore = strongStore{x.store}
 	cfg.Frames.Emit = func(to ring.NodeID, frame []byte) {
 		x.ticks.framesSent++

@@ -29,12 +29,15 @@ func (m *frameBuffer) take(frame []byte) (wire.Header, []wire.Message, error) {
 		m.chunk = append(m.chunk, frame...)
 		frame = slices.Clip(m.chunk[at:])
 	}
-	h, msgs, err := m.decoder.Decode(frame)
+	return m.decoder.Decode(frame)
+}
+
+// noteResults must be told of the messages that are passed on, because clients get their results after the tick.
+func (m *frameBuffer) noteResults(msgs []wire.Message) {
 	for i := range msgs {
 		r := msgs[i].Result
 		m.lasting = m.lasting || r != nil && r.Value != nil
 	}
-	return h, msgs, err
 }
 
 // release ends the tick. retained says that a state machine still holds the decoded messages. Only the part in use is

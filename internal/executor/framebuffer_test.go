@@ -35,6 +35,7 @@ func TestWhatIsRetainedOutlastsLaterTicks(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		m.noteResults(msgs)
 		if i%3 == 0 {
 			held[string(frame)] = append([]wire.Message(nil), msgs...)
 		}
@@ -55,6 +56,7 @@ func TestAForwardedValueCostsItsBytes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		m.noteResults(msgs)
 		defer m.release(false)
 		return msgs[0].Result.Value
 	}

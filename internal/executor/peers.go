@@ -49,7 +49,9 @@ func (x *Executor) OnFrame(from ring.NodeID, incarnation uint64, frame []byte, m
 		before := x.relay.topics.Stats.Arrived
 		if x.member.Admit(now, from, h.Epoch, msgs) {
 			f := peerFrame{from: from, boot: causal.Actor(incarnation), epoch: h.Epoch, bytes: frame}
-			x.member.Step(now, from, x.disk.setAside(now, f, msgs))
+			msgs = x.disk.setAside(now, f, msgs)
+			x.inbox.noteResults(msgs)
+			x.member.Step(now, from, msgs)
 		} else { // pub/sub does not depend on the ring map, and its streams must have no gaps
 			x.relay.topics.Step(now, from, msgs)
 		}

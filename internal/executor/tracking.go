@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"shoal/internal/causal"
+	"shoal/internal/shipping"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -24,6 +25,15 @@ type changes struct {
 func (s *store) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	s.Store.Put(ref, row, dots)
 	s.changed(ref.Key)
+}
+
+// Append is Put for another owner's log entry.
+func (s *store) Append(c *shipping.Copy) bool {
+	stored := s.Store.Append(c)
+	if stored {
+		s.changed(c.Ref.Key)
+	}
+	return stored
 }
 
 func (s *store) changed(key []byte) {

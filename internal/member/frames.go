@@ -46,10 +46,10 @@ const (
 // Waiting reports whether any message is postponed. If so, the driver must call Release soon.
 func (f *Frames) Waiting() bool { return f.Postponed() > 0 }
 
-// Postponed returns the number of postponed messages.
+// Postponed returns the number of postponed messages, counting each copy in a block.
 func (f *Frames) Postponed() (n int) {
 	for i := range f.postponed {
-		n += f.postponed[i].n
+		n += f.postponed[i].n + f.postponed[i].inBlocks
 	}
 	return n
 }
@@ -116,6 +116,8 @@ type postponed struct {
 	to    ring.NodeID
 	items []byte // encoded
 	n     int
+
+	inBlocks int // copies beyond the first of each block
 }
 
 // mayWait reports whether all the messages can be delayed, because no operation waits for them.
@@ -124,6 +126,10 @@ func mayWait(items []wire.Message) bool {
 		switch it := &items[i]; it.Kind {
 		case wire.MsgLease, wire.MsgLeased: // leases are renewed long before they expire
 		case wire.MsgUsed:
+		case wire.MsgEntries:
+			if it.Has(wire.FlagAwaited) {
+				return false
+			}
 		case wire.MsgWrite, wire.MsgWriteAll:
 			if it.ID != 0 {
 				return false
@@ -142,7 +148,7 @@ func (p *postponed) add(items []wire.Message, maxBytes int) bool {
 	}
 	kept := len(p.items)
 	for i := range items {
-		if items[i].RowSize() > maxBytes {
+		if len(p.items)+len(items[i].Blob)+items[i].RowSize() > maxBytes {
 			p.items = p.items[:kept] // checked before encoding, because a row may be dozens of megabytes
 			return false
 		}
@@ -152,13 +158,18 @@ func (p *postponed) add(items []wire.Message, maxBytes int) bool {
 		}
 	}
 	p.n += len(items)
+	for i := range items {
+		if items[i].Kind == wire.MsgEntries {
+			p.inBlocks += int(items[i].Digest) - 1
+		}
+	}
 	return true
 }
 
 // take returns and clears the messages. They are valid until the next add.
 func (p *postponed) take() wire.Encoded {
 	e := wire.Encoded{Bytes: p.items, Count: p.n}
-	p.items, p.n = p.items[:0], 0
+	p.items, p.n, p.inBlocks = p.items[:0], 0, 0
 	if cap(p.items) > 4*postponedBytes {
 		p.items = nil
 	}

@@ -143,6 +143,7 @@ func New(cfg Config, store Store) *Member {
 	m.maps.make(&cfg)
 	m.Syncer = antientropy.New(cfg.Sync, store)
 	m.store.renewals, m.Syncer.Exhausted = m.Syncer, freeing.Full
+	m.Syncer.TakesReports = func(peer ring.NodeID) bool { return m.Coord.Levels.Supports(peer, ring.Level4) }
 	m.Comparer = antientropy.NewComparer(cfg.Compare, store)
 	m.Comparer.Jobs = &m.Jobs
 	m.Comparer.DurableAt = m.Syncer.DurableAt
@@ -184,6 +185,9 @@ func (m *Member) ListParts() {
 // NewCoordinator creates the coordinator. For inSync, see coord.New.
 func (m *Member) NewCoordinator(cfg coord.Config, inSync func(ring.Partition) bool) {
 	cfg.Others = m.Syncer
+	if cfg.Entries != nil {
+		cfg.Entries = notifyingEntries{cfg.Entries, m.store}
+	}
 	m.SetCoordinator(coord.New(cfg, m.store, inSync))
 	m.Coord.View.ReadFirstUnless(m.Syncer.Current)
 	m.Coord.Eval.FirstLaneIf(m.Syncer.Succession.SoleFirst)
@@ -205,6 +209,7 @@ func (c *Config) distribute() {
 	c.GC.Self, c.Retire.Self, c.Leave.Self = c.Self, c.Self, c.Self
 	c.Coord.R, c.Coord.W = cmp.Or(c.Coord.R, c.R), cmp.Or(c.Coord.W, c.W)
 	c.Sync.R, c.Sync.W = cmp.Or(c.Sync.R, c.R), cmp.Or(c.Sync.W, c.W)
+	c.Coord.BlockBytes = min(postponedBytes, c.Frames.Bytes/2)
 	heavy := c.Coord.HeavyFrom
 	c.Sync.HeavyFrom, c.Compare.HeavyFrom, c.FullSync.HeavyFrom, c.Leave.HeavyFrom = heavy, heavy, heavy, heavy
 	for _, t := range []*wire.Travel{

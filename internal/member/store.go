@@ -1,7 +1,9 @@
 package member
 
 import (
+	"shoal/coord"
 	"shoal/internal/causal"
+	"shoal/internal/shipping"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -43,6 +45,21 @@ func (s *notifyingStore) Renew(p ring.Partition) error {
 }
 
 func (s *notifyingStore) Full() bool { return s.disk.abstains }
+
+// notifyingEntries is the same for the entries that other owners ship.
+type notifyingEntries struct {
+	coord.EntryStore
+	rows *notifyingStore
+}
+
+// Append leaves a copy to Put while a prepared merge must learn of all writes.
+func (e notifyingEntries) Append(c *shipping.Copy) bool {
+	if len(e.rows.watch.merges) > 0 || !e.EntryStore.Append(c) {
+		return false
+	}
+	e.rows.writes.Stored(c.Ref.Partition, c.Ref.Key, c.Dots())
+	return true
+}
 
 // backgroundStore is the store of a background state machine, which finds it full from a given level on.
 type backgroundStore struct {

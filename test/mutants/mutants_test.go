@@ -1,19 +1,5 @@
 package mutants
 
-import (
-	"flag"
-	"os/exec"
-	"path/filepath"
-	"strings"
-	"testing"
-
-	"shoal/test/overlay"
-)
-
-const root = "../.."
-
-var plant = flag.Bool("plant", false, "compile each mutant and run the test that must find it")
-
 // A test's name may be followed by flags.
 var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
@@ -500,6 +486,36 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./coord", "TestAnOwnerThatHasSpaceAgainIsAskedAgain",
 	},
 	{
+		"a report of a missed write starts no sync", "antientropy/sync_report.go",
+		"was && !e.inStep {", "was && false {",
+		"./test/sim", "TestAReportRevealsAMissedWrite",
+	},
+	{
+		"a late check is not hedged", "coord/check_reads.go",
+		"m.now >= k.hedgeAt &&", "false &&",
+		"./test/sim", "TestAReadDoesNotWaitForAnUnansweredCheck",
+	},
+	{
+		"a checked read is no use of its key", "coord/check.go",
+		"c.out.sendUse(x.check.peer, op.Ref())", "",
+		"./test/cluster", "TestEvictionComparesKeysAcrossDatabasesAndNodes",
+	},
+	{
+		"the engine appends an entry over another row", "engine/shipping.go",
+		"shipping.BaseOf(sealedValue(old)) != c.Base", "false",
+		"./engine", "TestAppendingAnEntryStoresWhatAMergeWould",
+	},
+	{
+		"the engine appends an entry that it has processed", "engine/shipping.go",
+		"if r.Clock.Contains(d) {", "if r.Clock.Contains(d) && false {",
+		"./engine", "TestAppendingAnEntryStoresWhatAMergeWould",
+	},
+	{
+		"a patch is checked against no replica", "coord/causal_buffer_deltas.go",
+		"x.store.Replica(it.Partition).Lacks", "x.replicaOf(it.Partition).Lacks",
+		"./coord", "TestAPatchMayAnswerAForwarderThatIsNoLongerAnOwner",
+	},
+	{
 		"a coordinator is not told that its copy waits", "coord/causal_buffer_rows.go",
 		"x.out.announce(b.from, wire.MsgAck, b.it.ID, sync.bytes)", "",
 		"./coord", "TestACopyThatWaitsForALargeSyncIsWaitedFor",
@@ -544,41 +560,4 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"l.forwards && other.forwards", "false",
 		"./internal/pubsub", "TestFaultsNeverRepeatOrReorderMessages",
 	},
-}
-
-func TestMutantsAreFound(t *testing.T) {
-	for _, m := range mutants {
-		t.Run(m.name, func(t *testing.T) {
-			planted := overlayOf(t, m.file, m.right, m.wrong)
-			test := strings.Fields(m.test)
-			args := []string{"-C", root, "test", planted, "-vet=off", "-failfast", "-timeout=2m"}
-			args = append(append(args, "-run", "^"+test[0]+"$", m.pkg), test[1:]...)
-			out, _ := exec.CommandContext(t.Context(), "go", args...).CombinedOutput()
-			_, said, found := strings.Cut(string(out), "--- FAIL: "+test[0])
-			if !found {
-				t.Fatalf("%s does not find it:\n%s", m.test, out)
-			}
-			t.Logf("%s%.300s", m.test, said)
-		})
-	}
-}
-
-// overlayOf returns the flag of the go command that plants a bug. Without -plant, it only checks that the replacement
-// fits the source, and skips the test.
-func overlayOf(t *testing.T, name, right, wrong string) string {
-	sources := overlay.Sources{}
-	must(t, sources.Replace(filepath.Join(root, name), right, wrong))
-	if !*plant {
-		t.Skip("it fits the source; -plant runs it")
-	}
-	planted, err := sources.Write(t.TempDir())
-	must(t, err)
-	return planted
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

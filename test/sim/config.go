@@ -84,6 +84,8 @@ type Config struct {
 	waits       bool  // operations wait for locks, which extends their deadlines
 	level       levelPlan
 	noElection  bool // nodes hold no election, so both ends of a broken link coordinate
+	polls       bool // nodes sync periodically, and report no durable clocks
+	noChecks    bool // every read asks for its row
 	latest      bool // the workload's guarantee needs levelOn and the election
 	later       bool // a node runs a later version of the program: see laterFrame
 }

@@ -17,6 +17,7 @@ type history struct {
 }
 
 // newHistory makes a world without the election, so that cutting one link is enough to get two coordinators.
+// Durable clocks travel only in syncs, which the history starts.
 func newHistory(t testing.TB, change func(*Config)) *history { return newHistoryOfSeed(t, 1, change) }
 
 // newHistoryOfSeed is newHistory with the nodes of the workload that a seed selects.
@@ -25,7 +26,7 @@ func newHistoryOfSeed(t testing.TB, seed uint64, change func(*Config)) *history 
 		n: 3, r: 2, w: 2, q: 1, members: 3, keys: 1, strict: true, faults: true, contexts: true, latency: 1,
 		entries: 1000,
 		every:   1 << 40, gcEvery: 1 << 40, retireAfter: 1 << 40, hedge: 1 << 40, syncs: 1 << 30, timeout: 1000,
-		pause: 1, storm: calm, asked: 64, noElection: true,
+		pause: 1, storm: calm, asked: 64, noElection: true, polls: true,
 	}
 	if change != nil {
 		change(&cfg)
@@ -124,7 +125,9 @@ func (h *history) carries(frame []byte, kinds ...wire.Kind) bool {
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	return slices.ContainsFunc(msgs, func(msg wire.Message) bool { return slices.Contains(kinds, msg.Kind) })
+	return slices.ContainsFunc(withoutBlocks(msgs), func(msg wire.Message) bool {
+		return slices.Contains(kinds, msg.Kind)
+	})
 }
 
 // A flush drops the versions that it had seen everywhere, even if its coordinator never had a row for the key. No
@@ -250,7 +253,7 @@ func TestForwardingWithClocksASecondApart(t *testing.T) {
 // stored.
 func TestAReadReplyMayArriveAfterGarbageCollection(t *testing.T) {
 	// later frames overtake the answer
-	h := newHistory(t, func(c *Config) { c.wild, c.timeout, c.hedge = true, 4*tombstoneAge, 50 })
+	h := newHistory(t, func(c *Config) { c.wild, c.timeout, c.hedge, c.noChecks = true, 4*tombstoneAge, 50, true })
 	a, b, c := h.owner(0), h.owner(1), h.owner(2)
 	h.lost(c, wire.MsgWrite)
 	h.lost(b, wire.MsgRead) // a is the only one that answers

@@ -224,7 +224,8 @@ func (w *World) losesWrite(frame []byte) bool {
 		return false
 	}
 	_, msgs, err := w.inFlight.decode(frame)
-	return err == nil && slices.ContainsFunc(msgs, func(msg wire.Message) bool { return msg.Kind == wire.MsgWrite })
+	isCopy := func(msg wire.Message) bool { return msg.Kind == wire.MsgWrite || msg.Kind == wire.MsgEntries }
+	return err == nil && slices.ContainsFunc(msgs, isCopy)
 }
 
 func (w *World) onFrame(n *node, e *event) {

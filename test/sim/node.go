@@ -43,6 +43,7 @@ type node struct {
 	waiting     map[uint64][]*operation // by token
 	opAt        map[*byte]*operation    // by the memory of its key: the machine hands that to the store
 	asked       map[question]wire.Ref   // sent requests, for planted bugs
+	checked     map[question][]byte     // the partitions of checks, for planted bugs
 	standIns    map[uint64][]int        // the nodes that were asked for a hint, for a planted bug
 	lateMaps    []wire.Out              // held back, for a planted bug
 	postpones   bool                    // the release of postponed copies is planned
@@ -106,6 +107,7 @@ func (n *node) boot(lost bool) {
 	n.early, n.beforeJob = map[ring.Partition]bool{}, map[string]causal.Row{}
 	n.waiting, n.opAt = map[uint64][]*operation{}, map[*byte]*operation{}
 	n.asked, n.standIns = map[question]wire.Ref{}, map[uint64][]int{}
+	n.checked = map[question][]byte{}
 	n.actor, n.boots = w.newActorID(n.index), map[ring.NodeID]causal.Actor{}
 	d.suspect = d.suspect || lost
 	for _, r := range d.live {
@@ -135,6 +137,9 @@ func (n *node) boot(lost bool) {
 	}
 	if bug(PartialGroupMerged) || w.cfg.taken {
 		n.Coord.Buffer.Fetch = nil
+	}
+	if w.cfg.polls || !shipsWith(plantedBug()) {
+		n.Syncer.TakesReports = nil
 	}
 	if bug(FirstLaneAtOnce) {
 		n.Coord.Eval.FirstLaneIf(nil)
@@ -214,6 +219,10 @@ func (n *node) coordinator() coord.Config {
 	if n.w.workload != nil {
 		cfg.Scripts, cfg.Keys = n.w.newScripts(n), n.disk
 	}
+	if shipsWith(plantedBug()) {
+		cfg.Entries = n.disk
+	}
+	cfg.NoChecks = n.w.cfg.noChecks || !shipsWith(plantedBug())
 	if bug(AnsweredBeforeW) {
 		cfg.W = 1
 	}
@@ -452,6 +461,7 @@ func (n *node) frame(now int64, in *input) {
 		}
 		n.refuseFull(msg, in.peer)
 		n.mangleIn(in.peer, msg)
+		n.mangleCheck(in.peer, msg, false)
 	}
 	if n.deferHeavy(from, in) {
 		return
@@ -504,6 +514,9 @@ func (n *node) outgoing(to ring.NodeID, msgs []wire.Message) []wire.Message {
 		}
 	}
 	if peer, ok := n.connected(to); ok {
+		for i := range msgs {
+			n.mangleCheck(peer, &msgs[i], true)
+		}
 		return n.mangleOut(peer, msgs)
 	}
 	return nil

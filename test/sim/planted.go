@@ -151,6 +151,10 @@ const (
 	ShedWithoutDots           // a replica drops expired values without placeholders
 	ShedRegardless            // ... or sheds a collection of which an absent owner has only some elements
 	ShedElementNotBuried      // a replica drops a placeholder that a later deadline needs, and tells nobody
+	EntryAppendedOverAnyRow   // a replica appends a shipped entry although its row is not the one that was replaced
+	LateEntryAppended         // ... or although it has processed the entry's dots
+	CheckNotCompared          // an owner reads its own row after any answer to a check
+	CheckNeverRefused         // a check is answered despite locks, proposals, or a replica that is not in sync
 	bugs
 )
 
@@ -295,6 +299,10 @@ var bugNames = [bugs]string{
 	"expired values dropped without placeholders",
 	"collection shed that an owner has in part",
 	"dropped placeholder not buried",
+	"entry appended over another row",
+	"late entry appended",
+	"check not compared",
+	"check never refused",
 }
 
 func (b Bug) String() string { return bugNames[b] }

@@ -11,6 +11,8 @@ import (
 // Planted is the planted bug that is switched on. Worlds that run at the same time share it.
 var Planted Bug
 
+func plantedBug() Bug { return Planted }
+
 func bug(b Bug) bool { return b == Planted }
 
 // With HintsVote planted, conditional writes do not declare themselves as such.

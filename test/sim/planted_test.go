@@ -105,6 +105,7 @@ var foundBy = map[Bug]string{
 	EvictionIsDeletion:     "evictions",
 	EvictionDroppedByWrite: "evictions",
 	EvictionClearedEarly:   "evictions",
+	CheckNeverRefused:      "transfers",
 }
 
 // searchAbove shortens the longest searches by starting them just below a seed that finds the bug. If a change to the

@@ -89,7 +89,7 @@ func (h *history) losing(lost func(from, to int, kind wire.Kind) bool, run func(
 		if err != nil {
 			h.t.Fatal(err)
 		}
-		return slices.ContainsFunc(msgs, func(msg wire.Message) bool { return lost(from, to, msg.Kind) })
+		return slices.ContainsFunc(withoutBlocks(msgs), func(msg wire.Message) bool { return lost(from, to, msg.Kind) })
 	}
 	run()
 	h.lose = before
@@ -317,7 +317,7 @@ func lateComparison(t testing.TB) {
 	h.lose = func(from, to int, frame []byte) bool {
 		_, msgs, _ := wire.DecodeFrame(frame)
 		kind := func(k wire.Kind) bool {
-			return slices.ContainsFunc(msgs, func(msg wire.Message) bool { return msg.Kind == k })
+			return slices.ContainsFunc(withoutBlocks(msgs), func(msg wire.Message) bool { return msg.Kind == k })
 		}
 		if from == a && to == c {
 			h.slow(a, c, 0)

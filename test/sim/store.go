@@ -193,6 +193,8 @@ type disk struct {
 	full     bool // no room
 	left     int  // changes that still fit
 
+	last lastPut
+
 	short    wire.DiskSpace // while there is room
 	suspect  bool           // a tail may have been lost and not synced back, or a replica took a full sync
 	replaces bool           // the node was made to replace another one
@@ -342,7 +344,9 @@ func (d *disk) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	} else if wrote.IsPatch() {
 		d.w.stats.patches++
 	}
+	flat := !row.HasTrees() && !d.w.cfg.grown
 	row = row.Flat()
+	d.last = lastPut{ref, r.rows[string(ref.Key)], row, dots, flat && len(dots) > 0 && !r.corrupted[string(ref.Key)]}
 	d.do(change{
 		kind: changePut, wrote: wrote, partition: ref.Partition, slot: ref.Slot, key: string(ref.Key), row: row,
 		dots: slices.Clone(dots),

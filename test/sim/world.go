@@ -75,6 +75,7 @@ type Stats struct {
 	moved                                                           int // elements, between slots
 	buried                                                          int // copies of removed values
 	patches, reclaimed, evicted, shed, preferences                  int
+	shipped, appended, checked                                      int
 	leased, beside, alone, later                                    int
 }
 

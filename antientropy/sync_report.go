@@ -1,0 +1,130 @@
+package antientropy
+
+import (
+	"slices"
+
+	"shoal/internal/causal"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// While nothing fails, a sync brings only the peer's durable clock. So each node reports its durable clocks to each
+// peer unasked: those that have changed, twice per Every. A replica whose clock covers the reported one is in step with
+// that peer, and does not sync from it. A write that it misses shows in the first report after the peer's next fsync.
+
+// reporter remembers what a peer has been told on its connection.
+type reporter struct {
+	peer   ring.NodeID
+	due    int64
+	fullAt int64       // when it is told everything again, in case it has dropped a report
+	told   []toldClock // by partition
+}
+
+type toldClock struct {
+	actor  causal.Actor
+	digest uint64
+}
+
+// clocksPerReport bounds the size of a message.
+const clocksPerReport = 64
+
+// connectReporter starts or stops the reports to a peer.
+func (m *Syncer) connectReporter(now int64, peer ring.NodeID, up bool) {
+	m.reporters = slices.DeleteFunc(m.reporters, func(r reporter) bool { return r.peer == peer })
+	if up && m.TakesReports != nil && m.TakesReports(peer) {
+		m.reporters = append(m.reporters, reporter{peer: peer, due: now + m.cfg.Every/2})
+	}
+}
+
+// report sends the reports that are due.
+func (m *Syncer) report(now int64) {
+	for i := range m.reporters {
+		if r := &m.reporters[i]; m.ring != nil && now >= r.due {
+			r.due = now + m.cfg.Every/2
+			if now >= r.fullAt || len(r.told) != m.ring.Q {
+				r.fullAt, r.told = now+m.cfg.Every<<maxIdleShift, make([]toldClock, m.ring.Q)
+			}
+			m.reportTo(r)
+		}
+	}
+}
+
+func (m *Syncer) reportTo(r *reporter) {
+	var changed []wire.DurableClock
+	for p := range ring.Partition(m.ring.Q) {
+		if m.ring.Position(p, r.peer) < 0 || m.ring.Position(p, m.cfg.Self) < 0 {
+			continue
+		}
+		rep, durable := m.store.Replica(p), m.store.Durable(p)
+		if rep == nil || rep.Syncing || durable == nil {
+			continue
+		}
+		if now := (toldClock{rep.ActorID, durable.Digest()}); now != r.told[p] {
+			r.told[p] = now
+			changed = append(changed, wire.DurableClock{Partition: p, Actor: rep.ActorID, Clock: *durable})
+		}
+	}
+	for part := range slices.Chunk(changed, clocksPerReport) {
+		m.out = append(m.out, Out{To: r.peer, Msg: wire.Message{
+			Kind: wire.MsgDurables, Blob: wire.AppendDurableClocks(nil, part),
+		}})
+	}
+}
+
+// onReport takes a peer's durable clocks, and syncs where they show that this node lacks something.
+func (m *Syncer) onReport(now int64, from ring.NodeID, blob []byte) {
+	clocks, _ := wire.DecodeDurableClocks(blob) // a malformed report counts as lost
+	for i := range clocks {
+		c := &clocks[i]
+		m.peers.Heard(c.Partition, from, c.Actor, &c.Clock, false)
+		e := m.syncWith(c.Partition, from)
+		if e == nil {
+			continue
+		}
+		rep, was := m.store.Replica(c.Partition), e.inStep
+		if e.inStep = rep != nil && rep.Clock.Covers(&c.Clock); was && !e.inStep {
+			e.idle = 0
+			m.schedule(e, now)
+		}
+	}
+}
+
+// syncWith returns the state of syncing a partition from a peer, or nil if there is none.
+func (m *Syncer) syncWith(p ring.Partition, peer ring.NodeID) *peerSync {
+	for i := 0; int(p) < len(m.syncs) && i < len(m.syncs[p]); i++ {
+		if e := &m.syncs[p][i]; e.peer == peer {
+			return e
+		}
+	}
+	return nil
+}
+
+// needless reports whether a sync that is due can be left out, because it would change nothing.
+func (m *Syncer) needless(e *peerSync) bool {
+	if !e.inStep || e.wanted || e.id != 0 || e.more || e.wantRows || e.renewed || e.retired || e.noReplica {
+		return false
+	}
+	p := e.partition
+	rep := m.store.Replica(p)
+	return e.current && e.synced && e.peerInSync && m.inSync[p] && rep != nil && !rep.Syncing &&
+		rep.ActorID == e.actor && m.ring.Next == nil && !m.peers.ownerDown(p) && !m.Succession.isRival(p, e.peer)
+}
+
+// leaveStep makes all syncs take place again until the next reports, because the owners or connections have changed.
+func (m *Syncer) leaveStep(now int64) {
+	for p := range m.syncs {
+		for i := range m.syncs[p] {
+			if e := &m.syncs[p][i]; e.inStep {
+				e.inStep = false
+				m.schedule(e, min(e.due, now+m.cfg.Every))
+			}
+		}
+	}
+}
+
+// AwaitClock is Hurry for a caller that waits only for the peer's durable clock, which a report may bring.
+func (m *Syncer) AwaitClock(now int64, p ring.Partition, peer ring.NodeID) {
+	if e := m.syncWith(p, peer); e != nil && !e.inStep {
+		m.hurry(now, e)
+	}
+}
