@@ -260,7 +260,7 @@ func (o *oracle) holds(row causal.Row, f *fact) bool {
 	row = row.Unpacked()
 	for i := range row.Versions {
 		if x := o.byDot[row.Versions[i].Dot]; x == f || x != nil && x.seen.has(f.n) ||
-			x != nil && row.Vector.Covers(f.dot) && (overrules(x, f) || o.evicted(f) || o.lapsed(f)) {
+			x != nil && row.Vector.Covers(f.dot) && (o.followsOverruling(x, f) || o.evicted(f) || o.lapsed(f)) {
 			return true
 		}
 	}

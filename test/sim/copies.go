@@ -114,6 +114,13 @@ func overrules(g, f *fact) bool {
 		(g.seen.has(x.n) || x.collected || x.forgotten)
 }
 
+// followsOverruling reports whether g, or a write that it had seen, overrules f. A write over the expired value of the
+// one that did is no removal itself.
+func (o *oracle) followsOverruling(g, f *fact) bool {
+	overrulesFirst := func(x *fact) bool { return (x == g || g.seen.has(x.n)) && overrules(x, f) }
+	return f.origin != nil && slices.ContainsFunc(o.facts, overrulesFirst)
+}
+
 // overruled reports whether a fact is a copy that a write or a flush overrules, or one that was evicted or shed.
 func (o *oracle) overruled(f *fact) bool {
 	return o.evicted(f) || o.lapsed(f) || f.origin != nil &&
