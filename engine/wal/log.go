@@ -17,6 +17,7 @@ type segment struct {
 	write vfs.File // nil for one that an earlier run wrote
 	read  vfs.File // opened when first needed
 	at    int64    // bytes used
+	zeros int64    // where the zeros after those end: see write
 	extra int64    // under Log.mu: what it counts for beyond its bytes; see Charge
 	last  uint64   // sequence of its last record
 	dirty bool     // under Log.mu: has bytes that were not fsynced
@@ -37,6 +38,7 @@ type Log struct {
 	fail    func(error)
 
 	last     uint64        // sequence of the last record
+	padded   []byte        // scratch space for write
 	synced   atomic.Uint64 // highest sequence known to be on the disk
 	syncs    atomic.Int64
 	taken    atomic.Int64 // of all live segments
@@ -155,7 +157,7 @@ func (l *Log) Append(b []byte) (at int64, err error) {
 		return 0, fmt.Errorf("%w: cannot start the next log segment", files.ErrFull)
 	}
 	sealTick(b, s.num, l.last+1, l.synced.Load())
-	if _, err = s.write.WriteAt(b, s.at); err != nil {
+	if err = l.write(s, b); err != nil {
 		if files.IsDiskFull(err) {
 			return 0, fmt.Errorf("%w: %w", files.ErrFull, err)
 		}
