@@ -24,8 +24,8 @@ type evaluation struct {
 // resolveScript finds the script or function of a call of EVAL, FCALL or their variants, and validates the call.
 func resolveScript(s *Server, c *Conn, cmd *types.Command, args [][]byte) (e evaluation, errText string) {
 	var flags script.Flags
-	text := make([][]byte, 0, len(args)) // with room for the rest of the operation's arguments
-	isNew := false                       // so the coordinator probably lacks it too
+	text := c.scripts.memory().takeArgs(len(args)) // with room for the rest of the operation's arguments
+	isNew := false                                 // so the coordinator probably lacks it too
 	if cmd.Name == "fcall" || cmd.Name == "fcall_ro" {
 		lib, f, ok := findFunction(s, c, args[1])
 		if !ok {

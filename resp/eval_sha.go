@@ -1,7 +1,6 @@
 package resp
 
 import (
-	"bytes"
 	"sync/atomic"
 	"time"
 
@@ -24,6 +23,14 @@ const (
 type scriptReferences struct {
 	fallback *sourceFallback
 	list     []scriptReference
+	borrowed *scriptMemory // nil until the pipeline calls a script
+}
+
+func (r *scriptReferences) memory() *scriptMemory {
+	if r.borrowed == nil {
+		r.borrowed = scriptMemories.Get().(*scriptMemory)
+	}
+	return r.borrowed
 }
 
 type scriptReference struct{ source, reference []byte }
@@ -31,7 +38,8 @@ type scriptReference struct{ source, reference []byte }
 // add notes a copy of the reference that stands for an encoded source.
 func (r *scriptReferences) add(fallback *sourceFallback, source, reference []byte) {
 	if len(source) > len(reference) && len(r.list) < maxReferences {
-		r.fallback, r.list = fallback, append(r.list, scriptReference{source, bytes.Clone(reference)})
+		kept := append(r.memory().bytes.Take(len(reference)), reference...)
+		r.fallback, r.list = fallback, append(r.list, scriptReference{source, kept})
 	}
 }
 
@@ -66,6 +74,18 @@ func (r *scriptReferences) of(arg []byte) []byte {
 func (r *scriptReferences) clear() {
 	clear(r.list)
 	r.list = r.list[:0]
+	if r.borrowed != nil {
+		r.borrowed.release()
+		r.borrowed = nil
+	}
+}
+
+// abbreviate makes an operation one by SHA1, if reference replaces any of its arguments.
+func (r *scriptReferences) abbreviate(op *wire.Op, reference func(arg []byte) []byte) {
+	m := r.memory()
+	if code, args, ok := types.BySHA(op.Code, op.Args, reference, m.takeArgs(1+len(op.Args)), &m.bytes); ok {
+		op.Code, op.Args = code, args
+	}
 }
 
 // exec executes operations through send, by SHA1 where it can.
@@ -74,13 +94,11 @@ func (r *scriptReferences) exec(ops []wire.Op, res []wire.Result, send func([]wi
 		send(ops, res)
 		return
 	}
-	brief := append([]wire.Op(nil), ops...)
+	brief := r.memory().copyOps(ops)
 	for i := range brief {
 		// A refusal would end the locks of a transaction before its commands have run.
 		if op := &brief[i]; op.Code.Spans() && op.Lock == 0 {
-			if code, args, ok := types.BySHA(op.Code, op.Args, r.of); ok {
-				op.Code, op.Args = code, args
-			}
+			r.abbreviate(op, r.of)
 		}
 	}
 	send(brief, res)
@@ -110,7 +128,7 @@ func (r *scriptReferences) exec(ops []wire.Op, res []wire.Result, send func([]wi
 // carry the source of a script that no earlier one has carried.
 func (r *scriptReferences) execInOrder(ops []wire.Op, res []wire.Result, send func([]wire.Op, []wire.Result)) {
 	var carried uint64 // a bit for each entry of r.list
-	brief, last := append([]wire.Op(nil), ops...), len(ops)-1
+	brief, last := r.memory().copyOps(ops), len(ops)-1
 	for i := range brief {
 		op := &brief[i]
 		reference := func(arg []byte) []byte {
@@ -124,11 +142,8 @@ func (r *scriptReferences) execInOrder(ops []wire.Op, res []wire.Result, send fu
 			}
 			return nil
 		}
-		if !op.Code.Spans() {
-			continue
-		}
-		if code, args, ok := types.BySHA(op.Code, op.Args, reference); ok {
-			op.Code, op.Args = code, args
+		if op.Code.Spans() {
+			r.abbreviate(op, reference)
 		}
 	}
 	send(brief, res)

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"shoal/internal/carve"
 	"shoal/internal/causal"
 	"shoal/internal/types"
 	"shoal/internal/wire"
@@ -38,7 +39,7 @@ type Runner struct {
 func New(cfg *Config, rules types.Rules) Runner {
 	// The arena is never reset, because a store may keep rows.
 	rules.Arena, rules.Scripts, rules.LargeString = new(causal.Arena), cfg.Scripts, cfg.PatchFrom
-	rules.KeyBytes = cfg.MaxRow
+	rules.Bytes, rules.KeyBytes = new(carve.Bytes), cfg.MaxRow
 	r := Runner{Rules: &rules, cfg: cfg, owners: 1}
 	r.DropRows()
 	return r

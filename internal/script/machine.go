@@ -27,7 +27,9 @@ type Machine struct {
 	failedAt     position
 	ended        error // why the last aborted run was aborted
 
-	spare []byte // reused for converting replies
+	spare    []byte // reused for converting replies
+	program  programMemory
+	commands commandMemory
 }
 
 const (
@@ -63,5 +65,6 @@ func (m *Machine) unloadLibraries() {
 func (m *Machine) cleanUp() {
 	m.run, m.registration, m.failedAt = nil, nil, position{}
 	m.sandbox.setArguments(lua.Nil, lua.Nil)
+	m.program.clear()
 	m.state.Reset(lua.Limits{Steps: math.MaxInt64, Bytes: math.MaxInt64})
 }

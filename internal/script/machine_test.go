@@ -159,8 +159,8 @@ func TestACommandTakesFewAllocations(t *testing.T) {
 		Space:   spaceFunc(func([][]byte) types.Reply { return list }),
 		Keys:    keysGiven, Args: argsGiven, Limits: smallMemory,
 	}
-	// The allocations are two for the arguments, two for the table and one for its strings.
-	if n := testing.AllocsPerRun(5, func() { m.Run(run) }); n > 100*5+10 {
+	// The allocations are two for the table and one for its strings. The arguments of many commands share theirs.
+	if n := testing.AllocsPerRun(5, func() { m.Run(run) }); n > 100*3+15 {
 		t.Errorf("100 commands take %v allocations", n)
 	}
 }

@@ -82,7 +82,7 @@ type batchingSpace interface {
 func (m *Machine) redisCall(s *lua.State, raises bool) int {
 	space, discarded := m.space("redis.call/pcall"), s.ResultsDiscarded()
 	var reply types.Reply
-	if command, refusal := commandArguments(s); refusal != "" {
+	if command, refusal := m.commandArguments(s); refusal != "" {
 		reply = refuse(refusal)
 	} else if batching, ok := space.(batchingSpace); ok && raises && discarded {
 		reply = batching.CallIgnoringReply(command)
@@ -105,8 +105,8 @@ func (m *Machine) redisCall(s *lua.State, raises bool) int {
 }
 
 // commandArguments converts the arguments of the running function into a command. The result is new memory, because a
-// Space may keep keys and values. Short arguments share one allocation.
-func commandArguments(s *lua.State) (command [][]byte, refusal string) {
+// Space may keep keys and values. Short arguments share allocations.
+func (m *Machine) commandArguments(s *lua.State) (command [][]byte, refusal string) {
 	const maxNumberText, maxShort = 24, 256
 	n, shortBytes, longBytes := s.Top(), 0, 0
 	if n == 0 {
@@ -125,8 +125,12 @@ func commandArguments(s *lua.State) (command [][]byte, refusal string) {
 		}
 	}
 	s.Alloc(n*sizeSlice + shortBytes + longBytes)
-	command = make([][]byte, n)
-	short := make([]byte, 0, shortBytes)
+	if longBytes == 0 && shortBytes <= maxShort {
+		command = m.commands.lists.Take(n)[:n]
+	} else { // a chunk would keep its values alive after the run
+		command = make([][]byte, n)
+	}
+	short := m.commands.bytes.Take(shortBytes)
 	for i := range command {
 		v, start := s.Get(i+1), len(short)
 		if f, isNumber := v.AsNumber(); isNumber {
@@ -229,7 +233,7 @@ func redisSetRepl(s *lua.State) int {
 // redisACLCheckCmd reports whether the user may run a command.
 func (m *Machine) redisACLCheckCmd(s *lua.State) int {
 	space := m.space("redis.acl_check_cmd")
-	command, refusal := commandArguments(s)
+	command, refusal := m.commandArguments(s)
 	if refusal != "" {
 		raise(s, refusal)
 	}

@@ -65,19 +65,26 @@ func newError(s *lua.State, text string) lua.Value {
 
 // newList returns a table with room for n values. Its size is a power of two, as if it had grown one value at a time,
 // because the size decides the length of a table with holes.
-func newList(s *lua.State, n int) *lua.Table {
-	if n > 0 {
-		n = 1 << bits.Len(uint(n-1))
+func newList(s *lua.State, n int) *lua.Table { return s.NewTable(listSize(n), 0) }
+
+// listSize returns the size of the array part that newList gives n values.
+func listSize(n int) int {
+	if n == 0 {
+		return 0
 	}
-	return s.NewTable(n, 0)
+	return 1 << bits.Len(uint(n-1))
 }
 
-// newStringList returns KEYS or ARGV.
-func newStringList(s *lua.State, values [][]byte) lua.Value {
-	t, size := newList(s, len(values)), 0
+func totalBytes(values [][]byte) (n int) {
 	for _, v := range values {
-		size += len(v)
+		n += len(v)
 	}
+	return n
+}
+
+// newStringList returns the keys or the arguments of a function.
+func newStringList(s *lua.State, values [][]byte) lua.Value {
+	t, size := newList(s, len(values)), totalBytes(values)
 	s.Alloc(size)
 	var shared strings.Builder
 	shared.Grow(min(size, maxShared))

@@ -52,7 +52,7 @@ func (m *Machine) Run(r *Run) (reply types.Reply, aborted bool) {
 	var function *lua.Function
 	id := r.Function
 	if r.Library == nil {
-		function, id = lua.NewClosure(r.Program.proto, m.sandbox.globals), r.Program.SHA
+		function, id = m.program.closure.New(r.Program.proto, m.sandbox.globals), r.Program.SHA
 	} else if function, reply = m.callback(r.Library, r.Function); function == nil {
 		return reply, false
 	}
@@ -80,11 +80,11 @@ func (m *Machine) Run(r *Run) (reply types.Reply, aborted bool) {
 // script in errors.
 func (m *Machine) call(function *lua.Function, id string) types.Reply {
 	s := m.state
-	keys, args := newStringList(s, m.run.Keys), newStringList(s, m.run.Args)
 	s.Push(function.Value())
 	if m.run.Library == nil {
-		m.sandbox.setArguments(keys, args)
+		m.sandbox.setArguments(m.program.lists(s, m.run))
 	} else {
+		keys, args := newStringList(s, m.run.Keys), newStringList(s, m.run.Args)
 		s.Push(keys)
 		s.Push(args)
 	}

@@ -21,7 +21,9 @@ type evaluator struct {
 	written int   // rows since the last sweep
 	corrupt error // of the first unreadable row
 
-	reads rowReads
+	reads   rowReads
+	readRow func(key []byte) (causal.Row, bool) // reads.row, bound once
+	keys    keyspace                            // of the running operation
 
 	absences types.Absences          // they last for one term, in which every write passes through commit
 	ticket   func(key []byte) uint64 // absences.Ticket, bound once
@@ -32,6 +34,7 @@ func newEvaluator(d *disk) *evaluator {
 	e.absences = types.AbsencesFrom(e.newID())
 	e.ticket = e.absences.Ticket
 	e.reads.look = func(key []byte) (causal.Row, error) { return e.look(d.ref(key)) }
+	e.readRow = e.reads.row
 	return e
 }
 
@@ -185,7 +188,8 @@ func (e *evaluator) slot() ring.Slot {
 
 func (e *evaluator) runOnSpace(op *wire.Op, drained bool) (wire.Result, obstacle) {
 	s := e.runner.BeginGroup(e.slot(), e.snapshot(op))
-	s.Row, s.Keyspace = e.reads.row, e.keyspace(&e.reads)
+	e.keys = e.keyspace(&e.reads)
+	s.Row, s.Keyspace = e.readRow, &e.keys
 	s.Current, s.Hurried = drained, true
 	e.runner.RunGroup(op)
 	switch {

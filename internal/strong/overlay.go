@@ -3,6 +3,7 @@ package strong
 import (
 	"slices"
 
+	"shoal/internal/carve"
 	"shoal/internal/causal"
 	"shoal/internal/types"
 	"shoal/internal/wire"
@@ -33,9 +34,10 @@ func (p *proposal) empty() bool { return len(p.data) == 0 && len(p.requests) == 
 type overlay struct {
 	disk    *disk
 	rows    map[string]pendingRow
-	open    *proposal // takes the changes
-	visited bool      // a lookup has found a pending row since the caller cleared this
-	sizes   int       // of the last entry, as a guess for the next
+	names   *carve.Strings // for the keys of rows
+	open    *proposal      // takes the changes
+	visited bool           // a lookup has found a pending row since the caller cleared this
+	sizes   int            // of the last entry, as a guess for the next
 }
 
 // pendingRow is a row that an unapplied entry writes. The zero row is a removal.
@@ -46,7 +48,7 @@ type pendingRow struct {
 }
 
 func newOverlay(d *disk) overlay {
-	return overlay{disk: d, rows: map[string]pendingRow{}, open: &proposal{}}
+	return overlay{disk: d, rows: map[string]pendingRow{}, names: new(carve.Strings), open: &proposal{}}
 }
 
 func (o *overlay) look(ref wire.Ref) (causal.Row, error) {
@@ -69,7 +71,7 @@ func (o *overlay) look(ref wire.Ref) (causal.Row, error) {
 }
 
 func (o *overlay) set(key []byte, x pendingRow) {
-	name := string(key)
+	name := o.names.Of(key)
 	x.by = o.open
 	o.rows[name], o.open.keys = x, append(o.open.keys, name)
 }
@@ -133,9 +135,13 @@ func (o *overlay) emit(key []byte, e types.Event) {
 	o.open.events = append(o.open.events, types.KeyEvent{Key: slices.Clone(key), Event: e})
 }
 
+// maxGuessedKeys bounds the room for keys that an entry begins with, if the last one had as many.
+const maxGuessedKeys = 1 << 10
+
 // seal starts the next entry.
 func (o *overlay) seal() {
-	o.sizes, o.open = min(len(o.open.data), o.disk.cfg.Limits.Entry), &proposal{}
+	o.sizes = min(len(o.open.data), o.disk.cfg.Limits.Entry)
+	o.open = &proposal{keys: make([]string, 0, min(len(o.open.keys), maxGuessedKeys))}
 }
 
 // applied forgets the rows of an entry that the store now has.

@@ -104,8 +104,13 @@ func (t *Tally) Total() (sum Amount) {
 
 // The encoding: until, number of cells, and of each the life, begun, steps, sum, past and, if that is not 0, gone.
 
-func (t *Tally) Encode() []byte {
-	b := make([]byte, 0, 16+28*len(t.cells))
+func (t *Tally) Encode() []byte { return t.Append(make([]byte, 0, t.UsualSize())) }
+
+// UsualSize returns a size that the encoding exceeds only for fractions and very large numbers.
+func (t *Tally) UsualSize() int { return 16 + 28*len(t.cells) }
+
+// Append appends the encoding.
+func (t *Tally) Append(b []byte) []byte {
 	b = binary.AppendUvarint(binary.AppendUvarint(b, t.Until), uint64(len(t.cells)))
 	for i := range t.cells {
 		x := &t.cells[i]

@@ -3,6 +3,7 @@ package types
 import (
 	"slices"
 
+	"shoal/internal/carve"
 	"shoal/internal/causal"
 	"shoal/internal/tally"
 	"shoal/ring"
@@ -31,6 +32,7 @@ type Rules struct {
 	Siblings int           // VSET is refused when it would leave more live values than this
 	Signer   ContextSigner // seals the contexts that clients receive
 	Arena    *causal.Arena // allocates the rows that commands build; may be nil. Do not reset it while one is in use
+	Bytes    *carve.Bytes  // allocates their short payloads; may be nil
 	Events   Events        // the event classes to report
 	Level    ring.Level    // of the ring map; commands write no stored form of a higher level
 	Strong   bool          // the keys are those of a strong database, and must get no siblings

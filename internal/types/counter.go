@@ -143,7 +143,7 @@ func (c *Call) add(by tally.Amount, v *causal.Version) {
 	n := c.version(causal.KindCount)
 	n.Expiry = expiry
 	t.Add(by, uint64(n.Dot.Actor), n.HLC)
-	n.Payload = t.Encode()
+	n.Payload = t.Append(c.payloadRoom(t.UsualSize()))
 	if c.Rules.hasTTLRegisters() {
 		n.Follow(restartedAt(c, t, n.HLC))
 	}
@@ -225,6 +225,9 @@ func (c *Call) current() *causal.Version {
 	return c.counted(v)
 }
 
+// maxIntText is the length of the longest int64 in decimal.
+const maxIntText = 20
+
 // counted computes the value of a key that was incremented, or whose increments were overwritten. v is its visible
 // version.
 func (c *Call) counted(v *causal.Version) *causal.Version {
@@ -255,7 +258,7 @@ func (c *Call) counted(v *causal.Version) *causal.Version {
 		}
 		sum = sum.Plus(base)
 	}
-	v.Payload = sum.Append(nil)
+	v.Payload = sum.Append(c.payloadRoom(maxIntText))
 	return v
 }
 
@@ -292,4 +295,12 @@ func (c *Call) siblings(row causal.Row) (n int) {
 		}
 	}
 	return max(n, counts) + elements
+}
+
+// payloadRoom returns an empty slice with room for a short payload. A Call that only views a row may have no Rules.
+func (c *Call) payloadRoom(n int) []byte {
+	if c.Rules == nil {
+		return make([]byte, 0, n)
+	}
+	return c.Rules.Bytes.Take(n)
 }

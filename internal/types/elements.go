@@ -145,7 +145,7 @@ func mergeVersions(e *elements, siblingVersions [][]causal.Version) {
 
 // storedElement returns an element of a small collection as the command found it.
 func storedElement(e *elements, name []byte) causal.Merged {
-	var list []causal.Version
+	list := e.call.Rules.Arena.Versions(1)
 	for i := range e.call.Row.Versions {
 		if v := &e.call.Row.Versions[i]; v.Kind == e.kind && v.Live(e.call.Now) {
 			if have, _ := v.Element(); string(have) == string(name) {
@@ -352,7 +352,7 @@ func (e *elements) close() {
 // tombstone. Concurrent versions of an element remain siblings until the element is written again.
 func (c *Call) rewrite(e *elements) {
 	rows := c.Row.Versions
-	var fresh []causal.Version
+	fresh := c.Rules.Arena.Versions(1)
 	for i := range e.list {
 		if x := &e.list[i]; x.state == elementPut || x.state == elementRetimed {
 			v := c.version(e.kind)
@@ -416,5 +416,5 @@ func (c *Call) compose(kept, fresh []causal.Version) {
 	} else {
 		kept = slices.Insert(kept, at, fresh...)
 	}
-	c.After = causal.Row{Versions: kept, Vector: slices.Clone(c.Row.Vector).With(fresh[len(fresh)-1].Dot)}
+	c.After = causal.Row{Versions: kept, Vector: c.Rules.Arena.Vector(c.Row.Vector).With(fresh[len(fresh)-1].Dot)}
 }

@@ -148,6 +148,9 @@ func (c *Call) renew(expiry int64) {
 		return v.Kind.Element() && v.Live(c.Now)
 	})
 	var kept, renewed []causal.Version
+	if counted && len(c.Row.Versions) == 1 { // the arena would keep a long string alive
+		kept, renewed = c.Rules.Arena.Versions(1), c.Rules.Arena.Versions(1)
+	}
 	for _, x := range byHLC(c.Row.Versions) {
 		switch live := c.Row.Live(&x, c.Now); {
 		case live && x.Kind.Element():
@@ -162,7 +165,7 @@ func (c *Call) renew(expiry int64) {
 	if counted {
 		v, t := c.version(causal.KindCount), c.counts(c.Row.Versions)
 		t.Until = v.HLC
-		v.Payload, v.Expiry = t.Encode(), expiry
+		v.Payload, v.Expiry = t.Append(c.payloadRoom(t.UsualSize())), expiry
 		if c.Rules.hasTTLRegisters() {
 			v.Follow(0)
 		}

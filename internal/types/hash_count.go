@@ -30,7 +30,7 @@ func hashIncrement(c *Call) {
 		c.fail(errOverflow)
 		return
 	}
-	e.putSum(c.Args[0], strconv.AppendInt(nil, sum, 10), tally.Whole(by))
+	e.putSum(c.Args[0], strconv.AppendInt(c.payloadRoom(maxIntText), sum, 10), tally.Whole(by))
 	e.close()
 	c.event(HashEvents, "hincrby")
 	c.int(sum)

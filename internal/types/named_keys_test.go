@@ -18,7 +18,7 @@ func TestNamedKeys(t *testing.T) {
 	g.Add(Named("eval"), []byte("b"), words("source 2 b c argument"))
 	wrapper, wrapped, _ := BySHA(g.Code, g.Args, func(arg []byte) []byte {
 		return map[string][]byte{"source": []byte("sha")}[string(arg)]
-	})
+	}, nil, nil)
 	for _, c := range []struct {
 		code Code
 		key  string

@@ -1,6 +1,10 @@
 package types
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+
+	"shoal/internal/carve"
+)
 
 // An operation that runs scripts can be sent by SHA1: each source in its arguments is replaced by a reference, and the
 // operation is wrapped in one with the code of EVALSHA. A release that does not know this form answers any such
@@ -17,13 +21,15 @@ const (
 const ErrScriptNotSent = "NOSCRIPT the coordinator of the keys does not have the script"
 
 // BySHA wraps an operation after replacing its sources. reference returns what replaces an argument, or nil to keep it.
-// ok is false if no argument was replaced.
-func BySHA(code Code, args [][]byte, reference func(arg []byte) []byte) (_ Code, wrapped [][]byte, ok bool) {
+// ok is false if no argument was replaced. room is an empty list, which should hold one more than args. room and memory
+// may be nil.
+func BySHA(
+	code Code, args [][]byte, reference func(arg []byte) []byte, room [][]byte, memory *carve.Bytes,
+) (_ Code, wrapped [][]byte, ok bool) {
 	for i, arg := range args {
 		if r := reference(arg); r != nil {
 			if wrapped == nil {
-				wrapped = make([][]byte, 1, 1+len(args))
-				wrapped[0] = binary.BigEndian.AppendUint16(nil, uint16(code))
+				wrapped = append(room, binary.BigEndian.AppendUint16(memory.Take(2), uint16(code)))
 				wrapped = append(wrapped, args...)
 			}
 			wrapped[1+i] = r

@@ -3,6 +3,7 @@ package types
 import (
 	"math"
 
+	"shoal/internal/carve"
 	"shoal/internal/causal"
 )
 
@@ -38,10 +39,11 @@ func (s *Space) Rebase(last causal.Dot, hlc uint64) {
 	s.last, s.snapshot.Last = last, next
 }
 
-// Fork returns a copy of the rules for another goroutine, with its own arena and random numbers. last is the replica's
+// Fork returns a copy of the rules for another goroutine, with its own memory and random numbers. last is the replica's
 // newest dot.
 func (r *Rules) Fork(last causal.Dot) Rules {
 	fork := *r
 	fork.Arena, fork.randomSource = new(causal.Arena), randomSource(r.randomSource.below(math.MaxInt, last))
+	fork.Bytes = new(carve.Bytes)
 	return fork
 }

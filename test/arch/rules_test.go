@@ -16,7 +16,7 @@ const module = "shoal"
 // The top floor is cmd/* and test/*. Nothing under test is imported, with two exceptions: packages under test import
 // each other, and the binary may carry the simulator (topFloor).
 var floors = [][]string{
-	{"internal/binread"},
+	{"internal/binread", "internal/carve"},
 	{"internal/btree", "internal/tally", "internal/loglimit", "internal/lua/libm", "engine/files", "internal/conflict",
 		"internal/tool/backup/store", "internal/tool/progress", "internal/tool/harness", "internal/tool/refusal",
 		"internal/sleep", "internal/invariant"},
@@ -57,6 +57,7 @@ var topFloor = []struct{ importer, imported string }{
 // pure packages are values in, values out. Time comes in as a number, chance as a seed; effects go out as values.
 // That makes a whole cluster replayable from one seed. They import pure packages only.
 var pure = []string{
+	"internal/carve",
 	"internal/binread", "internal/discovery", "resp/plan", "internal/lua", "internal/lua/libm", "internal/lua/stdlib",
 	"internal/btree", "internal/tally", "internal/causal", "ring", "internal/rdb", "internal/conf", "internal/types",
 	"internal/script", "internal/acl", "internal/wire", "internal/pubsub", "engine/format", "coord", "handoff",

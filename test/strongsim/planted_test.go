@@ -59,7 +59,7 @@ var plantedBugs = []plantedBug{
 		{"disk.go", "\tscratch []byte\n", "RIGHT kept map[string]pendingRow\n"},
 		{"overlay.go", "func newOverlay(d *disk) overlay {", `RIGHT
 			if d.kept == nil { d.kept = map[string]pendingRow{} }
-			if BUG { return overlay{disk: d, rows: d.kept, open: &proposal{}} }`},
+			if BUG { return overlay{disk: d, rows: d.kept, names: new(carve.Strings), open: &proposal{}} }`},
 	}},
 	{"serve before the first entry of the term", []edit{
 		{"ready.go", "r.stats.Elections++", "RIGHT; if BUG { r.lead.eval = newEvaluator(r.disk) }"},
