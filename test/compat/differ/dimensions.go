@@ -32,7 +32,7 @@ var dimensions = []dimension{
 	}},
 	{name: "coordinators", options: []option{
 		{"spread", 3, func(*scenario) {}},
-		{"preferred", 1, func(s *scenario) { s.prefers = true; s.often(1, changePreference) }},
+		{"preferred", 1, func(s *scenario) { s.prefers = true }},
 	}},
 	{name: "state", options: []option{
 		{"healthy", 8, func(*scenario) {}},

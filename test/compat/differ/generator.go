@@ -48,9 +48,6 @@ func generate(s *scenario, reference references) []step {
 		g.words.tags = append(g.words.tags, fmt.Sprintf("{%s%c}", tagStem(s.seed), 'a'+i))
 	}
 	g.chooseForms(reference)
-	if s.prefers {
-		g.add(preference{g.IntN(s.nodes)})
-	}
 	g.fillAll()
 	episodes := slices.Clone(s.once)
 	begin, end := stepsPerSeed/5, stepsPerSeed*4/5
@@ -68,6 +65,9 @@ func generate(s *scenario, reference references) []step {
 		if until == end {
 			g.add(survey{node: g.IntN(s.nodes)}, endState{})
 		}
+	}
+	if s.prefers {
+		return withPreferences(s, g.steps)
 	}
 	return g.steps
 }

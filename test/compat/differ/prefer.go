@@ -9,8 +9,19 @@ type preference struct {
 
 const noNode = -1
 
-// changePreference is an episode in which an operator changes the preferred node between the steps of clients.
-func changePreference(g *generator) { g.add(preference{g.IntN(g.nodes+1) + noNode}) }
+// withPreferences begins with a preferred node, and changes the preference between any two steps, also while a client
+// watches or waits. The other steps stay what they are without it.
+func withPreferences(s *scenario, steps []step) []step {
+	r := randomFor(s.seed, "preferences")
+	mixed := []step{preference{r.IntN(s.nodes)}}
+	for _, next := range steps {
+		if r.IntN(20) == 0 {
+			mixed = append(mixed, preference{noNode + r.IntN(s.nodes+1)})
+		}
+		mixed = append(mixed, next)
+	}
+	return mixed
+}
 
 func (p preference) run(t *trial) error {
 	if t.change != nil { // the members may be unable to agree, or to store a map

@@ -31,7 +31,7 @@ type scenario struct {
 	nodes      int
 	flags      []string // of shoal serve
 	smallDisks bool     // the state fills disks
-	prefers    bool     // a node is preferred from the start
+	prefers    bool     // see withPreferences
 	state      state    // nil: healthy
 
 	// The data
