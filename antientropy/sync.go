@@ -321,11 +321,17 @@ func (m *Syncer) DurableAt(p ring.Partition, peer ring.NodeID) *causal.Clock {
 }
 
 // Hurry makes the next sync of a partition from a peer happen within Every. Callers use it when they wait for Complete.
+// A replica that is in step syncs at once, because that brings nothing, and happens at most once for each report.
 func (m *Syncer) Hurry(now int64, p ring.Partition, peer ring.NodeID) {
-	if e := m.syncWith(p, peer); e != nil {
-		e.wanted = true
-		m.hurry(now, e)
+	e := m.syncWith(p, peer)
+	if e == nil {
+		return
 	}
+	e.wanted = true
+	if e.inStep && e.id == 0 {
+		m.schedule(e, min(e.due, now))
+	}
+	m.hurry(now, e)
 }
 
 // hurry cancels the backoff.
