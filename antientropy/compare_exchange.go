@@ -304,10 +304,15 @@ func (m *Comparer) settled(p ring.Partition, rep *causal.Replica, theirs *causal
 
 // onUnreadable handles the other owner being unable to read its row of a key. If the local row is corrupt too, a third
 // owner may still hold the data, so the row is given up only when no other owner can read it.
+//
+// Invariant: only answers since the local row became corrupt count. An owner may have been repaired since an older one.
 func (m *Comparer) onUnreadable(now int64, rep *causal.Replica, d wire.KeyDigest, theirs *causal.Clock, settled bool) {
 	x := m.active
 	x.differed++
 	m.Stats.Differed++
+	if _, err := m.cfg.HeavyFrom.Read(m.store.Look(d.In(x.partition))); err == nil {
+		return
+	}
 	all := true
 	for i := range m.pairs {
 		of := &m.pairs[i]
@@ -320,14 +325,20 @@ func (m *Comparer) onUnreadable(now int64, rep *causal.Replica, d wire.KeyDigest
 		}
 		all = all && noted
 	}
-	if _, err := m.cfg.HeavyFrom.Read(m.store.Look(d.In(x.partition))); err == nil {
-		return
-	}
 	if !all {
 		x.incomplete = true
 		return
 	}
 	m.repair(now, rep, &wire.KeyRow{Slot: d.Slot, Key: d.Key}, theirs, settled, nil)
+}
+
+// forgetUnreadable forgets which owners could not read a key.
+func (m *Comparer) forgetUnreadable(p ring.Partition, key []byte) {
+	for i := range m.pairs {
+		if of := &m.pairs[i]; of.partition == p {
+			of.unreadable = slices.DeleteFunc(of.unreadable, func(k string) bool { return k == string(key) })
+		}
+	}
 }
 
 // repair merges another owner's row; see Replica.Restore for the rule and the meaning of settled. A corrupt row that
@@ -386,6 +397,7 @@ func (m *Comparer) repair(
 	}
 	if err != nil {
 		m.adoptWatermark(m.active, rep)
+		m.forgetUnreadable(p, r.Key)
 	}
 	m.store.Put(r.In(p), out.Row, out.Fresh)
 	m.Stats.Repaired++

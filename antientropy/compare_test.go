@@ -369,6 +369,28 @@ func TestCorruptRowsWaitForTheReadableCopy(t *testing.T) {
 	x.equal(6)
 }
 
+// An owner that once found a peer's row corrupt asks again when its own is, because the peer may have been repaired.
+func TestARepairedRowIsNotTakenForCorrupt(t *testing.T) {
+	for _, repaired := range []int{1, 2} { // one of them is compared with last
+		x := newCompareWorld(t, 3, nil)
+		key, other := x.fill(6)[2], 3-repaired
+		x.alter = func(_, to int, msg *wire.Message) {
+			if msg.Kind == wire.MsgFetched && to != 0 { // the test alone decides which peers are corrupt
+				*msg = wire.Message{}
+			}
+		}
+		x.stores[repaired].corrupt[key] = true
+		x.pass(5000)
+		delete(x.stores[repaired].corrupt, key)
+		x.stores[0].corrupt[key], x.stores[other].corrupt[key] = true, true
+		x.comparers[0].Repair(x.now, 0)
+		x.pass(5000)
+		if n := x.comparers[0].Stats.Repaired; n != 1 || x.stores[0].rows[key].Empty() {
+			t.Errorf("the row was given up or is still corrupt, after %d repairs", n)
+		}
+	}
+}
+
 // A row that no owner can read is lost, and its key can be used again.
 func TestARowCorruptEverywhereIsEmptied(t *testing.T) {
 	x := newCompareWorld(t, 3, nil)
