@@ -145,6 +145,9 @@ func (x *Store) Unlock() error {
 
 // Iter returns an iterator over the names in [from, to). Pass its errors through Unreadable.
 func (x *Store) Iter(from, to []byte) (*pebble.Iterator, error) {
+	if len(from) == 0 { // in a build with the race detector, Pebble panics on an empty key that is not nil
+		from = nil
+	}
 	it, err := x.newIter(&pebble.IterOptions{LowerBound: from, UpperBound: to})
 	if err != nil {
 		return nil, Unreadable(err)
