@@ -123,14 +123,15 @@ func (c *contest) route(vote ring.NodeID, elected, resigned bool) route {
 	switch i := slices.IndexFunc(c.owners, c.runs); {
 	case vote == 0 && i >= 0:
 		return c.routeTo(path{node: c.owners[i]})
-	case vote == c.self || resigned || slices.ContainsFunc(c.owners, c.votesForSelf):
+	case vote == c.self || resigned || slices.ContainsFunc(c.owners, c.votes):
 		return route{kind: routeWait}
 	}
 	return route{}
 }
 
-// votesForSelf reports whether a peer votes for this node. After a withdrawal, such a peer has yet to hear of it.
-func (c *contest) votesForSelf(id ring.NodeID) bool { return c.voteOf(id) == c.self }
+// votes reports whether a peer votes for any node. If that node does not run, its candidacy has yet to arrive here, or
+// its withdrawal there.
+func (c *contest) votes(id ring.NodeID) bool { return c.voteOf(id) != 0 }
 
 // routeTo waits for the successor of a candidate that is no longer an owner.
 func (c *contest) routeTo(to path) route {
