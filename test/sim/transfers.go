@@ -218,6 +218,9 @@ func (t *transfers) audit(c *client) []*operation {
 	if t.w.rand.percent(3) {
 		repeats = t.w.rand.between(1, 60)
 	}
+	if t.w.cfg.prefers > 0 { // a handover waits for locks for only two deadlines
+		repeats = min(repeats, 5)
+	}
 	return t.locked(c, &tx, func(token uint64, unlock func()) {
 		if bug(AuditIgnoresLocks) {
 			unlock()
