@@ -66,6 +66,7 @@ var directed = map[Bug]func(testing.TB){
 	XAddSkipsQuorumRead:   trimmedOverAMissedEntry,
 	BufferedWaitsForSync:  comesByItself,
 
+	LateEntryAppended:         entryAfterCollection,
 	PreparedMergeMissesWrites: writesBesideAPreparedMerge,
 	FieldReclaimedUnsynced:    func(t testing.TB) { missedFieldPersist(t, false) },
 	FieldTTLRewritesValue:     func(t testing.TB) { fieldPersistBesideRemoval(t, false) },

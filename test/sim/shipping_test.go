@@ -86,3 +86,26 @@ func TestAReadDoesNotWaitForAnUnansweredCheck(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEntryMayArriveAfterGarbageCollection(t *testing.T) { entryAfterCollection(t) }
+
+// entryAfterCollection delays the entry that created a key until the key is deleted and absent again.
+func entryAfterCollection(t testing.TB) {
+	h := newHistory(t, func(c *Config) { c.wild = true }) // later frames overtake it
+	a, c := h.owner(0), h.owner(2)
+	h.slow(a, c, 3*tombstoneAge+700)
+	h.do(a, opSet)
+	h.advance(h.now + 20)
+	h.slow(a, c, 0)
+	h.do(a, opDel)
+	h.collectAll()
+	h.collectAll() // c has synced the tombstone and fsynced it by now
+	if n := h.rows(); n != 0 {
+		t.Errorf("%d rows were not collected", n)
+	}
+	h.advance(h.now + 3*tombstoneAge)
+	h.holds()
+	if n := h.rows(); n != 0 {
+		t.Fatalf("%d owners have taken the deleted value back", n)
+	}
+}
