@@ -95,6 +95,7 @@ func (m *Machine) takeSteps(p *operation, s step) {
 	for s != stepWait {
 		switch s {
 		case stepForward:
+			m.gate.dropClaim(p) // two nodes that each kept a lock would wait for each other's
 			p.phase = phaseForward
 			s = m.forwarder.start(p)
 		case stepPark:
