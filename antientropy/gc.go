@@ -99,6 +99,7 @@ type partitionGC struct {
 	reported int64 // expirations up to this time have been reported
 	burst    int64 // see reclaimBurst
 	idle     uint
+	awaited  syncWait
 	blocked  causal.Vector // vector entries of uncollectable rows that are above the local clock's bases
 	since    int64         // when blocked became non-empty
 	// rechecked holds the old value of blocked until a requested recheck has run, because the Retirer acts only on an
@@ -264,6 +265,9 @@ func (m *Collector) visitPartition(now int64, p ring.Partition, t *partitionGC, 
 	if m.store.Waiting(p) > 0 || m.store.Logged(p) > 0 {
 		t.idle = 0
 		m.hurry(now, p)
+	}
+	if t.awaited.continues(t.reported) {
+		t.idle = 0
 	}
 	t.due = now + m.cfg.Every<<t.idle
 	if m.reportExpired {
@@ -449,14 +453,15 @@ func (m *Collector) waits(
 			t.block(now, dot)
 		}
 	}
+	extensions := m.extensionsUnknown(now, p, row, expired) // it starts its syncs while the row waits for a dot
 	if dot == (causal.Dot{}) {
-		return dot, max(recentTombstone(row, expired), m.extensionsUnknown(now, p, row, expired)), row.Vector
+		return dot, max(recentTombstone(row, expired), extensions), row.Vector
 	}
 	switch until = rep.RemovableAt(row); {
 	case until != 0 && until <= expired:
 		return causal.Dot{}, 0, nil // the GC watermark need not rise
 	case !m.syncer.peers.ownerDown(p): // all owners will soon confirm the dot
-		return dot, 0, nil
+		return dot, extensions, nil
 	}
 	return dot, until, nil
 }

@@ -1,6 +1,8 @@
 package antientropy
 
 import (
+	"cmp"
+
 	"shoal/internal/causal"
 	"shoal/ring"
 )
@@ -21,9 +23,27 @@ func (m *Collector) extensionsUnknown(now int64, p ring.Partition, row causal.Ro
 		if m.ring.Position(p, e.peer) >= 0 && m.syncedUntil(e) < deadline {
 			m.syncer.Hurry(now, p, e.peer)
 			until = m.retryAt(deadline, expired)
+			m.partitions[p].awaited.extend(expired, until)
 		}
 	}
 	return until
+}
+
+// syncWait is the period (Unix ms) in which rows of a partition wait for a sync, or zero if none does. Owners that are
+// in step sync only on request, so the wait begins when the Collector finds the row, however late that is.
+type syncWait struct{ since, until int64 }
+
+func (w *syncWait) extend(now, until int64) {
+	w.since = cmp.Or(w.since, now)
+	w.until = max(w.until, until)
+}
+
+// continues reports whether a row still waits after all that were due by a time have been examined.
+func (w *syncWait) continues(examined int64) bool {
+	if examined >= w.until {
+		*w = syncWait{}
+	}
+	return w.until != 0
 }
 
 // syncedUntil returns the time (Unix ms) before which this replica has all that a peer had, or 0.

@@ -19,7 +19,7 @@ import (
 // A collection with elements from both sides of that moment keeps its values until those owners return.
 
 const (
-	// shedAfter is how long after its deadline a row is shed although no owner is down, in units of Every.
+	// shedAfter is how long an expired row waits before it is shed although no owner is down, in units of Every.
 	shedAfter = 6
 	// minShedBytes is the size of a string below which shedding it is not worth a write.
 	minShedBytes = 16
@@ -33,13 +33,14 @@ const (
 // row again for that (Unix ms), or 0.
 func (m *Collector) shedDue(s *visit, row causal.Row) (due bool, until int64) {
 	deadline := row.ExpiresAt()
+	overdue := max(deadline, m.partitions[s.partition].awaited.since) + shedAfter*m.cfg.Every
 	switch {
 	case m.ring.Level() < ring.Level4 || deadline == 0 || !worthShedding(row):
 		return false, 0
 	case deadline > s.expired:
 		return false, deadline
-	case !m.syncer.peers.ownerDown(s.partition) && s.expired < deadline+shedAfter*m.cfg.Every:
-		return false, deadline + shedAfter*m.cfg.Every
+	case !m.syncer.peers.ownerDown(s.partition) && s.expired < overdue:
+		return false, overdue
 	}
 	return true, 0
 }

@@ -92,7 +92,7 @@ func TestCommandsReadOnlyTheirPages(t *testing.T) {
 				before[i] = m.status().PageReads
 			}
 			want(t, c, x.answer, x.command...)
-			time.Sleep(3 * time.Second) // for replication and garbage collection
+			time.Sleep(8 * time.Second) // for replication, and for garbage collection in an idle partition
 			for i, m := range w.all {
 				const height = 3
 				if reads := m.status().PageReads - before[i]; reads > x.paths*height {
