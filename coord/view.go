@@ -61,6 +61,9 @@ func (v *View) SetSkewed(node ring.NodeID, skewed bool) {
 	}
 }
 
+// IsSkewed reports what SetSkewed was last told. A peer that is stopping counts as skewed too.
+func (v *View) IsSkewed(node ring.NodeID) bool { return v.skewed[node] }
+
 // ReadFirstUnless makes even the first owner read a quorum before it writes to a partition for which current is false.
 // After a restart or a network partition, others may have coordinated writes, which would otherwise become siblings.
 func (v *View) ReadFirstUnless(current func(ring.Partition) bool) { v.current = current }

@@ -23,6 +23,8 @@ type Backend interface {
 
 	// Ready returns "" once the node has a ring map, and until then the text of the LOADING error.
 	Ready() string
+	// Serving returns "" while the node can complete writes to database 0, and otherwise the reason. It may block.
+	Serving() string
 
 	DBSize(db int) (int64, wire.Result)            // live keys of a database, in the whole cluster
 	Flush(but []ring.Partition) wire.Result        // drop every key of the cluster but those of some partitions

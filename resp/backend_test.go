@@ -20,6 +20,7 @@ var _ Backend = stubBackend{}
 var errStub = errors.New("the test's backend does not implement this")
 
 func (stubBackend) Exec([]wire.Op, []wire.Result)            {}
+func (stubBackend) Serving() string                          { return "" }
 func (stubBackend) Ready() string                            { return "" }
 func (stubBackend) DBSize(int) (int64, wire.Result)          { return 0, wire.Result{} }
 func (stubBackend) Flush([]ring.Partition) wire.Result       { return wire.Result{} }

@@ -108,9 +108,10 @@ func TestANodeCanPresentItselfAsASingleRedis(t *testing.T) {
 	_, standalone := newStrongLeader(t)
 	_, address := cmdServe(t, newRemoteCoordinator().cmdBackend, func(o *Options) { o.HideCluster = true })
 	for _, c := range []*cmdClient{standalone, cmdDial(t, address)} {
-		for _, line := range []string{"CLUSTER SLOTS", "CLUSTER INFO", "CLUSTER RESET", "READONLY", "ASKING"} {
+		for _, line := range []string{"CLUSTER SLOTS", "CLUSTER INFO", "CLUSTER RESET", "ASKING"} {
 			c.dialogue([]cmdCase{{line, "-" + errClusterDisabled}})
 		}
+		c.dialogue([]cmdCase{{"READONLY", "+OK"}, {"READWRITE", "+OK"}})
 		c.dialogue([]cmdCase{
 			{"CONFIG GET cluster-enabled", `["cluster-enabled" "no"]`}, {"CLUSTER REPAIR", ":2"},
 			{"EVAL " + lua("#!lua flags=no-cluster\nreturn 1") + " 0", ":1"},

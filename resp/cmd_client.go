@@ -3,7 +3,6 @@ package resp
 import (
 	"cmp"
 	"fmt"
-	"strings"
 	"time"
 
 	"shoal/internal/pubsub"
@@ -20,7 +19,7 @@ func clientCommands() []*Command {
 		{Name: "info", Arity: 2, Flags: own, Run: func(s *Server, c *Conn, _ [][]byte, w *Writer) {
 			w.Verbatim("txt", clientLine(c.Info(), s.Now()))
 		}},
-		{Name: "list", Arity: -2, Flags: own | FlagAdmin, Run: runClientList},
+		{Name: "list", Arity: -2, Flags: own | FlagAdmin, Run: runClientAction},
 	}, append(clientControls(), trackingCommands()...)...)
 }
 
@@ -60,21 +59,21 @@ func runClientSetInfo(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	w.OK()
 }
 
-func runClientList(s *Server, _ *Conn, args [][]byte, w *Writer) {
+func listClients(s *Server, _ *Conn, args [][]byte) (r ClientReply) {
 	show, errText := parseClientFilter(args[2:])
 	if errText != "" {
-		w.Error(errText)
-		return
+		return ClientReply{Error: errText}
 	}
-	var b strings.Builder
 	now := s.Now()
 	for _, info := range s.Conns() {
 		if show(&info) {
-			b.WriteString(clientLine(info, now))
+			r.Lines = append(r.Lines, clientLine(info, now)...)
 		}
 	}
-	w.Verbatim("txt", b.String())
+	return r
 }
+
+func writeClientList(w *Writer, _ [][]byte, sum ClientReply) { w.Verbatim("txt", string(sum.Lines)) }
 
 // parseClientFilter reads [TYPE type] or [ID id ...] of CLIENT LIST.
 func parseClientFilter(args [][]byte) (show func(*ConnInfo) bool, errText string) {

@@ -1,6 +1,7 @@
 package resp
 
 import (
+	"slices"
 	"strings"
 	"sync/atomic"
 
@@ -12,37 +13,32 @@ func clientControls() []*Command {
 	const own = FlagNoscript | FlagLoading | FlagStale
 	return []*Command{
 		{Name: "import-source", Arity: 3, Flags: own | FlagAdmin | FlagNoMulti, Run: runClientImportSource},
-		{Name: "kill", Arity: -3, Flags: own | FlagAdmin, Run: runClientKill},
+		{Name: "kill", Arity: -3, Flags: own | FlagAdmin, Run: runClientAction},
 		{Name: "no-evict", Arity: 3, Flags: own | FlagAdmin,
 			Run: clientSwitch(func(c *Conn) *atomic.Bool { return &c.noEvict })},
 		{Name: "no-touch", Arity: 3, Flags: own, Run: clientSwitch(func(c *Conn) *atomic.Bool { return &c.noTouch })},
-		{Name: "pause", Arity: -3, Flags: own | FlagAdmin, Run: runClientPause},
+		{Name: "pause", Arity: -3, Flags: own | FlagAdmin, Run: runClientAction},
 		// the reply to EXEC must have one element for each command
 		{Name: "reply", Arity: 3, Flags: own | FlagNoMulti, Run: runClientReply, nonBlocking: true},
-		{Name: "unblock", Arity: -3, Flags: own | FlagAdmin, Run: runClientUnblock},
-		{Name: "unpause", Arity: 2, Flags: own | FlagAdmin, Run: runClientUnpause},
+		{Name: "unblock", Arity: -3, Flags: own | FlagAdmin, Run: runClientAction},
+		{Name: "unpause", Arity: 2, Flags: own | FlagAdmin, Run: runClientAction},
 	}
 }
 
-// runClientUnblock is CLIENT UNBLOCK id [TIMEOUT | ERROR].
-func runClientUnblock(s *Server, _ *Conn, args [][]byte, w *Writer) {
+// unblockClient is CLIENT UNBLOCK id [TIMEOUT | ERROR].
+func unblockClient(s *Server, _ *Conn, args [][]byte) ClientReply {
 	why := byTimeout
 	if len(args) == 4 && types.Is(args[3], "error") {
 		why = byError
 	} else if len(args) > 4 || len(args) == 4 && !types.Is(args[3], "timeout") {
-		w.Error("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR")
-		return
+		return ClientReply{Error: "ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR"}
 	}
 	id, ok := types.ParseInt(args[2])
 	if !ok {
-		w.Error(errNotInteger)
-		return
+		return ClientReply{Error: errNotInteger}
 	}
-	if other := s.clients.find(id); other != nil && !other.paused.Load() && other.unblock(why) {
-		w.Int(1)
-		return
-	}
-	w.Int(0)
+	other := s.clients.find(id)
+	return ClientReply{Count: boolInt(other != nil && !other.paused.Load() && other.unblock(why))}
 }
 
 // clientSwitch returns the handler of a subcommand that turns a flag of the connection ON or OFF.
@@ -73,21 +69,15 @@ func runClientReply(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	}
 }
 
-// runClientKill is CLIENT KILL with an address, or with filters that must all match.
-func runClientKill(s *Server, c *Conn, args [][]byte, w *Writer) {
+// killClients is CLIENT KILL with an address, or with filters that must all match.
+func killClients(s *Server, caller *Conn, args [][]byte) ClientReply {
 	if len(args) == 3 {
-		if kill(s, c, func(i *ConnInfo) bool { return i.RemoteAddr == string(args[2]) }) == 0 {
-			w.Error("ERR No such client")
-			return
-		}
-		w.OK()
-		return
+		return ClientReply{Count: kill(s, caller, func(i *ConnInfo) bool { return i.RemoteAddr == string(args[2]) })}
 	}
 	skipMe, filters := true, []func(*ConnInfo) bool{}
 	for args = args[2:]; len(args) > 0; args = args[2:] {
 		if len(args) == 1 {
-			w.Error(errSyntax)
-			return
+			return ClientReply{Error: errSyntax}
 		}
 		if value := args[1]; types.Is(args[0], "skipme") && (types.Is(value, "yes") || types.Is(value, "no")) {
 			skipMe = types.Is(value, "yes")
@@ -95,19 +85,27 @@ func runClientKill(s *Server, c *Conn, args [][]byte, w *Writer) {
 		}
 		fits, errText := killFilter(s, args[0], args[1])
 		if errText != "" {
-			w.Error(errText)
-			return
+			return ClientReply{Error: errText}
 		}
 		filters = append(filters, fits)
 	}
-	w.Int(int64(kill(s, c, func(i *ConnInfo) bool {
-		for _, fits := range filters {
-			if !fits(i) {
-				return false
-			}
-		}
-		return !skipMe || i.ID != c.id
-	})))
+	if skipMe && caller != nil {
+		filters = append(filters, func(i *ConnInfo) bool { return i.ID != caller.id })
+	}
+	return ClientReply{Count: kill(s, caller, func(i *ConnInfo) bool {
+		return !slices.ContainsFunc(filters, func(fits func(*ConnInfo) bool) bool { return !fits(i) })
+	})}
+}
+
+func writeKilled(w *Writer, args [][]byte, sum ClientReply) {
+	switch byAddress := len(args) == 3; {
+	case !byAddress:
+		w.Int(sum.Count)
+	case sum.Count == 0:
+		w.Error("ERR No such client")
+	default:
+		w.OK()
+	}
 }
 
 func killFilter(s *Server, name, value []byte) (fits func(*ConnInfo) bool, errText string) {
@@ -144,7 +142,7 @@ func killFilter(s *Server, name, value []byte) (fits func(*ConnInfo) bool, errTe
 }
 
 // kill closes the matching connections and returns their number. The caller's own connection closes after its reply.
-func kill(s *Server, c *Conn, fits func(*ConnInfo) bool) (n int) {
+func kill(s *Server, c *Conn, fits func(*ConnInfo) bool) (n int64) {
 	for _, other := range s.clients.open() {
 		info := other.Info()
 		if !fits(&info) {

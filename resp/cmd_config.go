@@ -14,17 +14,31 @@ func configCommands() []*Command {
 		{Name: "get", Arity: -3, Flags: admin, Run: func(s *Server, _ *Conn, args [][]byte, w *Writer) {
 			writeParameters(w, s.GetConfig(asStrings(args[2:])))
 		}},
-		{Name: "set", Arity: -4, Flags: admin, Run: func(s *Server, _ *Conn, args [][]byte, w *Writer) {
-			writeOutcome(w, s.SetConfig(asStrings(args[2:])))
-		}},
+		{Name: "set", Arity: -4, Flags: admin, Run: runConfigSet},
 		{Name: "resetstat", Arity: 2, Flags: admin, Run: func(s *Server, _ *Conn, _ [][]byte, w *Writer) {
 			s.ResetStats()
 			w.OK()
 		}},
-		{Name: "rewrite", Arity: 2, Flags: admin, Run: func(s *Server, _ *Conn, _ [][]byte, w *Writer) {
-			writeOutcome(w, s.RewriteConfig())
-		}},
+		{Name: "rewrite", Arity: 2, Flags: admin, Run: runConfigRewrite},
 	}
+}
+
+func runConfigSet(s *Server, _ *Conn, args [][]byte, w *Writer) {
+	pairs := asStrings(args[2:])
+	err := s.SetConfig(pairs)
+	if err == nil {
+		s.shareConfig(pairs)
+	}
+	writeOutcome(w, err)
+}
+
+// runConfigRewrite reaches the same nodes as CONFIG SET.
+func runConfigRewrite(s *Server, c *Conn, _ [][]byte, w *Writer) {
+	err := s.RewriteConfig()
+	if err == nil && s.isOneRedis() && s.Commands().keepsNames("config") {
+		err = unconfirmed(withPeers(c, ConfigResult{}, []string{"rewrite"}))
+	}
+	writeOutcome(w, err)
 }
 
 func asStrings(args [][]byte) []string {
@@ -61,13 +75,19 @@ func (s *Server) GetConfig(patterns []string) (found []InfoField) {
 	return found
 }
 
-// SetConfig is CONFIG SET: it changes all of the given parameters or none. The error is Redis's, without its prefix.
+// SetConfig is CONFIG SET on this node: it changes all of the given parameters or none. The error is Redis's, without
+// its prefix.
 func (s *Server) SetConfig(pairs []string) error {
+	s.changed.Lock()
+	defer s.changed.Unlock()
+	return s.setConfig(pairs)
+}
+
+// setConfig is SetConfig with the lock held.
+func (s *Server) setConfig(pairs []string) error {
 	if len(pairs)%2 != 0 {
 		return errors.New(strings.TrimPrefix(errSyntax, "ERR "))
 	}
-	s.changed.Lock()
-	defer s.changed.Unlock()
 	before := parameters(s)
 	var (
 		names   []string

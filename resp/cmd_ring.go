@@ -21,6 +21,8 @@ func ringCommands() []*Command {
 		sub("cancel", 2, FlagAdmin),
 		{Name: "backed-up", Arity: 3, Flags: FlagAdmin | FlagNoscript | FlagNoMulti, Run: runRingBackedUp},
 		{Name: "config", Arity: -3, Flags: FlagAdmin | FlagNoscript | FlagStale, Run: runRingConfig},
+		{Name: "node", Arity: -5, Flags: FlagAdmin | FlagNoscript | FlagStale, Run: runRingNode},
+		{Name: "serving", Arity: 2, Flags: FlagNoscript | FlagLoading | FlagStale, Run: runRingServing},
 	}}}
 }
 

@@ -20,7 +20,7 @@ func trackingCommands() []*Command {
 
 // runClientTracking is CLIENT TRACKING ON | OFF [REDIRECT id] [PREFIX prefix ...] [BCAST] [OPTIN] [OPTOUT] [NOLOOP].
 func runClientTracking(s *Server, c *Conn, args [][]byte, w *Writer) {
-	t, errText := parseTracking(s.clients, args[3:])
+	t, errText := parseTracking(s, c, args[3:])
 	switch {
 	case errText != "":
 	case types.Is(args[2], "off"):
@@ -39,7 +39,7 @@ func runClientTracking(s *Server, c *Conn, args [][]byte, w *Writer) {
 	w.OK()
 }
 
-func parseTracking(clients *clientRegistry, args [][]byte) (t *tracker, errText string) {
+func parseTracking(s *Server, c *Conn, args [][]byte) (t *tracker, errText string) {
 	t = new(tracker)
 	for i := 0; i < len(args); i++ {
 		more := i+1 < len(args)
@@ -54,7 +54,11 @@ func parseTracking(clients *clientRegistry, args [][]byte) (t *tracker, errText 
 				return nil, errNotInteger
 			}
 			t.redirect = id
-			if clients.find(id) == nil {
+			if s.clients.find(id) != nil {
+				break
+			}
+			c.outsideLoop(func() { t.redirectNode = s.findRedirect(id) })
+			if t.redirectNode == 0 {
 				return nil, "ERR The client ID you want redirect to does not exist"
 			}
 		case types.Is(arg, "bcast"):

@@ -2,26 +2,33 @@ package resp
 
 import (
 	"errors"
-	"slices"
 	"sync"
 )
 
-// changed lists the parameters that CONFIG SET has changed since the node started, which CONFIG REWRITE writes to the
-// file. Its lock is held during each CONFIG SET and CONFIG REWRITE.
+// changed remembers what CONFIG SET has changed since the node started, which CONFIG REWRITE writes to the file. Its
+// lock is held during each CONFIG SET and CONFIG REWRITE.
 type changed struct {
 	sync.Mutex
-	names []string
+	configured map[string]string // the changed parameters, with the values that a restart would give them
+	shared     SharedValues
 }
 
 // note compares all parameters before and after a CONFIG SET, since some are two names for one value.
 func (c *changed) note(s *Settings, before, after parameterList) {
 	for _, p := range after {
 		was, _ := before.find(p.name)
-		settable := p.set != nil || s.nodeParameter(p.name) != nil
-		if settable && was.value != p.value && !slices.Contains(c.names, p.name) {
-			c.names = append(c.names, p.name)
+		if settable := p.set != nil || s.nodeParameter(p.name) != nil; settable && was.value != p.value {
+			c.configured[p.name] = c.configuredValue(was)
 		}
 	}
+}
+
+// configuredValue returns the value that a restart would give a parameter.
+func (c *changed) configuredValue(p parameter) string {
+	if value, ok := c.configured[p.name]; ok {
+		return value
+	}
+	return p.value
 }
 
 // RewriteConfig is CONFIG REWRITE. The error is Redis's, without its prefix.
@@ -33,7 +40,7 @@ func (s *Server) RewriteConfig() error {
 	defer s.changed.Unlock()
 	var values []InfoField // a name may occur several times; one without a value is removed
 	for _, p := range parameters(s) {
-		if slices.Contains(s.changed.names, p.name) {
+		if _, ok := s.changed.configured[p.name]; ok {
 			values = append(values, InfoField{p.name, p.value})
 		}
 	}
@@ -52,6 +59,11 @@ func (s *Server) RewriteConfig() error {
 	}
 	if err != nil {
 		return configError("Rewriting config file: " + err.Error())
+	}
+	for _, v := range values {
+		if _, ok := s.changed.configured[v.Name]; ok {
+			s.changed.configured[v.Name] = v.Value
+		}
 	}
 	return nil
 }

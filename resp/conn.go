@@ -22,7 +22,6 @@ type Writer = proto.Writer
 // connection's own goroutine.
 type Conn struct {
 	id            int64
-	writerID      int64 // for wire.Op.ClientID: see Options.WriterBase
 	created       time.Time
 	remote, local string // host:port
 	tls           bool
@@ -79,7 +78,7 @@ type Conn struct {
 	}
 }
 
-// ID returns the CLIENT ID, which is positive and increases with each connection of the process.
+// ID returns the CLIENT ID, which is positive, unique in the cluster, and increases with each connection of a node.
 func (c *Conn) ID() int64 { return c.id }
 
 // RemoteAddr returns the client's host:port.
@@ -190,7 +189,7 @@ var touchCode = types.Named("touch")
 func (c *Conn) send(ops []wire.Op, res []wire.Result) {
 	if t := c.tracker.Load(); t != nil && t.noLoop {
 		for i := range ops {
-			ops[i].ClientID = c.writerID
+			ops[i].ClientID = c.id
 		}
 	}
 	if c.noTouch.Load() {

@@ -44,7 +44,7 @@ func (s *Server) Follow(m *ring.Map, draining bool) {
 	self, _ := m.Member(s.opts.Backend.Self())
 	begins := self.State == ring.Leaving && d.leaving.Load() == nil
 	// A single node leads everything and a preferred one all that it owns, which is no evidence.
-	if begins && !prefers(before, self.ID) || m.Next == nil && len(m.OwnersOf(0)) > 1 && !prefers(m, self.ID) {
+	if begins && !before.Prefers(self.ID) || m.Next == nil && len(m.OwnersOf(0)) > 1 && !m.Prefers(self.ID) {
 		for p := range d.led {
 			d.led[p] = d.led[p] || m.Position(ring.Partition(p), self.ID) == 0
 		}
@@ -54,15 +54,6 @@ func (s *Server) Follow(m *ring.Map, draining bool) {
 	} else if self.State != ring.Leaving {
 		d.leaving.Store(nil)
 	}
-}
-
-// prefers reports whether a map, which may be nil, prefers a member.
-func prefers(m *ring.Map, id ring.NodeID) bool {
-	if m == nil {
-		return false
-	}
-	x, ok := m.Preferred()
-	return ok && x.ID == id
 }
 
 // redirect returns the MOVED error for a command on a leaving node, or "" if the node serves it.

@@ -12,6 +12,8 @@
 //   - outbox queues what the server pushes to a client: pub/sub messages (broker), invalidations (trackingTable) and
 //     MONITOR lines.
 //
+// A Sentinel is a Server with another command table (sentinel.go).
+//
 // Conn holds the state of one client, and Server the state that clients share. A Handler gets both as arguments. Their
 // parts get values or a small interface, and never a pointer to their owner.
 //

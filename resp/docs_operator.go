@@ -83,6 +83,13 @@ var operatorDocs = map[string]types.Help{
 
 	"role": {Summary: "Returns master, because every node accepts writes", Since: "2.8.12", Group: groupServer,
 		Complexity: constant, ACL: []string{"admin", "dangerous"}},
+	"ring|serving": {Summary: "Returns OK if this node can complete writes, and otherwise an error with the reason",
+		Since: "0.4.0", Group: groupCluster, Complexity: constant},
+	"ring|node": {Summary: "Runs a CLIENT or CONFIG subcommand on one node", Since: "0.4.0", Group: groupCluster,
+		Complexity: "Depends on the command.",
+		Args: []types.Argument{
+			text("node"), text("command"), text("subcommand"), {Name: "arg", Kind: "string", Flags: optionalList},
+		}},
 	"ring|config": {Summary: "Runs CONFIG GET, SET or REWRITE on all nodes, and lists those that did not confirm",
 		Since: "0.3.0", Group: groupCluster, Complexity: "O(N) where N is the number of nodes",
 		Args: []types.Argument{

@@ -129,11 +129,10 @@ func (s *Server) admit(nc net.Conn) net.Conn {
 
 func (s *Server) newConn(nc net.Conn) *Conn {
 	c := &Conn{
-		id: s.nextID.Add(1), created: s.opts.Now(), remote: nc.RemoteAddr().String(), local: nc.LocalAddr().String(),
+		id: s.nextClientID(), created: s.opts.Now(), remote: nc.RemoteAddr().String(), local: nc.LocalAddr().String(),
 		backend: s.opts.Backend, settings: s.opts.Settings,
 		memory: memoryAccount{budgets: &s.budgets}, reads: newReadWindow(&s.largestValue),
 	}
-	c.writerID = s.opts.WriterBase + c.id
 	_, c.tls = nc.(*secure.Conn)
 	c.tx.memory = &c.memory
 	c.socket = newSocket(nc, s.opts.Loop, &s.sockets, c, &c.memory)

@@ -9,7 +9,7 @@ import (
 	"shoal/internal/types"
 )
 
-// pause is the state of CLIENT PAUSE. It affects only the clients of this node.
+// pause is the state of CLIENT PAUSE on this node.
 type pause struct {
 	until      time.Time
 	writesOnly bool
@@ -23,24 +23,22 @@ type pauseGate struct {
 	current atomic.Pointer[pause]
 }
 
-func runClientPause(s *Server, _ *Conn, args [][]byte, w *Writer) {
+func pauseClients(s *Server, _ *Conn, args [][]byte) ClientReply {
 	length, errText := parseTimeout(args[2])
 	switch {
 	case len(args) > 4:
-		w.Error(errSyntax)
+		errText = errSyntax
 	case len(args) == 4 && !types.Is(args[3], "write") && !types.Is(args[3], "all"):
-		w.Error("ERR CLIENT PAUSE mode must be WRITE or ALL")
-	case errText != "":
-		w.Error(errText)
-	default:
+		errText = "ERR CLIENT PAUSE mode must be WRITE or ALL"
+	case errText == "":
 		s.pause.begin(time.Now().Add(length), len(args) == 4 && types.Is(args[3], "write"))
-		w.OK()
 	}
+	return ClientReply{Error: errText}
 }
 
-func runClientUnpause(s *Server, _ *Conn, _ [][]byte, w *Writer) {
+func unpauseClients(s *Server, _ *Conn, _ [][]byte) ClientReply {
 	s.pause.end(s.pause.current.Load())
-	w.OK()
+	return ClientReply{}
 }
 
 // begin starts a pause. As in Redis, it never shortens or relaxes the current one.

@@ -10,6 +10,7 @@ import (
 	"shoal/internal/pubsub"
 	"shoal/internal/types"
 	"shoal/resp/proto"
+	"shoal/ring"
 )
 
 // Relay tracks the subscriptions of the whole cluster and forwards messages to other nodes. Many connections call it
@@ -23,6 +24,9 @@ type Relay interface {
 
 	// Publish copies a message to the other nodes that have subscribers for it, and returns the number of those.
 	Publish(m pubsub.Message) (receivers int)
+
+	// SendDirect has another node call Server.DeliverDirect; see pubsub.Relay.SendDirect.
+	SendDirect(to ring.NodeID, body []byte) (accepted bool)
 
 	// Events returns the cluster's notify-keyspace-events. SetEvents changes it and waits for all reachable nodes.
 	Events() types.Events
@@ -214,6 +218,8 @@ type noRelay struct {
 
 func (a *noRelay) Confirm()                   {}
 func (a *noRelay) Publish(pubsub.Message) int { return 0 }
+
+func (a *noRelay) SendDirect(ring.NodeID, []byte) bool { return true }
 
 func (a *noRelay) Uncacheable([][]byte) [][]byte { return nil }
 

@@ -31,7 +31,7 @@ func (s *Server) RunConfig(args []string) ([]InfoField, error) {
 		return nil, nil
 	}
 	if !s.Commands().keepsNames("config") {
-		return nil, errConfigHidden
+		return nil, errHidden("config")
 	}
 	switch verb, args := strings.ToLower(args[0]), args[1:]; {
 	case verb == "get" && len(args) > 0:
@@ -39,7 +39,7 @@ func (s *Server) RunConfig(args []string) ([]InfoField, error) {
 	case verb == "set" && len(args) > 1:
 		for pair := range slices.Chunk(args, 2) {
 			if strings.EqualFold(pair[0], "requirepass") {
-				return nil, errors.New("RING CONFIG does not set requirepass: use ACL SETUSER default, " +
+				return nil, errors.New("RING does not set requirepass: use ACL SETUSER default, " +
 					"which changes the password on all nodes")
 			}
 		}
@@ -50,26 +50,17 @@ func (s *Server) RunConfig(args []string) ([]InfoField, error) {
 	return nil, errRingConfig
 }
 
-var (
-	errRingConfig   = errors.New("RING CONFIG takes GET PATTERN ..., SET NAME VALUE ... or REWRITE")
-	errConfigHidden = errors.New("rename-command hides CONFIG on this node, so RING CONFIG is off, too")
-)
+var errRingConfig = errors.New("RING CONFIG takes GET PATTERN ..., SET NAME VALUE ... or REWRITE")
+
+// errHidden refuses a RING command that would run a command that rename-command hides.
+func errHidden(name string) error {
+	return fmt.Errorf("rename-command hides %s on this node, so RING does not run it either", strings.ToUpper(name))
+}
 
 // runRingConfig runs a CONFIG command on all nodes. The user needs the right to run that CONFIG command, too.
 func runRingConfig(s *Server, c *Conn, args [][]byte, w *Writer) {
-	if !s.Commands().keepsNames("config") {
-		writeOutcome(w, errConfigHidden)
+	if !permitsNested(s, c, append([][]byte{[]byte("config")}, args[2:]...), errRingConfig, w) {
 		return
-	}
-	plain := append([][]byte{[]byte("config")}, args[2:]...)
-	if cmd := s.Commands().called(plain); cmd == nil {
-		writeOutcome(w, errRingConfig)
-		return
-	} else if u := s.access.restrictedUser(c); u != nil {
-		if why := s.access.check(c, u, cmd, plain); why != "" {
-			w.Error(why)
-			return
-		}
 	}
 	words := asStrings(args[2:])
 	verb := strings.ToLower(words[0])
@@ -79,6 +70,9 @@ func runRingConfig(s *Server, c *Conn, args [][]byte, w *Writer) {
 		return
 	}
 	results := withPeers(c, ConfigResult{Values: values, Err: err}, words)
+	if verb == "set" {
+		s.shareConfig(words[1:]) // or a node that restarts would take an earlier value
+	}
 	if verb != "get" {
 		writeOutcome(w, unconfirmed(results))
 		return

@@ -37,6 +37,7 @@ type Options struct {
 	ACLFile     catalog.ACLFile    // nil: there is none
 
 	ScriptControl ScriptControl // nil: there are no other nodes
+	Nodes         NodeControl   // likewise
 
 	Relay     Relay            // to the clients of other nodes; nil: there are none
 	Shutdown  func()           // asks the program to end this node; nil: it cannot
@@ -49,10 +50,6 @@ type Options struct {
 	Rewrite    func(changed []InfoField) error // writes parameters into it; nil: there is none
 
 	HideCluster bool // present a single Redis to clients, even if the cluster is not standalone
-
-	// WriterBase is added to a client's ID where it names the writer of a key. A random one tells the clients of
-	// different nodes apart.
-	WriterBase int64
 
 	ResetStats func() // called by CONFIG RESETSTAT, unless nil
 
@@ -135,7 +132,9 @@ type Stats struct {
 type Server struct {
 	opts    Options
 	started time.Time
-	nextID  atomic.Int64
+	ids     clientIDs
+
+	isSentinel bool
 
 	clients      *clientRegistry
 	sockets      socketConfig
@@ -183,7 +182,9 @@ func NewServer(opts Options) *Server {
 	s.broker = broker{relay: opts.Relay, pusher: pusher, access: &s.access}
 	s.tracking = trackingTable{
 		relay: opts.Relay, pusher: pusher, registry: s.clients, limit: &opts.Settings.TrackedKeys,
+		notices: noticeQueue{relay: opts.Relay, stop: s.clients.stop},
 	}
+	s.changed.configured, s.changed.shared = map[string]string{}, SharedValues{}
 	s.monitors = monitors{pusher: pusher, now: opts.Now}
 	opts.Libraries.Host = s
 	s.timer = commandTimer{settings: opts.Settings, now: opts.Now}
@@ -336,6 +337,7 @@ func (s *Server) forget(c *Conn) {
 		o.close()
 	}
 	s.clients.remove(c)
+	s.tracking.forgetTarget(c.id)
 }
 
 // stopPushes ends a client's subscriptions, tracking and monitoring.

@@ -14,7 +14,10 @@ func (s *Server) hidesCluster() bool {
 
 // reportedMode returns the mode that INFO and HELLO report.
 func (s *Server) reportedMode() string {
-	if s.hidesCluster() {
+	switch {
+	case s.isSentinel:
+		return "sentinel"
+	case s.hidesCluster():
 		return "standalone"
 	}
 	return "cluster"
@@ -25,7 +28,7 @@ var ownClusterCommands = []string{"divergence", "digest", "repair", "help"}
 
 // restrictToClusterMode makes the commands that only Redis Cluster has fail while the node hides the cluster.
 func restrictToClusterMode(t *Table) {
-	restricted := []*Command{t.byName["readonly"], t.byName["readwrite"], t.byName["asking"]}
+	restricted := []*Command{t.byName["asking"]}
 	for _, sub := range t.byName["cluster"].Subcommands {
 		if !slices.Contains(ownClusterCommands, sub.Name) {
 			restricted = append(restricted, sub)

@@ -29,6 +29,13 @@ func Commands() *Table {
 	)
 	addTo(commands, "memory", memoryCommands())
 	addTo(commands, "conflicts", conflictCommands())
+	t := documentedTable(commands)
+	restrictToClusterMode(t)
+	return t
+}
+
+// documentedTable sorts commands, and gives them their documentation and their HELP subcommands.
+func documentedTable(commands []*Command) *Table {
 	slices.SortFunc(commands, func(a, b *Command) int {
 		if a.Name < b.Name {
 			return -1
@@ -39,7 +46,6 @@ func Commands() *Table {
 		withHelp(c)
 	}
 	t := NewTable(commands)
-	restrictToClusterMode(t)
 	for _, c := range commands {
 		describe(c)
 		for _, sub := range c.Subcommands {

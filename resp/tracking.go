@@ -19,8 +19,9 @@ import (
 // tracker is one client's CLIENT TRACKING state. The options do not change after trackingTable.set.
 type tracker struct {
 	broadcast, optIn, optOut, noLoop bool
-	redirect                         int64    // ID of the client that receives the invalidations; 0 for this one
-	prefixes                         []string // BCAST: keys that are invalidated whether or not the client read them
+	redirect                         int64       // ID of the client that receives the invalidations; 0 for this one
+	redirectNode                     ring.NodeID // of that client; 0: this node
+	prefixes                         []string    // BCAST: keys that are invalidated whether or not the client read them
 
 	redirectBroken atomic.Bool // that client has disconnected
 	mayCache       bool        // the client may have cached values; guarded by trackingTable.mu
@@ -74,11 +75,13 @@ type trackingTable struct {
 	registry *clientRegistry // to find the target of REDIRECT
 	limit    *atomic.Int64   // tracking-table-max-keys
 	active   atomic.Int32    // len(clients)
+	notices  noticeQueue
 
 	mu      sync.Mutex
 	clients map[int64]*Conn    // with tracking on
 	readers map[string][]int64 // by key: IDs of the clients that read it since it last changed; some may be stale
 	items   int                // IDs in readers
+	targets map[int64]*Conn    // to which clients of other nodes redirect
 }
 
 // set turns tracking on for a client, replaces its options, or turns tracking off if t is nil.
@@ -212,7 +215,7 @@ func (x *trackingTable) invalidateChanges(changes []wire.Change) {
 		c := x.clients[id]
 		t := c.tracker.Load()
 		for i := 0; i < len(changes) && t.window.changed != nil; i++ {
-			if !(t.noLoop && changes[i].By == c.writerID) {
+			if !(t.noLoop && changes[i].By == c.id) {
 				t.window.note(changes[i].Key)
 			}
 		}
@@ -221,7 +224,7 @@ func (x *trackingTable) invalidateChanges(changes []wire.Change) {
 			for _, change := range changes {
 				_, name := ring.DatabaseOf(change.Key)
 				listed := slices.ContainsFunc(keys, func(key []byte) bool { return bytes.Equal(key, change.Key) })
-				if strings.HasPrefix(string(name), prefix) && !(t.noLoop && change.By == c.writerID) && !listed {
+				if strings.HasPrefix(string(name), prefix) && !(t.noLoop && change.By == c.id) && !listed {
 					keys = append(keys, change.Key)
 				}
 			}
@@ -267,7 +270,7 @@ func (x *trackingTable) invalidateReaders(change wire.Change) {
 	x.items -= len(ids)
 	for _, id := range ids {
 		if c := x.clients[id]; c != nil {
-			if t := c.tracker.Load(); !t.broadcast && !(t.noLoop && change.By == c.writerID) {
+			if t := c.tracker.Load(); !t.broadcast && !(t.noLoop && change.By == c.id) {
 				x.send(c, [][]byte{change.Key})
 			}
 		}
@@ -276,26 +279,40 @@ func (x *trackingTable) invalidateReaders(change wire.Change) {
 
 // send pushes an invalidation to a client or its REDIRECT target. nil stands for all keys. The lock is held.
 func (x *trackingTable) send(c *Conn, keys [][]byte) {
-	t, to := c.tracker.Load(), c
-	if t.redirect != 0 {
-		if to = x.registry.find(t.redirect); to == nil {
-			t.redirectBroken.Store(true)
-			if c.Proto() == 3 {
-				w := proto.NewWriter(3, nil, nil)
-				w.Push(2)
-				w.BulkString("tracking-redir-broken")
-				w.Int(t.redirect)
-				x.pusher.push(c, w.Bytes())
-			}
-			return
+	switch t := c.tracker.Load(); {
+	case t.redirect == 0:
+		x.push(c, false, keys)
+	case t.redirectNode != 0 && !t.redirectBroken.Load():
+		x.notices.add(t.redirectNode, keysNotice(t.redirect, keys))
+	default:
+		if to := x.registry.find(t.redirect); to != nil {
+			x.push(to, to != c, keys)
+		} else {
+			x.breakRedirect(c, t)
 		}
 	}
+}
+
+// breakRedirect tells a client that its REDIRECT target has gone.
+func (x *trackingTable) breakRedirect(c *Conn, t *tracker) {
+	t.redirectBroken.Store(true)
+	if c.Proto() == 3 {
+		w := proto.NewWriter(3, nil, nil)
+		w.Push(2)
+		w.BulkString("tracking-redir-broken")
+		w.Int(t.redirect)
+		x.pusher.push(c, w.Bytes())
+	}
+}
+
+// push encodes an invalidation for a connection. redirected says that another client has read the keys.
+func (x *trackingTable) push(to *Conn, redirected bool, keys [][]byte) {
 	w := proto.NewWriter(to.Proto(), nil, nil)
 	switch {
 	case w.Proto() == 3:
 		w.Push(2)
 		w.BulkString("invalidate")
-	case to != c && to.subscribed():
+	case redirected && to.subscribed():
 		w.Push(3)
 		w.BulkString("message")
 		w.BulkString("__redis__:invalidate")

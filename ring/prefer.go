@@ -35,6 +35,9 @@ func (m *Map) Preferred() (Member, bool) {
 	return Member{}, false
 }
 
+// Prefers reports whether a member is the preferred one. m may be nil.
+func (m *Map) Prefers(id NodeID) bool { return m != nil && id != 0 && m.preferredID() == id }
+
 // preferredID returns the ID of the preferred member, or 0.
 func (m *Map) preferredID() NodeID {
 	x, _ := m.Preferred()

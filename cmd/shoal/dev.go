@@ -24,6 +24,7 @@ const defaultDevConsole = "127.0.0.1:8379"
 // devFlags are the flags of shoal dev.
 type devFlags struct {
 	nodes, port      int
+	sentinelPort     int
 	dir, console     string
 	verbose, secured bool
 	standalone       bool
@@ -52,6 +53,8 @@ func devCommand() *cobra.Command {
 	c.Flags().IntVar(&f.nodes, "nodes", 3, "number of nodes")
 	c.Flags().IntVar(&f.port, "port", 6379,
 		"client port of the first node; the others follow, and peer ports are 10000 higher")
+	c.Flags().IntVar(&f.sentinelPort, "sentinel-port", 0,
+		"Sentinel `port` of the first node, such as 26379; the others follow (default: none)")
 	c.Flags().StringVar(&f.console, "console", defaultDevConsole,
 		"`host:port` of the web console, or off; if the port is taken, a free one is used")
 	c.Flags().StringVar(&f.dir, "dir", "",
@@ -74,6 +77,8 @@ func (f *devFlags) check() error {
 		return fmt.Errorf("--nodes %d: want 1 to 64", f.nodes)
 	case f.port < 1 || f.port+f.nodes-1+10000 > 65535:
 		return fmt.Errorf("--port %d: too high: each peer port is the client port + 10000", f.port)
+	case f.sentinelPort < 0 || f.sentinelPort+f.nodes-1 > 65535:
+		return fmt.Errorf("--sentinel-port %d: want a port, with one above it for each further node", f.sentinelPort)
 	}
 	return checkConsoleAddress(f.console)
 }
@@ -107,6 +112,10 @@ func dev(ctx context.Context, f devFlags, stdin io.Reader, stdout, stderr io.Wri
 		fmt.Fprintf(stdout, "\nConnect to any of them, for example:\n  redis-cli -p %d%s\n  redis-cli%s -p %d%s\n"+
 			"Type cut to simulate a network partition, and heal to end it. Ctrl-C stops the cluster.\n",
 			f.port, how, follow, f.port+f.nodes-1, how)
+		if f.sentinelPort != 0 {
+			fmt.Fprintf(stdout, "Sentinel clients find the master %s at ports %d to %d.\n",
+				node.DefaultSentinelName, f.sentinelPort, f.sentinelPort+f.nodes-1)
+		}
 		readInBackground()
 		go c.network.readCommands(stdin, stdout, p.HealAll)
 		select {

@@ -80,6 +80,9 @@ func newDevCluster(f devFlags, certificates *secure.Certificates, stdout, stderr
 			o.Listen = address(0)
 			o.TLS = node.TLS{Certificates: certificates, Port: f.port + i, Cluster: tcp.Required}
 		}
+		if f.sentinelPort != 0 {
+			o.Sentinel = node.Sentinel{Port: f.sentinelPort + i, TLS: certificates != nil}
+		}
 		world := c.network.world(i)
 		world.OpenFiles = func(need int64) int64 { return raiseFileLimit(need*int64(f.nodes)) / int64(f.nodes) }
 		c.nodes = append(c.nodes, &devNode{options: o, world: world, address: address(f.port + i)})

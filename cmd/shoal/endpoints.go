@@ -12,7 +12,7 @@ import (
 
 // endpoints are the addresses on which a node listens. The first of each list is the one that the node announces.
 type endpoints struct {
-	clients     []bindAddress // for the plain port and the TLS port
+	clients     []bindAddress // for the plain port, the TLS port and the Sentinel port
 	peers       []bindAddress // none: other nodes cannot connect
 	noPlainPort bool
 	socket      string // "" none
@@ -41,14 +41,14 @@ func portOf(addr string) string {
 	return port
 }
 
-func (e *endpoints) listenClients(addr string, secure bool) (_ net.Listener, err error) {
+func (e *endpoints) listenClients(addr string, main bool) (_ net.Listener, err error) {
 	var all []net.Listener
-	if secure || !e.noPlainPort {
+	if !main || !e.noPlainPort {
 		if all, err = listenAll(e.clients, portOf(addr)); err != nil {
 			return nil, err
 		}
 	}
-	if !secure && e.socket != "" {
+	if main && e.socket != "" {
 		ln, err := listenUnix(e.socket, e.socketMode)
 		if err != nil {
 			return nil, errors.Join(err, closeAll(all))

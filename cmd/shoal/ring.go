@@ -140,8 +140,13 @@ func pingCommand() *cobra.Command {
 		Short: "Check whether a node serves clients: exit status 0 if it does",
 	}, 0, 0, "")
 	ask := addClientFlags(c)
+	serving := c.Flags().Bool("serving", false, "also fail if the node cannot complete writes, as /servingz does")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		text, err := ask.do(c.Context(), "PING")
+		command := []any{"PING"}
+		if *serving {
+			command = []any{"RING", "SERVING"}
+		}
+		text, err := ask.do(c.Context(), command...)
 		if err == nil {
 			fmt.Fprintln(c.OutOrStdout(), text)
 		}

@@ -43,6 +43,8 @@ type settings struct {
 	tls     tlsFlags
 	cluster clusterFlags
 
+	sentinelPasswordFile string
+
 	from              map[string]source
 	userLines         [byFlag + 1][][]string    // by source
 	renames           [byFlag + 1][]resp.Rename // by source
@@ -135,9 +137,10 @@ func newSettings() *settings {
 	s.StringArray("include", nil, "configuration `file`, or a pattern of files, to read at this point")
 	s.tls.add(s.FlagSet)
 	s.cluster.add(s.FlagSet)
+	s.addSentinelFlags()
 	s.StringVar(&s.whenRemoved, "when-removed", "auto", "`action` when the node is no longer a "+
 		"member: exit, wait (alive but not ready), or auto (wait in Kubernetes and as a container's first process)")
-	s.StringVar(&o.HTTP, "http", "", "`host:port` of /metrics, /healthz, /readyz and /status.json")
+	s.StringVar(&o.HTTP, "http", "", "`host:port` of /metrics, /healthz, /readyz, /servingz and /status.json")
 	s.BoolVar(&s.pprof, "pprof", true, "serve Go's profiler at /debug/pprof on the --http port")
 	s.StringVar(&s.console, "console", "", "`host:port` of the web console; HTTPS if the node has a certificate")
 	s.StringSliceVar(&s.consoleHosts, "console-hosts", nil,
@@ -248,6 +251,9 @@ func (s *settings) finish() (err error) {
 	if err = s.secrets(); err != nil {
 		return err
 	}
+	if err = s.finishSentinel(); err != nil {
+		return err
+	}
 	if err = s.users(commands); err != nil {
 		return err
 	}
@@ -283,7 +289,7 @@ func (s *settings) logLevel() (slog.Level, error) {
 func (s *settings) shown() (list []resp.InfoField) {
 	s.VisitAll(func(f *pflag.Flag) {
 		switch f.Name {
-		case "requirepass", "rename-command", "include":
+		case "requirepass", "sentinel-password", "rename-command", "include":
 			return
 		case "user":
 			list = append(list, resp.InfoField{Name: f.Name, Value: withoutPasswords(s.Users)})

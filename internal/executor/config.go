@@ -65,6 +65,8 @@ type Clients interface {
 	ChangedAll()
 	// Deliver passes a message to the local subscribers. It is also called without the lock.
 	Deliver(m pubsub.Message) (receivers int)
+	// DeliverDirect is given another node's direct message, without the lock.
+	DeliverDirect(d pubsub.Direct)
 
 	// NewEvaluator returns the interpreter for the scripts that run in a tick.
 	NewEvaluator(topics *pubsub.Relay, shortage func(ring.Slot) script.Shortage) *script.Evaluator

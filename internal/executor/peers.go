@@ -26,6 +26,7 @@ func (x *Executor) PeerDown(peer ring.NodeID) {
 		x.member.Down(now, peer)
 		x.relay.checkCoverage()
 	})
+	x.deliverMessages()
 }
 
 // OnFrame handles a peer's frame. Frames that arrived together share a tick, which the last of them ends, or PeerDown
@@ -46,7 +47,6 @@ func (x *Executor) OnFrame(from ring.NodeID, incarnation uint64, frame []byte, m
 		if h.State&wire.StateBusy != 0 {
 			x.demand.peerIsBusy(now)
 		}
-		before := x.relay.topics.Stats.Arrived
 		if x.member.Admit(now, from, h.Epoch, msgs) {
 			f := peerFrame{from: from, boot: causal.Actor(incarnation), epoch: h.Epoch, bytes: frame}
 			msgs = x.disk.setAside(now, f, msgs)
@@ -55,7 +55,7 @@ func (x *Executor) OnFrame(from ring.NodeID, incarnation uint64, frame []byte, m
 		} else { // pub/sub does not depend on the ring map, and its streams must have no gaps
 			x.relay.topics.Step(now, from, msgs)
 		}
-		arrived = x.relay.topics.Stats.Arrived != before
+		arrived = x.relay.topics.HasArrivals()
 		x.configureMember(now)
 	}
 	if more {

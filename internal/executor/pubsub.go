@@ -3,6 +3,7 @@ package executor
 import (
 	"shoal/internal/pubsub"
 	"shoal/internal/types"
+	"shoal/ring"
 )
 
 // PubSub routes pub/sub messages between nodes. Its methods are those of resp.Relay.
@@ -62,6 +63,11 @@ func (s PubSub) Publish(m pubsub.Message) (receivers int) {
 	return receivers
 }
 
+func (s PubSub) SendDirect(to ring.NodeID, body []byte) (accepted bool) {
+	s.exec.soon(func(int64) { accepted = s.relay.topics.SendDirect(to, body) })
+	return accepted
+}
+
 func (s PubSub) Receivers(k pubsub.Kind, channel []byte) (n int) {
 	s.exec.locked(func() { n = s.relay.topics.Receivers(k, channel) })
 	return n
@@ -92,8 +98,12 @@ func (x *Executor) deliverMessages() {
 	x.relay.delivering.Lock()
 	defer x.relay.delivering.Unlock()
 	var messages []pubsub.Message
-	x.locked(func() { messages = x.relay.topics.Arrived() })
+	var direct []pubsub.Direct
+	x.locked(func() { messages, direct = x.relay.topics.Arrived(), x.relay.topics.ArrivedDirect() })
 	for _, m := range messages {
 		x.clients.Deliver(m)
+	}
+	for _, d := range direct {
+		x.clients.DeliverDirect(d)
 	}
 }

@@ -25,8 +25,7 @@ func (x *Executor) Backlog(uptime int64) string {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	m := x.member
-	return cmp.Or(describeBacklog(m.Backlog(x.clock.Now()), x.opts.NameOf),
-		describeMissingQuorum(m.Map(), x.self.ID, m.WriteQuorum(), m.Connected),
+	return cmp.Or(describeBacklog(m.Backlog(x.clock.Now()), x.opts.NameOf), x.missingQuorum(),
 		describeStrongBacklog(m.Map(), x.self.ID, m.Strong.Statuses(), uptime))
 }
 

@@ -50,7 +50,7 @@ func (n *Node) assemble() (requester, error) {
 	snapshots, saver := newSnapshots(n.env, n.primary().Snapshots(), post)
 	options := n.serverOptions(back, search, commands, saver)
 	topKeys, ranked := newTopKeys(n.env, n.primary().Snapshots(), post, n.catalog.Users)
-	options.TopKeys = ranked
+	options.TopKeys, options.Nodes = ranked, nodeControl{n.env, &n.config.peers}
 	n.server = resp.NewServer(options)
 	n.config.peers.server = n.server
 	n.resolver = newResolver(n.env, back, search, n.catalog)
@@ -64,9 +64,11 @@ func (n *Node) assemble() (requester, error) {
 		env: n.env, members: members, book: n.book, progress: n.progress, ask: ask, restart: restart,
 		remember: n.bootstrapper.remember, state: discovery.NewProber(n.self, n.boot, len(n.opts.Join) > 0),
 	}
+	n.watcher = &watcher{env: n.env, executors: n.executors, book: n.book, transport: n.transport, server: n.server}
 	n.reporter = &reporter{
 		env: n.env, executors: n.executors, book: n.book, store: n.store, server: n.server, meter: events.meter,
 		losses: events.losses, config: n.config, resolver: n.resolver, waitsFor: n.bootstrapper.waitingFor,
+		watcher: n.watcher,
 	}
 	*peers = cluster{env: n.env, courier: post, book: n.book, own: n.reporter.holdings}
 	peers.recoverOwn = n.primary().Recover
@@ -75,7 +77,7 @@ func (n *Node) assemble() (requester, error) {
 		env: n.env, executors: n.executors, book: n.book, members: members, bootstrapper: n.bootstrapper,
 		prober: n.prober, restart: restart, gossiper: n.gossiper, catalog: n.catalog, config: n.config,
 		reporter: n.reporter, courier: post, snapshots: snapshots, settler: settle, conflicts: n.conflicts,
-		topKeys: topKeys,
+		topKeys: topKeys, server: n.server,
 	}
 	*back = backend{
 		env: n.env, executors: n.executors, book: n.book, transport: n.transport, config: n.config,
@@ -86,6 +88,9 @@ func (n *Node) assemble() (requester, error) {
 			Now:     n.clock.Wall, Random: n.world.Random,
 		},
 	}
+	n.watcher.sentinel = newSentinel(n.env, back, n.server, &sentinelCluster{
+		env: n.env, book: n.book, peers: &n.config.peers, operator: back.operator, watcher: n.watcher,
+	})
 	n.reporter.switcher = newSwitcher(n.env, n.primary().SwitchRows(), back.operator)
 	n.book.installed = n.reporter.switcher.Install
 	return ask, nil
@@ -173,7 +178,6 @@ func (n *Node) serverOptions(
 		IsLoopback:  n.world.IsLoopback,
 		ConfigFile:  n.opts.ConfigFile,
 		Rewrite:     n.opts.Rewrite,
-		WriterBase:  int64(n.self.ID >> 2),
 		HideCluster: n.opts.HideCluster || n.opts.Standalone,
 
 		ScriptControl: n.catalog,

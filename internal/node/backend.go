@@ -38,6 +38,7 @@ func (b *backend) Start(ops []wire.Op, out []wire.Result, task *loop.Conn) (late
 }
 
 func (b *backend) Ready() string     { return b.reporter.loading() }
+func (b *backend) Serving() string   { return b.reporter.notServing() }
 func (b *backend) Ring() *ring.Map   { return b.book.current.Load() }
 func (b *backend) Self() ring.NodeID { return b.self.ID }
 

@@ -48,7 +48,7 @@ func newConfiguration(e env, x executors, book *addressBook, post courier, setti
 
 	p := &c.peers
 	p.self, p.log, p.ring, p.courier = e.self.ID, e.log, book.current.Load, post
-	p.heard = map[ring.NodeID]announcement{}
+	p.heard, p.sentinel = map[ring.NodeID]announcement{}, e.opts.announcedSentinel()
 	p.own = func() stats.SharedSettings {
 		r, w := t.quorums()
 		return stats.SharedSettings{

@@ -6,6 +6,7 @@ import (
 	"shoal/handoff"
 	"shoal/internal/admin"
 	"shoal/internal/stats"
+	"shoal/resp"
 	"shoal/ring"
 	"shoal/test/golden"
 )
@@ -20,7 +21,13 @@ func TestSettingsAndHoldingsKeepTheirJSON(t *testing.T) {
 		Ignored: []stats.IgnoredSetting{{Setting: "zone", Given: "a", Ring: "b"}},
 		Lost:    []ring.Partition{3},
 	})
-	pinJSON(t, c, "announcement", configRequest{To: 7, Announce: &announcement{1, 2, settings}})
+	pinJSON(t, c, "announcement", configRequest{To: 7, Announce: &announcement{Boot: 1, Revision: 2, Settings: settings}})
 	pinJSON(t, c, "command", configRequest{To: 7, Command: []string{"set", "w", "3"}})
 	pinJSON(t, c, "reply", configReply{Values: [][2]string{{"w", "3"}}, Error: "why"})
+
+	shared := resp.SharedValues{"timeout": {Value: "5", At: 3, By: 4, Configured: "0"}}
+	pinJSON(t, c, "share", configRequest{To: 7, Share: shared})
+	pinJSON(t, c, "announcement-0.4", announcement{1, 2, settings, shared, "host:26379"})
+	pinJSON(t, c, "clients", request{Clients: &resp.ClientRequest{To: 7, Command: [][]byte{{0xff}}, Redirect: 8}})
+	pinJSON(t, c, "clients-reply", reply{Clients: &resp.ClientReply{Error: "ERR why", Count: 2, Lines: []byte("id=1")}})
 }

@@ -12,6 +12,7 @@
 //	membership    reads the ring map, proposes changes and admits new members
 //	restarter     erases an empty node, or restarts it with a forced ring map
 //	resolver      applies merge policies
+//	watcher       names the master for Sentinel clients, and disconnects clients that the node cannot serve
 //	reporter      status, readiness and holdings, for packages stats and admin
 //
 // Lock order: the prober's or the bootstrapper's mutex, then the executor's, then those of the parts behind observer.

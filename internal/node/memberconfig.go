@@ -96,6 +96,7 @@ func memberConfig(e env, incarnation causal.Actor, nameOf func(ring.NodeID) stri
 		},
 		Strong: strong.Config{
 			Timeout: strongTimeouts * timeout, Copy: e.copied.forStrong(), Notify: strongLogger(e.log, nameOf),
+			StableLeader: o.Sentinel.Port != 0,
 		},
 		Frames:     member.FramesConfig{Bytes: frameBytes, Headroom: tcp.HeaderSize, Postpone: o.Postpone > 0},
 		Leave:      handoff.LeaveConfig{Every: leaveEvery, Grace: timeout, TickRows: leaveRows},

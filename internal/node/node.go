@@ -38,6 +38,7 @@ type Node struct {
 	conflicts *conflictLog
 	reporter  *reporter
 	resolver  *resolver
+	watcher   *watcher
 
 	bootstrapper *bootstrapper
 	prober       *prober
@@ -89,6 +90,9 @@ func (n *Node) start() error {
 		return fmt.Errorf("peer address %s: %w", n.opts.Peer, err)
 	}
 	if err := n.listenForClients(); err != nil {
+		return err
+	}
+	if err := n.serveSentinel(); err != nil {
 		return err
 	}
 	if err := n.startStatusHTTP(); err != nil {
@@ -176,6 +180,7 @@ func (n *Node) begin(m *ring.Map, wasMember bool) error {
 	close(n.ready)
 	n.log.Info("ring map loaded", "epoch", m.Epoch, "members", len(m.Members), "n", m.N)
 	n.tasks.Spawn(func() { n.prober.run(n.id.Seeds) })
+	n.tasks.Spawn(n.watcher.run)
 	n.tasks.Spawn(func() { n.resolver.run(resp.NewMerger(n.server, n.tasks.Ctx.Err)) })
 	return nil
 }
@@ -248,6 +253,10 @@ func (n *Node) Close(ctx context.Context) error {
 	var errs []error
 	if n.server != nil {
 		n.primary().Resign(ctx) // first, because a slow client may use up ctx
+		if s := n.watcher.sentinel; s != nil {
+			n.watcher.observe() // which announces the successor
+			errs = append(errs, s.Close(ctx))
+		}
 		errs = append(errs, n.server.Close(ctx))
 		n.primary().SendPostponed()
 	}

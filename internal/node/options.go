@@ -28,8 +28,8 @@ type World struct {
 	Listen       func(addr string) (net.Listener, error)
 	ListenPacket func(addr string) (gossip.PacketConn, error)
 	Dial         func(ctx context.Context, addr string) (net.Conn, error)
-	// ListenClients opens the port for clients with or without TLS, and for the latter Options.Socket; nil: Listen.
-	ListenClients func(addr string, secure bool) (net.Listener, error)
+	// ListenClients opens a port for clients. main is set for Options.Listen, which includes Options.Socket. Nil: Listen.
+	ListenClients func(addr string, main bool) (net.Listener, error)
 	// Resolve returns the IP addresses of a name; nil: names are dialled as they are
 	Resolve     func(ctx context.Context, host string) ([]string, error)
 	Now         func() time.Time
@@ -86,7 +86,8 @@ type Options struct {
 	MaxMemory    int64  // of data on this node, in memory or on disk; 0: no limit. See MemoryPolicy
 	MemoryPolicy string // what happens beyond MaxMemory, by Redis's name; default noeviction
 
-	TLS TLS
+	TLS      TLS
+	Sentinel Sentinel
 
 	NoLoop bool // every connection has a goroutine, as where there is no loop: see internal/transport/loop
 
@@ -231,7 +232,7 @@ func (o *Options) applyDefaults() error {
 	case o.Timeout < 10*time.Millisecond:
 		return errors.New("--deadline must be at least 10ms")
 	}
-	return nil
+	return o.applySentinelDefaults()
 }
 
 // checkStandalone returns an error if the node was told to be standalone, but its cluster is not. m may be nil.

@@ -14,11 +14,13 @@ import (
 	"shoal/ring"
 )
 
-// configRequest is a peer request about settings. Either Announce or Command is set.
+// configRequest is a peer request about settings. One of Announce, Command and Share is set.
 type configRequest struct {
 	To       ring.NodeID   `json:"To"` // another node may have the member's address by now
 	Announce *announcement `json:"Announce,omitempty"`
 	Command  []string      `json:"Command,omitempty"` // the arguments of CONFIG
+
+	Share resp.SharedValues `json:"Share,omitempty"` // after a CONFIG SET in a standalone cluster
 }
 
 // announcement tells a peer the sender's shared settings.
@@ -26,6 +28,8 @@ type announcement struct {
 	Boot     uint64               `json:"Boot"`
 	Revision uint64               `json:"Revision"` // grows with each change within one boot
 	Settings stats.SharedSettings `json:"Settings"`
+	Shared   resp.SharedValues    `json:"Shared,omitempty"`   // for nodes that have missed a Share
+	Sentinel string               `json:"Sentinel,omitempty"` // host:port of its Sentinel port
 }
 
 // configReply answers a configRequest. Versions before 0.3.0 send none.
@@ -56,6 +60,8 @@ type peerConfig struct {
 	server  *resp.Server
 	own     func() stats.SharedSettings
 
+	sentinel string // host:port of this node's Sentinel port; "" none
+
 	mu    sync.Mutex
 	heard map[ring.NodeID]announcement
 }
@@ -68,7 +74,11 @@ func (c *peerConfig) answer(from ring.NodeID, r configRequest) *configReply {
 		return &configReply{Error: "another node answers at its address"}
 	case m == nil || !m.Knows(from):
 		return &configReply{Error: "it does not know this node as a member yet"}
+	case r.Share != nil:
+		c.server.LearnConfig(r.Share)
+		return &configReply{}
 	case r.Announce != nil:
+		c.server.LearnConfig(r.Announce.Shared)
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if last := c.heard[from]; last.Boot != r.Announce.Boot || last.Revision < r.Announce.Revision {
@@ -137,20 +147,40 @@ func (c *peerConfig) runOnPeers(ctx context.Context, args []string) []resp.Confi
 		return x.ID == c.self || x.State == ring.Lost
 	})
 	results := make([]resp.ConfigResult, len(peers))
-	forEach(ctx, peers, func(ctx context.Context, i int) {
-		result := &results[i]
-		result.Node, result.Err = peers[i].Name, errPeerDown
-		if c.courier.via(peers[i].ID) == 0 {
-			return
-		}
-		var reply *configReply
-		if reply, result.Err = c.request(ctx, peers[i], configRequest{Command: args}); result.Err == nil {
-			for _, v := range reply.Values {
-				result.Values = append(result.Values, resp.InfoField{Name: v[0], Value: v[1]})
-			}
-		}
-	})
+	forEach(ctx, peers, func(ctx context.Context, i int) { results[i] = c.runOn(ctx, peers[i], args) })
 	return results
+}
+
+// runOn runs a CONFIG command on another member.
+func (c *peerConfig) runOn(ctx context.Context, peer ring.Member, args []string) resp.ConfigResult {
+	if c.courier.via(peer.ID) == 0 {
+		return resp.ConfigResult{Node: peer.Name, Err: errPeerDown}
+	}
+	reply, err := c.request(ctx, peer, configRequest{Command: args})
+	result := resp.ConfigResult{Node: peer.Name, Err: err}
+	if err == nil {
+		for _, v := range reply.Values {
+			result.Values = append(result.Values, resp.InfoField{Name: v[0], Value: v[1]})
+		}
+	}
+	return result
+}
+
+// sentinels lists the other members that have announced a Sentinel port since this node started.
+func (c *peerConfig) sentinels() (peers []resp.SentinelPeer) {
+	m := c.ring()
+	if m == nil {
+		return nil
+	}
+	for _, x := range m.Members {
+		c.mu.Lock()
+		addr := c.heard[x.ID].Sentinel
+		c.mu.Unlock()
+		if addr != "" {
+			peers = append(peers, resp.SentinelPeer{ID: x.ID, Addr: addr, Reachable: c.courier.via(x.ID) != 0})
+		}
+	}
+	return peers
 }
 
 // differences compares this node's settings with those that its connected peers have announced.
@@ -179,7 +209,7 @@ type delivery struct {
 
 // keepAnnouncing announces this node's settings until ctx ends, and logs when settings begin and cease to differ.
 func (c *peerConfig) keepAnnouncing(ctx context.Context, boot uint64) {
-	current, delivered := announcement{Boot: boot}, map[ring.NodeID]delivery{}
+	current, delivered := announcement{Boot: boot, Sentinel: c.sentinel}, map[ring.NodeID]delivery{}
 	var logged []stats.SettingDifference
 	t := time.NewTicker(announceEvery)
 	defer t.Stop()
@@ -196,8 +226,9 @@ func (c *peerConfig) keepAnnouncing(ctx context.Context, boot uint64) {
 		found := c.differences()
 		c.logChanges(logged, found)
 		logged = found
-		if own := c.own(); !maps.Equal(own, current.Settings) {
-			current.Settings, current.Revision = own, current.Revision+1
+		own, shared := c.own(), c.server.SharedConfig()
+		if !maps.Equal(own, current.Settings) || !maps.Equal(shared, current.Shared) {
+			current.Settings, current.Shared, current.Revision = own, shared, current.Revision+1
 		}
 		c.announce(ctx, m, current, delivered)
 	}

@@ -12,6 +12,7 @@ import (
 	"shoal/internal/topkeys"
 	"shoal/internal/transport/tcp"
 	"shoal/internal/wire"
+	"shoal/resp"
 	"shoal/ring"
 )
 
@@ -33,6 +34,7 @@ type peerHandler struct {
 	settler      *settler
 	conflicts    *conflictLog
 	topKeys      *topkeys.Responder
+	server       *resp.Server
 }
 
 // identity returns what this node sends in a handshake.
@@ -99,6 +101,8 @@ func (h *peerHandler) answer(from tcp.Identity, q request) reply {
 		return reply{Catalog: h.catalog.Answer(*q.Catalog)}
 	case q.Config != nil:
 		return reply{Config: h.config.peers.answer(from.Node, *q.Config)}
+	case q.Clients != nil && q.Clients.To == h.self.ID:
+		return reply{Clients: new(h.server.AnswerClientRequest(*q.Clients))}
 	case q.Holdings:
 		return reply{Node: h.self.ID, Holdings: h.reporter.holdings(q.Vitals)}
 	case q.Settle != nil:

@@ -23,6 +23,7 @@ type reporter struct {
 	losses   *losses
 	config   *configuration
 	resolver *resolver
+	watcher  *watcher
 	switcher *admin.Switcher
 	waitsFor func() string // why the node has no ring map yet
 
@@ -57,6 +58,14 @@ func (r *reporter) notReady() string {
 	}
 	r.wasReady.Store(true)
 	return ""
+}
+
+// notServing explains why clients should use another node; "" if this one can complete their writes.
+func (r *reporter) notServing() string {
+	if why := r.loading(); why != "" {
+		return why
+	}
+	return r.watcher.notServing()
 }
 
 // uptime returns the ms since the node started.
@@ -109,6 +118,8 @@ func (r *reporter) holdings(withVitals bool) *admin.Report {
 type httpBackend struct{ reporter *reporter }
 
 func (b httpBackend) Ready() string { return b.reporter.notReady() }
+
+func (b httpBackend) Serving() string { return b.reporter.notServing() }
 
 func (b httpBackend) Status() any {
 	st := b.reporter.status()

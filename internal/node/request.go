@@ -17,6 +17,7 @@ import (
 	"shoal/internal/snapshot/online"
 	"shoal/internal/topkeys"
 	"shoal/internal/transport/tcp"
+	"shoal/resp"
 	"shoal/ring"
 )
 
@@ -37,6 +38,7 @@ type request struct {
 	ConflictLog *conflictLogRequest   `json:"ConflictLog,omitempty"`
 	TopKeys     *topkeys.Request      `json:"TopKeys,omitempty"`
 	Recover     *admin.RecoverRequest `json:"Recover,omitempty"`
+	Clients     *resp.ClientRequest   `json:"Clients,omitempty"`
 
 	Vitals  bool        `json:"Vitals,omitempty"`  // with Holdings: include the vitals
 	Forward *forwarding `json:"Forward,omitempty"` // the request is meant for another member
@@ -61,6 +63,7 @@ type reply struct {
 	Snapshot    *online.Reply          `json:"Snapshot,omitempty"`
 	ConflictLog []conflict.Entry       `json:"ConflictLog,omitempty"`
 	TopKeys     *topkeys.Reply         `json:"TopKeys,omitempty"`
+	Clients     *resp.ClientReply      `json:"Clients,omitempty"`
 	Forwarded   *reply                 `json:"Forwarded,omitempty"` // the reply to a forwarded request
 }
 

@@ -59,7 +59,7 @@ func (o *Options) announcedTLS() uint16 { return uint16(o.TLS.AnnouncePort) }
 // listenForClients opens the plain client port, the TLS port, or both.
 func (n *Node) listenForClients() (err error) {
 	if !n.opts.onlyTLS() {
-		if n.clients, err = n.world.listenClients(n.opts.Listen, false); err != nil {
+		if n.clients, err = n.world.listenClients(n.opts.Listen, true); err != nil {
 			return fmt.Errorf("client address %s: %w", n.opts.Listen, err)
 		}
 	}
@@ -68,7 +68,7 @@ func (n *Node) listenForClients() (err error) {
 	}
 	host, _, _ := net.SplitHostPort(n.opts.Listen)
 	addr := net.JoinHostPort(host, strconv.Itoa(n.opts.TLS.Port))
-	ln, err := n.world.listenClients(addr, true)
+	ln, err := n.world.listenClients(addr, false)
 	if err != nil {
 		return fmt.Errorf("TLS client address %s: %w", addr, err)
 	}
@@ -76,9 +76,9 @@ func (n *Node) listenForClients() (err error) {
 	return nil
 }
 
-func (w *World) listenClients(addr string, secure bool) (net.Listener, error) {
+func (w *World) listenClients(addr string, main bool) (net.Listener, error) {
 	if w.ListenClients == nil {
 		return w.Listen(addr)
 	}
-	return w.ListenClients(addr, secure)
+	return w.ListenClients(addr, main)
 }

@@ -21,6 +21,7 @@ const (
 	recordSendAll             // no payload: too many subscriptions to announce, so send every message
 	recordMessage             // kind, length of the channel, channel, body
 	recordEvents              // a Setting: 8 bytes At, 8 bytes By, 2 bytes Events
+	recordDirect              // the body of a Direct
 )
 
 // Setting is the cluster-wide value of notify-keyspace-events. The newest one wins.

@@ -28,6 +28,7 @@ type Relay struct {
 	waits          []wait // oldest first, which is also the order of completion, apart from timeouts
 	known          []uint64
 	arrived        []Message
+	direct         []Direct
 	Stats          Stats
 }
 
@@ -270,6 +271,8 @@ func (r *Relay) applyRecord(p *peer, b []byte) (ok bool) {
 		}
 		r.Stats.Arrived++
 		r.arrived = append(r.arrived, m)
+	case recordDirect:
+		r.direct = append(r.direct, Direct{Peer: p.id, Body: b})
 	default:
 		return false
 	}

@@ -79,6 +79,7 @@ func (r *Relay) reroute(to process) {
 	case p == nil:
 	case via == nil:
 		r.index.Drop(p)
+		r.noteGap(p.id)
 		r.peers = slices.DeleteFunc(r.peers, func(x *peer) bool { return x == p })
 		r.settle(0)
 	case via != p.via:
@@ -93,6 +94,7 @@ func (r *Relay) reroute(to process) {
 // begin starts a session with empty streams, and announces the local subscriptions in it.
 func (r *Relay) begin(p *peer, session uint64) {
 	r.index.Drop(p)
+	r.noteGap(p.id)
 	*p = peer{process: p.process, via: p.via, session: session}
 	r.lastSession = max(r.lastSession, session)
 	r.announceAgain(p)

@@ -18,8 +18,9 @@ const perRoute = 4
 
 // Backend is the node that is shown.
 type Backend interface {
-	Ready() string // "" when the node serves data, else what it waits for
-	Status() any   // a value for /status.json
+	Ready() string   // "" when the next node of a rolling restart may stop, else what this one waits for
+	Serving() string // "" while the node can complete writes, else why not
+	Status() any     // a value for /status.json
 }
 
 // Server answers on one listener.
@@ -41,13 +42,8 @@ func Serve(ln net.Listener, o Options) *Server {
 	handle := func(path string, h http.HandlerFunc) { mux.Handle("GET "+path, conns.Limit(perRoute, h)) }
 	// The probes only fill the response buffer, so no client can hold one of their slots.
 	handle("/healthz", func(w http.ResponseWriter, _ *http.Request) { say(w, http.StatusOK, "ok\n") })
-	handle("/readyz", func(w http.ResponseWriter, _ *http.Request) {
-		if why := o.Backend.Ready(); why != "" {
-			say(w, http.StatusServiceUnavailable, why+"\n")
-			return
-		}
-		say(w, http.StatusOK, "ok\n")
-	})
+	handle("/readyz", probe(o.Backend.Ready))
+	handle("/servingz", probe(o.Backend.Serving))
 	handle("/metrics", promhttp.HandlerFor(o.Metrics, promhttp.HandlerOpts{}).ServeHTTP)
 	handle("/status.json", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
@@ -72,6 +68,17 @@ func Serve(ln net.Listener, o Options) *Server {
 		_ = s.http.Serve(conns) // http.ErrServerClosed
 	}()
 	return s
+}
+
+// probe answers 503 with the obstacle, if there is one.
+func probe(obstacle func() string) http.HandlerFunc {
+	return func(w http.ResponseWriter, _ *http.Request) {
+		if why := obstacle(); why != "" {
+			say(w, http.StatusServiceUnavailable, why+"\n")
+			return
+		}
+		say(w, http.StatusOK, "ok\n")
+	}
 }
 
 func say(w http.ResponseWriter, code int, text string) {

@@ -19,7 +19,9 @@ import (
 type backend struct{}
 
 func (backend) Ready() string { return "" }
-func (backend) Status() any   { return make([]int, 10_000) } // more than the response buffer holds
+
+func (backend) Serving() string { return "" }
+func (backend) Status() any     { return make([]int, 10_000) } // more than the response buffer holds
 
 // pipes is a listener of unbuffered in-memory connections, which counts those that the server has open.
 type pipes struct {

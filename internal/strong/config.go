@@ -18,6 +18,10 @@ type Config struct {
 
 	MaxPending int // new requests are refused while this many are in progress
 
+	// StableLeader keeps the leader of database 0 from yielding to an earlier owner that is not the preferred node,
+	// because its clients would have to reconnect.
+	StableLeader bool
+
 	// Notify is told of the events that an operator should see. It may be nil.
 	Notify func(Notice)
 }

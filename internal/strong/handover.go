@@ -55,6 +55,9 @@ func (s *steward) yieldToEarlierOwner() bool {
 		return false
 	}
 	for i, owner := range owners[:rank] {
+		if s.cfg.StableLeader && s.disk.db == 0 && !s.ring.Prefers(owner) {
+			continue
+		}
 		at, connected := s.findPeer(owner)
 		if connected && s.now >= s.peers[at].since+preferAfter && s.beginHandover(owners[i:i+1]) {
 			h := &s.handover

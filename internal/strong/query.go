@@ -57,6 +57,14 @@ func (m *Machine) Busy() bool {
 // Leader returns the node that leads a database, or 0 if none is known.
 func (m *Machine) Leader(db int) ring.NodeID { return m.router.routes[db].leader }
 
+// Served reports whether a database has a leader that, as far as this node can tell, takes writes.
+func (m *Machine) Served(db int) bool {
+	if r := m.groups[db].live(); r != nil && r.lead != nil {
+		return r.serving()
+	}
+	return m.Leader(db) != 0
+}
+
 // Nearest returns the leader of a database or, if that is not connected, a replica that hears it. 0: there is none.
 func (m *Machine) Nearest(db int) ring.NodeID { return m.router.routes[db].via }
 

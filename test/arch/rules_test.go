@@ -22,7 +22,7 @@ var floors = [][]string{
 		"internal/sleep", "internal/invariant"},
 	{"internal/causal", "ring", "internal/rdb", "internal/conf", "internal/lua",
 		"internal/tool/migrate/spool", "internal/tool/verify"},
-	{"internal/types", "internal/lua/stdlib", "internal/process"},
+	{"internal/types", "internal/lua/stdlib", "internal/process", "internal/sentinel"},
 	{"internal/wire", "internal/script", "internal/acl", "internal/transport/secure", "internal/snapshot",
 		"internal/tool/migrate/rewrite"},
 	{"internal/transport/loop", "internal/pubsub", "engine/format", "resp/plan", "resp/proto", "internal/topkeys",
@@ -64,7 +64,7 @@ var pure = []string{
 	"antientropy", "internal/conflict", "internal/member", "internal/evict", "internal/durable", "internal/snapshot",
 	"internal/tool/migrate/rewrite", "internal/conflict/policy", "internal/strong", "internal/invariant",
 	"internal/shipping",
-	"internal/runner",
+	"internal/runner", "internal/sentinel",
 }
 
 // impureImports are the standard packages a pure package must not import, each with everything below it.

@@ -1,0 +1,57 @@
+package executor
+
+import (
+	"shoal/internal/sentinel"
+	"shoal/ring"
+)
+
+// Outlook returns what this node sees of its cluster, without the candidates' boots.
+func (x *Executor) Outlook() sentinel.Outlook {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	m := x.member.Map()
+	if m == nil || x.service.closed || x.service.refusal != "" {
+		return sentinel.Outlook{Unserved: ring.AllDatabases}
+	}
+	o := sentinel.Outlook{Standalone: m.IsStandalone(), Candidates: x.candidates(m)}
+	if !o.Standalone {
+		if x.missingQuorum() != "" {
+			o.Unserved = ring.AllDatabases
+		}
+		return o
+	}
+	o.Leader = x.member.Strong.Leader(0)
+	for db := range ring.Databases {
+		if !x.member.Strong.Served(db) {
+			o.Unserved |= ring.OneDatabase(db)
+		}
+	}
+	return o
+}
+
+// candidates returns the reachable members that could be the master. The lock is held.
+func (x *Executor) candidates(m *ring.Map) (list []sentinel.Candidate) {
+	for _, peer := range m.Members {
+		self := peer.ID == x.self.ID
+		if !self && x.relay.topics.Via(peer.ID) == 0 || m.IsStandalone() && m.Position(m.Home(0), peer.ID) < 0 {
+			continue
+		}
+		stopping := self && x.member.Coord.Election.Resigned()
+		list = append(list, sentinel.Candidate{
+			ID: peer.ID, Preferred: m.Prefers(peer.ID),
+			Unfit: stopping || peer.State != ring.Staying || x.member.Coord.View.IsSkewed(peer.ID),
+		})
+	}
+	return list
+}
+
+// MissingQuorum says why a node with a ring map cannot reach a write quorum; "" if it can.
+func (x *Executor) MissingQuorum() (why string) {
+	x.locked(func() { why = x.missingQuorum() })
+	return why
+}
+
+func (x *Executor) missingQuorum() string {
+	m := x.member
+	return describeMissingQuorum(m.Map(), x.self.ID, m.WriteQuorum(), m.Connected)
+}

@@ -1,0 +1,98 @@
+package resp
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"shoal/ring"
+)
+
+// In a standalone cluster CONFIG SET applies to all nodes. Each node keeps the newest value of every parameter that was
+// set, and passes it on, so a node that was cut off or restarted catches up. Nothing is stored: as in one Redis, the
+// values are lost when all nodes are down at once.
+
+// SharedValue is the outcome of a CONFIG SET for one parameter. Its JSON is a wire format.
+type SharedValue struct {
+	Value string      `json:"Value"`
+	At    int64       `json:"At"` // unix ms, by the clock of node By
+	By    ring.NodeID `json:"By"`
+	// Configured is the value with which node By would have restarted. A node that starts later with another one has
+	// been reconfigured by its operator, and keeps that.
+	Configured string `json:"Configured"`
+}
+
+// SharedValues are by name.
+type SharedValues map[string]SharedValue
+
+func (v SharedValue) compare(to SharedValue) int {
+	return cmp.Or(cmp.Compare(v.At, to.At), cmp.Compare(v.By, to.By))
+}
+
+// unsharedParameters are about one machine, or reach the other nodes in a way of their own. The parameters that the
+// node owns are not shared either.
+var unsharedParameters = []string{
+	"maxclients", "maxmemory-clients", "protected-mode", "enable-debug-command", "requirepass", "notify-keyspace-events",
+}
+
+func (p parameter) isShared() bool {
+	return p.set != nil && !slices.Contains(unsharedParameters, p.name)
+}
+
+// shareConfig passes the parameters of a successful CONFIG SET on to the other nodes of a standalone cluster.
+func (s *Server) shareConfig(pairs []string) {
+	if !s.isOneRedis() {
+		return
+	}
+	if values := s.stampShared(pairs); len(values) > 0 {
+		s.opts.Nodes.ShareConfig(values)
+	}
+}
+
+// stampShared records the current values of the parameters as the newest, and returns them.
+func (s *Server) stampShared(pairs []string) SharedValues {
+	c := &s.changed
+	c.Lock()
+	defer c.Unlock()
+	current, values, at := parameters(s), SharedValues{}, s.Now().UnixMilli()
+	for _, v := range c.shared { // all of them, because some are two names for one value
+		at = max(at, v.At+1)
+	}
+	for pair := range slices.Chunk(pairs, 2) {
+		if p, ok := current.find(strings.ToLower(pair[0])); ok && p.isShared() {
+			values[p.name] = SharedValue{p.value, at, s.Backend().Self(), c.configuredValue(p)}
+		}
+	}
+	maps.Copy(c.shared, values)
+	return values
+}
+
+// SharedConfig returns the newest values that this node knows.
+func (s *Server) SharedConfig() SharedValues {
+	s.changed.Lock()
+	defer s.changed.Unlock()
+	return maps.Clone(s.changed.shared)
+}
+
+// LearnConfig applies those of another node's values that are news.
+func (s *Server) LearnConfig(values SharedValues) {
+	c := &s.changed
+	c.Lock()
+	defer c.Unlock()
+	oldestFirst := func(a, b string) int { return values[a].compare(values[b]) }
+	for _, name := range slices.SortedFunc(maps.Keys(values), oldestFirst) {
+		v := values[name]
+		p, known := parameters(s).find(name)
+		if !known || !p.isShared() || v.compare(c.shared[name]) <= 0 {
+			continue
+		}
+		c.shared[name] = v
+		if v.Value == p.value || v.At < s.started.UnixMilli() && v.Configured != c.configuredValue(p) {
+			continue
+		}
+		if err := s.setConfig([]string{name, v.Value}); err != nil {
+			s.opts.Log.Warn("cannot apply another node's CONFIG SET", "name", name, "err", err)
+		}
+	}
+}
