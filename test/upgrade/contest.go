@@ -53,9 +53,14 @@ func newContest(c cluster, db int, g game) (*contest, error) {
 	return x, g.prepare(x.clients[0])
 }
 
-// compete plays through one node until the load is stopped, or a rule is violated.
+// longestAttempt bounds the time of an attempt from which a pause is derived.
+const longestAttempt = 500 * time.Millisecond
+
+// compete plays through one node until the load is stopped, or a rule is violated. The pause grows with the time that
+// an attempt takes: on a slow machine, the leader's client would otherwise write during every attempt of the others.
 func (x *contest) compete(node int, stopped *atomic.Bool) {
 	for !stopped.Load() {
+		began := time.Now()
 		won, err := x.play(x.clients, node)
 		if err != nil {
 			x.violation.CompareAndSwap(nil, &err)
@@ -64,7 +69,7 @@ func (x *contest) compete(node int, stopped *atomic.Bool) {
 		if won {
 			x.wins[node].Add(1)
 		}
-		time.Sleep(loadPause + rand.N(4*loadPause))
+		time.Sleep(loadPause + rand.N(4*min(max(loadPause, time.Since(began)), longestAttempt)))
 	}
 }
 
@@ -85,7 +90,7 @@ func (x *contest) awaitProgress() error {
 	err := eventually("a client of every node wins", func() error {
 		for i, p := range x.nodes {
 			if p.up && x.wins[i].Load() < goals[i] && x.firstViolation() == nil {
-				return fmt.Errorf("that of %s does not", p.Name)
+				return fmt.Errorf("that of %s does not (%s)", p.Name, x.summary())
 			}
 		}
 		return nil

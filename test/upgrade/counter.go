@@ -108,5 +108,7 @@ func (w *watchedCounter) judge(c *redis.Client) error {
 }
 
 func (w *watchedCounter) summary() string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	return fmt.Sprintf("%d increments, %d aborted, %d unknown", len(w.written), w.conflicts, len(w.doubtful))
 }

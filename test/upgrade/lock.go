@@ -158,6 +158,8 @@ func (l *renewedLock) judge(*redis.Client) error {
 }
 
 func (l *renewedLock) summary() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	return fmt.Sprintf("%d holders, %d renewals, %d failed renewals, %d unknown attempts",
 		l.grants, l.renewals, l.failedHolders, l.doubtfulAttempts)
 }
