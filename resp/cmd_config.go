@@ -33,10 +33,14 @@ func runConfigSet(s *Server, _ *Conn, args [][]byte, w *Writer) {
 }
 
 // runConfigRewrite reaches the same nodes as CONFIG SET.
-func runConfigRewrite(s *Server, c *Conn, _ [][]byte, w *Writer) {
+func runConfigRewrite(s *Server, _ *Conn, _ [][]byte, w *Writer) {
 	err := s.RewriteConfig()
 	if err == nil && s.isOneRedis() && s.Commands().keepsNames("config") {
-		err = unconfirmed(withPeers(c, ConfigResult{}, []string{"rewrite"}))
+		results := []ConfigResult{{}} // this node's
+		for _, peer := range s.opts.Nodes.Reachable() {
+			results = append(results, s.opts.Nodes.ConfigOn(peer, []string{"rewrite"}))
+		}
+		err = unconfirmed(results)
 	}
 	writeOutcome(w, err)
 }

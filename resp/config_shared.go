@@ -33,7 +33,8 @@ func (v SharedValue) compare(to SharedValue) int {
 // unsharedParameters are about one machine, or reach the other nodes in a way of their own. The parameters that the
 // node owns are not shared either.
 var unsharedParameters = []string{
-	"maxclients", "maxmemory-clients", "protected-mode", "enable-debug-command", "requirepass", "notify-keyspace-events",
+	"maxclients", "maxmemory-clients", "protected-mode", "enable-debug-command",
+	"requirepass", "notify-keyspace-events",
 }
 
 func (p parameter) isShared() bool {

@@ -11,7 +11,8 @@ func (s *settings) addSentinelFlags() {
 	s.IntVar(&o.Port, "sentinel-port", 0,
 		"`port` for clients that use Redis Sentinel, such as 26379, on the addresses of --bind (default: none)")
 	s.StringVar(&o.Name, "sentinel-name", node.DefaultSentinelName, "`name` of the master that those clients ask for")
-	s.StringVar(&o.Password, "sentinel-password", "", "`password` of the Sentinel port; prefer --sentinel-password-file")
+	s.StringVar(&o.Password, "sentinel-password", "",
+		"`password` of the Sentinel port; prefer --sentinel-password-file")
 	s.StringVar(&s.sentinelPasswordFile, "sentinel-password-file", "",
 		"`file` with the password of the Sentinel port; -FILE is optional")
 	s.BoolVar(&o.TLS, "sentinel-tls", false, "use TLS on the Sentinel port, and name the master's TLS port")

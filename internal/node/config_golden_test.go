@@ -21,7 +21,8 @@ func TestSettingsAndHoldingsKeepTheirJSON(t *testing.T) {
 		Ignored: []stats.IgnoredSetting{{Setting: "zone", Given: "a", Ring: "b"}},
 		Lost:    []ring.Partition{3},
 	})
-	pinJSON(t, c, "announcement", configRequest{To: 7, Announce: &announcement{Boot: 1, Revision: 2, Settings: settings}})
+	announced := &announcement{Boot: 1, Revision: 2, Settings: settings}
+	pinJSON(t, c, "announcement", configRequest{To: 7, Announce: announced})
 	pinJSON(t, c, "command", configRequest{To: 7, Command: []string{"set", "w", "3"}})
 	pinJSON(t, c, "reply", configReply{Values: [][2]string{{"w", "3"}}, Error: "why"})
 

@@ -19,7 +19,8 @@ func (c nodeControl) Reachable() []ring.Member {
 	if m == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(m.Members), func(x ring.Member) bool { return c.peers.courier.via(x.ID) == 0 })
+	unreachable := func(x ring.Member) bool { return c.peers.courier.via(x.ID) == 0 }
+	return slices.DeleteFunc(slices.Clone(m.Members), unreachable)
 }
 
 func (c nodeControl) AskClients(peers []ring.Member, q resp.ClientRequest) []resp.ClientResult {

@@ -28,7 +28,7 @@ type World struct {
 	Listen       func(addr string) (net.Listener, error)
 	ListenPacket func(addr string) (gossip.PacketConn, error)
 	Dial         func(ctx context.Context, addr string) (net.Conn, error)
-	// ListenClients opens a port for clients. main is set for Options.Listen, which includes Options.Socket. Nil: Listen.
+	// ListenClients opens a port for clients. main is set for Options.Listen, with Options.Socket. Nil: Listen.
 	ListenClients func(addr string, main bool) (net.Listener, error)
 	// Resolve returns the IP addresses of a name; nil: names are dialled as they are
 	Resolve     func(ctx context.Context, host string) ([]string, error)

@@ -61,7 +61,8 @@ func (w *watcher) observe() sentinel.Verdict {
 	o := w.outlook()
 	v := w.watch.Observe(w.clock.Now(), &o)
 	if v.Replaced != 0 && w.sentinel != nil {
-		w.log.Info("Sentinel clients get a new master", "from", w.book.nameOf(v.Replaced), "to", w.book.nameOf(v.Master))
+		w.log.Info("Sentinel clients get a new master",
+			"from", w.book.nameOf(v.Replaced), "to", w.book.nameOf(v.Master))
 	}
 	if m := w.book.current.Load(); w.sentinel != nil && !v.Down {
 		master, _ := m.Member(v.Master)

@@ -122,8 +122,8 @@ func (n names) jsonKeys(path string, value any) {
 
 // knownRoutes are tried, because a server does not list its routes. A new route must be added here.
 var knownRoutes = []string{
-	"/metrics", "/healthz", "/readyz", "/status.json", "/debug/pprof/", "/debug/pprof/heap", "/debug/pprof/goroutine",
-	"/debug/pprof/profile?seconds=1", "/debug/pprof/trace?seconds=0.01",
+	"/metrics", "/healthz", "/readyz", "/servingz", "/status.json", "/debug/pprof/", "/debug/pprof/heap",
+	"/debug/pprof/goroutine", "/debug/pprof/profile?seconds=1", "/debug/pprof/trace?seconds=0.01",
 }
 
 func (n names) routes(ctx context.Context, m *member) error {
