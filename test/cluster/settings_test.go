@@ -84,6 +84,8 @@ func TestQuorumsChangeLiveOnAllNodes(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, n2, n3 := w.three(strict)
 		c := n1.client()
+		want(t, c, "OK", "RING", "PREFER", "n1") // any other coordinator than the first owner reads before it writes
+		w.together(5*time.Second, n1, n2, n3)
 		wantConfig(t, c, "n", "3")
 		wantError(t, c, "ERR CONFIG SET failed (possibly related to argument 'w') - argument must be between 1 and 3",
 			"RING", "CONFIG", "SET", "r", 1, "w", 4)
