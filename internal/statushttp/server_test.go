@@ -18,9 +18,8 @@ import (
 
 type backend struct{}
 
-func (backend) Ready() string { return "" }
-
-func (backend) Serving() string { return "" }
+func (backend) Ready() string   { return "" }
+func (backend) Serving() string { return "no leader" }
 func (backend) Status() any     { return make([]int, 10_000) } // more than the response buffer holds
 
 // pipes is a listener of unbuffered in-memory connections, which counts those that the server has open.
@@ -138,6 +137,17 @@ func TestPprofCanBeSwitchedOff(t *testing.T) {
 		for _, path := range []string{"", "heap", "profile", "trace"} {
 			if code := status(t, p.send(t, get("/debug/pprof/"+path))); code != http.StatusNotFound {
 				t.Errorf("/debug/pprof/%s without pprof: status %d", path, code)
+			}
+		}
+	})
+}
+
+func TestAReadyNodeNeedNotBeServing(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		p := serve(t, false)
+		for path, want := range map[string]int{"/readyz": http.StatusOK, "/servingz": http.StatusServiceUnavailable} {
+			if code := status(t, p.send(t, get(path))); code != want {
+				t.Errorf("%s: status %d, want %d", path, code, want)
 			}
 		}
 	})

@@ -304,3 +304,23 @@ func TestTheSentinelPort(t *testing.T) {
 		everything.expect(time.Second, "nothing")
 	})
 }
+
+func TestASentinelPortWithTLSNamesTheTLSPort(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		certs := w.certificates()
+		w.awaitReadiness(w.three(standalone, withSentinel, func(o *node.Options) {
+			o.TLS, o.Sentinel.TLS = node.TLS{Certificates: certs, Port: 6380}, true
+		}))
+		for _, m := range w.all {
+			conn, err := w.tlsDialer(certs)(background, "tcp", m.ip+":26379")
+			if err != nil {
+				t.Fatal(err)
+			}
+			l := line{resptest.NewClient(conn), t}
+			if got := l.ask("SENTINEL GET-MASTER-ADDR-BY-NAME mymaster").String(); !strings.HasSuffix(got, `$"6380"]`) {
+				t.Errorf("%s names %s", m.name, got)
+			}
+			l.Close()
+		}
+	})
+}
