@@ -16,7 +16,7 @@ func (s *Server) Saves() *catalog.Saves { return s.opts.Saves }
 // lastSave is the unix time of the cluster's last backup or BGSAVE. Without either it is the start of this node, as in
 // Redis, so that its age grows.
 func lastSave(s *Server) int64 {
-	if ms := max(s.opts.Saves.Last(catalog.SavedBackup), s.opts.Saves.Last(catalog.SavedRDB)); ms > 0 {
+	if ms := s.opts.Saves.Latest(); ms > 0 {
 		return ms / 1000
 	}
 	return s.started.Unix()

@@ -196,14 +196,13 @@ func humanBytes(n int64) string {
 	return fmt.Sprintf("%.2f%c", size, units[i])
 }
 
-// persistenceFields report that no change is unsaved and no rewrite is needed, because acknowledged writes are in the
-// log.
+// persistenceFields report that the log is always on and needs no rewrite. The backend supplies the numbers.
 func persistenceFields(s *Server) []InfoField {
 	loading := "0"
 	if s.Backend().Ready() != "" {
 		loading = "1"
 	}
-	fields := []InfoField{{"loading", loading}, {"async_loading", "0"}, {"rdb_changes_since_last_save", "0"}}
+	fields := []InfoField{{"loading", loading}, {"async_loading", "0"}}
 	return append(append(fields, saveFields(s)...), []InfoField{
 		{"aof_enabled", "1"},
 		{"aof_rewrite_in_progress", "0"},

@@ -52,6 +52,9 @@ func (s *Saves) Last(kind SaveKind) int64 {
 	return s.entries[kind].Time
 }
 
+// Latest is Last for a save of any kind.
+func (s *Saves) Latest() int64 { return max(s.Last(SavedBackup), s.Last(SavedRDB)) }
+
 // Record notes a successful save, and waits until the reachable nodes have it. After an error the save is still
 // recorded on this node, from which the others get it later.
 func (s *Saves) Record(kind SaveKind, saved time.Time) error {

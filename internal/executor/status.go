@@ -39,6 +39,7 @@ func (x *Executor) FillStatus(st *stats.Status, current *ring.Map) {
 	st.BlockingReads, st.PageReads = es.BlockingReads, es.PageReads
 	st.ReadsPending, st.BackgroundReads = x.disk.loader.Reads()
 	st.Unreadable, st.Evicted = es.Unreadable, x.evictor.evicted
+	st.UnsavedWrites = x.store.writes.since(st.LastSave)
 
 	syncs := m.FullSyncer.Progress()
 	st.FullSync = stats.FullSyncStatus{FullSyncStats: m.FullSyncer.Stats, Syncing: syncs.Syncing, Taken: syncs.Rows}

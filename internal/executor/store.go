@@ -18,6 +18,7 @@ type store struct {
 	MapStore
 	log        *slog.Logger
 	logFailure loglimit.Limit // every incremental sync hits an unreadable log again
+	writes     writeHistory
 
 	// Executor.Attach sets these.
 	changes changes

@@ -20,8 +20,12 @@ func (x strongStore) Keep(ref wire.Ref, row causal.Row)        { x.s.Store.Put(r
 func (x strongStore) StateLost() bool                          { return x.s.StateLost() }
 func (x strongStore) ForgetStateLost() error                   { return x.s.ForgetStateLost() }
 
-func (x strongStore) Put(ref wire.Ref, row causal.Row) { x.s.Put(ref, row, nil) }
-func (x strongStore) Delete(ref wire.Ref)              { x.s.Collect(ref, causal.Row{}, nil) }
+func (x strongStore) Put(ref wire.Ref, row causal.Row) {
+	x.s.Put(ref, row, nil)
+	x.s.writes.total++
+}
+
+func (x strongStore) Delete(ref wire.Ref) { x.s.Collect(ref, causal.Row{}, nil) }
 
 func (x strongStore) Bytes(p ring.Partition) int64 { return x.s.bytes(p) }
 

@@ -122,6 +122,9 @@ func (x *Executor) commit() {
 	x.configureMember(now)
 	x.member.Flush(now)
 	x.setAlarm(now)
+	if x.store.writes.unmarked() {
+		x.store.writes.mark(x.clock.Wall())
+	}
 	if err := x.store.EndTick(); err != nil {
 		if !errors.Is(err, engine.ErrFull) {
 			x.opts.DiskFailed(err)

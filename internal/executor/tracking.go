@@ -24,6 +24,9 @@ type changes struct {
 // Put stores a row and records the change, because clients may cache the key or be blocked on it.
 func (s *store) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	s.Store.Put(ref, row, dots)
+	if len(dots) > 0 { // otherwise it only tidies up or repairs the row
+		s.writes.total++
+	}
 	s.changed(ref.Key)
 }
 
@@ -31,6 +34,7 @@ func (s *store) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 func (s *store) Append(c *shipping.Copy) bool {
 	stored := s.Store.Append(c)
 	if stored {
+		s.writes.total++
 		s.changed(c.Ref.Key)
 	}
 	return stored
@@ -46,6 +50,7 @@ func (s *store) changed(key []byte) {
 // Flush drops the rows of a partition and records the change.
 func (s *store) Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock) {
 	s.Store.Flush(p, dot, dropped)
+	s.writes.total++
 	s.changes.all = true
 }
 

@@ -84,6 +84,7 @@ func (r *reporter) status() stats.Status {
 	if st.LastBackup, st.BackupAgeMs = server.Saves().Last(catalog.SavedBackup), -1; st.LastBackup > 0 {
 		st.BackupAgeMs = max(0, server.Now().UnixMilli()-st.LastBackup)
 	}
+	st.LastSave = server.Saves().Latest()
 	st.R, st.W = r.config.tunables.quorums()
 	st.Rates, st.PeakMemory = r.meter.read()
 	st.PolicyResolved, st.PolicyFailures = r.resolver.resolved.Load(), r.resolver.failures.Load()

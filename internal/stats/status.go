@@ -33,6 +33,9 @@ type Status struct {
 	LastBackup  int64 // when the last good backup of the cluster began, unix ms; 0: there is none
 	BackupAgeMs int64 // how long ago that was; -1: there is none
 
+	LastSave      int64 // of the cluster, by a backup or as an RDB file, unix ms; 0: there is none
+	UnsavedWrites int64 // that this node has stored since then
+
 	Replicas       int // partition replicas of this node
 	ReplicasInSync int // those that are in sync
 

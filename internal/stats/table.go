@@ -65,6 +65,11 @@ var generalMetrics = []metric{
 	{"memory", "number_of_functions", gauge, "Functions in all libraries.",
 		func(s *Status) any { return s.Clients().Functions }},
 
+	{"persistence", "rdb_changes_since_last_save", gauge,
+		"Writes that this node has stored since rdb_last_save_time, or since its start if that is later. A command, " +
+			"script or transaction counts once for each key that it changes, on each owner, and a flush once for " +
+			"each partition. Writes that a node catches up on count too; expiry does not.",
+		func(s *Status) any { return s.UnsavedWrites }},
 	{"persistence", "aof_current_size", size, "Size of the data files.", func(s *Status) any { return s.DiskBytes }},
 	{"persistence", "aof_base_size", size, "Size of the data files without the write-ahead log.",
 		func(s *Status) any { return max(0, s.DiskBytes-s.LogBytes) }},

@@ -48,3 +48,45 @@ func TestEveryNodeReportsTheLastBackup(t *testing.T) {
 		}
 	})
 }
+
+func TestUnsavedWritesGrowAndFallWithASave(t *testing.T) {
+	mergingAndStrong(t, func(t *testing.T, w *world, strong bool) {
+		nodes := w.threeOfMode(strong)
+		all := clients(nodes...)
+		c := all[0]
+		wantUnsaved := func(when, count string) {
+			t.Helper()
+			time.Sleep(5 * time.Second)
+			for _, c := range all {
+				if got := infoField(t, c, "persistence", "rdb_changes_since_last_save"); got != count {
+					t.Errorf("%s: %s has %s unsaved writes, want %s", when, c, got, count)
+				}
+			}
+		}
+		wantUnsaved("at first", "0")
+		do(t, c, "SET", "a", 1)
+		do(t, c, "SET", "brief", 1, "PX", 100)
+		do(t, c, "EVAL", "redis.call('sadd', '{s}1', 1, 2) return redis.call('incr', '{s}2')", 0)
+		do(t, c, "DEL", "a", "missing")
+		do(t, c, "SETNX", "{s}2", 5)
+		wantUnsaved("after writes", "5")
+
+		do(t, c, "INCR", "n")
+		do(t, c, "RING", "BACKED-UP", 2000)
+		wantUnsaved("after a backup that began before the last write", "1")
+		want(t, c, "OK", "SAVE")
+		time.Sleep(time.Minute) // deleted keys are collected
+		wantUnsaved("after SAVE", "0")
+		do(t, c, "INCR", "n")
+		wantUnsaved("after another write", "1")
+	})
+}
+
+// threeOfMode starts a cluster whose database 0 is merging or strong.
+func (w *world) threeOfMode(strong bool) []*machine {
+	if strong {
+		return w.threeStandalone()
+	}
+	n1, n2, n3 := w.three()
+	return []*machine{n1, n2, n3}
+}
