@@ -12,9 +12,9 @@ import (
 const maxAnalyzedText = 8 << 10
 
 // redisMention matches every name through which a script can reach redis.call. Its groups are the field of the table
-// redis that follows, if any, and the first argument of a call if that is a plain string literal.
+// redis or server that follows, if any, and the first argument of a call if that is a plain string literal.
 var redisMention = regexp.MustCompile(
-	`\b(?:_G|load|loadstring)\b|\bredis\b(?:\.(\w+)(?:\s*\(\s*(?:'(\w+)'|"(\w+)")\s*[,)])?)?`)
+	`\b(?:_G|load|loadstring)\b|\b(?:redis|server)\b(?:\.(\w+)(?:\s*\(\s*(?:'(\w+)'|"(\w+)")\s*[,)])?)?`)
 
 // Calls returns all commands that the program can run. ok is false unless its text proves that, because it names a data
 // command in every call.

@@ -13,6 +13,7 @@ func TestCallsAreKnownOnlyIfTheTextProvesThem(t *testing.T) {
 		get + get + `redis.pcall( "INCR" , 'payload')`: {getCode, types.Named("incr")},
 		get + `return redis.error_reply('no')`:         {getCode},
 		`redis.call('del', KEYS[1])`:                   {delCode, types.Release},
+		get + `server.call('incr', KEYS[1])`:           {getCode, types.Named("incr")},
 
 		get + `redis.call(ARGV[1], KEYS[1])`:              nil,
 		get + `redis.call('get' .. 'del', KEYS[1])`:       nil,
@@ -20,6 +21,8 @@ func TestCallsAreKnownOnlyIfTheTextProvesThem(t *testing.T) {
 		get + `redis.call('\114push', KEYS[1], 1)`:        nil,
 		get + `local call = redis.call call('rpush')`:     nil,
 		get + `local r = redis r.call('rpush')`:           nil,
+		get + `server.call('publish', 'c', 'm')`:          nil,
+		get + `local s = server s.call('rpush')`:          nil,
 		get + `redis['call']('rpush')`:                    nil,
 		get + `redis . call('rpush')`:                     nil,
 		get + `_G['re' .. 'dis'].call('rpush')`:           nil,
@@ -35,5 +38,13 @@ func TestCallsAreKnownOnlyIfTheTextProvesThem(t *testing.T) {
 		if got, ok := p.Calls(); !slices.Equal(got, want) || ok != (want != nil) {
 			t.Errorf("%s: got %v, %t; want %v", text, got, ok, want)
 		}
+	}
+}
+
+func TestALockReleaseMayUseTheTableServer(t *testing.T) {
+	p, err := Compile([]byte("\nif server.call('get', KEYS[1]) == ARGV[1] then\n" +
+		"return server.call('del', KEYS[1]) else return 0 end"))
+	if err != nil || p.releaseLine != 2 {
+		t.Errorf("got %+v, %v; want a release in line 2", p, err)
 	}
 }

@@ -18,6 +18,12 @@ type Version struct{ Major, Minor, Patch int }
 
 func (v Version) String() string { return fmt.Sprintf("%d.%d.%d", v.Major, v.Minor, v.Patch) }
 
+// setIn stores the version in a table: as text under a name, and as a number under that name with _NUM.
+func (v Version) setIn(t *lua.Table, name string) {
+	t.SetString(name, lua.String(v.String()))
+	t.SetString(name+"_NUM", lua.Int(v.Major<<16|v.Minor<<8|v.Patch))
+}
+
 // LatestVersion is the version of Redis whose behavior scripts get.
 var LatestVersion = Version{7, 4, 1}
 
@@ -42,8 +48,8 @@ func (m *Machine) updateVersion() {
 	}
 	m.version = v
 	for _, globals := range []*lua.Table{m.sandbox.globals, m.sandbox.loadingGlobals} {
-		t := globals.GetString("redis").Table()
-		t.SetString("REDIS_VERSION", lua.String(v.String()))
-		t.SetString("REDIS_VERSION_NUM", lua.Int(v.Major<<16|v.Minor<<8|v.Patch))
+		for _, a := range apis {
+			v.setIn(globals.GetString(string(a)).Table(), "REDIS_VERSION")
+		}
 	}
 }

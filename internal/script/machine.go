@@ -42,7 +42,7 @@ func NewMachine() *Machine {
 	m := &Machine{Host: defaultHost{}, state: lua.NewState(), libraries: map[*Library]callbacks{}}
 	m.stdlib = stdlib.Open(m.state)
 	m.state.Globals().SetString("os", m.osTable().Value())
-	m.sandbox = newSandbox(m.state, m.redisTable(), m.redisTableForLoading())
+	m.sandbox = newSandbox(m.state, m.redisTable, m.redisTableForLoading)
 	m.handler = lua.NewFunction(m.recordPosition).Value()
 	m.cleanUp()
 	return m

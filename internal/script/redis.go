@@ -19,10 +19,10 @@ const (
 // commandSteps is the cost of a command, apart from its arguments and its reply.
 const commandSteps = 20
 
-// redisTable returns the table redis of scripts and functions.
-func (m *Machine) redisTable() *lua.Table {
+// redisTable returns the table redis or server of scripts and functions.
+func (m *Machine) redisTable(a api) *lua.Table {
 	t := stdlib.NewTable(stdlib.Functions{
-		"acl_check_cmd":      m.redisACLCheckCmd,
+		"acl_check_cmd":      func(s *lua.State) int { return m.redisACLCheckCmd(s, a) },
 		"breakpoint":         returns(lua.False), // there is no debugger
 		"call":               func(s *lua.State) int { return m.redisCall(s, true) },
 		"debug":              func(*lua.State) int { return 0 },
@@ -39,19 +39,15 @@ func (m *Machine) redisTable() *lua.Table {
 		t.SetString(name, lua.Int(i))
 	}
 	t.SetString("REPL_REPLICA", t.GetString("REPL_SLAVE"))
-	return addConstants(t)
+	return a.addConstants(t)
 }
 
-// redisTableForLoading returns the table redis that the code of a library sees.
-func (m *Machine) redisTableForLoading() *lua.Table {
-	return addConstants(stdlib.NewTable(stdlib.Functions{"log": m.redisLog, "register_function": m.registerFunction}))
-}
-
-func addConstants(t *lua.Table) *lua.Table {
-	for i, name := range []string{"LOG_DEBUG", "LOG_VERBOSE", "LOG_NOTICE", "LOG_WARNING"} {
-		t.SetString(name, lua.Int(i))
-	}
-	return t
+// redisTableForLoading returns the table redis or server that the code of a library sees.
+func (m *Machine) redisTableForLoading(a api) *lua.Table {
+	return a.addConstants(stdlib.NewTable(stdlib.Functions{
+		"log":               m.redisLog,
+		"register_function": func(s *lua.State) int { return m.registerFunction(s, a) },
+	}))
 }
 
 func returns(v lua.Value) lua.GoFunction { return func(s *lua.State) int { return push(s, v) } }
@@ -231,7 +227,7 @@ func redisSetRepl(s *lua.State) int {
 }
 
 // redisACLCheckCmd reports whether the user may run a command.
-func (m *Machine) redisACLCheckCmd(s *lua.State) int {
+func (m *Machine) redisACLCheckCmd(s *lua.State, a api) int {
 	space := m.space("redis.acl_check_cmd")
 	command, refusal := m.commandArguments(s)
 	if refusal != "" {
@@ -239,7 +235,7 @@ func (m *Machine) redisACLCheckCmd(s *lua.State) int {
 	}
 	s.Spend(commandSteps)
 	if table, ok := space.(interface{ Knows([][]byte) bool }); ok && !table.Knows(command) {
-		raise(s, "ERR Invalid command passed to redis.acl_check_cmd()")
+		a.raise(s, "ERR Invalid command passed to redis.acl_check_cmd()")
 	}
 	rules, ok := space.(interface{ Allows([][]byte) bool })
 	return push(s, lua.Bool(!ok || rules.Allows(command)))

@@ -21,26 +21,26 @@ type registration struct {
 const registerSteps = 100
 
 // registerFunction is redis.register_function.
-func (m *Machine) registerFunction(s *lua.State) int {
+func (m *Machine) registerFunction(s *lua.State, a api) int {
 	r := m.registration
 	if r == nil {
-		raise(s, "ERR redis.register_function can only be called on FUNCTION LOAD command")
+		a.raise(s, "ERR redis.register_function can only be called on FUNCTION LOAD command")
 	}
 	var f Function
 	var callback *lua.Function
 	switch s.Top() {
 	case 1:
-		f, callback = namedArguments(s)
+		f, callback = namedArguments(s, a)
 	case 2:
 		var ok bool
 		if f.Name, ok = s.Get(1).ToString(); !ok {
-			raise(s, "ERR first argument to redis.register_function must be a string")
+			a.raise(s, "ERR first argument to redis.register_function must be a string")
 		}
 		if callback = s.Get(2).Function(); callback == nil {
-			raise(s, "ERR second argument to redis.register_function must be a function")
+			a.raise(s, "ERR second argument to redis.register_function must be a function")
 		}
 	default:
-		raise(s, "ERR wrong number of arguments to redis.register_function")
+		a.raise(s, "ERR wrong number of arguments to redis.register_function")
 	}
 	s.Spend(registerSteps + len(f.Name) + len(f.Description))
 	if !isName(f.Name) {
@@ -55,50 +55,50 @@ func (m *Machine) registerFunction(s *lua.State) int {
 }
 
 // namedArguments reads redis.register_function{function_name=..., callback=..., description=..., flags={...}}.
-func namedArguments(s *lua.State) (f Function, callback *lua.Function) {
+func namedArguments(s *lua.State, a api) (f Function, callback *lua.Function) {
 	t := s.Get(1).Table()
 	if t == nil {
-		raise(s, "ERR calling redis.register_function with a single argument is only applicable to Lua table "+
+		a.raise(s, "ERR calling redis.register_function with a single argument is only applicable to Lua table "+
 			"(representing named arguments).")
 	}
 	named := false
 	for key, value, next := t.Entry(0); !key.IsNil(); key, value, next = t.Entry(next) {
 		name, ok := key.ToString()
 		if !ok {
-			raise(s, "ERR named argument key given to redis.register_function is not a string")
+			a.raise(s, "ERR named argument key given to redis.register_function is not a string")
 		}
 		s.Spend(next)
 		switch strings.ToLower(name) {
 		case "function_name":
 			if f.Name, named = value.ToString(); !named {
-				raise(s, "ERR function_name argument given to redis.register_function must be a string")
+				a.raise(s, "ERR function_name argument given to redis.register_function must be a string")
 			}
 		case "description":
 			if f.Description, f.Described = value.ToString(); !f.Described {
-				raise(s, "ERR description argument given to redis.register_function must be a string")
+				a.raise(s, "ERR description argument given to redis.register_function must be a string")
 			}
 		case "callback":
 			if callback = value.Function(); callback == nil {
-				raise(s, "ERR callback argument given to redis.register_function must be a function")
+				a.raise(s, "ERR callback argument given to redis.register_function must be a function")
 			}
 		case "flags":
-			f.Flags = functionFlags(s, value.Table())
+			f.Flags = functionFlags(s, a, value.Table())
 		default:
-			raise(s, "ERR unknown argument given to redis.register_function")
+			a.raise(s, "ERR unknown argument given to redis.register_function")
 		}
 	}
 	if !named {
-		raise(s, "ERR redis.register_function must get a function name argument")
+		a.raise(s, "ERR redis.register_function must get a function name argument")
 	}
 	if callback == nil {
-		raise(s, "ERR redis.register_function must get a callback argument")
+		a.raise(s, "ERR redis.register_function must get a callback argument")
 	}
 	return f, callback
 }
 
-func functionFlags(s *lua.State, names *lua.Table) (flags Flags) {
+func functionFlags(s *lua.State, a api, names *lua.Table) (flags Flags) {
 	if names == nil {
-		raise(s, "ERR flags argument to redis.register_function must be a table representing function flags")
+		a.raise(s, "ERR flags argument to redis.register_function must be a table representing function flags")
 	}
 	for i := 1; !names.GetInt(i).IsNil(); i++ {
 		s.Spend(len(FlagNames))

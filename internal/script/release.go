@@ -25,12 +25,15 @@ const maxReleaseText = 1 << 10 // bytes
 
 var luaWord = regexp.MustCompile(`"\w+"|'\w+'|\w+|\S`)
 
-// wordsOf splits a script into tokens, and normalizes the case and the quotes of command names.
+// wordsOf splits a script into tokens, and normalizes the name of the api, and the case and the quotes of command
+// names.
 func wordsOf(text string) []string {
 	words := luaWord.FindAllString(text, -1)
 	for i, w := range words {
 		if len(w) > 2 && (w[0] == '"' || w[0] == '\'') {
 			words[i] = "'" + strings.ToLower(w[1:len(w)-1]) + "'"
+		} else if api(w) == serverAPI {
+			words[i] = string(redisAPI)
 		}
 	}
 	return words
@@ -45,7 +48,8 @@ func releaseLine(text string) int {
 	if !slices.ContainsFunc(releases, func(known []string) bool { return slices.Equal(known, words) }) {
 		return 0
 	}
-	before, rest, _ := strings.Cut(text, "redis")
+	text = strings.ReplaceAll(text, string(serverAPI), string(redisAPI))
+	before, rest, _ := strings.Cut(text, string(redisAPI))
 	if call, _, _ := strings.Cut(rest, ")"); strings.Contains(call, "\n") {
 		return 0
 	}

@@ -13,17 +13,19 @@ type sandbox struct {
 	loadingGlobals *lua.Table
 }
 
-// newSandbox adds the table redis to the interpreter's globals, and protects them.
-func newSandbox(s *lua.State, redis, redisForLoading *lua.Table) sandbox {
+// newSandbox adds the tables redis and server to the interpreter's globals, and protects them.
+func newSandbox(s *lua.State, redis, redisForLoading func(api) *lua.Table) sandbox {
 	b := sandbox{globals: s.Globals(), libraryGlobals: lua.NewTable(0, 0), loadingGlobals: lua.NewTable(0, 1)}
-	b.globals.SetString("redis", redis.Value())
-	b.loadingGlobals.SetString("redis", redisForLoading.Value())
-
 	strict := lua.NewTable(0, 1)
 	strict.SetString("__index", lua.NewFunction(undefinedGlobal).Value())
-	for _, t := range []*lua.Table{b.globals, b.loadingGlobals, redisForLoading} {
-		t.SetMetatable(strict)
+	for _, a := range apis {
+		forLoading := redisForLoading(a)
+		forLoading.SetMetatable(strict)
+		b.globals.SetString(string(a), redis(a).Value())
+		b.loadingGlobals.SetString(string(a), forLoading.Value())
 	}
+	b.globals.SetMetatable(strict)
+	b.loadingGlobals.SetMetatable(strict)
 	b.libraryGlobals.SetMetatable(lua.NewTable(0, 1))
 	b.setLoading(false)
 
