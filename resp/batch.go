@@ -1,6 +1,7 @@
 package resp
 
 import (
+	"log/slog"
 	"slices"
 	"sync"
 	"time"
@@ -35,6 +36,7 @@ type batchEnv struct {
 	window *readWindow
 	timer  *commandTimer
 	stats  *Stats
+	log    *slog.Logger
 }
 
 // batcher collects the operations of a pipeline, executes them in as few batches as order and memory allow, and writes
@@ -396,6 +398,9 @@ func (v *batcher) writeReply(p *pending, t *joinedReply) {
 	}
 	if w.Errors() != before && p.cmd != nil {
 		p.cmd.stats.Failed.Add(1)
+		if p.isScript && p.err == "" {
+			v.stats.CrossSlotScripts.note(v.log, v.client, p.cmd.Data, p.args, v.res[p.first].Err)
+		}
 	}
 }
 

@@ -40,6 +40,7 @@ func (v *batcher) addScript(s *Server, c *Conn, cmd *Command, args [][]byte) {
 		errText = errCrossSlot
 	}
 	if errText != "" {
+		s.noteScriptError(c, cmd.Data, args, errText)
 		v.fail(cmd, errText)
 		return
 	}

@@ -46,7 +46,9 @@ func (s *Server) serve(c *Conn) {
 // servePipeline runs the commands that the socket has read, and sends their replies.
 func (s *Server) servePipeline(c *Conn) {
 	p := c.beginPipeline(s.opts.Now())
-	v := newBatcher(batchEnv{client: c, w: &c.w, memory: &c.memory, window: &c.reads, timer: &s.timer, stats: &s.stats})
+	v := newBatcher(batchEnv{
+		client: c, w: &c.w, memory: &c.memory, window: &c.reads, timer: &s.timer, stats: &s.stats, log: s.opts.Log,
+	})
 	errorsBefore, ran := c.w.Errors(), 0
 	for ; ran < p.Len() && !c.closing && c.w.Err() == nil; ran++ {
 		s.dispatch(c, v, p.Command(ran))

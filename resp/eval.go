@@ -153,10 +153,12 @@ func runEval(s *Server, c *Conn, args [][]byte, w *Writer) {
 		w.Error(errText)
 		return
 	case !c.session().OneOperation(cmd, args):
+		s.noteScriptError(c, cmd, args, errCrossSlot)
 		w.Error(errCrossSlot)
 		return
 	}
 	res := make([]wire.Result, 1)
 	c.exec([]wire.Op{op}, res)
+	s.noteScriptError(c, cmd, args, res[0].Err)
 	writeResult(w, s.tracking.scriptResult(c, &res[0]))
 }

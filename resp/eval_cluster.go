@@ -30,6 +30,7 @@ func runOnCluster(s *Server, c *Conn, cmd *types.Command, args [][]byte, w *Writ
 		defer func() { <-s.clusterScripts }()
 		reply = evalOnCluster(s, c, &e, args)
 	})
+	s.noteScriptError(c, cmd, args, reply.Err)
 	writeResult(w, new(wire.Reply(reply)))
 }
 

@@ -126,6 +126,8 @@ type Stats struct {
 	CutOff       atomic.Int64 // connections closed for exceeding an output buffer limit
 	QueryTooLong atomic.Int64 // connections closed for exceeding client-query-buffer-limit
 	ACL          Denials
+
+	CrossSlotScripts ScriptRefusals
 }
 
 // Server accepts clients and runs their commands on the Backend. It owns the state that connections share.

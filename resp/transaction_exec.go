@@ -303,6 +303,9 @@ func (e *execution) reply(s *Server, c *Conn, call *queuedCall, steps []plan.Ste
 	}
 	if w.Errors() != before {
 		call.cmd.stats.Failed.Add(1)
+		if data := call.cmd.Data; data != nil && data.Help.Group == groupScripting && len(steps) > 0 {
+			s.noteScriptError(c, data, call.args, e.plan.Result(steps[0]).Err)
+		}
 	}
 	if len(steps) > 0 {
 		s.timer.record(c, call.cmd, call.args, e.took[steps[len(steps)-1].Unit])

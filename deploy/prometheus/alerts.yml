@@ -123,6 +123,12 @@ groups:
         annotations:
           summary: "A merge policy fails on {{ $labels.instance }}: the keys keep their siblings"
           description: "The node's log names the function, a key and the error."
+      - alert: ShoalScriptsRefused
+        expr: increase(shoal_scripts_crossslot_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Scripts get CROSSSLOT on {{ $labels.instance }}: an application may run without its locks or limits"
+          description: "The node's log names a client. Point it at one of databases 1 to 15, with /1 at the end of its URL."
 
       # A node needs an operator.
       - alert: ShoalDiskFull

@@ -114,6 +114,9 @@ func (l *problemList) addOfConfiguration(v *overview) {
 		l.add(severityWarning, "", fmt.Sprintf(
 			"With R=%d, W=%d and %d replicas, a read may miss an acknowledged write", v.R, v.W, copies))
 	}
+	if len(v.RefusingScripts) > 0 {
+		l.add(severityWarning, "", "Scripts "+v.crossSlotText())
+	}
 	for _, d := range v.Differences {
 		l.add(severityWarning, "", fmt.Sprintf("The setting %s differs between nodes: %s", d.Setting, d.ByNode()))
 	}

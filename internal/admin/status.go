@@ -9,6 +9,7 @@ import (
 	"text/tabwriter"
 
 	"shoal/internal/stats"
+	"shoal/resp"
 	"shoal/ring"
 )
 
@@ -27,6 +28,8 @@ type ringStatus struct {
 	Imports     []int                     `json:"importing_databases,omitempty"`
 	Databases   []DatabaseStatus          `json:"strong_databases,omitempty"`
 	Preferred   string                    `json:"preferred_node,omitempty"` // its name
+
+	RefusingScripts []string `json:"crossslot_scripts,omitempty"` // the nodes that have refused one in the last hour
 
 	zoned bool // the members are in several zones
 }
@@ -69,6 +72,9 @@ func (s *survey) status(reachable func(ring.NodeID) bool) *ringStatus {
 		m := s.member(x)
 		m.Reachable, settings[x.Name] = reachable(x.ID) || s.of[x.ID] != nil, m.Settings
 		st.Nodes = append(st.Nodes, m)
+		if h := s.of[x.ID]; h != nil && h.RefusesScripts {
+			st.RefusingScripts = append(st.RefusingScripts, x.Name)
+		}
 	}
 	st.Differences = stats.Differences(settings)
 	if !now.done() {
@@ -96,6 +102,11 @@ func (s *survey) member(x ring.Member) memberStatus {
 		m.Version, m.DiskBytes, m.Settings, m.Ignored = &version, h.DiskBytes, h.Settings, h.Ignored
 	}
 	return m
+}
+
+// crossSlotText says what has happened to scripts, and what to do.
+func (st *ringStatus) crossSlotText() string {
+	return "got CROSSSLOT on " + strings.Join(st.RefusingScripts, ", ") + " in the last hour: " + resp.CrossSlotRemedy
 }
 
 func (st *ringStatus) json() (string, error) {
@@ -151,6 +162,9 @@ func (st *ringStatus) text() string {
 	for _, pair := range st.BrokenLinks {
 		fmt.Fprintf(&b, "warning: the link between %s and %s is broken; they reach each other through another node\n",
 			pair[0], pair[1])
+	}
+	if len(st.RefusingScripts) > 0 {
+		fmt.Fprintln(&b, "warning: scripts", st.crossSlotText())
 	}
 	for _, d := range st.Differences {
 		fmt.Fprintf(&b, "warning: %s differs between nodes: %s\n", d.Setting, d.ByNode())

@@ -32,6 +32,8 @@ type Report struct {
 	BrokenLinks []ring.NodeID `json:"BrokenLinks,omitempty"` // members that it reaches only through another member
 
 	DiskFull bool `json:"DiskFull,omitempty"` // versions before 0.4.0 do not send it
+	// RefusesScripts says that a script has got CROSSSLOT in the last hour. Versions before 0.4.0 do not send it.
+	RefusesScripts bool `json:"RefusesScripts,omitempty"`
 
 	Strong     []strong.Status        `json:"Strong,omitempty"`
 	StrongKeys map[int]int64          `json:"StrongKeys,omitempty"` // in its replicas, by database

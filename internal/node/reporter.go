@@ -108,6 +108,7 @@ func (r *reporter) holdings(withVitals bool) *admin.Report {
 		return &admin.Report{}
 	}
 	h.Lost = r.losses.recent(r.clock.Wall())
+	h.RefusesScripts = r.server.Stats().CrossSlotScripts.Recent()
 	h.Switches = r.switcher.Progress()
 	if withVitals {
 		h.Vitals = r.vitals()

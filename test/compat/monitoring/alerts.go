@@ -86,6 +86,7 @@ var causes = map[string]struct {
 	"ShoalSettingsDiffer":     {"shoal_settings_differ", is(1)},
 	"ShoalConflictsStay":      {"shoal_conflicts_keys", is(2)},
 	"ShoalMergePolicyFails":   {"shoal_conflicts_policy_failures_total", is(3)},
+	"ShoalScriptsRefused":     {"shoal_scripts_crossslot_total", is(1000)},
 	"ShoalDiskFull":           {"shoal_disk_full", is(1)},
 	"ShoalDiskStalled":        {"shoal_disk_stalled", is(1)},
 	"ShoalClockOff":           {"shoal_ring_clock_off", is(1)},

@@ -1,0 +1,59 @@
+package cluster
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestScriptsThatGetCrossSlotAreReported(t *testing.T) {
+	mergingAndStrong(t, func(t *testing.T, w *world, strong bool) {
+		nodes := w.threeOfMode(strong)
+		c, other := nodes[0].client(), nodes[1].client()
+		const both = "redis.call('incr', 'a') return redis.call('incr', 'b')"
+		do(t, c, "FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('f', function() "+both+" end)")
+		calls := [][]any{
+			{"FCALL", "f", 0},
+			{"EVAL", both, 2, "a", "b"},
+			{"EVAL", both, 1, "a"},
+			{"EVAL", "local ok, e = pcall(function() " + both + " end) return ok or error(tostring(e.err or e))", 0},
+			{"EVAL", "return redis.call('scan', redis.call('get', 'step') or 0, 'match', KEYS[1])", 1, "token_*"},
+		}
+		for _, call := range calls {
+			_ = c.Do(background, call...)
+		}
+		tx := c.TxPipeline()
+		tx.Do(background, calls[1]...)
+		tx.Do(background, calls[2]...)
+		_, _ = tx.Exec(background)
+		_ = c.Do(background, "PFMERGE", "a", "b")            // no script
+		_ = c.Do(background, "EVAL", "return error('x')", 0) // another error
+
+		refused, lines := len(calls)+2, 1
+		if strong {
+			refused, lines = 0, 0
+		}
+		if got := infoField(t, c, "stats", "scripts_crossslot"); got != strconv.Itoa(refused) {
+			t.Errorf("%s scripts are counted, want %d", got, refused)
+		}
+		if got := strings.Count(w.logs.String(), `one hash tag" script=f client=`); got != lines ||
+			strings.Count(w.logs.String(), "CROSSSLOT") != lines {
+			t.Errorf("%d lines are logged, want %d", got, lines)
+		}
+		wantWarning := func(shown bool) {
+			t.Helper()
+			for _, command := range []string{"STATUS", "OVERVIEW"} {
+				text := do(t, other, "RING", command).(string)
+				if strings.Contains(text, "got CROSSSLOT on n1 in the last hour: point") != shown {
+					t.Errorf("RING %s must warn: %t; got %s", command, shown, text)
+				}
+			}
+		}
+		wantWarning(!strong)
+		if !strong {
+			time.Sleep(time.Hour)
+			wantWarning(false)
+		}
+	})
+}
