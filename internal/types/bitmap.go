@@ -22,7 +22,8 @@ var bitmapCommands = []*Command{
 		Summary: "Counts the bits that are set in a string", Since: "2.6.0", Group: groupBitmap, Complexity: perByte,
 		ACL: aclBitmap, KeyFlags: keyRead,
 		Args: []Argument{argKey, {Name: "index", Kind: "block", Flags: []string{"optional"},
-			Args: []Argument{integer("start"), integer("end"), argIndexUnit}}}}},
+			Args: []Argument{integer("start"), {Name: "end-unit-block", Kind: "block", Flags: []string{"optional"},
+				Args: []Argument{integer("end"), argIndexUnit}}}}}}},
 	{Name: "bitpos", Code: 299, Arity: -3, Flags: InPlace, Keys: oneKey, Run: findBit, Help: Help{
 		Summary: "Finds the first set or clear bit in a string", Since: "2.8.7", Group: groupBitmap,
 		Complexity: perByte,
@@ -137,11 +138,14 @@ func getBit(c *Call) {
 	}
 }
 
-// countBits is BITCOUNT key [start end [BYTE | BIT]].
+// countBits is BITCOUNT key [start [end [BYTE | BIT]]]. Only Valkey takes a start without an end.
 func countBits(c *Call) {
 	start, end, unit := int64(0), int64(-1), int64(8)
 	ok1, ok2, ok3 := true, true, len(c.Args) == 0
-	if len(c.Args) == 2 || len(c.Args) == 3 {
+	switch len(c.Args) {
+	case 1:
+		start, ok3 = ParseInt(c.Args[0]) // Redis's error for any single argument is that of the syntax
+	case 2, 3:
 		start, ok1 = ParseInt(c.Args[0])
 		end, ok2 = ParseInt(c.Args[1])
 		unit, ok3 = indexUnit(c.Args[2:])

@@ -41,7 +41,11 @@ func TestBitsAreCountedAndFound(t *testing.T) {
 		bitcount s -2 -5 => 0
 		bitcount s 5 1 => 0
 		bitcount missing x => ERR syntax error
-		bitcount s 1 => ERR syntax error
+		bitcount s 1 => 22
+		bitcount s -2 => 7
+		bitcount s -100 => 26
+		bitcount s 100 => 0
+		bitcount missing 1 => 0
 		bitcount s 1 2 x => ERR syntax error
 		bitcount s a 2 => ERR value is not an integer or out of range
 		bitpos s 1 => 1

@@ -100,11 +100,7 @@ func hashExpire(u unit, absolute bool) func(*Call) {
 		if !ok {
 			return
 		}
-		rest := c.Args[1:]
-		only := condition{nx: Is(rest[0], "nx"), xx: Is(rest[0], "xx"), gt: Is(rest[0], "gt"), lt: Is(rest[0], "lt")}
-		if only != (condition{}) {
-			rest = rest[1:]
-		}
+		only, rest := cutFieldCondition(c.Args[1:])
 		fields, ok := fieldList(c, rest, errFieldsCountZero)
 		if !ok {
 			return
@@ -120,6 +116,22 @@ func hashExpire(u unit, absolute bool) func(*Call) {
 		})
 		closeAfterExpiry(e, at)
 	})
+}
+
+// cutFieldCondition separates NX, XX, GT or LT from a list of fields. It precedes the list, or follows it as in
+// Redis 8. A field may have such a name too, so only the list's count tells that it follows.
+func cutFieldCondition(args [][]byte) (only condition, list [][]byte) {
+	named := func(arg []byte) condition {
+		return condition{nx: Is(arg, "nx"), xx: Is(arg, "xx"), gt: Is(arg, "gt"), lt: Is(arg, "lt")}
+	}
+	if only = named(args[0]); only != (condition{}) {
+		return only, args[1:]
+	}
+	last := len(args) - 1
+	if n, _ := ParseInt(args[1]); n == int64(last-2) && named(args[last]) != (condition{}) {
+		return named(args[last]), args[:last]
+	}
+	return only, args
 }
 
 // expireField gives an existing field a deadline, or removes the field if that has passed.

@@ -356,3 +356,16 @@ func TestFieldTTLCommandsDoNotGrowWithTheHash(t *testing.T) {
 		}
 	}
 }
+
+func TestAConditionMayFollowTheFields(t *testing.T) {
+	script(t, `
+		hset h a 1 nx 2 => 2
+		hexpire h 100 fields 1 a xx => [0]
+		hexpire h 100 fields 1 a NX => [1]
+		hexpire h 50 fields 2 a nx gt => [0 0]
+		hexpire h 50 fields 2 a nx => [1 1]
+		hexpire h 50 fields 1 a b => `+errFieldsMismatch+`
+		hexpire h 50 fields 1 a nx xx => `+errFieldsMismatch+`
+		hexpire h 50 nx fields 1 a xx => `+errFieldsMismatch+`
+		hexpire h 50 fields 0 nx => `+errFieldsCountZero)
+}

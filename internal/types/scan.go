@@ -20,10 +20,13 @@ var argsScan = []Argument{argKey, integer("cursor"),
 
 var argsHashScan = append(slices.Clip(argsScan), optional(Token("novalues", "NOVALUES")))
 
+// NOSCORES is Valkey's. It needs no Command.Variant, because an earlier release refuses it.
+var argsSortedSetScan = append(slices.Clip(argsScan), optional(Token("noscores", "NOSCORES")))
+
 const errNoValues = "ERR NOVALUES option can only be used in HSCAN"
 
-// scan implements key cursor [MATCH pattern] [COUNT count] [NOVALUES]. show, if not nil, appends the value after a
-// name. As in Redis, a small collection is returned in one call.
+// scan implements key cursor [MATCH pattern] [COUNT count] [NOVALUES | NOSCORES]. show, if not nil, appends the value
+// after a name. As in Redis, a small collection is returned in one call.
 func (c *Call) scan(k causal.Kind, show func(b, value []byte) []byte) {
 	from, ok := ParseCursor(c.Args[0])
 	if !ok {
@@ -115,6 +118,8 @@ func parseScanOptions(args [][]byte, k causal.Kind) (o scanOptions, errText stri
 			if k != causal.KindHash {
 				return o, errNoValues
 			}
+			o.noValues, taken = true, 1
+		case k == causal.KindSortedSet && Is(args[0], "noscores"):
 			o.noValues, taken = true, 1
 		case len(args) > 1 && Is(args[0], "match"):
 			o.pattern = args[1]

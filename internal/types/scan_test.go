@@ -90,6 +90,8 @@ func TestSmallCollectionsAreScannedInOneGo(t *testing.T) {
 		sscan m 0 novalues => ERR NOVALUES option can only be used in HSCAN
 		zadd z 1 a => 1
 		zscan z 0 novalues => ERR NOVALUES option can only be used in HSCAN
+		hscan h 0 noscores => ERR syntax error
+		sscan m 0 noscores => ERR syntax error
 		set s v => OK
 		hscan s 0 => WRONGTYPE Operation against a key holding the wrong kind of value
 	`)

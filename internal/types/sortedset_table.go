@@ -128,7 +128,7 @@ var sortedSetCommands = []*Command{
 	{Name: "zscan", Code: 214, Arity: -3, Flags: LargeReply, Keys: oneKey, Run: sortedSetScan, Help: Help{
 		Summary: "Iterates over the members of a sorted set", Since: "2.8.0", Group: groupSortedSet,
 		Complexity: perElement,
-		ACL:        aclSortedSet, Tips: tipsVaries, KeyFlags: keyRead, Args: argsScan}},
+		ACL:        aclSortedSet, Tips: tipsVaries, KeyFlags: keyRead, Args: argsSortedSetScan}},
 	{Name: "zrangestore", Code: 215 | Writes, Arity: -5, Flags: Stores | Grows | Narrows, Keys: twoKeys,
 		Across: sortedSetRangeStore, Help: Help{
 			Summary: "Stores members of a sorted set in another key", Since: "6.2.0", Group: groupSortedSet,

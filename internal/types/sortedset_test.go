@@ -239,6 +239,8 @@ func TestRandomMembersAndScans(t *testing.T) {
 		zrandmember z -2 withscores => [a:1.5 a:1.5]
 		zrandmember z 5 withvalues => ERR syntax error
 		zscan z 0 => [0 [a 1.5]]
+		zscan z 0 NOSCORES match a* => [0 [a]]
+		zscan z 0 match noscores => [0 []]
 		zscan z 0 match b* count 100 => [0 []]
 		zscan z x => ERR invalid cursor
 	`)

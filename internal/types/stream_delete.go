@@ -30,6 +30,9 @@ const (
 
 var policies = []string{string(keepReferences), string(deleteReferences), string(onlyAcknowledged)}
 
+// concernsGroups reports whether the removal of an entry must look at the consumer groups.
+func (p referencePolicy) concernsGroups() bool { return p == deleteReferences || p == onlyAcknowledged }
+
 // policyOf returns the policy that an argument names, or "".
 func policyOf(arg []byte) referencePolicy { return referencePolicy(wordOf(arg, policies)) }
 
@@ -76,7 +79,7 @@ type deletion struct {
 
 func newDeletion(s *stream, policy referencePolicy) deletion {
 	d := deletion{s: s, policy: policy}
-	if policy == deleteReferences || policy == onlyAcknowledged {
+	if policy.concernsGroups() {
 		d.groups = s.groups()
 	}
 	return d

@@ -56,6 +56,15 @@ func TestTrimmingWithAPolicy(t *testing.T) {
 		xrange k - 3 => [[3-0 [f v]]]`)
 }
 
+func TestApproximateTrimmingWithAPolicyEndsWithinARun(t *testing.T) {
+	converse(t, `
+		xadd k 1 f v; xadd k 2 f v; xadd k 3 f v; xadd k 4 f v; xtrim k maxlen ~ 1 keepref => 0
+		xtrim k maxlen ~ 1 limit 2 delref => 0
+		xtrim k minid ~ 2 acked => 1
+		xtrim k maxlen ~ 1 delref => 2
+		xadd k delref maxlen ~ 1 5 f v; xlen k => 1`)
+}
+
 func TestReadingTheLastEntry(t *testing.T) {
 	converse(t, `
 		xadd k 1 f a; xadd k 2 f b; xadd k 3 f c; xread count 2 streams k + => [k:[[3-0 [f c]]]]

@@ -130,10 +130,11 @@ func (t *trimOptions) excess(s *stream) int64 {
 	if t.older != nil {
 		n = int64(s.count([]byte{streamEntry}, entryName(*t.older, 0)))
 	}
-	if t.limit > 0 {
-		n = min(n, t.limit)
+	limited := t.limit > 0 && n > t.limit
+	if limited {
+		n = t.limit
 	}
-	if t.about && n < length {
+	if t.about && n < length && (limited || !t.policy.concernsGroups()) { // otherwise Redis 8 trims within a run
 		before := s.added() - min(s.added(), uint64(length)) // entries removed earlier, if the counter is accurate
 		begun := (before + uint64(n)) % uint64(t.run)        // entries of an incomplete run, which stays
 		n = max(0, n-int64(begun))
@@ -150,7 +151,7 @@ func (s *stream) trim(t *trimOptions) (gone int64) {
 		return 0
 	}
 	var groups []*group
-	if t.policy == deleteReferences || t.policy == onlyAcknowledged {
+	if t.policy.concernsGroups() {
 		groups = s.groups()
 	}
 	end := lastStreamID

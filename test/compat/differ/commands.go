@@ -116,6 +116,7 @@ size: hrandfield HASH [SIGNED [withvalues]]
 cursors: hscan HASH 0 count 10000 [match PATTERN]
 cursor: hscan HASH 0 count 10000 [match PATTERN] novalues
 hexpire HASH TTL [nx | xx | gt | lt] fields FIELD@
+redis8: hexpire HASH TTL fields FIELD@ (nx | xx | gt | lt)
 hpexpire HASH MILLIS [nx | xx | gt | lt] fields FIELD@
 hexpireat HASH AT [nx | xx | gt | lt] fields FIELD@
 hpexpireat HASH ATMS [nx | xx | gt | lt] fields FIELD@
@@ -193,6 +194,7 @@ across: zinterstore ZSET 2 ZSET ZSET [weights WEIGHT WEIGHT] [aggregate (sum | m
 across: zdiffstore ZSET 2 ZSET ZSET
 zintercard 2 ZSET ZSET [limit COUNT]
 cursors: zscan ZSET 0 count 10000 [match PATTERN]
+valkey: cursor: zscan ZSET 0 count 10000 [match PATTERN] noscores
 
 rpush LIST MEMBER+
 lpush LIST MEMBER+
@@ -217,6 +219,7 @@ setbit BITS OFFSET BIT
 setbit BITS OFFSET BIT
 getbit BITS OFFSET
 bitcount BITS [INDEX INDEX [bit | byte]]
+valkey: bitcount BITS INDEX
 bitpos BITS BIT [INDEX [INDEX [bit | byte]]]
 across: bitop (and | or | xor) BITS BITS+
 across: bitop not BITS BITS

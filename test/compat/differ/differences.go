@@ -34,11 +34,14 @@ var differences = []*difference{
 	meant(`xread`, `_|\*nil|-ERR the stream last .*`, `.*`,
 		"XREAD with + finds the last entry even if the last ID is larger, as in Redis 8").
 		with(`.* \+`).from(redis74 | valkey9),
-	meant(`bitcount`, `.*`, `-ERR syntax error.*`, "BITCOUNT needs an end after a start, as in Redis").from(valkey9),
+	meant(`bitcount`, `-ERR syntax error.*`, `:\d+|-WRONGTYPE .*`, "BITCOUNT takes a start alone, as in Valkey").
+		with(`\S+ \S+ -?\d+`).from(redis74 | redis8),
 	meant(`set`, `-ERR syntax error.*`, `.*`, "SET takes a repeated IFEQ, as Redis does").
 		with(`.* ifeq .*ifeq .*`).from(valkey9).ends(),
 	meant(`hp?expire(at)?`, `.*`, "-ERR The `numfields` .*",
-		"HEXPIRE wants its condition before FIELDS, and has the errors of Redis 7.4").from(redis8 | valkey9).ends(),
+		"HEXPIRE takes one condition, and has the errors of Redis 7.4").from(redis8 | valkey9).ends(),
+	meant(`hp?expire(at)?`, "-ERR .*", `.*`, "the condition of HEXPIRE may follow the fields, as in Redis 8").
+		with(`.* ([nx]x|[gl]t)`).from(redis74).ends(),
 	meant(`hsetex`, `-ERR unknown argument: [nx]x.*`, `.*`, "HSETEX has Valkey's NX and XX").from(redis8).ends(),
 	meant(`h[gs]etex`, `-ERR unknown argument: .*`, `-ERR unknown argument: .*`,
 		"errors quote at most 128 bytes of an argument, as valid UTF-8").from(redis8),

@@ -21,7 +21,7 @@ const (
 )
 
 // limitedTo holds the marks of the forms that not every reference has.
-var limitedTo = map[string]references{"newer:": redis8 | valkey9, "redis8:": redis8}
+var limitedTo = map[string]references{"newer:": redis8 | valkey9, "redis8:": redis8, "valkey:": valkey9}
 
 var versionLine = regexp.MustCompile(`(?m)^(redis|valkey)_version:(\d+)\.(\d+)`)
 

@@ -7,4 +7,7 @@
 //
 // docs/reference/redis-suite.md is the expected result: how many tests of each unit pass, and which fail and why. It
 // also says what the runner skips and adapts.
+//
+// DIR may hold the sources of Valkey 8.0 instead. The runner then needs valkey-cli and valkey-benchmark, and expects
+// the results of docs/reference/valkey-suite.md.
 package main

@@ -1,5 +1,7 @@
 # Loaded into Redis's test client. It keeps one failed test from failing or hiding the tests after it, and reports the
 # tests that are skipped. It never changes a command of a test, a reply or an assertion.
+#
+# For Valkey's suite, the runner replaces the client's lowercase name throughout this file.
 
 namespace eval harness {}
 

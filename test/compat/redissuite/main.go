@@ -26,9 +26,9 @@ type options struct {
 
 func main() {
 	var o options
-	flag.StringVar(&o.page, "page", "docs/reference/redis-suite.md", "the expected results")
+	flag.StringVar(&o.page, "page", "", "the expected results (default: the suite's page in docs/reference)")
 	flag.StringVar(&o.shoal, "shoal", "", "a built shoal (default: build ./cmd/shoal)")
-	flag.BoolVar(&o.redis, "redis", false, "test the redis-server in PATH instead, to check the runner and the totals")
+	flag.BoolVar(&o.redis, "redis", false, "test the suite's own server instead, to check the runner and the totals")
 	flag.BoolVar(&o.standalone, "standalone", false, "test a cluster that was started with --standalone")
 	flag.StringVar(&o.logs, "logs", "", "directory in which to keep the output of each unit")
 	flag.IntVar(&o.port, "port", 7951, "the first of 140 ports for the suite and the servers that it starts itself")
@@ -47,8 +47,10 @@ func main() {
 
 func run(ctx context.Context, o options, args []string) (err error) {
 	if len(args) == 0 {
-		return errors.New("usage: redissuite [flags] DIR [UNIT ...], where DIR holds the sources of Redis 7.4")
+		return errors.New("usage: redissuite [flags] DIR [UNIT ...], where DIR holds the sources of Redis 7.4 " +
+			"or Valkey 8.0")
 	}
+	o.page = cmp.Or(o.page, productOf(args[0]).page)
 	expected, err := readPage(o.page, o.standalone)
 	if err != nil {
 		return err
@@ -90,10 +92,10 @@ func (o options) newRunner(ctx context.Context, sources, dir string) (*runner, e
 	r.isRedis = o.redis
 	if o.redis {
 		r.start = func(ctx context.Context, g *launch.Group) error {
-			_, err := g.StartRedis(ctx, launch.Place{}, "redis-server", "--enable-debug-command", "local")
+			_, err := g.StartRedis(ctx, launch.Place{}, s.program(s.server()), "--enable-debug-command", "local")
 			return err
 		}
-		return r, s.link(sources, "redis-server")
+		return r, s.link(sources, s.server())
 	}
 	if o.shoal == "" {
 		if o.shoal, err = launch.Build(ctx, dir); err != nil {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -59,9 +60,10 @@ func TestRegressions(t *testing.T) {
 }
 
 func TestThePageExplainsEveryFailure(t *testing.T) {
-	units, err := readPage("../../../docs/reference/redis-suite.md", false)
-	if err != nil || len(units) < 10 {
-		t.Fatalf("%d units: %v", len(units), err)
+	for _, p := range []product{redis, valkey} {
+		if units, err := readPage("../../../"+p.page, false); err != nil || len(units) < 10 {
+			t.Fatalf("%s: %d units: %v", p.page, len(units), err)
+		}
 	}
 	short := filepath.Join(t.TempDir(), "page.md")
 	if err := os.WriteFile(short, []byte("### unit/scan: 2 of 4, 1 skipped\n\n- `SCAN`: why\n"), 0o600); err != nil {
@@ -87,10 +89,15 @@ func TestStandaloneResultsReplaceTheUsualOnes(t *testing.T) {
 
 func TestAnEditNeedsItsText(t *testing.T) {
 	e := edit{file: "unit.tcl", old: "a", new: "b", count: 2}
-	if got, err := e.apply("a a a"); got != "b b a" || err != nil {
+	dir := t.TempDir()
+	path := filepath.Join(dir, e.file)
+	if err := errors.Join(os.WriteFile(path, []byte("a a a"), 0o600), e.apply(dir)); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := os.ReadFile(path); string(got) != "b b a" {
 		t.Errorf("got %q, %v", got, err)
 	}
-	if _, err := e.apply("a"); err == nil {
+	if e.apply(dir) == nil {
 		t.Error("the sources of another version are accepted")
 	}
 }

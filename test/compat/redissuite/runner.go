@@ -36,7 +36,7 @@ type runner struct {
 	port      int
 	replyTime time.Duration
 	testTime  time.Duration
-	isRedis   bool // the server is a redis-server
+	isRedis   bool // the server is the suite's own
 	start     func(context.Context, *launch.Group) error
 
 	unused *launch.Group // one server on which no test has run, or nil
@@ -67,7 +67,7 @@ func (r *runner) attempt(ctx context.Context, name string, hung []string) (resul
 		args = append(args, "--skiptest", test)
 	}
 	if slices.Contains(ownServers, name) {
-		return r.runTests(ctx, name, append(args, "--config", "pidfile", filepath.Join(string(r.suite), "pid")))
+		return r.runTests(ctx, name, append(args, "--config", "pidfile", filepath.Join(r.suite.dir, "pid")))
 	}
 	if err := r.startServer(ctx); err != nil {
 		return result{}, err
@@ -106,7 +106,7 @@ func (r *runner) runTests(ctx context.Context, name string, args []string) (res 
 	}
 	defer func() { err = errors.Join(err, log.Close()) }()
 	cmd := exec.CommandContext(ctx, "tclsh", args...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = string(r.suite), log, log
+	cmd.Dir, cmd.Stdout, cmd.Stderr = r.suite.dir, log, log
 	cmd.Env = append(os.Environ(), fmt.Sprint("REPLY_TIMEOUT_MS=", r.replyTime.Milliseconds()))
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) } // it starts other processes

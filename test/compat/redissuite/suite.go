@@ -19,22 +19,50 @@ type edit struct {
 	count          int
 }
 
-// edits are all changes that the runner makes to its copy of the suite.
-var edits = []edit{
-	{"tests/test_helper.tcl", "\nif {$::client} {\n", "\nsource harness.tcl\nif {$::client} {\n", 1},
-	// The third block of this unit tests replication, and stays excluded.
-	{"tests/unit/type/hash-field-expire.tcl", `{tags {"external:skip needs:debug"}}`, `{tags {"hash"}}`, 2},
-	// Two tests have this name, and tooSlow must tell them apart.
-	{"tests/unit/scripting.tcl", `GC correctly after script loading"`,
-		`GC correctly after script loading (is_eval=$is_eval)"`, 1},
+// apply edits the copy of the suite in dir.
+func (e edit) apply(dir string) error {
+	path := filepath.Join(dir, e.file)
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	if strings.Count(string(text), e.old) < e.count {
+		return fmt.Errorf("%s lacks %q", e.file, e.old)
+	}
+	return os.WriteFile(path, []byte(strings.Replace(string(text), e.old, e.new, e.count)), 0o600)
 }
 
-func (e edit) apply(text string) (string, error) {
-	if strings.Count(text, e.old) < e.count {
-		return "", fmt.Errorf("%s lacks %q: use the sources of Redis 7.4", e.file, e.old)
-	}
-	return strings.Replace(text, e.old, e.new, e.count), nil
+// product is a server whose suite the runner knows. Valkey's suite is Redis's with other names.
+type product struct {
+	name    string // begins the names of its programs and of its Tcl client
+	release string
+	page    string // the expected results
+	edits   []edit // all changes that the runner makes to its copy of the suite
 }
+
+var loadHarness = edit{"tests/test_helper.tcl", "\nif {$::client} {\n", "\nsource harness.tcl\nif {$::client} {\n", 1}
+
+var (
+	redis = product{"redis", "Redis 7.4", "docs/reference/redis-suite.md", []edit{
+		loadHarness,
+		// The third block of this unit tests replication, and stays excluded.
+		{"tests/unit/type/hash-field-expire.tcl", `{tags {"external:skip needs:debug"}}`, `{tags {"hash"}}`, 2},
+		// Two tests have this name, and tooSlow must tell them apart.
+		{"tests/unit/scripting.tcl", `GC correctly after script loading"`,
+			`GC correctly after script loading (is_eval=$is_eval)"`, 1},
+	}}
+	valkey = product{"valkey", "Valkey 8.0", "docs/reference/valkey-suite.md", []edit{loadHarness}}
+)
+
+// productOf tells from a directory of sources whose they are.
+func productOf(sources string) product {
+	if _, err := os.Stat(filepath.Join(sources, "tests", "support", "valkey.tcl")); err == nil {
+		return valkey
+	}
+	return redis
+}
+
+func (p product) server() string { return p.name + "-server" }
 
 // serverScript takes the place of redis-server for the units that start their own servers. The suite waits for lines of
 // Redis's log. It also keeps its logs in the server's directory; an empty dump.rdb makes shoal use a subdirectory.
@@ -45,45 +73,39 @@ dir=$(sed -n 's/^dir //p' "$1" 2>/dev/null)
 exec '%s' serve "$@" 2> >(exec sed -u 's/msg=ready/Server initialized. Ready to accept connections/')
 `
 
-// suite is the directory of an edited copy of Redis's test suite.
-type suite string
-
-// copySuite copies the suite from Redis's sources to dir, and edits it.
-func copySuite(sources, dir string) (suite, error) {
-	if err := os.CopyFS(filepath.Join(dir, "tests"), os.DirFS(filepath.Join(sources, "tests"))); err != nil {
-		return "", fmt.Errorf("%s does not hold Redis's sources: %w", sources, err)
-	}
-	for _, e := range edits {
-		path := filepath.Join(dir, e.file)
-		text, err := os.ReadFile(path)
-		if err != nil {
-			return "", fmt.Errorf("%s does not hold the sources of Redis 7.4: %w", sources, err)
-		}
-		edited, err := e.apply(string(text))
-		if err != nil {
-			return "", err
-		}
-		if err := os.WriteFile(path, []byte(edited), 0o600); err != nil {
-			return "", err
-		}
-	}
-	s := suite(dir)
-	return s, errors.Join(
-		os.WriteFile(filepath.Join(dir, "harness.tcl"), []byte(harness), 0o600),
-		os.Mkdir(filepath.Join(dir, "src"), 0o700),
-		s.link(sources, "redis-cli"), s.link(sources, "redis-benchmark"))
+// suite is an edited copy of a product's test suite.
+type suite struct {
+	product
+	dir string
 }
 
-// program returns where the suite expects one of Redis's programs.
-func (s suite) program(name string) string { return filepath.Join(string(s), "src", name) }
+// copySuite copies the suite from a product's sources to dir, and edits it.
+func copySuite(sources, dir string) (suite, error) {
+	s := suite{productOf(sources), dir}
+	if err := os.CopyFS(filepath.Join(dir, "tests"), os.DirFS(filepath.Join(sources, "tests"))); err != nil {
+		return s, fmt.Errorf("%s holds neither Redis's nor Valkey's sources: %w", sources, err)
+	}
+	for _, e := range s.edits {
+		if err := e.apply(dir); err != nil {
+			return s, fmt.Errorf("%s does not hold the sources of %s: %w", sources, s.release, err)
+		}
+	}
+	return s, errors.Join(
+		os.WriteFile(filepath.Join(dir, "harness.tcl"), []byte(strings.ReplaceAll(harness, redis.name, s.name)), 0o600),
+		os.Mkdir(filepath.Join(dir, "src"), 0o700),
+		s.link(sources, s.name+"-cli"), s.link(sources, s.name+"-benchmark"))
+}
 
-// link provides one of Redis's programs: the one that was built in the sources, or else the installed one.
+// program returns where the suite expects one of the product's programs.
+func (s suite) program(name string) string { return filepath.Join(s.dir, "src", name) }
+
+// link provides one of the product's programs: the one that was built in the sources, or else the installed one.
 func (s suite) link(sources, name string) error {
 	path, err := exec.LookPath(filepath.Join(sources, "src", name))
 	if err != nil {
 		if path, err = exec.LookPath(name); err != nil {
-			return fmt.Errorf("%s is neither in %s nor in PATH: build or install Redis 7.4", name,
-				filepath.Join(sources, "src"))
+			return fmt.Errorf("%s is neither in %s nor in PATH: build or install %s", name,
+				filepath.Join(sources, "src"), s.release)
 		}
 	}
 	if path, err = filepath.Abs(path); err != nil {
@@ -92,19 +114,19 @@ func (s suite) link(sources, name string) error {
 	return os.Symlink(path, s.program(name))
 }
 
-// useShoal makes the suite start shoal where it starts redis-server.
+// useShoal makes the suite start shoal where it starts the product's server.
 func (s suite) useShoal(shoal string) error {
 	shoal, err := filepath.Abs(shoal)
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(s.program("redis-server"), fmt.Appendf(nil, serverScript, shoal), 0o700)
+	return os.WriteFile(s.program(s.server()), fmt.Appendf(nil, serverScript, shoal), 0o700)
 }
 
-// units lists the units that Redis's runtest runs by default.
+// units lists the units that the suite's runtest runs by default.
 func (s suite) units() (names []string) {
 	for _, dir := range []string{"unit", "unit/type", "unit/cluster", "integration"} {
-		files, _ := filepath.Glob(filepath.Join(string(s), "tests", dir, "*.tcl")) // a valid pattern
+		files, _ := filepath.Glob(filepath.Join(s.dir, "tests", dir, "*.tcl")) // a valid pattern
 		for _, file := range files {
 			names = append(names, dir+"/"+strings.TrimSuffix(filepath.Base(file), ".tcl"))
 		}
