@@ -19,6 +19,9 @@ import (
 // maxVerifyDuration bounds the record of operations, which is kept in memory.
 const maxVerifyDuration = time.Hour
 
+// sentinelVerifyDuration is longer than the usual default, because Sentinels take a while to demote a former master.
+const sentinelVerifyDuration = 3 * time.Minute
+
 func verifyCommand() *cobra.Command {
 	var o verify.Options
 	c := checked(&cobra.Command{
@@ -26,20 +29,28 @@ func verifyCommand() *cobra.Command {
 		Long: "Start a temporary cluster of six processes on free loopback ports. Clients write keys, increment " +
 			"counters, take locks and work on queues while the network is partitioned, nodes are killed and a disk " +
 			"is lost. Then every operation is checked against the guarantees. It needs Linux, but no privileges.\n\n" +
+			"With --sentinel there are three standalone nodes, and the clients find the master through Sentinel. " +
+			"--against then runs a Redis master, two replicas and three Sentinels through the same faults.\n\n" +
 			"The exit status is 1 after a violation, and the logs are then kept. It is also 1 if there were too few " +
 			"faults or acknowledged operations to prove anything. What Redis loses does not change it.",
-		Example: "  shoal verify\n  shoal verify --standalone\n  shoal verify --against redis-server",
+		Example: "  shoal verify\n  shoal verify --standalone\n  shoal verify --against redis-server\n" +
+			"  shoal verify --sentinel --against redis-server",
 	}, 0, 0, "")
 	c.Flags().DurationVar(&o.Duration, "duration", time.Minute,
-		"how long the clients run; a fault of each kind takes about 30s")
+		"how long the clients run; a fault of each kind takes about 30s (with --sentinel: about 1m, and default 3m)")
 	c.Flags().Uint64Var(&o.Seed, "seed", 0, "`number` that chooses the faults (default: a random one)")
 	c.Flags().StringVar(&o.Redis, "against", "",
 		"also run the unique writes through the same network partitions on a Redis Cluster of this `program`")
 	c.Flags().BoolVar(&o.Standalone, "standalone", false,
 		"check a cluster of strong databases: aim the faults at the leader, and permit no repeated number or job")
+	c.Flags().BoolVar(&o.Sentinel, "sentinel", false,
+		"like --standalone, with three nodes and Sentinel clients; --against then uses Redis with three Sentinels")
 	c.RunE = func(c *cobra.Command, _ []string) (err error) {
 		if err := fromEnvironment(c.Flags()); err != nil {
 			return wrong(err)
+		}
+		if o.Sentinel && !c.Flags().Changed("duration") {
+			o.Duration = sentinelVerifyDuration
 		}
 		if o.Duration <= 0 || o.Duration > maxVerifyDuration {
 			return wrong(fmt.Errorf("--duration %v: want more than 0s and at most 1h", o.Duration))

@@ -44,17 +44,19 @@ func nodeName(i int) string { return fmt.Sprintf("n%d", i+1) }
 type cluster struct {
 	name     string
 	dir      string
-	nodes    [nodeCount]harness.Process
-	pids     [nodeCount]atomic.Int64 // 0 while a node is meant to be down
-	clients  [nodeCount]*redis.Client
+	nodes    []harness.Process
+	pids     []atomic.Int64 // 0 while a node is meant to be down
+	clients  []*redis.Client
 	networks []*harness.Network // one for each port on which the nodes reach each other
 	cutOff   atomic.Uint32      // the nodeSet on one side of the current network partition
 }
 
 // newCluster prepares nodes that serve clients at addrs. The caller sets their arguments.
 func newCluster(name, program, dir string, env, addrs []string) *cluster {
-	c := &cluster{name: name, dir: dir}
-	for i := range nodeCount {
+	n := len(addrs)
+	c := &cluster{name: name, dir: dir,
+		nodes: make([]harness.Process, n), pids: make([]atomic.Int64, n), clients: make([]*redis.Client, n)}
+	for i := range c.nodes {
 		c.nodes[i] = harness.Process{Name: nodeName(i), Program: program, Env: env, Log: c.dataDir(i) + ".log"}
 		// The client never retries, so each command is sent at most once.
 		c.clients[i] = redis.NewClient(&redis.Options{
@@ -79,7 +81,7 @@ func (c *cluster) proxy(fronts, targets []string) error {
 }
 
 func (c *cluster) startAll() error {
-	for i := range nodeCount {
+	for i := range c.nodes {
 		if err := c.start(i); err != nil {
 			return err
 		}
@@ -111,7 +113,7 @@ func (c *cluster) kill(i int) {
 }
 
 func (c *cluster) close() {
-	for i := range nodeCount {
+	for i := range c.nodes {
 		c.kill(i)
 		_ = c.clients[i].Close()
 	}
@@ -134,8 +136,8 @@ func (c *cluster) heal() {
 // acrossPartition changes both directions of every link between the sides of the network partition.
 func (c *cluster) acrossPartition(change func(network *harness.Network, from, to int)) {
 	for _, network := range c.networks {
-		for from := range nodeCount {
-			for to := range nodeCount {
+		for from := range c.nodes {
+			for to := range c.nodes {
 				if c.separated(from, to) {
 					change(network, from, to)
 				}
@@ -156,12 +158,12 @@ type condition func(ctx context.Context, i int) error
 func (c *cluster) await(ctx context.Context, conditions ...condition) error {
 	deadline := time.Now().Add(recoverWithin)
 	for {
-		for i := range nodeCount {
+		for i := range c.nodes {
 			if n := &c.nodes[i]; !n.Running() {
 				return fmt.Errorf("%s node %s has exited (%w): %s", c.name, n.Name, n.Exit(), n.ExitMessage())
 			}
 		}
-		err := firstUnmet(ctx, conditions)
+		err := c.firstUnmet(ctx, conditions)
 		if err == nil {
 			return nil
 		}
@@ -173,9 +175,9 @@ func (c *cluster) await(ctx context.Context, conditions ...condition) error {
 }
 
 // firstUnmet tries a condition only if the earlier ones hold for all nodes.
-func firstUnmet(ctx context.Context, conditions []condition) error {
+func (c *cluster) firstUnmet(ctx context.Context, conditions []condition) error {
 	for _, holds := range conditions {
-		for i := range nodeCount {
+		for i := range c.nodes {
 			if err := holds(ctx, i); err != nil {
 				return fmt.Errorf("node %s: %w", nodeName(i), err)
 			}
@@ -204,4 +206,13 @@ func (f fields) want(name string, value any) error {
 		return fmt.Errorf("%s is %q, want %v", name, f[name], value)
 	}
 	return nil
+}
+
+// version names a Redis server, which may be a fork of Redis.
+func (c *cluster) version(ctx context.Context) string {
+	f, _ := c.fields(ctx, 0, "INFO", "server") // the name alone will do
+	if v := f["valkey_version"]; v != "" {
+		return "Valkey " + v
+	}
+	return strings.TrimSpace("Redis " + f["redis_version"])
 }

@@ -29,7 +29,7 @@ func outcomeOf(err error) outcome {
 	switch {
 	case err == nil:
 		return acknowledged
-	case refusal.Is(err) || refusal.Unsent(err) || errors.Is(err, errOtherSide):
+	case refusal.Is(err) || refusal.Unsent(err) || errors.Is(err, errOtherSide) || errors.Is(err, errNoMaster):
 		return refused
 	}
 	return unknown
@@ -57,11 +57,12 @@ type load struct {
 	ctx     context.Context
 	cancel  context.CancelFunc
 	seeds   *rand.Rand
+	nodes   int
 	running sync.WaitGroup
 }
 
-func newLoad(ctx context.Context, seed uint64) *load {
-	l := &load{seeds: rand.New(rand.NewPCG(seed, seed))}
+func newLoad(ctx context.Context, seed uint64, nodes int) *load {
+	l := &load{seeds: rand.New(rand.NewPCG(seed, seed)), nodes: nodes}
 	l.ctx, l.cancel = context.WithCancel(ctx)
 	return l
 }
@@ -69,7 +70,7 @@ func newLoad(ctx context.Context, seed uint64) *load {
 // start gives a workload one client at each node.
 func (l *load) start(w workload, send sender) {
 	finishing := context.WithoutCancel(l.ctx) // a step that has begun gets its replies
-	for node := range nodeCount {
+	for node := range l.nodes {
 		c := client{
 			do:     func(args ...any) *redis.Cmd { return send(finishing, node, args...) },
 			random: rand.New(rand.NewPCG(l.seeds.Uint64(), 0)),

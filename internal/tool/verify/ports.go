@@ -51,9 +51,9 @@ func tryPort(port int) error {
 	return udp.Close()
 }
 
-// take returns one unused address for each node.
-func (b *portBlock) take() []string {
-	addrs := make([]string, nodeCount)
+// take returns n unused addresses.
+func (b *portBlock) take(n int) []string {
+	addrs := make([]string, n)
 	for i := range addrs {
 		addrs[i] = loopback(b.next)
 		b.next++

@@ -41,9 +41,9 @@ func masterOf(replica int) int { return (replica + 1) % nodeCount }
 func isMaster(i int) bool { return i%2 == 0 }
 
 func newRedisCluster(program, dir string, env []string, ports *portBlock) (*redisCluster, error) {
-	addrs, buses := ports.take(), ports.take()
+	addrs, buses := ports.take(nodeCount), ports.take(nodeCount)
 	c := &redisCluster{cluster: newCluster("Redis", program, dir, env, addrs)}
-	c.fronts, c.busFronts = ports.take(), ports.take()
+	c.fronts, c.busFronts = ports.take(nodeCount), ports.take(nodeCount)
 	for i := range nodeCount {
 		args := []string{"--bind", "127.0.0.1", "--port", portOf(addrs[i]), "--dir", c.dataDir(i),
 			"--cluster-enabled", "yes", "--cluster-port", portOf(buses[i]), "--cluster-announce-ip", "127.0.0.1",
@@ -176,13 +176,4 @@ func (c *redisCluster) send(ctx context.Context, node int, args ...any) *redis.C
 		reply = c.clients[to].Do(ctx, args...)
 	}
 	return reply
-}
-
-// version names the server, which may be a fork of Redis.
-func (c *redisCluster) version(ctx context.Context) string {
-	f, _ := c.fields(ctx, 0, "INFO", "server") // the name alone will do
-	if v := f["valkey_version"]; v != "" {
-		return "Valkey " + v
-	}
-	return strings.TrimSpace("Redis " + f["redis_version"])
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -18,6 +19,14 @@ Its settings were the defaults, except:
   %s
 `
 
+const sentinelNote = `
+%s ran on %d machines, as a master, %d replicas and %d Sentinels with a quorum of %d.
+It had the same faults and the same client library as shoal, and its clients did not use WAIT.
+A master that had lost its disk restarted only after the failover.
+Its settings were the defaults, except:
+  %s
+`
+
 var errInconclusive = errors.New("the run proves nothing")
 
 // report is everything that a run found.
@@ -27,9 +36,10 @@ type report struct {
 	shoal   []result
 	crashes []string
 	redis   *comparison // nil without --against
+	pauses  []pauses    // with --sentinel: of shoal, and then of Redis
 }
 
-// comparison is the result of the unique writes on a Redis Cluster.
+// comparison is the result of the unique writes on Redis.
 type comparison struct {
 	server string
 	result
@@ -71,6 +81,7 @@ func (r *report) print(w io.Writer) {
 	if r.redis != nil {
 		row(r.redis.server, r.redis.result)
 	}
+	r.printPauses(w)
 
 	if r.strong {
 		fmt.Fprintln(w, "\nAnomalies that a strong database must not show:")
@@ -84,7 +95,10 @@ func (r *report) print(w io.Writer) {
 		}
 		violations = append(violations, result.violations.examples...)
 	}
-	if r.redis != nil {
+	if r.redis != nil && r.pauses != nil {
+		fmt.Fprintf(w, sentinelNote, r.redis.server, machineCount, machineCount-1, machineCount, sentinelQuorum,
+			strings.Join(slices.Concat(watchedSettings, sentinelSettings), "\n  "))
+	} else if r.redis != nil {
 		fmt.Fprintf(w, redisNote, r.redis.server, masterCount, nodeCount-masterCount,
 			strings.Join(redisSettings, "\n  "))
 	}
@@ -93,6 +107,28 @@ func (r *report) print(w io.Writer) {
 	}
 	if r.err() == nil {
 		fmt.Fprintln(w, "\nPASSED: shoal kept every acknowledged write, and no lock had two holders.")
+	}
+}
+
+func (r *report) printPauses(w io.Writer) {
+	if r.pauses == nil {
+		return
+	}
+	const columns = "%-14s %17s %7s %10s\n"
+	fmt.Fprint(w, "\nThe longest pause of the unique SETs, for clients beside the other two machines:\n\n")
+	fmt.Fprintf(w, columns, "", "network partition", "kill", "lost disk")
+	for i, p := range r.pauses {
+		system := "shoal"
+		if i > 0 {
+			system = r.redis.server
+		}
+		seconds := func(kind faultKind) string {
+			if r.faults[kind] == 0 {
+				return "-"
+			}
+			return fmt.Sprintf("%.2f s", p[kind].Seconds())
+		}
+		fmt.Fprintf(w, columns, system, seconds(faultPartition), seconds(faultKill), seconds(faultDiskLoss))
 	}
 }
 

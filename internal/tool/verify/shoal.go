@@ -10,22 +10,31 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// shoalCluster is the cluster under test. Its nodes have the default settings, apart from --standalone.
+// shoalCluster is the cluster under test. Its nodes have the default settings, apart from --standalone and
+// --sentinel-port.
 type shoalCluster struct {
 	*cluster
 	standalone bool
-	leader     int // of database 0, when a standalone cluster last recovered
+	leader     int      // of database 0, when a standalone cluster last recovered
+	sentinels  []string // the addresses of the Sentinel ports, if there are any
 }
 
 func newShoalCluster(o Options, dir string, ports *portBlock) (*shoalCluster, error) {
-	addrs, peers, fronts := ports.take(), ports.take(), ports.take()
+	n := o.shoalNodes()
+	addrs, peers, fronts := ports.take(n), ports.take(n), ports.take(n)
 	c := &shoalCluster{cluster: newCluster("shoal", o.Shoal, dir, o.Env, addrs), standalone: o.Standalone}
-	for i := range nodeCount {
+	if o.Sentinel {
+		c.sentinels = ports.take(n)
+	}
+	for i := range c.nodes {
 		c.nodes[i].Args = []string{"serve", "--name", nodeName(i), "--dir", c.dataDir(i), "--listen", addrs[i],
 			"--peer", peers[i], "--announce-peer", fronts[i],
-			"--join", strings.Join(fronts, ","), "--expect", strconv.Itoa(nodeCount)}
+			"--join", strings.Join(fronts, ","), "--expect", strconv.Itoa(n)}
 		if o.Standalone {
 			c.nodes[i].Args = append(c.nodes[i].Args, "--standalone")
+		}
+		if o.Sentinel {
+			c.nodes[i].Args = append(c.nodes[i].Args, "--sentinel-port", portOf(c.sentinels[i]))
 		}
 	}
 	return c, c.proxy(fronts, peers)
@@ -43,7 +52,7 @@ func (c *shoalCluster) form(ctx context.Context) error {
 func (c *shoalCluster) recover(ctx context.Context) error {
 	return c.await(ctx, func(ctx context.Context, i int) error {
 		f, err := c.fields(ctx, i, "INFO", "ring", "repair")
-		return cmp.Or(err, f.want("ring_members", nodeCount), f.want("ring_live", nodeCount),
+		return cmp.Or(err, f.want("ring_members", len(c.nodes)), f.want("ring_live", len(c.nodes)),
 			f.want("ring_replicas_whole", f["ring_replicas"]), f.want("ring_pending_transfers", 0),
 			f.want("repair_hints_waiting", 0))
 	}, c.followsLeader)
@@ -71,7 +80,7 @@ func (c *shoalCluster) followsLeader(ctx context.Context, i int) error {
 // missesNodes reports whether a node says that it cannot reach some others, which shows that a fault is real.
 func (c *shoalCluster) missesNodes(ctx context.Context, i int) bool {
 	f, err := c.fields(ctx, i, "INFO", "ring")
-	return err == nil && f.want("ring_live", nodeCount) != nil
+	return err == nil && f.want("ring_live", len(c.nodes)) != nil
 }
 
 func (c *shoalCluster) send(ctx context.Context, node int, args ...any) *redis.Cmd {
@@ -80,7 +89,7 @@ func (c *shoalCluster) send(ctx context.Context, node int, args ...any) *redis.C
 
 // checkEverywhere checks a workload through each node, and returns the first result that has violations, if any does.
 func (c *shoalCluster) checkEverywhere(ctx context.Context, w workload) (r result, err error) {
-	for i := 0; i < nodeCount && r.violations.count == 0; i++ {
+	for i := 0; i < len(c.nodes) && r.violations.count == 0; i++ {
 		if r, err = w.check(ctx, c.clients[i]); err != nil {
 			return r, fmt.Errorf("reading through shoal node %s: %w", nodeName(i), err)
 		}
@@ -90,7 +99,7 @@ func (c *shoalCluster) checkEverywhere(ctx context.Context, w workload) (r resul
 
 // crashes lists the panics in the nodes' logs, including those from which a node recovered.
 func (c *shoalCluster) crashes() (lines []string) {
-	for i := range nodeCount {
+	for i := range c.nodes {
 		if line := c.nodes[i].PanicLine(); line != "" {
 			lines = append(lines, nodeName(i)+" logged: "+line)
 		}

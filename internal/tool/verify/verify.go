@@ -28,6 +28,16 @@ type Options struct {
 
 	// Standalone makes the databases strong. The faults are then aimed at the leader, and no anomaly is permitted.
 	Standalone bool
+	// Sentinel runs three standalone nodes, whose clients find the master through Sentinel. Redis then has three
+	// Sentinels instead of a cluster, and gets all the faults.
+	Sentinel bool
+}
+
+func (o Options) shoalNodes() int {
+	if o.Sentinel {
+		return machineCount
+	}
+	return nodeCount
 }
 
 // Run prints its progress and a report. It returns nil only if the run was long enough to mean something and shoal
@@ -42,6 +52,7 @@ func Run(ctx context.Context, o Options, out io.Writer) error {
 	if err != nil {
 		return err
 	}
+	o.Standalone = o.Standalone || o.Sentinel
 	r := &run{Options: o, out: out, began: time.Now()}
 	err = r.execute(ctx, dir)
 	switch {
@@ -59,7 +70,7 @@ type run struct {
 	out   io.Writer
 	began time.Time
 	shoal *shoalCluster
-	redis *redisCluster // nil without Options.Redis
+	redis *redisCluster // nil without Options.Redis, and with Options.Sentinel
 }
 
 func (r *run) say(format string, args ...any) {
@@ -76,7 +87,7 @@ func (r *run) execute(ctx context.Context, dir string) error {
 	if r.Standalone {
 		settings = "--standalone"
 	}
-	r.say("starting %d shoal nodes on 127.0.0.1 with %s (seed %d)", nodeCount, settings, r.Seed)
+	r.say("starting %d shoal nodes on 127.0.0.1 with %s (seed %d)", r.shoalNodes(), settings, r.Seed)
 	if r.shoal, err = newShoalCluster(r.Options, filepath.Join(dir, "shoal"), ports); err != nil {
 		return err
 	}
@@ -84,7 +95,7 @@ func (r *run) execute(ctx context.Context, dir string) error {
 	if err := r.shoal.form(ctx); err != nil {
 		return err
 	}
-	if r.Redis != "" {
+	if r.Redis != "" && !r.Sentinel {
 		r.say("starting a Redis Cluster of %d nodes", nodeCount)
 		if r.redis, err = newRedisCluster(r.Redis, filepath.Join(dir, "redis"), r.Env, ports); err != nil {
 			return err
@@ -94,7 +105,12 @@ func (r *run) execute(ctx context.Context, dir string) error {
 			return err
 		}
 	}
-	report, err := r.test(ctx)
+	var report *report
+	if r.Sentinel {
+		report, err = r.testSentinel(ctx, dir, ports)
+	} else {
+		report, err = r.test(ctx)
+	}
 	if err != nil {
 		return err
 	}
@@ -107,7 +123,7 @@ func (r *run) test(ctx context.Context) (*report, error) {
 	workloads := []workload{&writes{}, &counters{}, &locks{}, &queues{}}
 	redisWrites := &writes{}
 	r.say("clients at every node write keys, increment counters, take locks and work on queues for %v", r.Duration)
-	load := newLoad(ctx, r.Seed)
+	load := newLoad(ctx, r.Seed, nodeCount)
 	for _, w := range workloads {
 		load.start(w, r.shoal.send)
 	}
