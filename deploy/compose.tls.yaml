@@ -12,6 +12,7 @@ x-tls: &tls
     SHOAL_TLS_CA_CERT_FILE: /run/secrets/shoal-certificate
     SHOAL_TLS_AUTH_CLIENTS: "no"
     SHOAL_TLS_CLUSTER: "yes"
+    SHOAL_SENTINEL_TLS: "yes" # its clients get IP addresses, so they must verify the server name shoal
     SHOAL_TLS: "yes" # for the health check
     SHOAL_CACERT: /run/secrets/shoal-certificate
   secrets: [shoal-certificate, shoal-key]

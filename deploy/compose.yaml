@@ -5,6 +5,8 @@
 # All have one name in the network, shoal, under which they find each other, whatever their addresses are.
 # With SHOAL_STANDALONE=yes in the environment of the first start, they act as a single, strongly consistent Redis. Other
 # containers then need only the address shoal:6379.
+# With SHOAL_SENTINEL_PORT=26379, other containers can ask a:26379, b:26379 and c:26379 for the master mymaster, with the
+# same password. The answer is an address in the Compose network, so that port is not published.
 name: shoal
 
 x-node: &node
@@ -16,6 +18,8 @@ x-node: &node
     SHOAL_JOIN: shoal
     SHOAL_EXPECT: "3"
     SHOAL_STANDALONE: ${SHOAL_STANDALONE:-no}
+    SHOAL_SENTINEL_PORT: ${SHOAL_SENTINEL_PORT:-0}
+    SHOAL_SENTINEL_PASSWORD_FILE: /run/secrets/shoal-password
   networks:
     default:
       aliases: [shoal]

@@ -119,6 +119,8 @@ func TestBadValuesAreRefused(t *testing.T) {
 		"image: {tag: 1.10}":                     "tag",
 		"backup: {enabled: true}":                "backup.destination or backup.existingClaim",
 		"backup: {destination: /tmp}":            "destination",
+		"sentinel: {masterSet: 'a,b'}":           "masterSet",
+		"sentinel: {enabled: true, port: 6379}":  "must differ",
 		"tls: {cluster: maybe}":                  "cluster",
 		"auth: {password: 12345678901234567891}": "put it in quotes",
 	} {

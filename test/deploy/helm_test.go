@@ -27,8 +27,12 @@ type object struct {
 		PodManagementPolicy      string `yaml:"podManagementPolicy"`
 		PublishNotReadyAddresses bool   `yaml:"publishNotReadyAddresses"`
 		Template                 yaml.Node
-		Job                      struct{ Spec struct{ Template yaml.Node } } `yaml:"jobTemplate"`
-		Groups                   []struct {
+		Ports                    []struct {
+			Port       int
+			TargetPort string `yaml:"targetPort"`
+		}
+		Job    struct{ Spec struct{ Template yaml.Node } } `yaml:"jobTemplate"`
+		Groups []struct {
 			Rules []struct{ Alert, Expr string }
 		}
 	}

@@ -133,6 +133,7 @@ check_chart() {
 		commonConfiguration=maxmemory=1gb priorityClassName=x nodeSelector.a=b image.digest=sha256:0 image.pullSecrets[0].name=x image.pullSecrets[1]=y
 		auth.password=12345678 auth.clusterSecretAccept=next podLabels.a=1 podAnnotations.a=true extraEnvVars[0].name=A extraEnvVars[0].value=1
 		backup.enabled=true backup.destination=s3://bucket/a backup.existingSecret=aws backup.timeZone=UTC backup.extraArgs[0]=--users tls.enabled=true image.pullSecrets[0]=x
+		standalone=true sentinel.enabled=true sentinel.masterSet=orders sentinel.port=5000 tls.enabled=true
 		backup.enabled=true backup.existingClaim=mine backup.keep=0 backup.podLabels.a=1 backup.podAnnotations.a=true auth.enabled=false nodeSelector.a=b
 	E
 	say "the chart renders, and Kubernetes' types know each field"

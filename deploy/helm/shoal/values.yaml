@@ -8,6 +8,15 @@ replicaCount: 3
 # no cluster mode. Choose this at the first install: it cannot be changed later. See docs/strong.md.
 standalone: false
 
+# A port for clients that are configured for Redis Sentinel, usually together with standalone. It names a pod by its DNS
+# name, so the clients must run in this Kubernetes cluster. See docs/sentinel.md.
+sentinel:
+  enabled: false
+  # The name of the master that clients ask for.
+  masterSet: mymaster
+  # On the Service. The pods always listen on 26379.
+  port: 26379
+
 image:
   registry: ""
   repository: shoal
@@ -21,6 +30,8 @@ image:
 auth:
   # Without a password, every pod in the Kubernetes cluster can read and write.
   enabled: true
+  # The Sentinel port requires the clients' password too. Without that, it refuses SENTINEL FAILOVER.
+  sentinel: true
   # The clients' password. Quote it: YAML reads 0123 as the number 83.
   password: ""
   # The secret with which nodes authenticate each other.

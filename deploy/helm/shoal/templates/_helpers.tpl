@@ -34,6 +34,19 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- default (ternary (include "shoal.fullname" .) "default" (not (empty $v.create))) $v.name -}}
 {{- end -}}
 
+{{/* These three repeat their defaults, which `helm upgrade --reuse-values` omits if the installed chart lacks them. */}}
+{{- define "shoal.masterSet" -}}
+{{- .Values.sentinel.masterSet | default "mymaster" -}}
+{{- end -}}
+
+{{- define "shoal.sentinelPort" -}}
+{{- .Values.sentinel.port | default 26379 | int -}}
+{{- end -}}
+
+{{- define "shoal.sentinelHasPassword" -}}
+{{- if and (.Values.sentinel).enabled .Values.auth.enabled (ne (toString .Values.auth.sentinel) "false") }}true{{ end -}}
+{{- end -}}
+
 {{- define "shoal.pullSecrets" -}}
 {{- range . }}
 - name: {{ if kindIs "map" . }}{{ quote .name }}{{ else }}{{ quote . }}{{ end }}
@@ -82,6 +95,13 @@ join {{ include "shoal.fullname" . }}-headless
 http :8080
 {{- if .Values.standalone }}
 standalone yes
+{{- end }}
+{{- if (.Values.sentinel).enabled }}
+sentinel-port 26379
+sentinel-name {{ include "shoal.masterSet" . | quote }}
+{{- if .Values.tls.enabled }}
+sentinel-tls yes
+{{- end }}
 {{- end }}
 {{- if not .Values.auth.enabled }}
 protected-mode no

@@ -79,6 +79,7 @@ spec:
             # A missing password or cluster secret stops the node. The second cluster secret exists only during a rotation.
             {{- $files := dict "SHOAL_CLUSTER_SECRET_FILE" "/run/secrets/shoal-cluster-secret" "SHOAL_CLUSTER_SECRET_ACCEPT_FILE" "-/run/secrets/shoal-cluster-secret-accept" }}
             {{- if .Values.auth.enabled }}{{ $_ := set $files "SHOAL_REQUIREPASS_FILE" "/run/secrets/shoal-password" }}{{ end }}
+            {{- if include "shoal.sentinelHasPassword" . }}{{ $_ := set $files "SHOAL_SENTINEL_PASSWORD_FILE" "/run/secrets/shoal-password" }}{{ end }}
             {{- range .Values.extraEnvVars }}{{ $_ := unset $files .name }}{{ end }}
             {{- range $variable, $path := $files }}
             - {name: {{ $variable }}, value: {{ quote $path }}}
@@ -101,6 +102,9 @@ spec:
             - {name: peers, containerPort: 16379}
             - {name: gossip, containerPort: 16379, protocol: UDP}
             - {name: http, containerPort: 8080}
+            {{- if (.Values.sentinel).enabled }}
+            - {name: sentinel, containerPort: 26379}
+            {{- end }}
           {{- /* `helm upgrade --reuse-values` omits the defaults of values that the installed chart lacks. */}}
           {{- $fallback := dict "periodSeconds" 5 "timeoutSeconds" 5 "failureThreshold" 12 }}
           {{- $fallbacks := dict "startupProbe" (merge (dict "failureThreshold" 360) $fallback) }}
