@@ -17,6 +17,10 @@
 //	rq         unchanged RQ 2
 //	sidekiq    unchanged Sidekiq
 //
+// With Config.Sentinel, bullmq and sidekiq find the master through Sentinel, and so does this one:
+//
+//	incr       INCR of one key by unchanged go-redis, ioredis, redis-py and redis-rb
+//
 // A call is uncertain if its connection broke, or if its error does not promise that nothing was written. An error
 // excuses only the following, and each for one job:
 //

@@ -6,13 +6,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"sync"
 	"time"
 
 	"shoal/test/apps/drivers"
 )
 
-// driver runs the producers and workers of a job queue library, and records their calls.
+// driver runs the producers and workers of a library, and records their calls.
 type driver struct {
 	*env
 	library *drivers.Library
@@ -32,6 +33,9 @@ var errBroken = errors.New("the connection broke")
 func callOf(reported drivers.Call) call {
 	c := call{op: op(reported.Op), node: reported.Node, job: reported.Job, number: reported.Number}
 	c.from, c.to = time.UnixMilli(reported.From), time.UnixMilli(reported.To)
+	if reported.Op == drivers.Incr {
+		c.value, _ = strconv.ParseInt(reported.Number, 10, 64) // a failed call has none
+	}
 	if reported.Broken {
 		c.err = errBroken
 	} else if reported.Error != "" {
@@ -43,7 +47,7 @@ func callOf(reported drivers.Call) call {
 func (d *driver) config() drivers.Config {
 	config := drivers.Config{
 		Producers: clientsPerNode, Workers: clientsPerNode, PauseMs: d.pause().Milliseconds(),
-		Plan: []drivers.Job{{ID: 1}}, Repeat: true, DiscardResults: true,
+		Plan: []drivers.Job{{ID: 1}}, Repeat: true, DiscardResults: true, Sentinel: d.Sentinel,
 	}
 	for _, n := range d.Nodes {
 		config.URLs = append(config.URLs, drivers.URL(n.Addr, d.Database))
@@ -51,12 +55,16 @@ func (d *driver) config() drivers.Config {
 	return config
 }
 
-func (d *driver) start(ctx context.Context) (err error) {
+func (d *driver) start(ctx context.Context) error { return d.startWith(ctx, d.config()) }
+
+func (d *driver) startWith(ctx context.Context, config drivers.Config) (err error) {
 	started := make(chan struct{})
 	noteStart := sync.OnceFunc(func() { close(started) })
-	d.process, err = drivers.Start(ctx, d.Dir, d.library, d.config(), func(c drivers.Call) {
-		if c.Op != drivers.Complaint { // faults cause those, and the failed calls say more
-			d.record(callOf(c))
+	d.process, err = drivers.Start(ctx, d.Dir, d.library, config, func(reported drivers.Call) {
+		if reported.Op != drivers.Complaint { // faults cause those, and the failed calls say more
+			c := callOf(reported)
+			c.library = d.library.Name
+			d.record(c)
 			noteStart()
 		}
 	})
@@ -78,10 +86,14 @@ func (d *driver) await(event <-chan struct{}, what string) error {
 	}
 }
 
+func (d *driver) stopProducers() error {
+	d.process.StopProducers()
+	return d.await(d.process.Stopped(), "the end of its producers")
+}
+
 // stop stops the producers, lets the workers empty the list of waiting jobs, and ends the process.
 func (d *driver) stop(ctx context.Context, waiting string) error {
-	d.process.StopProducers()
-	if err := d.await(d.process.Stopped(), "the end of its producers"); err != nil {
+	if err := d.stopProducers(); err != nil {
 		return err
 	}
 	drain(ctx, d.clients[0], waiting)

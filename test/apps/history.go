@@ -35,7 +35,8 @@ const noJob = 0
 // call is one attempt of a client.
 type call struct {
 	op       op
-	node     int // index of the node that the client is connected to
+	node     int    // index of the node that the client is connected to
+	library  string // of the client, if a driver or the shared counter runs it
 	from, to time.Time
 	job      int
 	number   string // that the server gave to the job, if any

@@ -48,6 +48,18 @@ func (r *Report) Anomalies() (n int) {
 	return n
 }
 
+// AnomaliesAt returns how many of them arose during or after the faults of this name.
+func (r *Report) AnomaliesAt(fault string) (n int) {
+	for _, row := range r.rows {
+		for _, f := range row.verdict.findings {
+			if r.faults[r.faultBefore(f.calls[len(f.calls)-1].to)].Name == fault {
+				n++
+			}
+		}
+	}
+	return n
+}
+
 // Stranded returns how many jobs were held or dropped, by application and by the name of the fault.
 func (r *Report) Stranded() map[string]int {
 	counts := map[string]int{}

@@ -16,6 +16,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"shoal/internal/sleep"
+	"shoal/test/apps/drivers"
 )
 
 const (
@@ -29,6 +30,8 @@ const (
 var (
 	Names      = []string{"bullmq", "list", "crossslot", "numbered", "transfer", "watch"}
 	PlainNames = []string{"counter", "list", "numbered", "transfer", "watch", "bullmq", "rq", "sidekiq"}
+	// SentinelNames are those that can use Config.Sentinel.
+	SentinelNames = []string{"incr", "bullmq", "sidekiq"}
 )
 
 // Node is a node that clients connect to.
@@ -44,6 +47,10 @@ type Config struct {
 	// Plain runs the applications as on a single Redis: all in Database, without hash tags or cluster commands.
 	Plain    bool
 	Database int
+	// Sentinel makes the libraries ask for the master. Nodes then serves only to read the results, in database 0.
+	Sentinel *drivers.Sentinel
+	// Late is for how long a paused node may hold a request that it executes afterwards.
+	Late time.Duration
 }
 
 // pause returns the mean time between two calls of one producer.
@@ -136,6 +143,8 @@ func (p placement) newApp(name string, e *env) (app, error) {
 func newPlainApp(name string, e *env) (app, error) {
 	prefix := name + ":"
 	switch name {
+	case "incr":
+		return &sharedCounter{env: e}, nil
 	case "counter":
 		return &counter{env: e}, nil
 	case "list":

@@ -31,6 +31,7 @@ var scenarios = map[string]func(context.Context, *house) error{
 	"weights":     weights,
 	"upgrade":     upgrade,
 	"rollout":     rollout,
+	"haproxy":     behindHAProxy,
 	"standalone":  standaloneWithoutFaults,
 }
 

@@ -20,14 +20,17 @@
 //     behind one address. It kills, pauses and cuts off mostly the leader, permits no anomaly, and measures how soon
 //     writes resume. With --merging it runs on a merging database instead, where the checks must find anomalies.
 //     With --spare all clients use a node that has no faults, and no job may be held or dropped.
+//   - sentinel runs go-redis, ioredis, redis-py, redis-rb, BullMQ and Sidekiq, configured for Redis Sentinel, on a
+//     --standalone cluster. Each node in turn is the master, and is killed, paused, cut off and restarted. It permits
+//     no anomaly, and reports each library's longest pause. With --merging the cluster has --hide-cluster instead.
 //   - accept NAME runs and measures one scenario: a node that was down, wiped or corrupted; a network partition, with
 //     carts and queues on both sides; catch-up traffic; the cost of an idle node; what deletes leave behind; growth
 //     with and without clients; weights and zones; a rolling upgrade; a rollout with empty data directories; a
 //     cluster's whole life cycle; locks and rate limiters under faults; and, without the proxy, hostile scripts, a
 //     thousand subscribers, the cost of locks and counters compared with SET, and a fully loaded --standalone cluster
-//     that runs long scripts and replaces its leader.
+//     that runs long scripts and replaces its leader. The scenario haproxy runs deploy/haproxy/haproxy.cfg under faults.
 //
-// In the last six, nodes reach each other through a proxy in this program. Each node advertises its proxy address, and
+// In the last seven, nodes reach each other through a proxy in this program. Each node advertises its proxy address, and
 // the proxy identifies the dialing node from the kernel's socket table, so it can cut each direction of each link. A
 // seed fixes the order of faults but not their timing, so runs cannot be replayed. Use --strict to check the registers
 // of five nodes strictly, because consecutive sloppy quorums need not overlap.

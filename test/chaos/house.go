@@ -24,6 +24,8 @@ type house struct {
 	disks     string // the small ones are mounted in it; "": there are none
 	group     launch.Group
 
+	sentinelPorts bool // the nodes have one each
+
 	mu     sync.Mutex
 	faults []string
 }
@@ -87,10 +89,11 @@ func (h *house) close(err error) error {
 
 // Beside the client ports of a run are its other ones, all below those that the kernel gives to connections.
 const (
-	balancerAt = 50
-	metricsAt  = 100
-	peersAt    = 200
-	frontsAt   = 300 // of the proxy
+	balancerAt  = 50
+	sentinelsAt = 60
+	metricsAt   = 100
+	peersAt     = 200
+	frontsAt    = 300 // of the proxy
 )
 
 // node is a process that serves clients as shoal does.
@@ -106,6 +109,9 @@ func (h *house) node(i int, name string, flags ...string) *node {
 		Addr: launch.Address(port), Peer: launch.Address(port + peersAt), HTTP: launch.Address(port + metricsAt),
 		Data: filepath.Join(h.home(name), name),
 	}, name, h.shoal, flags...)
+	if h.sentinelPorts {
+		p.Args = append(p.Args, "--sentinel-port", fmt.Sprint(port+sentinelsAt))
+	}
 	return &node{&process{p}, connect(p.Addr)}
 }
 

@@ -29,6 +29,7 @@ const usage = `usage:
                  [--apps LIST] [--rate 100] [--only TEXT] [--limit 20m]
   chaos standalone --shoal BIN [--port N] [--dir DIR] [--for 60s] [--hold 3s] [--seed N] [--apps LIST] [--rate 100]
                  [--only TEXT] [--spare | --merging] [--limit 5m]
+  chaos sentinel --shoal BIN [--port N] [--dir DIR] [--apps LIST] [--rate 100] [--only TEXT] [--merging] [--limit 20m]
   chaos accept NAME --shoal BIN [--port N] [--dir DIR] [--keys N] [--away 60s] [--from BIN] [--pause 6ms] [--limit 20m]
                  NAME: %[1]s`
 
@@ -58,7 +59,7 @@ type options struct {
 	appList    string // applications, separated by commas
 	appFault   string // the kind of fault that they run under
 	faultCount int
-	merging    bool // standalone runs on a merging database
+	merging    bool // standalone or sentinel runs on a merging database
 	spare      bool // its clients use one node, at which no fault is aimed
 	rate       int  // jobs or transfers a second, in each application
 }
@@ -81,7 +82,7 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 	}
 	var o options
 	limit := 5 * time.Minute
-	if args[0] == "accept" || args[0] == "apps" {
+	if args[0] == "accept" || args[0] == "apps" || args[0] == "sentinel" {
 		limit = 20 * time.Minute
 	}
 	flags := flag.NewFlagSet("chaos "+args[0], flag.ContinueOnError)
@@ -110,17 +111,18 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 		"no sloppy quorums, so that the registers of five nodes are judged strictly")
 	flags.IntVar(&o.keys, "keys", 0, "keys of an acceptance scenario; default: what it is meant for")
 	flags.DurationVar(&o.away, "away", time.Minute, "how long a node of it is down, or a cut lasts")
-	flags.StringVar(&o.appList, "apps", "", "applications that apps or standalone runs; default: all")
+	flags.StringVar(&o.appList, "apps", "", "applications that apps, standalone or sentinel runs; default: all")
 	flags.StringVar(&o.appFault, "fault", "link", "kind of fault that apps injects")
 	flags.IntVar(&o.faultCount, "count", 20, "number of faults that apps injects")
 	flags.IntVar(&o.rate, "rate", 100, "jobs or transfers a second, in each application")
 	flags.BoolVar(&o.merging, "merging", false,
-		"run standalone on database 1 of a default cluster, and fail unless its checks find anomalies")
+		"run standalone on database 1 of a default cluster, and fail unless its checks find anomalies; "+
+			"run sentinel on a cluster with --hide-cluster")
 	flags.BoolVar(&o.spare, "spare", false,
 		"connect all clients of standalone to one node that has no faults, and fail if a job is held or dropped")
 	commands := map[string]func(context.Context, *house) error{"hostile": hostile, "failover": failover,
-		"repair": repair,
-		"reads":  reads, "ring": ringUnderLoad, "apps": appsUnderFaults, "standalone": standaloneUnderFaults}
+		"repair": repair, "sentinel": sentinelUnderFaults,
+		"reads": reads, "ring": ringUnderLoad, "apps": appsUnderFaults, "standalone": standaloneUnderFaults}
 	command, rest := commands[args[0]], args[1:]
 	if args[0] == "accept" && len(rest) > 0 {
 		command, rest = scenarios[rest[0]], rest[1:]

@@ -5,7 +5,7 @@ const { FlowProducer, Queue, Worker } = require('bullmq');
 const { Redis } = require('ioredis');
 const { setTimeout: sleep } = require('timers/promises');
 
-const { urls, producers, workers, pauseMs, plan = [], repeat, resilient, flows } =
+const { urls, producers, workers, pauseMs, plan = [], repeat, resilient, flows, sentinel } =
   JSON.parse(fs.readFileSync(process.env.CONFIG));
 const PLANNED = 'planned failure';
 const RESILIENT_JOB = { attempts: 10 };
@@ -24,7 +24,10 @@ function complain(node, error) {
 // connect returns a connection that records each failed attempt at a script, including those that ioredis hides by
 // resending the command after a reconnect. describe gives the purpose and the job of a script from its arguments.
 function connect(node, describe) {
-  const redis = new Redis(urls[node], { maxRetriesPerRequest: null }).on('error', e => complain(node, e));
+  const server = !sentinel ? urls[node] : {
+    name: sentinel.name, sentinels: sentinel.nodes, failoverDetector: true, sentinelCommandTimeout: sentinel.timeoutMs,
+  };
+  const redis = new Redis(server, { maxRetriesPerRequest: null }).on('error', e => complain(node, e));
   const send = redis.sendCommand, written = new WeakMap();
   redis.sendCommand = function (command, stream) {
     if (this.status === 'ready' && command.name.startsWith('eval')) {

@@ -11,5 +11,7 @@
 //     line must be one short write, because several processes may share that pipe.
 //   - It reports the op "stopped" when its producers have ended, and runs until it is killed.
 //
+// The driver of a client library has no plan. It reports each INCR of one client, until its standard input ends.
+//
 // A driver leaves the library's options at their defaults, unless its Config or a Job says otherwise.
 package drivers

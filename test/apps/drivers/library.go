@@ -11,7 +11,7 @@ import (
 	"strconv"
 )
 
-// Library says how to run the driver of a job queue library.
+// Library says how to run the driver of a library.
 type Library struct {
 	Name string
 	// Prepare checks or installs what the driver needs, and returns additions to its environment.
@@ -21,7 +21,7 @@ type Library struct {
 	command func(Config) []string // that runs the file, which follows as its last argument
 }
 
-// The libraries that have a driver.
+// The job queue libraries that have a driver.
 var (
 	BullMQ = &Library{Name: "bullmq", Prepare: installBullMQ, file: "bullmq.js", command: runBy("node")}
 	// RQ is Debian's RQ 1.13. It is installed for the system's Python, which need not be first in PATH.
@@ -34,6 +34,19 @@ var (
 	Sidekiq = &Library{
 		Name: "sidekiq", Prepare: requires("ruby-sidekiq", "sidekiq", "--version"),
 		file: "sidekiq_driver.rb", command: sidekiqCommand,
+	}
+)
+
+// The client libraries, whose drivers increment Config.Counter through Sentinel.
+var (
+	IORedis = &Library{Name: "ioredis", Prepare: installBullMQ, file: "ioredis.js", command: runBy("node")}
+	RedisPy = &Library{
+		Name: "redis-py", Prepare: requires("python3-redis", "/usr/bin/python3", "-c", "import redis"),
+		file: "redis_py_driver.py", command: runBy("/usr/bin/python3"),
+	}
+	RedisRb = &Library{
+		Name: "redis-rb", Prepare: requires("ruby-redis", "ruby", "-e", "require 'redis'"),
+		file: "redis_rb_driver.rb", command: runBy("ruby"),
 	}
 )
 

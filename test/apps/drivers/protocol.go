@@ -35,6 +35,26 @@ type Config struct {
 	Resilient bool `json:"resilient"`
 	// Flows makes BullMQ run a flow and a job scheduler after the plan. The driver exits if the result is wrong.
 	Flows bool `json:"flows"`
+
+	// Sentinel replaces the host and port of the URLs, for all libraries but RQ.
+	Sentinel *Sentinel `json:"sentinel,omitempty"`
+	// Counter is the key that the driver of a client library increments.
+	Counter string `json:"counter,omitempty"`
+}
+
+// Sentinel says how to find the master.
+type Sentinel struct {
+	Name  string    `json:"name"`
+	Nodes []Address `json:"nodes"`
+	// TimeoutMs is for the libraries that by default wait for a paused server forever. It is redis-py's socket_timeout
+	// and ioredis's sentinelCommandTimeout. ioredis also gets its failoverDetector.
+	TimeoutMs int64 `json:"timeoutMs"`
+}
+
+// Address is that of a Sentinel port.
+type Address struct {
+	Host string `json:"host"`
+	Port int    `json:"port"`
 }
 
 // Job is a job to add.
@@ -61,6 +81,7 @@ const (
 	Fail    Op = "fail"    // a worker has failed an attempt, as planned
 	Finish  Op = "finish"  // reported only if it fails
 	Abandon Op = "abandon" // a worker has popped the job, but failed before it could run it
+	Incr    Op = "incr"    // its Number is the reply; the library may have sent it several times
 	Other   Op = "other"   // reported only if it fails
 	// Complaint is not a call, but an error that the library has given to the application or has logged. The failed
 	// call that caused it may be reported too.

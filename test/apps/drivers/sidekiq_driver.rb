@@ -5,7 +5,11 @@ require 'sidekiq'
 
 CONFIG = JSON.parse(File.read(ENV['CONFIG']))
 PRODUCERS = CONFIG['producers'] * CONFIG['urls'].size
-URL = CONFIG['urls'].first
+SERVER = if (sentinel = CONFIG['sentinel'])
+           { url: "redis://#{sentinel['name']}", sentinels: sentinel['nodes'].map { _1.transform_keys(&:to_sym) } }
+         else
+           { url: CONFIG['urls'].first }
+         end
 RECORDS = IO.new(3, 'w')
 Redis.silence_deprecations = true
 Sidekiq.logger.level = Logger::WARN
@@ -131,7 +135,7 @@ def run_producers
 end
 
 Sidekiq.configure_server do |config|
-  config.redis = { url: URL, size: PRODUCERS + CONFIG['workers'] + 5 } # Sidekiq's default, and one for each producer
+  config.redis = { **SERVER, size: PRODUCERS + CONFIG['workers'] + 5 } # Sidekiq's default, and one for each producer
   config.options[:poll_interval_average] = 1 if CONFIG['scheduler']
   config.server_middleware { |chain| chain.add AttemptMiddleware }
   config.error_handlers.replace([->(e, _context) { complain(e.message) unless e.is_a?(PlannedFailure) }])
@@ -144,7 +148,7 @@ Sidekiq.configure_server do |config|
 end
 
 unless Sidekiq.server?
-  Sidekiq.redis = { url: URL, size: PRODUCERS }
+  Sidekiq.redis = { **SERVER, size: PRODUCERS }
   run_producers
   sleep
 end
