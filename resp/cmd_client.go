@@ -127,11 +127,11 @@ func clientLine(i ConnInfo, now time.Time) string {
 	return fmt.Sprintf("id=%d addr=%s laddr=%s fd=-1 name=%s age=%d idle=%d flags=%s db=%d sub=%d psub=%d "+
 		"ssub=%d multi=%d watch=%d "+
 		"qbuf=%d qbuf-free=%d argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=%d tot-mem=%d events=r cmd=%s "+
-		"user=%s redir=%d resp=%d lib-name=%s lib-ver=%s\n",
+		"user=%s redir=%d resp=%d lib-name=%s lib-ver=%s tot-net-in=%d tot-net-out=%d tot-cmds=%d\n",
 		i.ID, i.RemoteAddr, i.LocalAddr, i.Name, seconds(i.Created, now), seconds(active, now), flags, i.DB,
 		i.Subscriptions[pubsub.Channel], i.Subscriptions[pubsub.Pattern], i.Subscriptions[pubsub.Shard], i.Queued,
 		i.Watched, i.QueryLen, max(i.QueryCap-i.QueryLen, 0), i.Outbox, i.QueryCap+int64(i.Outbox), command, i.User,
-		i.Redirect, i.Proto, i.LibName, i.LibVer)
+		i.Redirect, i.Proto, i.LibName, i.LibVer, i.BytesIn, i.BytesOut, i.Commands)
 }
 
 // isSubscriber reports whether the client is of type pubsub.

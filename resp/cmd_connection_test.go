@@ -111,7 +111,7 @@ func TestClient(t *testing.T) {
 	info := first.ask("CLIENT INFO")
 	for _, want := range []string{
 		`"id=1 addr=127.0.0.1:`, " name=me ", " flags=N db=0 ", " cmd=client|info user=default ",
-		` resp=2 lib-name=lib lib-ver=1.2\n"`,
+		` resp=2 lib-name=lib lib-ver=1.2 tot-net-in=`,
 	} {
 		if !strings.Contains(info, want) {
 			t.Errorf("CLIENT INFO lacks %q: %s", want, info)

@@ -125,6 +125,8 @@ type Stats struct {
 	SharedMisses atomic.Int64
 	CutOff       atomic.Int64 // connections closed for exceeding an output buffer limit
 	QueryTooLong atomic.Int64 // connections closed for exceeding client-query-buffer-limit
+	Abandoned    atomic.Int64 // connections whose requests were dropped; see abandonedAfter
+	Stranded     atomic.Int64 // connections closed because the node could not serve
 	ACL          Denials
 
 	CrossSlotScripts ScriptRefusals

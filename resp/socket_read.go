@@ -93,11 +93,22 @@ func (s *socket) read() (int, error) {
 	return s.conn.Read(s.readSpace())
 }
 
+// abandonedAfter is the age at which a request is dropped if its client has disconnected. Only a node that was paused
+// finds one so old on an idle connection. The client has gone on at another node, so the request would overwrite later
+// writes, or pop a job for nobody.
+const abandonedAfter = 2 * time.Second
+
 func (s *socket) readInLoop() (int, error) {
+	mayBeAbandoned := s.bytesIn.Load() == 0 // the loop has had no event for a new connection yet
 	for {
 		if s.task.MayRead() {
 			space := s.readSpace()
-			if n, err := s.task.TryRead(space[:min(len(space), loopReadSize)]); n > 0 || err != nil {
+			n, err := s.task.TryRead(space[:min(len(space), loopReadSize)])
+			if n > 0 && mayBeAbandoned && s.task.Abandoned(abandonedAfter) {
+				s.config.stats.Abandoned.Add(1)
+				return 0, io.EOF
+			}
+			if n > 0 || err != nil {
 				return n, err
 			}
 		}
@@ -105,6 +116,7 @@ func (s *socket) readInLoop() (int, error) {
 		if err := s.task.WaitRead(); err != nil {
 			return 0, err
 		}
+		mayBeAbandoned = s.task.Ended()
 	}
 }
 

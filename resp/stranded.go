@@ -13,6 +13,9 @@ import (
 func (s *Server) Disconnect(dbs ring.DatabaseSet, age time.Duration) {
 	for _, c := range s.clients.open() {
 		if dbs.Has(c.DB()) && time.Since(c.socket.accepted) >= age && !isOperators(c.calls.last.Load()) {
+			if !c.socket.draining.Load() {
+				s.stats.Stranded.Add(1)
+			}
 			c.socket.drain()
 			c.unblock(clientGone)
 		}

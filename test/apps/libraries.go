@@ -38,7 +38,7 @@ func (b *bullMQ) finish(ctx context.Context) (verdict, error) {
 	// BullMQ fails a job without running it if two uncertain claims in a row have made it stall.
 	left, err := storedJobs(jobOf, c.LRange(ctx, prefix+"wait", 0, -1), c.LRange(ctx, prefix+"active", 0, -1),
 		c.ZRange(ctx, prefix+"failed", 0, -1))
-	return queueOutcome{calls: b.sorted(), left: left, likeBullMQ: true, late: b.Late}.judge(), err
+	return queueOutcome{calls: b.sorted(), left: left, likeBullMQ: true}.judge(), err
 }
 
 type rq struct{ driver }
@@ -83,5 +83,5 @@ func (s *sidekiq) finish(ctx context.Context) (verdict, error) {
 	if n > 0 {
 		err = errors.New("its workers did not empty the queue")
 	}
-	return queueOutcome{calls: s.sorted(), pops: true, late: s.Late}.judge(), err
+	return queueOutcome{calls: s.sorted(), pops: true}.judge(), err
 }

@@ -49,8 +49,6 @@ type Config struct {
 	Database int
 	// Sentinel makes the libraries ask for the master. Nodes then serves only to read the results, in database 0.
 	Sentinel *drivers.Sentinel
-	// Late is for how long a paused node may hold a request that it executes afterwards.
-	Late time.Duration
 }
 
 // pause returns the mean time between two calls of one producer.

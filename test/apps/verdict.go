@@ -61,14 +61,13 @@ type queueOutcome struct {
 	left  []int  // jobs that are still stored, once for each copy
 	// likeBullMQ says that finishing a job also claims the next one, and that an unfinished job is queued again.
 	likeBullMQ bool
-	pops       bool          // a claim removes the only copy of its job
-	late       time.Duration // see Config.Late
+	pops       bool // a claim removes the only copy of its job
 }
 
 // judge applies the rules in the package comment.
 func (q queueOutcome) judge() verdict {
 	var v verdict
-	claims := claimLog{reach: claimReach + q.late}
+	var claims claimLog
 	byJob, left, numbered := map[int][]call{}, map[int]int{}, map[string]call{}
 	for _, job := range q.left {
 		left[job]++
@@ -142,7 +141,6 @@ func (q queueOutcome) judgeJob(v *verdict, job int, calls []call, left int, clai
 type claimLog struct {
 	delivered []call
 	uncertain []call // those that do not yet account for a job
-	reach     time.Duration
 }
 
 // take uses up the earliest uncertain claim that can have taken a job. The job was waiting from when it was added
@@ -150,7 +148,7 @@ type claimLog struct {
 func (l *claimLog) take(job int, added time.Time) bool {
 	next := slices.IndexFunc(l.delivered, func(c call) bool { return c.job > job })
 	i := slices.IndexFunc(l.uncertain, func(c call) bool {
-		return added.Before(c.to.Add(l.reach)) && (next < 0 || c.from.Before(l.delivered[next].to.Add(claimReach)))
+		return added.Before(c.to.Add(claimReach)) && (next < 0 || c.from.Before(l.delivered[next].to.Add(claimReach)))
 	})
 	if i >= 0 {
 		l.uncertain = slices.Delete(l.uncertain, i, i+1)

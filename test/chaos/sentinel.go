@@ -69,7 +69,7 @@ func sentinelUnderFaults(ctx context.Context, h *house) (err error) {
 	}
 	defer r.close() //nolint:errcheck // it returns none that matters here
 	config := apps.Config{Apps: h.chosenApps(apps.SentinelNames), Nodes: r.appNodes()[:1], Rate: h.rate, Dir: h.dir,
-		Plain: true, Late: pauseLength,
+		Plain:    true,
 		Sentinel: &drivers.Sentinel{Name: masterName, TimeoutMs: sentinelTimeout.Milliseconds()}}
 	config.Nodes[0].Name = "Sentinel"
 	for i := range r.nodes {

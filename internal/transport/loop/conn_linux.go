@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"shoal/internal/transport/secure"
 )
 
@@ -131,6 +133,22 @@ func (c *Conn) setOnEnd(f func()) {
 		c.onEnd = nil
 		f()
 	}
+}
+
+// Ended reports whether the loop has seen the peer close its side, or the connection fail. Only the task may call it.
+func (c *Conn) Ended() bool { return c.ended }
+
+// Abandoned asks the kernel whether the peer has closed its side, and sent its last data at least this long ago.
+func (c *Conn) Abandoned(age time.Duration) bool {
+	var info *unix.TCPInfo
+	err := c.hold(func(fd int) (err error) {
+		info, err = unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)
+		return err
+	})
+	if err != nil || info.State == unix.BPF_TCP_ESTABLISHED {
+		return false
+	}
+	return time.Duration(info.Last_data_recv)*time.Millisecond >= age
 }
 
 // hold runs a system call while the descriptor cannot be closed.

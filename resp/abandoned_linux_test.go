@@ -1,0 +1,59 @@
+package resp
+
+import (
+	"io"
+	"net"
+	"sync"
+	"testing"
+	"time"
+
+	"shoal/internal/transport/loop"
+)
+
+func TestAPausedNodeDropsTheRequestsOfClientsThatHaveLeft(t *testing.T) {
+	var paused sync.Mutex
+	s, address := cmdServe(t, scripted(), func(o *Options) {
+		b := &loopedBackend{Backend: o.Backend}
+		b.loop = loop.New(func() time.Duration {
+			paused.Lock()
+			defer paused.Unlock()
+			return b.endRound()
+		})
+		t.Cleanup(b.loop.Close)
+		o.Loop, o.Backend = b.loop, b
+	})
+	send := func(c *cmdClient, request string, leaves bool) {
+		t.Helper()
+		if _, err := io.WriteString(c.conn, request+"\r\n"); err != nil {
+			t.Fatal(err)
+		}
+		if leaves {
+			_ = c.conn.(*net.TCPConn).CloseWrite()
+		}
+	}
+	idle, patient, recent := cmdDial(t, address), cmdDial(t, address), cmdDial(t, address)
+	for _, c := range []*cmdClient{idle, patient, recent} {
+		c.ask("PING")
+	}
+
+	paused.Lock()
+	s.opts.Loop.Kick()
+	time.Sleep(abandonedAfter / 4) // the loop stops
+	unaccepted := cmdDial(t, address)
+	send(idle, "INCRBY n 1", true)
+	send(unaccepted, "INCRBY n 10", true)
+	send(patient, "INCRBY n 100", false)
+	time.Sleep(abandonedAfter + abandonedAfter/10)
+	send(recent, "INCRBY n 1000", true)
+	paused.Unlock()
+
+	for c, answered := range map[*cmdClient]bool{idle: false, unaccepted: false, patient: true, recent: true} {
+		if reply, _ := c.in.ReadString('\n'); (reply != "") != answered {
+			t.Errorf("got %q, want a reply: %t", reply, answered)
+		}
+	}
+	patient.wantPrefixes([]cmdCase{{"GET n", `"1100"`}})
+	if n := s.stats.Abandoned.Load(); n != 2 {
+		t.Errorf("%d connections are counted, want 2", n)
+	}
+}
