@@ -31,6 +31,7 @@ type request struct {
 	queued   bool // in the leadership's queue
 	running  bool // a long run reads its operations, so it cannot end
 	encoding bool // a job encodes its results; see env.complete
+	paused   bool // see router.notePause
 	ended    bool
 }
 

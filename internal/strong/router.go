@@ -75,8 +75,11 @@ func (r *router) dispatch(db int, local *replica) {
 	to, waiting := r.routes[db], r.waiting[db]
 	left := waiting[:0]
 	for _, x := range waiting {
+		r.notePause(x)
 		switch {
 		case x.ended:
+		case x.paused && x.writes():
+			r.fail(x, wire.Result{Status: wire.TryAgain, Err: "this node was paused before it could run the command"})
 		case x.from != 0 && (x.term != to.term || to.via != to.leader || to.leader == 0):
 			r.end(x)
 		case r.modes[db].Mode == ring.Merging:
@@ -182,8 +185,8 @@ func (r *router) tick() {
 		r.pursue(&r.forwarded[i])
 	}
 	stalled := r.now-r.tickedAt > silence
-	r.tickedAt = r.now
 	for _, x := range r.requests {
+		r.notePause(x)
 		if x.deadline-r.now < r.cfg.Timeout/2 && r.deservesTime(x, stalled) {
 			r.extend(x, r.now+r.cfg.Timeout)
 		}
@@ -191,6 +194,7 @@ func (r *router) tick() {
 			r.abandon(x)
 		}
 	}
+	r.tickedAt = r.now
 	r.requests = slices.DeleteFunc(r.requests, hasEnded)
 	r.forwarded = slices.DeleteFunc(r.forwarded, func(f forwarded) bool { return f.ended() })
 	for db := range r.waiting {
@@ -198,6 +202,12 @@ func (r *router) tick() {
 			r.touch(db)
 		}
 	}
+}
+
+// notePause marks a local client's request if this node has just stood still for two timeouts. The client has probably
+// gone on at another node, so a write may still get its result, but must not start now.
+func (r *router) notePause(x *request) {
+	x.paused = x.paused || x.from == 0 && r.now-max(r.tickedAt, x.arrived) > 2*r.cfg.Timeout
 }
 
 // patience bounds, in ms, for how long deservesTime keeps a request.

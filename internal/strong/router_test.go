@@ -5,6 +5,7 @@ import (
 
 	"shoal/internal/types"
 	"shoal/internal/wire"
+	"shoal/ring"
 )
 
 func TestWhenAnUnansweredWriteEnds(t *testing.T) {
@@ -39,5 +40,25 @@ func TestWhenAnUnansweredWriteEnds(t *testing.T) {
 				t.Errorf("got %+v", got)
 			}
 		})
+	}
+}
+
+func TestAWriteIsNotSentAgainAfterALongPause(t *testing.T) {
+	const start, timeout = 1_000_000, 2000
+	for pause, sentAgain := range map[int64]bool{timeout: true, 8 * timeout: false} {
+		e := &env{cfg: Config{Timeout: timeout, MaxPending: 1}, stats: &Stats{}, now: start}
+		e.modes[0].Mode = ring.Strong
+		r := router{env: e, tickedAt: start}
+		pop := &request{ops: []wire.Op{{Code: types.Named("brpop")}}, deadline: start + timeout}
+		r.add(pop)
+		r.routes[0] = route{leader: 2, via: 2, term: 1}
+		r.dispatch(0, nil)
+		e.now += pause
+		r.tick()
+		e.giveBack(pop) // the log shows that it never ran
+		r.dispatch(0, nil)
+		if sentAgain != (e.stats.Forwarded == 2) || !sentAgain && !e.effects.Done[0].Result.Refused() {
+			t.Errorf("after %d ms it was sent %d times, and got %+v", pause, e.stats.Forwarded, e.effects.Done)
+		}
 	}
 }
