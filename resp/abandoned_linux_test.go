@@ -3,7 +3,8 @@ package resp
 import (
 	"io"
 	"net"
-	"sync"
+	"os"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -11,12 +12,15 @@ import (
 )
 
 func TestAPausedNodeDropsTheRequestsOfClientsThatHaveLeft(t *testing.T) {
-	var paused sync.Mutex
+	var pause atomic.Bool
+	paused, resume := make(chan struct{}), make(chan struct{})
 	s, address := cmdServe(t, scripted(), func(o *Options) {
 		b := &loopedBackend{Backend: o.Backend}
 		b.loop = loop.New(func() time.Duration {
-			paused.Lock()
-			defer paused.Unlock()
+			if pause.Swap(false) {
+				close(paused)
+				<-resume
+			}
 			return b.endRound()
 		})
 		t.Cleanup(b.loop.Close)
@@ -36,18 +40,23 @@ func TestAPausedNodeDropsTheRequestsOfClientsThatHaveLeft(t *testing.T) {
 		c.ask("PING")
 	}
 
-	paused.Lock()
+	pause.Store(true)
 	s.opts.Loop.Kick()
-	time.Sleep(abandonedAfter / 4) // the loop stops
+	<-paused
 	unaccepted := cmdDial(t, address)
 	send(idle, "INCRBY n 1", true)
 	send(unaccepted, "INCRBY n 10", true)
 	send(patient, "INCRBY n 100", false)
-	time.Sleep(abandonedAfter + abandonedAfter/10)
+	_ = patient.conn.SetReadDeadline(time.Now().Add(abandonedAfter + abandonedAfter/10))
+	if _, err := patient.in.Peek(1); !os.IsTimeout(err) {
+		t.Errorf("a read during the pause ends with %v", err)
+	}
+	_ = patient.conn.SetReadDeadline(time.Time{})
 	send(recent, "INCRBY n 1000", true)
-	paused.Unlock()
+	close(resume)
 
 	for c, answered := range map[*cmdClient]bool{idle: false, unaccepted: false, patient: true, recent: true} {
+		_ = c.conn.SetReadDeadline(time.Now().Add(time.Minute))
 		if reply, _ := c.in.ReadString('\n'); (reply != "") != answered {
 			t.Errorf("got %q, want a reply: %t", reply, answered)
 		}

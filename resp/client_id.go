@@ -8,15 +8,19 @@ import (
 
 // A client's ID is unique in the cluster, so that CLIENT KILL and REDIRECT cannot hit a stranger when a load balancer
 // takes them to another node. Its low bits are the node's tag, and the others count the node's connections. So IDs
-// increase, and stay below 2^53, which JavaScript needs, for 137 billion connections.
+// increase, and stay below 2^53, which JavaScript needs, for 100 billion connections.
 const tagBits = 16
+
+// firstCounts is the range in which the count begins. The time of the start chooses the place, so that the IDs which
+// other nodes' clients remember do not name new connections after a restart.
+const firstCounts = 1 << 35
 
 // nextClientID needs no tag on a server whose clients no other node can name.
 func (s *Server) nextClientID() int64 {
 	if s.opts.Nodes == nil {
 		return s.ids.issued.Add(1)
 	}
-	return s.ids.next(s.opts.Backend.Ring(), s.opts.Backend.Self())
+	return s.started.UnixMilli()%firstCounts<<tagBits + s.ids.next(s.opts.Backend.Ring(), s.opts.Backend.Self())
 }
 
 // clientIDs issues the IDs of one node.

@@ -52,8 +52,8 @@ type clientAction struct {
 	run func(s *Server, caller *Conn, args [][]byte) ClientReply
 	// reply writes the sum of the nodes' parts.
 	reply func(w *Writer, args [][]byte, sum ClientReply)
-	// confirmed means that the command fails if a reachable node does not answer.
-	confirmed bool
+	// pauses means that the command changes the pause, and fails if a reachable node does not answer.
+	pauses bool
 }
 
 // clientActionOf returns the action of a call of CLIENT with a valid number of arguments.
@@ -71,9 +71,9 @@ func clientActionOf(args [][]byte) (_ clientAction, ok bool) {
 	case sub == "unblock" && len(args) > 2:
 		return clientAction{run: unblockClient, reply: count}, true
 	case sub == "pause" && len(args) > 2:
-		return clientAction{run: pauseClients, reply: done, confirmed: true}, true
+		return clientAction{run: pauseClients, reply: done, pauses: true}, true
 	case sub == "unpause" && len(args) == 2:
-		return clientAction{run: unpauseClients, reply: done, confirmed: true}, true
+		return clientAction{run: unpauseClients, reply: done, pauses: true}, true
 	}
 	return clientAction{}, false
 }
@@ -86,8 +86,11 @@ func runClientAction(s *Server, c *Conn, args [][]byte, w *Writer) {
 		nodes := s.opts.Nodes
 		peers := nodes.AskClients(nodes.Reachable(), ClientRequest{Command: args})
 		results = append(results, slices.DeleteFunc(peers, func(r ClientResult) bool {
-			return r.Error != "" || errors.Is(r.Err, ErrOldNode) || r.Err != nil && !action.confirmed
+			return r.Error != "" || errors.Is(r.Err, ErrOldNode) || r.Err != nil && !action.pauses
 		})...)
+		if action.pauses {
+			s.sharePause()
+		}
 	}
 	action.write(w, args, results)
 }

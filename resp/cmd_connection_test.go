@@ -139,3 +139,14 @@ func TestLoading(t *testing.T) {
 		t.Errorf("INFO persistence: %s", got)
 	}
 }
+
+func TestExecStaysTheLastCommandOfItsClient(t *testing.T) {
+	_, address := cmdServe(t, scripted())
+	c := cmdDial(t, address)
+	for _, line := range []string{"MULTI", "GET k", "EXEC"} {
+		c.ask(line)
+	}
+	if list := cmdDial(t, address).ask("CLIENT LIST"); !strings.Contains(list, " cmd=exec ") {
+		t.Errorf("CLIENT LIST returns %s", list)
+	}
+}

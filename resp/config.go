@@ -119,7 +119,7 @@ func changeable(srv *Server) parameterList {
 		{"notify-keyspace-events", srv.opts.Relay.Events().String(), setEvents(srv.opts.Relay)},
 		{"protected-mode", yesNo(s.ProtectedMode.Load()), setYesNo(s.ProtectedMode.Store)},
 		{"redis-version", versionChoices[s.redisVersion.Load()], setRedisVersion},
-		{"requirepass", s.Password(), setPassword},
+		{"requirepass", srv.opts.Users.PasswordInForce(), setPassword},
 		{"script-time-limit", strconv.FormatInt(s.ScriptTime.Load(), 10),
 			setNumber(1, math.MaxInt32, s.ScriptTime.Store)},
 		{"slowlog-log-slower-than", strconv.FormatInt(s.SlowerThan.Load(), 10),

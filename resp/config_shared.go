@@ -56,10 +56,7 @@ func (s *Server) stampShared(pairs []string) SharedValues {
 	c := &s.changed
 	c.Lock()
 	defer c.Unlock()
-	current, values, at := parameters(s), SharedValues{}, s.Now().UnixMilli()
-	for _, v := range c.shared { // all of them, because some are two names for one value
-		at = max(at, v.At+1)
-	}
+	current, values, at := parameters(s), SharedValues{}, s.nextStamp()
 	for pair := range slices.Chunk(pairs, 2) {
 		if p, ok := current.find(strings.ToLower(pair[0])); ok && p.isShared() {
 			values[p.name] = SharedValue{p.value, at, s.Backend().Self(), c.configuredValue(p)}
@@ -67,6 +64,15 @@ func (s *Server) stampShared(pairs []string) SharedValues {
 	}
 	maps.Copy(c.shared, values)
 	return values
+}
+
+// nextStamp returns a time after those of all values, because some are two names for one. The lock is held.
+func (s *Server) nextStamp() int64 {
+	at := s.Now().UnixMilli()
+	for _, v := range s.changed.shared {
+		at = max(at, v.At+1)
+	}
+	return at
 }
 
 // SharedConfig returns the newest values that this node knows.
@@ -84,6 +90,10 @@ func (s *Server) LearnConfig(values SharedValues) {
 	oldestFirst := func(a, b string) int { return values[a].compare(values[b]) }
 	for _, name := range slices.SortedFunc(maps.Keys(values), oldestFirst) {
 		v := values[name]
+		if name == pauseName && v.compare(c.shared[name]) > 0 {
+			c.shared[name] = v
+			s.learnPause(v.Value)
+		}
 		p, known := parameters(s).find(name)
 		if !known || !p.isShared() || v.compare(c.shared[name]) <= 0 {
 			continue

@@ -109,7 +109,7 @@ func errOfResult(r *wire.Result) string {
 		if strings.HasPrefix(r.Err, "UNCERTAIN ") { // a command of several steps says which may have been applied
 			return r.Err
 		}
-		if r.Wanted == 0 { // the failure is not about the number of copies
+		if r.Reached >= r.Wanted { // the failure is not about the number of copies
 			return "UNCERTAIN the outcome of the write is not known; it may or may not be applied"
 		}
 		return fmt.Sprintf("UNCERTAIN write reached %d of %d replicas; it may or may not be applied",

@@ -45,13 +45,26 @@ func unpauseClients(s *Server, _ *Conn, _ [][]byte) ClientReply {
 func (g *pauseGate) begin(until time.Time, writesOnly bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	if old := g.current.Load(); old != nil {
+		writesOnly = writesOnly && old.writesOnly
+		if old.until.After(until) {
+			until = old.until
+		}
+	}
+	g.set(until, writesOnly)
+}
+
+// replace starts a pause in place of the current one.
+func (g *pauseGate) replace(until time.Time, writesOnly bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.set(until, writesOnly)
+}
+
+func (g *pauseGate) set(until time.Time, writesOnly bool) {
 	p := &pause{until: until, writesOnly: writesOnly, over: make(chan struct{})}
 	if old := g.current.Load(); old != nil {
 		defer old.release()
-		p.writesOnly = writesOnly && old.writesOnly
-		if old.until.After(until) {
-			p.until = old.until
-		}
 	}
 	p.timer = time.AfterFunc(time.Until(p.until), func() { g.end(p) })
 	g.current.Store(p)

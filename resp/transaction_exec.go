@@ -276,7 +276,7 @@ func (e *execution) exec(s *Server, c *Conn, from, to int) {
 
 // reply writes the reply of one command.
 func (e *execution) reply(s *Server, c *Conn, call *queuedCall, steps []plan.Step) {
-	c.calls.count(call.cmd)
+	call.cmd.stats.Calls.Add(1) // EXEC stays the last command of the client
 	w := &c.w
 	before := w.Errors()
 	if call.cachesAgain {

@@ -39,7 +39,9 @@ func (s *Server) enforcer(by *Conn) catalog.Enforcer {
 }
 
 // shareRequirePass completes CONFIG SET requirepass.
-func shareRequirePass(s *Server) error { return s.opts.Users.SharePassword(s.enforcer(nil)) }
+func shareRequirePass(s *Server) error {
+	return s.opts.Users.SharePassword(s.isOneRedis(), s.enforcer(nil))
+}
 
 // LearnUsers merges entries from another node. A client that logged in here after one of these changes was made, only
 // because this node did not know of it yet, must authenticate again.

@@ -78,15 +78,24 @@ func (u *Users) Delete(names []string, enforce Enforcer) (int, error) {
 	return len(removed), err
 }
 
-// SharePassword completes a change of requirepass: if the default user has an entry, the new password replaces its
-// passwords on all nodes.
-func (u *Users) SharePassword(enforce Enforcer) error {
+// SharePassword completes a change of requirepass: if the default user has an entry, or always is set, the new
+// password replaces its passwords on all nodes.
+func (u *Users) SharePassword(always bool, enforce Enforcer) error {
 	return u.changeEverywhere(enforce, func() (change, error) {
-		if u.Default() == nil {
+		if u.Default() == nil && !always {
 			return nil, nil
 		}
-		return change{acl.Default: withPassword(u.commands.Current, u.Default().User(), u.settings.Password())}, nil
+		return change{acl.Default: withPassword(u.commands.Current, u.current(acl.Default), u.settings.Password())}, nil
 	})
+}
+
+// PasswordInForce returns requirepass, or "" if a change of the default user has retired it. It takes no lock.
+func (u *Users) PasswordInForce() string {
+	password := u.settings.Password()
+	if account := u.Default(); account != nil && !account.User().Accepts([]byte(password)) {
+		return ""
+	}
+	return password
 }
 
 // Merge takes the newer ones of another node's encoded entries. The changes are in force even if saving them fails.

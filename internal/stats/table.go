@@ -68,7 +68,8 @@ var generalMetrics = []metric{
 	{"persistence", "rdb_changes_since_last_save", gauge,
 		"Writes that this node has stored since rdb_last_save_time, or since its start if that is later. A command, " +
 			"script or transaction counts once for each key that it changes, on each owner, and a flush once for " +
-			"each partition. Writes that a node catches up on count too; expiry does not.",
+			"each partition. Pipelined or concurrent writes to one key may count as one. Writes that a node catches " +
+			"up on count too; expiry does not.",
 		func(s *Status) any { return s.UnsavedWrites }},
 	{"persistence", "aof_current_size", size, "Size of the data files.", func(s *Status) any { return s.DiskBytes }},
 	{"persistence", "aof_base_size", size, "Size of the data files without the write-ahead log.",

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -158,5 +159,57 @@ func TestConfigSetStaysOnOneMergingNode(t *testing.T) {
 		n1.line().want("CONFIG SET slowlog-max-len 3", "+OK")
 		time.Sleep(3 * time.Second)
 		n2.wantSetting("slowlog-max-len", "128")
+	})
+}
+
+func TestAPauseReachesStandaloneNodesThatWereAway(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		nodes := w.threeStandalone()
+		c, away := nodes[0].client(), nodes[2]
+		wantPaused := func(want bool) {
+			t.Helper()
+			time.Sleep(3 * time.Second)
+			other := away.client()
+			err := other.WithTimeout(2*time.Second).Set(background, "k", "v", 0).Err()
+			if paused := os.IsTimeout(err); paused != want || !paused && err != nil {
+				t.Fatalf("SET returns %v; want a pause: %t", err, want)
+			}
+		}
+		want(t, c, "OK", "CLIENT", "PAUSE", 600_000, "WRITE")
+		before := away.client().ClientID(background).Val()
+		away.kill()
+		away.up()
+		wantPaused(true)
+		if id := away.client().ClientID(background).Val(); id>>16 < before>>16+100 {
+			t.Errorf("the IDs %d and %d, from before and after a restart, are close", before, id)
+		}
+
+		w.cutOff(away, nodes[:2]...)
+		time.Sleep(2 * time.Second)
+		want(t, c, "OK", "CLIENT", "UNPAUSE")
+		w.net.HealAll()
+		wantPaused(false)
+	})
+}
+
+func TestRequirepassReachesAllStandaloneNodes(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		nodes := w.threeStandalone()
+		c := nodes[0].client().Conn()
+		defer c.Close()
+		if err := c.ConfigSet(background, "requirepass", "first").Err(); err != nil {
+			t.Fatal(err)
+		}
+		wantError(t, nodes[1].client(), "NOAUTH", "GET", "k")
+		wantShown := func(password string) {
+			t.Helper()
+			got, err := c.ConfigGet(background, "requirepass").Result()
+			if err != nil || got["requirepass"] != password {
+				t.Errorf("CONFIG GET returns %v, %v; want %q", got, err, password)
+			}
+		}
+		wantShown("first")
+		c.ACLSetUser(background, "default", ">second", "<first")
+		wantShown("")
 	})
 }

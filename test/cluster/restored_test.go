@@ -101,6 +101,7 @@ func TestARecoveredOneNodeCopyYieldsToTheClusterThatHasOutgrownIt(t *testing.T) 
 		}
 		w.net.HealAll()
 		time.Sleep(10 * time.Second)
+		c = n1.client(database(1)) // the node has closed its clients' connections
 		wantError(t, c, "CLUSTERDOWN this node was restored from a copy and has continued alone", "GET", "k")
 		for _, m := range []*machine{n2, n3} {
 			want(t, m.client(database(1)), "new", "GET", "k")

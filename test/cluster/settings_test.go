@@ -209,7 +209,7 @@ func TestRingConfigIsProtectedLikeConfig(t *testing.T) {
 			limited := n1.client(func(o *redis.Options) { o.Username, o.Password = name, "pw" })
 			wantError(t, limited, "NOPERM", "RING", "CONFIG", "SET", "w", 1)
 		}
-		wantError(t, c, "ERR RING CONFIG does not set requirepass", "RING", "CONFIG", "SET", "RequirePass", "x")
+		wantError(t, c, "ERR RING does not set requirepass", "RING", "CONFIG", "SET", "RequirePass", "x")
 		wantError(t, c, "ERR RING CONFIG takes", "RING", "CONFIG", "RESETSTAT")
 		wantError(t, c, "ERR RING CONFIG takes", "RING", "CONFIG", "nonsense")
 		wantError(t, c, "ERR syntax error", "RING", "CONFIG", "SET", "w", 1, "r")
