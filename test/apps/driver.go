@@ -47,7 +47,7 @@ func callOf(reported drivers.Call) call {
 func (d *driver) config() drivers.Config {
 	config := drivers.Config{
 		Producers: clientsPerNode, Workers: clientsPerNode, PauseMs: d.pause().Milliseconds(),
-		Plan: []drivers.Job{{ID: 1}}, Repeat: true, DiscardResults: true, Sentinel: d.Sentinel,
+		Plan: []drivers.Job{{ID: 1}}, Repeat: true, DiscardResults: true, Sentinel: d.sentinel(),
 	}
 	for _, n := range d.Nodes {
 		config.URLs = append(config.URLs, drivers.URL(n.Addr, d.Database))

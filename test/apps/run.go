@@ -47,7 +47,7 @@ type Config struct {
 	// Plain runs the applications as on a single Redis: all in Database, without hash tags or cluster commands.
 	Plain    bool
 	Database int
-	// Sentinel makes the libraries ask for the master. Nodes then serves only to read the results, in database 0.
+	// Sentinel makes the libraries ask for the master. Nodes then serves only to read the results.
 	Sentinel *drivers.Sentinel
 }
 

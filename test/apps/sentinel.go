@@ -25,6 +25,16 @@ const (
 // master, it tries that one eight times before it asks another. Each try takes 0.4 s after a kill, and 5 s in a pause.
 const DefaultGoRedis = "go-redis, defaults"
 
+// sentinel returns Config.Sentinel with the database, or nil.
+func (e *env) sentinel() *drivers.Sentinel {
+	if e.Sentinel == nil {
+		return nil
+	}
+	s := *e.Sentinel
+	s.Database = e.Database
+	return &s
+}
+
 // sharedCounter has one client of each library. They increment the same key, and follow a new master at different
 // moments, so the key has writers on both sides of a network partition.
 type sharedCounter struct {
@@ -37,7 +47,7 @@ func (a *sharedCounter) start(ctx context.Context) error {
 	if a.Sentinel == nil {
 		return errors.New("it needs Sentinel ports")
 	}
-	config := drivers.Config{Sentinel: a.Sentinel, Counter: sharedKey, PauseMs: incrPause.Milliseconds()}
+	config := drivers.Config{Sentinel: a.sentinel(), Counter: sharedKey, PauseMs: incrPause.Milliseconds()}
 	for _, library := range []*drivers.Library{drivers.IORedis, drivers.RedisPy, drivers.RedisRb} {
 		d := &driver{env: a.env, library: library}
 		if err := d.startWith(ctx, config); err != nil {
@@ -53,7 +63,7 @@ func (a *sharedCounter) start(ctx context.Context) error {
 }
 
 func (a *sharedCounter) startGoRedis(ctx context.Context, name string, options *redis.FailoverOptions) {
-	options.MasterName = a.Sentinel.Name
+	options.MasterName, options.DB = a.Sentinel.Name, a.Database
 	for _, n := range a.Sentinel.Nodes {
 		options.SentinelAddrs = append(options.SentinelAddrs, n.Host+":"+strconv.Itoa(n.Port))
 	}

@@ -31,14 +31,14 @@ const (
 	sentinelRestart, sentinelMove   = "rolling restart", "planned move"
 )
 
-// sentinelFault is a fault of chaos sentinel. It lasts long enough for every library to go on without the node.
-type sentinelFault struct {
+// nodeFault is a fault of one node. Its length lets every library of chaos sentinel go on without the node.
+type nodeFault struct {
 	name   string
 	length time.Duration
 	aim    func(f *fleet, node int) appFault
 }
 
-var sentinelFaults = []sentinelFault{
+var nodeFaults = []nodeFault{
 	{sentinelKill, 5 * time.Second, func(f *fleet, node int) appFault { return f.killOf(node) }},
 	{"pause", pauseLength, (*fleet).pauseOf},
 	// The clients still reach the node, so only the node itself can make them leave.
@@ -72,6 +72,9 @@ func sentinelUnderFaults(ctx context.Context, h *house) (err error) {
 		Plain:    true,
 		Sentinel: &drivers.Sentinel{Name: masterName, TimeoutMs: sentinelTimeout.Milliseconds()}}
 	config.Nodes[0].Name = "Sentinel"
+	if h.merging { // BullMQ's scripts need a database of one slot
+		config.Database = 1
+	}
 	for i := range r.nodes {
 		port := h.port + i + sentinelsAt
 		client := redis.NewSentinelClient(&redis.Options{Addr: launch.Address(port), DialerRetries: 1})
@@ -102,7 +105,7 @@ func sentinelUnderFaults(ctx context.Context, h *house) (err error) {
 // Libraries that do not listen for a new master stay at such a node. A rolling restart follows.
 func (r *sentinelRun) injectFaults(ctx context.Context) error {
 	master := 0
-	for _, kind := range sentinelFaults {
+	for _, kind := range nodeFaults {
 		if !strings.Contains(kind.name, r.only) {
 			continue
 		}

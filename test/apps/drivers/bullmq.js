@@ -25,7 +25,8 @@ function complain(node, error) {
 // resending the command after a reconnect. describe gives the purpose and the job of a script from its arguments.
 function connect(node, describe) {
   const server = !sentinel ? urls[node] : {
-    name: sentinel.name, sentinels: sentinel.nodes, failoverDetector: true, sentinelCommandTimeout: sentinel.timeoutMs,
+    name: sentinel.name, sentinels: sentinel.nodes, db: sentinel.database,
+    failoverDetector: true, sentinelCommandTimeout: sentinel.timeoutMs,
   };
   const redis = new Redis(server, { maxRetriesPerRequest: null }).on('error', e => complain(node, e));
   const send = redis.sendCommand, written = new WeakMap();

@@ -7,7 +7,8 @@ const { sentinel, counter, pauseMs } = JSON.parse(fs.readFileSync(process.env.CO
 const record = call => fs.writeSync(3, JSON.stringify({ ...call, to: Date.now() }) + '\n');
 
 const redis = new Redis({
-  name: sentinel.name, sentinels: sentinel.nodes, failoverDetector: true, sentinelCommandTimeout: sentinel.timeoutMs,
+  name: sentinel.name, sentinels: sentinel.nodes, db: sentinel.database,
+  failoverDetector: true, sentinelCommandTimeout: sentinel.timeoutMs,
 }).on('error', e => console.error(new Date(), e.message));
 
 let going = true;

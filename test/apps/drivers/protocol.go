@@ -36,7 +36,7 @@ type Config struct {
 	// Flows makes BullMQ run a flow and a job scheduler after the plan. The driver exits if the result is wrong.
 	Flows bool `json:"flows"`
 
-	// Sentinel replaces the host and port of the URLs, for all libraries but RQ.
+	// Sentinel replaces the URLs, for all libraries but RQ.
 	Sentinel *Sentinel `json:"sentinel,omitempty"`
 	// Counter is the key that the driver of a client library increments.
 	Counter string `json:"counter,omitempty"`
@@ -44,8 +44,9 @@ type Config struct {
 
 // Sentinel says how to find the master.
 type Sentinel struct {
-	Name  string    `json:"name"`
-	Nodes []Address `json:"nodes"`
+	Name     string    `json:"name"`
+	Nodes    []Address `json:"nodes"`
+	Database int       `json:"database"`
 	// TimeoutMs is for the libraries that by default wait for a paused server forever. It is redis-py's socket_timeout
 	// and ioredis's sentinelCommandTimeout. ioredis also gets its failoverDetector.
 	TimeoutMs int64 `json:"timeoutMs"`

@@ -22,7 +22,8 @@ def record(**call):
 
 
 nodes = [(node["host"], node["port"]) for node in sentinel["nodes"]]
-master = redis.Sentinel(nodes, socket_timeout=sentinel["timeoutMs"] / 1000).master_for(sentinel["name"])
+sentinels = redis.Sentinel(nodes, socket_timeout=sentinel["timeoutMs"] / 1000)
+master = sentinels.master_for(sentinel["name"], db=sentinel["database"])
 while not select.select([sys.stdin], [], [], config["pauseMs"] / 1000)[0]:
     call = {"op": "incr", "from": now()}
     try:

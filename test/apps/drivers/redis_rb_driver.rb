@@ -14,12 +14,13 @@ def record(**call)
   RECORDS.syswrite("#{JSON.generate({ **call, to: now })}\n")
 end
 
-redis = Redis.new(url: "redis://#{CONFIG[:sentinel][:name]}", sentinels: CONFIG[:sentinel][:nodes], role: :master)
+sentinel = CONFIG[:sentinel]
+redis = Redis.new(url: "redis://#{sentinel[:name]}/#{sentinel[:database]}", sentinels: sentinel[:nodes], role: :master)
 until $stdin.wait_readable(CONFIG[:pauseMs] / 1000.0)
   call = { op: 'incr', from: now }
   begin
     record(**call, number: redis.incr(CONFIG[:counter]).to_s)
-  rescue Redis::BaseError => e
+  rescue Redis::BaseError, SystemCallError => e # redis-rb 4 does not wrap a reset while it connects
     record(**call, error: e.message[0, 160], broken: !e.is_a?(Redis::CommandError))
   end
 end

@@ -6,7 +6,8 @@ require 'sidekiq'
 CONFIG = JSON.parse(File.read(ENV['CONFIG']))
 PRODUCERS = CONFIG['producers'] * CONFIG['urls'].size
 SERVER = if (sentinel = CONFIG['sentinel'])
-           { url: "redis://#{sentinel['name']}", sentinels: sentinel['nodes'].map { _1.transform_keys(&:to_sym) } }
+           { url: "redis://#{sentinel['name']}/#{sentinel['database']}",
+             sentinels: sentinel['nodes'].map { _1.transform_keys(&:to_sym) } }
          else
            { url: CONFIG['urls'].first }
          end
