@@ -62,5 +62,5 @@ func (m *Collector) changesKnownUntil(now int64, p ring.Partition, deadline, exp
 	if len(m.ring.Members) > len(times) {
 		return times[0]
 	}
-	return times[min(max(m.syncer.cfg.W, 1), len(times))-1]
+	return times[m.syncer.cfg.W.Of(len(times))-1]
 }

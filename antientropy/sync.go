@@ -33,14 +33,14 @@ type Config struct {
 	// Every is the interval between syncs with each other owner of each partition. It grows while syncs bring nothing:
 	// see maxIdleShift.
 	Every       int64
-	Retry       int64 // delay before an unanswered request is repeated
-	W           int   // write quorum; a replica is in sync after syncing from N-W+1 in-sync others
-	R           int   // read quorum
-	Deadline    int64 // of a write: see tooEarly
-	MaxEntries  int   // log entries per answer; a learner may get more: see Inflow
-	MaxBytes    int   // approximate bytes of rows per answer; a single row may exceed it
-	LargeRow    int   // a row of this many bytes is not resent in follow-up answers: see taken
-	MaxInFlight int   // concurrent sync requests
+	Retry       int64       // delay before an unanswered request is repeated
+	W           ring.Quorum // write quorum; a replica is in sync after syncing from N-W+1 in-sync others
+	R           ring.Quorum // read quorum
+	Deadline    int64       // of a write: see tooEarly
+	MaxEntries  int         // log entries per answer; a learner may get more: see Inflow
+	MaxBytes    int         // approximate bytes of rows per answer; a single row may exceed it
+	LargeRow    int         // a row of this many bytes is not resent in follow-up answers: see taken
+	MaxInFlight int         // concurrent sync requests
 	Travel      wire.Travel
 	HeavyFrom   causal.HeavyFrom
 }
@@ -250,8 +250,8 @@ func (m *Syncer) updateInSync(p ring.Partition) {
 // the owner being asked receives its own copy later. With W <= 2 all other owners are asked, and they include the
 // coordinator.
 func (m *Syncer) tooEarly(e *peerSync) bool {
-	return m.cfg.W > 2 && !m.inSync[e.partition] && m.learnerState(e.partition) == causal.NoLearner &&
-		e.sentAt < m.booted+m.cfg.Deadline
+	return !m.inSync[e.partition] && m.learnerState(e.partition) == causal.NoLearner &&
+		e.sentAt < m.booted+m.cfg.Deadline && m.cfg.W.Of(len(m.ring.OwnersOf(e.partition))) > 2
 }
 
 func (m *Syncer) inFullSync(p ring.Partition) bool {

@@ -26,6 +26,6 @@ func (m *Syncer) CatchUpSince(now int64, p ring.Partition, since int64) CatchUp 
 			c.Done = c.Done && m.peers.of(p, o) != nil && !m.peers.Serves(p, o)
 		}
 	}
-	c.Quorum = m.InSync(p) && synced > len(owners)-min(m.cfg.W, len(owners))
+	c.Quorum = m.InSync(p) && synced > len(owners)-m.cfg.W.Of(len(owners))
 	return c
 }

@@ -81,7 +81,9 @@ func (m *Syncer) onRetired(now int64, from ring.NodeID, msg *wire.Message) {
 		if !f.Has(p) || m.ring.Position(p, m.cfg.Self) < 0 || m.ring.Position(p, from) >= 0 {
 			continue
 		}
-		if !slices.ContainsFunc(m.syncs[i], func(e peerSync) bool { return e.peer == from }) {
+		if at := slices.IndexFunc(m.syncs[i], func(e peerSync) bool { return e.peer == from }); at >= 0 {
+			m.hurry(now, &m.syncs[i][at]) // the peer waits for the durable clock in the next request
+		} else {
 			m.syncs[i] = append(m.syncs[i], peerSync{partition: p, peer: from, due: now, retired: true})
 		}
 	}
@@ -114,7 +116,7 @@ func (m *Syncer) checkReady(p ring.Partition) {
 	if prior == m.cfg.Self {
 		positions-- // the position is new
 	}
-	if handed || m.coversQuorums(p, positions, min(m.cfg.W, m.cfg.R), prior) || m.allDrained(p) {
+	if handed || m.coversQuorums(p, positions, m.cfg.W.Lower(m.cfg.R), prior) || m.allDrained(p) {
 		m.ready = append(m.ready, p)
 	}
 }
@@ -142,7 +144,7 @@ func (m *Syncer) promote(now int64) {
 // coversQuorums reports whether the in-sync peers that this replica has synced from intersect every quorum of size w.
 // That must hold among the n positions, and also among those plus the given-up positions whose holders still have data.
 // prior held one of the n.
-func (m *Syncer) coversQuorums(p ring.Partition, n, w int, prior ring.NodeID) bool {
+func (m *Syncer) coversQuorums(p ring.Partition, n int, w ring.Quorum, prior ring.NodeID) bool {
 	all, inSync, inSyncAll := n, 0, 0
 	for i := range m.syncs[p] {
 		e := &m.syncs[p][i]
@@ -161,7 +163,7 @@ func (m *Syncer) coversQuorums(p ring.Partition, n, w int, prior ring.NodeID) bo
 			inSyncAll++
 		}
 	}
-	return inSync >= n-min(w, n)+1 && inSyncAll >= all-min(w, all)+1
+	return inSync >= n-w.Of(n)+1 && inSyncAll >= all-w.Of(all)+1
 }
 
 // allDrained reports whether every current holder of a position, and every predecessor of one, has been drained or
@@ -214,7 +216,7 @@ func (m *Syncer) NearlyCaughtUp(p ring.Partition, from ring.NodeID) bool {
 			surviving++
 		}
 	}
-	return handing || current >= min(n-min(m.cfg.W, m.cfg.R, n)+1, surviving)
+	return handing || current >= min(n-m.cfg.W.Lower(m.cfg.R).Of(n)+1, surviving)
 }
 
 // Awaited returns a current or former owner that a learner still has to sync from, or 0. It prefers an unreachable one.

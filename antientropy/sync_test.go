@@ -123,7 +123,8 @@ func newOwners(t *testing.T, n, w int, trusted bool, change func(*Config)) *owne
 	for i, id := range x.ids {
 		s := &memory{rows: map[string]causal.Row{}, corrupt: map[string]bool{}}
 		s.replica.ActorID = causal.Actor(10 + i)
-		cfg := Config{Self: id, Every: 1000, Retry: 100, W: w, MaxEntries: 100, MaxBytes: 1 << 20, MaxInFlight: 10}
+		cfg := Config{Self: id, Every: 1000, Retry: 100, W: ring.Quorum(w),
+			MaxEntries: 100, MaxBytes: 1 << 20, MaxInFlight: 10}
 		if change != nil {
 			change(&cfg)
 		}

@@ -16,5 +16,5 @@ func (e *Evaluator) lane(p ring.Partition) types.Lane {
 	if position == 0 && (e.soleFirst == nil || e.soleFirst(p)) {
 		return 0
 	}
-	return types.SpareLane(e.ring.Epoch*uint64(e.ring.N) + uint64(position))
+	return types.SpareLane(e.ring.Epoch*uint64(e.ring.MostOwners()) + uint64(position))
 }

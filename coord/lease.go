@@ -107,7 +107,7 @@ func (ls *Leases) synced(p ring.Partition, l *lease) bool {
 // grantsNeeded is how many grants a lease needs with n owners: enough that every quorum without this node includes a
 // grantor, and that a node which takes over a position has heard from one.
 func (ls *Leases) grantsNeeded(n int) int {
-	r, w := max(1, min(ls.cfg.R, n)), max(1, min(ls.cfg.W, n))
+	r, w := ls.cfg.R.Of(n), ls.cfg.W.Of(n)
 	return max(n-r, n-w, min(r, w)-1)
 }
 

@@ -28,11 +28,11 @@ type ListStore interface {
 // ListConfig is a Lister's settings. Times are in ms.
 type ListConfig struct {
 	Self     ring.NodeID
-	R        int   // owners that must answer; unlike for reads, there is no sloppy quorum
-	Timeout  int64 // until a page fails
-	Hedge    int64 // one more owner is asked after this long
-	MaxRows  int   // rows examined for one page
-	MaxBytes int   // bytes examined for one page, roughly
+	R        ring.Quorum // owners that must answer; unlike for reads, there is no sloppy quorum
+	Timeout  int64       // until a page fails
+	Hedge    int64       // one more owner is asked after this long
+	MaxRows  int         // rows examined for one page
+	MaxBytes int         // bytes examined for one page, roughly
 	// RandomKey serves Lister.Random. It returns a live key of a database, or nil if it finds none soon. from is a
 	// random cursor. If RandomKey is nil, the answer is an ordinary page.
 	RandomKey func(p ring.Partition, from ring.Cursor, db int, now int64) []byte
@@ -114,7 +114,7 @@ func (m *Lister) Install(r *ring.Map) {
 }
 
 // SetReadQuorum changes R for the pages that begin from now on.
-func (m *Lister) SetReadQuorum(r int) { m.cfg.R = r }
+func (m *Lister) SetReadQuorum(r ring.Quorum) { m.cfg.R = r }
 
 // Drift sets how many ms the wall clock is ahead of the now that the Lister is given.
 func (m *Lister) Drift(ms int64) { m.drift = ms }

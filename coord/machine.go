@@ -51,7 +51,7 @@ type Store interface {
 type Config struct {
 	runner.Config
 	Self       ring.NodeID
-	R, W       int   // each is capped at the number of owners
+	R, W       ring.Quorum
 	Strict     bool  // no sloppy quorums: refuse reads without R owners and writes without W owners
 	NoElection bool  // act like a release without the Election; the simulator uses it to get two coordinators
 	Timeout    int64 // from an operation's arrival to its deadline; Travel adds time for large values
@@ -192,7 +192,7 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 // An operation in progress finishes its current round with the quorum that the round began with, and its next round
 // uses the new one. Read leases rest on the old quorums, so the machine gives them up and asks for new ones, and it
 // forgets which rows R owners were known to hold. Leases that it has granted to others still bind it.
-func (m *Machine) SetQuorums(r, w int) {
+func (m *Machine) SetQuorums(r, w ring.Quorum) {
 	m.cfg.R, m.cfg.W = r, w
 	m.Leases.rows.generation++
 	if m.ring != nil {
@@ -250,4 +250,4 @@ func (m *Machine) Ended() uint64 { return m.hedger.operations }
 func (m *Machine) P99() int64 { return m.hedger.p99() }
 
 // quorum caps a setting at the number of owners. A partition has at least one owner.
-func quorum(setting int, owners []ring.NodeID) int { return max(1, min(setting, len(owners))) }
+func quorum(setting ring.Quorum, owners []ring.NodeID) int { return setting.Of(len(owners)) }

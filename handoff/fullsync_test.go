@@ -38,7 +38,7 @@ func newSyncWorld(t *testing.T, n int, change func(*FullSyncConfig)) *syncWorld 
 	for i, id := range x.ids {
 		s := newLogStore(causal.Actor(100 * (i + 1)))
 		p := antientropy.New(antientropy.Config{
-			Self: id, Every: 1000, Retry: 100, W: n/2 + 1, MaxEntries: 100, MaxBytes: 1 << 20, MaxInFlight: 10,
+			Self: id, Every: 1000, Retry: 100, W: ring.Majority, MaxEntries: 100, MaxBytes: 1 << 20, MaxInFlight: 10,
 		}, s)
 		cfg := FullSyncConfig{
 			Self: id, Retry: 100, Repeat: 1000, MaxSyncs: 2, MaxRows: 2, MaxBytes: 1 << 20, TickRows: 100,

@@ -431,7 +431,9 @@ var docs = map[string]types.Help{
 		}},
 	"ring|replace": {Summary: "Replaces a node with a staged node, which takes over its replicas", Since: "0.1.0",
 		Group:      groupCluster,
-		Complexity: "O(N) where N is the number of partitions", Args: []types.Argument{text("old"), text("new")}},
+		Complexity: "O(N) where N is the number of partitions", Args: []types.Argument{
+			text("old"), text("new"), switchedOff,
+		}},
 	"ring|zone": {Summary: "Sets the failure domain of a node", Since: "0.1.0", Group: groupCluster,
 		Complexity: "O(N) where N is the number of partitions", Args: []types.Argument{text("node"), text("zone")}},
 	"ring|plan": {Summary: "Shows what a command would move, without running it", Since: "0.1.0", Group: groupCluster,
@@ -445,7 +447,9 @@ var docs = map[string]types.Help{
 	"ring|forget": {Summary: "Removes a permanently failed node; the other nodes take over its replicas",
 		Since:      "0.1.0",
 		Group:      groupCluster,
-		Complexity: "O(N) where N is the number of partitions", Args: []types.Argument{text("node")}},
+		Complexity: "O(N) where N is the number of partitions", Args: []types.Argument{text("node"), switchedOff}},
+	"ring|replicas": {Summary: "Changes the number of replicas of each key", Since: "0.4.0", Group: groupCluster,
+		Complexity: "O(N) where N is the number of partitions", Args: []types.Argument{{Name: "n", Kind: "integer"}}},
 	"ring|weight": {Summary: "Sets a node's share of the data relative to the others", Since: "0.1.0",
 		Group:      groupCluster,
 		Complexity: "O(N) where N is the number of partitions", Args: []types.Argument{
@@ -467,3 +471,5 @@ var docs = map[string]types.Help{
 			{Name: "slot", Kind: "integer"},
 		}},
 }
+
+var switchedOff = types.Argument{Name: "switched-off", Kind: "pure-token", Token: "SWITCHED-OFF", Flags: optional}

@@ -32,9 +32,12 @@ func goldenMaps() map[string]*Map {
 	preferring := still.AtLevel(Level4)
 	preferring.Owners = [][]NodeID{{5, 3}, {5, 3}}
 	preferring.setPreference("b")
+	shrinking := still.AtLevel(Level4)
+	shrinking.N, shrinking.Next = 1, [][]NodeID{{3}, {5}}
+	shrinking.setSection(resizedTag, "\x03")
 	return map[string]*Map{
 		"at rest": still, "with what a later version says": &later, "moving": &moving, "with strong databases": strong,
-		"with a preferred member": preferring,
+		"with a preferred member": preferring, "with a lowered N": shrinking,
 	}
 }
 

@@ -25,11 +25,11 @@ type Map struct {
 	OriginID   ClusterID
 	Site       uint8  // the cluster's number among linked clusters; currently 0
 	Epoch      uint64 // 1 at bootstrap; the map of epoch e+1 is decided by the members of epoch e
-	N          int    // replicas per partition, fixed at bootstrap, 1..MaxN
+	N          int    // replicas that each partition is to have, 1..MaxN; see replicas.go
 	Q          int    // partitions, fixed at bootstrap, a power of two, 1..Slots
 	ContextKey [32]byte
 	Members    []Member   // sorted by ID
-	Owners     [][]NodeID // per partition, 1 to N distinct nodes; the first is the preferred coordinator
+	Owners     [][]NodeID // per partition, 1 to MostOwners distinct nodes; the first is the preferred coordinator
 	Next       [][]NodeID // per partition, the target owners; nil if they equal Owners. See move.go
 	// Prior holds, per partition and replica position, the owner's predecessor, or 0 if that is no longer known. It is
 	// nil if no position ever changed hands.
@@ -43,6 +43,18 @@ type Map struct {
 type Section struct {
 	Tag  uint16
 	Body string
+}
+
+// setSection replaces a section of a successor, or removes it if the body is empty.
+func (m *Map) setSection(tag uint16, body string) {
+	hasTag := func(s Section) bool { return s.Tag == tag }
+	if slices.ContainsFunc(m.Sections, hasTag) {
+		m.Sections = slices.DeleteFunc(slices.Clone(m.Sections), hasTag)
+	}
+	if body != "" {
+		m.Sections = append(slices.Clone(m.Sections), Section{Tag: tag, Body: body})
+		slices.SortFunc(m.Sections, func(a, b Section) int { return cmp.Compare(a.Tag, b.Tag) })
+	}
 }
 
 // NewMap returns the first map of a cluster, with epoch 1. contextKey authenticates the causal contexts that clients

@@ -238,13 +238,14 @@ func (m *Map) validateHead() error {
 	return nil
 }
 
-// validateOwners checks that every partition has 1 to N distinct owners, and that all listed nodes are members.
+// validateOwners checks that every partition has 1 to MostOwners distinct owners, and lists only members.
 func (m *Map) validateOwners() error {
 	if len(m.Owners) != m.Q {
 		return fmt.Errorf("ring: owners of %d partitions instead of %d", len(m.Owners), m.Q)
 	}
+	most := m.MostOwners()
 	for p, list := range m.Owners {
-		if len(list) == 0 || len(list) > m.N {
+		if len(list) == 0 || len(list) > most {
 			return fmt.Errorf("ring: partition %d has %d owners", p, len(list))
 		}
 		if prior := of(m.Prior, p); prior != nil && len(prior) != len(list) {
@@ -280,6 +281,9 @@ func (m *Map) validateSections() error {
 			return err
 		}
 		if err := m.validatePreference(s); err != nil {
+			return err
+		}
+		if err := m.validateResized(s); err != nil {
 			return err
 		}
 		size += 6 + len(s.Body)

@@ -1,7 +1,6 @@
 package ring
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -77,15 +76,7 @@ func (m *Map) WithoutPreferred() *Map {
 func isPreference(s Section) bool { return s.Tag == preferredTag }
 
 // setPreference records the preferred member's name, or that there is none if the name is empty.
-func (m *Map) setPreference(name string) {
-	if slices.ContainsFunc(m.Sections, isPreference) {
-		m.Sections = slices.DeleteFunc(slices.Clone(m.Sections), isPreference)
-	}
-	if name != "" {
-		m.Sections = append(slices.Clone(m.Sections), Section{Tag: preferredTag, Body: name})
-		slices.SortFunc(m.Sections, func(a, b Section) int { return cmp.Compare(a.Tag, b.Tag) })
-	}
-}
+func (m *Map) setPreference(name string) { m.setSection(preferredTag, name) }
 
 // chooseFirsts orders all lists anew. The first owners are even once the moves in progress have ended. They do not
 // depend on the previous order, so a cluster whose members have not changed returns to the order of its first map.

@@ -50,6 +50,18 @@ func (m *Map) WithReplacement(old NodeID, add Member) (*Map, error) {
 	return next.tidy(), nil
 }
 
+// PlanReplacement is WithReplacement for a member that was declared lost. The plan had taken its partitions away, so it
+// is made again.
+func (m *Map) PlanReplacement(old NodeID, add Member, away func(NodeID) bool) (*Map, error) {
+	next, err := m.WithReplacement(old, add)
+	if err != nil {
+		return nil, err
+	}
+	planned := next.Planned(away)
+	planned.Epoch = next.Epoch
+	return planned, nil
+}
+
 // replaced substitutes by for old in all lists. It copies the lists that it changes, because maps share them.
 func replaced(lists [][]NodeID, old, by NodeID) {
 	for p, list := range lists {

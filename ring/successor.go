@@ -18,7 +18,7 @@ func (m *Map) checkNext(next *Map) error {
 		return fmt.Errorf("%w: %w", ErrBadSuccessor, err)
 	}
 	if next.Cluster != m.Cluster || next.OriginID != m.OriginID || next.Site != m.Site ||
-		next.ContextKey != m.ContextKey || next.N != m.N || next.Q != m.Q {
+		next.ContextKey != m.ContextKey || !m.mayResizeTo(next) || next.Q != m.Q {
 		return fmt.Errorf("%w: different cluster ID, key, N or Q", ErrBadSuccessor)
 	}
 	if next.Epoch != m.Epoch+1 {

@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 
 	"shoal/internal/webconsole"
+
+	"shoal/ring"
 )
 
 // playground lets the console inject faults into a devCluster. Its actions hold the cluster's lock.
@@ -16,7 +18,7 @@ type playground struct {
 	usual   atomic.Pointer[quorums] // what Split has lowered; nil if it has not
 }
 
-type quorums struct{ r, w int }
+type quorums struct{ r, w ring.Quorum }
 
 // lowestQuorums let a single node answer reads and writes.
 var lowestQuorums = quorums{1, 1}
@@ -106,7 +108,7 @@ func (p *playground) Split(ctx context.Context) error {
 		}
 	}
 	if st := c.nodes[left[0]].running.Load().Status(); len(left) < max(st.R, st.W) {
-		p.usual.CompareAndSwap(nil, &quorums{st.R, st.W})
+		p.usual.CompareAndSwap(nil, &quorums{ring.Quorum(st.R), ring.Quorum(st.W)})
 		if err := p.setQuorums(lowestQuorums); err != nil {
 			return err
 		}

@@ -17,42 +17,63 @@ import (
 // ringCommand runs RING on any member. It takes the same arguments as RING does in redis-cli.
 func ringCommand() *cobra.Command {
 	commands := []string{
-		"status", "plan", "commit", "cancel", "leave", "replace", "forget", "weight", "zone", "prefer", "force",
+		"status", "plan", "commit", "cancel", "leave", "replace", "forget", "weight", "zone", "prefer", "replicas",
+		"force",
 	}
 	c := checked(&cobra.Command{
 		Use: "ring status | plan ... | commit | cancel | leave NODE | replace OLD NEW | forget NODE | weight NODE " +
-			"W | zone NODE Z | prefer NODE | force LOST ...",
+			"W | zone NODE Z | prefer NODE | replicas N | force LOST ...",
 		Short: "Show or change the nodes and the partitions that they own",
 		Long: "Show or change the nodes and the partitions that they own. Nodes join by themselves: see shoal " +
 			"serve --join. `plan` before " +
 			"another command shows what that would do.",
 		Example: "  shoal ring status --json\n  shoal ring status --wait --nodes 3 --timeout 2m\n" +
 			"  shoal ring plan leave n2\n  shoal ring leave n2 --wait\n  shoal ring replace n2 n5\n" +
-			"  shoal ring prefer n1\n  shoal ring prefer --none",
+			"  shoal ring forget n3 --switched-off\n  shoal ring replicas 5 --wait\n  shoal ring prefer n1\n" +
+			"  shoal ring prefer --none",
 		ValidArgs: commands,
 	}, 1, math.MaxInt, "ring needs a command: "+strings.Join(commands, ", "))
-	var r ringRun
-	f := c.Flags()
-	f.BoolVar(&r.wait, "wait", false, "show progress until the ring has settled")
-	r.ask = addClientFlags(c)
-	f.BoolVar(&r.json, "json", false, "print the status as JSON; with --wait, once the ring has settled")
+	r, f := newRingRun(c), c.Flags()
 	f.BoolVar(&r.none, "none", false, "with prefer: prefer no node, and spread the first owners evenly again "+
 		"(command line only)")
-	f.IntVar(&r.nodes, "nodes", 0, "with --wait: also wait until the ring has at least this `number` of nodes "+
-		"(command line only)")
-	f.DurationVar(&r.timeout, "timeout", 0, "with --wait: exit with status 1 after this `time`, for example 2m "+
-		"(default: never; command line only)")
+	f.BoolVar(&r.switchedOff, "switched-off", false, "with forget, replace and force: you have checked that the old "+
+		"machine is off for good, although its address is only silent (command line only)")
 	c.RunE = r.run
 	return c
 }
 
+// statusCommand is short for shoal ring status.
+func statusCommand() *cobra.Command {
+	c := checked(&cobra.Command{
+		Use: "status", Short: "Show the state of the cluster, as shoal ring status does",
+		Example: "  shoal status\n  shoal status --json\n  shoal status --wait --nodes 3",
+	}, 0, 0, "")
+	r := newRingRun(c)
+	c.RunE = func(c *cobra.Command, _ []string) error { return r.run(c, []string{"status"}) }
+	return c
+}
+
+// newRingRun gives a command the flags of shoal ring status.
+func newRingRun(c *cobra.Command) *ringRun {
+	r, f := &ringRun{}, c.Flags()
+	f.BoolVar(&r.wait, "wait", false, "show progress until the ring has settled")
+	r.ask = addClientFlags(c)
+	f.BoolVar(&r.json, "json", false, "print the status as JSON; with --wait, once the ring has settled")
+	f.IntVar(&r.nodes, "nodes", 0, "with --wait: also wait until the ring has at least this `number` of nodes "+
+		"(command line only)")
+	f.DurationVar(&r.timeout, "timeout", 0, "with --wait: exit with status 1 after this `time`, for example 2m "+
+		"(default: never; command line only)")
+	return r
+}
+
 // ringRun holds the flags of shoal ring.
 type ringRun struct {
-	ask        *nodeClient
-	wait, json bool
-	none       bool
-	nodes      int
-	timeout    time.Duration
+	ask         *nodeClient
+	wait, json  bool
+	none        bool
+	switchedOff bool
+	nodes       int
+	timeout     time.Duration
 }
 
 func (r *ringRun) check(args []string) error {
@@ -61,6 +82,8 @@ func (r *ringRun) check(args []string) error {
 		return errors.New("--json works only with shoal ring status")
 	case r.none && !isBarePrefer(args):
 		return errors.New("--none works only with shoal ring prefer, in place of a node")
+	case r.switchedOff && !removesDeadNode(args):
+		return errors.New("--switched-off works only with shoal ring forget, replace and force, and their nodes")
 	case r.nodes < 0 || r.timeout < 0:
 		return errors.New("--nodes and --timeout cannot be negative")
 	case !r.wait && (r.nodes > 0 || r.timeout > 0):
@@ -75,6 +98,15 @@ func isBarePrefer(args []string) bool {
 	return words == "prefer" || words == "plan prefer"
 }
 
+// removesDeadNode reports whether the arguments are a complete command that takes --switched-off, or its plan.
+func removesDeadNode(args []string) bool {
+	if len(args) > 1 && strings.EqualFold(args[0], "plan") {
+		args = args[1:]
+	}
+	nodes := map[string]int{"forget": 1, "force": 1, "replace": 2}[strings.ToLower(args[0])]
+	return nodes > 0 && len(args) > nodes
+}
+
 func (r *ringRun) run(c *cobra.Command, args []string) error {
 	if err := errors.Join(fromEnvironment(r.ask.flags), r.check(args)); err != nil {
 		return wrong(err)
@@ -85,6 +117,9 @@ func (r *ringRun) run(c *cobra.Command, args []string) error {
 	}
 	if r.none {
 		words = append(words, admin.NoNode)
+	}
+	if r.switchedOff {
+		words = append(words, admin.SwitchedOff)
 	}
 	if !r.wait {
 		return r.print(ctx, c.OutOrStdout(), words)

@@ -89,9 +89,10 @@ func newSettings() *settings {
 		"`host:port` announced to other nodes (default: --peer, or this machine's address)")
 	s.StringVar(&o.Zone, "zone", "", "failure `domain`: replicas are spread across zones")
 	s.Uint32Var(&o.Weight, "weight", 1, "`share` of the load relative to the other nodes")
-	s.IntVar(&o.N, "n", 0, "`replicas` of each key, fixed at bootstrap (default 3)")
-	s.IntVar(&o.R, "r", node.DefaultR, "read quorum: `owners` that must answer a read")
-	s.IntVar(&o.W, "w", node.DefaultW, "write quorum: `owners` that must store a write before it is acknowledged")
+	s.IntVar(&o.N, "n", 0, "`replicas` of each key at bootstrap (default 3); shoal ring replicas changes it later")
+	s.Var(quorumFlag{&o.R}, "r", "read quorum: `owners` that must answer a read, or majority")
+	s.Var(quorumFlag{&o.W}, "w",
+		"write quorum: `owners` that must store a write before it is acknowledged, or majority")
 	s.StringVar(&s.fsync, "appendfsync", "everysec",
 		"fsync `policy`: always, one (on one replica), everysec or no")
 	s.Var((*size)(&o.MemoryBytes), "memory",
@@ -212,13 +213,13 @@ func (s *size) Set(value string) error {
 // finish validates the settings and builds the node's options from them.
 func (s *settings) finish() (err error) {
 	o := &s.Options
-	for name, v := range map[string]int{"expect": o.Expect, "n": o.N, "r": o.R, "w": o.W, "weight": int(o.Weight)} {
+	for name, v := range map[string]int{"expect": o.Expect, "n": o.N, "weight": int(o.Weight)} {
 		if s.Changed(name) && v < 1 {
 			return fmt.Errorf("--%s must be at least 1", name)
 		}
 	}
-	for name, v := range map[string]int{"r": o.R, "w": o.W} {
-		if s.Changed("n") && s.Changed(name) && v > o.N {
+	for name, v := range map[string]ring.Quorum{"r": o.R, "w": o.W} {
+		if s.Changed("n") && v != ring.Majority && int(v) > o.N {
 			return fmt.Errorf("--%s=%d cannot be more than --n=%d: a key has only N replicas", name, v, o.N)
 		}
 	}

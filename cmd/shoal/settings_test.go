@@ -90,7 +90,7 @@ func TestInvalidSettingsGiveOneSentenceErrors(t *testing.T) {
 		{"aclfile x\nuser alice on", "use either aclfile or user directives, not both"},
 		{"requirepass \"x", "line 1: unbalanced quotes"},
 		{"include none.conf", "none.conf: no such file"},
-		{"loglevel loud\nw 0", "--w must be at least 1"},
+		{"loglevel loud\nw 0", `w: "0": want a number of at least 1, or majority`},
 		{"n 3\nw 4", "--w=4 cannot be more than --n=3"},
 		{"listen nowhere", `--listen "nowhere": want host:port`},
 		{"port 60000", "client port 60000 + 10000 is not a valid port"},
@@ -106,7 +106,7 @@ func TestInvalidSettingsGiveOneSentenceErrors(t *testing.T) {
 		t.Errorf("what is off is refused: %v", err)
 	}
 	if _, err := configure(t, "", map[string]string{"SHOAL_R": "x"}); err == nil ||
-		err.Error() != `SHOAL_R: "x": must be an integer` {
+		err.Error() != `SHOAL_R: "x": want a number of at least 1, or majority` {
 		t.Errorf("%v", err)
 	}
 }
@@ -195,7 +195,7 @@ func TestConfigRewriteKeepsTheFileAndItsMode(t *testing.T) {
 
 func TestUsageErrorsAreDistinguishedFromFailures(t *testing.T) {
 	for _, c := range []struct{ args, want string }{
-		{"", "no command given: try shoal help"}, {"bake", `unknown command "bake"`},
+		{"", "no command given: to try a cluster, run shoal dev"}, {"bake", `unknown command "bake"`},
 		{"serv", `unknown command "serv": is it serve?`},
 		{"serve --bogus", "unknown flag: --bogus"}, {"dev now", `unexpected argument "now"`},
 		{"serve a b", "serve takes at most one configuration file"},
@@ -203,6 +203,7 @@ func TestUsageErrorsAreDistinguishedFromFailures(t *testing.T) {
 		root := shoal()
 		root.SetArgs(strings.Fields(c.args))
 		root.SetErr(io.Discard)
+		root.SetOut(io.Discard)
 		var usage usageError
 		if err := root.Execute(); err == nil || err.Error() != c.want || !errors.As(err, &usage) {
 			t.Errorf("%s: %v", c.args, err)

@@ -39,6 +39,8 @@ func strongCommand() *cobra.Command {
 	f.BoolVar(&r.json, "json", false, "print the status as JSON")
 	f.BoolVar(&r.yes, "yes", false, "accept the loss of conflicting values (on) or of recent writes (recover)")
 	f.BoolVar(&r.all, "all", false, "recover every database that has lost its majority")
+	f.BoolVar(&r.switchedOff, "switched-off", false, "with recover: you have checked that the machines that do not "+
+		"answer are off for good (command line only)")
 	f.DurationVar(&r.timeout, "timeout", 0, "stop waiting and exit with status 1 after this `time`, for example 2m "+
 		"(default: never; command line only)")
 	c.RunE = r.run
@@ -49,6 +51,7 @@ func strongCommand() *cobra.Command {
 type strongRun struct {
 	ask            *nodeClient
 	json, yes, all bool
+	switchedOff    bool
 	timeout        time.Duration
 
 	out, errOut io.Writer
@@ -62,6 +65,8 @@ func (r *strongRun) check(name string, args []string) error {
 		return errors.New("--json works only with shoal strong status")
 	case r.all && name != "recover":
 		return errors.New("--all works only with shoal strong recover")
+	case r.switchedOff && name != "recover":
+		return errors.New("--switched-off works only with shoal strong recover")
 	case r.timeout < 0:
 		return errors.New("--timeout cannot be negative")
 	case name == "status" && len(args) > 0:

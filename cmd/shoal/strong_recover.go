@@ -14,7 +14,7 @@ func (r *strongRun) recover(ctx context.Context, dbs []string) error {
 	if r.all {
 		dbs = []string{"ALL"}
 	}
-	plan, err := decode[admin.Recovery](ctx, r, append([]string{"RECOVER"}, dbs...)...)
+	plan, err := decode[admin.Recovery](ctx, r, r.vouching(append([]string{"RECOVER"}, dbs...)...)...)
 	if err != nil {
 		return err
 	}
@@ -28,7 +28,7 @@ func (r *strongRun) recover(ctx context.Context, dbs []string) error {
 		}
 	}
 	for _, name := range plan.Forget {
-		if _, err := r.ask.do(ctx, "RING", "FORGET", name); err != nil {
+		if _, err := r.ask.do(ctx, command("RING", r.vouching("FORGET", name)...)...); err != nil {
 			return err
 		}
 	}
@@ -38,6 +38,14 @@ func (r *strongRun) recover(ctx context.Context, dbs []string) error {
 		}
 	}
 	return nil
+}
+
+// vouching returns a command with the option that --switched-off stands for, if that was given.
+func (r *strongRun) vouching(args ...string) []string {
+	if r.switchedOff {
+		return append(args, admin.SwitchedOff)
+	}
+	return args
 }
 
 // force runs RING FORCE, and waits until all remaining nodes have restarted: any of them may have the best replica.
@@ -68,7 +76,7 @@ func (r *strongRun) recoverDatabase(ctx context.Context, db int) error {
 			return "", nil
 		case !d.HasMajority && !started:
 			started = true
-			if _, err := r.do(ctx, "RECOVER", strconv.Itoa(db), "YES"); err != nil {
+			if _, err := r.do(ctx, append(r.vouching("RECOVER", strconv.Itoa(db)), "YES")...); err != nil {
 				return "", err
 			}
 		}

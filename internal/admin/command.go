@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"shoal/internal/member"
 	"shoal/ring"
 )
 
@@ -77,6 +76,8 @@ func (o *Operator) parseChange(m *ring.Map, args []string) (s change, err error)
 		}, nil
 	case "prefer":
 		return parsePreference(m, args[1:])
+	case "replicas":
+		return o.parseReplicas(m, args[1:])
 	}
 	if len(args) < 2 {
 		return s, fmt.Errorf("RING %s needs the name of a node", strings.ToUpper(args[0]))
@@ -97,10 +98,7 @@ func (o *Operator) parseChange(m *ring.Map, args []string) (s change, err error)
 	case "replace":
 		return o.replacement(m, x, args[2:])
 	case "forget":
-		if err := o.checkDead(x); err != nil {
-			return s, err
-		}
-		return o.removal(x, ring.Lost), nil
+		return o.forgetting(x, args[2:])
 	case "zone":
 		if len(args) < 3 {
 			return s, errors.New(`RING ZONE needs the name of a node and its zone, "" for none`)
@@ -141,57 +139,6 @@ func named(m *ring.Map, name string) (ring.Member, error) {
 	return m.Members[i], nil
 }
 
-// removal removes a member. The check runs on the map that is being changed, because another command may have come
-// first.
-func (o *Operator) removal(x ring.Member, to ring.MemberState) change {
-	return change{
-		func(m *ring.Map, away func(ring.NodeID) bool) (*ring.Map, error) {
-			if err := o.checkShrink(m, x); err != nil {
-				return nil, member.Refusal(err.Error())
-			}
-			return m.PlanState(x.ID, away, to)
-		},
-		state(x.ID, to),
-	}
-}
-
-// replacement hands the partitions of a member, alive or dead, to one that has none yet. If both have the same weight
-// and zone, nothing else moves.
-func (o *Operator) replacement(m *ring.Map, old ring.Member, by []string) (s change, err error) {
-	if len(by) != 1 {
-		return s, errors.New("RING REPLACE needs the names of the old node and the new node")
-	}
-	x, err := named(m, by[0])
-	switch {
-	case err != nil:
-		return s, err
-	case x.ID == old.ID:
-		return s, fmt.Errorf("%s cannot replace itself", old.Name)
-	case old.State != ring.Staying:
-		return s, fmt.Errorf("%s is already being removed", old.Name)
-	case !m.Idle(x.ID):
-		return s,
-			fmt.Errorf(
-				"%s already owns partitions: start a new node with --staged, or run RING LEAVE %s to spread its data",
-				x.Name, old.Name)
-	case o.Membership.Away(x.ID):
-		return s, fmt.Errorf("%s cannot be reached", x.Name)
-	}
-	to := ring.Leaving
-	if old.ID != o.Self.ID && o.Membership.Away(old.ID) {
-		if err := o.checkDead(old); err != nil {
-			return s, err
-		}
-		to = ring.Lost
-	}
-	return change{
-		func(m *ring.Map, away func(ring.NodeID) bool) (*ring.Map, error) {
-			return m.PlanState(old.ID, away, to)
-		},
-		state(old.ID, to),
-	}, nil
-}
-
 // committed reports whether a map's plan includes every reachable staged member.
 func (o *Operator) committed(m *ring.Map) bool {
 	waits := func(x ring.Member) bool { return m.Idle(x.ID) && !o.Membership.Away(x.ID) }
@@ -204,45 +151,6 @@ func state(id ring.NodeID, want ring.MemberState) func(m *ring.Map) bool {
 		x, listed := m.Member(id)
 		return !listed || x.State == want
 	}
-}
-
-// checkShrink refuses to leave fewer than N nodes while R or W is 1: a removed owner behind a network partition would
-// keep answering alone with its old map.
-func (o *Operator) checkShrink(m *ring.Map, gone ring.Member) error {
-	stay := 0
-	for _, x := range m.Members {
-		if x.State == ring.Staying && x.ID != gone.ID {
-			stay++
-		}
-	}
-	r, w := o.Quorums()
-	switch {
-	case stay == 0:
-		return fmt.Errorf("%s is the last node and holds all data: to shut the cluster down, stop it", gone.Name)
-	case stay < m.N && min(r, w) < 2:
-		return fmt.Errorf("with R=%d and W=%d the cluster cannot have fewer than N=%d nodes: start another one first",
-			r, w, m.N)
-	}
-	return nil
-}
-
-// checkDead fails if a member answers, or may only be unreachable.
-func (o *Operator) checkDead(x ring.Member) error {
-	if x.ID == o.Self.ID {
-		return fmt.Errorf("%s is this node, and alive: to remove it, run RING LEAVE %[1]s", x.Name)
-	}
-	alive := fmt.Errorf("%s is alive: to remove it, run RING LEAVE %[1]s", x.Name)
-	if o.Membership.Live(x.ID) {
-		return alive
-	}
-	switch err := o.Membership.Gone(x); {
-	case isRefusal(err):
-		return alive
-	case err != nil:
-		return fmt.Errorf("%s may only be behind a network partition: its peer address does not refuse connections. "+
-			"Make sure that the node is stopped, and have that address refuse connections", x.Name)
-	}
-	return nil
 }
 
 // apply gets the members to agree on a change, and retries if another change wins.

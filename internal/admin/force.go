@@ -12,6 +12,7 @@ import (
 // force is RING FORCE. When a majority of the members is permanently lost, no ring map can be agreed on. The operator
 // names the lost members, and the rest continue as a new cluster: see ring.Map.Forced. The output says what that costs.
 func (o *Operator) force(m *ring.Map, lost []string, planOnly bool) (string, error) {
+	lost, _ = cutSwitchedOff(lost, 1) // naming the nodes here says as much
 	gone, err := o.lostMembers(m, lost)
 	if err != nil {
 		return "", err
@@ -76,8 +77,8 @@ func (o *Operator) lostMembers(m *ring.Map, lost []string) (gone []ring.NodeID, 
 		return nil, fmt.Errorf("%s cannot be reached either: start it, or name it as lost too",
 			strings.Join(silent, ", "))
 	case 2*len(gone) < len(m.Members):
-		return nil, fmt.Errorf("a majority of the nodes remains, so RING FORCE is not needed: run RING FORGET %s",
-			strings.Join(lost, ", then "))
+		return nil, fmt.Errorf("a majority of the nodes remains, so RING FORCE is not needed: run RING FORGET %s. "+
+			"For a machine that is off, add %s", strings.Join(lost, ", then "), switchedOffForms)
 	}
 	return gone, nil
 }

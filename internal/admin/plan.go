@@ -33,6 +33,17 @@ type preview struct {
 	StrongFragile    []int           `json:"strong_databases_without_spare,omitempty"` // left with 1 or 2 replicas
 	Preferred        string          `json:"preferred_node,omitempty"`
 	PreferredAfter   string          `json:"preferred_node_after,omitempty"`
+
+	N             int `json:"n"`
+	NAfter        int `json:"n_after"`
+	R             int `json:"r"`
+	RAfter        int `json:"r_after"`
+	W             int `json:"w"`
+	WAfter        int `json:"w_after"`
+	Copies        int `json:"copies"` // owners of the partition with the fewest
+	CopiesAfter   int `json:"copies_after"`
+	Failures      int `json:"failures_tolerated"` // of those owners, with a quorum left
+	FailuresAfter int `json:"failures_tolerated_after"`
 }
 
 type memberPreview struct {
@@ -63,7 +74,11 @@ func (o *Operator) plan(m *ring.Map, args []string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	p := o.survey(m).preview(next)
+	s := o.survey(m)
+	p := s.preview(next)
+	if own := s.of[o.Self.ID]; own != nil {
+		p.addQuorums(own.Quorums, m, next)
+	}
 	if !asJSON {
 		return p.text(), nil
 	}
@@ -143,7 +158,9 @@ func (v *preview) text() string {
 		fmt.Fprintf(&b, ", in %s or more", formatSeconds(v.Seconds))
 	}
 	b.WriteByte('\n')
+	b.WriteString(v.replicasText())
 	b.WriteString(v.preferenceText())
+	b.WriteString(v.toleranceText())
 	if v.StrongMoving != nil {
 		fmt.Fprintf(&b, "strong databases whose replicas change: %s\n", joinNumbers(v.StrongMoving, ", "))
 	}

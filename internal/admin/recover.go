@@ -29,14 +29,20 @@ type Recovery struct {
 	Text   string   `json:"text"`             // for the operator
 }
 
-// recover is STRONG RECOVER db [db ...] | ALL [JSON | YES]. Without YES it changes nothing.
+// recover is STRONG RECOVER db [db ...] | ALL [SWITCHED-OFF] [JSON | YES]. Without YES it changes nothing.
 func (o *Operator) recover(ctx context.Context, m *ring.Map, args []string) (string, error) {
 	args, confirmed := cutOption(args, "yes")
 	args, asJSON := cutOption(args, "json")
+	args, vouched := cutSwitchedOff(args, 1)
 	s := o.survey(m)
 	dbs, err := s.toRecover(args)
 	if err != nil {
 		return "", err
+	}
+	if !vouched {
+		if err := o.checkStopped(s, dbs); err != nil {
+			return "", err
+		}
 	}
 	r, err := o.planRecovery(s, dbs)
 	switch {
@@ -104,9 +110,6 @@ func (s *survey) survivor(db int) replica {
 }
 
 func (o *Operator) planRecovery(s *survey, dbs ring.DatabaseSet) (*Recovery, error) {
-	if err := o.checkStopped(s, dbs); err != nil {
-		return nil, err
-	}
 	r := &Recovery{Databases: dbs.List()}
 	for _, db := range r.Databases {
 		r.Text += s.describeLoss(db)
@@ -160,12 +163,11 @@ func (o *Operator) checkStopped(s *survey, dbs ring.DatabaseSet) error {
 		return nil
 	}
 	names := namesOf(unproven)
-	cause := fmt.Sprintf("no answer from %s, but nothing shows that they have stopped. Behind a network partition "+
-		"they may be serving clients, and a recovery would leave two databases that both serve. Reconnect them",
-		strings.Join(names, ", "))
+	refusal := fmt.Errorf("no answer from %s, but nothing shows that they have stopped. Behind a network partition "+
+		"they may be serving clients, and a recovery would leave two databases that both serve. Reconnect them or, "+
+		"if you have checked that their machines are off for good, add %s", strings.Join(names, ", "), switchedOffForms)
 	if 2*len(s.silent()) >= len(s.ring.Members) {
-		return fmt.Errorf("%s or, if you have checked that their machines are off for good, remove them with "+
-			"RING FORCE first", cause)
+		return refusal
 	}
 	for _, db := range dbs.List() {
 		voters, hidden := s.group(db).newest().Voters, 0
@@ -176,8 +178,7 @@ func (o *Operator) checkStopped(s *survey, dbs ring.DatabaseSet) error {
 		}
 		blocks := func(x ring.Member) bool { return s.blocksGeneration(x.ID, db) }
 		if 2*hidden > len(voters) || slices.ContainsFunc(unproven, blocks) {
-			return fmt.Errorf("%s or, if their machines are off for good, make their addresses reject connections",
-				cause)
+			return refusal
 		}
 	}
 	return nil

@@ -31,7 +31,8 @@ type Report struct {
 
 	BrokenLinks []ring.NodeID `json:"BrokenLinks,omitempty"` // members that it reaches only through another member
 
-	DiskFull bool `json:"DiskFull,omitempty"` // versions before 0.4.0 do not send it
+	DiskFull bool    `json:"DiskFull,omitempty"` // versions before 0.4.0 do not send it
+	Quorums  Quorums `json:"Quorums,omitzero"`   // versions before 0.4.0 do not send it
 	// RefusesScripts says that a script has got CROSSSLOT in the last hour. Versions before 0.4.0 do not send it.
 	RefusesScripts bool `json:"RefusesScripts,omitempty"`
 

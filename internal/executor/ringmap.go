@@ -32,6 +32,7 @@ func (x *Executor) onInstalled(was, m *ring.Map) {
 	x.scans.lister.Install(m)
 	x.evictor.install(m)
 	x.blocked.waiters.Install(m)
+	x.followReadQuorum()
 	x.observer.Installed(m)
 	x.timers.stirred = true
 	if was != nil {

@@ -5,6 +5,7 @@ import (
 
 	"shoal/engine"
 	"shoal/internal/member"
+	"shoal/ring"
 )
 
 // configureMember passes the settings that clients can change on to the member. The lock is held.
@@ -24,11 +25,16 @@ func (x *Executor) MemoryChanged() {
 }
 
 // SetQuorums changes R and W.
-func (x *Executor) SetQuorums(r, w int) {
+func (x *Executor) SetQuorums(r, w ring.Quorum) {
 	x.tick(func(int64) {
 		x.member.SetQuorums(r, w)
-		x.scans.lister.SetReadQuorum(r)
+		x.followReadQuorum()
 	})
+}
+
+func (x *Executor) followReadQuorum() {
+	r, _ := x.member.Quorums()
+	x.scans.lister.SetReadQuorum(r)
 }
 
 // SetDurability changes when the store fsyncs.

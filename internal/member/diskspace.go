@@ -18,7 +18,7 @@ type Disks struct {
 
 	self     ring.NodeID
 	after    int64 // Config.SpaceAfter
-	w        int
+	w        ring.Quorum
 	sloppy   bool
 	ringMap  func() *ring.Map
 	isUp     func(ring.NodeID) bool
@@ -58,7 +58,7 @@ func (d *Disks) dispensable() bool {
 				able++
 			}
 		}
-		if slices.Contains(owners, d.self) && able < max(min(d.w, len(owners)), len(owners)/2+1) {
+		if slices.Contains(owners, d.self) && able < max(d.w.Of(len(owners)), len(owners)/2+1) {
 			return false
 		}
 	}
@@ -94,7 +94,7 @@ func (d *Disks) Shortage(p ring.Partition, strong bool) wire.DiskSpace {
 		return wire.SpaceAmple
 	}
 	owners := r.OwnersOf(p)
-	need := min(d.w, len(owners))
+	need := d.w.Of(len(owners))
 	if strong {
 		need = len(owners)/2 + 1
 	}

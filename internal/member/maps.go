@@ -122,6 +122,7 @@ func (m *Member) install(now int64, r *ring.Map) error {
 		}
 		return !m.store.TailMayBeLost()
 	}
+	m.followQuorums(was, r)
 	m.maps.ring, m.maps.encoded = r, r.Append(nil)
 	m.Coord.Install(now, r)
 	if bootstrapped {
@@ -135,6 +136,8 @@ func (m *Member) install(now int64, r *ring.Map) error {
 	m.Retirer.Install(r)
 	m.Leaver.Install(now, r)
 	m.Mover.Install(now, r)
+	own, _ := r.Member(self)
+	m.Moves.install(now, own.State)
 	if m.Strong != nil {
 		m.Strong.Install(now, r)
 	}

@@ -36,8 +36,8 @@ type Store interface {
 // Config holds the settings of all state machines. Shared settings appear once, and New copies them to each machine.
 type Config struct {
 	Self   ring.NodeID
-	R, W   int
-	Level  ring.Level // the highest feature level that the member proposes
+	R, W   ring.Quorum // either may be ring.DefaultQuorum
+	Level  ring.Level  // the highest feature level that the member proposes
 	Travel wire.Travel
 
 	Coord    coord.Config
@@ -207,8 +207,9 @@ func (c *Config) distribute() {
 	c.Sync.Deadline = c.Coord.Timeout
 	c.Coord.Self, c.Sync.Self, c.Compare.Self, c.Handoff.Self, c.FullSync.Self = c.Self, c.Self, c.Self, c.Self, c.Self
 	c.GC.Self, c.Retire.Self, c.Leave.Self = c.Self, c.Self, c.Self
-	c.Coord.R, c.Coord.W = cmp.Or(c.Coord.R, c.R), cmp.Or(c.Coord.W, c.W)
-	c.Sync.R, c.Sync.W = cmp.Or(c.Sync.R, c.R), cmp.Or(c.Sync.W, c.W)
+	r, w := cmp.Or(c.R, ring.Majority), cmp.Or(c.W, ring.Majority) // until there is a map
+	c.Coord.R, c.Coord.W = cmp.Or(c.Coord.R, r), cmp.Or(c.Coord.W, w)
+	c.Sync.R, c.Sync.W = cmp.Or(c.Sync.R, r), cmp.Or(c.Sync.W, w)
 	c.Coord.BlockBytes = min(postponedBytes, c.Frames.Bytes/2)
 	heavy := c.Coord.HeavyFrom
 	c.Sync.HeavyFrom, c.Compare.HeavyFrom, c.FullSync.HeavyFrom, c.Leave.HeavyFrom = heavy, heavy, heavy, heavy

@@ -10,6 +10,7 @@ import (
 type MovesConfig struct {
 	Every    int64 // minimum interval between proposals; jitter adds up to as much again
 	Drain    int64 // how long an empty member stays, so that clients notice; doubled while operations run
+	Notice   int64 // how long a member stays at least once it is leaving, so that load balancers notice
 	Announce int64 // interval at which a removed member resends the new map to the remaining ones
 }
 
@@ -20,7 +21,8 @@ type Moves struct {
 
 	proposed int64     // when the member last proposed a step
 	empty    int64     // since when the member has held no data; 0: it holds some
-	drained  bool      // it has been empty at some time since startup
+	leaving  int64     // since when it has been leaving, or has run if that is shorter; 0: it is not
+	drained  bool      // it has been empty at some time while leaving
 	removal  *ring.Map // the newest map that does not list the member
 	sentAt   int64     // when that map was last sent to the remaining members
 }
@@ -60,13 +62,22 @@ func (x *Moves) next(now int64, p planner, c moveConditions, busy func() bool) (
 		if x.empty == 0 {
 			x.empty, x.drained = now, true
 		}
-		if now < x.empty+cfg.Drain || c.operations && now < x.empty+2*cfg.Drain {
+		if now < x.leaving+cfg.Notice || now < x.empty+cfg.Drain || c.operations && now < x.empty+2*cfg.Drain {
 			return nil, ""
 		}
 	}
 	x.proposed = now
 	p.PauseUntil(now + cfg.Every + int64(x.random()%uint64(cfg.Every)))
 	return next, step
+}
+
+// install notes the member's state in a new map.
+func (x *Moves) install(now int64, state ring.MemberState) {
+	if state != ring.Leaving {
+		x.leaving, x.drained = 0, false
+	} else if x.leaving == 0 {
+		x.leaving = now
+	}
 }
 
 // Removal returns the map that removed this member, or nil while it is still a member.

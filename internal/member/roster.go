@@ -12,7 +12,8 @@ import (
 //
 // A node that lost its data directory returns with the same name but a new ID, and asks to join. It replaces the old
 // member once that is known to be gone: it has no connection, and at its address either nothing listens or a different
-// node answers. An address that does not respond at all may be behind a network partition, so the new node waits.
+// node answers. An address that does not respond at all may be behind a network partition, so the new node waits,
+// until an operator declares the member lost.
 type Roster struct {
 	self      ring.NodeID
 	awayAfter int64 // Config.AwayAfter
@@ -74,20 +75,33 @@ func Namesake(m *ring.Map, newcomer ring.Member) (ring.Member, bool) {
 // Successor returns the map after m that a join request asks for. It adds a member, or replaces the newcomer's
 // Namesake, whose address the driver has probed.
 func (r *Roster) Successor(now int64, m *ring.Map, req JoinRequest, namesake Probe) (*ring.Map, error) {
-	if req.N != 0 && req.N != m.N {
-		return nil, Refusal(fmt.Sprintf(
-			"the cluster was created with N=%d, which cannot be changed; this node asks for N=%d", m.N, req.N))
+	if err := CheckN(m, req.N); err != nil {
+		return nil, err
 	}
+	away := func(id ring.NodeID) bool { return r.Away(now, id) }
 	if old, ok := Namesake(m, req.Member); ok {
 		if err := r.CheckGone(old, namesake); err != nil {
 			return nil, err
+		}
+		if old.State == ring.Lost {
+			return m.PlanReplacement(old.ID, req.Member, away)
 		}
 		return m.WithReplacement(old.ID, req.Member)
 	}
 	if req.Staged {
 		return m.Staged(req.Member)
 	}
-	return m.PlanJoin(req.Member, func(id ring.NodeID) bool { return r.Away(now, id) })
+	return m.PlanJoin(req.Member, away)
+}
+
+// CheckN returns a Refusal if a node was started with another N than its cluster's. n is 0 if it was given none. The
+// setting is for bootstrap, so it does not count once N has been changed.
+func CheckN(m *ring.Map, n int) error {
+	if n == 0 || n == m.N || m.Resized() {
+		return nil
+	}
+	return Refusal(fmt.Sprintf(`the cluster has N=%d, but this node was started with N=%d: remove --n, and use `+
+		`"shoal ring replicas" to change it`, m.N, n))
 }
 
 // CheckGone returns nil if a member can be considered permanently gone, and otherwise the reason why not.
@@ -96,9 +110,9 @@ func (r *Roster) CheckGone(old ring.Member, found Probe) error {
 	case found.Alive:
 		return Refusal(fmt.Sprintf("the name %q belongs to a member that is alive and has a different node ID: "+
 			"start this node with its original data directory, or under another name", old.Name))
-	case !found.Vacant:
-		return fmt.Errorf("the member %q with this name does not answer at %s "+
-			"(%v): it may be behind a network partition, and is replaced only once it has stopped",
+	case !found.Vacant && old.State != ring.Lost:
+		return fmt.Errorf("the member %q with this name does not answer at %s (%v), and may be behind a network "+
+			`partition. If its machine is off for good, run "shoal ring forget %[1]s --switched-off" at a member`,
 			old.Name, found.Addr, found.Err)
 	case r.connected[old.ID]:
 		return fmt.Errorf("the member %q with this name disconnected only a moment ago", old.Name)

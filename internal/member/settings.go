@@ -29,13 +29,3 @@ func (m *Member) Configure(now int64, s Settings) {
 		m.Strong.SetCaching(now, s.Caching)
 	}
 }
-
-// SetQuorums changes R and W of a running member.
-func (m *Member) SetQuorums(r, w int) {
-	m.Disks.w = w
-	m.Coord.SetQuorums(r, w)
-	m.Syncer.NoteQuorums(r, w)
-}
-
-// WriteQuorum returns W.
-func (m *Member) WriteQuorum() int { return m.Disks.w }

@@ -83,7 +83,8 @@ func (n *Node) assemble() (requester, error) {
 		env: n.env, executors: n.executors, book: n.book, transport: n.transport, config: n.config,
 		reporter: n.reporter,
 		operator: &admin.Operator{
-			Self: n.self, Membership: members, Peers: peers, Restarter: restart, Quorums: n.config.tunables.quorums,
+			Self: n.self, Membership: members, Peers: peers, Restarter: restart,
+			Quorums: n.config.tunables.quorums.numbers,
 			Settler: admin.Settler{Map: n.book.current.Load, Ask: settle.ask},
 			Now:     n.clock.Wall, Random: n.world.Random,
 		},
@@ -99,7 +100,8 @@ func (n *Node) assemble() (requester, error) {
 // attachExecutor connects the executor to the server, to the transport and to the parts that observe it.
 func (n *Node) attachExecutor() *observer {
 	events := &observer{
-		env: n.env, transport: n.transport, book: n.book, progress: n.progress, conflicts: n.conflicts,
+		quorums: &n.config.tunables.quorums,
+		env:     n.env, transport: n.transport, book: n.book, progress: n.progress, conflicts: n.conflicts,
 		resolver: n.resolver, meter: &meter{server: n.server, clock: n.clock}, losses: readLosses(n.store, n.log),
 	}
 	cfg := memberConfig(n.env, n.store.Incarnation(), n.book.nameOf)
@@ -117,7 +119,6 @@ func (n *Node) attachExecutor() *observer {
 func newSettings(o *Options) *resp.Settings {
 	s := resp.NewSettings()
 	s.SetPassword(o.Password)
-	s.Copies.Store(int64(o.W))
 	s.MaxMemory.Store(o.MaxMemory)
 	if p := resp.PolicyNamed(o.MemoryPolicy); p != nil {
 		s.MemoryPolicy.Store(p)

@@ -27,30 +27,23 @@ type configuration struct {
 func newConfiguration(e env, x executors, book *addressBook, post courier, settings *resp.Settings) *configuration {
 	c := &configuration{settings: settings}
 	t := &c.tunables
-	t.r.Store(int64(e.opts.R))
-	t.w.Store(int64(e.opts.W))
 	t.durability.Store(uint32(e.opts.Durability))
 	t.verbose.Store(slices.ContainsFunc(e.opts.Shown, func(f resp.InfoField) bool {
 		return f.Name == "loglevel" && strings.EqualFold(f.Value, "verbose")
 	}))
 	t.level, t.log = e.opts.LogLevel, e.log
-	t.copies = func() int {
-		if m := book.current.Load(); m != nil {
-			return m.N
-		}
-		return e.opts.initialN()
-	}
-	t.setQuorums = func(r, w int) {
-		x.primary().SetQuorums(r, w)
-		settings.Copies.Store(int64(w))
-	}
+	q := &t.quorums
+	q.r.Store(int64(e.opts.R))
+	q.w.Store(int64(e.opts.W))
+	q.ring, q.initialN, q.log, q.copies = book.current.Load, e.opts.initialN(), e.log, &settings.Copies
+	q.apply = x.primary().SetQuorums
 	t.setDurability = x.primary().SetDurability
 
 	p := &c.peers
 	p.self, p.log, p.ring, p.courier = e.self.ID, e.log, book.current.Load, post
 	p.heard, p.sentinel = map[ring.NodeID]announcement{}, e.opts.announcedSentinel()
 	p.own = func() stats.SharedSettings {
-		r, w := t.quorums()
+		r, w := q.numbers()
 		return stats.SharedSettings{
 			"r": strconv.Itoa(r), "w": strconv.Itoa(w),
 			"strict":           map[bool]string{true: "yes", false: "no"}[e.opts.Strict],
@@ -101,7 +94,7 @@ func (c *configuration) fixedParameters(o *Options) []resp.InfoField {
 	_, port, _ := net.SplitHostPort(o.Listen)
 	fields := append(slices.Clone(o.Shown), []resp.InfoField{
 		{Name: "dir", Value: o.Dir}, {Name: "port", Value: port},
-		{Name: "n", Value: strconv.Itoa(c.tunables.copies())},
+		{Name: "n", Value: strconv.Itoa(c.tunables.quorums.n())},
 	}...)
 	if c.peers.ring().IsStandalone() {
 		fields = append(fields, resp.InfoField{Name: "standalone", Value: "yes"})

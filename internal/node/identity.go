@@ -8,6 +8,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"shoal/engine"
+	"shoal/internal/member"
 	"shoal/ring"
 )
 
@@ -106,9 +107,8 @@ func loadMap(s metaStore, o *Options) (*ring.Map, error) {
 	if err != nil {
 		return nil, o.unusable("the ring map is corrupt: %w", err)
 	}
-	if o.N != 0 && o.N != m.N {
-		return nil, fmt.Errorf("the cluster was created with N=%d, which cannot be changed, but this node was "+
-			"started with N=%d", m.N, o.N)
+	if err := member.CheckN(m, o.N); err != nil {
+		return nil, err
 	}
 	return m, nil
 }

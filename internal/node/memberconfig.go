@@ -53,6 +53,7 @@ const (
 	leaveEvery     = 1000 // between two checks of what the owners lack of a retired replica
 	leaveRows      = 512
 	drainFor       = 3000 // a leaving node without data stays this long, or twice that while it has operations
+	leaveNotice    = 6000 // and it stays this long after it has turned unready: two probes of the chart, and a margin
 	announceLeave  = 500  // between two messages of a leaving node to those that stay
 	awayAfter      = 5000 // long enough that a node which has just joined or is restarting is not away
 	diskSpaceAfter = 3000 // a full disk must have had free space for this long before it takes writes
@@ -101,7 +102,7 @@ func memberConfig(e env, incarnation causal.Actor, nameOf func(ring.NodeID) stri
 		Frames:     member.FramesConfig{Bytes: frameBytes, Headroom: tcp.HeaderSize, Postpone: o.Postpone > 0},
 		Leave:      handoff.LeaveConfig{Every: leaveEvery, Grace: timeout, TickRows: leaveRows},
 		Clock:      member.ClockConfig{Changed: clockLogger(e.log)},
-		Moves:      member.MovesConfig{Every: moveEvery, Drain: drainFor, Announce: announceLeave},
+		Moves:      member.MovesConfig{Every: moveEvery, Drain: drainFor, Notice: leaveNotice, Announce: announceLeave},
 		SpaceAfter: diskSpaceAfter, AwayAfter: awayAfter, Random: e.world.Random,
 		Malformed: func(from ring.NodeID, err error) {
 			e.log.Error("a peer sent a malformed message about the ring map", "peer", nameOf(from), "err", err)

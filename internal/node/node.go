@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"strconv"
 
 	"shoal/engine"
 	"shoal/internal/admin"
@@ -234,8 +233,8 @@ func (n *Node) Switches() map[int]admin.SwitchProgress { return n.reporter.switc
 func (n *Node) Entrance() resp.Entrance { return resp.NewEntrance(n.server) }
 
 // SetQuorums changes R and W on this node, as CONFIG SET does.
-func (n *Node) SetQuorums(r, w int) error {
-	_, err := n.server.RunConfig([]string{"set", "r", strconv.Itoa(r), "w", strconv.Itoa(w)})
+func (n *Node) SetQuorums(r, w ring.Quorum) error {
+	_, err := n.server.RunConfig([]string{"set", "r", r.String(), "w", w.String()})
 	return err
 }
 

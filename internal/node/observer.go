@@ -16,11 +16,13 @@ type observer struct {
 	conflicts *conflictLog
 	resolver  *resolver
 	losses    *losses
+	quorums   *quorums
 }
 
 func (o *observer) Installed(m *ring.Map) {
 	o.transport.RequireLevel(m.Level())
 	o.book.install(m)
+	o.quorums.publish()
 }
 
 func (o *observer) Stored(position uint64) { o.progress.position.Store(position) }

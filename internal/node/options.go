@@ -68,7 +68,8 @@ type Options struct {
 	// ZoneGiven and WeightGiven say that the operator set Zone or Weight, so a ring that differs is reported.
 	ZoneGiven, WeightGiven bool
 
-	N, R, W    int // default 3, 2, 2; N is fixed at bootstrap
+	N          int // at bootstrap; default 3
+	R, W       ring.Quorum
 	Partitions int // Q, fixed at bootstrap; default 256
 	Strict     bool
 	Timeout    time.Duration // deadline of an operation; default 1s
@@ -136,12 +137,12 @@ type Options struct {
 
 // Defaults and bounds.
 const (
-	DefaultN, DefaultR, DefaultW = 3, 2, 2
-	DefaultPartitions            = 256
-	DefaultTimeout               = time.Second
-	DefaultReadLease             = 150 * time.Millisecond
-	DefaultPostpone              = time.Millisecond
-	DefaultCompareEvery          = 24 * time.Hour
+	DefaultN            = 3
+	DefaultPartitions   = 256
+	DefaultTimeout      = time.Second
+	DefaultReadLease    = 150 * time.Millisecond
+	DefaultPostpone     = time.Millisecond
+	DefaultCompareEvery = 24 * time.Hour
 
 	maxPending       = 100_000
 	pollEvery        = 10 * time.Millisecond         // while a request waits for a ring map
@@ -184,8 +185,6 @@ func (o *Options) applyDefaults() error {
 	}
 	orElse(&o.Announce, o.Listen)
 	orElse(&o.AnnouncePeer, o.Peer)
-	orElse(&o.R, DefaultR)
-	orElse(&o.W, DefaultW)
 	orElse(&o.Timeout, DefaultTimeout)
 	orElse(&o.Postpone, DefaultPostpone)
 	orElse(&o.CompareEvery, DefaultCompareEvery)
@@ -227,7 +226,7 @@ func (o *Options) applyDefaults() error {
 		return fmt.Errorf("--feature-level must be between %d and %d", ring.Level2, ring.LatestLevel)
 	case o.Standalone && o.FeatureLevel < ring.Level3:
 		return fmt.Errorf("--standalone needs feature level %d: remove --feature-level", ring.Level3)
-	case o.R < 1 || o.W < 1:
+	case o.R < 0 || o.W < 0:
 		return errors.New("read and write quorum must be at least 1")
 	case o.Timeout < 10*time.Millisecond:
 		return errors.New("--deadline must be at least 10ms")

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -10,6 +11,7 @@ import (
 	"shoal/internal/member"
 	"shoal/internal/stats"
 	"shoal/resp"
+	"shoal/ring"
 )
 
 // reporter takes snapshots of the node for INFO, the HTTP port and RING commands.
@@ -27,7 +29,7 @@ type reporter struct {
 	switcher *admin.Switcher
 	waitsFor func() string // why the node has no ring map yet
 
-	wasReady atomic.Bool                    // see notReady
+	wasReady atomic.Bool                    // see behind
 	baseline atomic.Pointer[stats.Baseline] // of the last CONFIG RESETSTAT
 }
 
@@ -39,10 +41,21 @@ func (r *reporter) loading() string {
 	return r.waitsFor()
 }
 
-// notReady explains why the next node of a rolling restart must not be stopped yet; /readyz answers 503 with it. It is
+// departing says that clients should go elsewhere, because the node is being removed; "" if it is not.
+func (r *reporter) departing() string {
+	if self, ok := r.config.member(); ok && self.State != ring.Staying {
+		return "the node is leaving the cluster"
+	}
+	return ""
+}
+
+// notReady is the reason with which /readyz answers 503, or "".
+func (r *reporter) notReady() string { return cmp.Or(r.departing(), r.behind()) }
+
+// behind explains why the next node of a rolling restart must not be stopped yet. It is
 // empty once this node reaches a write quorum and its replicas have caught up and are on its disk. From then on the
 // node stays ready whatever happens to its peers, so that one failure does not take every node out of a load balancer.
-func (r *reporter) notReady() string {
+func (r *reporter) behind() string {
 	why, wasReady := r.loading(), r.wasReady.Load()
 	if why == "" {
 		why = r.primary().Refusal()
@@ -62,7 +75,7 @@ func (r *reporter) notReady() string {
 
 // notServing explains why clients should use another node; "" if this one can complete their writes.
 func (r *reporter) notServing() string {
-	if why := r.loading(); why != "" {
+	if why := cmp.Or(r.loading(), r.departing()); why != "" {
 		return why
 	}
 	return r.watcher.notServing()
@@ -85,7 +98,7 @@ func (r *reporter) status() stats.Status {
 		st.BackupAgeMs = max(0, server.Now().UnixMilli()-st.LastBackup)
 	}
 	st.LastSave = server.Saves().Latest()
-	st.R, st.W = r.config.tunables.quorums()
+	st.R, st.W = r.config.tunables.quorums.numbers()
 	st.Rates, st.PeakMemory = r.meter.read()
 	st.PolicyResolved, st.PolicyFailures = r.resolver.resolved.Load(), r.resolver.failures.Load()
 	st.PartitionsLost = len(r.losses.recent(r.clock.Wall()))
@@ -103,8 +116,9 @@ func (r *reporter) holdings(withVitals bool) *admin.Report {
 	h := &admin.Report{
 		Version: resp.ShoalVersion, Rate: int64(rates.Synced),
 		Settings: r.config.peers.own(), Ignored: r.config.ignoredSettings(),
+		Quorums: r.config.tunables.quorums.configured(),
 	}
-	if !r.primary().FillReport(h, r.notReady() == "") {
+	if !r.primary().FillReport(h, r.behind() == "") {
 		return &admin.Report{}
 	}
 	h.Lost = r.losses.recent(r.clock.Wall())

@@ -31,6 +31,8 @@ var scenarios = map[string]func(context.Context, *house) error{
 	"weights":     weights,
 	"upgrade":     upgrade,
 	"rollout":     rollout,
+	"replicas":    changeReplicas,
+	"forget":      forgetSilentNode,
 	"haproxy":     behindHAProxy,
 	"standalone":  standaloneWithoutFaults,
 }

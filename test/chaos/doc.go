@@ -28,12 +28,13 @@
 //     with and without clients; weights and zones; a rolling upgrade; a rollout with empty data directories; a
 //     cluster's whole life cycle; locks and rate limiters under faults; and, without the proxy, hostile scripts, a
 //     thousand subscribers, the cost of locks and counters compared with SET, and a fully loaded --standalone cluster
-//     that runs long scripts and replaces its leader. The scenario haproxy runs deploy/haproxy/haproxy.cfg under faults.
+//     that runs long scripts and replaces its leader. The scenario haproxy runs deploy/haproxy/haproxy.cfg
+//     under faults, replicas changes N under faults, and forget removes a silent node that returns later.
 //
-// In the last seven, nodes reach each other through a proxy in this program. Each node advertises its proxy address, and
-// the proxy identifies the dialing node from the kernel's socket table, so it can cut each direction of each link. A
-// seed fixes the order of faults but not their timing, so runs cannot be replayed. Use --strict to check the registers
-// of five nodes strictly, because consecutive sloppy quorums need not overlap.
+// In the last seven, nodes reach each other through a proxy in this program. Each node advertises its proxy address,
+// and the proxy identifies the dialing node from the kernel's socket table, so it can cut each direction of each link.
+// A seed fixes the order of faults but not their timing, so runs cannot be replayed. Use --strict to check the
+// registers of five nodes strictly, because consecutive sloppy quorums need not overlap.
 //
 // The faults of repair are:
 //

@@ -62,6 +62,7 @@ type Config struct {
 	counts      bool  // keys are numbers that clients add to
 	moves       int   // longest pause between two ring changes; 0: none
 	prefers     int   // longest pause between two changes of the preferred node; 0: none
+	resizes     bool  // the operator changes N
 	start       int   // members at bootstrap
 	force       bool  // a majority is lost at once, and an operator forces a map: see majorityLoss
 	asked       int   // concurrent sync requests per node

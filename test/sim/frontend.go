@@ -33,8 +33,9 @@ type batchIndex struct {
 func (n *node) startFrontend() {
 	cfg := &n.w.cfg
 	f := &frontend{chains: map[batchIndex]*operation{}, pages: map[uint64]func(coord.Page){}}
+	read, _ := cfg.quorums()
 	list := coord.ListConfig{
-		Self: n.id, R: cfg.r, Timeout: cfg.timeout, Hedge: cfg.timeout / 10, MaxRows: 4, MaxBytes: 1 << 10,
+		Self: n.id, R: read, Timeout: cfg.timeout, Hedge: cfg.timeout / 10, MaxRows: 4, MaxBytes: 1 << 10,
 	}
 	inSync := n.Syncer.InSync
 	if bug(ScanAsksOneOwner) {

@@ -92,7 +92,7 @@ func (w *World) change() {
 			return
 		}
 	}
-	if w.healing {
+	if w.healing || w.resize(at) {
 		return
 	}
 	switch k := w.rand.below(100); {

@@ -174,8 +174,9 @@ func (n *node) boot(lost bool) {
 // settings returns those of package node, scaled to a small world.
 func (n *node) settings() member.Config {
 	w := n.w
+	read, write := w.cfg.quorums()
 	return member.Config{
-		Self: n.id, R: w.cfg.r, W: w.cfg.w, Travel: w.cfg.travel(), Settle: 2000, Level: n.level,
+		Self: n.id, R: read, W: write, Travel: w.cfg.travel(), Settle: 2000, Level: n.level,
 		Coord: n.coordinator(),
 		Sync: antientropy.Config{
 			Every: w.cfg.every, Retry: 300, MaxEntries: w.cfg.entries, MaxBytes: 1 << 16, MaxInFlight: w.cfg.asked,
@@ -210,8 +211,9 @@ func (n *node) settings() member.Config {
 }
 
 func (n *node) coordinator() coord.Config {
+	read, write := n.w.cfg.quorums()
 	cfg := coord.Config{
-		Self: n.id, R: n.w.cfg.r, W: n.w.cfg.w, Strict: n.w.cfg.strict, Timeout: n.w.cfg.timeout, Hedge: n.w.cfg.hedge,
+		Self: n.id, R: read, W: write, Strict: n.w.cfg.strict, Timeout: n.w.cfg.timeout, Hedge: n.w.cfg.hedge,
 		SiblingMax: 20, MaxPending: 1000, Travel: n.w.cfg.travel(), Lease: n.w.cfg.lease, LeaseFrom: 1, LeaseKeys: 8,
 		Silence: 700, Proposed: n.proposed, NoElection: n.w.cfg.noElection,
 		Config: runner.Config{HeavyFrom: causal.HeavyFrom(n.w.cfg.heavy), PatchFrom: n.w.cfg.patchFrom()},
@@ -296,11 +298,12 @@ func (n *node) work(timer bool) {
 	clear(n.inbox)
 	n.inbox = n.inbox[:0]
 	n.continueJob(now)
+	n.checkLosses() // at once, before another owner takes new writes
 	if timer {
 		n.pace(now)
 		n.tick(now)
-		n.reclaim()
 		n.checkLosses()
+		n.reclaim()
 		n.mangleMoves()
 		n.raiseLevel(now)
 		n.move(now)

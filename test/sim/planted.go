@@ -155,6 +155,7 @@ const (
 	LateEntryAppended         // ... or although it has processed the entry's dots
 	CheckNotCompared          // an owner reads its own row after any answer to a check
 	CheckNeverRefused         // a check is answered despite locks, proposals, or a replica that is not in sync
+	QuorumsStayBehindN        // R and W stay 2 when N grows
 	bugs
 )
 
@@ -303,6 +304,7 @@ var bugNames = [bugs]string{
 	"late entry appended",
 	"check not compared",
 	"check never refused",
+	"quorums stay behind N",
 }
 
 func (b Bug) String() string { return bugNames[b] }

@@ -119,6 +119,7 @@ var searchAbove = map[Bug]uint64{
 	ConflictIgnored:     4760,
 	LeaseNotHonored:     750,
 	LeaseHolderNotTold:  1230,
+	QuorumsStayBehindN:  resizeSeeds,
 }
 
 // manyBootstraps searches for the planted bugs of bootstrap.

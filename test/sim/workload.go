@@ -60,8 +60,8 @@ const workloadSeeds = 1_000_000_000_000
 
 // workloadOf returns the workload that a seed runs, or nil for the default clients.
 func workloadOf(seed uint64) *workloadKind {
-	if hasPreferences(seed) {
-		seed -= preferenceSeeds
+	if hasPreferences(seed) || hasResizes(seed) {
+		seed %= preferenceSeeds
 	}
 	if i := seed / workloadSeeds; i > 0 && i <= uint64(len(workloadKinds)) {
 		return &workloadKinds[i-1]

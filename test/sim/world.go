@@ -74,7 +74,7 @@ type Stats struct {
 	scripts, blocked, scans, combined, commits                      int
 	moved                                                           int // elements, between slots
 	buried                                                          int // copies of removed values
-	patches, reclaimed, evicted, shed, preferences                  int
+	patches, reclaimed, evicted, shed, preferences, resizes         int
 	shipped, appended, checked                                      int
 	leased, beside, alone, later                                    int
 }
@@ -123,7 +123,12 @@ func configureSeed(seed uint64, r *random) Config {
 	if k := workloadOf(seed); k != nil {
 		shape = k.configure
 	}
-	c := shape(r)
+	var c Config
+	if hasResizes(seed) {
+		c = drawResizing(shape, r)
+	} else {
+		c = shape(r)
+	}
 	if !c.latest {
 		c.shapeLevel(r.apart(98))
 		c.noElection = c.noElection || r.apart(97).percent(35)

@@ -18,7 +18,8 @@ func (n *node) memberConfig() member.Config {
 	w, c := n.w, &n.w.config
 	timeout := c.timeout / 2
 	return member.Config{
-		Self: n.id, R: quorum, W: quorum, Level: ring.LatestLevel, Settle: 500, Random: w.random.Uint64,
+		Self: n.id, R: w.config.quorum(), W: w.config.quorum(), Level: ring.LatestLevel,
+		Settle: 500, Random: w.random.Uint64,
 		Coord: coord.Config{
 			Strict: c.strict, Timeout: timeout, Hedge: timeout / 10, Silence: 700, SiblingMax: 20, MaxPending: 100,
 			Lease: c.lease, LeaseFrom: 1, LeaseKeys: 8,

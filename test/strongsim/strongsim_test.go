@@ -61,6 +61,14 @@ func TestSeedsWithPreferences(t *testing.T) {
 	runSeeds(t, preferenceSeeds+*fromFlag, *seedsFlag/10, []string{"preferences followed"})
 }
 
+// As many have one who changes N.
+func TestSeedsWithResizes(t *testing.T) {
+	if *seedFlag >= 0 {
+		t.Skip("-seed applies to TestSeeds")
+	}
+	runSeeds(t, resizeSeeds+*fromFlag, *seedsFlag/10, []string{"changes of N"})
+}
+
 // runSeeds runs a range of seeds in parallel. 300 or more must reach what is named.
 func runSeeds(t *testing.T, from, count uint64, reached []string) {
 	var (

@@ -35,6 +35,7 @@ type config struct {
 	faultCount               int
 	clockJitter              bool
 	oneAtATime               bool // see injectSingleFaults
+	resizes                  bool // see addResizes
 	prefers                  bool // see addPreferences
 
 	clients  int
@@ -165,6 +166,9 @@ func runWith(seed uint64, trace io.Writer, draw func(random) config, play func(*
 	w.config, w.interpreter = draw(w.random), interpreters.Get().(*interpreter)
 	if hasPreferences(seed) {
 		w.config.addPreferences()
+	}
+	if hasResizes(seed) {
+		w.config.addResizes()
 	}
 	defer func() {
 		switch cause := recover().(type) {
