@@ -141,6 +141,7 @@ type Comparer struct {
 	up         map[ring.NodeID]bool
 	pairs      []pair
 	rows       int   // rows to scan per Tick
+	left       int   // of those, until the next Tick
 	next       int   // where the search for a due pair resumes
 	wake       int64 // no pair is due before this time
 	active     *exchange
@@ -336,22 +337,27 @@ func (m *Comparer) Age(now int64) int64 {
 
 // Tick scans at most TickRows rows. It costs nothing when no comparison is due.
 func (m *Comparer) Tick(now int64) {
-	left := m.rows
+	m.left = m.rows
 	if x := m.active; x != nil && (now >= x.deadline || x.of != nil && x.of.retired && m.outrun(x.partition, x.peer)) {
 		m.abandon(now)
 	}
 	m.tickRefills(now)
+	m.work(now)
+}
+
+// work begins an exchange if one is due, and continues the scans with the rows that this Tick has left.
+func (m *Comparer) work(now int64) {
 	if m.active == nil && (len(m.suspicions) > 0 && !m.store.Full() || now >= m.wake) {
 		m.begin(now)
 	}
 	if x := m.active; x != nil && x.own != nil && !x.own.done {
-		left = m.walk(x.own, left)
+		m.left = m.walk(x.own, m.left)
 		m.progress(now)
 	}
-	for left > 0 && len(m.jobs) > 0 {
+	for m.left > 0 && len(m.jobs) > 0 {
 		j := m.jobs[0]
 		m.jobs = slices.Delete(m.jobs, 0, 1)
-		left = m.walk(j.hashing, left)
+		m.left = m.walk(j.hashing, m.left)
 		if !j.done {
 			m.jobs = append(m.jobs, j) // peers take turns, because the scan of a large partition can last minutes
 			return
@@ -375,12 +381,15 @@ func (m *Comparer) walk(h *hashing, limit int) (left int) {
 	return left
 }
 
-// Step handles a peer's messages and ignores those meant for other state machines.
+// Step handles a peer's messages and ignores those meant for other state machines. A leaving node waits for the
+// comparisons of its retired replicas, so their steps do not wait for the next Tick.
 func (m *Comparer) Step(now int64, from ring.NodeID, msgs []wire.Message) {
+	wasActive, retired := m.active, false
 	for i := range msgs {
 		switch msg := &msgs[i]; msg.Kind {
 		case wire.MsgSums, wire.MsgKeys:
 			m.onHashRequest(from, msg)
+			retired = retired || m.replicaOf(msg.Partition) != nil && m.ring.Position(msg.Partition, from) < 0
 		case wire.MsgHashed:
 			m.onHashed(now, from, msg)
 		case wire.MsgFetch:
@@ -393,6 +402,10 @@ func (m *Comparer) Step(now int64, from ring.NodeID, msgs []wire.Message) {
 				x.deadline = max(x.deadline, now+m.cfg.Timeout+m.cfg.Travel.Time(bytes))
 			}
 		}
+	}
+	retired = retired || wasActive != nil && wasActive.peer == from && wasActive.of != nil && wasActive.of.retired
+	if retired && m.left > 0 {
+		m.work(now)
 	}
 }
 
