@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strconv"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"shoal/internal/conflict"
 	"shoal/ring"
 )
 
@@ -51,12 +51,13 @@ func conflictsCommand() *cobra.Command {
 	r.addJSON(log)
 
 	keep, r := conflictsSubcommand(&cobra.Command{
-		Use: "keep KEY ID [VALUE]", Short: "Keep one rival, or write a merged value in its place",
-		Long: "Resolve a conflict in favor of the rival with an ID that shoal conflicts show has printed. With a " +
-			"value, write that in the rival's place, with the rival's TTL.",
-		Example: "  shoal conflicts keep cart:7 00c0ffee00c0ffee:7\n" +
+		Use: "keep KEY RIVAL [VALUE]", Short: "Keep one rival, or write a merged value in its place",
+		Long: "Resolve a conflict in favor of a rival, by the ID or the number that shoal conflicts show has " +
+			"printed. A number needs a key with one conflict. With a value, write that in the rival's place, " +
+			"with the rival's TTL.",
+		Example: "  shoal conflicts keep cart:7 2\n" +
 			"  shoal conflicts keep cart:7 00c0ffee00c0ffee:7 'milk,eggs'",
-	}, 2, 3, "conflicts keep needs a key, the ID of a rival and optionally a value", (*conflictsRun).keep)
+	}, 2, 3, "conflicts keep needs a key, the ID or number of a rival and optionally a value", (*conflictsRun).keep)
 	r.addDatabase(keep)
 	keep.Flags().StringVar(&r.valueFile, "value-file", "", "`file` with the merged value; - is standard input")
 	keep.Flags().StringVar(&r.context, "context", "", "replace only the rivals that shoal conflicts show printed with "+
@@ -67,7 +68,7 @@ func conflictsCommand() *cobra.Command {
 	}, 0, 0, "", (*conflictsRun).resolve)
 	r.addSelection(resolve)
 
-	c.AddCommand(show, log, keep, resolve)
+	c.AddCommand(show, log, keep, resolve, policyCommand())
 	return c
 }
 
@@ -170,12 +171,9 @@ func (r *conflictsRun) keep(c *cobra.Command, args []string) error {
 		return err
 	}
 	seen, kept := r.context, false
-	if seen == "" {
-		var conflicts []conflict.Conflict
-		if seen, conflicts, err = r.cluster.get(c.Context(), r.db, key); err != nil {
+	if seen == "" || isNumber(id) {
+		if seen, id, err = r.currentRival(c, key, id); err != nil {
 			return err
-		} else if len(conflicts) == 0 {
-			return fmt.Errorf("%s has no conflict in database %d", printable(key), r.db)
 		}
 	}
 	if kept, err = r.cluster.keep(c.Context(), r.db, key, seen, id, merged); err != nil {
@@ -191,6 +189,27 @@ func (r *conflictsRun) keep(c *cobra.Command, args []string) error {
 	_, err = fmt.Fprintf(c.OutOrStdout(), "Wrote the choice. %s has %s left.\n", printable(key),
 		counted(int64(len(left)), "conflict", "conflicts"))
 	return err
+}
+
+// currentRival returns the key's context, and the ID of a rival that may be given by its number.
+func (r *conflictsRun) currentRival(c *cobra.Command, key, rival string) (seen, id string, _ error) {
+	seen, conflicts, err := r.cluster.get(c.Context(), r.db, key)
+	number, notNumber := strconv.Atoi(rival)
+	switch {
+	case err != nil:
+		return "", "", err
+	case len(conflicts) == 0:
+		return "", "", fmt.Errorf("%s has no conflict in database %d", printable(key), r.db)
+	case notNumber != nil:
+		return seen, rival, nil
+	case r.context != "" && r.context != seen:
+		return "", "", fmt.Errorf("%s has changed since that context, so give the rival's ID", printable(key))
+	case len(conflicts) > 1:
+		return "", "", fmt.Errorf("%s has %d conflicts, so give the rival's ID", printable(key), len(conflicts))
+	case number < 1 || number > len(conflicts[0].Rivals):
+		return "", "", fmt.Errorf("%s has rivals 1 to %d", printable(key), len(conflicts[0].Rivals))
+	}
+	return seen, conflicts[0].Rivals[number-1].ID, nil
 }
 
 // mergedValue returns the value of the argument or of --value-file, or nil if there is neither.

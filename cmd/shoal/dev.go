@@ -127,5 +127,8 @@ func dev(ctx context.Context, f devFlags, stdin io.Reader, stdout, stderr io.Wri
 	if ctx.Err() != nil || errors.Is(err, resp.ErrShutdown) {
 		err = nil
 	}
+	if errors.Is(err, syscall.EADDRINUSE) {
+		err = fmt.Errorf("%w: stop the program that has it, or choose other ports, as in --port %d", err, f.port+100)
+	}
 	return errors.Join(err, c.stop())
 }

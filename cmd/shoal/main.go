@@ -103,8 +103,8 @@ func shoal() *cobra.Command {
 			}
 			return wrong(fmt.Errorf("unknown command %q%s", args[0], suggestion(c.SuggestionsFor(args[0]))))
 		},
-		RunE: func(*cobra.Command, []string) error {
-			return wrong(errors.New("no command given: try shoal help"))
+		RunE: func(c *cobra.Command, _ []string) error {
+			return errors.Join(c.Help(), wrong(errors.New("no command given: to try a cluster, run shoal dev")))
 		},
 		SuggestionsMinimumDistance: 1,
 		PersistentPreRun: func(c *cobra.Command, _ []string) {
@@ -122,9 +122,9 @@ func shoal() *cobra.Command {
 		}
 		return wrong(err)
 	})
-	root.AddCommand(devCommand(), serveCommand(), initCommand(), ringCommand(), configCommand(), pingCommand(),
-		importCommand(), backupCommand(), restoreCommand(), exportCommand(), verifyCommand(), versionCommand(),
-		conflictsCommand(), strongCommand(), referenceCommand())
+	root.AddCommand(devCommand(), serveCommand(), initCommand(), statusCommand(), ringCommand(), configCommand(),
+		pingCommand(), importCommand(), backupCommand(), restoreCommand(), exportCommand(), verifyCommand(),
+		versionCommand(), conflictsCommand(), strongCommand(), referenceCommand())
 	return root
 }
 
