@@ -10,7 +10,7 @@ import (
 // A standalone cluster is one Redis, whichever node a client reaches. So the subcommands of CLIENT that concern other
 // connections run on all nodes that can be reached.
 
-// NodeControl takes CLIENT and CONFIG commands to other nodes. All methods but Reachable may block.
+// NodeControl takes the commands of RING NODE to other nodes. All methods but Reachable may block.
 type NodeControl interface {
 	// Reachable lists the other members to which there is a route.
 	Reachable() []ring.Member
@@ -33,7 +33,9 @@ type ClientRequest struct {
 type ClientReply struct {
 	Error string `json:"Error,omitempty"` // Redis's, with its prefix
 	Count int64  `json:"Count,omitempty"` // the connections that were found
-	Lines []byte `json:"Lines,omitempty"` // of CLIENT LIST
+	Lines []byte `json:"Lines,omitempty"` // of CLIENT LIST or INFO
+
+	Slow []SlowCall `json:"Slow,omitempty"` // of SLOWLOG GET
 }
 
 // ClientResult is a member's reply, or why there is none.
@@ -46,7 +48,8 @@ type ClientResult struct {
 // ErrOldNode is the ClientResult.Err of a node that does not know the request.
 var ErrOldNode = errors.New("its version is older than 0.4.0")
 
-// clientAction is a subcommand of CLIENT that concerns other connections.
+// clientAction is a command that can run on another node: INFO, a subcommand of SLOWLOG, or one of CLIENT that concerns
+// other connections.
 type clientAction struct {
 	// run does a node's part. caller is nil on another node than the caller's.
 	run func(s *Server, caller *Conn, args [][]byte) ClientReply
@@ -58,27 +61,29 @@ type clientAction struct {
 
 // clientActionOf returns the action of a call of CLIENT with a valid number of arguments.
 func clientActionOf(args [][]byte) (_ clientAction, ok bool) {
-	count := func(w *Writer, _ [][]byte, sum ClientReply) { w.Int(sum.Count) }
-	done := func(w *Writer, _ [][]byte, _ ClientReply) { w.OK() }
 	if len(args) < 2 {
 		return clientAction{}, false
 	}
 	switch sub := folded(clip(args[1], maxErrorArg)); {
 	case sub == "list":
-		return clientAction{run: listClients, reply: writeClientList}, true
+		return clientAction{run: listClients, reply: writeLines}, true
 	case sub == "kill" && len(args) > 2:
 		return clientAction{run: killClients, reply: writeKilled}, true
 	case sub == "unblock" && len(args) > 2:
-		return clientAction{run: unblockClient, reply: count}, true
+		return clientAction{run: unblockClient, reply: writeSum}, true
 	case sub == "pause" && len(args) > 2:
-		return clientAction{run: pauseClients, reply: done, pauses: true}, true
+		return clientAction{run: pauseClients, reply: writeDone, pauses: true}, true
 	case sub == "unpause" && len(args) == 2:
-		return clientAction{run: unpauseClients, reply: done, pauses: true}, true
+		return clientAction{run: unpauseClients, reply: writeDone, pauses: true}, true
 	}
 	return clientAction{}, false
 }
 
-// runClientAction is the handler of all clientActions.
+func writeSum(w *Writer, _ [][]byte, sum ClientReply)   { w.Int(sum.Count) }
+func writeLines(w *Writer, _ [][]byte, sum ClientReply) { w.Verbatim("txt", string(sum.Lines)) }
+func writeDone(w *Writer, _ [][]byte, _ ClientReply)    { w.OK() }
+
+// runClientAction is the handler of the clientActions of CLIENT.
 func runClientAction(s *Server, c *Conn, args [][]byte, w *Writer) {
 	action, _ := clientActionOf(args)
 	results := []ClientResult{{ClientReply: action.run(s, c, args)}}
@@ -106,6 +111,7 @@ func (a clientAction) write(w *Writer, args [][]byte, results []ClientResult) {
 		}
 		sum.Count += r.Count
 		sum.Lines = append(sum.Lines, r.Lines...)
+		sum.Slow = append(sum.Slow, r.Slow...)
 		outcomes = append(outcomes, ConfigResult{Node: r.Node.Name, Err: r.Err})
 	}
 	if err := unconfirmed(outcomes); err != nil {
@@ -125,7 +131,7 @@ func (s *Server) AnswerClientRequest(q ClientRequest) ClientReply {
 	if q.Redirect != 0 {
 		return ClientReply{Count: boolInt(s.tracking.acceptRedirect(q.Redirect))}
 	}
-	action, ok := clientActionOf(q.Command)
+	action, ok := nodeActionOf(q.Command)
 	if !ok {
 		return ClientReply{Error: errSyntax}
 	}

@@ -73,8 +73,6 @@ func listClients(s *Server, _ *Conn, args [][]byte) (r ClientReply) {
 	return r
 }
 
-func writeClientList(w *Writer, _ [][]byte, sum ClientReply) { w.Verbatim("txt", string(sum.Lines)) }
-
 // parseClientFilter reads [TYPE type] or [ID id ...] of CLIENT LIST.
 func parseClientFilter(args [][]byte) (show func(*ConnInfo) bool, errText string) {
 	switch {

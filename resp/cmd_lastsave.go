@@ -40,5 +40,6 @@ func runRingBackedUp(s *Server, c *Conn, args [][]byte, w *Writer) {
 		w.Error(changeErrorText(err))
 		return
 	}
+	s.opts.Log.Info("a backup has succeeded", "took", time.Duration(age)*time.Millisecond, "client", c.RemoteAddr())
 	w.OK()
 }

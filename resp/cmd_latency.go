@@ -12,16 +12,9 @@ func latencyCommands() []*Command {
 	return []*Command{
 		{Name: "monitor", Arity: 1, Flags: f, Run: runMonitor},
 		{Name: "slowlog", Arity: -2, Subcommands: []*Command{
-			{Name: "get", Arity: -2, Flags: FlagAdmin | FlagLoading | FlagStale, Run: runSlowGet},
-			{Name: "len", Arity: 2, Flags: FlagAdmin | FlagLoading | FlagStale,
-				Run: func(s *Server, _ *Conn, _ [][]byte, w *Writer) {
-					w.Int(int64(len(s.timer.slowLog.last(-1))))
-				}},
-			{Name: "reset", Arity: 2, Flags: FlagAdmin | FlagLoading | FlagStale,
-				Run: func(s *Server, _ *Conn, _ [][]byte, w *Writer) {
-					s.timer.slowLog.reset()
-					w.OK()
-				}},
+			{Name: "get", Arity: -2, Flags: FlagAdmin | FlagLoading | FlagStale, Run: runSlowLog},
+			{Name: "len", Arity: 2, Flags: FlagAdmin | FlagLoading | FlagStale, Run: runSlowLog},
+			{Name: "reset", Arity: 2, Flags: FlagAdmin | FlagLoading | FlagStale, Run: runSlowLog},
 		}},
 		{Name: "latency", Arity: -2, Subcommands: []*Command{
 			{Name: "latest", Arity: 2, Flags: f, Run: runLatencyLatest},
@@ -31,36 +24,6 @@ func latencyCommands() []*Command {
 			{Name: "doctor", Arity: 2, Flags: f, Run: runLatencyDoctor},
 			{Name: "graph", Arity: 3, Flags: f, Run: runLatencyGraph},
 		}},
-	}
-}
-
-// runSlowGet is SLOWLOG GET [count], the newest first; -1 asks for all.
-func runSlowGet(s *Server, _ *Conn, args [][]byte, w *Writer) {
-	n := int64(10)
-	if len(args) > 3 {
-		w.Error(errArity("slowlog|get"))
-		return
-	}
-	if len(args) == 3 {
-		var ok bool
-		if n, ok = types.ParseInt(args[2]); !ok || n < -1 {
-			w.Error("ERR count should be greater than or equal to -1")
-			return
-		}
-	}
-	calls := s.timer.slowLog.last(int(min(n, 1<<30)))
-	w.Array(len(calls))
-	for _, x := range calls {
-		w.Array(6)
-		w.Int(x.id)
-		w.Int(x.unix)
-		w.Int(x.micros)
-		w.Array(len(x.args))
-		for _, arg := range x.args {
-			w.BulkString(arg)
-		}
-		w.BulkString(x.client)
-		w.BulkString(x.name)
 	}
 }
 

@@ -2,6 +2,7 @@ package resp
 
 // ringCommands change the cluster's membership and data placement. The Backend implements them.
 func ringCommands() []*Command {
+	const polled = FlagNoscript | FlagNoMulti | FlagStale | FlagSkipSlowlog
 	sub := func(name string, arity int, flags Flags) *Command {
 		return &Command{Name: name, Arity: arity, Flags: flags | FlagStale, Run: runRing}
 	}
@@ -22,7 +23,9 @@ func ringCommands() []*Command {
 		sub("cancel", 2, FlagAdmin),
 		{Name: "backed-up", Arity: 3, Flags: FlagAdmin | FlagNoscript | FlagNoMulti, Run: runRingBackedUp},
 		{Name: "config", Arity: -3, Flags: FlagAdmin | FlagNoscript | FlagStale, Run: runRingConfig},
-		{Name: "node", Arity: -5, Flags: FlagAdmin | FlagNoscript | FlagStale, Run: runRingNode},
+		{Name: "node", Arity: -4, Flags: FlagAdmin | FlagNoscript | FlagStale, Run: runRingNode},
+		{Name: "history", Arity: -2, Flags: polled, Run: runRingHistory},
+		{Name: "events", Arity: -2, Flags: polled | FlagAdmin, Run: runRingEvents}, // log lines name keys and clients
 		{Name: "serving", Arity: 2, Flags: FlagNoscript | FlagLoading | FlagStale, Run: runRingServing},
 	}}}
 }

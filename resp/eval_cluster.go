@@ -2,11 +2,13 @@ package resp
 
 import (
 	"cmp"
+	"context"
 	"math/rand/v2"
 	"slices"
 	"strings"
 
 	"shoal/internal/script"
+	"shoal/internal/timeline"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 )
@@ -57,11 +59,12 @@ func evalOnCluster(s *Server, c *Conn, e *evaluation, args [][]byte) types.Reply
 
 // logFromScript implements redis.log.
 func (s *Server) logFromScript(level int, text string) {
+	ctx := timeline.Unrecorded(context.Background())
 	switch level {
 	case script.LogWarning:
-		s.opts.Log.Warn(text)
+		s.opts.Log.WarnContext(ctx, text)
 	case script.LogNotice:
-		s.opts.Log.Info(text)
+		s.opts.Log.InfoContext(ctx, text)
 	default:
 		s.opts.Log.Debug(text)
 	}

@@ -1,13 +1,16 @@
 package resp
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 
 	"shoal/internal/acl"
+	"shoal/internal/types"
 )
 
 // Credentials identify a user who has logged in. They hold a hash in place of the password, and are valid on every node
@@ -145,10 +148,28 @@ func (e Entrance) CheckOneShot(args [][]byte) error {
 	if cmd == nil {
 		return nil
 	}
-	if cmd.Flags&(FlagBlocking|FlagNoAuth) != 0 || cmd.notQueued || cmd.inSubscriberMode && cmd.Name != "ping" ||
+	if canWait(cmd, args) || cmd.Has(FlagNoAuth) || cmd.notQueued || cmd.inSubscriberMode && cmd.Name != "ping" ||
 		connectionBound[cmd.FullName()] || cmd.parent != nil && connectionBound[cmd.parent.Name] {
 		return fmt.Errorf("%s waits or depends on its connection: run it in redis-cli",
 			strings.ToUpper(strings.ReplaceAll(cmd.FullName(), "|", " ")))
 	}
 	return nil
+}
+
+// canWait reports whether a call may block. A stream is read without waiting unless the call says BLOCK.
+func canWait(cmd *Command, args [][]byte) bool {
+	if cmd.Name == "xread" || cmd.Name == "xreadgroup" {
+		return slices.ContainsFunc(args, func(arg []byte) bool { return types.Is(arg, "block") })
+	}
+	return cmd.Has(FlagBlocking)
+}
+
+// MayHoldSecret reports whether a call has something that SLOWLOG would hide. So may any call of an unknown command,
+// such as a mistyped AUTH, and of MIGRATE and SENTINEL, which take passwords in Redis.
+func (e Entrance) MayHoldSecret(args [][]byte) bool {
+	cmd := e.server.opts.Commands.called(args)
+	if cmd == nil || types.Is(args[0], "migrate") || types.Is(args[0], "sentinel") {
+		return true
+	}
+	return !slices.EqualFunc(redacted(cmd, args), args, bytes.Equal)
 }

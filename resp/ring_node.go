@@ -10,30 +10,39 @@ import (
 )
 
 var errRingNode = errors.New("RING NODE takes the name of a node, and then CLIENT LIST, KILL, UNBLOCK, PAUSE or " +
-	"UNPAUSE, or CONFIG GET, SET or REWRITE")
+	"UNPAUSE; CONFIG GET, SET or REWRITE; SLOWLOG GET, LEN or RESET; or INFO")
 
-// runRingNode is RING NODE name command, which runs CLIENT or CONFIG on exactly one node. The user needs the right to
-// run that command, too.
+// runRingNode is RING NODE name command, which runs CLIENT, CONFIG, SLOWLOG or INFO on exactly one node. The user needs
+// the right to run that command, too.
 func runRingNode(s *Server, c *Conn, args [][]byte, w *Writer) {
-	m, plain := c.backend.Ring(), args[3:]
-	at := slices.IndexFunc(m.Members, func(x ring.Member) bool { return x.Name == string(args[2]) })
-	if at < 0 {
-		writeOutcome(w, fmt.Errorf("no node of this cluster is named %q: see RING STATUS", clip(args[2], maxErrorArg)))
+	node, err := memberNamed(c.backend.Ring(), args[2])
+	if err != nil {
+		writeOutcome(w, err)
 		return
 	}
-	action, isAction := clientActionOf(plain)
+	plain := args[3:]
+	action, isAction := nodeActionOf(plain)
 	switch {
-	case types.Is(plain[0], "client") && isAction:
+	case isAction:
 		if permitsNested(s, c, plain, errRingNode, w) {
-			action.write(w, plain, clientsOfNode(s, c, m.Members[at], action, plain))
+			action.write(w, plain, clientsOfNode(s, c, node, action, plain))
 		}
-	case types.Is(plain[0], "config") && isRingConfigVerb(plain[1]):
+	case types.Is(plain[0], "config") && len(plain) > 1 && isRingConfigVerb(plain[1]):
 		if permitsNested(s, c, plain, errRingNode, w) {
-			configureNode(s, c, m.Members[at], asStrings(plain[1:]), w)
+			configureNode(s, c, node, asStrings(plain[1:]), w)
 		}
 	default:
 		writeOutcome(w, errRingNode)
 	}
+}
+
+func memberNamed(m *ring.Map, name []byte) (ring.Member, error) {
+	at := slices.IndexFunc(m.Members, func(x ring.Member) bool { return x.Name == string(name) })
+	if at < 0 {
+		return ring.Member{}, fmt.Errorf("no node of this cluster is named %q: see RING STATUS",
+			clip(name, maxErrorArg))
+	}
+	return m.Members[at], nil
 }
 
 func isRingConfigVerb(verb []byte) bool {

@@ -44,6 +44,7 @@ type Options struct {
 	Sync      func() error     // writes all acknowledged data to disk; nil: there is no disk
 	Saver     *online.Saver    // nil: there are no snapshots
 	TopKeys   *topkeys.Cluster // nil: keys cannot be ranked
+	Timelines Timelines        // nil: there is no history, and there are no events
 	Conflicts Conflicts        // nil: they cannot be listed
 
 	ConfigFile string                          // the file that the node was started with, for INFO; "" none

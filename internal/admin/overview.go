@@ -34,6 +34,10 @@ type Vitals struct {
 	MaxMemory   int64 `json:"max_memory"`
 	Hints       int   `json:"hints"`
 
+	// These fields describe the file system of the data directory. Versions before 0.4.0 do not send them.
+	DiskFreeBytes  *int64 `json:"disk_free_bytes,omitempty"`
+	DiskTotalBytes *int64 `json:"disk_total_bytes,omitempty"`
+
 	// These fields cover the partitions that the member leads.
 	Conflicts         int64 `json:"conflicts"`
 	ConflictsDetected int64 `json:"conflicts_detected"`

@@ -51,6 +51,7 @@ func (n *Node) assemble() (requester, error) {
 	options := n.serverOptions(back, search, commands, saver)
 	topKeys, ranked := newTopKeys(n.env, n.primary().Snapshots(), post, n.catalog.Users)
 	options.TopKeys, options.Nodes = ranked, nodeControl{n.env, &n.config.peers}
+	options.Timelines = timelines{n.env, post, n.timeline}
 	n.server = resp.NewServer(options)
 	n.config.peers.server = n.server
 	n.resolver = newResolver(n.env, back, search, n.catalog)
@@ -77,7 +78,7 @@ func (n *Node) assemble() (requester, error) {
 		env: n.env, executors: n.executors, book: n.book, members: members, bootstrapper: n.bootstrapper,
 		prober: n.prober, restart: restart, gossiper: n.gossiper, catalog: n.catalog, config: n.config,
 		reporter: n.reporter, courier: post, snapshots: snapshots, settler: settle, conflicts: n.conflicts,
-		topKeys: topKeys, server: n.server,
+		topKeys: topKeys, server: n.server, timeline: n.timeline,
 	}
 	*back = backend{
 		env: n.env, executors: n.executors, book: n.book, transport: n.transport, config: n.config,

@@ -8,6 +8,7 @@ import (
 	"shoal/internal/evict"
 	"shoal/internal/pubsub"
 	"shoal/internal/script"
+	"shoal/internal/timeline"
 	"shoal/resp"
 	"shoal/ring"
 )
@@ -55,6 +56,7 @@ func (c clients) NewEvaluator(topics *pubsub.Relay, shortage func(ring.Slot) scr
 		}
 		return nil
 	}
+	unrecorded := timeline.Unrecorded(c.tasks.Ctx)
 	return &script.Evaluator{
 		Compile: c.scripts.Compile,
 		Named:   c.scripts.Named,
@@ -64,7 +66,7 @@ func (c clients) NewEvaluator(topics *pubsub.Relay, shortage func(ring.Slot) scr
 			watch = resp.NewStopwatch(time.Now())
 			return stop
 		},
-		Log:         func(level int, text string) { c.log.Log(c.tasks.Ctx, scriptLevels[level], text) },
+		Log:         func(level int, text string) { c.log.Log(unrecorded, scriptLevels[level], text) },
 		Forbids:     c.ForbidsScript,
 		BuiltinName: func(name []byte) []byte { return c.Server.Commands().BuiltinName(name) },
 		Shortage:    shortage,

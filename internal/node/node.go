@@ -13,6 +13,7 @@ import (
 	"shoal/internal/process"
 	"shoal/internal/stats"
 	"shoal/internal/statushttp"
+	"shoal/internal/timeline"
 	"shoal/internal/transport/tcp"
 	"shoal/resp"
 	"shoal/ring"
@@ -38,6 +39,7 @@ type Node struct {
 	reporter  *reporter
 	resolver  *resolver
 	watcher   *watcher
+	timeline  *timeline.Timeline
 
 	bootstrapper *bootstrapper
 	prober       *prober
@@ -54,11 +56,10 @@ func Start(opts Options, world World) (*Node, error) {
 	if err := opts.applyDefaults(); err != nil {
 		return nil, err
 	}
-	n := &Node{ready: make(chan struct{}), settings: newSettings(&opts)}
-	n.env = env{
-		opts: &opts, world: &world, log: opts.Log.With("node", opts.Name), tasks: process.NewTasks(),
-		clock: process.NewClock(world.Now, &n.settings.ClockOffset),
-	}
+	n := &Node{ready: make(chan struct{}), settings: newSettings(&opts), timeline: new(timeline.Timeline)}
+	clock := process.NewClock(world.Now, &n.settings.ClockOffset)
+	log := timeline.Recording(opts.Log.With("node", opts.Name), &n.timeline.Events, clock.Wall)
+	n.env = env{opts: &opts, world: &world, log: log, tasks: process.NewTasks(), clock: clock}
 	if err := n.start(); err != nil {
 		_ = n.Close(context.Background())
 		return nil, err
@@ -180,6 +181,7 @@ func (n *Node) begin(m *ring.Map, wasMember bool) error {
 	n.log.Info("ring map loaded", "epoch", m.Epoch, "members", len(m.Members), "n", m.N)
 	n.tasks.Spawn(func() { n.prober.run(n.id.Seeds) })
 	n.tasks.Spawn(n.watcher.run)
+	n.tasks.Spawn(func() { n.reporter.keepHistory(&n.timeline.History) })
 	n.tasks.Spawn(func() { n.resolver.run(resp.NewMerger(n.server, n.tasks.Ctx.Err)) })
 	return nil
 }

@@ -8,7 +8,7 @@ import (
 	"shoal/ring"
 )
 
-// nodeControl takes CLIENT and CONFIG commands to other nodes. It implements resp.NodeControl.
+// nodeControl takes the commands of RING NODE to other nodes. It implements resp.NodeControl.
 type nodeControl struct {
 	env
 	peers *peerConfig

@@ -12,8 +12,10 @@ import (
 	"shoal/internal/snapshot"
 	"shoal/internal/snapshot/online"
 	"shoal/internal/strong"
+	"shoal/internal/timeline"
 	"shoal/internal/topkeys"
 	"shoal/internal/wire"
+	"shoal/resp"
 	"shoal/ring"
 	"shoal/test/golden"
 )
@@ -95,6 +97,19 @@ func TestPeerRequestsAndMetaFilesKeepTheirJSON(t *testing.T) {
 	pinJSON(t, corpus, "top keys reply", reply{TopKeys: &topkeys.Reply{
 		Keys: []topkeys.Key{{DB: 1, Name: []byte("k"), Type: "hash", Amount: 5}}, Unfinished: true, Err: "failed",
 	}})
+	pinJSON(t, corpus, "timeline request", request{Timeline: &timelineRequest{
+		To: 7, Query: timeline.Query{SamplesAfter: new(int64(5)), Events: 20},
+	}})
+	pinJSON(t, corpus, "timeline reply", reply{Timeline: &timeline.Report{
+		Samples: []timeline.Sample{{
+			Time: 1, OpsPerSecond: 2.5, P99: 3, Clients: 4, MemoryBytes: 5, DiskBytes: 6, DiskFreeBytes: new(int64(7)),
+			Hints: 8,
+		}},
+		Events: []timeline.Event{{Time: 1, Level: timeline.Warning, Message: "m", Details: "a=b"}},
+	}})
+	pinJSON(t, corpus, "slow log reply", reply{Clients: &resp.ClientReply{Slow: []resp.SlowCall{
+		{ID: 1, Unix: 2, Micros: 3, Args: [][]byte{[]byte("get")}, Client: "a:1", Name: "app"},
+	}}})
 	progress := wire.Progress{Boot: 9, Position: 100}
 	pinJSON(t, corpus, metaAddresses, addresses{7: at})
 	pinJSON(t, corpus, metaPeerProgress, map[ring.NodeID]wire.Progress{7: progress})

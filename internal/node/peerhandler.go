@@ -9,6 +9,7 @@ import (
 	"shoal/internal/member"
 	"shoal/internal/process"
 	"shoal/internal/snapshot/online"
+	"shoal/internal/timeline"
 	"shoal/internal/topkeys"
 	"shoal/internal/transport/tcp"
 	"shoal/internal/wire"
@@ -35,6 +36,7 @@ type peerHandler struct {
 	conflicts    *conflictLog
 	topKeys      *topkeys.Responder
 	server       *resp.Server
+	timeline     *timeline.Timeline
 }
 
 // identity returns what this node sends in a handshake.
@@ -103,6 +105,10 @@ func (h *peerHandler) answer(from tcp.Identity, q request) reply {
 		return reply{Config: h.config.peers.answer(from.Node, *q.Config)}
 	case q.Clients != nil && q.Clients.To == h.self.ID:
 		return reply{Clients: new(h.server.AnswerClientRequest(*q.Clients))}
+	case q.Timeline != nil && q.Timeline.To == h.self.ID:
+		return reply{Timeline: new(h.timeline.Answer(q.Timeline.Query))}
+	case q.Timeline != nil:
+		return reply{Timeline: &timeline.Report{Problem: "Another node answers at the member's address."}}
 	case q.Holdings:
 		return reply{Node: h.self.ID, Holdings: h.reporter.holdings(q.Vitals)}
 	case q.Settle != nil:

@@ -15,6 +15,7 @@ import (
 	"shoal/internal/discovery"
 	"shoal/internal/member"
 	"shoal/internal/snapshot/online"
+	"shoal/internal/timeline"
 	"shoal/internal/topkeys"
 	"shoal/internal/transport/tcp"
 	"shoal/resp"
@@ -39,6 +40,7 @@ type request struct {
 	TopKeys     *topkeys.Request      `json:"TopKeys,omitempty"`
 	Recover     *admin.RecoverRequest `json:"Recover,omitempty"`
 	Clients     *resp.ClientRequest   `json:"Clients,omitempty"`
+	Timeline    *timelineRequest      `json:"Timeline,omitempty"`
 
 	Vitals  bool        `json:"Vitals,omitempty"`  // with Holdings: include the vitals
 	Forward *forwarding `json:"Forward,omitempty"` // the request is meant for another member
@@ -64,6 +66,7 @@ type reply struct {
 	ConflictLog []conflict.Entry       `json:"ConflictLog,omitempty"`
 	TopKeys     *topkeys.Reply         `json:"TopKeys,omitempty"`
 	Clients     *resp.ClientReply      `json:"Clients,omitempty"`
+	Timeline    *timeline.Report       `json:"Timeline,omitempty"`
 	Forwarded   *reply                 `json:"Forwarded,omitempty"` // the reply to a forwarded request
 }
 

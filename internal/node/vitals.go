@@ -22,6 +22,7 @@ func (r *reporter) vitals() *admin.Vitals {
 		DiskFull: st.DiskFull, ClockOff: st.ClockOff, Unreadable: st.Unreadable, Refusal: st.Displaced,
 		DiskStalled: st.DiskStalled,
 	}
+	v.DiskFreeBytes, v.DiskTotalBytes = r.diskSpace()
 	v.OutOfMemory = r.primary().IsShortOfMemory()
 	for _, keys := range st.ConflictKeys {
 		v.Conflicts += keys
@@ -33,4 +34,13 @@ func (r *reporter) vitals() *admin.Vitals {
 	}
 	slices.SortFunc(v.Reaches, stats.CompareNames)
 	return v
+}
+
+// diskSpace returns the bytes of the data directory's file system, or nil if it does not report them.
+func (r *reporter) diskSpace() (free, total *int64) {
+	usage, err := r.world.FS.GetDiskUsage(r.opts.Dir)
+	if err != nil {
+		return nil, nil
+	}
+	return new(int64(min(usage.AvailBytes, math.MaxInt64))), new(int64(min(usage.TotalBytes, math.MaxInt64)))
 }

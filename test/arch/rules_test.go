@@ -19,7 +19,7 @@ var floors = [][]string{
 	{"internal/binread", "internal/carve"},
 	{"internal/btree", "internal/tally", "internal/loglimit", "internal/lua/libm", "engine/files", "internal/conflict",
 		"internal/tool/backup/store", "internal/tool/progress", "internal/tool/harness", "internal/tool/refusal",
-		"internal/sleep", "internal/invariant"},
+		"internal/sleep", "internal/invariant", "internal/timeline"},
 	{"internal/causal", "ring", "internal/rdb", "internal/conf", "internal/lua",
 		"internal/tool/migrate/spool", "internal/tool/verify"},
 	{"internal/types", "internal/lua/stdlib", "internal/process", "internal/sentinel"},
