@@ -83,5 +83,8 @@ func Usage(key []byte, row causal.Row) int {
 	if e := row.Elements; e != nil {
 		n += versionOverhead*e.Versions() + e.Bytes()
 	}
+	if row.Text != nil {
+		n += row.Text.Len()
+	}
 	return n
 }

@@ -86,6 +86,11 @@ func TestTopKeysCoverAllNodesAndObeyKeyPatterns(t *testing.T) {
 			do(t, other, "MEMORY", "USAGE", "h"), do(t, all[0], "MEMORY", "USAGE", "k29"))
 		check(do(t, shop, "TOPKEYS", "LARGEST", "COUNT", 1), "[0 100 [[0 cart:1 string %d]] []]",
 			do(t, shop, "MEMORY", "USAGE", "cart:1"))
+		do(t, all[0], "SET", "patched", strings.Repeat("x", 20_000))
+		do(t, all[0], "SETRANGE", "patched", 5, "y")
+		time.Sleep(time.Second)
+		check(do(t, all[0], "TOPKEYS", "LARGEST", "COUNT", 1), "[0 100 [[0 patched string %d]] []]",
+			do(t, all[0], "MEMORY", "USAGE", "patched"))
 		wantError(t, all[0], "ERR COUNT must be a number from 1 to 100", "TOPKEYS", "LARGEST", "COUNT", 101)
 		wantError(t, all[0], "ERR syntax error", "TOPKEYS", "BUSIEST", "CURSOR", 1)
 
