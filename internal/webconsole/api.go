@@ -22,6 +22,8 @@ func (a *api) routes() http.Handler {
 	mux.Handle("/api/session", endpoint(a.describeSession))
 	mux.Handle("/api/logout", endpoint(a.logOut))
 	mux.Handle("/api/command", endpoint(a.runCommand))
+	mux.Handle("/api/pipeline", endpoint(a.runPipeline))
+	mux.Handle("/api/transaction", endpoint(a.runTransaction))
 	mux.Handle("/api/allowed", endpoint(a.isAllowed))
 	mux.Handle("/api/playground", endpoint(a.play))
 	return mux
@@ -131,23 +133,30 @@ func (a *api) logOut(r *http.Request, _ struct{}) (struct{}, error) {
 	return struct{}{}, nil
 }
 
+type permissionRequest struct {
+	commandRequest
+	OnlyACL bool `json:"only_acl"` // for a command that the console itself sends, such as MULTI or SELECT
+}
+
 type permissionReply struct {
 	Allowed bool   `json:"allowed"`
 	Reason  string `json:"reason,omitempty"`
+	Secret  bool   `json:"secret,omitempty"` // the arguments may hold a password
 }
 
-// isAllowed tells a page whether to offer a command.
-func (a *api) isAllowed(r *http.Request, q commandRequest) (permissionReply, error) {
-	args, err := q.arguments()
-	if err != nil {
+// isAllowed tells a page whether to offer a command, and whether to remember it.
+func (a *api) isAllowed(r *http.Request, q permissionRequest) (permissionReply, error) {
+	if err := checkRequest(q.DB, q.Cut, q.Args); err != nil {
 		return permissionReply{}, err
 	}
 	c := callerOf(r)
-	if err = c.node.Entrance.CheckOneShot(args); err == nil {
-		err = c.node.Entrance.Permits(c.who, args)
+	err := c.node.Entrance.CheckOneShot(q.Args)
+	if err == nil || q.OnlyACL {
+		err = c.node.Entrance.Permits(c.who, q.Args)
 	}
+	out := permissionReply{Allowed: err == nil, Secret: c.node.Entrance.MayHoldSecret(q.Args)}
 	if err != nil {
-		return permissionReply{Reason: err.Error()}, nil
+		out.Reason = err.Error()
 	}
-	return permissionReply{Allowed: true}, nil
+	return out, nil
 }

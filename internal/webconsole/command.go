@@ -1,25 +1,35 @@
 package webconsole
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 
-	"shoal/resp"
 	"shoal/ring"
 )
 
-type commandRequest struct {
-	Args []argument `json:"args"`
-	DB   int        `json:"db"`
-	Cut  int        `json:"cut"`  // the longest string to return whole, in bytes; 0: no limit
-	Node string     `json:"node"` // "": the one that serves the console
-}
+// maxCommands is the length of a pipeline, of a transaction, and of its list of checks.
+const maxCommands = 256
 
-type commandReply struct {
-	Reply json.RawMessage `json:"reply"`
+var errNoCommand = errors.New("args must begin with the name of a command")
+
+// command is a name and its arguments. In JSON it is an array of at least one argument.
+type command [][]byte
+
+func (c *command) UnmarshalJSON(raw []byte) error {
+	var args []argument
+	if err := json.Unmarshal(raw, &args); err != nil {
+		return err
+	}
+	if len(args) == 0 {
+		return errNoCommand
+	}
+	*c = make(command, len(args))
+	for i, a := range args {
+		(*c)[i] = a
+	}
+	return nil
 }
 
 // argument is a JSON string, or any bytes as {"base64": "..."}.
@@ -42,26 +52,39 @@ func (a *argument) UnmarshalJSON(raw []byte) error {
 	return nil
 }
 
-// arguments validates the request, and returns its command.
-func (q commandRequest) arguments() (args [][]byte, err error) {
+// checkRequest validates the fields that requests for commands share.
+func checkRequest(db, cut int, commands ...command) error {
 	switch {
-	case len(q.Args) == 0:
-		return nil, errors.New("args must begin with the name of a command")
-	case q.DB < 0 || q.DB >= ring.Databases:
-		return nil, fmt.Errorf("db must be a number from 0 to %d", ring.Databases-1)
-	case q.Cut < 0:
-		return nil, errors.New("cut must not be negative")
+	case len(commands) == 0 || len(commands) > maxCommands:
+		return fmt.Errorf("a request must have from 1 to %d commands", maxCommands)
+	case len(commands[0]) == 0: // the field is missing
+		return errNoCommand
+	case db < 0 || db >= ring.Databases:
+		return fmt.Errorf("db must be a number from 0 to %d", ring.Databases-1)
+	case cut < 0:
+		return errors.New("cut must not be negative")
 	}
-	for _, a := range q.Args {
-		args = append(args, a)
-	}
-	return args, nil
+	return nil
 }
 
-// runCommand runs one command on a connection of its own, so that no request can affect the next.
+type commandRequest struct {
+	Args command `json:"args"`
+	DB   int     `json:"db"`
+	Cut  int     `json:"cut"`  // the longest string to return whole, in bytes; 0: no limit
+	Node string  `json:"node"` // "": the one that serves the console
+
+	Digest   bool `json:"digest"`   // also return the digest of the reply, for a transaction's check
+	Statuses bool `json:"statuses"` // return a simple string as {"status": "..."}
+}
+
+type commandReply struct {
+	Reply  json.RawMessage `json:"reply"`
+	Digest string          `json:"digest,omitempty"`
+}
+
+// runCommand runs one command.
 func (a *api) runCommand(r *http.Request, q commandRequest) (out commandReply, err error) {
-	args, err := q.arguments()
-	if err != nil {
+	if err := checkRequest(q.DB, q.Cut, q.Args); err != nil {
 		return out, err
 	}
 	c := callerOf(r)
@@ -70,36 +93,35 @@ func (a *api) runCommand(r *http.Request, q commandRequest) (out commandReply, e
 			return out, err
 		}
 	}
-	if err := c.node.Entrance.CheckOneShot(args); err != nil {
+	conn, err := c.connect(r, q.DB, q.Args)
+	if err != nil {
 		return out, err
 	}
-	conn, err := c.node.Entrance.Connect(peerOf(r), c.who, q.DB)
-	if errors.Is(err, resp.ErrUnavailable) {
-		return out, refuse(http.StatusServiceUnavailable, err.Error())
-	} else if err != nil {
-		return out, refuse(http.StatusForbidden, err.Error())
-	}
-	ctx, cancel := context.WithTimeout(r.Context(), commandTimeout)
-	defer cancel()
-	context.AfterFunc(ctx, func() { _ = conn.Close() })
-	go func() { _, _ = conn.Write(encodeCommand(args)) }() // the node may reply before it has read all of it
-	switch out.Reply, err = translateReply(conn, q.Cut); {
-	case err == nil:
-		return out, nil
-	case errors.Is(err, errReplyTooLarge):
-		return out, refuse(http.StatusUnprocessableEntity, err.Error())
-	case ctx.Err() != nil:
-		return out, refuse(http.StatusGatewayTimeout,
-			fmt.Sprintf("the command did not finish within %v; it may or may not take effect", commandTimeout))
-	}
-	return out, refuse(http.StatusBadGateway,
-		"the node closed the connection without a reply; the command may or may not have taken effect")
+	defer conn.close()
+	reply, err := conn.run(q.Args, replyFormat{cut: q.Cut, digest: q.Digest, statuses: q.Statuses})
+	return commandReply{reply.json, reply.digest}, err
 }
 
-func encodeCommand(args [][]byte) []byte {
-	b := fmt.Appendf(nil, "*%d\r\n", len(args))
-	for _, a := range args {
-		b = fmt.Appendf(b, "$%d\r\n%s\r\n", len(a), a)
+type pipelineRequest struct {
+	Commands []command `json:"commands"`
+	DB       int       `json:"db"`
+	Cut      int       `json:"cut"`
+}
+
+type pipelineReply struct {
+	Replies []json.RawMessage `json:"replies"`
+}
+
+// runPipeline runs several commands, each of which may fail by itself.
+func (a *api) runPipeline(r *http.Request, q pipelineRequest) (out pipelineReply, err error) {
+	if err := checkRequest(q.DB, q.Cut, q.Commands...); err != nil {
+		return out, err
 	}
-	return b
+	conn, err := callerOf(r).connect(r, q.DB, q.Commands...)
+	if err != nil {
+		return out, err
+	}
+	defer conn.close()
+	out.Replies, err = conn.runAll(q.Commands, replyFormat{cut: q.Cut})
+	return out, err
 }

@@ -2,6 +2,8 @@ package webconsole
 
 import (
 	"bufio"
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"io"
@@ -28,19 +30,49 @@ type binary struct {
 	Length int    `json:"length,omitempty"` // of the whole string, if Bytes is not all of it
 }
 
-// translateReply reads one RESP2 reply and returns it as JSON. Unless cut is 0, it keeps only that many bytes of each
-// string.
-func translateReply(from io.Reader, cut int) (json.RawMessage, error) {
-	t := translator{in: bufio.NewReaderSize(from, maxReplyLine), cut: cut}
-	err := t.value(0)
-	return t.out, err
+// replyFormat says how to translate a reply.
+type replyFormat struct {
+	cut      int  // the most bytes of each string; 0: no limit
+	used     int  // the share of maxReplyBytes that earlier replies have taken
+	digest   bool // compute the digest
+	statuses bool // keep simple strings apart from bulk strings
+}
+
+// translation is a reply as JSON.
+type translation struct {
+	json    json.RawMessage
+	isError bool
+	digest  string // SHA-256 of the whole reply, including what was cut
+}
+
+// translateReply reads one RESP2 reply.
+func translateReply(from *bufio.Reader, f replyFormat) (translation, error) {
+	first, err := from.Peek(1)
+	if err != nil {
+		return translation{}, err
+	}
+	result := translation{isError: first[0] == '-'}
+	t, sum := translator{replyFormat: f, in: from, seen: io.Discard}, sha256.New()
+	if f.digest {
+		t.seen = sum
+	}
+	err = t.value(0)
+	result.json = t.out
+	if f.digest {
+		result.digest = hex.EncodeToString(sum.Sum(nil))
+	}
+	return result, err
 }
 
 type translator struct {
-	in  *bufio.Reader
-	cut int
-	out []byte
+	replyFormat
+	in   *bufio.Reader
+	seen io.Writer // gets every byte that is read, and never fails
+	out  []byte
 }
+
+// room is how many more bytes of JSON fit.
+func (t *translator) room() int { return maxReplyBytes - t.used - len(t.out) }
 
 func (t *translator) value(depth int) error {
 	line, err := t.in.ReadSlice('\n')
@@ -49,9 +81,12 @@ func (t *translator) value(depth int) error {
 	} else if err != nil {
 		return err
 	}
+	_, _ = t.seen.Write(line)
 	kind, text := line[0], strings.TrimSuffix(string(line[1:]), "\r\n")
 	n, err := strconv.ParseInt(text, 10, 64)
 	switch {
+	case kind == '+' && t.statuses:
+		return emit(t, map[string]string{"status": text})
 	case kind == '+':
 		return t.text([]byte(text))
 	case kind == '-':
@@ -90,14 +125,15 @@ func (t *translator) bulk(length int) error {
 	if t.cut > 0 {
 		keep = min(length, t.cut)
 	}
-	if keep > maxReplyBytes-len(t.out) {
+	if keep > t.room() {
 		return errReplyTooLarge
 	}
 	b := make([]byte, keep)
 	if _, err := io.ReadFull(t.in, b); err != nil {
 		return err
 	}
-	if _, err := t.in.Discard(length - keep + len("\r\n")); err != nil {
+	_, _ = t.seen.Write(b)
+	if _, err := io.CopyN(t.seen, t.in, int64(length-keep+len("\r\n"))); err != nil {
 		return err
 	}
 	if keep < length {
@@ -122,7 +158,7 @@ func emit[T string | int64 | binary | map[string]string](t *translator, v T) err
 }
 
 func (t *translator) append(raw []byte) error {
-	if len(t.out)+len(raw) > maxReplyBytes {
+	if len(raw) > t.room() {
 		return errReplyTooLarge
 	}
 	t.out = append(t.out, raw...)
