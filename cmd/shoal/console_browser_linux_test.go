@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"net/http"
 	"regexp"
 	"strconv"
@@ -15,6 +16,9 @@ const (
 	markupKey   = "<script>"
 	markupValue = `<img src="x" onerror="console.error('injected')">`
 )
+
+// strongDB is the database that the visit makes strong.
+const strongDB = 7
 
 // consoleVisit is a browser on the console of a shoal dev process, with a Redis client to check what the pages did.
 type consoleVisit struct {
@@ -35,9 +39,17 @@ func TestConsoleInABrowser(t *testing.T) {
 	v.keepARival()
 	v.makeAConflict("bread", "tea")
 	v.writeAMergedValue()
-	v.lookUpKeys()
+	v.browseKeys()
+	v.editStrings()
+	v.editCollections(0)
+	v.manageAKey()
+	v.useTheCommandLine()
 	v.setAPolicy()
 	v.seeAStrongDatabase()
+	v.editCollections(strongDB)
+	v.seeActivity()
+	v.seeBackups()
+	v.lookAroundAsAViewer()
 	v.keepAFieldAndADeletion()
 	v.checkForeignSitesAreRefused()
 
@@ -168,31 +180,6 @@ func (v *consoleVisit) writeAMergedValue() {
 	v.expect("bread and tea", "GET", markupKey)
 }
 
-func (v *consoleVisit) lookUpKeys() {
-	v.run("SET", "large", strings.Repeat("é", 50_000), "EX", "90000")
-	v.run("SET", "binary", "\x00\xff")
-	v.run("HSET", "hash", "field\xff", "value")
-	v.run("SADD", "set", "member\u202e")
-	v.run("ZADD", "zset", "1.5", "member")
-	v.run("XADD", "stream", "7-1", "field", "value")
-	v.run(append([]string{"RPUSH", "list"}, append(make([]string, 100), "last")...)...)
-	v.goTo("Keys")
-	for _, key := range []struct{ name, shown string }{
-		{"missing", "No such key"}, {"large", "The first 64 KiB of 97.7 KiB"}, {"large", "TTL 1 d"},
-		{"binary", "00 ff"}, {"hash", `field\xff`}, {"set", `member\xe2\x80\xae`}, {"zset", "1.5"}, {"stream", "7-1"},
-		{"list", "101 items"},
-	} {
-		v.fill("input[name=key]", key.name)
-		v.click("button", "Look up")
-		v.see(".card", key.shown)
-	}
-	v.click("button", "Next")
-	v.see("td", "last")
-	v.click(".tabs a", "Largest")
-	v.click("button", "Find the largest")
-	v.see("tbody tr:first-child", "large")
-}
-
 func (v *consoleVisit) setAPolicy() {
 	v.goTo("Conflicts")
 	v.click(".tabs a", "Policies")
@@ -211,6 +198,7 @@ func (v *consoleVisit) setAPolicy() {
 
 // keepAFieldAndADeletion stops a node, because a delete conflict ends by itself once all owners have its tombstone.
 func (v *consoleVisit) keepAFieldAndADeletion() {
+	v.run("SELECT", "2") // the list of conflicts covers all databases
 	v.run("SET", "doomed", "old")
 	v.goTo("Playground")
 	// The client would otherwise poll n3 while it stops, and the browser would report the failed request.
@@ -226,12 +214,16 @@ func (v *consoleVisit) keepAFieldAndADeletion() {
 		})
 	}
 	otherSide := v.dev.connect(address(v.port + 1))
+	otherSide("SELECT", "2")
 	write(v.redis, "HSET", "profile", "city", "Oslo")
 	write(otherSide, "HSET", "profile", "city", "Lima")
 	write(v.redis, "DEL", "doomed")
 	write(otherSide, "SET", "doomed", "new")
 	v.click("button", "Heal all links")
 	v.dev.await("it found both conflicts", func() bool { return v.redis("CONFLICTS", "COUNT") == int64(2) })
+	v.seeThatANodeIsDown()
+	v.openKey(2, "profile")
+	v.see("button:disabled[title*=conflict]", "Edit")
 
 	choice := "Oslo" // the one that reads do not show
 	if v.run("HGET", "profile", "city") == choice {
@@ -251,10 +243,15 @@ func (v *consoleVisit) keepAFieldAndADeletion() {
 }
 
 func (v *consoleVisit) seeAStrongDatabase() {
-	v.dev.await("it began the switch", func() bool {
-		_, refused := v.redis("STRONG", "ON", "7").(error)
-		return !refused
-	})
+	v.goTo("Databases")
+	v.see("tbody tr:nth-child(2) td:nth-child(3)", "0")
+	v.click(fmt.Sprintf("tbody tr:nth-child(%d) button", strongDB+1), "Make strong")
+	// A switch is refused until the cluster has settled after the network partition.
+	v.with("main", "", `
+		const button = e.querySelector('dialog .primary');
+		if (button?.ariaDisabled === null) button.click();
+		if (button) continue`)
+	v.see("td .badge", "healthy")
 	v.goTo("Cluster")
 	v.see(`[aria-label="Strong databases"] .badge`, "healthy")
 	v.see(`[aria-label="Strong databases"] td`, "3 of 3")

@@ -4,10 +4,15 @@ import { useCluster } from './lib/cluster.js';
 import { clock, compact } from './lib/format.js';
 import { html, useEffect, useErrorBoundary, useRef } from './lib/preact.js';
 import { useRoute } from './lib/route.js';
+import { ActivityPage } from './pages/activity/page.js';
+import { BackupsPage } from './pages/backups.js';
+import { CommandLinePage } from './pages/cli/page.js';
 import { ClusterPage } from './pages/cluster/page.js';
 import { ConflictsPage } from './pages/conflicts/page.js';
+import { DatabasesPage } from './pages/databases.js';
 import { KeysPage } from './pages/keys/page.js';
 import { MovesPage } from './pages/moves/page.js';
+import { NodesPage } from './pages/nodes/page.js';
 import { PlaygroundPage } from './pages/playground/page.js';
 import { Icon } from './ui/icon.js';
 import { Badge, Notice } from './ui/status.js';
@@ -15,9 +20,14 @@ import { Badge, Notice } from './ui/status.js';
 // A page's badge is a number that asks for attention.
 const pages = [
   { path: 'cluster', title: 'Cluster', View: ClusterPage, tone: 'bad', badge: (o) => o.problems.length },
-  { path: 'moves', title: 'Moves', View: MovesPage, tone: 'info', badge: (o) => o.progress.partitions },
+  { path: 'nodes', title: 'Nodes', View: NodesPage },
+  { path: 'activity', title: 'Activity', View: ActivityPage },
   { path: 'keys', title: 'Keys', View: KeysPage },
+  { path: 'cli', title: 'Command line', View: CommandLinePage },
   { path: 'conflicts', title: 'Conflicts', View: ConflictsPage, tone: 'warn', badge: (o) => o.conflicts },
+  { path: 'databases', title: 'Databases', View: DatabasesPage },
+  { path: 'backups', title: 'Backups', View: BackupsPage },
+  { path: 'moves', title: 'Moves', View: MovesPage, tone: 'info', badge: (o) => o.progress.partitions },
   { path: 'playground', title: 'Playground', View: PlaygroundPage },
 ];
 
@@ -29,7 +39,7 @@ export function Shell({ session, onLogOut }) {
   const page = offered.find(({ path }) => path === route.page) ?? offered[0];
   useEffect(() => {
     document.title = `${page.title} · shoal`;
-    main.current.focus({ preventScroll: true });
+    if (!main.current.contains(document.activeElement)) main.current.focus({ preventScroll: true });
     scrollTo(0, 0);
   }, [page]);
 

@@ -44,18 +44,79 @@ export function oneLine(value, limit = 200) {
 
 export const spacedHex = (value) => Array.from(bytesOf(value), hexByte).join(' ');
 
+// asBase64 returns bytes in the form whose size in a request does not depend on their contents.
+export const asBase64 = (bytes) => ({ base64: btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join('')) });
+
+// fromBytes is the reverse of bytesOf.
+export function fromBytes(bytes) {
+  const value = asBase64(bytes);
+  return textOf(value) ?? value;
+}
+
+// identity returns a string that is equal for equal values.
+export const identity = (value) => JSON.stringify(
+  typeof value === 'string' || isCut(value) ? value : fromBytes(bytesOf(value)));
+
 // fromHex reads pairs of hex digits, which spaces may separate. It returns null for anything else.
 export function fromHex(text) {
   const digits = text.replace(/\s/g, '');
   if (digits.length % 2 !== 0 || /[^0-9a-f]/i.test(digits)) return null;
-  return { base64: btoa(digits.replace(/../g, (pair) => String.fromCharCode(parseInt(pair, 16)))) };
+  return fromBytes((digits.match(/../g) ?? []).map((pair) => parseInt(pair, 16)));
 }
 
-// editable returns a value as a form shows it: {hex, text}, where hex says how to read the text.
-export function editable(value) {
+const namedEscapes = new Map([['\\', '\\\\'], ['\n', '\\n'], ['\r', '\\r'], ['\t', '\\t']]);
+const namedBytes = new Map([...namedEscapes].map(([character, escape]) => [escape, character.charCodeAt(0)]));
+
+// escaped returns all of a value on one line, with backslash escapes for what is not visible text.
+export function escaped(value) {
   const text = textOf(value);
-  return text === null || text.search(invisible) >= 0 ? { hex: true, text: spacedHex(value) } : { hex: false, text };
+  const escape = (c, bytes) => namedEscapes.get(c) ?? Array.from(bytes, escapeByte).join('');
+  if (text !== null) return text.replace(/[\\\p{C}\p{Zl}\p{Zp}]/gu, (c) => escape(c, bytesOf(c)));
+  return Array.from(bytesOf(value), (byte) => {
+    const c = String.fromCharCode(byte);
+    return byte >= 0x20 && byte < 0x7f && c !== '\\' ? c : escape(c, [byte]);
+  }).join('');
 }
 
-// fromEditable is the reverse of editable. It returns null if the text is not the hex that it claims to be.
-export const fromEditable = ({ hex, text }) => (hex ? fromHex(text) : text);
+// fromEscaped is the reverse of escaped. It returns null if a backslash begins no escape.
+export function fromEscaped(text) {
+  const bytes = [];
+  for (const [part] of text.matchAll(/\\x[0-9a-fA-F]{2}|\\[\\nrt]?|[^\\]+/g)) {
+    if (part === '\\') return null;
+    if (part[0] !== '\\') bytesOf(part).forEach((byte) => bytes.push(byte));
+    else bytes.push(namedBytes.get(part) ?? parseInt(part.slice(2), 16));
+  }
+  return fromBytes(bytes);
+}
+
+// fromPattern turns each \xNN into its byte, and keeps other backslashes. In a glob, that byte matches only itself.
+export function fromPattern(text, glob = true) {
+  const parts = Array.from(text.matchAll(/\\x([0-9a-fA-F]{2})|\\[^]?|[^\\]+/gu), ([part, hex]) => {
+    if (hex === undefined) return [...bytesOf(part)];
+    return glob ? [0x5c, parseInt(hex, 16)] : [parseInt(hex, 16)];
+  });
+  return fromBytes(parts.flat());
+}
+
+// plainText returns a value as text if an input would show all of it and give back the same bytes, or else null.
+// Browsers drop line breaks from an input, and turn CR into LF in a text area.
+function plainText(value, multiline) {
+  const text = textOf(value);
+  return text === null || (multiline ? text.replace(/[\n\t]/g, '') : text).search(invisible) >= 0 ? null : text;
+}
+
+// formats are the ways to show bytes in a form. Both functions return null for what the format cannot express.
+export const formats = {
+  Text: { write: plainText, read: (text) => text },
+  Escaped: { write: escaped, read: fromEscaped, hint: 'After a backslash, write xNN, n, r, t or another backslash.' },
+  Hex: { write: spacedHex, read: fromHex, hint: 'Enter pairs of hex digits, such as 00 ff.' },
+};
+
+// editable returns a value as a form shows it: {format, text}.
+export function editable(value, multiline = false) {
+  const text = plainText(value, multiline);
+  return text === null ? { format: 'Escaped', text: escaped(value) } : { format: 'Text', text };
+}
+
+// fromEditable is the reverse of editable. It returns null if the text is not valid in its format.
+export const fromEditable = ({ format, text }) => formats[format].read(text);

@@ -1,9 +1,9 @@
-// The state of the cluster, polled once a second for all pages, and its recent history for the charts.
+// The state of the cluster, polled once a second for all pages, and the samples of these polls for the charts.
 
 import { command, databases } from './api.js';
 import { useLoad } from './requests.js';
 
-export const historyMs = 5 * 60_000;
+export const liveMs = 5 * 60_000;
 const pollMs = 1000;
 const timeoutMs = 10_000;
 const gapMs = 5000; // a longer pause between two samples is drawn as a gap
@@ -19,18 +19,24 @@ export function useCluster() {
 
 // A sample is {time, nodes}, where nodes maps a name to what the charts show of that node.
 function extended(history, overview) {
-  const time = Date.now();
-  const kept = history.filter((sample) => sample.time > time - historyMs && sample.time < time);
+  const time = overview.time_ms;
+  const kept = history.filter((sample) => sample.time > time - liveMs && sample.time < time);
   const last = kept.at(-1);
   if (last && time - last.time > gapMs) kept.push({ time: last.time + 1, nodes: new Map() });
-  const nodes = overview.nodes.map(({ name, disk_bytes: disk, vitals }) => [name, {
-    disk,
-    rate: vitals?.ops_per_second,
-    p99: vitals && vitals.p99_us / 1000,
-    hints: vitals?.hints,
-  }]);
+  const nodes = overview.nodes.map(({ name, disk_bytes, vitals }) => [name, measuresOf({ disk_bytes, ...vitals })]);
   return [...kept, { time, nodes: new Map(nodes) }];
 }
+
+// measuresOf takes a node's vitals or one of its recorded samples, which name their fields alike.
+export const measuresOf = (x) => ({
+  rate: x.ops_per_second,
+  p99: x.p99_us === undefined ? null : x.p99_us / 1000,
+  clients: x.clients,
+  memory: x.memory_bytes,
+  disk: x.disk_bytes,
+  free: x.disk_free_bytes,
+  hints: x.hints,
+});
 
 export const total = (overview, vital) => overview.nodes.reduce((sum, node) => sum + (node.vitals?.[vital] ?? 0), 0);
 

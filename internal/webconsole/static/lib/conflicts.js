@@ -1,6 +1,6 @@
 // The CONFLICTS commands, with their replies as objects.
 
-import { command, databases, refusal, valueLimit } from './api.js';
+import { command, databases, selectRefusal, valueLimit } from './api.js';
 import { oneLine } from './bytes.js';
 
 export const kinds = {
@@ -31,7 +31,7 @@ async function scanDatabase(db, pattern, limit) {
 // scan returns {keys, more}: at most limit keys in conflict, from all databases that the user may select. The first
 // database goes alone, so that a user who may not scan is refused only once.
 export async function scan(pattern, limit) {
-  const [first, confined] = await Promise.all([scanDatabase(0, pattern, limit), refusal(['SELECT', '1'])]);
+  const [first, confined] = await Promise.all([scanDatabase(0, pattern, limit), selectRefusal()]);
   const others = confined ? [] : Array.from({ length: databases - 1 }, (_, i) => scanDatabase(i + 1, pattern, limit));
   const keys = first.concat(...await Promise.all(others));
   return { keys: keys.slice(0, limit), more: keys.length > limit };

@@ -31,6 +31,12 @@ export function duration(ms) {
 
 export const clock = (ms) => new Date(ms).toLocaleTimeString('en-GB');
 
+// second is a local time, with the date unless that is today.
+export const second = (ms) => moment(ms).replace(/\.\d+$/, '');
+
+// known formats a value that a node may not have reported.
+export const known = (value, format) => (value === null || value === undefined ? '–' : format(value));
+
 // moment is a local time with milliseconds, and with the date unless that is today.
 export function moment(ms) {
   const date = new Date(ms);

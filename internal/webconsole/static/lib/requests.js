@@ -85,3 +85,6 @@ export function useAction() {
 
 // useRefusal returns why the user may not run a command, if that is known. The node checks again when it runs.
 export const useRefusal = (args) => useLoad(() => refusal(args), [JSON.stringify(args)]).data;
+
+// useTransactionRefusal is useRefusal for the transaction that every edit of a value is.
+export const useTransactionRefusal = () => useLoad(() => refusal(['MULTI'], { only_acl: true }), []).data;

@@ -4,7 +4,7 @@ import { databases } from './api.js';
 import { fromHex, hexOf } from './bytes.js';
 import { useEffect, useMemo, useState } from './preact.js';
 
-// parse returns {page, tab, db, key}. The key is null if the address names none.
+// parse returns {page, tab, db, key, match, type, node}. The key and the node are null if the address names none.
 function parse(fragment) {
   const [path, query] = fragment.replace(/^#\/?/, '').split('?', 2);
   const [page, tab = ''] = path.split('/');
@@ -15,12 +15,22 @@ function parse(fragment) {
     tab,
     db: Number.isInteger(db) && db > 0 && db < databases ? db : 0,
     key: params.has('hex') ? fromHex(params.get('hex')) : params.get('key'),
+    match: params.get('match') ?? '',
+    type: params.get('type') ?? '',
+    node: params.get('node'),
   };
 }
 
-export function keyLink(page, db, key) {
-  return `#/${page}?${new URLSearchParams(typeof key === 'string' ? { db, key } : { db, hex: hexOf(key) })}`;
+// keyLink returns the address of a key, or of none if it is null. The filter has the match and type of a list of keys.
+export function keyLink(page, db, key, filter = {}) {
+  const params = new URLSearchParams({ db });
+  for (const [name, value] of Object.entries(filter)) if (value) params.set(name, value);
+  if (typeof key === 'string') params.set('key', key);
+  else if (key !== null) params.set('hex', hexOf(key));
+  return `#/${page}?${params}`;
 }
+
+export const nodeLink = (node) => `#/nodes?${new URLSearchParams({ node })}`;
 
 export function useRoute() {
   const [fragment, setFragment] = useState(location.hash);

@@ -1,6 +1,7 @@
 // The containers that pages are made of.
 
-import { html } from '../lib/preact.js';
+import { count } from '../lib/format.js';
+import { html, useState } from '../lib/preact.js';
 
 export const Page = ({ title, lead, actions, children }) => html`
   <div class="stack">
@@ -52,3 +53,34 @@ export const Figures = ({ figures }) => html`
         <dt>${title}</dt><dd class="number">${value}</dd><dd class="muted small">${note}</dd>
       </div>`)}
   </dl>`;
+
+// Facts lists [title, value] pairs.
+export const Facts = ({ facts }) => html`
+  <dl class="facts">${facts.map(([title, value]) => html`<div><dt>${title}</dt><dd>${value}</dd></div>`)}</dl>`;
+
+// Pager moves between pages. A direction without a handler is disabled.
+export const Pager = ({ onPrevious, onNext, children }) => (onPrevious || onNext) && html`
+  <div class="row pager">
+    <button class="compact" disabled=${!onPrevious} onClick=${onPrevious}>Previous</button>
+    <button class="compact" disabled=${!onNext} onClick=${onNext}>Next</button>
+    <span class="row muted small">${children}</span>
+  </div>`;
+
+// usePages returns the current page of a list, and the Pager for it.
+export function usePages(all, size) {
+  const [wanted, setPage] = useState(0);
+  const page = Math.min(wanted, Math.max(0, Math.ceil(all.length / size) - 1));
+  const [from, to] = [page * size, Math.min((page + 1) * size, all.length)];
+  const pager = html`
+    <${Pager} onPrevious=${page > 0 ? () => setPage(page - 1) : null}
+      onNext=${to < all.length ? () => setPage(page + 1) : null}>
+      ${count(from + 1)}–${count(to)} of ${count(all.length)}
+    <//>`;
+  return [all.slice(from, to), pager];
+}
+
+// PagedTable is a Table for a list of any length.
+export function PagedTable({ rows, size = 50, ...table }) {
+  const [shown, pager] = usePages(rows, size);
+  return html`<${Table} ...${table} rows=${shown} />${pager}`;
+}

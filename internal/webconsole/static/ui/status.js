@@ -7,8 +7,8 @@ export const Badge = ({ tone = 'plain', children }) => html`<span class="badge $
 
 export const Swatch = ({ color }) => html`<span class="swatch" style=${{ background: color }} />`;
 
-export const Meter = ({ share, label }) => html`
-  <div class="meter info" role="progressbar" aria-label=${label} aria-valuenow=${Math.round(share * 100)}>
+export const Meter = ({ share, label, tone = 'info' }) => html`
+  <div class="meter ${tone}" role="progressbar" aria-label=${label} aria-valuenow=${Math.round(share * 100)}>
     <div style=${{ width: `${share * 100}%` }} />
   </div>`;
 
@@ -43,3 +43,9 @@ export function WithOverview({ cluster: { overview, failure, reload }, children 
   const result = { data: overview, failure: overview && failure?.kind === 'offline' ? null : failure, reload };
   return html`<${Loaded} result=${result}>${children}<//>`;
 }
+
+// Gaps shows the sentences that say why some nodes are missing from a list.
+export const Gaps = ({ gaps }) => gaps.length > 0 && html`
+  <${Notice} tone="warn">
+    ${gaps.slice(0, 3).join(' ')}${gaps.length > 3 && ` ${gaps.length - 3} more are missing.`}
+  <//>`;

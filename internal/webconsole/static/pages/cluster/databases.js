@@ -16,12 +16,12 @@ function health(database) {
   return settled ? ['good', 'healthy'] : ['info', 'moving'];
 }
 
-function Health({ database }) {
+export function Health({ database }) {
   const [tone, text] = health(database);
   return html`<${Badge} tone=${tone}>${text}<//>`;
 }
 
-function mode(database) {
+export function mode(database) {
   const { mode: name, switch: progress } = database;
   const copied = isSwitching(database) && progress?.keys > 0;
   return name.replace('-', ' ') + (copied ? ` (${count(progress.copied)} of ${count(progress.keys)} keys)` : '');
@@ -29,14 +29,19 @@ function mode(database) {
 
 const replicas = ({ voters, learners }) => [...voters, ...learners.map((name) => `${name} (learner)`)].join(', ');
 
-const columns = [
-  { title: 'Database', cell: ({ db }) => html`<b>${db}</b>` },
-  { title: 'Mode', cell: mode },
-  { title: 'Health', cell: (database) => html`<${Health} database=${database} />` },
+// raftColumns describe the Raft group of a database.
+export const raftColumns = [
   { title: 'Leader', cell: ({ leader }) => leader || '–' },
   { title: 'Replicas', cell: (database) => replicas(database) || '–' },
   { title: 'In sync', style: 'right', cell: (d) => (d.leader ? `${d.in_sync} of ${d.voters.length}` : '–') },
   { title: 'Lag in entries', style: 'right', cell: ({ leader, lag }) => (leader ? count(lag) : '–') },
+];
+
+const columns = [
+  { title: 'Database', cell: ({ db }) => html`<b>${db}</b>` },
+  { title: 'Mode', cell: mode },
+  { title: 'Health', cell: (database) => html`<${Health} database=${database} />` },
+  ...raftColumns,
 ];
 
 export const Databases = ({ overview }) => overview.strong_databases && html`

@@ -1,27 +1,31 @@
 // The table of nodes.
 
 import { nodeColor } from '../../lib/cluster.js';
-import { count, duration, size } from '../../lib/format.js';
+import { count, duration, known, size } from '../../lib/format.js';
 import { html } from '../../lib/preact.js';
+import { nodeLink } from '../../lib/route.js';
 import { Card, Table } from '../../ui/layout.js';
 import { Badge, Swatch } from '../../ui/status.js';
 
-function State({ node }) {
+export function State({ node }) {
   if (node.state === 'lost') return html`<${Badge} tone="bad">lost<//>`;
   if (!node.reachable) return html`<${Badge} tone="bad">unreachable<//>`;
   if (node.vitals?.disk_full) return html`<${Badge} tone="bad">disk full<//>`;
   return html`<${Badge} tone=${node.state === 'up' ? 'good' : 'info'}>${node.state}<//>`;
 }
 
-const known = (value, format) => (value === null || value === undefined ? '–' : format(value));
 const number = (title, read, format) => ({ title, style: 'right', cell: (node) => known(read(node), format) });
 
 const columns = [
-  { title: 'Node', cell: (node, i) => html`<${Swatch} color=${nodeColor(i)} /><b>${node.name}</b>` },
+  {
+    title: 'Node',
+    cell: ({ name }, i) => html`<${Swatch} color=${nodeColor(i)} /><a href=${nodeLink(name)}><b>${name}</b></a>`,
+  },
   { title: 'State', cell: (node) => html`<${State} node=${node} />` },
   { title: 'Address', cell: (node) => html`<span class="muted">${node.address}</span>` },
   number('Keys', (node) => (node.reachable ? node.keys : null), count),
   number('Disk', (node) => node.disk_bytes, size),
+  number('Disk free', (node) => node.vitals?.disk_free_bytes, size),
   number('Memory', (node) => node.vitals?.memory_bytes, size),
   number('Uptime', (node) => node.vitals?.uptime_seconds, (seconds) => duration(seconds * 1000)),
   number('Version', (node) => node.version, String),

@@ -3,36 +3,26 @@
 import { allStrong, total } from '../../lib/cluster.js';
 import { compact, count, duration, latency, plural, size } from '../../lib/format.js';
 import { html } from '../../lib/preact.js';
-import { Chart } from '../../ui/chart.js';
+import { Charts } from '../../ui/charts.js';
 import { Figures, Page } from '../../ui/layout.js';
-import { Badge, Notice, WithOverview } from '../../ui/status.js';
+import { Health, Problems } from '../../ui/problems.js';
+import { WithOverview } from '../../ui/status.js';
 import { Connections } from './connections.js';
 import { Databases } from './databases.js';
 import { Nodes } from './nodes.js';
 import { Ring } from './ring.js';
 
-const charts = [
-  { title: 'Operations per second', measure: 'rate', format: compact, least: 10 },
-  { title: 'Latency, 99th percentile', measure: 'p99', format: latency, least: 1 },
-  { title: 'Disk used', measure: 'disk', format: size, least: 1024, binary: true },
-  { title: 'Writes kept for unreachable nodes', measure: 'hints', format: compact, least: 10 },
-];
-
 export function ClusterPage({ cluster }) {
-  const { overview, history, failure } = cluster;
-  const names = overview?.nodes.map((node) => node.name);
+  const { overview, failure } = cluster;
   return html`
     <${Page} title="Cluster" lead=${overview && describe(overview)}
       actions=${overview && !failure && html`<${Health} problems=${overview.problems} />`}>
       <${WithOverview} cluster=${cluster}>${() => html`
         <${Problems} problems=${overview.problems} />
         <${Figures} figures=${figures(overview)} />
-        <div class="split even">
+        <${Charts} cluster=${cluster} measures=${['rate', 'p99', 'disk', 'hints']}>
           <${Ring} overview=${overview} />
-          <div class="columns charts">
-            ${charts.map((chart) => html`<${Chart} ...${chart} history=${history} names=${names} />`)}
-          </div>
-        </div>
+        <//>
         <div class="split even">
           <${Connections} overview=${overview} />
           <${Nodes} overview=${overview} />
@@ -47,30 +37,6 @@ function describe(overview) {
   const quorums = allStrong(overview) ? 'Reads and writes need a majority.' : `Reads wait for ${r}, writes for ${w}.`;
   const backedUp = backup ? `Last backup ${duration(now - backup)} ago.` : 'No backup yet.';
   return `${plural(n, 'replica')} of each key. ${quorums} ${backedUp}`;
-}
-
-const toneOf = (problem) => (problem.severity === 'error' ? 'bad' : 'warn');
-
-function Health({ problems }) {
-  if (problems.length === 0) return html`<${Badge} tone="good">Healthy<//>`;
-  const tone = problems.map(toneOf).includes('bad') ? 'bad' : 'warn';
-  return html`<${Badge} tone=${tone}>${plural(problems.length, 'problem')}<//>`;
-}
-
-const problemsShown = 4;
-
-function Problems({ problems }) {
-  if (problems.length === 0) return null;
-  const notices = problems.map((problem) => html`<${Notice} tone=${toneOf(problem)}>${problem.text}<//>`);
-  return html`
-    <section class="stack tight" aria-label="Problems">
-      ${notices.slice(0, problemsShown)}
-      ${notices.length > problemsShown && html`
-        <details>
-          <summary>${plural(notices.length - problemsShown, 'more problem')}</summary>
-          <div class="stack tight">${notices.slice(problemsShown)}</div>
-        </details>`}
-    </section>`;
 }
 
 function figures(overview) {

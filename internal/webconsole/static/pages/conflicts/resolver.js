@@ -100,7 +100,7 @@ function Rival({ rival: { value, id, written, expires, summary }, number, childr
 // draftOf starts a merge from a rival's text, unless a text area could not hold it exactly.
 function draftOf(value) {
   const text = isCut(value) ? null : readableText(value);
-  return { hex: false, text: text === null || text.includes('\r') ? '' : text };
+  return { format: 'Text', text: text === null || text.includes('\r') ? '' : text };
 }
 
 function Merge({ start, button, onWrite, onCancel }) {
