@@ -10,7 +10,7 @@ const pageSize = 100;
 const groups = (flat, width) => Array.from(
   { length: flat.length / width }, (_, i) => flat.slice(i * width, (i + 1) * width));
 
-const emptyCalls = 20; // that a filtered scan makes before it shows an empty page
+const callsPerPage = 100; // that a filtered scan makes at most
 
 // Each pager reads about count rows from a position, or from the start without one. It returns {rows, next}; next is
 // null at the end.
@@ -18,8 +18,9 @@ const byCursor = (name, width) => async (run, key, { from = '0', count, filter }
   const match = filter ? ['MATCH', fromPattern(filter)] : [];
   let cursor = from, flat = [], calls = 0;
   do {
-    [cursor, flat] = await run([name, key, cursor, ...match, 'COUNT', filter ? 10 * count : count]);
-  } while (flat.length === 0 && cursor !== '0' && ++calls < emptyCalls);
+    const [next, found] = await run([name, key, cursor, ...match, 'COUNT', filter ? 10 * count : count]);
+    [cursor, flat] = [next, flat.concat(found)];
+  } while (flat.length < width * count / 2 && cursor !== '0' && ++calls < callsPerPage);
   return { rows: groups(flat, width), next: cursor === '0' ? null : cursor };
 };
 

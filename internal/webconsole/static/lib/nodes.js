@@ -7,7 +7,8 @@ const parallel = 4;
 // obstacle returns why RING NODE cannot reach a node of the overview, or null.
 function obstacle({ name, reachable, version }) {
   if (!reachable) return `${name} does not answer.`;
-  return /^0\.[0-3]\./.test(version) ? `${name} runs release ${version}, which other nodes cannot ask for this.` : null;
+  if (/^0\.[0-3]\./.test(version)) return `${name} runs release ${version}, and is missing here until its upgrade.`;
+  return null;
 }
 
 export const onNode = (name, args, options) => command(['RING', 'NODE', name, ...args], options);

@@ -4,11 +4,12 @@ import { command, numberOf, pipeline, shrinking } from './api.js';
 import { fromPattern, identity, isCut, lengthOf, oneLine } from './bytes.js';
 
 const keysPerCall = 2000;
+const leastCalls = 5;
 const longestName = 64 * 1024;
 
 // A step ends at the first of these limits, and a listing at the first of the next two.
 const keysPerStep = 5000;
-const stepMs = 3000;
+const stepMs = 3000; // but not before leastCalls, so that a slow cluster still lists a small database at once
 const mostKeys = 50_000;
 const mostBytes = 32 << 20;
 
@@ -36,7 +37,8 @@ export async function scanStep({ db, match, type }, before) {
   const [goal, deadline] = [keys.size + keysPerStep, Date.now() + stepMs];
   const isFull = () => keys.size >= mostKeys || bytes >= mostBytes;
   let done = match !== '' && !/[*?[]|\\(?!x[0-9a-fA-F]{2})/.test(match); // a plain name
-  while (!done && !isFull() && keys.size < goal && Date.now() < deadline) {
+  const hasTime = (calls) => calls < leastCalls || Date.now() < deadline;
+  for (let calls = 0; !done && !isFull() && keys.size < goal && hasTime(calls); calls++) {
     const [next, names] = await shrinking(keysPerCall, (count) => (
       command(['SCAN', cursor, ...filter, 'COUNT', count], { db, cut: longestName })));
     names.forEach(add);

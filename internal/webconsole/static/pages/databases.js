@@ -24,11 +24,14 @@ async function countKeys(merging) {
   return sizes;
 }
 
+// The table itself shows how many voters are in sync.
+const needsASentence = ({ text }) => text.startsWith('Database ') && !text.endsWith('voters in sync.');
+
 export const DatabasesPage = ({ cluster }) => html`
   <${Page} title="Databases"
     lead="A merging database accepts writes on both sides of a network partition. A strong one needs a majority.">
     <${WithOverview} cluster=${cluster}>${(overview) => html`
-      <${Problems} problems=${overview.problems.filter(({ text }) => text.startsWith('Database '))} />
+      <${Problems} problems=${overview.problems.filter(needsASentence)} />
       <${Databases} strong=${overview.strong_databases ?? []} onChange=${cluster.reload} />`}
     <//>
   <//>`;

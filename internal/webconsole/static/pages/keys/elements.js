@@ -16,7 +16,7 @@ const fieldsShown = 100; // of one stream entry
 
 const Pairs = ({ value: pairs }) => html`
   ${pairs.slice(0, fieldsShown).map(([field, value]) => html`
-    <div><span class="muted"><${Bytes} value=${field} /> </span><${Expandable} value=${value} /></div>`)}
+    <div><span class="muted"><${Bytes} value=${field} />: </span><${Expandable} value=${value} /></div>`)}
   ${pairs.length > fieldsShown && html`<i class="muted">and ${pairs.length - fieldsShown} more fields</i>`}`;
 
 function columnsOf(type, rows) {
