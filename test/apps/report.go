@@ -48,11 +48,13 @@ func (r *Report) Anomalies() (n int) {
 	return n
 }
 
-// AnomaliesAt returns how many of them arose during or after the faults of this name.
-func (r *Report) AnomaliesAt(fault string) (n int) {
+// AnomaliesAt returns how many of them have calls only during or after faults of these names. A job that a network
+// partition has doubled may run again much later.
+func (r *Report) AnomaliesAt(faults ...string) (n int) {
+	elsewhere := func(c call) bool { return !slices.Contains(faults, r.faults[r.faultBefore(c.to)].Name) }
 	for _, row := range r.rows {
 		for _, f := range row.verdict.findings {
-			if r.faults[r.faultBefore(f.calls[len(f.calls)-1].to)].Name == fault {
+			if !slices.ContainsFunc(f.calls, elsewhere) {
 				n++
 			}
 		}

@@ -30,3 +30,19 @@ func TestPauses(t *testing.T) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
+
+func TestAnAnomalyBelongsToTheFaultsOfAllItsCalls(t *testing.T) {
+	second := func(s int) time.Time { return time.Unix(int64(1000+s), 0) }
+	twice := func(first, again int) finding {
+		return finding{calls: []call{{to: second(first)}, {to: second(again)}}}
+	}
+	r := Report{
+		faults: []Fault{
+			{Name: "cut", From: second(0)}, {Name: "move", From: second(10)}, {Name: "stop", From: second(20)},
+		},
+		rows: []row{{verdict: verdict{findings: []finding{twice(1, 11), twice(11, 12), twice(12, 21)}}}},
+	}
+	if got := r.AnomaliesAt("move", "stop"); got != 2 {
+		t.Errorf("%d anomalies are counted, want 2", got)
+	}
+}

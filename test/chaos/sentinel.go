@@ -204,7 +204,7 @@ func (r *sentinelRun) awaitMaster(ctx context.Context, master int) error {
 func (r *sentinelRun) judge(report *apps.Report) {
 	anomalies := report.Anomalies()
 	if r.merging {
-		anomalies = report.AnomaliesAt(sentinelMove) + report.AnomaliesAt(sentinelRestart)
+		anomalies = report.AnomaliesAt(sentinelMove, sentinelRestart)
 	}
 	if anomalies > 0 {
 		r.fault("%d anomalies that no error explains", anomalies)
