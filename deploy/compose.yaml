@@ -9,17 +9,18 @@
 # same password. The answer is an address in the Compose network, so that port is not published.
 name: shoal
 
+x-environment: &environment
+  SHOAL_JOIN: shoal
+  SHOAL_EXPECT: "3"
+  SHOAL_STANDALONE: ${SHOAL_STANDALONE:-no}
+  SHOAL_SENTINEL_PORT: ${SHOAL_SENTINEL_PORT:-0}
+  SHOAL_SENTINEL_PASSWORD_FILE: /run/secrets/shoal-password
+
 x-node: &node
   image: shoal
   build:
     context: ..
     dockerfile: deploy/Dockerfile
-  environment:
-    SHOAL_JOIN: shoal
-    SHOAL_EXPECT: "3"
-    SHOAL_STANDALONE: ${SHOAL_STANDALONE:-no}
-    SHOAL_SENTINEL_PORT: ${SHOAL_SENTINEL_PORT:-0}
-    SHOAL_SENTINEL_PASSWORD_FILE: /run/secrets/shoal-password
   networks:
     default:
       aliases: [shoal]
@@ -27,22 +28,27 @@ x-node: &node
   restart: on-failure
   stop_grace_period: 15s
 
+# Peers know a node by its DNS name, so they accept a container with an empty volume there as its replacement.
+# The volumes need the long syntax: Compose reads a:/data as a path on the Windows drive A.
 services:
   a:
     <<: *node
     hostname: a
+    environment: {<<: *environment, SHOAL_ANNOUNCE_PEER: "a:16379"}
     ports: ["127.0.0.1:6379:6379"]
-    volumes: ["a:/data"]
+    volumes: [{type: volume, source: a, target: /data}]
   b:
     <<: *node
     hostname: b
+    environment: {<<: *environment, SHOAL_ANNOUNCE_PEER: "b:16379"}
     ports: ["127.0.0.1:6380:6379"]
-    volumes: ["b:/data"]
+    volumes: [{type: volume, source: b, target: /data}]
   c:
     <<: *node
     hostname: c
+    environment: {<<: *environment, SHOAL_ANNOUNCE_PEER: "c:16379"}
     ports: ["127.0.0.1:6381:6379"]
-    volumes: ["c:/data"]
+    volumes: [{type: volume, source: c, target: /data}]
 
 volumes:
   a:
