@@ -7,5 +7,12 @@ fi
 chown -R shoal:shoal /etc/shoal
 if [ -d /run/systemd/system ]; then
 	systemctl daemon-reload
-	systemctl try-restart shoal.service
+	# A restart ends when the node serves clients, and a node may wait for its cluster indefinitely. systemd continues
+	# the restart after timeout has ended systemctl.
+	status=0
+	timeout --foreground 30 systemctl try-restart shoal.service || status=$?
+	if [ "$status" != 124 ]; then
+		exit "$status"
+	fi
+	echo "shoal is still starting. Before you upgrade another node, wait for it: systemctl status shoal"
 fi
