@@ -20,11 +20,13 @@ USER 65532:65532
 # Without a password the node accepts only clients inside the container, and without a cluster secret only peers inside it.
 ENV PATH=/usr/bin \
     SHOAL_DIR=/data \
+    SHOAL_HEALTH_SOCKET=node \
     SHOAL_REQUIREPASS_FILE=-/run/secrets/shoal-password \
     SHOAL_CLUSTER_SECRET_FILE=-/run/secrets/shoal-cluster-secret \
     SHOAL_CLUSTER_SECRET_ACCEPT_FILE=-/run/secrets/shoal-cluster-secret-accept
 VOLUME /data
 EXPOSE 6379 16379 16379/udp
-HEALTHCHECK --interval=10s --timeout=5s --start-period=60s CMD ["/usr/bin/shoal", "ping"]
+# The check cannot see the node's arguments, so it uses a socket that depends on no port, password or certificate.
+HEALTHCHECK --interval=10s --timeout=5s --start-period=60s CMD ["/usr/bin/shoal", "ping", "--health-socket", "node"]
 ENTRYPOINT ["/usr/bin/shoal"]
 CMD ["serve"]

@@ -13,7 +13,7 @@ x-tls: &tls
     SHOAL_TLS_AUTH_CLIENTS: "no"
     SHOAL_TLS_CLUSTER: "yes"
     SHOAL_SENTINEL_TLS: "yes" # its clients get IP addresses, so they must verify the server name shoal
-    SHOAL_TLS: "yes" # for the health check
+    SHOAL_TLS: "yes" # for shoal ring and shoal ping in the container
     SHOAL_CACERT: /run/secrets/shoal-certificate
   secrets: [shoal-certificate, shoal-key]
 

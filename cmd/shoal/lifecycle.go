@@ -44,6 +44,8 @@ func keepServing(ctx context.Context, s *settings, started func() bool) error {
 		return err
 	}
 	defer closeConsole()
+	closeHealth := s.serveHealth(shown)
+	defer closeHealth()
 	for {
 		cause, err := runNode(ctx, s, shown, started)
 		switch {

@@ -167,25 +167,3 @@ func command(name string, args ...string) []any {
 	}
 	return words
 }
-
-// pingCommand is for scripts and health checks where there is no redis-cli.
-func pingCommand() *cobra.Command {
-	c := checked(&cobra.Command{
-		Use:   "ping",
-		Short: "Check whether a node serves clients: exit status 0 if it does",
-	}, 0, 0, "")
-	ask := addClientFlags(c)
-	serving := c.Flags().Bool("serving", false, "also fail if the node cannot complete writes, as /servingz does")
-	c.RunE = func(c *cobra.Command, _ []string) error {
-		command := []any{"PING"}
-		if *serving {
-			command = []any{"RING", "SERVING"}
-		}
-		text, err := ask.do(c.Context(), command...)
-		if err == nil {
-			fmt.Fprintln(c.OutOrStdout(), text)
-		}
-		return err
-	}
-	return c
-}

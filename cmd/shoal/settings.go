@@ -38,6 +38,7 @@ type settings struct {
 	consoleHosts             []string
 	aclFile                  string
 	whenRemoved              string
+	healthSocket             string
 	compare                  time.Duration
 
 	tls     tlsFlags
@@ -142,6 +143,8 @@ func newSettings() *settings {
 	s.StringVar(&s.whenRemoved, "when-removed", "auto", "`action` when the node is no longer a "+
 		"member: exit, wait (alive but not ready), or auto (wait in Kubernetes and as a container's first process)")
 	s.StringVar(&o.HTTP, "http", "", "`host:port` of /metrics, /healthz, /readyz, /servingz and /status.json")
+	s.StringVar(&s.healthSocket, "health-socket", "", "`name` under which shoal ping --health-socket reaches the node "+
+		"from the same container, without an address or credentials (Linux only)")
 	s.BoolVar(&s.pprof, "pprof", true, "serve Go's profiler at /debug/pprof on the --http port")
 	s.StringVar(&s.console, "console", "", "`host:port` of the web console; HTTPS if the node has a certificate")
 	s.StringSliceVar(&s.consoleHosts, "console-hosts", nil,

@@ -225,6 +225,18 @@ func (n *Node) Failed() <-chan error { return n.tasks.Failed() }
 // NotReady explains why the next node of a rolling restart must not be stopped yet. It is empty when the node is ready.
 func (n *Node) NotReady() string { return n.reporter.notReady() }
 
+// Refusal explains why the node refuses its clients' operations, as it does before it has a ring map. It is empty when
+// the node accepts them. Like a client, it waits while the node is stalled.
+func (n *Node) Refusal() string {
+	if why := n.reporter.loading(); why != "" {
+		return why
+	}
+	return n.primary().Refusal()
+}
+
+// NotServing explains why clients should use another node. It is empty when this one can complete their writes.
+func (n *Node) NotServing() string { return n.reporter.notServing() }
+
 // Status returns a snapshot of the node.
 func (n *Node) Status() stats.Status { return n.reporter.status() }
 
