@@ -159,6 +159,34 @@ func TestBackupJob(t *testing.T) {
 	}
 }
 
+func TestRestoreJobs(t *testing.T) {
+	job := func(r release, name string) string {
+		cronJob := r.get("CronJob/" + name)
+		if !cronJob.Spec.Suspend {
+			t.Errorf("%s runs on a schedule", name)
+		}
+		return r.compact(&cronJob.Spec.Job.Spec.Template)
+	}
+	volume := render(t, "", given+"backup: {enabled: true, existingClaim: disk}")
+	contains(t, job(volume, "shoal-restore"), `"claimName":"disk"`, `"name":"backups","readOnly":true`,
+		`["restore","/backups/shoal","--at=shoal.db.svc:6379","--requirepass-file=/run/secrets/shoal-password"]`)
+	contains(t, job(volume, "shoal-backup-list"), `["backup","list","/backups/shoal"]`)
+	if volume.get("CronJob/shoal-backup").Spec.Suspend {
+		t.Error("the backups are suspended")
+	}
+	s3 := render(t, "", `
+auth: {enabled: false}
+backup:
+  enabled: true
+  destination: s3://b/p/
+  extraArgs: [--s3-region, r, --parallel, 4, --s3-role, --users]
+  restore: {name: 2030-01-29T03-00-00.000Z, extraArgs: [--replace, --db, 1]}
+`)
+	contains(t, job(s3, "shoal-restore"), `["restore","s3://b/p/2030-01-29T03-00-00.000Z","--at=shoal.db.svc:6379",`+
+		`"--s3-region","r","--s3-role","--replace","--db","1"]`)
+	contains(t, job(s3, "shoal-backup-list"), `["backup","list","s3://b/p/","--s3-region","r","--s3-role"]`)
+}
+
 func TestAlertRulesSelectTheRelease(t *testing.T) {
 	const selector = `job="shoal-headless",namespace="db"`
 	source := read(t, "../../deploy/prometheus/alerts.yml")

@@ -26,6 +26,7 @@ type object struct {
 	Spec     struct {
 		PodManagementPolicy      string `yaml:"podManagementPolicy"`
 		PublishNotReadyAddresses bool   `yaml:"publishNotReadyAddresses"`
+		Suspend                  bool
 		Template                 yaml.Node
 		Ports                    []struct {
 			Port       int

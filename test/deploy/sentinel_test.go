@@ -75,3 +75,11 @@ func TestComposeOffersTheSentinelPort(t *testing.T) {
 		}
 	}
 }
+
+func TestSentinelPasswordOfItsOwn(t *testing.T) {
+	r := render(t, "", withSentinel+"auth: {password: one, clusterSecret: two, sentinelPassword: three}")
+	if got := r.secret("shoal-sentinel-password"); got != "three" {
+		t.Errorf("the Secret holds %q", got)
+	}
+	contains(t, r.pod(), `{"name":"SHOAL_SENTINEL_PASSWORD_FILE","value":"/run/secrets/shoal-sentinel-password"}`)
+}

@@ -32,13 +32,17 @@ auth:
   enabled: true
   # The Sentinel port requires the clients' password too. Without that, it refuses SENTINEL FAILOVER.
   sentinel: true
-  # The clients' password. Quote it: YAML reads 0123 as the number 83.
+  # A password for the Sentinel port instead of the clients'. With existingSecret, add a key to that Secret, and set
+  # SHOAL_SENTINEL_PASSWORD_FILE to /run/secrets/KEY in extraEnvVars.
+  sentinelPassword: ""
+  # The clients' password. Quote it: YAML reads 0123 as the number 83. Before you change it, let the cluster accept both
+  # passwords with ACL SETUSER default >NEW, and move the clients. See docs/install.md.
   password: ""
   # The secret with which nodes authenticate each other.
   clusterSecret: ""
   # A second cluster secret that nodes accept during a rotation.
   clusterSecretAccept: ""
-  # The name of a Secret to use instead of the three values above. Its keys are shoal-password, shoal-cluster-secret
+  # The name of a Secret to use instead of the four values above. Its keys are shoal-password, shoal-cluster-secret
   # and, during a rotation, shoal-cluster-secret-accept.
   existingSecret: ""
 
@@ -78,13 +82,15 @@ pprof:
 # The HTTP port opens after the node has recovered its data directory. The startup probe allows 30 minutes for that.
 startupProbe: {periodSeconds: 5, timeoutSeconds: 5, failureThreshold: 360}
 livenessProbe: {periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
-# A pod is ready once its replicas are in sync, so that the next pod may be stopped.
-readinessProbe: {periodSeconds: 5, timeoutSeconds: 5, failureThreshold: 3}
+# A pod is ready once its replicas are in sync, so that the next pod may be stopped. A node that leaves the cluster
+# is unready for a few seconds before it closes its port, and the probe must notice that in time.
+readinessProbe: {periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 2}
 
 persistence:
   enabled: true
   storageClass: ""
   accessModes: [ReadWriteOnce]
+  # Kubernetes refuses a plain upgrade that changes this. docs/install.md says how to enlarge the volumes.
   size: 8Gi
   annotations: {}
 
@@ -106,7 +112,8 @@ metrics:
     # Label matchers for this release's metrics, such as job="mine". Default: those that the ServiceMonitor produces.
     selector: ""
 
-# A CronJob that runs `shoal backup`. It needs either destination or existingClaim. See docs/backups.md.
+# A CronJob that runs `shoal backup`, and two suspended ones from which you create jobs that list and restore backups.
+# They need either destination or existingClaim. See docs/backups.md.
 backup:
   enabled: false
   schedule: "0 3 * * *"
@@ -130,6 +137,12 @@ backup:
   resources: {}
   podLabels: {}
   podAnnotations: {}
+  # For: kubectl create job --from=cronjob/shoal-restore JOB. The job gets the --s3- flags of extraArgs above.
+  restore:
+    # The backup, as the job shoal-backup-list names it. Default: the newest complete one.
+    name: ""
+    # More flags of `shoal restore`, such as --replace or --match=cart:*.
+    extraArgs: []
 
 pdb:
   create: true

@@ -27,8 +27,18 @@ every render would replace it. The result is computed once, so the Secret and th
     {{- with include "shoal.text" .Values.auth.clusterSecretAccept -}}
       {{- $_ := set $data "shoal-cluster-secret-accept" (b64enc .) -}}
     {{- end -}}
+    {{- with include "shoal.sentinelPassword" . -}}
+      {{- $_ := set $data "shoal-sentinel-password" (b64enc .) -}}
+    {{- end -}}
   {{- end -}}
   {{- $_ := set .Values "computedSecretData" $data -}}
 {{- end -}}
 {{- toJson .Values.computedSecretData -}}
+{{- end -}}
+
+{{/* The Sentinel port's own password, if the chart's Secret holds one. */}}
+{{- define "shoal.sentinelPassword" -}}
+{{- if and (include "shoal.sentinelHasPassword" .) (not .Values.auth.existingSecret) -}}
+  {{- include "shoal.text" .Values.auth.sentinelPassword -}}
+{{- end -}}
 {{- end -}}

@@ -4,21 +4,30 @@
 {{- if eq (empty .destination) (empty .existingClaim) }}
   {{- fail "backup.enabled needs either backup.destination or backup.existingClaim" }}
 {{- end }}
+{{- range $job := include "shoal.backupJobs" $ | fromJsonArray }}
+{{- with $.Values.backup }}
+---
 apiVersion: batch/v1
 kind: CronJob
 metadata:
-  name: {{ $name | trunc 45 | trimSuffix "-" }}-backup
+  name: {{ $name | trunc (sub 51 (len $job.name) | int) | trimSuffix "-" }}-{{ $job.name }}
   labels: {{- include "shoal.labels" $ | nindent 4 }}
 spec:
+  {{- if $job.manual }}
+  # Only a template for kubectl create job --from. The 31st of February never comes, even if the CronJob is resumed.
+  suspend: true
+  schedule: "0 0 31 2 *"
+  {{- else }}
   {{- /* `helm upgrade --reuse-values` omits the defaults of values that the installed chart lacks. */}}
   schedule: {{ .schedule | default "0 3 * * *" | quote }}
   {{- with .timeZone }}
   timeZone: {{ quote . }}
   {{- end }}
+  {{- end }}
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
-      backoffLimit: 2
+      backoffLimit: {{ if $job.manual }}0{{ else }}2{{ end }}
       activeDeadlineSeconds: {{ .activeDeadlineSeconds | default 43200 | int }}
       template:
         metadata:
@@ -48,29 +57,11 @@ spec:
           tolerations: {{- toYaml . | nindent 12 }}
           {{- end }}
           containers:
-            - name: backup
+            - name: {{ $job.name }}
               image: {{ include "shoal.image" $ | quote }}
               imagePullPolicy: {{ $.Values.image.pullPolicy }}
               args:
-                - backup
-                - {{ .destination | default "/backups/shoal" | quote }}
-                - --at={{ $name }}.{{ $.Release.Namespace }}.svc:{{ int $.Values.service.port }}
-                {{- with int .keep }}
-                - --keep={{ . }}
-                {{- end }}
-                {{- if .verify }}
-                - --verify
-                {{- end }}
-                {{- if $.Values.auth.enabled }}
-                - --requirepass-file=/run/secrets/shoal-password
-                {{- end }}
-                {{- if $.Values.tls.enabled }}
-                - --tls
-                - --cacert=/run/certificates/{{ $.Values.tls.certCAFilename }}
-                - --cert=/run/certificates/{{ $.Values.tls.certFilename }}
-                - --key=/run/certificates/{{ $.Values.tls.certKeyFilename }}
-                {{- end }}
-                {{- range .extraArgs }}
+                {{- range $job.args }}
                 - {{ include "shoal.text" . | quote }}
                 {{- end }}
               {{- with .existingSecret }}
@@ -87,7 +78,7 @@ spec:
                 - {name: certificates, mountPath: /run/certificates, readOnly: true}
                 {{- end }}
                 {{- if .existingClaim }}
-                - {name: backups, mountPath: /backups}
+                - {name: backups, mountPath: /backups{{ if $job.manual }}, readOnly: true{{ end }}}
                 {{- end }}
           volumes:
             {{- if $.Values.auth.enabled }}
@@ -107,5 +98,7 @@ spec:
             - name: backups
               persistentVolumeClaim: {claimName: {{ quote . }}}
             {{- end }}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- end }}

@@ -80,6 +80,7 @@ spec:
             {{- $files := dict "SHOAL_CLUSTER_SECRET_FILE" "/run/secrets/shoal-cluster-secret" "SHOAL_CLUSTER_SECRET_ACCEPT_FILE" "-/run/secrets/shoal-cluster-secret-accept" }}
             {{- if .Values.auth.enabled }}{{ $_ := set $files "SHOAL_REQUIREPASS_FILE" "/run/secrets/shoal-password" }}{{ end }}
             {{- if include "shoal.sentinelHasPassword" . }}{{ $_ := set $files "SHOAL_SENTINEL_PASSWORD_FILE" "/run/secrets/shoal-password" }}{{ end }}
+            {{- if include "shoal.sentinelPassword" . }}{{ $_ := set $files "SHOAL_SENTINEL_PASSWORD_FILE" "/run/secrets/shoal-sentinel-password" }}{{ end }}
             {{- range .Values.extraEnvVars }}{{ $_ := unset $files .name }}{{ end }}
             {{- range $variable, $path := $files }}
             - {name: {{ $variable }}, value: {{ quote $path }}}
