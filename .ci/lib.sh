@@ -51,11 +51,12 @@ debian_packages() {
 tools=${TMPDIR:-/tmp}/shoal-ci-tools
 
 # conda_program installs a pinned package of conda-forge into a directory, unless the program is there already.
+# The package has the program's name, unless a fourth argument gives another.
 conda_program() {
-	local dir=$1 program=$2 version=$3
+	local dir=$1 program=$2 version=$3 package=${4:-$2}
 	[[ -x $dir/bin/$program ]] && return
 	command -v micromamba >/dev/null || fail "there is no micromamba to install $program $version"
-	bounded micromamba create -y -q -p "$dir" -c conda-forge "$program=$version"
+	bounded micromamba create -y -q -p "$dir" -c conda-forge "$package=$version"
 }
 
 # test/migration finds its servers through these variables, and Redis 7.0 on PATH.
@@ -68,4 +69,20 @@ pinned_programs() {
 	conda_program "$tools-redis-8.8.0" redis-server 8.8.0
 	conda_program "$tools-valkey-9.1.0" valkey-server 9.1.0
 	conda_program "$tools-rclone-1.73.3" rclone 1.73.3
+}
+
+# container_programs installs what test/containers runs, and puts it on PATH. Debian's release fixes its own versions.
+container_programs() {
+	local missing=() package program version
+	for package in aardvark-dns buildah ca-certificates catatonit containerd containernetworking-plugins crun iproute2 \
+		iptables netavark openssl podman; do
+		[[ $(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null) == installed ]] || missing+=("$package")
+	done
+	((${#missing[@]} == 0)) || debian_packages "${missing[@]}"
+	for package in kube-apiserver:1.34.3:kubernetes-server kubelet:1.34.3:kubernetes-node kubectl:1.34.3:kubernetes-client \
+		helm:4.2.0:kubernetes-helm etcd:3.4.16:etcd coredns:1.8.4:coredns docker-compose:5.5.1:docker-compose; do
+		IFS=: read -r program version package <<<"$package"
+		conda_program "$tools-$package-$version" "$program" "$version" "$package"
+		PATH=$tools-$package-$version/bin:$PATH
+	done
 }

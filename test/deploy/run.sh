@@ -7,7 +7,7 @@
 #   docker    Dockerfile and compose.yaml read as Docker reads them
 #   chart     rendered with several values and read as strictly as Kubernetes' types are written; and run: see pods.sh
 #
-# Not tried, for want of a Docker daemon and of Kubernetes: building the image, running compose.yaml, and the chart in a cluster.
+# test/containers/run.sh builds the image, and runs compose.yaml and the chart in a cluster.
 #
 # Usage: test/deploy/run.sh      (needs root and Debian; installs with apt-get what is missing, else FAILS)
 # Settings, from the environment: PORT=7901  a port for clients; peers listen 10000 higher
