@@ -2,6 +2,8 @@
 
 test_sentinel() {
 	local files=$work/sentinel file tls master
+	# The master is named by its pod, whose old address the name server may give for 30 seconds after a restart.
+	local longest_pause=45s
 	describe=describe_pods
 	start_kubernetes
 	create_claim strong-backups

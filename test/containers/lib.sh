@@ -65,6 +65,7 @@ refuses() {
 journal=
 connection=()
 ledger=("$work/bin/ledger")
+longest_pause=20s
 
 start_writer() {
 	period_began=$(date +%s%3N)
@@ -94,7 +95,8 @@ verify() {
 	local service contents
 	sleep 2 # some more writes
 	await 60 "$1: the writer is served" writer_is_served
-	service=$("$work/bin/ledger" pause --journal "$journal" --since "$period_began") || die "$1"
+	service=$("$work/bin/ledger" pause --journal "$journal" --since "$period_began" --limit "$longest_pause") ||
+		die "$1"
 	period_began=$(date +%s%3N)
 	contents=$(check_journal "$journal") || die "$1"
 	say "$1: $service; $contents"

@@ -13,8 +13,8 @@ install_release() {
 }
 
 uninstall_release() {
-	quietly helm uninstall shoal --wait --cascade foreground
-	quietly kubectl delete pvc --selector app.kubernetes.io/instance=shoal
+	quietly helm uninstall shoal
+	quietly kubectl delete pvc --selector app.kubernetes.io/instance=shoal # it waits for the pods to end
 }
 
 upgrade_release() { quietly helm upgrade shoal "$chart" --reset-then-reuse-values "$@"; }
