@@ -1,7 +1,7 @@
 # Where the common Redis and Valkey charts have a name for a value, this chart uses it. docs/install.md has examples.
 
 # The number of nodes. Added nodes join by themselves. Before lowering it, remove the highest-numbered nodes:
-#   kubectl exec shoal-3 -- shoal ring leave shoal-3
+#   kubectl exec shoal-0 -- shoal ring leave shoal-3 --wait
 replicaCount: 3
 
 # Act as a single Redis whose databases are all strongly consistent. Clients need only the address of the Service, and
