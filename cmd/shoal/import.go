@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -20,6 +19,7 @@ type importFlags struct {
 	options load.Options
 	check   bool
 	live    liveFlags
+	stores  *storeFlags
 }
 
 func importCommand() *cobra.Command {
@@ -27,20 +27,23 @@ func importCommand() *cobra.Command {
 		Use:   "import SOURCE",
 		Short: "Import the data of Redis or Valkey",
 		Long: "Import the data of Redis or Valkey into a running cluster. SOURCE is a dump.rdb, an appendonly.aof, " +
-			"an appendonlydir, the data directory that holds them, or the URL of a running server.\n\n" +
+			"an appendonlydir, the data directory that holds them, a directory with the dumps of all shards of a " +
+			"Redis Cluster, or the URL of a running server. Files may be compressed with gzip or zstd, and may be " +
+			"at s3://bucket/key. A SOURCE of - reads standard input.\n\n" +
 			"The files are read twice. Nothing is written if they are corrupt, or if they hold something that " +
 			"cannot be imported and that --skip does not name.\n\n" +
 			"A running server, redis://user:password@host:port or rediss:// for TLS, is followed until --finish or " +
-			"--abort. For a Redis Cluster, name any of its nodes. After an interruption, repeat the command.",
+			"--abort. For a Redis Cluster, name any of its nodes. A URL that ends in /2 selects database 2. After an " +
+			"interruption, repeat the command.",
 		Example: "  shoal import dump.rdb --check\n  shoal import /var/lib/redis --at 10.0.0.1:6379\n" +
 			"  shoal import appendonlydir --db 0=1 --skip modules\n" +
 			"  shoal import redis://10.0.0.9:6379 --at 10.0.0.1:6379\n  shoal import --finish --freeze",
 	}, 0, 1, "import takes one source, such as dump.rdb")
-	i := &importFlags{client: addClientFlags(c)}
+	i := &importFlags{client: addClientFlags(c), stores: addStoreFlags(c)}
 	f := c.Flags()
-	f.Var(&i.options.Databases, "db", "import a database under another number, for example 0=1; may be repeated")
-	f.Var(&i.options.Skip, "skip", "leave out this `class` of data instead of stopping; may be repeated: "+
-		load.AllClasses.String())
+	addSelectionFlags(f, &i.options)
+	f.BoolVar(&i.options.Partial, "partial", false, "accept one file of an appendonlydir, or the dumps of only some "+
+		"shards")
 	f.BoolVar(&i.options.Replace, "replace", false, "import into databases that already have keys, and overwrite "+
 		"the keys and function libraries of the same name")
 	f.BoolVar(&i.check, "check", false, "only report what would be imported; this needs no cluster")
@@ -56,12 +59,15 @@ func (i *importFlags) connect(c *cobra.Command) (err error) {
 		return err
 	}
 	i.options.Waiting = func(cause error) { c.PrintErrln("Waiting for the cluster:", cause) }
-	i.options.Limits, err = load.AskLimits(c.Context(), i.options.Target)
-	return err
+	if i.options.Limits, err = load.AskLimits(c.Context(), i.options.Target); err != nil {
+		return err
+	}
+	i.options.Layout = load.AskLayout(c.Context(), i.options.Target)
+	return nil
 }
 
-func (i *importFlags) importFiles(c *cobra.Command, path string) error {
-	files, err := load.Open(path)
+func (i *importFlags) importFiles(c *cobra.Command, source string) error {
+	files, err := i.open(c, source)
 	if err != nil {
 		return err
 	}
@@ -72,7 +78,7 @@ func (i *importFlags) importFiles(c *cobra.Command, path string) error {
 		}
 	}
 	began, out := time.Now(), c.OutOrStdout()
-	fmt.Fprintln(out, "Reading", strings.Join(files.Paths(), ", "))
+	fmt.Fprintln(out, "Reading", files)
 	pass := func(task string, run func(context.Context, load.Options) (*load.Report, error)) (*load.Report, error) {
 		meter, o := progress.New(c.ErrOrStderr(), task, files.Size(), progress.Bytes), i.options
 		defer meter.Close()

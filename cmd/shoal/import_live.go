@@ -3,11 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
-	"log/slog"
 	"math"
-	"net"
-	"net/url"
-	"os"
 	"strings"
 
 	"github.com/dustin/go-humanize"
@@ -17,34 +13,28 @@ import (
 	"github.com/spf13/pflag"
 
 	"shoal/internal/tool/migrate/follow"
+	"shoal/internal/tool/migrate/load"
+	"shoal/internal/tool/migrate/survey"
 	"shoal/internal/tool/remote"
-	"shoal/internal/transport/secure"
+	"shoal/resp"
 )
 
-const (
-	sourcePasswordVariable = "SHOAL_SOURCE_PASSWORD"
-	minSpoolSize           = 1 << 20
-)
+const minSpoolSize = 1 << 20
 
 // liveFlags holds the flags of shoal import that concern a running source.
 type liveFlags struct {
 	flags *pflag.FlagSet
 
-	state, spoolSize, passwordFile string
-	tls                            secure.Files
-	finish, freeze, frozen, abort  bool
+	source                        sourceFlags
+	state, spoolSize              string
+	finish, freeze, frozen, abort bool
 }
 
 func (l *liveFlags) add(to *pflag.FlagSet) {
 	f := pflag.NewFlagSet("live", pflag.ContinueOnError)
 	f.StringVar(&l.state, "state", "shoal-import", "`directory` for the progress, snapshot and spool of a live import")
 	f.StringVar(&l.spoolSize, "spool-size", "4GiB", "`bytes` of commands that may wait in the state directory")
-	f.StringVar(&l.passwordFile, "source-password-file", "",
-		"`file` with the source's password; or set "+sourcePasswordVariable)
-	f.StringVar(&l.tls.CA, "source-cacert", "",
-		"`file` with the CA certificates (PEM) that verify a rediss:// source (default: the system's)")
-	f.StringVar(&l.tls.Cert, "source-cert", "", "`file` with a client certificate (PEM) for the source")
-	f.StringVar(&l.tls.Key, "source-key", "", "`file` with that certificate's key (PEM)")
+	l.source.add(f)
 	f.BoolVar(&l.finish, "finish", false, "cut over: compare all keys, ask for a write freeze, and end the import")
 	f.BoolVar(&l.freeze, "freeze", false, "with --finish: freeze the source at the right moment, by CONFIG SET")
 	f.BoolVar(&l.frozen, "frozen", false, "with --finish: all clients that write to the source have been stopped")
@@ -59,8 +49,8 @@ func runImport(c *cobra.Command, i *importFlags, args []string) error {
 	if len(args) == 0 && !l.finish && !l.abort {
 		return wrong(errors.New("import needs one source, such as dump.rdb or redis://host:6379"))
 	}
-	if len(args) == 0 || strings.Contains(args[0], "://") {
-		return importLive(c, i, args)
+	if len(args) == 0 || strings.Contains(args[0], "://") && !strings.HasPrefix(args[0], s3Scheme) {
+		return withNameHint(importLive(c, i, args))
 	}
 	var err error
 	l.flags.VisitAll(func(f *pflag.Flag) {
@@ -76,12 +66,16 @@ func runImport(c *cobra.Command, i *importFlags, args []string) error {
 
 func importLive(c *cobra.Command, i *importFlags, args []string) error {
 	redis.SetLogger(&logging.VoidLogger{}) // the importer reports failed connections itself
-	o, err := i.live.options(args)
+	o, err := i.live.options(args, &i.options)
 	switch {
 	case err != nil:
 		return wrong(err)
+	case i.check && (i.live.finish || i.live.abort):
+		return wrong(errors.New("--check excludes --finish and --abort"))
 	case i.check:
-		return wrong(errors.New("--check is for files: fetch one with redis-cli --rdb dump.rdb"))
+		return checkLive(c, o.Source, i.options)
+	case i.options.Partial:
+		return wrong(errors.New("--partial is for files"))
 	case i.options.Replace:
 		return wrong(errors.New("--replace is for files: a live import needs empty databases"))
 	}
@@ -104,7 +98,28 @@ func importLive(c *cobra.Command, i *importFlags, args []string) error {
 	return follow.Run(c.Context(), o)
 }
 
-func (l *liveFlags) options(args []string) (o follow.Options, err error) {
+// checkLive reports what an import of a running source would meet.
+func checkLive(c *cobra.Command, source remote.Options, o load.Options) error {
+	shards, err := follow.Shards(c.Context(), source)
+	if err != nil {
+		return err
+	}
+	commands := resp.Commands()
+	supports := func(name string) bool {
+		name, subcommand, _ := strings.Cut(name, "|")
+		command := commands.Lookup([]byte(name))
+		return command != nil && (subcommand == "" || len(command.Subcommands) == 0 ||
+			command.Subcommand([]byte(subcommand)) != nil)
+	}
+	report, err := survey.Run(c.Context(), survey.Options{Options: o, Source: shards, Supports: supports})
+	if err != nil {
+		return err
+	}
+	report.Write(c.OutOrStdout())
+	return report.Err()
+}
+
+func (l *liveFlags) options(args []string, selection *load.Options) (o follow.Options, err error) {
 	switch {
 	case l.abort && l.finish:
 		return o, errors.New("--abort and --finish exclude each other")
@@ -125,38 +140,7 @@ func (l *liveFlags) options(args []string) (o follow.Options, err error) {
 	}
 	o.Dir, o.SpoolSize = l.state, int64(size)
 	if len(args) > 0 {
-		o.Source, err = l.source(args[0])
-	}
-	return o, err
-}
-
-// source parses redis://[[user][:password]@]host[:port]. Its errors do not repeat the URL, which may hold a password.
-func (l *liveFlags) source(text string) (o remote.Options, err error) {
-	u, err := url.Parse(text)
-	switch {
-	case err != nil, u.Scheme != "redis" && u.Scheme != "rediss", u.Hostname() == "", strings.ContainsAny(text, "?#"):
-		return o, errors.New("the source must have the form redis://user:password@host:port, or rediss:// for TLS; " +
-			"percent-encode special characters in the password, or use --source-password-file")
-	case u.Path != "" && u.Path != "/":
-		return o, errors.New("an import covers all databases of the source: remove the end of the URL after the port")
-	case u.Scheme == "redis" && l.tls != secure.Files{}:
-		return o, errors.New("--source-cacert, --source-cert and --source-key need a rediss:// source")
-	}
-	o.Addr, o.User = u.Host, u.User.Username()
-	if u.Port() == "" {
-		o.Addr = net.JoinHostPort(u.Hostname(), "6379")
-	}
-	if o.Password, _ = u.User.Password(); o.Password == "" {
-		o.Password, err = passwordFile(l.passwordFile, slog.New(slog.DiscardHandler))
-	}
-	if o.Password == "" {
-		o.Password = os.Getenv(sourcePasswordVariable)
-	}
-	switch {
-	case err == nil && o.User != "" && o.Password == "":
-		err = errors.New("the source has a user but no password: a password alone is written redis://:password@host")
-	case err == nil && u.Scheme == "rediss":
-		o.TLS, err = secure.Client(l.tls)
+		o.Source, err = l.source.parse(args[0], selection)
 	}
 	return o, err
 }

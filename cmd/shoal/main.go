@@ -123,8 +123,8 @@ func shoal() *cobra.Command {
 		return wrong(err)
 	})
 	root.AddCommand(devCommand(), serveCommand(), initCommand(), statusCommand(), ringCommand(), configCommand(),
-		pingCommand(), importCommand(), backupCommand(), restoreCommand(), exportCommand(), verifyCommand(),
-		versionCommand(), conflictsCommand(), strongCommand(), referenceCommand())
+		pingCommand(), importCommand(), compareCommand(), backupCommand(), restoreCommand(), exportCommand(),
+		verifyCommand(), versionCommand(), conflictsCommand(), strongCommand(), referenceCommand())
 	return root
 }
 

@@ -30,7 +30,7 @@ func (o *Operator) parseReplicas(m *ring.Map, args []string) (change, error) {
 		return change{}, fmt.Errorf("the number of replicas %q is not from 1 to %d", args[0], ring.MaxN)
 	}
 	if n == m.N {
-		return change{}, fmt.Errorf("N is %d already; RING COMMIT resumes moves that were cancelled", n)
+		return change{}, fmt.Errorf("the cluster has N=%d already; RING COMMIT resumes moves that were cancelled", n)
 	}
 	reports := o.Peers.Reports(m)
 	return change{

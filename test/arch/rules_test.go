@@ -34,7 +34,7 @@ var floors = [][]string{
 	{"engine/rows", "engine/rowfiles", "engine/format1", "internal/transport/tcp", "coord", "antientropy",
 		"resp", "internal/tool/migrate/load"},
 	{"engine", "handoff", "internal/webconsole", "internal/tool/migrate/compare", "internal/tool/migrate/scan"},
-	{"internal/member", "internal/stats", "internal/tool/migrate/follow"},
+	{"internal/member", "internal/stats", "internal/tool/migrate/follow", "internal/tool/migrate/survey"},
 	{"internal/discovery", "internal/admin"},
 	{"internal/executor"},
 	{"internal/node"},

@@ -30,6 +30,11 @@ func TestImportFiles(t *testing.T) {
 	run("refusals", importRefusals)
 	run("corrupt", importCorrupt)
 	run("replace", importReplace)
+	run("resharded logs", importReshardedLogs)
+	run("dumps of shards", importShardDumps)
+	run("forms of files", importFileForms)
+	run("incomplete sources", importIncompleteSources)
+	run("selected keys", importSelectedKeys)
 	run("node failures", importThroughFailures)
 }
 

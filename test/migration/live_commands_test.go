@@ -118,18 +118,28 @@ func TestLiveImportStopsAndRecovers(t *testing.T) {
 	l.start()
 	l.catchUp(source.client(0), 0)
 
-	// A difference fails the cut-over, thaws the source and leaves the import running.
+	// A difference that cannot be repaired fails the cut-over, thaws the source and leaves the import running.
 	asImporter(t, target, "SET", "stray", 1)
-	requireText(t, runShoal(t, 1, "import", "--finish", "--freeze", "--state", l.state), `key "stray" in database 0`)
+	source.do(0, "ACL", "SETUSER", "mover", "-dump")
+	requireText(t, runShoal(t, 1, "import", "--finish", "--freeze", "--state", l.state), `key "stray" in database 0`,
+		"DUMP: NOPERM")
+	source.do(0, "ACL", "SETUSER", "mover", "+dump")
 	l.catchUp(source.client(0), 0)
 
-	// A command that fails in the target has used up its mark, so a restart must not pass over it.
-	source.do(0, "RPUSH", "stray", 1)
+	// A mark that has gone back shows lost writes, and a restart must not pass over that.
+	for _, mark := range target.do(0, "KEYS", "shoal-import:*").([]any) {
+		asImporter(t, target, "DEL", mark)
+	}
+	source.do(0, "INCR", "probe")
 	l.wait()
-	requireText(t, runShoal(t, 1, l.Args...), `cannot apply RPUSH to key "stray": WRONGTYPE`, "--abort")
+	requireText(t, runShoal(t, 1, l.Args...), "the cluster has lost acknowledged writes", "--abort")
 	runShoal(t, 0, "import", "--abort", "--state", l.state, "--at", target.Addr)
 	l.requireNoTraces()
+	snapshots := source.info("stats", "sync_full")
 	requireText(t, runShoal(t, 1, l.Args...), "database 0 of the cluster is not empty")
+	if source.info("stats", "sync_full") != snapshots {
+		t.Error("the source has sent a snapshot for a target that is not empty")
+	}
 
 	// The operator freezes the source when told to.
 	target.do(0, "FLUSHDB")

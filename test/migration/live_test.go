@@ -75,8 +75,18 @@ func (l *liveImport) catchUp(source redis.UniversalClient, db int) {
 	})
 }
 
-// finish cuts over from another process, checks that the import has left nothing behind, and returns the output.
-func (l *liveImport) finish(args ...string) string {
+// finish is finishRepairing for an import that must have got every key right by itself.
+func (l *liveImport) finish(args ...string) {
+	l.t.Helper()
+	out := l.finishRepairing(args...)
+	l.t.Log(out)
+	if strings.Contains(out, "Copying again") {
+		l.t.Error("the import has left a key wrong")
+	}
+}
+
+// finishRepairing cuts over from another process, checks that nothing is left behind, and returns the output.
+func (l *liveImport) finishRepairing(args ...string) string {
 	l.t.Helper()
 	out := runShoal(l.t, 0, append([]string{"import", "--finish", "--state", l.state}, args...)...)
 	if status := l.wait(); status != 0 || !strings.Contains(out, "no differences") {
@@ -155,7 +165,7 @@ func underFaults(t *testing.T, addr string, source redis.UniversalClient, crossS
 	time.Sleep(pause)
 	l.signal(syscall.SIGCONT)
 	app.keepSessions(t)
-	t.Log(l.finish("--freeze"))
+	l.finish("--freeze")
 	app.stop()
 	app.requireEqual(t, target.client(0))
 	if strings.Contains(l.Output(), "imported again") {
@@ -186,10 +196,11 @@ func TestLiveImportUnderFaults(t *testing.T) {
 }
 
 // startRedisCluster starts three primaries.
-func startRedisCluster(t *testing.T, p program) (shards []*instance, _ *redis.ClusterClient) {
+func startRedisCluster(t *testing.T, p program, args ...string) (shards []*instance, _ *redis.ClusterClient) {
 	for i, slots := range [][2]int{{0, 5000}, {5001, 11000}, {11001, 16383}} {
 		_, bus, _ := strings.Cut(freeAddress(t), ":")
-		s := startRedis(t, p, append([]string{"--cluster-enabled", "yes", "--cluster-port", bus}, roomyBacklog...)...)
+		clustered := []string{"--cluster-enabled", "yes", "--cluster-port", bus}
+		s := startRedis(t, p, slices.Concat(clustered, roomyBacklog, args)...)
 		s.do(0, "CLUSTER", "ADDSLOTSRANGE", slots[0], slots[1])
 		s.do(0, "CLUSTER", "SET-CONFIG-EPOCH", i+1)
 		host, port, _ := strings.Cut(s.Addr, ":")
@@ -258,7 +269,7 @@ func TestLiveFreezeIsShort(t *testing.T) {
 	for l.Running() && !strings.Contains(l.Output(), "Loaded the snapshot") { // may take longer than patience
 		time.Sleep(time.Second)
 	}
-	out := l.finish("--freeze")
+	out := l.finishRepairing("--freeze")
 	t.Log(l.Output())
 	seconds, err := strconv.ParseFloat(regexp.MustCompile(`lasted ([\d.]+) s`).FindStringSubmatch(out)[1], 64)
 	app.stop()

@@ -24,4 +24,11 @@
 // shoal gets each request first, and Redis then gets what shoal has applied (request.go). states.go says which errors a
 // state permits, and uncertain.go finds out what a request with an unknown outcome did. watch.go, blocking.go and
 // tracking.go check what one client's steps do to the others. At the end, all keys are compared through every node.
+//
+// # Live imports
+//
+//	go run ./test/compat/differ import --redis redis-server --runs 20 [--cluster] [--standalone]
+//
+// Each run sends the commands of worlds to Redis while shoal import follows it and cuts over. shoal compare must then
+// find no difference. The output lists the keys that the cut-over had to copy again.
 package main

@@ -26,9 +26,12 @@ type options struct {
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	var err error
-	if len(os.Args) > 1 && os.Args[1] == "product" {
+	switch {
+	case len(os.Args) > 1 && os.Args[1] == "product":
 		err = productCommand(ctx, os.Args[2:])
-	} else {
+	case len(os.Args) > 1 && os.Args[1] == "import":
+		err = importCommand(ctx, os.Args[2:])
+	default:
 		err = worldsCommand(ctx)
 	}
 	stop()

@@ -15,12 +15,16 @@ import (
 // ErrDiverged is part of the error after which the target differs from the source, whatever is applied next.
 var ErrDiverged = errors.New("the target no longer matches the source")
 
-// Config describes one stream. Owns, Checkpoint and Observe may be nil.
+// Config describes one stream. Selects, Owns, Checkpoint, Observe and Tolerate may be nil.
 type Config struct {
 	Name   string // unique among all streams that ever write to the cluster, and the same after a restart
 	Target *Target
 	Map    func(source int) (target int)
 	Skip   []rewrite.Class
+	Layout rewrite.Layout // the same after a restart
+	// Selects and Alone are those of rewrite.Translator.
+	Selects func(key []byte) bool
+	Alone   bool
 
 	// Claim puts a target database into import mode. It precedes each batch, so it must skip a database that it has
 	// already claimed.
@@ -34,12 +38,22 @@ type Config struct {
 	Checkpoint func(rewrite.Position) error
 	// Observe sees each action before it is applied.
 	Observe func(*rewrite.Action)
+	// Tolerate, if set, is told of a command on keys that cannot be applied, and the stream continues. Those keys, and
+	// all that later commands derive from them, may then be wrong: the caller must compare them, and copy them again.
+	Tolerate func(*rewrite.Refusal)
+}
+
+// Translator returns the translator of the stream.
+func (c Config) Translator() *rewrite.Translator {
+	return &rewrite.Translator{
+		Names: rewrite.NewNames(c.Name), Layout: c.Layout, Map: c.Map, Selects: c.Selects, Skip: c.Skip, Alone: c.Alone,
+	}
 }
 
 // Applier applies one stream. After an error it must not be used again. It is not safe for concurrent use.
 type Applier struct {
 	config     Config
-	translator rewrite.Translator
+	translator *rewrite.Translator
 	marks      marks
 	batch      rewrite.Batch
 	added      rewrite.Position // the end of the batch
@@ -50,11 +64,12 @@ type Applier struct {
 // New returns an Applier for the commands that follow a position: the start of the stream, or a position that an
 // earlier Applier has reported and that is not before its last checkpoint.
 func New(c Config, from rewrite.Position) *Applier {
-	names := rewrite.NewNames(c.Name)
+	translator := c.Translator()
+	translator.DB = from.DB
 	return &Applier{
 		config: c, added: from, applied: from, skipped: map[rewrite.Class]int64{},
-		translator: rewrite.Translator{Names: names, Map: c.Map, Skip: c.Skip, DB: from.DB},
-		marks:      marks{target: c.Target, names: names, known: map[rewrite.Place]int64{}},
+		translator: translator, batch: rewrite.Batch{Layout: c.Layout},
+		marks: marks{target: c.Target, names: translator.Names, known: map[rewrite.Place]int64{}},
 	}
 }
 
@@ -68,11 +83,15 @@ func (a *Applier) Skipped() map[rewrite.Class]int64 { return a.skipped }
 // Commit. A command that cannot be applied returns a *rewrite.Refusal, after all earlier commands have been applied.
 func (a *Applier) Add(ctx context.Context, args [][]byte, end int64) error {
 	action, err := a.translator.Translate(args)
+	observed := action
 	if err != nil {
-		return errors.Join(a.Commit(ctx), err)
+		if !a.tolerated(err) {
+			return errors.Join(a.Commit(ctx), err)
+		}
+		observed, err = a.translator.Reach(args), nil
 	}
 	if a.config.Observe != nil {
-		a.config.Observe(&action)
+		a.config.Observe(&observed)
 	}
 	if action.Skipped != "" {
 		a.skipped[action.Skipped]++
@@ -80,7 +99,9 @@ func (a *Applier) Add(ctx context.Context, args [][]byte, end int64) error {
 	next := rewrite.Position{Offset: end, DB: a.translator.DB}
 	switch {
 	case action.Barrier != nil:
-		err = a.barrier(ctx, action.Barrier, end)
+		if err = a.barrier(ctx, action.Barrier, end); a.tolerated(err) {
+			err = nil
+		}
 	case action.Flush != nil:
 		err = a.unmarked(ctx, next, func() error { return a.Flush(ctx, *action.Flush) })
 	case action.Global != nil:
@@ -97,6 +118,16 @@ func (a *Applier) Add(ctx context.Context, args [][]byte, end int64) error {
 	return nil
 }
 
+// tolerated reports whether the stream continues after an error.
+func (a *Applier) tolerated(err error) bool {
+	var refusal *rewrite.Refusal
+	if a.config.Tolerate == nil || !errors.As(err, &refusal) || refusal.Fatal || refusal.Class != "" {
+		return false
+	}
+	a.config.Tolerate(refusal)
+	return true
+}
+
 // Commit applies all commands that were added.
 func (a *Applier) Commit(ctx context.Context) error {
 	if places := a.batch.Places(); len(places) > 0 {
@@ -107,7 +138,7 @@ func (a *Applier) Commit(ctx context.Context) error {
 			return err
 		}
 	}
-	a.batch, a.applied = rewrite.Batch{}, a.added
+	a.batch, a.applied = rewrite.Batch{Layout: a.config.Layout}, a.added
 	return nil
 }
 
@@ -188,8 +219,12 @@ func (a *Applier) confirm(u rewrite.Unit, replies []any) error {
 			"or another client has changed it", u.DB, was, u.Was)
 	}
 	for i, w := range u.Writes {
-		if err, failed := replies[i].(error); failed && !a.translator.Harmless(err.Error()) {
-			return &rewrite.Refusal{Args: w.Args, Reason: err.Error()}
+		err, failed := replies[i].(error)
+		if !failed || a.translator.Harmless(err.Error()) {
+			continue
+		}
+		if refusal := (&rewrite.Refusal{Args: w.Args, Reason: err.Error()}); !a.tolerated(refusal) {
+			return refusal
 		}
 	}
 	a.marks.known[u.Place] = u.End
@@ -197,7 +232,7 @@ func (a *Applier) confirm(u rewrite.Unit, replies []any) error {
 }
 
 func (a *Applier) barrier(ctx context.Context, b *rewrite.Barrier, end int64) error {
-	into := rewrite.PlaceOf(b.DB, b.Key)
+	into := a.config.Layout.PlaceOf(b.DB, b.Key)
 	if err := a.Commit(ctx); err != nil {
 		return err
 	}
@@ -208,11 +243,16 @@ func (a *Applier) barrier(ctx context.Context, b *rewrite.Barrier, end int64) er
 		if err := a.marks.read(ctx, []rewrite.Place{into}); err != nil || a.marks.known[into] >= end {
 			return err
 		}
+		for _, args := range b.Prepare {
+			if _, err := a.do(ctx, b.From, args); err != nil {
+				return err
+			}
+		}
 		reply, err := a.do(ctx, b.From, b.Query)
 		if err != nil {
 			return err
 		}
-		var result rewrite.Batch
+		result := rewrite.Batch{Layout: a.config.Layout}
 		result.Advance(into, end)
 		result.Add(end, b.Then(reply)...)
 		return a.send(ctx, &result)

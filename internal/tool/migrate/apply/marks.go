@@ -64,12 +64,13 @@ func parseMark(reply any) (int64, error) {
 func (a *Applier) RemoveMarks(ctx context.Context) error {
 	for _, db := range a.config.Claimed() {
 		places := []rewrite.Place{{DB: db}}
-		for slot := ring.Slot(1); db == 0 && slot < ring.Slots; slot++ {
+		slotted := db == 0 && !a.config.Layout.Unslotted
+		for slot := ring.Slot(1); slotted && slot < ring.Slots; slot++ {
 			places = append(places, rewrite.Place{Slot: slot})
 		}
 		places = slices.DeleteFunc(places, func(p rewrite.Place) bool {
 			mark, known := a.marks.known[p]
-			return known && mark == 0 || db == 0 && a.config.Owns != nil && !a.config.Owns(a.marks.names.Mark(p))
+			return known && mark == 0 || slotted && a.config.Owns != nil && !a.config.Owns(a.marks.names.Mark(p))
 		})
 		for some := range slices.Chunk(places, keysPerCommand) {
 			remove := func() error { return a.config.Target.Client(db).Del(ctx, a.marks.keys(some)...).Err() }

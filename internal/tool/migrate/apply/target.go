@@ -17,7 +17,8 @@ import (
 const (
 	patience      = 10 * time.Minute // how long a step is retried
 	retryPause    = 200 * time.Millisecond
-	settleTimeout = 5 * time.Second // of one IMPORT SETTLE
+	fullPatience  = 15 * time.Second // the same while the cluster is at maxmemory, which rarely ends by itself
+	settleTimeout = 5 * time.Second  // of one IMPORT SETTLE
 )
 
 // Target is the cluster that an import writes to. It is not safe for concurrent use, so that nothing is written while
@@ -78,6 +79,8 @@ func (t *Target) Retry(ctx context.Context, step func() error) error {
 			if t.Waiting != nil {
 				t.Waiting(err)
 			}
+		case time.Since(failedAt) > fullPatience && strings.Contains(err.Error(), "OOM command not allowed"):
+			return fmt.Errorf("the data does not fit: raise maxmemory on every node (%w)", err)
 		case time.Since(failedAt) > patience:
 			return fmt.Errorf("the cluster has not accepted writes for %v: %w", patience, err)
 		}

@@ -192,7 +192,7 @@ func (r *comparison) distribute(db int, names []string, compare func(*pair) stri
 // start compares those keys of a target database that a shard owns. It waits while all workers are busy.
 func (r *comparison) start(shard, db int, names []string, compare func(*pair) string, counted bool) {
 	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		return strings.HasPrefix(name, rewrite.Prefix) || !r.Source[shard].owns(name)
+		return strings.HasPrefix(name, rewrite.Prefix) || !r.Source[shard].owns(name) || !r.Selects([]byte(name))
 	})
 	b := batch{
 		options: &r.Options, source: r.shards[shard], target: r.target, sourceDB: r.Databases.Source(db), targetDB: db,

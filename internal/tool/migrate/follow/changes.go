@@ -73,28 +73,33 @@ type suspects map[compare.Key]suspect
 type suspect struct {
 	strikes int
 	reason  string
+	copied  bool // again, since it last changed
 }
 
 // next returns the suspects after a comparison that covered the changed keys and all suspects.
 func (s suspects) next(changed changeSet, differing map[compare.Key]string) suspects {
 	next := make(suspects, len(differing))
 	for k, reason := range differing {
-		strikes := s[k].strikes
+		earlier := s[k]
 		if _, has := changed.keys[k]; has || changed.all {
-			strikes = 0
+			earlier = suspect{}
 		}
-		next[k] = suspect{strikes + 1, reason}
+		next[k] = suspect{earlier.strikes + 1, reason, earlier.copied}
 	}
 	return next
 }
 
-// confirmed returns the keys that really differ.
-func (s suspects) confirmed() suspects {
-	confirmed := suspects{}
+// confirmed returns the keys that really differ: those that have not been copied again yet, and those that have.
+func (s suspects) confirmed() (stale, lasting suspects) {
+	stale, lasting = suspects{}, suspects{}
 	for k, suspect := range s {
-		if suspect.strikes >= maxDiffering {
-			confirmed[k] = suspect
+		switch {
+		case suspect.strikes < maxDiffering:
+		case suspect.copied:
+			lasting[k] = suspect
+		default:
+			stale[k] = suspect
 		}
 	}
-	return confirmed
+	return stale, lasting
 }

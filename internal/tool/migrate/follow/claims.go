@@ -21,9 +21,9 @@ type claims struct {
 
 func (c *claims) list() []int { return c.store.get().claimed() }
 
-func (c *claims) underImport(ctx context.Context) (dbs []int64, err error) {
-	err = c.target.Retry(ctx, func() (err error) {
-		dbs, err = c.target.Client(0).Do(ctx, "IMPORT", "STATUS").Int64Slice()
+func underImport(ctx context.Context, target *apply.Target) (dbs []int64, err error) {
+	err = target.Retry(ctx, func() (err error) {
+		dbs, err = target.Client(0).Do(ctx, "IMPORT", "STATUS").Int64Slice()
 		return err
 	})
 	return dbs, err
@@ -39,7 +39,7 @@ func (c *claims) claim(ctx context.Context, db int) error {
 		return nil
 	}
 	if !intended {
-		if err := c.requireUnused(ctx, db); err != nil {
+		if err := requireUnused(ctx, c.target, db); err != nil {
 			return err
 		}
 		if err := c.store.update(func(s *state) { s.Claims[db] = false }); err != nil {
@@ -52,17 +52,17 @@ func (c *claims) claim(ctx context.Context, db int) error {
 	return c.store.update(func(s *state) { s.Claims[db] = true })
 }
 
-func (c *claims) requireUnused(ctx context.Context, db int) error {
-	if dbs, err := c.underImport(ctx); err != nil {
+func requireUnused(ctx context.Context, target *apply.Target, db int) error {
+	if dbs, err := underImport(ctx, target); err != nil {
 		return err
 	} else if slices.Contains(dbs, int64(db)) {
 		return fmt.Errorf("another import is using database %d of the cluster: continue it with its --state, or end "+
 			"it with --abort or the command IMPORT END %[1]d", db)
 	}
-	occupied, err := load.HasKeys(ctx, c.target, db)
+	occupied, err := load.HasKeys(ctx, target, db)
 	if occupied {
-		return fmt.Errorf("database %d of the cluster is not empty: empty it with FLUSHDB, or run --abort and choose "+
-			"another with --db", db)
+		return fmt.Errorf("database %d of the cluster is not empty: empty it with FLUSHDB, or choose another with "+
+			"--db, after --abort if the import has begun", db)
 	}
 	return err
 }
@@ -71,7 +71,7 @@ func (c *claims) requireUnused(ctx context.Context, db int) error {
 func (c *claims) check(ctx context.Context) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	dbs, err := c.underImport(ctx)
+	dbs, err := underImport(ctx, c.target)
 	for _, db := range c.list() {
 		if err == nil && !slices.Contains(dbs, int64(db)) {
 			return fmt.Errorf("database %d at %s is not in import mode: check --at, or run --abort and start again",

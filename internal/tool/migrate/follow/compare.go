@@ -29,11 +29,7 @@ type servers struct {
 }
 
 func (s servers) options() compare.Options {
-	o := compare.Options{Options: s.target, Also: s.claims.list()}
-	for _, shard := range s.source.list() {
-		o.Source = append(o.Source, compare.Shard{Options: s.source.at(shard.Addr), Owns: shard.owner()})
-	}
-	return o
+	return compare.Options{Options: s.target, Source: s.source.servers(), Also: s.claims.list()}
 }
 
 func (s servers) all(ctx context.Context, report func(compare.Difference)) (int64, error) {

@@ -26,6 +26,7 @@ const (
 
 // cutover is one attempt to show that the target equals a frozen source. It compares all keys while the source still
 // takes writes, and then again and again those that have changed or differed, so that few remain for the freeze.
+// It copies a key again that keeps differing, and fails if that does not help.
 type cutover struct {
 	source   *source
 	feed     feed
@@ -33,6 +34,9 @@ type cutover struct {
 	changes  *changes
 	display  *display
 	request  func() Finish
+	recopy   func(context.Context, []compare.Key) error
+
+	allowEmpty bool
 
 	suspects suspects
 	compared int64        // keys in the last full comparison
@@ -44,7 +48,7 @@ type cutover struct {
 func (c *cutover) verify(ctx context.Context) error {
 	c.changes.reset()
 	defer c.changes.reset()
-	var asked bool
+	var asked, wasFrozen bool
 	var frozenRounds int
 	for round := 1; ; round++ {
 		began := time.Now()
@@ -52,15 +56,23 @@ func (c *cutover) verify(ctx context.Context) error {
 			c.frozenAt = began
 		}
 		frozen, err := c.isFrozen(ctx)
+		if frozen && !wasFrozen && c.feed.mayMissChanges() {
+			c.changes.reset()
+		}
+		wasFrozen = frozen
 		if err == nil {
 			err = c.compare(ctx, frozen)
 		}
 		if err != nil {
 			return err
 		}
-		switch confirmed := c.suspects.confirmed(); {
-		case len(confirmed) > 0:
-			return differences(confirmed)
+		if err := c.repair(ctx); err != nil {
+			return err
+		}
+		switch {
+		case c.compared == 0 && !c.allowEmpty:
+			return errors.New("the source has no keys to import: check that it is the right one, or start the " +
+				"importer again with --allow-empty")
 		case frozen && len(c.suspects) == 0:
 			return c.comparer.libraries(ctx)
 		case frozen && frozenRounds == maxFrozenRounds:
@@ -144,12 +156,34 @@ func (c *cutover) compare(ctx context.Context, frozen bool) (err error) {
 	return err
 }
 
-func differences(s suspects) error {
+// repair copies the keys again that really differ, and which remain suspects. It fails if one has been copied before.
+func (c *cutover) repair(ctx context.Context) error {
+	stale, lasting := c.suspects.confirmed()
+	if len(lasting) > 0 {
+		return differences(lasting)
+	}
+	if len(stale) == 0 {
+		return nil
+	}
+	c.display.say("Copying again what differs %s", stale)
+	for k := range stale {
+		c.suspects[k] = suspect{copied: true}
+	}
+	if err := c.recopy(ctx, slices.Collect(maps.Keys(stale))); err != nil {
+		return fmt.Errorf("%w\nCopying it again has failed: %w", differences(stale), err)
+	}
+	return nil
+}
+
+func differences(s suspects) error { return fmt.Errorf("the target differs from the source %s", s) }
+
+// String counts the keys, and lists the first ones.
+func (s suspects) String() string {
 	var lines []string
 	for k, suspect := range s {
 		lines = append(lines, compare.Difference{Key: k, Reason: suspect.reason}.String())
 	}
 	slices.Sort(lines)
-	return fmt.Errorf("the target differs from the source (keys: %s):\n  %s", humanize.Comma(int64(len(s))),
-		strings.Join(lines[:min(len(lines), maxListed)], "\n  "))
+	listed := strings.Join(lines[:min(len(lines), maxListed)], "\n  ")
+	return fmt.Sprintf("(keys: %s):\n  %s", humanize.Comma(int64(len(s))), listed)
 }

@@ -2,14 +2,12 @@ package follow
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/dustin/go-humanize"
@@ -47,6 +45,8 @@ type feed interface {
 	// catchUp returns once the target has all that the source had at the time of the call.
 	catchUp(ctx context.Context) error
 	status() status
+	// mayMissChanges reports whether a key may change in the source without the feed noticing.
+	mayMissChanges() bool
 }
 
 // importer holds the parts of one run.
@@ -58,6 +58,8 @@ type importer struct {
 	claims  *claims
 	changes *changes
 	display *display
+
+	tolerated int // commands that could not be applied
 }
 
 func newImporter(o Options, s *store) *importer {
@@ -66,6 +68,7 @@ func newImporter(o Options, s *store) *importer {
 		source: &source{options: o.Source, clients: map[string]*redis.Client{}},
 	}
 	i.KeepExpired, i.Name = true, "live-"+s.get().ID
+	i.Layout = rewrite.Layout{Unslotted: s.get().Unslotted}
 	i.Waiting = func(cause error) { i.display.say("Waiting until all nodes are up and in sync: %v", cause) }
 	i.target = &apply.Target{Options: o.Target, Name: i.Name, Waiting: i.Waiting}
 	i.claims = &claims{store: s, target: &apply.Target{Options: o.Target, Name: i.Name + "-mode", Waiting: i.Waiting}}
@@ -115,32 +118,6 @@ func Run(ctx context.Context, o Options) error {
 	return i.finish(ctx, verifiedBy)
 }
 
-// begin records a new import.
-func begin(ctx context.Context, o Options, s *store) error {
-	src := &source{options: o.Source, clients: map[string]*redis.Client{}}
-	defer src.close()
-	if server, err := src.info(ctx, o.Source.Addr, "server"); redis.IsAuthError(err) {
-		return psync.ErrCredentials
-	} else if err != nil {
-		return err
-	} else if server["shoal_version"] != "" {
-		return errors.New("the source is a shoal cluster: use shoal backup and shoal restore")
-	}
-	shards, err := src.discover(ctx, o.Source.Addr)
-	if err != nil {
-		return err
-	}
-	return s.update(func(s *state) {
-		*s = state{
-			Format: stateFormat, ID: strings.ToLower(rand.Text()[:10]), Source: o.Source.Addr,
-			Mapping: o.Databases.String(), Phase: following,
-		}
-		for _, shard := range shards {
-			s.Streams = append(s.Streams, streamState{shard: shard})
-		}
-	})
-}
-
 const startAgain = "run shoal import --abort, empty the target databases and start again"
 
 func (i *importer) refuseToContinue() error {
@@ -149,6 +126,8 @@ func (i *importer) refuseToContinue() error {
 		return fmt.Errorf("%s belongs to an import from %s: choose another --state", i.Dir, s.Source)
 	case s.Mapping != i.Databases.String():
 		return fmt.Errorf("the import in %s began with --db %q, which cannot change", i.Dir, s.Mapping)
+	case s.Match != i.Match:
+		return fmt.Errorf("the import in %s began with --match %q, which cannot change", i.Dir, s.Match)
 	case s.Broken != "":
 		return fmt.Errorf("the import cannot continue: %s\nTo recover, %s", s.Broken, startAgain)
 	}
@@ -210,9 +189,16 @@ func (i *importer) follow(ctx context.Context, answer io.Writer) (*cutover, erro
 // applyConfig describes the stream of a shard.
 func (i *importer) applyConfig(shard int) apply.Config {
 	s := i.store.get()
-	return apply.Config{
-		Name: streamName(s, shard), Target: i.target, Map: i.Databases.Target, Skip: i.Skip,
-		Claim: i.claims.claim, Claimed: i.claims.list, Owns: s.Streams[shard].owner(),
+	c := i.Stream(streamName(s, shard))
+	c.Target, c.Owns, c.Tolerate = i.target, s.Streams[shard].owner(), i.tolerate
+	c.Claim, c.Claimed = i.claims.claim, i.claims.list
+	return c
+}
+
+// tolerate reports the first commands that cannot be applied. The cut-over finds the keys that they leave different.
+func (i *importer) tolerate(r *rewrite.Refusal) {
+	if i.tolerated++; i.tolerated <= maxListed {
+		i.display.say("The cut-over will copy keys again, because the importer %v.", r)
 	}
 }
 
@@ -274,6 +260,7 @@ func (i *importer) serveRequests(ctx context.Context, f feed, answer io.Writer) 
 			source: i.source, feed: f, changes: i.changes, display: i.display,
 			comparer: servers{target: i.Options.Options, source: i.source, claims: i.claims, display: i.display},
 			request:  func() Finish { return readRequest(i.Dir) },
+			recopy:   i.recopy, allowEmpty: i.AllowEmpty,
 		}
 		err := i.attempt(ctx, c)
 		switch {

@@ -22,20 +22,25 @@ import (
 
 func TestEarlierStateFilesOpen(t *testing.T) {
 	want := state{
-		Format: stateFormat, ID: "id", Source: "a:1", Mapping: "0=1", Scan: true,
+		Format: firstFormat, ID: "id", Source: "a:1", Mapping: "0=1", Scan: true,
 		Claims: map[int]bool{1: true, 2: false}, Broken: "why", Phase: verified, Streams: []streamState{{
 			shard: shard{"b:1", [][2]int{{0, 9}}}, Generation: 2, History: "h", Loaded: true,
 			Applied: rewrite.Position{Offset: 77, DB: 3},
 		}},
 	}
-	today, _ := json.Marshal(want)
-	for _, form := range golden.Open(t, "testdata/state").Forms("state", today) {
-		dir := t.TempDir()
-		if err := os.WriteFile(filepath.Join(dir, stateFile), form, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if got, err := readState(dir); err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("%s: got %+v, %v", form, got, err)
+	second := want
+	second.Format, second.Match, second.Unslotted = secondFormat, "a*", true
+	file := golden.Open(t, "testdata/state")
+	for name, want := range map[string]state{"state": want, "second format": second} {
+		today, _ := json.Marshal(want)
+		for _, form := range file.Forms(name, today) {
+			dir := t.TempDir()
+			if err := os.WriteFile(filepath.Join(dir, stateFile), form, 0o600); err != nil {
+				t.Fatal(err)
+			}
+			if got, err := readState(dir); err != nil || !reflect.DeepEqual(got, want) {
+				t.Errorf("%s: got %+v, %v", form, got, err)
+			}
 		}
 	}
 }
@@ -99,12 +104,19 @@ func (s *scripted) differing(report func(compare.Difference)) {
 func (s *scripted) all(_ context.Context, report func(compare.Difference)) (int64, error) {
 	s.read = append(s.read, "all")
 	s.differing(report)
-	return 0, nil
+	return 1, nil
 }
 
 func (s *scripted) some(_ context.Context, keys []compare.Key, report func(compare.Difference)) error {
 	s.read = append(s.read, fmt.Sprint(len(keys)))
 	s.differing(report)
+	return nil
+}
+
+func (s *scripted) mayMissChanges() bool { return false }
+
+func (s *scripted) recopy(_ context.Context, keys []compare.Key) error {
+	s.read = append(s.read, fmt.Sprint("copy:", len(keys)))
 	return nil
 }
 
@@ -115,7 +127,8 @@ func TestCutoverDistinguishesChangingKeysFromDifferentOnes(t *testing.T) {
 		"":                 "all <nil>",
 		" a,ab b,c b,b":    "all 2 2 1 <nil>",
 		" a, a,a a, a,":    "all 1 1 1 1 <nil>",
-		" ab,b ab, ab":     `all 2 2 the target differs from the source (keys: 1): key "a" in database 0: differs`,
+		" a, a, a,":        "all 1 1 copy:1 1 <nil>",
+		" ab,b ab, ab":     `all 2 2 copy:1 2 copy:1 2 2 the target differs from the source (keys: 1): key "a" in database 0: differs`,
 		" a,a a,a a,a a,b": "all 1 1 1 2 <nil>",
 		"a a":              "all" + strings.Repeat(" 1", maxFrozenRounds) + " the source is still changing",
 	} {
@@ -123,7 +136,7 @@ func TestCutoverDistinguishesChangingKeysFromDifferentOnes(t *testing.T) {
 			s := &scripted{changes: &changes{}, rounds: strings.Split(script, ",")}
 			c := cutover{
 				feed: s, comparer: s, changes: s.changes, display: &display{out: io.Discard},
-				request: func() Finish { return Frozen },
+				request: func() Finish { return Frozen }, recopy: s.recopy,
 			}
 			err := c.verify(t.Context())
 			got := strings.Join(append(s.read, strings.Fields(fmt.Sprint(err))...), " ")

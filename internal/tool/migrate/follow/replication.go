@@ -94,6 +94,8 @@ func (r *replication) catchUp(ctx context.Context) error {
 	return nil
 }
 
+func (r *replication) mayMissChanges() bool { return false }
+
 func (r *replication) status() status {
 	following := status{task: "Following", unit: progress.Bytes}
 	var receiving, behind int64

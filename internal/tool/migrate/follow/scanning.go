@@ -3,10 +3,12 @@ package follow
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/dustin/go-humanize"
 	"golang.org/x/sync/errgroup"
 
+	"shoal/internal/tool/migrate/compare"
 	"shoal/internal/tool/migrate/scan"
 	"shoal/internal/tool/remote"
 )
@@ -16,16 +18,42 @@ type scanning []*scan.Follower
 
 func (i *importer) scanning() feed {
 	var followers scanning
-	for n, shard := range i.source.list() {
-		c := scan.Config{
-			Options: i.Options.Options, Owns: shard.owner(), Claimed: i.claims.list, Changed: i.changes.add,
-			Source: func() remote.Options { return i.source.at(i.source.list()[n].Addr) },
-			Notice: func(text string) { i.display.say("%s", text) },
-		}
-		c.Name, c.Claim = fmt.Sprint(i.Name, "-scan-", n), i.claims.claim
-		followers = append(followers, scan.New(c))
+	for n := range i.source.list() {
+		followers = append(followers, scan.New(i.scanConfig("-scan-", n)))
 	}
 	return followers
+}
+
+// scanConfig describes how the keys of a shard are copied, on connections that are named after a role.
+func (i *importer) scanConfig(role string, shard int) scan.Config {
+	c := scan.Config{
+		Options: i.Options.Options, Owns: i.source.list()[shard].owner(),
+		Claimed: i.claims.list, Changed: i.changes.add,
+		Source: func() remote.Options { return i.source.at(i.source.list()[shard].Addr) },
+		Notice: func(text string) { i.display.say("%s", text) },
+	}
+	c.Name, c.Claim = fmt.Sprint(i.Name, role, shard), i.claims.claim
+	return c
+}
+
+// recopy copies keys from the source, beside the feed. A copy of a key that is changing may end up wrong.
+func (i *importer) recopy(ctx context.Context, keys []compare.Key) error {
+	byDB := map[int][]string{}
+	for _, k := range keys {
+		byDB[k.DB] = append(byDB[k.DB], k.Name)
+	}
+	for n := range i.source.list() {
+		c := i.scanConfig("-recopy-", n)
+		c.Changed = func(int, []byte) {} // the keys are compared again in any case
+		if err := scan.Copy(ctx, c, byDB); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s scanning) mayMissChanges() bool {
+	return slices.ContainsFunc(s, (*scan.Follower).MayMissChanges)
 }
 
 func (s scanning) run(ctx context.Context) error { return s.each(ctx, (*scan.Follower).Run) }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"shoal/internal/tool/migrate/compare"
 	"shoal/internal/tool/migrate/rewrite"
 	"shoal/internal/tool/remote"
 	"shoal/ring"
@@ -80,6 +81,14 @@ func (s *source) list() []shard {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.shards
+}
+
+// servers returns the shards for a comparison.
+func (s *source) servers() (servers []compare.Shard) {
+	for _, shard := range s.list() {
+		servers = append(servers, compare.Shard{Options: s.at(shard.Addr), Owns: shard.owner()})
+	}
+	return servers
 }
 
 // info holds the fields of one section of INFO.

@@ -19,9 +19,10 @@ import (
 )
 
 const (
-	stateFile   = "state.json"
-	lockFile    = "lock"
-	stateFormat = 1
+	stateFile = "state.json"
+	lockFile  = "lock"
+	// The second format adds the fields that a release which knows only the first must not ignore.
+	firstFormat, secondFormat = 1, 2
 )
 
 // state is what an import must remember across a restart. It holds no credentials.
@@ -31,6 +32,10 @@ type state struct {
 	Source  string `json:"source"`  // the address that the user gave
 	Mapping string `json:"mapping"` // --db
 	Scan    bool   `json:"scan"`    // the source forbids PSYNC
+
+	// These fields need the second format.
+	Match     string `json:"match,omitempty"`
+	Unslotted bool   `json:"unslotted,omitempty"` // database 0 of the target has one mark
 
 	// Claims has the target databases that were empty when the import first needed them. The value is true once the
 	// database is in import mode.
@@ -110,7 +115,7 @@ func readState(dir string) (s state, err error) {
 	if err := json.Unmarshal(text, &s); err != nil {
 		return s, fmt.Errorf("%s is corrupt: %w", path, err)
 	}
-	if s.Format != stateFormat {
+	if s.Format != firstFormat && s.Format != secondFormat {
 		return s, fmt.Errorf("%s has format %d: use the release of shoal that began this import", path, s.Format)
 	}
 	return s, nil

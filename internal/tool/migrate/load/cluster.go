@@ -55,6 +55,14 @@ func AskLimits(ctx context.Context, target remote.Options) (Limits, error) {
 	return l, nil
 }
 
+// AskLayout finds out whether database 0 has slots. A user who may not run scripts gets the answer that always works.
+func AskLayout(ctx context.Context, target remote.Options) rewrite.Layout {
+	c := target.Client(0)
+	defer c.Close()
+	err := c.Do(ctx, "EVAL_RO", "return 1", 2, rewrite.Prefix+"{a}", rewrite.Prefix+"{b}").Err()
+	return rewrite.Layout{Unslotted: err == nil}
+}
+
 // connect returns a connection of the import, whose name ends with role.
 func (o *Options) connect(role string) *apply.Target {
 	return &apply.Target{Options: o.Target, Name: o.Name + "-" + role, Waiting: o.Waiting}

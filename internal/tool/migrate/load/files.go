@@ -5,34 +5,47 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"path/filepath"
+	"strings"
 
 	"shoal/internal/rdb"
 	"shoal/internal/tool/migrate/aof"
+	"shoal/internal/tool/room"
 )
 
 // Files is the data of one server on disk: an RDB file, or append-only files, the first of which may be or begin with
-// an RDB file.
+// an RDB file. It may also be the RDB files of all shards of a Redis Cluster.
 type Files struct {
-	parts []*part
-	name  string // identifies the import in the cluster
+	found
+	parts  []*part
+	source string // what the user has named
+	name   string // identifies the import in the cluster
 }
 
-// Open opens an RDB file, an append-only file, an append-only directory or its manifest, or a server's data directory.
-func Open(path string) (*Files, error) {
-	paths, err := locate(path)
+// Open opens an RDB file, an append-only file, an append-only directory or its manifest, a server's data directory, or
+// a directory of the RDB files of shards. Each file may be compressed.
+func Open(path string) (*Files, error) { return OpenCopy(path, path) }
+
+// OpenCopy is Open for a local copy of a source that is elsewhere. Messages name that source.
+func OpenCopy(path, source string) (*Files, error) {
+	found, err := locate(path)
 	if err != nil {
 		return nil, err
 	}
-	absolute, err := filepath.Abs(paths[0])
-	if err != nil {
-		return nil, err
+	identity := source
+	if path == source {
+		if identity, err = filepath.Abs(found.paths[0]); err != nil {
+			return nil, err
+		}
 	}
-	f := &Files{name: fmt.Sprintf("file-%.6x", sha256.Sum256([]byte(absolute)))}
-	for _, path := range paths {
-		p, err := openPart(path)
+	f := &Files{found: found, source: source, name: fmt.Sprintf("file-%.6x", sha256.Sum256([]byte(identity)))}
+	for _, file := range found.paths {
+		p, err := openPart(file)
 		if err != nil {
 			f.Close()
 			return nil, err
+		}
+		if path != source {
+			p.name = source + strings.TrimPrefix(file, path)
 		}
 		f.parts = append(f.parts, p)
 	}
@@ -42,16 +55,17 @@ func Open(path string) (*Files, error) {
 // Close closes the files.
 func (f *Files) Close() {
 	for _, p := range f.parts {
-		_ = p.file.Close() // it was only read
+		p.close()
 	}
 }
 
-// Paths returns the files in the order in which they are read.
-func (f *Files) Paths() (paths []string) {
+// String lists the files in the order in which they are read.
+func (f *Files) String() string {
+	var names []string
 	for _, p := range f.parts {
-		paths = append(paths, p.file.Name())
+		names = append(names, p.name)
 	}
-	return paths
+	return strings.Join(names, ", ")
 }
 
 // Size returns the bytes of all files, which is where Options.Progress ends.
@@ -62,10 +76,30 @@ func (f *Files) Size() (bytes int64) {
 	return bytes
 }
 
-// Check reads all files and reports what Import would do, like the function Check.
-func (f *Files) Check(ctx context.Context, o Options) (report *Report, err error) {
+// Check reads all files and reports what Import would do, like the function Check. It also refuses files that are
+// probably not all that the user means.
+func (f *Files) Check(ctx context.Context, o Options) (*Report, error) {
+	if f.partOf != "" && !o.Partial {
+		return nil, fmt.Errorf("%s is only a part of %s: name the append-only directory, or add --partial", f, f.partOf)
+	}
+	check := f.checkServer
+	if f.shards {
+		check = f.checkShards
+	}
+	report, err := check(ctx, o)
+	if err == nil && report.isEmpty() && len(report.Refused) == 0 && !o.AllowEmpty {
+		var details strings.Builder
+		report.WriteDetails(&details)
+		return nil, fmt.Errorf("%s has nothing to import: check that it is the right source, or add --allow-empty%s",
+			f.source, strings.TrimRight("\n"+details.String(), "\n"))
+	}
+	return report, err
+}
+
+// checkServer checks the files of one server.
+func (f *Files) checkServer(ctx context.Context, o Options) (report *Report, err error) {
 	report, first := newReport(), f.parts[0]
-	if rdb.IsFile(first.in) || filepath.Ext(first.file.Name()) == ".rdb" {
+	if rdb.IsFile(first.in) || extension(first.name) == ".rdb" {
 		o.KeepExpired = len(f.parts) > 1 || first.aux("aof-base") == "1" || first.aux("aof-preamble") == "1"
 		if report, err = Check(ctx, first.in, o); err != nil {
 			return nil, first.located(err)
@@ -86,16 +120,15 @@ func (f *Files) Check(ctx context.Context, o Options) (report *Report, err error
 			return nil, p.located(fmt.Errorf("at offset %d: the file is truncated, although another follows it", p.to))
 		} else if torn > 0 {
 			report.Warnings = append(report.Warnings, fmt.Sprintf("%s ends in an incomplete command or transaction, "+
-				"as after a crash; its last %d bytes, from offset %d, are left out", p.file.Name(), torn, p.to))
+				"as after a crash; its last %d bytes, from offset %d, are left out", p.name, torn, p.to))
 		}
 	}
 	return report, f.checkCommands(ctx, o, report)
 }
 
-func (p *part) located(err error) error { return fmt.Errorf("%s: %w", p.file.Name(), err) }
-
 // Import imports the files, for which Check has returned the given report. It writes nothing if that report has
-// refusals, or if the cluster has data that o.Replace does not cover.
+// refusals, if the cluster has data that o.Replace does not cover, or if the data cannot fit. It returns nil only if the
+// cluster has kept all of it.
 func (f *Files) Import(ctx context.Context, o Options, planned *Report) (*Report, error) {
 	if err := planned.Err(); err != nil {
 		return nil, err
@@ -109,6 +142,10 @@ func (f *Files) Import(ctx context.Context, o Options, planned *Report) (*Report
 	if err := refuseOverwrites(ctx, t, planned, o.Replace); err != nil {
 		return nil, err
 	}
+	before := room.Measure(ctx, o.Target)
+	if err := before.Fits(planned.Bytes); err != nil && !o.Replace { // replaced keys make room
+		return nil, err
+	}
 	var report *Report
 	var err error
 	if planned.Commands > 0 {
@@ -116,14 +153,20 @@ func (f *Files) Import(ctx context.Context, o Options, planned *Report) (*Report
 	} else {
 		report, err = f.loadSnapshot(ctx, o)
 	}
+	if err == nil {
+		report.Commands, report.Warnings = planned.Commands, planned.Warnings
+		err = confirm(ctx, t, before, report)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%w\nThe import is incomplete. To start again, repeat the command with --replace", err)
 	}
-	report.Commands, report.Warnings = planned.Commands, planned.Warnings
 	return report, nil
 }
 
 func (f *Files) loadSnapshot(ctx context.Context, o Options) (*Report, error) {
+	if f.shards {
+		return f.loadShards(ctx, o)
+	}
 	if first := f.parts[0]; first.from > 0 {
 		return RDB(ctx, first.in, o)
 	}

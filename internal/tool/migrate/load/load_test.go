@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"shoal/ring"
 )
 
 func TestDatabases(t *testing.T) {
@@ -48,18 +50,54 @@ const twoFiles = "file base.rdb seq 1 type b\nfile 1.aof seq 1 type i\n"
 
 func TestLocate(t *testing.T) {
 	earlier, later := snapshotOf("\xfa\x05ctime\x041999"), snapshotOf("\xfa\x05ctime\x042001")
-	for want, files := range map[string]map[string]string{
-		"[/dump.rdb]":                      {"dump.rdb": "", "temp-7.rdb": "", "redis.log": ""},
-		"[/appendonly.aof]":                {"appendonly.aof": "", "dump.rdb": earlier},
-		"[/base.rdb /1.aof]":               {"m.manifest": twoFiles, "base.rdb": "", "1.aof": ""},
-		"[/d/base.rdb /d/1.aof]":           {"d/m.manifest": twoFiles, "d/1.aof": "", "dump.rdb": earlier},
-		"[/later.rdb]":                     {"d/m.manifest": twoFiles, "d/1.aof": "", "later.rdb": later},
-		"sets: name one of /a.rdb, /b.rdb": {"a.rdb": "", "b.rdb": ""},
-		"holds no .rdb file":               {"notes": ""},
+	const undecided = "do not show whether"
+	for _, c := range []struct {
+		files map[string]string
+		want  string
+	}{
+		{map[string]string{"dump.rdb": "", "temp-7.rdb": "", "redis.log": ""}, "[/dump.rdb]"},
+		{map[string]string{"m.manifest": twoFiles, "base.rdb": "", "1.aof": ""}, "[/base.rdb /1.aof]"},
+		{map[string]string{"d/m.manifest": twoFiles, "d/base.rdb": later, "dump.rdb": earlier}, "[/d/base.rdb /d/1.aof]"},
+		{map[string]string{"d/m.manifest": twoFiles, "d/1.aof": "", "later.rdb": later}, "[/later.rdb]"},
+		{map[string]string{"d/m.manifest": twoFiles, "d/base.rdb": "", "d/1.aof": "", "dump.rdb": earlier}, undecided},
+		{map[string]string{"appendonly.aof": "", "dump.rdb": earlier}, undecided},
+		{map[string]string{"a.rdb": "", "b.rdb.gz": ""}, "[/a.rdb /b.rdb.gz] true"},
+		{map[string]string{"a.aof": "", "b.aof": ""}, "sets: name one of /a.aof, /b.aof"},
+		{map[string]string{"notes": ""}, "holds no .rdb file"},
 	} {
-		dir := writeFiles(t, files)
-		if got := strings.ReplaceAll(fmt.Sprint(locate(dir)), dir, ""); !strings.Contains(got, want) {
-			t.Errorf("got %s, want %s", got, want)
+		dir := writeFiles(t, c.files)
+		if got := strings.ReplaceAll(fmt.Sprint(locate(dir)), dir, ""); !strings.Contains(got, c.want) {
+			t.Errorf("got %s, want %s", got, c.want)
+		}
+	}
+}
+
+func TestALogThatKeptItsTimesWinsOverAnOlderSnapshot(t *testing.T) {
+	dir := writeFiles(t, map[string]string{
+		"d/m.manifest": twoFiles, "d/base.rdb": "", "d/1.aof": "", "dump.rdb": snapshotOf("\xfa\x05ctime\x042001"),
+	})
+	if at := time.Unix(2002, 0); os.Chtimes(filepath.Join(dir, "d/1.aof"), at, at) != nil {
+		t.Fatal("cannot set the time")
+	}
+	if got, err := locate(dir); err != nil || len(got.paths) != 2 {
+		t.Errorf("got %v, %v", got, err)
+	}
+}
+
+func TestOnlyAnUnlikelyGapSuggestsAMissingShard(t *testing.T) {
+	for _, c := range []struct {
+		keys, below int
+		want        bool
+	}{{0, 0, false}, {1, 10, false}, {10, 11000, false}, {100, 11000, true}, {100, 16384, false}, {90000, 16000, true}} {
+		var slots slotSet
+		for i := 0; c.keys > 0; i++ {
+			if slot := ring.SlotOf(fmt.Append(nil, "key:", i)); int(slot) < c.below {
+				slots.add(slot)
+				c.keys--
+			}
+		}
+		if first, last, found := slots.gap(); found != c.want {
+			t.Errorf("%d slots below %d: the gap from %d to %d counts: %v", slots.count(), c.below, first, last, found)
 		}
 	}
 }
@@ -101,6 +139,7 @@ func TestCheck(t *testing.T) {
 			t.Fatal(err)
 		}
 		var got strings.Builder
+		c.options.AllowEmpty = true
 		report, err := files.Check(t.Context(), c.options)
 		files.Close()
 		if err == nil {

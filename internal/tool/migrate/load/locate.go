@@ -1,55 +1,85 @@
 package load
 
 import (
-	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
-	"shoal/internal/rdb"
 	"shoal/internal/tool/migrate/aof"
 )
 
 const maxManifest = 1 << 20
 
-// locate returns the files that hold the data at a path, in the order in which they are loaded.
-func locate(path string) ([]string, error) {
+// found is the files that hold the data at a path.
+type found struct {
+	paths  []string // in the order in which they are loaded
+	shards bool     // they are the snapshots of several servers
+	partOf string   // what they are only a part of, if that is known
+}
+
+// locate finds the data at a path.
+func locate(path string) (found, error) {
 	info, err := os.Stat(path)
 	switch {
 	case err != nil:
-		return nil, err
+		return found{}, err
 	case info.IsDir():
 		return locateIn(path)
 	case !info.Mode().IsRegular():
-		return nil, fmt.Errorf("%s is not a regular file, and an import reads its input twice: copy it to one", path)
+		return found{}, fmt.Errorf("%s is not a regular file", path)
 	case filepath.Ext(path) != ".manifest":
-		return []string{path}, nil
+		return found{paths: []string{path}, partOf: wholeOf(path)}, nil
 	case info.Size() > maxManifest:
-		return nil, fmt.Errorf("%s is too large for a manifest", path)
+		return found{}, fmt.Errorf("%s is too large for a manifest", path)
 	}
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return nil, err
+		return found{}, err
 	}
 	files, err := aof.ParseManifest(string(text))
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
+		return found{}, fmt.Errorf("%s: %w", path, err)
 	}
 	for i, name := range files {
 		files[i] = filepath.Join(filepath.Dir(path), name)
 	}
-	return files, nil
+	return found{paths: files}, nil
 }
 
-// locateIn finds the data in an append-only directory or a data directory. Like Redis, it prefers append-only files to
-// a snapshot, but not if the snapshot was taken after their last change: they may be left from an earlier setup.
-func locateIn(dir string) ([]string, error) {
+// partName matches the names of the files in an append-only directory, such as appendonly.aof.3.incr.aof.
+var partName = regexp.MustCompile(`^(.*)\.\d+\.(base|incr)\.(rdb|aof)(\.gz|\.zst)?$`)
+
+// wholeOf describes the log that a file belongs to, if that has more than the file.
+func wholeOf(path string) string {
+	parts := partName.FindStringSubmatch(filepath.Base(path))
+	if parts == nil {
+		return ""
+	}
+	if parts[2] == "incr" {
+		return "a log, and lacks what was written before the last rewrite"
+	}
+	beside, _ := listData(filepath.Dir(path)) // a directory that cannot be listed shows no later writes
+	for _, other := range beside[".aof"] {
+		later := partName.FindStringSubmatch(filepath.Base(other))
+		if later == nil || later[1] != parts[1] || later[2] != "incr" {
+			continue
+		}
+		if info, err := os.Stat(other); err == nil && info.Size() > 0 {
+			return "a log, and lacks the writes in " + other
+		}
+	}
+	return ""
+}
+
+// locateIn finds the data in an append-only directory, a data directory or a directory of snapshots.
+func locateIn(dir string) (found, error) {
 	names, err := listData(dir)
 	if err != nil {
-		return nil, err
+		return found{}, err
 	}
 	logs, snapshots := names[".manifest"], names[".rdb"]
 	if len(logs) > 0 {
@@ -57,30 +87,61 @@ func locateIn(dir string) ([]string, error) {
 	} else if logs = manifestsBelow(dir); len(logs) == 0 {
 		logs = names[".aof"]
 	}
-	switch all := append(logs, snapshots...); {
+	switch all := slices.Concat(logs, snapshots); {
 	case len(all) == 0:
-		return nil, fmt.Errorf("%s holds no .rdb file, .aof file or append-only directory", dir)
+		return found{}, fmt.Errorf("%s holds no .rdb file, .aof file or append-only directory", dir)
+	case len(logs) == 0 && len(snapshots) > 1:
+		return found{paths: snapshots, shards: true}, nil
 	case len(logs) > 1 || len(snapshots) > 1:
-		return nil, fmt.Errorf("%s holds several data sets: name one of %s", dir, strings.Join(all, ", "))
+		return found{}, fmt.Errorf("%s holds several data sets: name one of %s", dir, strings.Join(all, ", "))
 	case len(all) == 1:
 		return locate(all[0])
 	}
-	files, err := locate(logs[0])
-	if err != nil {
-		return nil, err
-	}
-	if last, err := os.Stat(files[len(files)-1]); err == nil && last.ModTime().Unix() < takenAt(snapshots[0]) {
-		return snapshots, nil
-	}
-	return files, nil
+	return newer(logs[0], snapshots[0])
 }
 
-// listData returns the paths of a directory's files by their extension, without Redis's temporary files.
+// newer chooses between the append-only files and the snapshot of a data directory. Either may be left from an earlier
+// setup. The commands of a log have no times, and copying a file may have made it look recent.
+func newer(log, snapshot string) (found, error) {
+	files, err := locate(log)
+	if err != nil {
+		return found{}, err
+	}
+	first, last := files.paths[0], files.paths[len(files.paths)-1]
+	taken := takenAt(snapshot)
+	switch {
+	case takenAt(first) >= taken:
+		return files, nil
+	case changedBefore(last, taken):
+		return found{paths: []string{snapshot}}, nil
+	case changedBefore(first, taken): // so the files have kept their times
+		return files, nil
+	}
+	return found{}, fmt.Errorf("the files do not show whether %s or %s is newer, as happens after a copy: name the "+
+		"first if the server ran with appendonly yes, and otherwise the second", log, snapshot)
+}
+
+func changedBefore(path string, unix int64) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.ModTime().Unix() < unix
+}
+
+// extension returns the extension of a file's name, without that of its compression.
+func extension(name string) string {
+	return filepath.Ext(strings.TrimSuffix(strings.TrimSuffix(name, ".gz"), ".zst"))
+}
+
+// IsDataFile reports whether a file of this name may be a part of the data in its directory.
+func IsDataFile(name string) bool {
+	return slices.Contains([]string{".rdb", ".aof", ".manifest"}, extension(name)) && !strings.HasPrefix(name, "temp-")
+}
+
+// listData returns the paths of a directory's data files by their extension.
 func listData(dir string) (map[string][]string, error) {
 	entries, err := os.ReadDir(dir)
 	paths := map[string][]string{}
 	for _, e := range entries {
-		if ext := filepath.Ext(e.Name()); !e.IsDir() && !strings.HasPrefix(e.Name(), "temp-") {
+		if ext := extension(e.Name()); !e.IsDir() && IsDataFile(e.Name()) {
 			paths[ext] = append(paths[ext], filepath.Join(dir, e.Name()))
 		}
 	}
@@ -103,38 +164,7 @@ func takenAt(path string) int64 {
 	if err != nil {
 		return 0
 	}
-	defer p.file.Close()
+	defer p.close()
 	at, _ := strconv.ParseInt(p.aux("ctime"), 10, 64)
 	return at
-}
-
-// part is one open file: a snapshot, commands, or a snapshot followed by commands.
-type part struct {
-	file *os.File
-	in   *io.SectionReader // what the file held when it was opened; a running server may append more
-
-	from, to int64 // where its commands are; Files.Check finds that out
-}
-
-func openPart(path string) (*part, error) {
-	file, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	info, err := file.Stat()
-	if err != nil {
-		return nil, errors.Join(err, file.Close())
-	}
-	return &part{file: file, in: io.NewSectionReader(file, 0, info.Size())}, nil
-}
-
-// aux returns one of the facts at the start of an RDB file, or "".
-func (p *part) aux(name string) string {
-	file, err := rdb.Open(p.in)
-	for record := (rdb.Record{Type: rdb.AuxRecord}); err == nil && record.Type == rdb.AuxRecord; {
-		if record, err = file.Next(); record.Type == rdb.AuxRecord && string(record.Name) == name {
-			return string(record.Text)
-		}
-	}
-	return ""
 }

@@ -8,8 +8,10 @@ import (
 	"strconv"
 	"strings"
 
+	"shoal/internal/tool/migrate/apply"
 	"shoal/internal/tool/migrate/rewrite"
 	"shoal/internal/tool/remote"
+	"shoal/internal/types"
 	"shoal/ring"
 )
 
@@ -18,8 +20,14 @@ type Options struct {
 	Target    remote.Options
 	Name      string // prefix of the connections' names, which no other running import may have
 	Databases Databases
+	Match     string // the glob pattern of the keys that are imported; empty: all
 	Skip      Classes
 	Limits    Limits
+	Layout    rewrite.Layout
+	// AllowEmpty accepts a source that has nothing to import.
+	AllowEmpty bool
+	// Partial accepts files that are only a part of a server's or a Redis Cluster's data.
+	Partial bool
 	// Replace allows a target that has data. Keys and libraries of the same name are overwritten, and others stay.
 	Replace bool
 	// KeepExpired loads expired keys too, because later commands may renew them. The target must be in import mode.
@@ -39,13 +47,37 @@ func (o *Options) progress(offset int64) {
 	}
 }
 
+// Selects reports whether a key is imported.
+func (o *Options) Selects(key []byte) bool { return o.Match == "" || types.Match([]byte(o.Match), key) }
+
+// Stream describes a stream of commands that is applied with these options.
+func (o *Options) Stream(name string) apply.Config {
+	c := apply.Config{Name: name, Map: o.Databases.Target, Skip: o.Skip, Layout: o.Layout}
+	if o.Match != "" {
+		c.Selects = o.Selects
+	}
+	return c
+}
+
 // Databases maps databases of the source to those of the target. It is the value of --db.
 type Databases map[int]int
+
+// unlisted is the key of Databases that stands for all databases without a key of their own.
+const unlisted = -1
+
+// OnlyDatabase leaves out all databases of the source but one.
+func (o *Options) OnlyDatabase(source int) {
+	o.Databases = Databases{source: o.Databases.Target(source), unlisted: ring.Databases}
+	o.Skip = append(o.Skip, rewrite.ExtraDatabases)
+}
 
 // Target returns the target of a source database. One that is not mapped keeps its number, unless another is mapped to
 // that. A result of ring.Databases or more means that it has no target.
 func (d Databases) Target(source int) int {
 	if target, ok := d[source]; ok {
+		return target
+	}
+	if target, ok := d[unlisted]; ok {
 		return target
 	}
 	for _, target := range d {
@@ -83,6 +115,10 @@ func (d *Databases) Set(text string) error {
 func (d Databases) String() string {
 	var pairs []string
 	for _, source := range slices.Sorted(maps.Keys(d)) {
+		if source == unlisted {
+			pairs = append(pairs, "only")
+			continue
+		}
 		pairs = append(pairs, fmt.Sprintf("%d=%d", source, d[source]))
 	}
 	return strings.Join(pairs, ",")

@@ -41,13 +41,16 @@ func (f *Files) eachCommand(ctx context.Context, o Options, fn func(args [][]byt
 	return nil
 }
 
-func (f *Files) translator(o Options) *rewrite.Translator {
-	return &rewrite.Translator{Names: rewrite.NewNames(f.name), Map: o.Databases.Target, Skip: o.Skip}
+// stream describes the commands of the files.
+func (f *Files) stream(o Options) apply.Config {
+	c := o.Stream(f.name)
+	c.Alone = true
+	return c
 }
 
 // checkCommands adds to the report what the commands would do.
 func (f *Files) checkCommands(ctx context.Context, o Options, report *Report) error {
-	translator := f.translator(o)
+	translator := f.stream(o).Translator()
 	return f.eachCommand(ctx, o, func(args [][]byte, _ int64) error {
 		action, err := translator.Translate(args)
 		var refusal *rewrite.Refusal
@@ -94,10 +97,10 @@ func (r *Report) plan(a *rewrite.Action) {
 // followed while it was alive.
 func (f *Files) replay(ctx context.Context, t *apply.Target, o Options, planned *Report) (report *Report, err error) {
 	targets := planned.Targets()
-	config := apply.Config{
-		Name: f.name, Target: t, Map: o.Databases.Target, Skip: o.Skip,
-		Claim: func(context.Context, int) error { return nil }, Claimed: func() []int { return targets },
-	}
+	config := f.stream(o)
+	config.Target = t
+	config.Claim = func(context.Context, int) error { return nil }
+	config.Claimed = func() []int { return targets }
 	applier := apply.New(config, rewrite.Position{})
 	defer func() {
 		if err != nil {
@@ -126,40 +129,13 @@ func (f *Files) replay(ctx context.Context, t *apply.Target, o Options, planned 
 	if err == nil {
 		err = applier.Commit(ctx)
 	}
+	if err == nil {
+		err = putBack(ctx, config)
+	}
 	for class, n := range applier.Skipped() {
 		report.Skipped[class] += n
 	}
 	return report, err
-}
-
-// clearKeys deletes the keys that the commands change from databases that are not empty, because a command such as
-// RPUSH would add to them. It also deletes the marks of an earlier attempt, which would hide commands.
-func (f *Files) clearKeys(ctx context.Context, o Options, config apply.Config) error {
-	var occupied []int
-	for _, db := range config.Claimed() {
-		if has, err := HasKeys(ctx, config.Target, db); err != nil {
-			return err
-		} else if has {
-			occupied = append(occupied, db)
-		}
-	}
-	if len(occupied) == 0 {
-		return nil
-	}
-	if err := apply.New(config, rewrite.Position{}).RemoveMarks(ctx); err != nil {
-		return err
-	}
-	o.Progress = nil
-	w, translator := newWriter(ctx, &o), f.translator(o)
-	return w.close(f.eachCommand(ctx, o, func(args [][]byte, _ int64) error {
-		action, err := translator.Translate(args)
-		action.Changes(func(db int, key []byte) {
-			if err == nil && slices.Contains(occupied, db) {
-				err = w.add(db, command{"DEL", key}, len(key))
-			}
-		})
-		return err
-	}))
 }
 
 // setImportMode sends IMPORT BEGIN or IMPORT END.

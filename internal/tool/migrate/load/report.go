@@ -19,6 +19,8 @@ const maxListed = 10
 type Report struct {
 	Keys      map[int]int64 // from the snapshot, for each target database that is written to
 	Expired   int64         // keys that were left out because their TTL had passed
+	Unmatched int64         // keys that were left out because of Options.Match
+	Bytes     int64         // of the names and elements of Keys
 	Libraries int64
 	Commands  int64 // of append-only files, that write
 	Skipped   map[Class]int64
@@ -27,6 +29,9 @@ type Report struct {
 
 	Aux map[string]string // facts about an RDB file, such as repl-stream-db
 	End int64             // the offset after an RDB file's checksum
+
+	lasting map[int]int64 // those of Keys that cannot expire
+	slots   slotSet       // of the keys of the source's database 0
 
 	// These fields record the effects of the commands besides writing keys.
 	flushes                            map[rewrite.Flush]bool
@@ -42,7 +47,7 @@ type Refusals struct {
 func newReport() *Report {
 	return &Report{
 		Keys: map[int]int64{}, Skipped: map[Class]int64{}, Refused: map[Class]*Refusals{},
-		Aux: map[string]string{}, flushes: map[rewrite.Flush]bool{},
+		Aux: map[string]string{}, flushes: map[rewrite.Flush]bool{}, lasting: map[int]int64{},
 	}
 }
 
@@ -86,6 +91,9 @@ func (r *Report) Err() error {
 	return fmt.Errorf("some data cannot be imported:\n  %s%s", strings.Join(lines, "\n  "), advice)
 }
 
+// isEmpty reports whether the import writes nothing.
+func (r *Report) isEmpty() bool { return len(r.Keys) == 0 && r.Libraries == 0 && r.Commands == 0 }
+
 // Summary returns the totals, such as "1,200 keys, 1 function library".
 func (r *Report) Summary() string {
 	var keys int64
@@ -111,6 +119,9 @@ func (r *Report) WriteDetails(w io.Writer) {
 	}
 	if r.Expired > 0 {
 		fmt.Fprintf(w, "  already expired: %s\n", counted(r.Expired, "key", "keys"))
+	}
+	if r.Unmatched > 0 {
+		fmt.Fprintf(w, "  left out by --match: %s\n", counted(r.Unmatched, "key", "keys"))
 	}
 	for _, class := range slices.Sorted(maps.Keys(r.Skipped)) {
 		fmt.Fprintf(w, "  skipped %s: %s\n", class, humanize.Comma(r.Skipped[class]))

@@ -6,6 +6,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/cespare/xxhash/v2"
 	"github.com/dustin/go-humanize"
 
 	"shoal/internal/rdb"
@@ -37,6 +38,9 @@ type snapshot struct {
 	Options
 	report *Report
 	out    *writer // nil when the file is only checked
+
+	otherDatabases bool            // than database 0, have keys
+	libraries      map[uint64]bool // hashes of those that were read: each shard of a Redis Cluster has them all
 }
 
 func (s *snapshot) read(ctx context.Context, in *io.SectionReader) error {
@@ -93,7 +97,11 @@ func (s *snapshot) library(code []byte) error {
 	if len(code) > script.MaxText {
 		return s.leaveOut(rewrite.Functions, "%s is larger than %s", libraryName(code), size(script.MaxText))
 	}
-	s.report.Libraries++
+	if s.libraries == nil {
+		s.libraries = map[uint64]bool{}
+	}
+	s.libraries[xxhash.Sum64(code)] = true
+	s.report.Libraries = int64(len(s.libraries))
 	if s.out == nil {
 		return nil
 	}
@@ -101,6 +109,15 @@ func (s *snapshot) library(code []byte) error {
 }
 
 func (s *snapshot) key(ctx context.Context, k *key) error {
+	if k.DB == 0 {
+		s.report.slots.add(ring.SlotOf(k.Name))
+	} else {
+		s.otherDatabases = true
+	}
+	if !s.Selects(k.Name) {
+		s.report.Unmatched++
+		return nil
+	}
 	if k.Expiry != 0 && !s.KeepExpired && k.Expiry <= time.Now().UnixMilli() {
 		s.report.Expired++
 		return nil
@@ -130,6 +147,10 @@ func (s *snapshot) key(ctx context.Context, k *key) error {
 		}
 	}
 	s.report.Keys[k.target]++
+	s.report.Bytes += int64(len(k.Name) + k.bytes)
+	if k.Expiry == 0 && len(k.last.Deadlines) == 0 {
+		s.report.lasting[k.target]++
+	}
 	return nil
 }
 

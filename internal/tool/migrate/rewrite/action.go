@@ -20,12 +20,25 @@ type Place struct {
 	Slot ring.Slot
 }
 
-// PlaceOf returns the place of a key.
+// PlaceOf returns the place of a key in a target whose database 0 has slots.
 func PlaceOf(db int, key []byte) Place {
 	if db != 0 {
 		return Place{DB: db}
 	}
 	return Place{Slot: ring.SlotOf(key)}
+}
+
+// Layout says how the target divides its keys into places.
+type Layout struct {
+	Unslotted bool // database 0 is one place too, as it is in a standalone cluster and in a strong database
+}
+
+// PlaceOf returns the place of a key.
+func (l Layout) PlaceOf(db int, key []byte) Place {
+	if l.Unslotted {
+		return Place{DB: db}
+	}
+	return PlaceOf(db, key)
 }
 
 // Write is a command on keys of one place.
@@ -66,10 +79,11 @@ func (a *Action) Changes(fn func(db int, key []byte)) (complete bool) {
 // Barrier writes one key from keys of other places. All earlier commands must be applied before it, and no later one
 // until its destination's mark is stored. Its sources then stay as they are, so Query may be repeated.
 type Barrier struct {
-	From  int // the database in which Query runs
-	Query [][]byte
-	DB    int // of the destination
-	Key   []byte
+	From    int        // the database in which Prepare and Query run
+	Prepare [][][]byte // commands that precede Query
+	Query   [][]byte
+	DB      int // of the destination
+	Key     []byte
 
 	// Then returns the writes that go with the mark. It receives the reply to Query as text, or nil for a null.
 	Then func(reply []byte) []Write
@@ -98,6 +112,7 @@ type Refusal struct {
 	Args   [][]byte
 	Reason string
 	Class  Class // if skipping this class would leave the command out
+	Fatal  bool  // copying keys again cannot make up for the command
 }
 
 // Error names the command and its key, but no value.

@@ -25,6 +25,8 @@ func (t *Translator) acrossSlots(cmd *types.Command, args, keys [][]byte) (Actio
 		return t.store(args, 1, keys[1:]), nil
 	case "bitop":
 		return t.store(args, 2, keys[1:]), nil
+	case "pfmerge":
+		return t.mergeHyperLogLogs(keys[0], keys[1:]), nil
 	case "georadius", "georadiusbymember":
 		return Action{Barrier: inPlace(args, keys[len(keys)-1])}, nil
 	case "sort":
@@ -60,6 +62,23 @@ func (t *Translator) store(args [][]byte, at int, sources [][]byte) Action {
 	}}}
 }
 
+// mergeHyperLogLogs copies the sources of a PFMERGE into the slot of its destination, and merges the copies there.
+func (t *Translator) mergeHyperLogLogs(destination []byte, sources [][]byte) Action {
+	var copies [][]byte
+	var commands [][][]byte
+	for i, source := range sources {
+		name := strconv.AppendInt(t.Names.scratch(PlaceOf(0, destination)), int64(i), 10)
+		copies = append(copies, name)
+		commands = append(commands, words("COPY", source, name, []byte("REPLACE")))
+	}
+	last := len(commands) - 1
+	barrier := &Barrier{Prepare: commands[:last], Query: commands[last], Key: destination}
+	barrier.Then = func([]byte) []Write {
+		return []Write{write(0, "PFMERGE", destination, copies...), write(0, "DEL", copies[0], copies[1:]...)}
+	}
+	return Action{Barrier: barrier}
+}
+
 // copyKey copies args[1] to a key of the source database to, or of the same database if that is nil. The given writes
 // follow.
 func (t *Translator) copyKey(db int, args [][]byte, destination, to []byte, then ...Write) (Action, error) {
@@ -76,7 +95,7 @@ func (t *Translator) copyKey(db int, args [][]byte, destination, to []byte, then
 		}
 	}
 	query := write(db, "COPY", args[1], destination, []byte("REPLACE"))
-	if PlaceOf(db, args[1]) == PlaceOf(into, destination) {
+	if t.Layout.PlaceOf(db, args[1]) == t.Layout.PlaceOf(into, destination) {
 		return only(append([]Write{query}, then...)...)
 	}
 	if into != db {

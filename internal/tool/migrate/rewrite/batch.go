@@ -14,6 +14,8 @@ const (
 
 // Batch collects writes that may be applied together. The zero value is empty.
 type Batch struct {
+	Layout Layout
+
 	groups      []group // in the order of their first writes
 	index       map[Place]int
 	args, bytes int
@@ -37,7 +39,7 @@ type Unit struct {
 // Add appends the writes of the command that ends at the given offset. Offsets must not decrease.
 func (b *Batch) Add(end int64, writes ...Write) {
 	for _, w := range writes {
-		g := b.advance(PlaceOf(w.DB, w.Key), end)
+		g := b.advance(b.Layout.PlaceOf(w.DB, w.Key), end)
 		g.writes, g.ends = append(g.writes, w), append(g.ends, end)
 		b.args += len(w.Args)
 		for _, arg := range w.Args {

@@ -41,3 +41,14 @@ func (n Names) Mark(p Place) []byte {
 
 // scratch returns the name under which a barrier computes a value before it is renamed.
 func (n Names) scratch(p Place) []byte { return append(n.Mark(p), ":new"...) }
+
+// Aside begins the names under which the import of a file keeps the keys that the target had before. A key of exactly
+// this name says that all of them are kept.
+func (n Names) Aside() string { return n.prefix + "aside:" }
+
+// AsideName returns the name under which a key is kept. It is in the same place as the key.
+func (n Names) AsideName(db int, key []byte) []byte {
+	name := append([]byte(n.Aside()), '{')
+	name = strconv.AppendInt(name, int64(n.tags[PlaceOf(db, key).Slot]), 10)
+	return append(append(name, '}'), key...)
+}

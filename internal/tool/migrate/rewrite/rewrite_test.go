@@ -104,9 +104,44 @@ func TestOtherDatabasesNeedNoBarrier(t *testing.T) {
 			t.Errorf("%s: got %s", command, got)
 		}
 	}
-	for _, command := range []string{"pfmerge a b", "eval x 0"} {
-		if got := translate(0, command); !strings.HasSuffix(got, "--db 0=1") {
-			t.Errorf("%s in database 0: got %s", command, got)
+	if got := translate(0, "eval x 0"); !strings.HasSuffix(got, "--db 0=1") {
+		t.Errorf("a script in database 0: got %s", got)
+	}
+}
+
+func TestUnslottedDatabaseZeroNeedsNoBarrier(t *testing.T) {
+	translator := Translator{Names: names, Layout: Layout{Unslotted: true}, Map: func(db int) int { return db }}
+	batch := Batch{Layout: translator.Layout}
+	for _, command := range []string{"pfmerge a b", "lmove b a left left", "sort c by w* store b", "eval x 0"} {
+		a, err := translator.Translate(words(command))
+		if got := strings.Join(describe(a.Writes), ";"); err != nil || a.Barrier != nil || got != "0:"+command {
+			t.Errorf("%s: got %s, %v", command, got, err)
+		}
+		batch.Add(1, a.Writes...)
+	}
+	if places := batch.Places(); len(places) != 1 {
+		t.Errorf("the writes lose their order in the places %v", places)
+	}
+}
+
+func TestOnlySelectedKeysAreWritten(t *testing.T) {
+	translator := Translator{
+		Names: names, Layout: Layout{Unslotted: true}, Map: func(db int) int { return db },
+		Selects: func(key []byte) bool { return key[0] == 'y' },
+	}
+	const mixed = "it also uses keys that --match leaves out"
+	for command, want := range map[string]string{
+		"incr y": "0:incr y", "incr n": "", "mset y 1 n 2": "0:SET y 1", "del n y": "0:DEL y", "move n 1": "",
+		"smove n y m": "0:SADD y m", "rename n n2": "", "rename y y2": "0:rename y y2", "rename n y": mixed,
+		"rename y n": mixed, "sort y by n* store y2": mixed,
+	} {
+		a, err := translator.Translate(words(command))
+		got := strings.Join(describe(a.Writes), ";")
+		if refusal, refused := err.(*Refusal); refused {
+			got = refusal.Reason
+		}
+		if got != want {
+			t.Errorf("%s: got %q, want %q", command, got, want)
 		}
 	}
 }

@@ -14,10 +14,13 @@ import (
 // A server logs a command only if it has changed something. So the command's conditions have held, and are dropped:
 // SET NX becomes SET, which needs no vote of the owners.
 type Translator struct {
-	Names Names
-	Map   func(source int) (target int) // no two databases may have the same target
-	Skip  []Class
-	DB    int // the selected source database
+	Names   Names
+	Layout  Layout
+	Map     func(source int) (target int) // no two databases may have the same target
+	Selects func(key []byte) bool         // whether a key is imported; nil: all are
+	Skip    []Class
+	Alone   bool // no other shard's stream is applied meanwhile, so keys may migrate
+	DB      int  // the selected source database
 }
 
 // ReasonSlotsMove is why the import of a Redis Cluster cannot continue.
@@ -71,7 +74,7 @@ func (t *Translator) Translate(args [][]byte) (Action, error) {
 	case "select":
 		db, ok := database(args[len(args)-1])
 		if !ok {
-			return refuse(args, "the database number is invalid")
+			return stop(args, "the database number is invalid")
 		}
 		t.DB = db
 		return Action{}, nil
@@ -83,28 +86,67 @@ func (t *Translator) Translate(args [][]byte) (Action, error) {
 		}
 		return global(name, args)
 	case "swapdb":
-		return refuse(args, "shoal cannot swap databases")
-	case "restore-asking", "cluster", "trimslots", "sflush":
-		return refuse(args, ReasonSlotsMove)
+		return stop(args, "shoal cannot swap databases")
+	case "restore-asking":
+		if t.Alone {
+			return t.Translate(words("RESTORE", args[1:]...))
+		}
+		return stop(args, ReasonSlotsMove)
+	case "cluster", "trimslots", "sflush":
+		return stop(args, ReasonSlotsMove)
 	}
 	if class, reason := classOf(name); class != "" {
 		return t.skip(args, class, reason)
 	}
 	db := t.Map(t.DB)
 	if db >= ring.Databases {
+		if to, ok := database(otherDatabase(name, args)); ok && t.Map(to) < ring.Databases {
+			return refuse(args, fmt.Sprintf("it reads database %d, which is not imported", t.DB))
+		}
 		return t.skipDatabase(args, t.DB)
 	}
 	if name == "flushdb" {
 		return Action{Flush: &Flush{DB: db}}, nil
 	}
 	if name == "move" && len(args) == 3 {
+		if t.Selects != nil && !t.Selects(args[1]) {
+			return Action{}, nil
+		}
 		return t.copyKey(db, args, args[1], args[2], write(db, "DEL", args[1]))
 	}
 	cmd := lookUp(name, args)
 	if cmd == nil {
 		return refuse(args, "shoal does not have this command")
 	}
-	return t.data(db, cmd, args)
+	action, err := t.data(db, cmd, args)
+	if err != nil || t.Selects == nil {
+		return action, err
+	}
+	return t.selected(action, cmd, args)
+}
+
+// otherDatabase returns the argument of MOVE or COPY that names the destination's database, or nil.
+func otherDatabase(name string, args [][]byte) []byte {
+	if name == "move" && len(args) == 3 {
+		return args[2]
+	}
+	if name != "copy" || len(args) < 3 {
+		return nil
+	}
+	if at := slices.IndexFunc(args[3:], func(arg []byte) bool { return types.Is(arg, "db") }); at >= 0 {
+		return args[min(at+4, len(args)-1)]
+	}
+	return nil
+}
+
+// Reach returns an action that changes at least the keys that a refused command has changed in the source. It must
+// not be applied.
+func (t *Translator) Reach(args [][]byte) Action {
+	db := t.Map(t.DB)
+	if db >= ring.Databases || otherDatabase(strings.ToLower(string(args[0])), args) != nil {
+		return Action{Flush: &Flush{All: true}}
+	}
+	return Action{Writes: []Write{{DB: db, Args: args}}}
 }
 
 // skip leaves a command out if the user has allowed that, and otherwise refuses it.
@@ -167,23 +209,20 @@ func (t *Translator) data(db int, cmd *types.Command, args [][]byte) (Action, er
 	case "xadd", "xtrim":
 		return t.addOrTrim(db, args)
 	case "copy":
-		var to []byte
-		if at := slices.IndexFunc(args[3:], func(arg []byte) bool { return types.Is(arg, "db") }); at >= 0 {
-			to = args[min(at+4, len(args)-1)]
-		}
-		return t.copyKey(db, args, args[2], to)
+		return t.copyKey(db, args, args[2], otherDatabase("copy", args))
 	case "renamenx":
 		cmd, args = table["rename"], words("RENAME", args[1:]...)
 	}
 	keys := cmd.Keys.Of(args)
+	slotted := db == 0 && !t.Layout.Unslotted
 	if len(keys) == 0 {
-		if db == 0 {
+		if slotted {
 			return refuse(args, "it declares no keys"+adviceOneSlot)
 		}
 		return only(Write{DB: db, Args: args})
 	}
 	elsewhere := func(key []byte) bool { return PlaceOf(db, key) != PlaceOf(db, keys[0]) }
-	if slices.ContainsFunc(keys[1:], elsewhere) || db == 0 && cmd.Name == "sort" {
+	if slotted && (slices.ContainsFunc(keys[1:], elsewhere) || cmd.Name == "sort") {
 		return t.acrossSlots(cmd, args, keys)
 	}
 	return only(Write{DB: db, Key: keys[0], Args: args})
@@ -254,7 +293,7 @@ func (t *Translator) addOrTrim(db int, args [][]byte) (Action, error) {
 // global makes a command on function libraries or scripts safe to repeat. The shards of a cluster each send it too.
 func global(name string, args [][]byte) (Action, error) {
 	if len(args) < 2 {
-		return refuse(args, "it lacks a subcommand")
+		return stop(args, "it lacks a subcommand")
 	}
 	last := args[len(args)-1]
 	switch name + " " + strings.ToLower(string(args[1])) {
@@ -268,7 +307,7 @@ func global(name string, args [][]byte) (Action, error) {
 	case "script flush":
 		return Action{}, nil
 	default:
-		return refuse(args, "shoal does not have this subcommand")
+		return stop(args, "shoal does not have this subcommand")
 	}
 	return Action{Global: args}, nil
 }
@@ -288,4 +327,8 @@ func only(writes ...Write) (Action, error) { return Action{Writes: writes}, nil 
 
 func refuse(args [][]byte, reason string) (Action, error) {
 	return Action{}, &Refusal{Args: args, Reason: reason}
+}
+
+func stop(args [][]byte, reason string) (Action, error) {
+	return Action{}, &Refusal{Args: args, Reason: reason, Fatal: true}
 }

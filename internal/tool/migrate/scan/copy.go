@@ -45,10 +45,18 @@ type copier struct {
 	skipped   map[load.Class]bool
 }
 
-// own omits the keys of other shards, and those that imports keep for themselves.
+func newCopier(c *Config) copier {
+	return copier{
+		Config: c, target: &apply.Target{Options: c.Target, Name: c.Name, Waiting: c.Waiting},
+		streams: map[key]uint64{}, skipped: map[load.Class]bool{},
+	}
+}
+
+// own omits the keys of other shards, those that are not imported, and those that imports keep for themselves.
 func (c *copier) own(names []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		return strings.HasPrefix(name, rewrite.Prefix) || c.Owns != nil && !c.Owns([]byte(name))
+		key := []byte(name)
+		return strings.HasPrefix(name, rewrite.Prefix) || c.Owns != nil && !c.Owns(key) || !c.Selects(key)
 	})
 }
 

@@ -10,7 +10,6 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"shoal/internal/sleep"
-	"shoal/internal/tool/migrate/apply"
 	"shoal/internal/tool/migrate/load"
 	"shoal/internal/tool/remote"
 )
@@ -58,17 +57,14 @@ type Follower struct {
 	waiting  []chan struct{}    // requests that Run has taken
 
 	watch                  atomic.Pointer[watch]
-	following              atomic.Bool
+	following, unconfirmed atomic.Bool
 	scanned, total, copied atomic.Int64
 }
 
 // New returns a Follower that has no connections yet.
 func New(c Config) *Follower {
 	f := &Follower{config: c, requests: make(chan chan struct{})}
-	f.copier = copier{
-		Config: &f.config, target: &apply.Target{Options: c.Target, Name: c.Name, Waiting: c.Waiting},
-		skipped: map[load.Class]bool{},
-	}
+	f.copier = newCopier(&f.config)
 	return f
 }
 
@@ -81,6 +77,9 @@ func (f *Follower) Status() Status {
 	}
 	return s
 }
+
+// MayMissChanges reports whether the Follower has relied on notifications that the source may not send.
+func (f *Follower) MayMissChanges() bool { return f.unconfirmed.Load() }
 
 // CatchUp returns once the target has all that the source had at the time of the call. Run must be running.
 func (f *Follower) CatchUp(ctx context.Context) error {
@@ -134,6 +133,10 @@ func (f *Follower) follow(ctx context.Context, server remote.Options) (linked bo
 		return false, fromSource(err)
 	}
 	defer w.close()
+	if w.unconfirmed && !f.unconfirmed.Swap(true) {
+		f.config.Notice(fmt.Sprintf("%s does not show whether notify-keyspace-events is EA, so the cut-over will "+
+			"compare all keys during the freeze.", server.Addr))
+	}
 	f.watch.Store(w)
 	defer f.watch.Store(nil)
 	defer f.following.Store(false)

@@ -40,6 +40,7 @@ type watch struct {
 	pongs        chan struct{}
 	failed       chan struct{}
 	err          error // set before failed is closed
+	unconfirmed  bool  // the server hides whether it sends the notifications
 
 	mu    sync.Mutex
 	names map[string]struct{}
@@ -65,10 +66,16 @@ func startWatch(ctx context.Context, server remote.Options, ask *redis.Client) (
 	if err != nil && !isRefusal(err) {
 		return nil, err
 	}
-	if flags := config[setting]; !strings.Contains(flags, "E") || !strings.Contains(flags, "A") {
+	flags, shown := config[setting]
+	if shown && (!strings.Contains(flags, "E") || !strings.Contains(flags, "A")) {
 		return nil, errNoWatching
 	}
-	return subscribe(ctx, server.Redis(0), func(s *redis.PubSub) error { return s.PSubscribe(ctx, keyEvents) })
+	w, err = subscribe(ctx, server.Redis(0), func(s *redis.PubSub) error { return s.PSubscribe(ctx, keyEvents) })
+	if err != nil {
+		return nil, fmt.Errorf("PSUBSCRIBE: %w", err)
+	}
+	w.unconfirmed = !shown
+	return w, nil
 }
 
 // subscribe returns once the server has confirmed the subscription.

@@ -1,0 +1,169 @@
+package load
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	"shoal/internal/tool/migrate/apply"
+	"shoal/internal/tool/migrate/rewrite"
+	"shoal/internal/types"
+)
+
+// The commands of a log must not see the keys that the target already has: RPUSH would add to one, and DEL would remove
+// what another shard of the source has supplied. So those keys are set aside first, and each that the log does not
+// leave behind is put back.
+
+// maxRememberedBytes bounds the names that are remembered in order to handle each key once.
+const maxRememberedBytes, nameOverhead = 64 << 20, 64
+
+// clearKeys sets aside the keys that the commands change. It also deletes the marks of an earlier attempt, which would
+// hide commands.
+func (f *Files) clearKeys(ctx context.Context, o Options, config apply.Config) error {
+	t, names := config.Target, rewrite.NewNames(config.Name)
+	var occupied, unsaved []int
+	for _, db := range config.Claimed() {
+		has, err := HasKeys(ctx, t, db)
+		if err != nil {
+			return err
+		}
+		// After an earlier attempt, the keys may be that attempt's own.
+		attempted, err := exists(ctx, t, db, names.Aside())
+		if err != nil {
+			return err
+		}
+		if has {
+			occupied = append(occupied, db)
+		}
+		if has && !attempted {
+			unsaved = append(unsaved, db)
+		}
+	}
+	if len(occupied) > 0 {
+		if err := apply.New(config, rewrite.Position{}).RemoveMarks(ctx); err != nil {
+			return err
+		}
+	}
+	err := f.forChangedKeys(ctx, o, unsaved, func(db int, key []byte) command {
+		if aside := names.AsideName(db, key); len(aside) <= types.MaxKey {
+			return command{"COPY", key, aside, "REPLACE"}
+		}
+		return command{"DEL", key}
+	})
+	if err != nil {
+		return err
+	}
+	for _, db := range config.Claimed() {
+		if err := t.Retry(ctx, func() error { return t.Client(db).Set(ctx, names.Aside(), "", 0).Err() }); err != nil {
+			return err
+		}
+	}
+	return f.forChangedKeys(ctx, o, occupied, func(_ int, key []byte) command { return command{"DEL", key} })
+}
+
+func exists(ctx context.Context, t *apply.Target, db int, key string) (bool, error) {
+	var n int64
+	err := t.Retry(ctx, func() (err error) {
+		n, err = t.Client(db).Exists(ctx, key).Result()
+		return err
+	})
+	return n > 0, err
+}
+
+// forChangedKeys runs a command, which may be repeated, on each key that the log changes in some databases.
+func (f *Files) forChangedKeys(ctx context.Context, o Options, dbs []int, on func(db int, key []byte) command) error {
+	if len(dbs) == 0 {
+		return nil
+	}
+	type name struct {
+		db  int
+		key string
+	}
+	o.Progress = nil
+	w, translator := newWriter(ctx, &o), f.stream(o).Translator()
+	handled, remembered := map[name]bool{}, 0
+	return w.close(f.eachCommand(ctx, o, func(args [][]byte, _ int64) error {
+		action, err := translator.Translate(args)
+		action.Changes(func(db int, key []byte) {
+			if err != nil || !slices.Contains(dbs, db) || handled[name{db, string(key)}] {
+				return
+			}
+			if remembered += len(key) + nameOverhead; remembered > maxRememberedBytes {
+				handled, remembered = map[name]bool{}, 0
+			}
+			handled[name{db, string(key)}] = true
+			err = w.add(db, on(db, key), len(key))
+		})
+		return err
+	}))
+}
+
+// putBack restores the keys that were set aside and that the log has not replaced. The copies are deleted last, so an
+// attempt that follows an interruption has all of them or begins anew.
+func putBack(ctx context.Context, config apply.Config) error {
+	t, aside := config.Target, rewrite.NewNames(config.Name).Aside()
+	for _, db := range config.Claimed() {
+		err := forCopies(ctx, t, db, aside, func(copies []string) error { return restoreAbsent(ctx, t, db, copies) })
+		if err != nil {
+			return err
+		}
+		if err := t.Retry(ctx, func() error { return t.Client(db).Del(ctx, aside).Err() }); err != nil {
+			return err
+		}
+		err = forCopies(ctx, t, db, aside, func(copies []string) error { return t.Client(db).Del(ctx, copies...).Err() })
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// forCopies passes the names of the keys that are set aside to a step that may be repeated.
+func forCopies(ctx context.Context, t *apply.Target, db int, aside string, step func(copies []string) error) error {
+	for cursor, more := uint64(0), true; more; more = cursor != 0 {
+		err := t.Retry(ctx, func() error {
+			copies, next, err := t.Client(db).Scan(ctx, cursor, aside+"{*", 1000).Result()
+			if err == nil && len(copies) > 0 {
+				err = step(copies)
+			}
+			if err == nil {
+				cursor = next
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// restoreAbsent counts a key as absent if it has expired, although the import mode still shows it.
+func restoreAbsent(ctx context.Context, t *apply.Target, db int, copies []string) error {
+	const missing, noTTL = -2, -1
+	keys := make([]string, len(copies))
+	reads := t.Client(db).Pipeline()
+	for i, name := range copies {
+		_, keys[i], _ = strings.Cut(name, "}")
+		reads.Do(ctx, "PEXPIRETIME", keys[i])
+	}
+	deadlines, err := reads.Exec(ctx)
+	if err != nil {
+		return err
+	}
+	var restore []command
+	for i, reply := range deadlines {
+		at, err := reply.(*redis.Cmd).Int64()
+		if err != nil {
+			return err
+		}
+		if at == missing || at != noTTL && at <= time.Now().UnixMilli() {
+			restore = append(restore, command{"COPY", copies[i], keys[i], "REPLACE"})
+		}
+	}
+	_, err = pipeline(ctx, t.Client(db), restore)
+	return err
+}

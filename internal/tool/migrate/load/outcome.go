@@ -1,0 +1,55 @@
+package load
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"shoal/internal/sleep"
+	"shoal/internal/tool/migrate/apply"
+	"shoal/internal/tool/room"
+)
+
+// DBSIZE may lag behind the acknowledged writes, so a count that is too low is asked for again.
+const countPatience, countPause = 10 * time.Second, 100 * time.Millisecond
+
+// confirm checks that the cluster still holds what an import has written. before was measured ahead of the first write.
+func confirm(ctx context.Context, t *apply.Target, before room.Reading, report *Report) error {
+	evicted, unchecked := before.Evicted(ctx)
+	if evicted > 0 {
+		return fmt.Errorf("the nodes have evicted %s meanwhile: raise maxmemory on every node",
+			counted(evicted, "key", "keys"))
+	}
+	for _, reason := range []error{before.Unchecked, unchecked} {
+		if reason != nil {
+			report.Warnings = append(report.Warnings, "evictions were not ruled out: "+reason.Error())
+		}
+	}
+	if report.Commands > 0 { // which may have deleted any key
+		return nil
+	}
+	for _, db := range report.Targets() {
+		if err := awaitKeys(ctx, t, db, report.lasting[db]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// awaitKeys fails unless a database has at least so many keys.
+func awaitKeys(ctx context.Context, t *apply.Target, db int, least int64) error {
+	for began := time.Now(); ; {
+		var keys int64
+		err := t.Retry(ctx, func() (err error) {
+			keys, err = t.Client(db).DBSize(ctx).Result()
+			return err
+		})
+		if err != nil || keys >= least {
+			return err
+		}
+		if time.Since(began) > countPatience || !sleep.For(ctx, countPause) {
+			return fmt.Errorf("database %d has %s, although %s without a TTL went into it: check that no client "+
+				"deletes keys", db, counted(keys, "key", "keys"), counted(least, "key", "keys"))
+		}
+	}
+}
