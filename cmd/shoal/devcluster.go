@@ -92,6 +92,13 @@ func newDevCluster(f devFlags, certificates *secure.Certificates, stdout, stderr
 
 // start starts all nodes, waits until they are ready, and keeps them running from then on.
 func (c *devCluster) start(ctx context.Context) error {
+	for _, peer := range c.nodes[0].options.Join { // or the first node would join whatever cluster has another's port
+		ln, err := net.Listen("tcp", peer)
+		if err != nil {
+			return err
+		}
+		_ = ln.Close() // nothing was accepted
+	}
 	for _, d := range c.nodes {
 		if err := d.launch(); err != nil {
 			return err

@@ -5,9 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"time"
 
 	"shoal/internal/admin"
 )
+
+// successorWait bounds the wait for a node that has joined to answer.
+const successorWait = 30 * time.Second
 
 // recover is shoal strong recover. It removes only the nodes that it has named to the operator.
 func (r *strongRun) recover(ctx context.Context, dbs []string) error {
@@ -33,7 +37,7 @@ func (r *strongRun) recover(ctx context.Context, dbs []string) error {
 		}
 	}
 	for _, db := range plan.Databases {
-		if err := r.recoverDatabase(ctx, db); err != nil {
+		if err := r.recoverDatabase(ctx, db, plan.Force != nil); err != nil {
 			return err
 		}
 	}
@@ -67,18 +71,23 @@ func (r *strongRun) force(ctx context.Context, lost []string) error {
 }
 
 // recoverDatabase starts a new generation, unless the nodes have done so, and waits until it has a leader that serves.
-func (r *strongRun) recoverDatabase(ctx context.Context, db int) error {
-	started := false
+// After RING FORCE, successors of the lost nodes may be joining. They are silent at first, so a refusal may pass.
+func (r *strongRun) recoverDatabase(ctx context.Context, db int, forced bool) error {
+	started, began := false, time.Now()
 	return r.await(ctx, func(st admin.StrongStatus) (string, error) {
 		switch d := databaseIn(st, db); {
 		case d.Available:
 			fmt.Fprintf(r.out, "database %d serves clients again, with %d keys\n", db, d.Keys)
 			return "", nil
 		case !d.HasMajority && !started:
-			started = true
-			if _, err := r.do(ctx, append(r.vouching("RECOVER", strconv.Itoa(db)), "YES")...); err != nil {
+			_, err := r.do(ctx, append(r.vouching("RECOVER", strconv.Itoa(db)), "YES")...)
+			if err != nil && forced && time.Since(began) < successorWait {
+				return fmt.Sprintf("database %d is not recovered (%v): repeat the command", db, err), nil
+			}
+			if err != nil {
 				return "", err
 			}
+			started = true
 		}
 		return fmt.Sprintf("database %d does not serve clients yet: see shoal strong status", db), nil
 	})

@@ -31,6 +31,7 @@ type preview struct {
 	SharingZoneAfter int             `json:"sharing_zone_after"`
 	StrongMoving     []int           `json:"strong_databases_moving,omitempty"`
 	StrongFragile    []int           `json:"strong_databases_without_spare,omitempty"` // left with 1 or 2 replicas
+	Emptied          int             `json:"partitions_emptied,omitempty"`             // whose only replicas are on lost nodes
 	Preferred        string          `json:"preferred_node,omitempty"`
 	PreferredAfter   string          `json:"preferred_node_after,omitempty"`
 
@@ -90,7 +91,8 @@ func (o *Operator) plan(m *ring.Map, args []string) (string, error) {
 // start.
 func (o *Operator) planned(m *ring.Map, args []string) (*ring.Map, error) {
 	if len(args) == 0 {
-		if slices.ContainsFunc(m.Members, func(x ring.Member) bool { return m.Idle(x.ID) }) {
+		staged := slices.ContainsFunc(m.Members, func(x ring.Member) bool { return m.Idle(x.ID) })
+		if staged || shortPartitions(m) > 0 {
 			return m.Planned(o.Membership.Away), nil
 		}
 		return m, nil
@@ -132,6 +134,13 @@ func (s *survey) preview(next *ring.Map) *preview {
 		})
 	}
 	v.BytesMoving = bytes(v.KeysMoving)
+	var lost []ring.NodeID
+	for _, x := range s.ring.Members {
+		if after, remains := next.Member(x.ID); !remains && x.State == ring.Lost || after.State == ring.Lost {
+			lost = append(lost, x.ID)
+		}
+	}
+	v.Emptied, _ = s.ring.Losses(lost, 1)
 	for _, db := range next.RaftDatabases().List() {
 		if owners := next.NextOf(next.Home(db)); owners != nil {
 			v.StrongMoving = append(v.StrongMoving, db)
@@ -161,6 +170,9 @@ func (v *preview) text() string {
 	b.WriteString(v.replicasText())
 	b.WriteString(v.preferenceText())
 	b.WriteString(v.toleranceText())
+	if v.Emptied > 0 {
+		fmt.Fprintf(&b, "warning: DATA LOSS: partitions that start empty because no replica is left: %d\n", v.Emptied)
+	}
 	if v.StrongMoving != nil {
 		fmt.Fprintf(&b, "strong databases whose replicas change: %s\n", joinNumbers(v.StrongMoving, ", "))
 	}

@@ -63,6 +63,11 @@ func (o *Operator) replacement(m *ring.Map, old ring.Member, by []string) (s cha
 		return s, err
 	case x.ID == old.ID:
 		return s, fmt.Errorf("%s cannot replace itself", old.Name)
+	case old.State == ring.Leaving && vouched: // an earlier call has assigned its partitions
+		return o.forgetting(old, []string{SwitchedOff})
+	case old.State == ring.Leaving && dead:
+		return s, fmt.Errorf("%s is already leaving, but does not answer: if its machine is off for good, add %s",
+			old.Name, switchedOffForms)
 	case old.State != ring.Staying:
 		return s, fmt.Errorf("%s is already being removed: RING COMMIT gives staged nodes their share", old.Name)
 	case !m.Idle(x.ID):

@@ -84,7 +84,9 @@ type progress struct {
 	links      int   // pairs of members that reach each other only through a third
 	databases  int   // strong databases that are switching, have no leader, or whose replicas move or catch up
 
-	full []string // members with a full disk; that is no work in progress
+	// These are no work in progress.
+	full  []string // members with a full disk
+	short int      // partitions that a cancelled change of N has left with too few replicas
 }
 
 func (s *survey) progress() progress {
@@ -122,8 +124,24 @@ func (s *survey) progress() progress {
 		x.keys -= h.Taken
 		x.fullSyncs += max(0, h.Syncing-learners)
 	}
-	x.keys, x.full = max(0, x.keys), s.fullDisks()
+	x.keys, x.full, x.short = max(0, x.keys), s.fullDisks(), shortPartitions(s.ring)
 	return x
+}
+
+// shortPartitions counts the partitions that will have fewer replicas than a changed N and the members allow.
+func shortPartitions(m *ring.Map) (short int) {
+	staying := 0
+	for _, x := range m.Members {
+		if x.State == ring.Staying {
+			staying++
+		}
+	}
+	for p := range ring.Partition(m.Q) {
+		if m.Resized() && len(m.FinalOwnersOf(p)) < min(m.N, staying) {
+			short++
+		}
+	}
+	return short
 }
 
 // fullDisks names the members whose disks are full, in sorted order.

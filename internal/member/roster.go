@@ -107,7 +107,7 @@ func CheckN(m *ring.Map, n int) error {
 // CheckGone returns nil if a member can be considered permanently gone, and otherwise the reason why not.
 func (r *Roster) CheckGone(old ring.Member, found Probe) error {
 	switch {
-	case found.Alive:
+	case found.Alive, old.ID == r.self: // a probe finds no other node at this node's own address
 		return Refusal(fmt.Sprintf("the name %q belongs to a member that is alive and has a different node ID: "+
 			"start this node with its original data directory, or under another name", old.Name))
 	case !found.Vacant && old.State != ring.Lost:

@@ -80,11 +80,13 @@ func TestNodeWithLostDiskIsReplacedAndSynced(t *testing.T) {
 func TestNameOfLiveMemberIsRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		_, n2, _ := w.three()
-		thief := w.machine("n4", joining("n1"))
-		thief.opts.Name = "n2"
-		thief.refused(`"n2"`, "alive", "another name")
-		if n2.status().Live != 3 {
-			t.Fatal("the member is gone")
+		for machine, through := range map[string]string{"n4": "n1", "n5": "n2"} {
+			thief := w.machine(machine, joining(through))
+			thief.opts.Name = "n2"
+			thief.refused(`"n2"`, "alive", "another name")
+			if n2.status().Live != 3 {
+				t.Fatal("the member is gone after a join through", through)
+			}
 		}
 	})
 }

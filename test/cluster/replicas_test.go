@@ -70,7 +70,7 @@ func TestNIsNotChangedUnlessTheQuorumsSuitIt(t *testing.T) {
 		w.machine("n4", joining("n1"), staged, func(o *node.Options) { o.R, o.W = 2, 2 }).up()
 		time.Sleep(time.Second)
 		c := n1.client()
-		wantError(t, c, "ERR N is 3 already", "RING", "REPLICAS", 3)
+		wantError(t, c, "ERR the cluster has N=3 already", "RING", "REPLICAS", 3)
 		wantError(t, c, `ERR the number of replicas "17" is not from 1 to 16`, "RING", "REPLICAS", 17)
 		wantError(t, c, "ERR on n4, R=2 and W=2 would let a read of 4 replicas miss", "RING", "REPLICAS", 4)
 		want(t, n2.client(), "OK", "CONFIG", "SET", "r", 1)
@@ -92,5 +92,33 @@ func TestNIsNotChangedBelowFeatureLevel4(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1, _, _ := w.three(func(o *node.Options) { o.FeatureLevel = ring.Level3 })
 		wantError(t, n1.client(), "ERR changing N needs feature level 4", "RING", "REPLICAS", 2)
+	})
+}
+
+func TestACancelledChangeOfNIsReported(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, n3 := w.three(func(o *node.Options) { o.N = 1 })
+		c := n1.client()
+		n3.stop()
+		time.Sleep(time.Second)
+		if plan := do(t, c, "RING", "PLAN", "FORGET", "n3").(string); !strings.Contains(plan, "DATA LOSS") {
+			t.Errorf("the plan to forget the only replica is: %s", plan)
+		}
+		n3.up()
+		w.awaitSettled(n1)
+		want(t, c, "OK", "RING", "REPLICAS", 3)
+		want(t, c, "OK", "RING", "CANCEL")
+		time.Sleep(time.Minute)
+		if status := do(t, n2.client(), "RING", "STATUS").(string); !strings.Contains(status, "RING COMMIT must still") {
+			t.Errorf("the status is: %s", status)
+		}
+		if plan := do(t, c, "RING", "PLAN").(string); strings.Contains(plan, "\n0 of") {
+			t.Errorf("the plan is: %s", plan)
+		}
+		want(t, c, "OK", "RING", "COMMIT")
+		w.awaitSettled(n1)
+		if status := do(t, c, "RING", "STATUS").(string); strings.Contains(status, "RING COMMIT") {
+			t.Errorf("the status after the commit is: %s", status)
+		}
 	})
 }

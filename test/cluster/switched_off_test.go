@@ -96,3 +96,21 @@ func TestAStrongDatabaseRecoversFromSwitchedOffMachines(t *testing.T) {
 		}
 	})
 }
+
+func TestAReplacementIsRepeatedForAMachineThatTurnsOutToBeOff(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, _, n3 := w.three()
+		w.machine("n4", joining("n1"), staged).up()
+		time.Sleep(time.Second)
+		w.net.Isolate(n3.ip)
+		want(t, n1.client(), "OK", "RING", "REPLACE", "n3", "n4")
+		time.Sleep(10 * time.Second)
+		wantError(t, n1.client(), "ERR n3 is already leaving, but does not answer", "RING", "REPLACE", "n3", "n4")
+		want(t, n1.client(), "OK", "RING", "REPLACE", "n3", "n4", "SWITCHED-OFF")
+		w.awaitSettled(n1)
+		if members := n1.status().Members; members != 3 {
+			t.Errorf("the cluster has %d members", members)
+		}
+		n3.stop()
+	})
+}
