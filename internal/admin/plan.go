@@ -31,7 +31,7 @@ type preview struct {
 	SharingZoneAfter int             `json:"sharing_zone_after"`
 	StrongMoving     []int           `json:"strong_databases_moving,omitempty"`
 	StrongFragile    []int           `json:"strong_databases_without_spare,omitempty"` // left with 1 or 2 replicas
-	Emptied          int             `json:"partitions_emptied,omitempty"`             // whose only replicas are on lost nodes
+	Emptied          int             `json:"partitions_emptied,omitempty"`             // by lost nodes
 	Preferred        string          `json:"preferred_node,omitempty"`
 	PreferredAfter   string          `json:"preferred_node_after,omitempty"`
 

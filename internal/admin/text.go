@@ -93,7 +93,7 @@ func (x progress) String() string {
 		words = append(words, "data was lost")
 	}
 	if settled && x.short > 0 {
-		words = append(words, fmt.Sprintf("RING COMMIT must still give %s their N replicas", plural(x.short, "partition")))
+		words = append(words, "RING COMMIT must still add replicas to "+plural(x.short, "partition"))
 	}
 	if len(x.full) == 1 {
 		words = append(words, "the disk of "+x.full[0]+" is full")

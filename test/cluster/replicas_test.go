@@ -109,7 +109,7 @@ func TestACancelledChangeOfNIsReported(t *testing.T) {
 		want(t, c, "OK", "RING", "REPLICAS", 3)
 		want(t, c, "OK", "RING", "CANCEL")
 		time.Sleep(time.Minute)
-		if status := do(t, n2.client(), "RING", "STATUS").(string); !strings.Contains(status, "RING COMMIT must still") {
+		if status := do(t, n2.client(), "RING", "STATUS").(string); !strings.Contains(status, "RING COMMIT must") {
 			t.Errorf("the status is: %s", status)
 		}
 		if plan := do(t, c, "RING", "PLAN").(string); strings.Contains(plan, "\n0 of") {

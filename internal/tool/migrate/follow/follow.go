@@ -197,7 +197,8 @@ func (i *importer) applyConfig(shard int) apply.Config {
 
 // tolerate reports the first commands that cannot be applied. The cut-over finds the keys that they leave different.
 func (i *importer) tolerate(r *rewrite.Refusal) {
-	if i.tolerated++; i.tolerated <= maxListed {
+	i.tolerated++
+	if i.tolerated <= maxListed {
 		i.display.say("The cut-over will copy keys again, because the importer %v.", r)
 	}
 }

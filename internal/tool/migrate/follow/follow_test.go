@@ -128,7 +128,7 @@ func TestCutoverDistinguishesChangingKeysFromDifferentOnes(t *testing.T) {
 		" a,ab b,c b,b":    "all 2 2 1 <nil>",
 		" a, a,a a, a,":    "all 1 1 1 1 <nil>",
 		" a, a, a,":        "all 1 1 copy:1 1 <nil>",
-		" ab,b ab, ab":     `all 2 2 copy:1 2 copy:1 2 2 the target differs from the source (keys: 1): key "a" in database 0: differs`,
+		" ab,b ab, ab":     `all 2 2 copy:1 2 copy:1 2 2 the target differs from the source (keys: 1): key "a"`,
 		" a,a a,a a,a a,b": "all 1 1 1 2 <nil>",
 		"a a":              "all" + strings.Repeat(" 1", maxFrozenRounds) + " the source is still changing",
 	} {

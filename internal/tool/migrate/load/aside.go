@@ -91,7 +91,8 @@ func (f *Files) forChangedKeys(ctx context.Context, o Options, dbs []int, on fun
 			if err != nil || !slices.Contains(dbs, db) || handled[name{db, string(key)}] {
 				return
 			}
-			if remembered += len(key) + nameOverhead; remembered > maxRememberedBytes {
+			remembered += len(key) + nameOverhead
+			if remembered > maxRememberedBytes {
 				handled, remembered = map[name]bool{}, 0
 			}
 			handled[name{db, string(key)}] = true
@@ -113,8 +114,8 @@ func putBack(ctx context.Context, config apply.Config) error {
 		if err := t.Retry(ctx, func() error { return t.Client(db).Del(ctx, aside).Err() }); err != nil {
 			return err
 		}
-		err = forCopies(ctx, t, db, aside, func(copies []string) error { return t.Client(db).Del(ctx, copies...).Err() })
-		if err != nil {
+		remove := func(copies []string) error { return t.Client(db).Del(ctx, copies...).Err() }
+		if err := forCopies(ctx, t, db, aside, remove); err != nil {
 			return err
 		}
 	}

@@ -5,6 +5,6 @@
 // its start after a failure. Every repetition first waits until the earlier attempt can no longer take effect.
 //
 // Files does the same for whatever a user names: an RDB file, an append-only file or directory, a data directory, or
-// the dumps of a Redis Cluster's shards. It passes the commands of append-only files to package apply, and checks in the
-// end that the cluster has kept the data.
+// the dumps of a Redis Cluster's shards. It passes the commands of append-only files to package apply, and checks in
+// the end that the cluster has kept the data.
 package load

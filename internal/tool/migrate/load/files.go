@@ -127,8 +127,8 @@ func (f *Files) checkServer(ctx context.Context, o Options) (report *Report, err
 }
 
 // Import imports the files, for which Check has returned the given report. It writes nothing if that report has
-// refusals, if the cluster has data that o.Replace does not cover, or if the data cannot fit. It returns nil only if the
-// cluster has kept all of it.
+// refusals, if the cluster has data that o.Replace does not cover, or if the data cannot fit. It returns nil only if
+// the cluster has kept all of it.
 func (f *Files) Import(ctx context.Context, o Options, planned *Report) (*Report, error) {
 	if err := planned.Err(); err != nil {
 		return nil, err

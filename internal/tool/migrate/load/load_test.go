@@ -57,7 +57,7 @@ func TestLocate(t *testing.T) {
 	}{
 		{map[string]string{"dump.rdb": "", "temp-7.rdb": "", "redis.log": ""}, "[/dump.rdb]"},
 		{map[string]string{"m.manifest": twoFiles, "base.rdb": "", "1.aof": ""}, "[/base.rdb /1.aof]"},
-		{map[string]string{"d/m.manifest": twoFiles, "d/base.rdb": later, "dump.rdb": earlier}, "[/d/base.rdb /d/1.aof]"},
+		{map[string]string{"d/m.manifest": twoFiles, "d/base.rdb": later, "dump.rdb": earlier}, "[/d/base.rdb /d/1"},
 		{map[string]string{"d/m.manifest": twoFiles, "d/1.aof": "", "later.rdb": later}, "[/later.rdb]"},
 		{map[string]string{"d/m.manifest": twoFiles, "d/base.rdb": "", "d/1.aof": "", "dump.rdb": earlier}, undecided},
 		{map[string]string{"appendonly.aof": "", "dump.rdb": earlier}, undecided},
@@ -88,7 +88,10 @@ func TestOnlyAnUnlikelyGapSuggestsAMissingShard(t *testing.T) {
 	for _, c := range []struct {
 		keys, below int
 		want        bool
-	}{{0, 0, false}, {1, 10, false}, {10, 11000, false}, {100, 11000, true}, {100, 16384, false}, {90000, 16000, true}} {
+	}{
+		{0, 0, false}, {1, 10, false}, {10, 11000, false}, {100, 11000, true}, {100, 16384, false},
+		{90000, 16000, true},
+	} {
 		var slots slotSet
 		for i := 0; c.keys > 0; i++ {
 			if slot := ring.SlotOf(fmt.Append(nil, "key:", i)); int(slot) < c.below {

@@ -40,7 +40,8 @@ const noAccident = 1e-9
 func (s *slotSet) gap() (first, last int, found bool) {
 	longest, length := 0, 0
 	for slot := range ring.Slots {
-		if length++; s.has(slot) {
+		length++
+		if s.has(slot) {
 			length = 0
 		}
 		if length > longest {
