@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -132,7 +133,7 @@ func (r importRun) play(ctx context.Context, dir string) error {
 	world := uint64(0)
 	playWhile := func(going func() bool) error {
 		for ; going(); world++ {
-			if err := r.send(ctx, reference, world); err != nil {
+			if err := r.send(ctx, reference, world, world >= uint64(r.worlds)); err != nil {
 				return err
 			}
 		}
@@ -189,11 +190,13 @@ func (r importRun) tool(ctx context.Context, args ...string) error {
 }
 
 // send gives the commands of a world to every shard, which refuses those of another. The replies do not matter.
-func (r importRun) send(ctx context.Context, reference references, world uint64) error {
+func (r importRun) send(ctx context.Context, reference references, world uint64, inCutover bool) error {
 	commands := [][]string{{"select", strconv.Itoa(databaseOf(world))}}
 	for _, p := range newWorld(reference, r.number, world, 1, !r.cluster) {
 		for _, c := range p.commands() {
-			commands = append(commands, c.args)
+			if !inCutover || !slices.ContainsFunc(c.args, mayChangeSilently) {
+				commands = append(commands, c.args)
+			}
 		}
 	}
 	for _, server := range r.sources {
@@ -208,4 +211,11 @@ func (r importRun) send(ctx context.Context, reference references, world uint64)
 		}
 	}
 	return nil
+}
+
+// mayChangeSilently recognizes the commands of which Redis does not replicate every effect: it omits a new consumer
+// that receives nothing, and the zero bytes that a BITFIELD adds before it fails. Only the first comparison of a
+// cut-over finds those, so these commands are not sent after it.
+func mayChangeSilently(word string) bool {
+	return slices.Contains([]string{"xreadgroup", "xclaim", "xautoclaim", "fail"}, strings.ToLower(word))
 }
