@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"shoal/internal/tool/backup"
+	"shoal/internal/tool/backup/store"
 	"shoal/resp"
 )
 
@@ -168,15 +169,31 @@ func backupVerifyCommand() *cobra.Command {
 		Long:  "Read a whole backup, check its checksums and decode every key. It needs no cluster. " + sourceHelp,
 	}, 1, 1, "backup verify needs one source: a directory or s3://bucket/prefix")
 	stores := addStoreFlags(c)
+	cluster := c.Flags().String("cluster", "", clusterUsage+" (default: the newest of any cluster)")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		b, err := stores.openBackup(c, args[0], true)
-		if err == nil {
-			err = b.Verify(c.Context(), c.ErrOrStderr())
+		source, err := stores.open(args[0])
+		if err != nil {
+			return err
 		}
-		if err == nil {
-			fmt.Fprintln(c.OutOrStdout(), "The backup is intact.")
-		}
-		return interrupted(err)
+		return interrupted(verifyBackup(c, source, *cluster))
 	}
 	return c
+}
+
+func verifyBackup(c *cobra.Command, source store.Store, cluster string) (err error) {
+	var b *backup.Backup
+	if cluster == "" {
+		b, err = backup.Open(c.Context(), source)
+	} else {
+		b, err = backup.Choose(c.Context(), source, cluster)
+	}
+	if err != nil {
+		return withChoices(c.OutOrStdout(), err)
+	}
+	printReading(c.OutOrStdout(), b)
+	if err := b.Verify(c.Context(), c.ErrOrStderr()); err != nil {
+		return err
+	}
+	fmt.Fprintln(c.OutOrStdout(), "The backup is intact.")
+	return nil
 }

@@ -17,8 +17,6 @@ import (
 // This file has what shoal backup, restore and export share.
 
 const (
-	sourceHelp = "SOURCE is a directory or s3://bucket/prefix. It is either one backup, or a destination of shoal " +
-		"backup, in which case the newest complete backup is used."
 	partialUsage = "go on if too few owners of a partition are reachable, although acknowledged writes may then be " +
 		"missing"
 	onlyClientFlagsFromEnvironment = "Only --at and the password and TLS flags can be given as SHOAL_ variables."
@@ -68,26 +66,6 @@ func addStoreFlags(c *cobra.Command) *storeFlags {
 func (s *storeFlags) open(location string) (store.Store, error) {
 	opened, err := store.Open(location, s.s3)
 	return opened, wrong(err)
-}
-
-// openBackup finds the backup that a source means, and says which it is.
-func (s *storeFlags) openBackup(c *cobra.Command, source string, acceptPartial bool) (*backup.Backup, error) {
-	opened, err := s.open(source)
-	if err != nil {
-		return nil, err
-	}
-	b, err := backup.Open(c.Context(), opened)
-	if err != nil {
-		return nil, err
-	}
-	fmt.Fprintf(c.OutOrStdout(), "Reading %s, begun %s: %s.\n", b, humanize.Time(b.Began), describeBackup(b))
-	if warning := partialWarning(b); warning != "" {
-		fmt.Fprintln(c.OutOrStdout(), warning)
-		if !acceptPartial {
-			return nil, errors.New("the backup is partial: add --partial, or name another one from shoal backup list")
-		}
-	}
-	return b, nil
 }
 
 // withPartialHint adds the remedy to an error that says that too few owners are reachable.

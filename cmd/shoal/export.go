@@ -24,7 +24,7 @@ func exportCommand() *cobra.Command {
 			"one is complete. " + onlyClientFlagsFromEnvironment,
 		Example: "  shoal export dump.rdb --at db1:6379\n  shoal export dump.rdb --from s3://acme/shoal",
 	}, 1, 1, "export needs the name of one file to write")
-	r := exportRun{cluster: addRetryingClient(c), stores: addStoreFlags(c)}
+	r := exportRun{cluster: addRetryingClient(c), source: addSourceFlags(c)}
 	f := c.Flags()
 	f.StringVar(&r.from, "from", "", "read this `backup`, or the newest one in this destination, instead of a cluster")
 	f.StringVar(&r.fieldTTLs, "field-ttls", "redis", "`form` of the TTLs of hash fields: redis for Redis 7.4 or "+
@@ -37,7 +37,7 @@ func exportCommand() *cobra.Command {
 // exportRun holds the flags of shoal export.
 type exportRun struct {
 	cluster         *retryingClient
-	stores          *storeFlags
+	source          *sourceFlags
 	options         backup.ExportOptions
 	from, fieldTTLs string
 }
@@ -47,6 +47,8 @@ func (r *exportRun) run(c *cobra.Command, args []string) error {
 	switch {
 	case !known:
 		return wrong(errors.New("--field-ttls must be redis, valkey or drop"))
+	case r.source.cluster != "" && !c.Flags().Changed("from"):
+		return wrong(errors.New("--cluster chooses among backups, so it needs --from; --at names a running cluster"))
 	case args[0] == "-" || args[0] == "":
 		return wrong(errors.New("export needs the name of a file; redis-cli --rdb - writes to standard output"))
 	}
@@ -61,7 +63,7 @@ func (r *exportRun) run(c *cobra.Command, args []string) error {
 
 func (r *exportRun) export(c *cobra.Command, path string) (backup.Exported, error) {
 	if c.Flags().Changed("from") {
-		b, err := r.stores.openBackup(c, r.from, r.options.Partial)
+		b, err := r.source.open(c, r.from, r.options.Partial)
 		if err != nil {
 			return backup.Exported{}, err
 		}

@@ -25,7 +25,7 @@ func restoreCommand() *cobra.Command {
 		Example: "  shoal restore /var/backups/shoal\n  shoal restore s3://acme/shoal/2030-01-31T03-00-00.000Z " +
 			"--replace\n  shoal restore /var/backups/shoal --match 'cart:*' --db 0=9",
 	}, 1, 1, "restore needs one source: a directory or s3://bucket/prefix")
-	r := restoreRun{cluster: addRetryingClient(c), stores: addStoreFlags(c)}
+	r := restoreRun{cluster: addRetryingClient(c), source: addSourceFlags(c)}
 	f := c.Flags()
 	f.BoolVar(&r.options.Replace, "replace", false, "overwrite keys, libraries, policies and users that exist")
 	f.StringArrayVar(&r.options.Patterns, "match", nil, "restore only keys that match this glob `pattern`; may be "+
@@ -44,7 +44,7 @@ func restoreCommand() *cobra.Command {
 // restoreRun holds the flags of shoal restore.
 type restoreRun struct {
 	cluster   *retryingClient
-	stores    *storeFlags
+	source    *sourceFlags
 	options   backup.RestoreOptions
 	databases []string
 }
@@ -60,7 +60,7 @@ func (r *restoreRun) run(c *cobra.Command, args []string) (err error) {
 	if !c.Flags().Changed("functions") {
 		o.Functions = len(o.Patterns) == 0 && len(o.Databases) == 0
 	}
-	b, err := r.stores.openBackup(c, args[0], o.SkipCorrupt)
+	b, err := r.source.open(c, args[0], o.SkipCorrupt)
 	if err != nil {
 		return err
 	}
@@ -83,6 +83,8 @@ func (r *restoreRun) run(c *cobra.Command, args []string) (err error) {
 		return fmt.Errorf("%w. To finish, remove the cause and restore again with --replace", interrupted(err))
 	case err != nil:
 		return interrupted(err)
+	case report.IsEmpty() && !r.source.allowEmpty:
+		return errors.New("the restore selects no key of the backup: correct --match or --db, or add --allow-empty")
 	}
 	return keptError(report)
 }

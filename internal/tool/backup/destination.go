@@ -3,7 +3,6 @@ package backup
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"path"
 	"regexp"
@@ -63,27 +62,9 @@ func List(ctx context.Context, s store.Store) (all []Listed, err error) {
 	return all, errors.Join(err, ctx.Err())
 }
 
-// Open returns the backup at the root of a store, or else the newest complete backup in it. If that one is unreadable,
-// Open fails rather than choose an older one.
-func Open(ctx context.Context, s store.Store) (*Backup, error) {
-	if b, err := load(ctx, s, ""); !errors.Is(err, fs.ErrNotExist) {
-		return b, err
-	}
-	names, err := backupNames(ctx, s)
-	if err != nil {
-		return nil, err
-	}
-	for _, name := range names {
-		if l := inspect(ctx, s, name); !l.Incomplete() {
-			return l.Backup, l.Err
-		}
-	}
-	return nil, fmt.Errorf("there is no complete backup at %s", s.Locate(""))
-}
-
 // Prune removes from b's destination what is older than the keep newest good backups of b's cluster, of which b is the
 // first, and backups that were interrupted long ago. It returns the names of the removed ones. Backups of other
-// clusters and unreadable ones stay.
+// clusters and unreadable ones stay, and if b is empty, so do all that have keys.
 func (b *Backup) Prune(ctx context.Context, keep int) (removed []string, err error) {
 	all, err := List(ctx, b.store)
 	if err != nil {
@@ -106,6 +87,7 @@ func expendable(all []Listed, newest *Backup, keep int) (names []string) {
 		case l.Incomplete() && l.Name < abandoned:
 			names = append(names, l.Name)
 		case l.Name > newest.dir || l.Backup == nil || l.Backup.Cluster.ID != newest.Cluster.ID:
+		case newest.Keys() == 0 && l.Backup.Keys() > 0:
 		case keep <= 0:
 			names = append(names, l.Name)
 		default:

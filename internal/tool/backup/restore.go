@@ -103,6 +103,12 @@ type Report struct {
 	Skipped   []error // the corrupt files and the policies that were left out
 }
 
+// IsEmpty reports whether the restore had nothing to write.
+func (r Report) IsEmpty() bool {
+	counts := []Count{r.Keys, r.Libraries, r.Policies, r.Users}
+	return len(r.Skipped) == 0 && !slices.ContainsFunc(counts, func(c Count) bool { return c.Restored+c.Kept > 0 })
+}
+
 // Restore writes a backup into a cluster. It writes nothing before it has checked the checksums of all files that it
 // needs. The report is valid after an error too.
 func Restore(ctx context.Context, c *Cluster, b *Backup, o RestoreOptions) (Report, error) {

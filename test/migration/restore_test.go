@@ -1,0 +1,50 @@
+package migration
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"shoal/internal/tool/backup"
+	"shoal/internal/tool/backup/store"
+)
+
+// backUp makes a backup in a directory, and returns it.
+func backUp(t *testing.T, c *cluster, dir string, args ...string) *backup.Backup {
+	t.Helper()
+	runShoal(t, 0, append([]string{"backup", dir, "--at", c.Addr}, args...)...)
+	b, err := backup.Open(t.Context(), store.Directory(dir))
+	must(t, err)
+	return b
+}
+
+func TestRestoreAsksWhichBackupIsMeant(t *testing.T) {
+	lost, fresh, dir := startCluster(t, 1), startCluster(t, 1), t.TempDir()
+	lost.do(0, "SET", "cart", "milk")
+	wanted := backUp(t, lost, dir)
+	empty := backUp(t, fresh, dir, "--keep", "1")
+	file := filepath.Join(t.TempDir(), "dump.rdb")
+	for _, command := range [][]string{{"restore", dir, "--at", fresh.Addr}, {"export", file, "--from", dir}} {
+		run := func(status int, args ...string) string {
+			t.Helper()
+			return runShoal(t, status, append(command, args...)...)
+		}
+		wantOutput(t, run(1), "backups of 2 clusters", wanted.Cluster.ID, empty.Cluster.ID, "--cluster ID")
+		wantOutput(t, run(1, "--cluster", "other"), `no backup of the cluster "other"`, wanted.Cluster.ID)
+		wantOutput(t, run(1, "--cluster", empty.Cluster.ID), "has no keys", "--allow-empty")
+		if _, err := os.Stat(file); err == nil {
+			t.Errorf("a refused %s has written a file", command[0])
+		}
+		run(0, "--cluster", empty.Cluster.ID, "--allow-empty")
+		wantOutput(t, run(0, "--cluster", wanted.Cluster.ID), wanted.String(), "1 key")
+	}
+	wantSaved(t, fresh.instance, 0, "milk", "GET", "cart")
+	wantOutput(t, runShoal(t, 0, "backup", "verify", dir, "--cluster", wanted.Cluster.ID), wanted.String())
+	wantOutput(t, runShoal(t, 1, "restore", wanted.String(), "--at", fresh.Addr, "--match", "crat"), "selects no key")
+
+	lost.do(0, "FLUSHALL")
+	if output := runShoal(t, 0, "backup", dir, "--at", lost.Addr, "--keep", "1"); strings.Contains(output, "Removed") {
+		t.Errorf("an empty backup has displaced one with keys:\n%s", output)
+	}
+}
