@@ -35,7 +35,8 @@ func restoreCommand() *cobra.Command {
 	f.BoolVar(&r.options.Functions, "functions", false, "restore the function libraries and merge policies "+
 		"(default: true, but false with --match or --db)")
 	f.BoolVar(&r.options.Users, "users", false, "restore the ACL users of a backup that was taken with --users")
-	f.BoolVar(&r.options.SkipCorrupt, "partial", false, "accept a partial backup, and leave out corrupt files")
+	f.BoolVar(&r.options.SkipCorrupt, "partial", false, "accept a partial backup, and leave out corrupt files, "+
+		"which makes the exit status 1")
 	f.IntVar(&r.options.Connections, "connections", 8, "`number` of connections that write at once")
 	c.RunE = r.run
 	return c
@@ -86,7 +87,16 @@ func (r *restoreRun) run(c *cobra.Command, args []string) (err error) {
 	case report.IsEmpty() && !r.source.allowEmpty:
 		return errors.New("the restore selects no key of the backup: correct --match or --db, or add --allow-empty")
 	}
-	return keptError(report)
+	return errors.Join(skippedError(report), keptError(report))
+}
+
+// skippedError reports what a restore has left out.
+func skippedError(r backup.Report) error {
+	if len(r.Skipped) == 0 {
+		return nil
+	}
+	return fmt.Errorf("the restore is incomplete, because it left out %s of the backup: restore what is listed above "+
+		"from another backup", counted(int64(len(r.Skipped)), "part", "parts"))
 }
 
 // weakenedWarning is about a merging database that gets the keys of a strong one.

@@ -1,8 +1,10 @@
 package migration
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -47,4 +49,17 @@ func TestRestoreAsksWhichBackupIsMeant(t *testing.T) {
 	if output := runShoal(t, 0, "backup", dir, "--at", lost.Addr, "--keep", "1"); strings.Contains(output, "Removed") {
 		t.Errorf("an empty backup has displaced one with keys:\n%s", output)
 	}
+}
+
+func TestRestoreThatLeavesAFileOutFails(t *testing.T) {
+	c := startCluster(t, 1)
+	c.do(0, "MSET", "a", 1, "b", 2)
+	b := backUp(t, c, t.TempDir())
+	first := slices.IndexFunc(b.Partitions, func(p backup.Partition) bool { return p.Keys[0] > 0 })
+	file := fmt.Sprintf("partition-%05d.zst", first)
+	must(t, os.Remove(filepath.Join(b.String(), file)))
+	c.do(0, "FLUSHALL")
+	output := runShoal(t, 1, "restore", b.String(), "--at", c.Addr, "--partial")
+	wantOutput(t, output, file+" is missing", "the restore is incomplete")
+	wantSaved(t, c.instance, 0, fmt.Sprint(2-b.Partitions[first].Keys[0]), "DBSIZE")
 }
