@@ -3,7 +3,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"io"
 	"strconv"
 	"strings"
 	"time"
@@ -21,7 +20,8 @@ func restoreCommand() *cobra.Command {
 		Long: "Write the keys, function libraries and merge policies of a backup into a running cluster, which may " +
 			"have any number of nodes and partitions. " + sourceHelp +
 			" Keys that are not in the backup stay. Keys that exist stay " +
-			"too, and make the exit status 1, unless --replace is given. " + onlyClientFlagsFromEnvironment,
+			"too, and make the exit status 1, unless --replace is given. The restore ends by checking that the " +
+			"cluster has every key. " + onlyClientFlagsFromEnvironment,
 		Example: "  shoal restore /var/backups/shoal\n  shoal restore s3://acme/shoal/2030-01-31T03-00-00.000Z " +
 			"--replace\n  shoal restore /var/backups/shoal --match 'cart:*' --db 0=9",
 	}, 1, 1, "restore needs one source: a directory or s3://bucket/prefix")
@@ -37,6 +37,8 @@ func restoreCommand() *cobra.Command {
 	f.BoolVar(&r.options.Users, "users", false, "restore the ACL users of a backup that was taken with --users")
 	f.BoolVar(&r.options.SkipCorrupt, "partial", false, "accept a partial backup, and leave out corrupt files, "+
 		"which makes the exit status 1")
+	f.BoolVar(&r.options.IgnoreMaxMemory, "ignore-maxmemory", false, "begin although the keys do not seem to fit "+
+		"under the cluster's maxmemory")
 	f.IntVar(&r.options.Connections, "connections", 8, "`number` of connections that write at once")
 	c.RunE = r.run
 	return c
@@ -76,8 +78,14 @@ func (r *restoreRun) run(c *cobra.Command, args []string) (err error) {
 	}
 	began := time.Now()
 	report, err := backup.Restore(c.Context(), cluster, b, *o)
+	if backup.LacksRoom(err) {
+		return fmt.Errorf("nothing was restored: %w, or add --ignore-maxmemory", err)
+	}
 	printRestored(c.OutOrStdout(), report, time.Since(began))
 	switch {
+	case backup.IsOutOfMemory(err):
+		return fmt.Errorf("%s. Raise maxmemory on every node, and restore again with --replace",
+			strings.TrimSuffix(err.Error(), "."))
 	case backup.IsCorrupt(err):
 		return fmt.Errorf("%w. Name another backup, or add --partial to restore the other files", err)
 	case err != nil && report.Keys.Restored > 0:
@@ -87,16 +95,8 @@ func (r *restoreRun) run(c *cobra.Command, args []string) (err error) {
 	case report.IsEmpty() && !r.source.allowEmpty:
 		return errors.New("the restore selects no key of the backup: correct --match or --db, or add --allow-empty")
 	}
-	return errors.Join(skippedError(report), keptError(report))
-}
-
-// skippedError reports what a restore has left out.
-func skippedError(r backup.Report) error {
-	if len(r.Skipped) == 0 {
-		return nil
-	}
-	return fmt.Errorf("the restore is incomplete, because it left out %s of the backup: restore what is listed above "+
-		"from another backup", counted(int64(len(r.Skipped)), "part", "parts"))
+	printChecked(c.OutOrStdout(), report.Checked)
+	return errors.Join(missingError(report.Checked), skippedError(report), keptError(report))
 }
 
 // weakenedWarning is about a merging database that gets the keys of a strong one.
@@ -127,44 +127,4 @@ func parseDatabaseMap(values []string) (map[int]int, error) {
 		targets[from], used[to] = to, true
 	}
 	return targets, nil
-}
-
-func printRestored(out io.Writer, r backup.Report, took time.Duration) {
-	text := counted(r.Keys.Restored, "key", "keys") + ", " + counted(r.Libraries.Restored, "library", "libraries")
-	if r.Policies.Restored > 0 {
-		text += ", " + counted(r.Policies.Restored, "merge policy", "merge policies")
-	}
-	if r.Users.Restored > 0 {
-		text += ", " + counted(r.Users.Restored, "user", "users")
-	}
-	fmt.Fprintf(out, "Restored %s in %s.\n", text, took.Round(10*time.Millisecond))
-	if r.Found > 0 {
-		fmt.Fprintf(out, "A retry found %s in place. If they existed before the restore, they have not changed.\n",
-			counted(r.Found, "key", "keys"))
-	}
-	if r.Collapsed > 0 {
-		fmt.Fprintf(out, "Left out the siblings of %s: a strong database keeps only the value that reads show.\n",
-			counted(r.Collapsed, "key", "keys"))
-	}
-	for _, err := range r.Skipped {
-		fmt.Fprintf(out, "Left out: %v.\n", err)
-	}
-}
-
-// keptError reports what a restore has not overwritten.
-func keptError(r backup.Report) error {
-	var kept []string
-	add := func(c backup.Count, one, many string) {
-		if c.Kept > 0 {
-			kept = append(kept, fmt.Sprintf("%s (such as %.100q)", counted(c.Kept, one, many), c.Example))
-		}
-	}
-	add(r.Keys, "key", "keys")
-	add(r.Libraries, "library", "libraries")
-	add(r.Policies, "merge policy", "merge policies")
-	add(r.Users, "user", "users")
-	if len(kept) == 0 {
-		return nil
-	}
-	return errors.New(strings.Join(kept, " and ") + " existed already and did not change: add --replace to overwrite")
 }

@@ -63,3 +63,41 @@ func TestRestoreThatLeavesAFileOutFails(t *testing.T) {
 	wantOutput(t, output, file+" is missing", "the restore is incomplete")
 	wantSaved(t, c.instance, 0, fmt.Sprint(2-b.Partitions[first].Keys[0]), "DBSIZE")
 }
+
+func TestRestoreChecksTheTarget(t *testing.T) {
+	c := startCluster(t, 1)
+	var writes [][]any
+	for i := range 100 {
+		writes = append(writes, []any{"SET", i, strings.Repeat("x", 20<<10)})
+	}
+	pipelined(t, c.client(0), writes)
+	b := backUp(t, c, t.TempDir())
+	password := filepath.Join(t.TempDir(), "password")
+	must(t, os.WriteFile(password, []byte("secret"), 0o600))
+	c.do(0, "ACL", "SETUSER", "restore", "on", ">secret", "~*", "+ping", "+snapshot|info", "+select", "+vrestore",
+		"+import|settle", "+function", "+conflicts|policy")
+	restore := func(status int, args ...string) string {
+		t.Helper()
+		return runShoal(t, status, append([]string{"restore", b.String(), "--at", c.Addr}, args...)...)
+	}
+	asUser := []string{"--replace", "--as", "restore", "--requirepass-file", password}
+	wantOutput(t, restore(0, asUser...), "Restored 100 keys", "Not checked", "+exists", "+info")
+
+	c.do(0, "CONFIG", "SET", "maxmemory", "3mb") // the keys fit once, but not twice
+	wantOutput(t, restore(0, "--replace"), "Checked: the cluster has every restored key")
+
+	c.do(0, "FLUSHALL")
+	c.do(0, "CONFIG", "SET", "maxmemory", "1mb")
+	wantOutput(t, restore(1), "nothing was restored", "needs about 2.0 MiB", "refuse writes", "--ignore-maxmemory")
+	wantSaved(t, c.instance, 0, "0", "DBSIZE")
+	wantOutput(t, restore(0, "--match", "1?"), "Restored 10 keys")
+	wantOutput(t, restore(1, "--replace", "--ignore-maxmemory", "--connections", "1"), "Raise maxmemory")
+
+	c.do(0, "FLUSHALL")
+	c.do(0, "CONFIG", "SET", "maxmemory-policy", "allkeys-lru")
+	wantOutput(t, restore(1), "nothing was restored", "evict keys")
+	wantOutput(t, restore(1, "--ignore-maxmemory"), "The cluster evicted", "the cluster lacks")
+	c.do(0, "ACL", "SETUSER", "restore", "+info")
+	wantOutput(t, restore(1, asUser...), "nothing was restored")
+	wantOutput(t, restore(1, append(asUser, "--ignore-maxmemory")...), "may have evicted restored keys")
+}

@@ -116,7 +116,8 @@ func restore(t *testing.T, b *backup.Backup, addr string) {
 		t.Fatal(err)
 	}
 	kept := report.Keys.Kept + report.Libraries.Kept + report.Policies.Kept + report.Users.Kept
-	if report.Keys.Restored != b.Keys() || kept > 0 || report.Collapsed > 0 || len(report.Skipped) > 0 {
+	lost := report.Checked.Missing.Keys
+	if report.Keys.Restored != b.Keys() || kept+lost > 0 || report.Collapsed > 0 || len(report.Skipped) > 0 {
 		t.Fatalf("the restore of %d keys left something out: %+v", b.Keys(), report)
 	}
 }

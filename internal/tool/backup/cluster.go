@@ -150,10 +150,17 @@ func hasCode(err error, codes ...string) bool {
 	return slices.Contains(codes, code)
 }
 
+// lacksClientMemory reports whether a node has refused a request because it holds too many others at the moment.
+func lacksClientMemory(err error) bool {
+	var reply redis.Error
+	return errors.As(err, &reply) && strings.Contains(reply.Error(), "maxmemory-clients")
+}
+
 // isTransient reports whether a later attempt can succeed.
 func isTransient(err error) bool {
 	if isReply(err) {
-		return hasCode(err, "NOREPLICAS", "CLUSTERDOWN", "TRYAGAIN", "LOADING", "BUSY", "UNCERTAIN", "TIMEOUT")
+		return lacksClientMemory(err) ||
+			hasCode(err, "NOREPLICAS", "CLUSTERDOWN", "TRYAGAIN", "LOADING", "BUSY", "UNCERTAIN", "TIMEOUT")
 	}
 	return !errors.As(err, new(stopError))
 }

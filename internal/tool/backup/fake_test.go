@@ -113,6 +113,10 @@ func (f *fakeCluster) serve(c redcon.Conn, command redcon.Command) {
 	case name == "VRESTORE":
 		f.keys[key] = true
 		c.WriteString("OK")
+	case name == "EXISTS" && f.keys[key]:
+		c.WriteInt(1)
+	case name == "EXISTS":
+		c.WriteInt(0)
 	case name == "SNAPSHOT":
 		f.serveSnapshot(c, session, command.Args[1:])
 	case name == "FUNCTION":

@@ -12,6 +12,7 @@ import (
 
 	"shoal/internal/snapshot"
 	"shoal/internal/tool/progress"
+	"shoal/internal/tool/room"
 	"shoal/internal/types"
 	"shoal/ring"
 )
@@ -71,12 +72,13 @@ func (s Selection) Weakened(b *Backup, c *Cluster) (targets []int) {
 // RestoreOptions are the choices of a restore.
 type RestoreOptions struct {
 	Selection
-	Replace     bool // overwrite what exists
-	Functions   bool // restore the function libraries and the merge policies
-	Users       bool
-	SkipCorrupt bool // leave out corrupt files, instead of restoring nothing
-	Connections int
-	Progress    io.Writer
+	Replace         bool // overwrite what exists
+	Functions       bool // restore the function libraries and the merge policies
+	Users           bool
+	SkipCorrupt     bool // leave out corrupt files, instead of restoring nothing
+	IgnoreMaxMemory bool // begin although the keys do not fit
+	Connections     int
+	Progress        io.Writer
 }
 
 // Count is the outcome for the keys, the libraries, the policies or the users of a restore.
@@ -101,6 +103,7 @@ type Report struct {
 	Found     int64
 	Collapsed int64   // keys that went to a strong database without their siblings
 	Skipped   []error // the corrupt files and the policies that were left out
+	Checked   Checked
 }
 
 // IsEmpty reports whether the restore had nothing to write.
@@ -110,7 +113,7 @@ func (r Report) IsEmpty() bool {
 }
 
 // Restore writes a backup into a cluster. It writes nothing before it has checked the checksums of all files that it
-// needs. The report is valid after an error too.
+// needs and the room in the cluster, and it ends by looking up the keys. The report is valid after an error too.
 func Restore(ctx context.Context, c *Cluster, b *Backup, o RestoreOptions) (Report, error) {
 	r := &restorer{RestoreOptions: o, cluster: c, backup: b}
 	err := r.run(ctx)
@@ -140,6 +143,10 @@ func (r *restorer) run(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	memory := room.Measure(ctx, r.cluster.current())
+	if err := r.checkRoom(ctx, memory, partitions); err != nil {
+		return err
+	}
 	if r.Functions && len(saved.Libraries) > 0 {
 		if r.report.Libraries, err = r.cluster.restoreLibraries(ctx, saved.Libraries, r.Replace); err != nil {
 			return fmt.Errorf("function libraries: %w", err)
@@ -153,7 +160,11 @@ func (r *restorer) run(ctx context.Context) (err error) {
 			return fmt.Errorf("merge policies: %w", err)
 		}
 	}
-	if err := r.restoreKeys(ctx, partitions); err != nil || !r.Users {
+	if err := r.eachBatch(ctx, "Restoring", partitions, r.write); err != nil {
+		return err
+	}
+	// The check precedes the users, whose restore may end this connection's access.
+	if err := r.checkTarget(ctx, memory, partitions); err != nil || !r.Users {
 		return err
 	}
 	if r.report.Users, err = r.cluster.restoreUsers(ctx, saved.Users, r.Replace); err != nil {
@@ -201,13 +212,16 @@ func (r *restorer) checkFiles(ctx context.Context) (intact []Partition, err erro
 	return slices.DeleteFunc(needed, func(p Partition) bool { return corrupt[p.Partition] }), err
 }
 
-// restoreKeys runs the readers of files and the writers to the cluster. Each holds one batch for a database at a time.
-func (r *restorer) restoreKeys(ctx context.Context, partitions []Partition) error {
+// eachBatch passes the selected keys to use, which runs once for each connection at a time. Each reader of a file holds
+// one batch for a database at a time.
+func (r *restorer) eachBatch(
+	ctx context.Context, task string, partitions []Partition, use func(context.Context, batch) error,
+) error {
 	var total int64
 	for _, p := range partitions {
 		total += r.keysIn(p)
 	}
-	meter := progress.New(r.Progress, "Restoring", total, "keys")
+	meter := progress.New(r.Progress, task, total, "keys")
 	defer meter.Close()
 	batches := make(chan batch)
 	group, ctx := errgroup.WithContext(ctx)
@@ -220,9 +234,7 @@ func (r *restorer) restoreKeys(ctx context.Context, partitions []Partition) erro
 	for range r.Connections {
 		group.Go(func() error {
 			for b := range batches {
-				done, err := r.cluster.write(ctx, b, r.Replace)
-				r.count(done)
-				if err != nil {
+				if err := use(ctx, b); err != nil {
 					return err
 				}
 				meter.Add(int64(len(b.entries)))
@@ -268,6 +280,12 @@ func (r *restorer) readBatches(ctx context.Context, p Partition, out chan<- batc
 			err = send(&open[db])
 		}
 	}
+	return err
+}
+
+func (r *restorer) write(ctx context.Context, b batch) error {
+	done, err := r.cluster.write(ctx, b, r.Replace)
+	r.count(done)
 	return err
 }
 

@@ -63,6 +63,19 @@ func TestRestoreRepeatsAnUnclearWriteOnlyAfterTheClusterHasSettled(t *testing.T)
 	}
 }
 
+func TestOnlyAKeyThatShouldStillExistIsAbsent(t *testing.T) {
+	var absent absentCounter
+	for name, expiry := range map[string]int64{"expired": 2, "lasting": 1 << 50} {
+		version := causal.Version{Kind: causal.KindString, Expiry: expiry, Dot: causal.Dot{Actor: 1, Seq: 1}}
+		row, err := types.SaveRow(nil, causal.Row{Versions: []causal.Version{version}}, 1)
+		must(t, err)
+		absent.add([]snapshot.Entry{{Key: []byte(name), Row: row}})
+	}
+	if absent.total.Keys != 1 || string(absent.total.Example) != "lasting" {
+		t.Errorf("got %+v", absent.total)
+	}
+}
+
 func TestRestoreIntoAStrongDatabase(t *testing.T) {
 	f := newFakeCluster(t)
 	siblings := []causal.Version{
