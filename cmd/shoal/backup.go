@@ -30,8 +30,13 @@ func backupCommand() *cobra.Command {
 		Example: "  shoal backup /var/backups/shoal --keep 7 --verify\n  shoal backup s3://acme/shoal --at db1:6379\n" +
 			"  shoal backup list /var/backups/shoal",
 	}, 1, 1, "backup needs one destination: a directory or s3://bucket/prefix")
-	r := backupRun{cluster: addRetryingClient(c), stores: addStoreFlags(c)}
+	r := backupRun{cluster: addRetryingClient(c)}
+	r.stores = addStoreFlags(c, r.cluster.retryFor)
 	f := c.Flags()
+	f.StringVar(&r.stores.s3.Encryption, "s3-sse", "", "ask S3 for this server-side `encryption`: AES256 or aws:kms "+
+		"(default: the bucket's)")
+	f.StringVar(&r.stores.s3.KMSKey, "s3-sse-kms-key", "", "ID or ARN of the `key` for --s3-sse aws:kms (default: the "+
+		"service's)")
 	f.IntVar(&r.keep, "keep", 0, "after a success, keep only this `number` of the cluster's backups (default: all)")
 	f.BoolVar(&r.options.Verify, "verify", false, "read everything back before the backup counts as complete")
 	f.BoolVar(&r.options.Users, "users", false, "include the ACL users, with the hashes of their passwords")
@@ -123,7 +128,7 @@ func backupListCommand() *cobra.Command {
 	c := checked(&cobra.Command{
 		Use: "list DEST", Short: "List the backups in a destination, newest first",
 	}, 1, 1, "backup list needs one destination: a directory or s3://bucket/prefix")
-	stores := addStoreFlags(c)
+	stores := addStoreFlags(c, addRetryFlag(c))
 	c.RunE = func(c *cobra.Command, args []string) error {
 		destination, err := stores.open(args[0])
 		if err != nil {
@@ -168,7 +173,7 @@ func backupVerifyCommand() *cobra.Command {
 		Short: "Read a whole backup and check it, without a cluster",
 		Long:  "Read a whole backup, check its checksums and decode every key. It needs no cluster. " + sourceHelp,
 	}, 1, 1, "backup verify needs one source: a directory or s3://bucket/prefix")
-	stores := addStoreFlags(c)
+	stores := addStoreFlags(c, addRetryFlag(c))
 	cluster := c.Flags().String("cluster", "", clusterUsage+" (default: the newest of any cluster)")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		source, err := stores.open(args[0])

@@ -22,36 +22,47 @@ const (
 	onlyClientFlagsFromEnvironment = "Only --at and the password and TLS flags can be given as SHOAL_ variables."
 )
 
+// addRetryFlag adds --retry-for, which applies to the cluster and to S3.
+func addRetryFlag(c *cobra.Command) *time.Duration {
+	return c.Flags().Duration("retry-for", 2*time.Minute, "`time` for which a step is retried after a node or the S3 "+
+		"service has failed")
+}
+
+var errNegativeRetry = wrong(errors.New("--retry-for cannot be negative"))
+
 // retryingClient says how to reach a cluster, and how long to wait for it.
 type retryingClient struct {
 	node     *nodeClient
-	retryFor time.Duration
+	retryFor *time.Duration
 }
 
 func addRetryingClient(c *cobra.Command) *retryingClient {
-	f := &retryingClient{node: addClientFlags(c)}
-	c.Flags().DurationVar(&f.retryFor, "retry-for", 2*time.Minute, "`time` for which a step is retried after a node "+
-		"has failed")
-	return f
+	return &retryingClient{node: addClientFlags(c), retryFor: addRetryFlag(c)}
 }
 
 func (f *retryingClient) connect(ctx context.Context) (*backup.Cluster, error) {
-	if f.retryFor < 0 {
-		return nil, wrong(errors.New("--retry-for cannot be negative"))
+	if *f.retryFor < 0 {
+		return nil, errNegativeRetry
 	}
 	logging.Disable() // errors that last are returned, and the others are retried
 	node, err := f.node.connect(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return backup.Connect(ctx, node, f.retryFor)
+	return backup.Connect(ctx, node, *f.retryFor)
 }
 
 // storeFlags says how to reach the place of the backups.
-type storeFlags struct{ s3 store.S3Options }
+type storeFlags struct {
+	s3       store.S3Options
+	retryFor *time.Duration
+}
 
-func addStoreFlags(c *cobra.Command) *storeFlags {
-	s, f := new(storeFlags), c.Flags()
+func addStoreFlags(c *cobra.Command, retryFor *time.Duration) *storeFlags {
+	s, f := &storeFlags{retryFor: retryFor}, c.Flags()
+	s.s3.Waiting = func(err error) {
+		fmt.Fprintf(c.ErrOrStderr(), "S3 is unavailable, so the request is retried for %s: %v\n", *retryFor, err)
+	}
 	f.StringVar(&s.s3.Endpoint, "s3-endpoint", "", "`URL` of an S3-compatible service (default: AWS_ENDPOINT_URL_S3, "+
 		"AWS_ENDPOINT_URL, or Amazon S3)")
 	f.StringVar(&s.s3.Region, "s3-region", "", "`region` of the bucket (default: AWS_REGION, AWS_DEFAULT_REGION, or "+
@@ -64,6 +75,10 @@ func addStoreFlags(c *cobra.Command) *storeFlags {
 }
 
 func (s *storeFlags) open(location string) (store.Store, error) {
+	if *s.retryFor < 0 {
+		return nil, errNegativeRetry
+	}
+	s.s3.RetryFor = *s.retryFor
 	opened, err := store.Open(location, s.s3)
 	return opened, wrong(err)
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/dustin/go-humanize"
 	"github.com/spf13/cobra"
@@ -24,8 +25,8 @@ type sourceFlags struct {
 	allowEmpty bool
 }
 
-func addSourceFlags(c *cobra.Command) *sourceFlags {
-	s := &sourceFlags{stores: addStoreFlags(c)}
+func addSourceFlags(c *cobra.Command, retryFor *time.Duration) *sourceFlags {
+	s := &sourceFlags{stores: addStoreFlags(c, retryFor)}
 	c.Flags().StringVar(&s.cluster, "cluster", "", clusterUsage+"; needed if there are backups of several clusters")
 	c.Flags().BoolVar(&s.allowEmpty, "allow-empty", false, "accept a backup or a selection that has no keys")
 	return s

@@ -24,7 +24,8 @@ func exportCommand() *cobra.Command {
 			"one is complete. " + onlyClientFlagsFromEnvironment,
 		Example: "  shoal export dump.rdb --at db1:6379\n  shoal export dump.rdb --from s3://acme/shoal",
 	}, 1, 1, "export needs the name of one file to write")
-	r := exportRun{cluster: addRetryingClient(c), source: addSourceFlags(c)}
+	r := exportRun{cluster: addRetryingClient(c)}
+	r.source = addSourceFlags(c, r.cluster.retryFor)
 	f := c.Flags()
 	f.StringVar(&r.from, "from", "", "read this `backup`, or the newest one in this destination, instead of a cluster")
 	f.StringVar(&r.fieldTTLs, "field-ttls", "redis", "`form` of the TTLs of hash fields: redis for Redis 7.4 or "+

@@ -25,7 +25,8 @@ func restoreCommand() *cobra.Command {
 		Example: "  shoal restore /var/backups/shoal\n  shoal restore s3://acme/shoal/2030-01-31T03-00-00.000Z " +
 			"--replace\n  shoal restore /var/backups/shoal --match 'cart:*' --db 0=9",
 	}, 1, 1, "restore needs one source: a directory or s3://bucket/prefix")
-	r := restoreRun{cluster: addRetryingClient(c), source: addSourceFlags(c)}
+	r := restoreRun{cluster: addRetryingClient(c)}
+	r.source = addSourceFlags(c, r.cluster.retryFor)
 	f := c.Flags()
 	f.BoolVar(&r.options.Replace, "replace", false, "overwrite keys, libraries, policies and users that exist")
 	f.StringArrayVar(&r.options.Patterns, "match", nil, "restore only keys that match this glob `pattern`; may be "+

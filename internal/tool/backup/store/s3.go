@@ -1,10 +1,7 @@
 package store
 
 import (
-	"bytes"
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -13,20 +10,21 @@ import (
 	"strings"
 
 	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/encrypt"
 )
 
-const (
-	// partSize is how much of an upload is held in memory. With S3's 10,000 parts it limits a file to 156 GiB.
-	partSize = 16 << 20
-	// maxResumes is how often a download may break in a row without delivering a byte.
-	maxResumes = 3
-)
+// maxResumes is how often a download may break in a row without delivering a byte.
+const maxResumes = 3
 
-// bucket is a Store under a prefix of an S3 bucket. The client library retries failed requests.
+// bucket is a Store under a prefix of an S3 bucket.
 type bucket struct {
 	client       *minio.Client
 	name, prefix string
+	encryption   encrypt.ServerSide // nil: the bucket's default
+	retry        retrier
 }
+
+func (b bucket) core() minio.Core { return minio.Core{Client: b.client} }
 
 func (b bucket) key(name string) string { return path.Join(b.prefix, name) }
 
@@ -41,42 +39,6 @@ func (b bucket) explain(name string, err error) error {
 		err = fs.ErrNotExist
 	}
 	return fmt.Errorf("%s: %w", b.Locate(name), err)
-}
-
-// errAbandoned ends an upload whose content is incomplete. The cause is not passed on, because the client library takes
-// io.ErrUnexpectedEOF for the end of the content.
-var errAbandoned = errors.New("the upload was abandoned")
-
-func (b bucket) Put(ctx context.Context, name string, write func(io.Writer) error) error {
-	r, w := io.Pipe()
-	uploaded := make(chan error, 1)
-	go func() {
-		err := b.explain(name, b.upload(ctx, name, r))
-		r.CloseWithError(err)
-		uploaded <- err
-	}()
-	err := write(w)
-	if err != nil {
-		w.CloseWithError(errAbandoned)
-	} else {
-		w.Close()
-	}
-	return cmp.Or(err, <-uploaded)
-}
-
-// upload sends a small file in one request, and a larger one in parts.
-func (b bucket) upload(ctx context.Context, name string, content io.Reader) error {
-	head, err := io.ReadAll(io.LimitReader(content, partSize))
-	if err != nil {
-		return err
-	}
-	body, size := io.Reader(bytes.NewReader(head)), int64(len(head))
-	if size == partSize {
-		body, size = io.MultiReader(body, content), -1
-	}
-	options := minio.PutObjectOptions{PartSize: partSize, SendContentMd5: true}
-	_, err = b.client.PutObject(ctx, b.name, b.key(name), body, size, options)
-	return err
 }
 
 func (b bucket) Get(ctx context.Context, name string) (io.ReadCloser, error) {
@@ -101,11 +63,13 @@ func (d *download) request() error {
 	if d.offset > 0 {
 		options.Set("Range", fmt.Sprintf("bytes=%d-", d.offset))
 	}
-	core := minio.Core{Client: d.bucket.client}
-	body, _, _, err := core.GetObject(d.ctx, d.bucket.name, d.bucket.key(d.name), options)
-	if err == nil {
-		d.body = body
-	}
+	err := d.bucket.retry.do(d.ctx, func() error {
+		body, _, _, err := d.bucket.core().GetObject(d.ctx, d.bucket.name, d.bucket.key(d.name), options)
+		if err == nil {
+			d.body = body
+		}
+		return err
+	})
 	return d.bucket.explain(d.name, err)
 }
 
@@ -131,10 +95,18 @@ func (d *download) Read(p []byte) (int, error) {
 func (d *download) Close() error { return d.body.Close() }
 
 func (b bucket) List(ctx context.Context, dir string) (names []string, err error) {
+	err = b.retry.do(ctx, func() (err error) {
+		names, err = b.list(ctx, dir)
+		return err
+	})
+	return names, b.explain(dir, err)
+}
+
+func (b bucket) list(ctx context.Context, dir string) (names []string, err error) {
 	prefix := strings.TrimPrefix(b.key(dir)+"/", "/")
 	for object := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: prefix}) {
 		if object.Err != nil {
-			return nil, b.explain(dir, object.Err)
+			return nil, object.Err
 		}
 		if name := strings.TrimSuffix(strings.TrimPrefix(object.Key, prefix), "/"); name != "" {
 			names = append(names, name)
@@ -145,5 +117,8 @@ func (b bucket) List(ctx context.Context, dir string) (names []string, err error
 }
 
 func (b bucket) Remove(ctx context.Context, name string) error {
-	return b.explain(name, b.client.RemoveObject(ctx, b.name, b.key(name), minio.RemoveObjectOptions{}))
+	err := b.retry.do(ctx, func() error {
+		return b.client.RemoveObject(ctx, b.name, b.key(name), minio.RemoveObjectOptions{})
+	})
+	return b.explain(name, err)
 }

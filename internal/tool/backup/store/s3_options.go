@@ -9,9 +9,11 @@ import (
 	"os"
 	"path"
 	"strings"
+	"time"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/minio/minio-go/v7/pkg/encrypt"
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 )
 
@@ -26,6 +28,12 @@ type S3Options struct {
 	// Role takes credentials from the role of the machine, task or pod. It is used only on request, because it sends
 	// requests to the instance metadata service.
 	Role bool
+
+	Encryption string // that the service applies to new files: "AES256", "aws:kms", or "" for the bucket's default
+	KMSKey     string // for "aws:kms"; "" is the service's default key
+
+	RetryFor time.Duration // how long a request is repeated during an outage
+	Waiting  func(error)   // if not nil, is told why a request begins to be repeated; it may be called concurrently
 }
 
 func openS3(location string, o S3Options) (Store, error) {
@@ -37,18 +45,37 @@ func openS3(location string, o S3Options) (Store, error) {
 	if err != nil {
 		return nil, err
 	}
+	encryption, err := o.encryption()
+	if err != nil {
+		return nil, err
+	}
 	keys, err := o.credentials()
 	if err != nil {
 		return nil, err
 	}
 	client, err := minio.New(endpoint.Host, &minio.Options{
-		Creds: keys, Secure: endpoint.Scheme == "https",
+		Creds: keys, Secure: endpoint.Scheme == "https", MaxRetries: libraryAttempts,
 		Region: cmp.Or(o.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")),
 	})
 	if err != nil {
 		return nil, err
 	}
-	return bucket{client, name, strings.TrimPrefix(path.Clean("/"+prefix), "/")}, nil
+	prefix = strings.TrimPrefix(path.Clean("/"+prefix), "/")
+	return bucket{client, name, prefix, encryption, retrier{o.RetryFor, o.Waiting}}, nil
+}
+
+func (o S3Options) encryption() (encrypt.ServerSide, error) {
+	switch {
+	case o.Encryption == "aws:kms":
+		return encrypt.NewSSEKMS(o.KMSKey, nil)
+	case o.KMSKey != "":
+		return nil, errors.New("--s3-sse-kms-key needs --s3-sse aws:kms")
+	case o.Encryption == "AES256":
+		return encrypt.NewSSE(), nil
+	case o.Encryption != "":
+		return nil, errors.New("--s3-sse must be AES256 or aws:kms")
+	}
+	return nil, nil
 }
 
 func (o S3Options) endpoint() (*url.URL, error) {

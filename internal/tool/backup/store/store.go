@@ -29,6 +29,8 @@ func Open(location string, s3 S3Options) (Store, error) {
 	switch {
 	case location == "":
 		return nil, errors.New("the location is empty: give a directory or s3://bucket/prefix")
+	case !isURL && s3.Encryption+s3.KMSKey != "":
+		return nil, errors.New("only S3 encrypts a backup: give s3://bucket/prefix, or leave out the --s3-sse flags")
 	case !isURL:
 		return Directory(location), nil
 	case scheme == "s3":
