@@ -102,10 +102,11 @@ func (b *budget) await(n int64, within time.Duration, stop <-chan struct{}) bool
 	}
 }
 
-// budgets are the two memory budgets of a server.
+// budgets are the memory budgets of a server.
 type budgets struct {
 	clients budget // maxmemory-clients
 	noAuth  budget // of unauthenticated connections
+	rows    budget // of VRESTORE requests that are too large for the first
 }
 
 func (b *budgets) used() int64 { return b.clients.used.Load() + b.noAuth.used.Load() }
@@ -117,6 +118,7 @@ type memoryAccount struct {
 	budget  *budget // the one that it draws on
 	free    int     // freeMemory or noAuthFreeMemory
 	drawn   int64
+	row     int // drawn from the budget of rows instead, for the query
 
 	query   int // the parser's buffers
 	batch   int // operations, and the values that they have returned or are expected to
@@ -141,7 +143,7 @@ func (a *memoryAccount) setAuthenticated(ok bool) {
 // shortfall returns how much more the account must draw to cover what it holds. It is negative if it has drawn too
 // much.
 func (a *memoryAccount) shortfall() int64 {
-	if n := a.query + a.batch + a.writing + a.queued + a.watched; n > a.free {
+	if n := max(0, a.query-a.row) + a.batch + a.writing + a.queued + a.watched; n > a.free {
 		return int64((n+a.free-1)/a.free*a.free) - a.drawn
 	}
 	return -a.drawn
@@ -177,4 +179,13 @@ func (a *memoryAccount) awaitDraw(n int64, timeout time.Duration, stop <-chan st
 func (a *memoryAccount) close() {
 	a.budget.give(a.drawn)
 	a.drawn = 0
+	a.releaseRow()
+}
+
+// releaseRow returns what the account has drawn from the budget of rows.
+func (a *memoryAccount) releaseRow() {
+	if a.row > 0 {
+		a.budgets.rows.give(int64(a.row))
+		a.row = 0
+	}
 }

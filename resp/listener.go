@@ -136,6 +136,7 @@ func (s *Server) newConn(nc net.Conn) *Conn {
 	_, c.tls = nc.(*secure.Conn)
 	c.tx.memory = &c.memory
 	c.socket = newSocket(nc, s.opts.Loop, &s.sockets, c, &c.memory)
+	c.socket.mayRestore = func(request proto.RowRequest) bool { return s.mayRestore(c, request) }
 	c.w = proto.NewWriter(2, c.socket.send, func(text string) string {
 		text = c.tx.errorReply(text)
 		s.errorCounts.add(text)

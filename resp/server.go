@@ -179,6 +179,8 @@ func NewServer(opts Options) *Server {
 	}
 	s.budgets.clients.limit, s.budgets.noAuth.limit = &opts.Settings.ClientMemory, new(atomic.Int64)
 	s.budgets.noAuth.limit.Store(noAuthBudget)
+	s.budgets.rows.limit = new(atomic.Int64)
+	s.budgets.rows.limit.Store(rowBudget)
 	pusher := &pusher{config: &s.sockets, clients: s.clients, log: opts.Log}
 	s.access = accessControl{
 		users: opts.Users, commands: builtinTable(), numbers: currentCatalog(),

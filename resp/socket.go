@@ -70,6 +70,8 @@ type socket struct {
 	memory *memoryAccount
 	parser proto.Parser
 
+	mayRestore func(proto.RowRequest) bool // by the client's permissions
+
 	readAhead []byte // read while a command was blocked; see watchDisconnect
 	closing   bool   // no further request is read
 	lingers   bool   // let the client read the last reply before closing

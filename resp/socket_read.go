@@ -36,7 +36,7 @@ func (s *socket) nextPipeline() error {
 
 // parse parses what has arrived. A command with very many arguments is parsed outside the event loop.
 func (s *socket) parse() {
-	limits := proto.Limits{MaxBulk: s.config.settings.MaxBulk(), NoAuth: !s.client.Authenticated()}
+	limits := proto.Limits{MaxBulk: s.config.settings.MaxBulk(), MaxRow: maxSavedRow, NoAuth: !s.client.Authenticated()}
 	if s.parser.MissingArgs() < proto.PipelineArgs {
 		s.parser.Parse(limits)
 		return
@@ -136,6 +136,9 @@ func (s *socket) releaseIfIdle() {
 
 func (s *socket) accountForParser() {
 	s.memory.query = s.parser.Memory()
+	if s.parser.Cap() <= proto.PooledBuffer {
+		s.memory.releaseRow()
+	}
 	s.memory.settle()
 }
 
@@ -156,6 +159,12 @@ func (s *socket) makeSpace() (errText string) {
 		return ""
 	}
 	limit := int(min(max(s.config.settings.QueryBuffer.Load(), minQueryBuffer), proto.MaxBuffer))
+	if bytes := s.oversizedRow(limit); bytes > 0 {
+		if !s.reserveRow(bytes) {
+			return errQueryMemory
+		}
+		limit = bytes
+	}
 	if p.Buffered() >= limit {
 		s.config.stats.QueryTooLong.Add(1)
 		return errQueryBuffer

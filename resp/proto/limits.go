@@ -29,5 +29,6 @@ const (
 // Limits are the limits that can change between two commands.
 type Limits struct {
 	MaxBulk int64 // proto-max-bulk-len
+	MaxRow  int64 // of the saved row of VRESTORE, if that is more
 	NoAuth  bool  // the client is not authenticated: stricter limits, and one command at a time because it may be AUTH
 }

@@ -192,7 +192,7 @@ func (p *Parser) bulkLength(l Limits) bool {
 	}
 	n, ok := parseLength(p.buf[p.pos+1 : at])
 	switch {
-	case !ok || n < 0 || n > l.MaxBulk && !l.NoAuth:
+	case !ok || n < 0 || n > l.MaxBulk && !l.NoAuth && (n > l.MaxRow || !p.isAtRow()):
 		p.err = ErrBulkLength
 		return false
 	case n > MaxBulkNoAuth && l.NoAuth:

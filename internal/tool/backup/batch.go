@@ -8,6 +8,7 @@ import (
 	"net"
 	"time"
 
+	"github.com/dustin/go-humanize"
 	"github.com/redis/go-redis/v9"
 
 	"shoal/internal/snapshot"
@@ -24,6 +25,9 @@ type batch struct {
 	entries []snapshot.Entry
 	bytes   int
 }
+
+// weight is the batch's share of inFlightBytes.
+func (b batch) weight() int64 { return int64(min(b.bytes, inFlightBytes)) }
 
 // written is the outcome for a batch's keys.
 type written struct {
@@ -92,7 +96,7 @@ func (c *Cluster) write(ctx context.Context, b batch, replace bool) (done writte
 					e.uncertain, unsettled = true, !strong
 				}
 				if failure == nil || isTransient(failure) && !isTransient(err) {
-					failure = fmt.Errorf("key %.100q of database %d: %w", e.Key, b.db, err)
+					failure = fmt.Errorf("key %.100q of database %d: %w", e.Key, b.db, withSizeHint(err, len(e.Row)))
 				}
 				pending = append(pending, e)
 			}
@@ -100,6 +104,15 @@ func (c *Cluster) write(ctx context.Context, b batch, replace bool) (done writte
 		return failure
 	})
 	return done, err
+}
+
+// withSizeHint explains why a node may have closed the connection in the middle of a large row.
+func withSizeHint(err error, rowBytes int) error {
+	if rowBytes < inFlightBytes || isReply(err) && !redis.HasErrorPrefix(err, "Protocol error") {
+		return err
+	}
+	return fmt.Errorf("%w (the key has %s: before release 0.4.0, a node needs a larger proto-max-bulk-len, "+
+		"client-query-buffer-limit and maxmemory-clients than that)", err, humanize.IBytes(uint64(rowBytes)))
 }
 
 // send runs VRESTORE for each entry in one pipeline, and returns the error of each.

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/semaphore"
 
 	"shoal/internal/snapshot"
 	"shoal/internal/tool/progress"
@@ -27,6 +28,10 @@ const (
 	batchBytes    = 1 << 20
 	largeRowBytes = 16 << 10
 )
+
+// inFlightBytes limits the batches that all connections hold together, and a larger batch is sent alone. Otherwise a
+// few large keys would exceed a node's maxmemory-clients, and each would wait for the memory of the others.
+const inFlightBytes = 64 << 20
 
 // Selection chooses keys, and the databases that they go to. Its zero value chooses all keys where they are.
 type Selection struct {
@@ -224,11 +229,22 @@ func (r *restorer) eachBatch(
 	meter := progress.New(r.Progress, task, total, "keys")
 	defer meter.Close()
 	batches := make(chan batch)
+	inFlight := semaphore.NewWeighted(inFlightBytes)
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error {
 		defer close(batches)
 		return inParallel(ctx, readers, partitions, func(ctx context.Context, p Partition) error {
-			return r.readBatches(ctx, p, batches, meter)
+			return r.readBatches(ctx, p, meter, func(b batch) error {
+				if err := inFlight.Acquire(ctx, b.weight()); err != nil {
+					return err
+				}
+				select {
+				case batches <- b:
+					return nil
+				case <-ctx.Done():
+					return ctx.Err()
+				}
+			})
 		})
 	})
 	for range r.Connections {
@@ -237,6 +253,7 @@ func (r *restorer) eachBatch(
 				if err := use(ctx, b); err != nil {
 					return err
 				}
+				inFlight.Release(b.weight())
 				meter.Add(int64(len(b.entries)))
 			}
 			return nil
@@ -245,16 +262,12 @@ func (r *restorer) eachBatch(
 	return group.Wait()
 }
 
-func (r *restorer) readBatches(ctx context.Context, p Partition, out chan<- batch, meter *progress.Meter) error {
+func (r *restorer) readBatches(ctx context.Context, p Partition, meter *progress.Meter, pass func(batch) error) error {
 	var open [ring.Databases]batch
 	send := func(b *batch) error {
-		select {
-		case out <- *b:
-			*b = batch{}
-			return nil
-		case <-ctx.Done():
-			return ctx.Err()
-		}
+		full := *b
+		*b = batch{}
+		return pass(full)
 	}
 	err := r.backup.readPartition(ctx, p, func(e snapshot.Entry) error {
 		db, selected := r.target(e.DB)
@@ -266,7 +279,7 @@ func (r *restorer) readBatches(ctx context.Context, p Partition, out chan<- batc
 			return nil
 		}
 		if len(e.Row) >= largeRowBytes {
-			return send(&batch{db: db, entries: []snapshot.Entry{e}})
+			return send(&batch{db: db, entries: []snapshot.Entry{e}, bytes: len(e.Key) + len(e.Row)})
 		}
 		b := &open[db]
 		b.db, b.entries, b.bytes = db, append(b.entries, e), b.bytes+len(e.Key)+len(e.Row)
