@@ -1,9 +1,8 @@
 package backup
 
 import (
-	"bufio"
 	"context"
-	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -20,13 +19,19 @@ type ExportOptions struct {
 	Flavor   rdb.Flavor
 	Partial  bool // accept partitions with too few reachable owners
 	Progress io.Writer
+
+	Shards *Shards // of a Redis Cluster, which get a file each; nil: one file
+	// Database is the only database to write, as database 0. If it is nil, all are written where they are.
+	Database   *int
+	AllowEmpty bool // accept that Database has no keys
 }
 
-// Exported says what an RDB file holds.
+// Exported says what the RDB files hold.
 type Exported struct {
-	snapshot.Exported
-	Libraries int
-	Partial   int // partitions that may lack acknowledged writes
+	snapshot.Exported // all files together
+	Files             []ExportedFile
+	Libraries         int
+	Partial           int // partitions that may lack acknowledged writes
 }
 
 // partitionReader passes the entries of a partition to visit.
@@ -68,24 +73,24 @@ func (c *Cluster) Export(ctx context.Context, path string, o ExportOptions) (Exp
 }
 
 func export(path string, o ExportOptions, saved catalog, partitions int, read partitionReader) (x Exported, err error) {
-	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
-		return x, errors.New(path + " is not a regular file: name the RDB file to write")
-	}
 	meter := progress.New(o.Progress, "Exporting", int64(partitions), "partitions")
 	defer meter.Close()
 	var code [][]byte
 	for _, library := range saved.Libraries {
 		code = append(code, library.Text)
 	}
-	exporter, buffer := snapshot.BeginExport(nil, o.Flavor, o.Release, code)
-	err = store.WriteFile(path, func(file io.Writer) error {
-		out := bufio.NewWriterSize(file, 256<<10)
-		_, _ = out.Write(buffer) // out keeps its first error
-		visit := func(e snapshot.Entry) (err error) {
-			if buffer, err = exporter.Append(buffer[:0], e); err == nil {
-				_, err = out.Write(buffer)
+	x = Exported{Files: []ExportedFile{{Path: path}}, Libraries: len(code)}
+	if o.Shards != nil {
+		x.Files = o.Shards.files(path)
+	}
+	err = writeRDBFiles(x.Files, o, code, func(files *rdbFiles) error {
+		found := false
+		visit := func(e snapshot.Entry) error {
+			if o.Database != nil && e.DB != *o.Database {
+				return nil
 			}
-			return err
+			found = true
+			return o.write(files, e)
 		}
 		for i := range partitions {
 			p, err := read(i, visit)
@@ -97,9 +102,29 @@ func export(path string, o ExportOptions, saved catalog, partitions int, read pa
 				x.Partial++
 			}
 		}
-		_, _ = out.Write(exporter.End(buffer[:0]))
-		return out.Flush()
+		if o.Database != nil && !found && !o.AllowEmpty {
+			return fmt.Errorf("database %d has no keys: correct --db, or add --allow-empty", *o.Database)
+		}
+		return nil
 	})
-	x.Exported, x.Libraries = exporter.Exported, len(code)
+	for _, file := range x.Files {
+		x.Keys += file.Keys
+		x.Siblings += file.Siblings
+		x.FieldTTLs += file.FieldTTLs
+	}
 	return x, err
+}
+
+// write appends a selected entry to the file that it belongs in.
+func (o ExportOptions) write(files *rdbFiles, e snapshot.Entry) error {
+	if o.Database != nil {
+		e.DB = 0
+	}
+	switch {
+	case o.Shards == nil:
+		return files.append(0, e)
+	case e.DB != 0:
+		return fmt.Errorf("database %d has keys, but a Redis Cluster has only one database: choose it with --db", e.DB)
+	}
+	return files.append(o.Shards.of(e.Key), e)
 }
