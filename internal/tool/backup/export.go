@@ -43,8 +43,13 @@ func (b *Backup) Export(ctx context.Context, path string, o ExportOptions) (Expo
 	if err != nil {
 		return Exported{}, err
 	}
+	meter := progress.New(o.Progress, "Exporting", b.Keys(), "keys")
+	defer meter.Close()
 	return export(path, o, saved, len(b.Partitions), func(i int, visit func(snapshot.Entry) error) (Partition, error) {
-		return b.Partitions[i], b.readPartition(ctx, b.Partitions[i], visit)
+		return b.Partitions[i], b.readPartition(ctx, b.Partitions[i], func(e snapshot.Entry) error {
+			meter.Add(1)
+			return visit(e)
+		})
 	})
 }
 
@@ -61,8 +66,10 @@ func (c *Cluster) Export(ctx context.Context, path string, o ExportOptions) (Exp
 	}
 	defer os.Remove(scratch.Name())
 	defer scratch.Close()
+	meter := c.keyMeter(ctx, o.Progress, "Exporting")
+	defer meter.Close()
 	return export(path, o, saved, c.Partitions, func(i int, visit func(snapshot.Entry) error) (Partition, error) {
-		p, err := c.fetch(ctx, i, o.Partial, func(write func(io.Writer) error) error {
+		p, err := c.fetch(ctx, i, o.Partial, meter, func(write func(io.Writer) error) error {
 			return write(io.NewOffsetWriter(scratch, 0))
 		})
 		if err != nil || p.Missing {
@@ -73,8 +80,6 @@ func (c *Cluster) Export(ctx context.Context, path string, o ExportOptions) (Exp
 }
 
 func export(path string, o ExportOptions, saved catalog, partitions int, read partitionReader) (x Exported, err error) {
-	meter := progress.New(o.Progress, "Exporting", int64(partitions), "partitions")
-	defer meter.Close()
 	var code [][]byte
 	for _, library := range saved.Libraries {
 		code = append(code, library.Text)
@@ -97,7 +102,6 @@ func export(path string, o ExportOptions, saved catalog, partitions int, read pa
 			if err != nil {
 				return err
 			}
-			meter.Add(1)
 			if p.Partial {
 				x.Partial++
 			}

@@ -91,6 +91,10 @@ func (f *fakeCluster) serve(c redcon.Conn, command redcon.Command) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	session, name := c.Context().(*fakeSession), strings.ToUpper(string(command.Args[0]))
+	if name == "DBSIZE" {
+		c.WriteError("NOPERM no")
+		return
+	}
 	call, fault := name+" "+string(command.Args[1]), ""
 	f.calls = append(f.calls, call)
 	if len(f.faults[call]) > 0 {

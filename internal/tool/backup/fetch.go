@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"shoal/internal/snapshot"
+	"shoal/internal/tool/progress"
 	"shoal/internal/tool/remote"
 )
 
@@ -24,9 +25,11 @@ func (e noOwnerError) Error() string { return string(e) }
 func TooFewOwners(err error) bool { return errors.As(err, new(noOwnerError)) }
 
 // fetch takes a snapshot of a partition and writes it as a file with put, which it calls again after a node has
-// failed. With partial it accepts a snapshot of too few owners, and none at all if no owner is reachable.
+// failed. With partial it accepts a snapshot of too few owners, and none at all if no owner is reachable. It
+// counts the keys on meter.
 func (c *Cluster) fetch(
-	ctx context.Context, partition int, partial bool, put func(write func(io.Writer) error) error,
+	ctx context.Context, partition int, partial bool, meter *progress.Meter,
+	put func(write func(io.Writer) error) error,
 ) (p Partition, err error) {
 	unowned := 0
 	err = c.retry(ctx, func(node remote.Options) error {
@@ -34,7 +37,7 @@ func (c *Cluster) fetch(
 		switch {
 		case err == nil:
 			defer entries.Close()
-			p, err = save(ctx, entries, put)
+			p, err = save(ctx, entries, meter, put)
 			return err
 		case !hasCode(err, "TRYAGAIN"):
 			return err
@@ -50,12 +53,21 @@ func (c *Cluster) fetch(
 }
 
 // save writes a snapshot with put. Only a failure of the snapshot may be retried.
-func save(ctx context.Context, s *remote.Snapshot, put func(func(io.Writer) error) error) (p Partition, err error) {
+func save(
+	ctx context.Context, s *remote.Snapshot, meter *progress.Meter, put func(func(io.Writer) error) error,
+) (p Partition, err error) {
+	var keys int64
 	entries := &watchedReader{Reader: cancellable{ctx, s}}
 	err = put(func(out io.Writer) (err error) {
-		p, err = writePartition(out, s.Header, entries)
+		p, err = writePartition(out, s.Header, entries, func() {
+			keys++
+			meter.Add(1)
+		})
 		return err
 	})
+	if err != nil {
+		meter.Add(-keys) // a retry counts them again
+	}
 	switch {
 	case entries.err != nil: // not wrapped, because a new snapshot can succeed whatever the node has replied
 		return p, fmt.Errorf("partition %d: %v", s.Partition, entries.err)

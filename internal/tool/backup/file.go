@@ -172,11 +172,14 @@ func eachEntry(in io.Reader, visit func(snapshot.Entry) error) (keys map[int]int
 	}
 }
 
-// writePartition writes a stream of entries as a partition's file.
-func writePartition(out io.Writer, header snapshot.Header, entries io.Reader) (p Partition, err error) {
+// writePartition writes a stream of entries as a partition's file, and calls onKey for each.
+func writePartition(out io.Writer, header snapshot.Header, entries io.Reader, onKey func()) (p Partition, err error) {
 	p.Header = header
 	p.File, err = compress(out, func(w io.Writer) (err error) {
-		p.Keys, err = eachEntry(io.TeeReader(entries, w), func(snapshot.Entry) error { return nil })
+		p.Keys, err = eachEntry(io.TeeReader(entries, w), func(snapshot.Entry) error {
+			onKey()
+			return nil
+		})
 		return err
 	})
 	return p, err

@@ -13,7 +13,6 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"shoal/internal/tool/backup/store"
-	"shoal/internal/tool/progress"
 	"shoal/internal/tool/remote"
 )
 
@@ -85,7 +84,7 @@ func (b *Backup) writeCatalog(ctx context.Context, saved catalog) error {
 }
 
 func (b *Backup) writePartitions(ctx context.Context, c *Cluster, o TakeOptions) error {
-	meter := progress.New(o.Progress, "Backing up", int64(c.Partitions), "partitions")
+	meter := c.keyMeter(ctx, o.Progress, "Backing up")
 	defer meter.Close()
 	b.Partitions = make([]Partition, c.Partitions)
 	numbers := make([]int, c.Partitions)
@@ -94,7 +93,7 @@ func (b *Backup) writePartitions(ctx context.Context, c *Cluster, o TakeOptions)
 	}
 	var written atomic.Int64
 	return inParallel(ctx, o.Parallel, numbers, func(ctx context.Context, i int) (err error) {
-		b.Partitions[i], err = c.fetch(ctx, i, o.Partial, func(write func(io.Writer) error) error {
+		b.Partitions[i], err = c.fetch(ctx, i, o.Partial, meter, func(write func(io.Writer) error) error {
 			return b.store.Put(ctx, path.Join(b.dir, partitionFile(i)), func(out io.Writer) error {
 				return write(writerFunc(func(p []byte) (int, error) {
 					meter.Note(humanize.IBytes(uint64(written.Add(int64(len(p))))) + " written")
@@ -102,7 +101,6 @@ func (b *Backup) writePartitions(ctx context.Context, c *Cluster, o TakeOptions)
 				}))
 			})
 		})
-		meter.Add(1)
 		return err
 	})
 }
