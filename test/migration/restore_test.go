@@ -22,6 +22,7 @@ func backUp(t *testing.T, c *cluster, dir string, args ...string) *backup.Backup
 }
 
 func TestRestoreAsksWhichBackupIsMeant(t *testing.T) {
+	t.Parallel()
 	lost, fresh, dir := startCluster(t, 1), startCluster(t, 1), t.TempDir()
 	lost.do(0, "SET", "cart", "milk")
 	wanted := backUp(t, lost, dir)
@@ -52,6 +53,7 @@ func TestRestoreAsksWhichBackupIsMeant(t *testing.T) {
 }
 
 func TestRestoreThatLeavesAFileOutFails(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 1)
 	c.do(0, "MSET", "a", 1, "b", 2)
 	b := backUp(t, c, t.TempDir())
@@ -65,6 +67,7 @@ func TestRestoreThatLeavesAFileOutFails(t *testing.T) {
 }
 
 func TestRestoreChecksTheTarget(t *testing.T) {
+	t.Parallel()
 	c := startCluster(t, 1)
 	var writes [][]any
 	for i := range 100 {

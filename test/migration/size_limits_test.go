@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"shoal/internal/tool/remote"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 )
@@ -28,6 +29,7 @@ type sizeLimits struct {
 // limits on a request below its keys, instead of raising the keys above the default limits.
 func TestKeysAtTheSizeLimits(t *testing.T) {
 	if !*fullSizes {
+		t.Parallel()
 		small := []any{"proto-max-bulk-len", "1mb", "client-query-buffer-limit", "1mb", "maxmemory-clients", "4mb"}
 		checkSizeLimits(t, sizeLimits{replicas: 3, settings: small, value: 512 << 10, key: 5 << 20, element: 16 << 10})
 		return
@@ -116,7 +118,11 @@ func TestOnlyAPermittedRestoreExceedsTheRequestLimits(t *testing.T) {
 	c := startCluster(t, 1)
 	c.do(0, "CONFIG", "SET", "client-query-buffer-limit", "1mb")
 	large := strings.Repeat("x", 2<<20)
-	send := func(args ...any) string { return fmt.Sprint(c.client(0).Do(t.Context(), args...).Err()) }
+	send := func(args ...any) string {
+		client := remote.Options{Addr: c.Addr}.Client(0) // of its own, because the node may close the connection
+		defer client.Close()
+		return fmt.Sprint(client.Do(t.Context(), args...).Err())
+	}
 	wantOutput(t, send("VRESTORE", "key", large), "the saved row is corrupt")
 	send("SET", "key", large)
 	c.do(0, "ACL", "SETUSER", "default", "-vrestore")
