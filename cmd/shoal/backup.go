@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"shoal/internal/tool/backup"
+	"shoal/internal/tool/backup/store"
 	"shoal/resp"
 )
 
@@ -29,8 +30,13 @@ func backupCommand() *cobra.Command {
 		Example: "  shoal backup /var/backups/shoal --keep 7 --verify\n  shoal backup s3://acme/shoal --at db1:6379\n" +
 			"  shoal backup list /var/backups/shoal",
 	}, 1, 1, "backup needs one destination: a directory or s3://bucket/prefix")
-	r := backupRun{cluster: addRetryingClient(c), stores: addStoreFlags(c)}
+	r := backupRun{cluster: addRetryingClient(c)}
+	r.stores = addStoreFlags(c, r.cluster.retryFor)
 	f := c.Flags()
+	f.StringVar(&r.stores.s3.Encryption, "s3-sse", "", "ask S3 for this server-side `encryption`: AES256 or aws:kms "+
+		"(default: the bucket's)")
+	f.StringVar(&r.stores.s3.KMSKey, "s3-sse-kms-key", "", "ID or ARN of the `key` for --s3-sse aws:kms (default: the "+
+		"service's)")
 	f.IntVar(&r.keep, "keep", 0, "after a success, keep only this `number` of the cluster's backups (default: all)")
 	f.BoolVar(&r.options.Verify, "verify", false, "read everything back before the backup counts as complete")
 	f.BoolVar(&r.options.Users, "users", false, "include the ACL users, with the hashes of their passwords")
@@ -122,7 +128,7 @@ func backupListCommand() *cobra.Command {
 	c := checked(&cobra.Command{
 		Use: "list DEST", Short: "List the backups in a destination, newest first",
 	}, 1, 1, "backup list needs one destination: a directory or s3://bucket/prefix")
-	stores := addStoreFlags(c)
+	stores := addStoreFlags(c, addRetryFlag(c))
 	c.RunE = func(c *cobra.Command, args []string) error {
 		destination, err := stores.open(args[0])
 		if err != nil {
@@ -167,16 +173,32 @@ func backupVerifyCommand() *cobra.Command {
 		Short: "Read a whole backup and check it, without a cluster",
 		Long:  "Read a whole backup, check its checksums and decode every key. It needs no cluster. " + sourceHelp,
 	}, 1, 1, "backup verify needs one source: a directory or s3://bucket/prefix")
-	stores := addStoreFlags(c)
+	stores := addStoreFlags(c, addRetryFlag(c))
+	cluster := c.Flags().String("cluster", "", clusterUsage+" (default: the newest of any cluster)")
 	c.RunE = func(c *cobra.Command, args []string) error {
-		b, err := stores.openBackup(c, args[0], true)
-		if err == nil {
-			err = b.Verify(c.Context(), c.ErrOrStderr())
+		source, err := stores.open(args[0])
+		if err != nil {
+			return err
 		}
-		if err == nil {
-			fmt.Fprintln(c.OutOrStdout(), "The backup is intact.")
-		}
-		return interrupted(err)
+		return interrupted(verifyBackup(c, source, *cluster))
 	}
 	return c
+}
+
+func verifyBackup(c *cobra.Command, source store.Store, cluster string) (err error) {
+	var b *backup.Backup
+	if cluster == "" {
+		b, err = backup.Open(c.Context(), source)
+	} else {
+		b, err = backup.Choose(c.Context(), source, cluster)
+	}
+	if err != nil {
+		return withChoices(c.OutOrStdout(), err)
+	}
+	printReading(c.OutOrStdout(), b)
+	if err := b.Verify(c.Context(), c.ErrOrStderr()); err != nil {
+		return err
+	}
+	fmt.Fprintln(c.OutOrStdout(), "The backup is intact.")
+	return nil
 }

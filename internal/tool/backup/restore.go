@@ -9,9 +9,11 @@ import (
 	"sync"
 
 	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/semaphore"
 
 	"shoal/internal/snapshot"
 	"shoal/internal/tool/progress"
+	"shoal/internal/tool/room"
 	"shoal/internal/types"
 	"shoal/ring"
 )
@@ -26,6 +28,10 @@ const (
 	batchBytes    = 1 << 20
 	largeRowBytes = 16 << 10
 )
+
+// inFlightBytes limits the batches that all connections hold together, and a larger batch is sent alone. Otherwise a
+// few large keys would exceed a node's maxmemory-clients, and each would wait for the memory of the others.
+const inFlightBytes = 64 << 20
 
 // Selection chooses keys, and the databases that they go to. Its zero value chooses all keys where they are.
 type Selection struct {
@@ -71,12 +77,13 @@ func (s Selection) Weakened(b *Backup, c *Cluster) (targets []int) {
 // RestoreOptions are the choices of a restore.
 type RestoreOptions struct {
 	Selection
-	Replace     bool // overwrite what exists
-	Functions   bool // restore the function libraries and the merge policies
-	Users       bool
-	SkipCorrupt bool // leave out corrupt files, instead of restoring nothing
-	Connections int
-	Progress    io.Writer
+	Replace         bool // overwrite what exists
+	Functions       bool // restore the function libraries and the merge policies
+	Users           bool
+	SkipCorrupt     bool // leave out corrupt files, instead of restoring nothing
+	IgnoreMaxMemory bool // begin although the keys do not fit
+	Connections     int
+	Progress        io.Writer
 }
 
 // Count is the outcome for the keys, the libraries, the policies or the users of a restore.
@@ -101,10 +108,17 @@ type Report struct {
 	Found     int64
 	Collapsed int64   // keys that went to a strong database without their siblings
 	Skipped   []error // the corrupt files and the policies that were left out
+	Checked   Checked
+}
+
+// IsEmpty reports whether the restore had nothing to write.
+func (r Report) IsEmpty() bool {
+	counts := []Count{r.Keys, r.Libraries, r.Policies, r.Users}
+	return len(r.Skipped) == 0 && !slices.ContainsFunc(counts, func(c Count) bool { return c.Restored+c.Kept > 0 })
 }
 
 // Restore writes a backup into a cluster. It writes nothing before it has checked the checksums of all files that it
-// needs. The report is valid after an error too.
+// needs and the room in the cluster, and it ends by looking up the keys. The report is valid after an error too.
 func Restore(ctx context.Context, c *Cluster, b *Backup, o RestoreOptions) (Report, error) {
 	r := &restorer{RestoreOptions: o, cluster: c, backup: b}
 	err := r.run(ctx)
@@ -134,6 +148,10 @@ func (r *restorer) run(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	memory := room.Measure(ctx, r.cluster.current())
+	if err := r.checkRoom(ctx, memory, partitions); err != nil {
+		return err
+	}
 	if r.Functions && len(saved.Libraries) > 0 {
 		if r.report.Libraries, err = r.cluster.restoreLibraries(ctx, saved.Libraries, r.Replace); err != nil {
 			return fmt.Errorf("function libraries: %w", err)
@@ -147,7 +165,11 @@ func (r *restorer) run(ctx context.Context) (err error) {
 			return fmt.Errorf("merge policies: %w", err)
 		}
 	}
-	if err := r.restoreKeys(ctx, partitions); err != nil || !r.Users {
+	if err := r.eachBatch(ctx, "Restoring", partitions, r.write); err != nil {
+		return err
+	}
+	// The check precedes the users, whose restore may end this connection's access.
+	if err := r.checkTarget(ctx, memory, partitions); err != nil || !r.Users {
 		return err
 	}
 	if r.report.Users, err = r.cluster.restoreUsers(ctx, saved.Users, r.Replace); err != nil {
@@ -195,30 +217,43 @@ func (r *restorer) checkFiles(ctx context.Context) (intact []Partition, err erro
 	return slices.DeleteFunc(needed, func(p Partition) bool { return corrupt[p.Partition] }), err
 }
 
-// restoreKeys runs the readers of files and the writers to the cluster. Each holds one batch for a database at a time.
-func (r *restorer) restoreKeys(ctx context.Context, partitions []Partition) error {
+// eachBatch passes the selected keys to use, which runs once for each connection at a time. Each reader of a file holds
+// one batch for a database at a time.
+func (r *restorer) eachBatch(
+	ctx context.Context, task string, partitions []Partition, use func(context.Context, batch) error,
+) error {
 	var total int64
 	for _, p := range partitions {
 		total += r.keysIn(p)
 	}
-	meter := progress.New(r.Progress, "Restoring", total, "keys")
+	meter := progress.New(r.Progress, task, total, "keys")
 	defer meter.Close()
 	batches := make(chan batch)
+	inFlight := semaphore.NewWeighted(inFlightBytes)
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error {
 		defer close(batches)
 		return inParallel(ctx, readers, partitions, func(ctx context.Context, p Partition) error {
-			return r.readBatches(ctx, p, batches, meter)
+			return r.readBatches(ctx, p, meter, func(b batch) error {
+				if err := inFlight.Acquire(ctx, b.weight()); err != nil {
+					return err
+				}
+				select {
+				case batches <- b:
+					return nil
+				case <-ctx.Done():
+					return ctx.Err()
+				}
+			})
 		})
 	})
 	for range r.Connections {
 		group.Go(func() error {
 			for b := range batches {
-				done, err := r.cluster.write(ctx, b, r.Replace)
-				r.count(done)
-				if err != nil {
+				if err := use(ctx, b); err != nil {
 					return err
 				}
+				inFlight.Release(b.weight())
 				meter.Add(int64(len(b.entries)))
 			}
 			return nil
@@ -227,16 +262,12 @@ func (r *restorer) restoreKeys(ctx context.Context, partitions []Partition) erro
 	return group.Wait()
 }
 
-func (r *restorer) readBatches(ctx context.Context, p Partition, out chan<- batch, meter *progress.Meter) error {
+func (r *restorer) readBatches(ctx context.Context, p Partition, meter *progress.Meter, pass func(batch) error) error {
 	var open [ring.Databases]batch
 	send := func(b *batch) error {
-		select {
-		case out <- *b:
-			*b = batch{}
-			return nil
-		case <-ctx.Done():
-			return ctx.Err()
-		}
+		full := *b
+		*b = batch{}
+		return pass(full)
 	}
 	err := r.backup.readPartition(ctx, p, func(e snapshot.Entry) error {
 		db, selected := r.target(e.DB)
@@ -248,7 +279,7 @@ func (r *restorer) readBatches(ctx context.Context, p Partition, out chan<- batc
 			return nil
 		}
 		if len(e.Row) >= largeRowBytes {
-			return send(&batch{db: db, entries: []snapshot.Entry{e}})
+			return send(&batch{db: db, entries: []snapshot.Entry{e}, bytes: len(e.Key) + len(e.Row)})
 		}
 		b := &open[db]
 		b.db, b.entries, b.bytes = db, append(b.entries, e), b.bytes+len(e.Key)+len(e.Row)
@@ -262,6 +293,12 @@ func (r *restorer) readBatches(ctx context.Context, p Partition, out chan<- batc
 			err = send(&open[db])
 		}
 	}
+	return err
+}
+
+func (r *restorer) write(ctx context.Context, b batch) error {
+	done, err := r.cluster.write(ctx, b, r.Replace)
+	r.count(done)
 	return err
 }
 
