@@ -35,7 +35,7 @@ func compareCommand() *cobra.Command {
 // compareRun holds the flags of shoal compare.
 type compareRun struct {
 	client  *nodeClient
-	source  sourceFlags
+	source  redisFlags
 	options compare.Options
 }
 

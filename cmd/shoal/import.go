@@ -39,7 +39,7 @@ func importCommand() *cobra.Command {
 			"  shoal import appendonlydir --db 0=1 --skip modules\n" +
 			"  shoal import redis://10.0.0.9:6379 --at 10.0.0.1:6379\n  shoal import --finish --freeze",
 	}, 0, 1, "import takes one source, such as dump.rdb")
-	i := &importFlags{client: addClientFlags(c), stores: addStoreFlags(c)}
+	i := &importFlags{client: addClientFlags(c), stores: addStoreFlags(c, new(bucketPatience))}
 	f := c.Flags()
 	addSelectionFlags(f, &i.options)
 	f.BoolVar(&i.options.Partial, "partial", false, "accept one file of an appendonlydir, or the dumps of only some "+

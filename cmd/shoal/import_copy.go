@@ -10,6 +10,7 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -17,7 +18,10 @@ import (
 	"shoal/internal/tool/migrate/load"
 )
 
-const s3Scheme = "s3://"
+const (
+	s3Scheme       = "s3://"
+	bucketPatience = 2 * time.Minute // for which a request to an unavailable S3 is retried
+)
 
 // open opens the files of a source. An import reads its input repeatedly, so standard input, a pipe and the objects of
 // a bucket are first copied to temporary files. Those have no names once they are open, and vanish with the process.

@@ -25,7 +25,7 @@ const minSpoolSize = 1 << 20
 type liveFlags struct {
 	flags *pflag.FlagSet
 
-	source                        sourceFlags
+	source                        redisFlags
 	state, spoolSize              string
 	finish, freeze, frozen, abort bool
 }

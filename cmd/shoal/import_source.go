@@ -33,14 +33,14 @@ func addSelectionFlags(f *pflag.FlagSet, o *load.Options) {
 	f.BoolVar(&o.AllowEmpty, "allow-empty", false, "accept a source that has no keys")
 }
 
-// sourceFlags says how to reach a running Redis.
-type sourceFlags struct {
+// redisFlags says how to reach a running Redis.
+type redisFlags struct {
 	passwordFile, serverName string
 	tls                      secure.Files
 	anyName, insecure        bool
 }
 
-func (s *sourceFlags) add(f *pflag.FlagSet) {
+func (s *redisFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&s.passwordFile, "source-password-file", "",
 		"`file` with the source's password; or set "+sourcePasswordVariable)
 	f.StringVar(&s.tls.CA, "source-cacert", "",
@@ -56,13 +56,13 @@ func (s *sourceFlags) add(f *pflag.FlagSet) {
 
 // parse reads redis://[[user][:password]@]host[:port][/database], and restricts o to that database. Its errors do not
 // repeat the URL, which may hold a password.
-func (s *sourceFlags) parse(text string, o *load.Options) (source remote.Options, err error) {
+func (s *redisFlags) parse(text string, o *load.Options) (source remote.Options, err error) {
 	u, err := url.Parse(text)
 	switch {
 	case err != nil, u.Scheme != "redis" && u.Scheme != "rediss", u.Hostname() == "", strings.ContainsAny(text, "?#"):
 		return source, errors.New("the source must have the form redis://user:password@host:port, or rediss:// for " +
 			"TLS; percent-encode special characters in the password, or use --source-password-file")
-	case u.Scheme == "redis" && *s != sourceFlags{passwordFile: s.passwordFile}:
+	case u.Scheme == "redis" && *s != redisFlags{passwordFile: s.passwordFile}:
 		return source, errors.New("the flags for the source's certificates need a rediss:// source")
 	}
 	if err := selectDatabase(strings.TrimPrefix(u.Path, "/"), o); err != nil {
@@ -103,7 +103,7 @@ func selectDatabase(number string, o *load.Options) error {
 	return nil
 }
 
-func (s *sourceFlags) tlsConfig() (*tls.Config, error) {
+func (s *redisFlags) tlsConfig() (*tls.Config, error) {
 	if s.anyName && s.tls.CA == "" { // anybody can get a certificate for some name from a public CA
 		return nil, errors.New("--source-any-name needs --source-cacert")
 	}

@@ -156,9 +156,12 @@ func TestACorruptBlockLosesNoDeletion(t *testing.T) {
 		n1.restartWithFlips(100)
 		w.awaitLog(time.Minute, n1, holesClosed)
 		wantBlocks(t, n1.client(), odd)
-		if one, two := n1.status().Tombstones, n2.status().Tombstones; one != two || one == 0 {
-			t.Errorf("n1 has %d tombstones and n2 has %d", one, two)
-		}
+		w.eventually(2*time.Second, "n1 has counted its rows again", func() string {
+			if one, two := n1.status().Tombstones, n2.status().Tombstones; one != two || one == 0 {
+				return fmt.Sprintf("n1 has %d tombstones and n2 has %d", one, two)
+			}
+			return ""
+		})
 		w.together(time.Minute, n1, n2, n3.up())
 		n2.stop()
 		time.Sleep(3 * time.Second)

@@ -70,7 +70,7 @@ func endsByItsOldOwners(t testing.TB) {
 	h.nodes[y].Mover.PauseUntil(0)
 	h.until("the position is taken", func() bool { return h.acts(y) })
 	h.lose = func(from, to int, frame []byte) bool {
-		return (to == a || to == y) && h.carries(frame, wire.MsgWrite, wire.MsgSynced)
+		return (to == a || to == y) && h.carries(frame, wire.MsgWrite, wire.MsgSynced, wire.MsgFetched)
 	}
 	h.begin(x, opSet)
 	h.advance(h.now + 700) // it has the map and b's acknowledgement

@@ -99,7 +99,7 @@ func oldHolderCutOff(t testing.TB) {
 func TestALearnerWaitsUntilItsPredecessorHasTheMap(t *testing.T) { oldHolderCutOff(t) }
 
 // taking returns a history in which only a and x have a value, and y has just been given x's position. The answers of a
-// and x to y's syncs are lost.
+// and x to y's syncs and comparisons are lost.
 func taking(t testing.TB, before func(h *history, a, x int)) (h *history, a, b int) {
 	h = mover(t, func(c *Config) { c.every = 100 })
 	a, b, x, y := h.owner(0), h.owner(1), h.owner(2), 3
@@ -109,8 +109,8 @@ func taking(t testing.TB, before func(h *history, a, x int)) (h *history, a, b i
 	h.leaves(a, x, y)
 	h.lose = func(from, to int, frame []byte) bool {
 		return from != b &&
-			(to == b && h.carries(frame, wire.MsgWrite, wire.MsgSynced) ||
-				to == y && h.carries(frame, wire.MsgSynced))
+			(to == b && h.carries(frame, wire.MsgWrite, wire.MsgSynced, wire.MsgFetched) ||
+				to == y && h.carries(frame, wire.MsgSynced, wire.MsgFetched))
 	}
 	h.do(a, opSet)
 	if before != nil {
@@ -150,7 +150,7 @@ func promotedFromLostTail(t testing.TB) {
 		h.nodes[a].disk.sync()
 		before := h.lose
 		h.lose = func(from, to int, frame []byte) bool {
-			return before(from, to, frame) || from == a && to == x && h.carries(frame, wire.MsgSynced)
+			return before(from, to, frame) || from == a && to == x && h.carries(frame, wire.MsgSynced, wire.MsgFetched)
 		}
 		h.crash(x, true)
 		h.heap.drop(evBoot)
@@ -159,7 +159,7 @@ func promotedFromLostTail(t testing.TB) {
 		h.advance(h.now + 300)
 	})
 	h.lose = func(from, to int, frame []byte) bool {
-		return from == a && h.carries(frame, wire.MsgSynced, wire.MsgWrite)
+		return from == a && h.carries(frame, wire.MsgSynced, wire.MsgWrite, wire.MsgFetched)
 	}
 	h.advance(h.now + 500)
 	h.readWithout(a, b)
