@@ -17,7 +17,10 @@ const changes = {
   'Change a zone': { name: 'ZONE', argument: 'Zone' },
   'Replace a node': { name: 'REPLACE', argument: 'Staged node' },
   'Forget a dead node': { name: 'FORGET' },
+  'Forget a machine that is switched off': { name: 'FORGET', options: ['SWITCHED-OFF'] },
 };
+
+const asTyped = (word) => (word === 'SWITCHED-OFF' ? '--switched-off' : word);
 
 export function Plan({ overview, commit }) {
   const [words, setWords] = useState(['COMMIT']);
@@ -34,10 +37,14 @@ export function Plan({ overview, commit }) {
       <${ChangeForm} names=${names} onPreview=${setWords} />
       <${Loaded} result=${plan}>${(data) => html`
         <${Summary} plan=${data} />
+        ${data.partitions_emptied > 0 && html`
+          <${Notice} tone="warn">
+            Data loss: ${plural(data.partitions_emptied, 'partition')} would start empty, because no replica is left.
+          <//>`}
         ${!isCommit && html`
           <${Notice} tone="info">
             This is a preview. To make the change, run <code>shoal ring ${words[0].toLowerCase()}
-            ${' '}${words.slice(1).join(' ')}</code>.
+            ${' '}${words.slice(1).map(asTyped).join(' ')}</code>.
           <//>`}
         <${Table} label="Plan" columns=${columns(names, overview.partitions)} rows=${data.nodes} />`}
       <//>
@@ -48,8 +55,8 @@ function ChangeForm({ names, onPreview }) {
   const [title, setTitle] = useState('Commit');
   const [node, setNode] = useState(names[0]);
   const [value, setValue] = useState('');
-  const { name, argument } = changes[title];
-  const words = name === 'COMMIT' ? [name] : [name, node, ...(argument ? [value] : [])];
+  const { name, argument, options = [] } = changes[title];
+  const words = name === 'COMMIT' ? [name] : [name, node, ...(argument ? [value] : []), ...options];
   return html`
     <${Form} class="row fields" onSubmit=${() => onPreview(words)}>
       <${Select} label="Change" width="" options=${Object.keys(changes)} value=${title} onChange=${setTitle} />
