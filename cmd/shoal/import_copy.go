@@ -9,6 +9,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -97,19 +98,41 @@ func (i *importFlags) download(ctx context.Context, dir, source string) (string,
 	if err != nil {
 		return "", err
 	}
-	found := false
+	if len(names) == 0 {
+		return "", errors.New("it is neither an object nor a folder")
+	}
 	for _, name := range names {
 		if load.IsDataFile(name) {
-			found = true
-			if _, err := downloadObject(ctx, objects, path.Join(key, name), dir); err != nil {
-				return "", err
-			}
+			_, err = downloadObject(ctx, objects, path.Join(key, name), dir)
+		} else if filepath.IsLocal(name) {
+			err = downloadLog(ctx, objects, path.Join(key, name), filepath.Join(dir, name))
+		}
+		if err != nil {
+			return "", err
 		}
 	}
-	if !found {
-		return "", errors.New("it is neither an object nor a folder with .rdb or .aof files")
-	}
 	return dir, nil
+}
+
+// downloadLog copies a folder if it is an append-only directory.
+func downloadLog(ctx context.Context, objects store.Store, folder, dir string) error {
+	names, err := objects.List(ctx, folder)
+	isManifest := func(name string) bool { return strings.Contains(name, ".manifest") }
+	if err != nil || !slices.ContainsFunc(names, isManifest) {
+		return err
+	}
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		return err
+	}
+	for _, name := range names {
+		if !load.IsDataFile(name) {
+			continue
+		}
+		if _, err := downloadObject(ctx, objects, path.Join(folder, name), dir); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func downloadObject(ctx context.Context, objects store.Store, key, dir string) (local string, _ error) {

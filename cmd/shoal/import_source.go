@@ -29,7 +29,7 @@ func addSelectionFlags(f *pflag.FlagSet, o *load.Options) {
 	f.Var(&o.Databases, "db", "import a database under another number, for example 0=1; may be repeated")
 	f.Var(&o.Skip, "skip", "leave out this `class` of data instead of stopping; may be repeated: "+
 		load.AllClasses.String())
-	f.StringVar(&o.Match, "match", "", "only the keys that match this glob `pattern`, as in SCAN")
+	f.StringArrayVar(&o.Match, "match", nil, "only the keys that match this glob `pattern`; may be repeated")
 	f.BoolVar(&o.AllowEmpty, "allow-empty", false, "accept a source that has no keys")
 }
 
@@ -131,7 +131,8 @@ func verifyChain(c tls.ConnectionState, roots *x509.CertPool) error {
 // withNameHint adds the remedy to an error about the names in a certificate.
 func withNameHint(err error) error {
 	if errors.As(err, new(x509.HostnameError)) {
-		return fmt.Errorf("%w\nIf that is the source's certificate, add --source-sni NAME or --source-any-name", err)
+		return fmt.Errorf("%w\nIf that is the source's certificate, give one of its alternative names with "+
+			"--source-sni, or add --source-any-name", err)
 	}
 	return err
 }

@@ -47,6 +47,16 @@ func importReshardedLogs(t *testing.T, c *cluster) {
 		}
 		requireSameContent(t, to, 0, c, 0, false)
 	}
+
+	// An import fails while the other shard's keys are set aside, and the next one is of other files.
+	c.do(0, "ACL", "SETUSER", "default", "-rpush")
+	importFile(t, c, 1, filepath.Join(from.Data, "appendonlydir")+" --replace", "may be set aside")
+	requireReply(t, c.instance, 0, "0", "EXISTS", "{b}7")
+	c.do(0, "ACL", "SETUSER", "default", "+@all")
+	from.do(0, "SET", "{user1000}", "of the first shard")
+	importFile(t, c, 0, saved(from)+" --replace")
+	c.do(0, "DEL", "{user1000}")
+	requireSameContent(t, to, 0, c, 0, false)
 }
 
 func compressed(t *testing.T, path, format string) []byte {
@@ -100,6 +110,8 @@ func importFileForms(t *testing.T, c *cluster) {
 		content, path := compressed(t, saved(source), format), filepath.Join(t.TempDir(), "dump.rdb."+format)
 		must(t, os.WriteFile(path, content[:len(content)/2], 0o600))
 		importFile(t, c, 1, path, "the compressed file is truncated or corrupt")
+		must(t, os.WriteFile(path, bytes.Repeat(content, 2), 0o600))
+		importFile(t, c, 1, path, "another RDB file follows")
 		must(t, os.WriteFile(path, content, 0o600))
 		importFile(t, c, 0, path, "Imported 2,000 keys")
 		for _, input := range []string{"-", "/dev/stdin"} {
@@ -143,6 +155,13 @@ func importIncompleteSources(t *testing.T, c *cluster) {
 	copied := filepath.Join(t.TempDir(), "copy")
 	must(t, os.CopyFS(copied, os.DirFS(source.Data)))
 	importFile(t, c, 1, copied+" --db 0=3", "do not show whether", "dump.rdb is newer")
+
+	place := s3Place(t)
+	must(t, os.CopyFS(place.dir, os.DirFS(source.Data)))
+	flags := " --db 0=3 " + strings.Join(place.flags, " ")
+	importFile(t, c, 1, place.location+flags, "whether s3://bucket/some/prefix/appendonlydir/")
+	importFile(t, c, 1, place.location+"/appendonlydir/appendonly.aof.2.base.rdb"+flags, "is only a part of a log")
+	importFile(t, c, 0, place.location+"/appendonlydir"+flags)
 }
 
 func importSelectedKeys(t *testing.T, c *cluster) {
@@ -151,7 +170,7 @@ func importSelectedKeys(t *testing.T, c *cluster) {
 	for _, path := range []string{saved(source), filepath.Join(source.Data, "appendonlydir")} {
 		emptyCluster(c.instance)
 		importFile(t, c, 1, path+" --match typo:*", "has nothing to import")
-		importFile(t, c, 0, path+" --match user:*")
+		importFile(t, c, 0, path+" --match user:[1a] --match user:[bc]")
 		requireReply(t, c.instance, 0, "4", "DBSIZE")
 		requireReply(t, c.instance, 0, "3", "PFCOUNT", "user:c")
 	}

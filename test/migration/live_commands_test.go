@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -178,6 +179,24 @@ func TestLiveImportFromAReplica(t *testing.T) {
 		primary.do(5, "APPEND", "k", strings.Repeat("x", 100_000)) // three times what the spool holds
 	}
 	target.signal(syscall.SIGCONT)
+
+	// A replica without a link may lack acknowledged writes.
+	primary.do(0, "ACL", "SETUSER", "default", "-psync", "-sync")
+	primary.do(0, "CLIENT", "KILL", "TYPE", "replica")
+	linkIs := func(want string) {
+		eventually(t, "the link to be "+want, func() error {
+			if replica.info("replication", "master_link_status") != want {
+				return errors.New("it is not")
+			}
+			return nil
+		})
+	}
+	linkIs("down")
+	for _, how := range []string{"--frozen", "--freeze"} {
+		requireText(t, runShoal(t, 1, "import", "--finish", how, "--state", l.state), "has no link to its primary")
+	}
+	primary.do(0, "ACL", "SETUSER", "default", "+psync")
+	linkIs("up")
 	l.finish("--freeze")
 	if got := target.do(5, "STRLEN", "k"); got != int64(3_000_001) {
 		t.Errorf("the key has %v bytes", got)

@@ -38,7 +38,7 @@ func begin(ctx context.Context, o Options, s *store) error {
 			return fmt.Errorf("the source at %s: %w", shard.Addr, err)
 		}
 		for _, db := range slices.Sorted(maps.Keys(sizes)) {
-			if into := o.Databases.Target(db); into < ring.Databases && o.Match == "" {
+			if into := o.Databases.Target(db); into < ring.Databases && len(o.Match) == 0 {
 				if err := requireUnused(ctx, target, into); err != nil {
 					return err
 				}
@@ -50,7 +50,7 @@ func begin(ctx context.Context, o Options, s *store) error {
 			Format: firstFormat, ID: id, Source: o.Source.Addr, Mapping: o.Databases.String(), Phase: following,
 			Match: o.Match, Unslotted: o.Layout.Unslotted,
 		}
-		if s.Match != "" || s.Unslotted {
+		if len(s.Match) > 0 || s.Unslotted {
 			s.Format = secondFormat
 		}
 		for _, shard := range shards {

@@ -38,6 +38,8 @@ type cutover struct {
 
 	allowEmpty bool
 
+	unverified bool // whether the followed replicas have all writes is unknown
+
 	suspects suspects
 	compared int64        // keys in the last full comparison
 	frozenAt time.Time    // when the source was last seen to take writes
@@ -101,7 +103,7 @@ func (c *cutover) verify(ctx context.Context) error {
 // isFrozen ignores a source that does not report its state, until the importer has frozen it itself.
 func (c *cutover) isFrozen(ctx context.Context) (bool, error) {
 	if c.request() == Frozen {
-		return true, nil
+		return true, c.awaitReplicas(ctx)
 	}
 	frozen, err := c.source.frozen(ctx)
 	if c.thaw == nil {
@@ -111,6 +113,21 @@ func (c *cutover) isFrozen(ctx context.Context) (bool, error) {
 		err = errors.New("the source does not stay frozen")
 	}
 	return frozen, err
+}
+
+// awaitReplicas makes sure that the writes before the operator's freeze have reached the followed servers. If their
+// primaries cannot be asked, it says so once, and relies on the operator.
+func (c *cutover) awaitReplicas(ctx context.Context) error {
+	if c.unverified {
+		return nil
+	}
+	err := c.source.awaitReplicas(ctx)
+	if errors.Is(err, errPrimaryUnknown) {
+		c.unverified = true
+		c.display.say("Warning: %v. Before you switch the clients, check that both have the same offset.", err)
+		return nil
+	}
+	return err
 }
 
 func (c *cutover) askForFreeze(ctx context.Context) {

@@ -126,7 +126,7 @@ func (i *importer) refuseToContinue() error {
 		return fmt.Errorf("%s belongs to an import from %s: choose another --state", i.Dir, s.Source)
 	case s.Mapping != i.Databases.String():
 		return fmt.Errorf("the import in %s began with --db %q, which cannot change", i.Dir, s.Mapping)
-	case s.Match != i.Match:
+	case !slices.Equal(s.Match, i.Match):
 		return fmt.Errorf("the import in %s began with --match %q, which cannot change", i.Dir, s.Match)
 	case s.Broken != "":
 		return fmt.Errorf("the import cannot continue: %s\nTo recover, %s", s.Broken, startAgain)

@@ -29,7 +29,7 @@ func TestEarlierStateFilesOpen(t *testing.T) {
 		}},
 	}
 	second := want
-	second.Format, second.Match, second.Unslotted = secondFormat, "a*", true
+	second.Format, second.Match, second.Unslotted = secondFormat, []string{"a*"}, true
 	file := golden.Open(t, "testdata/state")
 	for name, want := range map[string]state{"state": want, "second format": second} {
 		today, _ := json.Marshal(want)
@@ -135,7 +135,7 @@ func TestCutoverDistinguishesChangingKeysFromDifferentOnes(t *testing.T) {
 		bubble.Test(t, func(t *testing.T) {
 			s := &scripted{changes: &changes{}, rounds: strings.Split(script, ",")}
 			c := cutover{
-				feed: s, comparer: s, changes: s.changes, display: &display{out: io.Discard},
+				source: &source{}, feed: s, comparer: s, changes: s.changes, display: &display{out: io.Discard},
 				request: func() Finish { return Frozen }, recopy: s.recopy,
 			}
 			err := c.verify(t.Context())

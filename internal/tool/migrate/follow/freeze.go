@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"shoal/internal/sleep"
 )
@@ -17,7 +18,7 @@ const (
 // frozen reports whether all primaries refuse writes, and the followed servers have all that they accepted.
 func (s *source) frozen(ctx context.Context) (bool, error) {
 	for _, shard := range s.list() {
-		addr, followed, err := s.primary(ctx, shard.Addr)
+		addr, _, err := s.primary(ctx, shard.Addr)
 		if err != nil {
 			return false, err
 		}
@@ -30,16 +31,52 @@ func (s *source) frozen(ctx context.Context) (bool, error) {
 		if err != nil || !enforced || info(setting).number(freezeSetting) <= primary.number("connected_slaves") {
 			return false, err
 		}
-		for addr != shard.Addr && followed.number("master_repl_offset") < primary.number("master_repl_offset") {
-			if followed["master_link_status"] != "up" {
-				return false, nil
-			}
-			if followed, err = s.info(ctx, shard.Addr, "replication"); err != nil || !sleep.For(ctx, pollInterval) {
-				return false, err
-			}
+	}
+	err := s.awaitReplicas(ctx)
+	return err == nil, err
+}
+
+// replicaPatience bounds the wait for a followed replica to receive the last writes of its primary.
+const replicaPatience = time.Minute
+
+// errPrimaryUnknown means that a replica has a link to its primary, which the importer cannot ask.
+var errPrimaryUnknown = errors.New("its primary cannot be asked for the replication offset")
+
+// awaitReplicas returns once each followed replica has all that its primary had at the time of the call.
+func (s *source) awaitReplicas(ctx context.Context) (unknown error) {
+	for _, shard := range s.list() {
+		switch err := s.awaitReplica(ctx, shard.Addr); {
+		case errors.Is(err, errPrimaryUnknown):
+			unknown = err
+		case err != nil:
+			return err
 		}
 	}
-	return true, nil
+	return unknown
+}
+
+func (s *source) awaitReplica(ctx context.Context, addr string) error {
+	primaryAddr, followed, err := s.primary(ctx, addr)
+	if err != nil || primaryAddr == addr {
+		return err
+	}
+	primary, askErr := s.info(ctx, primaryAddr, "replication")
+	for began := time.Now(); ; {
+		switch {
+		case followed["master_link_status"] != "up":
+			return fmt.Errorf("the replica at %s has no link to its primary, and may lack writes: restore the link, "+
+				"or run REPLICAOF NO ONE there if the primary is gone", addr)
+		case askErr != nil:
+			return fmt.Errorf("the replica at %s may be behind: %w (%w)", addr, errPrimaryUnknown, askErr)
+		case followed.number("master_repl_offset") >= primary.number("master_repl_offset"):
+			return nil
+		case time.Since(began) > replicaPatience || !sleep.For(ctx, pollInterval):
+			return fmt.Errorf("the replica at %s does not catch up with its primary", addr)
+		}
+		if followed, err = s.info(ctx, addr, "replication"); err != nil {
+			return err
+		}
+	}
 }
 
 // freeze makes all primaries refuse writes. Also after an error, thaw undoes what it did.

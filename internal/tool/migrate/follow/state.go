@@ -34,8 +34,8 @@ type state struct {
 	Scan    bool   `json:"scan"`    // the source forbids PSYNC
 
 	// These fields need the second format.
-	Match     string `json:"match,omitempty"`
-	Unslotted bool   `json:"unslotted,omitempty"` // database 0 of the target has one mark
+	Match     []string `json:"match,omitempty"`
+	Unslotted bool     `json:"unslotted,omitempty"` // database 0 of the target has one mark
 
 	// Claims has the target databases that were empty when the import first needed them. The value is true once the
 	// database is in import mode.

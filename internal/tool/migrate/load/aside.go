@@ -107,28 +107,39 @@ func (f *Files) forChangedKeys(ctx context.Context, o Options, dbs []int, on fun
 func putBack(ctx context.Context, config apply.Config) error {
 	t, aside := config.Target, rewrite.NewNames(config.Name).Aside()
 	for _, db := range config.Claimed() {
-		err := forCopies(ctx, t, db, aside, func(copies []string) error { return restoreAbsent(ctx, t, db, copies) })
+		err := forKeys(ctx, t, db, aside+"{*", func(copies []string) error { return restoreAbsent(ctx, t, db, copies) })
 		if err != nil {
 			return err
 		}
-		if err := t.Retry(ctx, func() error { return t.Client(db).Del(ctx, aside).Err() }); err != nil {
-			return err
-		}
-		remove := func(copies []string) error { return t.Client(db).Del(ctx, copies...).Err() }
-		if err := forCopies(ctx, t, db, aside, remove); err != nil {
+		if err := removeKeys(ctx, t, db, aside, aside+"{*"); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// forCopies passes the names of the keys that are set aside to a step that may be repeated.
-func forCopies(ctx context.Context, t *apply.Target, db int, aside string, step func(copies []string) error) error {
+// removeKeys deletes one key, and then all that match a pattern.
+func removeKeys(ctx context.Context, t *apply.Target, db int, first, pattern string) error {
+	remove := func(names []string) error { return t.Client(db).Del(ctx, names...).Err() }
+	if err := t.Retry(ctx, func() error { return remove([]string{first}) }); err != nil {
+		return err
+	}
+	return forKeys(ctx, t, db, pattern, remove)
+}
+
+// originalOf returns the key that is set aside under a name.
+func originalOf(name string) string {
+	_, key, _ := strings.Cut(name, "}")
+	return key
+}
+
+// forKeys passes the names of the keys that match a pattern to a step that may be repeated.
+func forKeys(ctx context.Context, t *apply.Target, db int, pattern string, step func(names []string) error) error {
 	for cursor, more := uint64(0), true; more; more = cursor != 0 {
 		err := t.Retry(ctx, func() error {
-			copies, next, err := t.Client(db).Scan(ctx, cursor, aside+"{*", 1000).Result()
-			if err == nil && len(copies) > 0 {
-				err = step(copies)
+			names, next, err := t.Client(db).Scan(ctx, cursor, pattern, 1000).Result()
+			if err == nil && len(names) > 0 {
+				err = step(names)
 			}
 			if err == nil {
 				cursor = next
@@ -148,7 +159,7 @@ func restoreAbsent(ctx context.Context, t *apply.Target, db int, copies []string
 	keys := make([]string, len(copies))
 	reads := t.Client(db).Pipeline()
 	for i, name := range copies {
-		_, keys[i], _ = strings.Cut(name, "}")
+		keys[i] = originalOf(name)
 		reads.Do(ctx, "PEXPIRETIME", keys[i])
 	}
 	deadlines, err := reads.Exec(ctx)

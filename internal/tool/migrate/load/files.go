@@ -3,6 +3,7 @@ package load
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -28,6 +29,9 @@ func Open(path string) (*Files, error) { return OpenCopy(path, path) }
 // OpenCopy is Open for a local copy of a source that is elsewhere. Messages name that source.
 func OpenCopy(path, source string) (*Files, error) {
 	found, err := locate(path)
+	if err != nil && path != source {
+		return nil, errors.New(strings.ReplaceAll(err.Error(), path, source))
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -37,7 +41,7 @@ func OpenCopy(path, source string) (*Files, error) {
 			return nil, err
 		}
 	}
-	f := &Files{found: found, source: source, name: fmt.Sprintf("file-%.6x", sha256.Sum256([]byte(identity)))}
+	f := &Files{found: found, source: source, name: fmt.Sprintf(filePrefix+"%.6x", sha256.Sum256([]byte(identity)))}
 	for _, file := range found.paths {
 		p, err := openPart(file)
 		if err != nil {
@@ -106,6 +110,14 @@ func (f *Files) checkServer(ctx context.Context, o Options) (report *Report, err
 		}
 		first.from, first.to = report.End, report.End
 		if !o.KeepExpired { // like Redis, ignore what follows, such as the end mark that redis-cli --rdb - leaves
+			if first.hasSnapshotAfter(report.End) {
+				return nil, first.located(fmt.Errorf("another RDB file follows at offset %d: put the files into one "+
+					"directory, or import them one by one", report.End))
+			}
+			if from, to, found := report.slots.gap(); found {
+				report.Warnings = append(report.Warnings, fmt.Sprintf("no key is in the slots %d to %d: if this is "+
+					"one shard of a Redis Cluster, import the others too", from, to))
+			}
 			if rest := first.in.Size() - report.End; rest > 0 {
 				report.Warnings = append(report.Warnings, fmt.Sprintf("%d bytes after the checksum are ignored", rest))
 			}
@@ -142,6 +154,11 @@ func (f *Files) Import(ctx context.Context, o Options, planned *Report) (*Report
 	if err := refuseOverwrites(ctx, t, planned, o.Replace); err != nil {
 		return nil, err
 	}
+	for _, db := range planned.Targets() {
+		if err := undoLeftovers(ctx, t, db, f.stream(o).Name); err != nil {
+			return nil, err
+		}
+	}
 	before := room.Measure(ctx, o.Target)
 	if err := before.Fits(planned.Bytes); err != nil && !o.Replace { // replaced keys make room
 		return nil, err
@@ -156,6 +173,9 @@ func (f *Files) Import(ctx context.Context, o Options, planned *Report) (*Report
 	if err == nil {
 		report.Commands, report.Warnings = planned.Commands, planned.Warnings
 		err = confirm(ctx, t, before, report)
+	}
+	if err != nil && planned.Commands > 0 && o.Replace {
+		err = fmt.Errorf("%w\nKeys that the cluster had may be set aside, until the next import puts them back", err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w\nThe import is incomplete. To start again, repeat the command with --replace", err)

@@ -31,8 +31,10 @@ func locate(path string) (found, error) {
 		return locateIn(path)
 	case !info.Mode().IsRegular():
 		return found{}, fmt.Errorf("%s is not a regular file", path)
-	case filepath.Ext(path) != ".manifest":
+	case extension(path) != ".manifest":
 		return found{paths: []string{path}, partOf: wholeOf(path)}, nil
+	case filepath.Ext(path) != ".manifest":
+		return found{}, fmt.Errorf("%s is compressed: decompress the files of its directory", path)
 	case info.Size() > maxManifest:
 		return found{}, fmt.Errorf("%s is too large for a manifest", path)
 	}
@@ -53,7 +55,7 @@ func locate(path string) (found, error) {
 // partName matches the names of the files in an append-only directory, such as appendonly.aof.3.incr.aof.
 var partName = regexp.MustCompile(`^(.*)\.\d+\.(base|incr)\.(rdb|aof)(\.gz|\.zst)?$`)
 
-// wholeOf describes the log that a file belongs to, if that has more than the file.
+// wholeOf describes the log that a file belongs to, unless the file is all of it.
 func wholeOf(path string) string {
 	parts := partName.FindStringSubmatch(filepath.Base(path))
 	if parts == nil {
@@ -62,15 +64,21 @@ func wholeOf(path string) string {
 	if parts[2] == "incr" {
 		return "a log, and lacks what was written before the last rewrite"
 	}
-	beside, _ := listData(filepath.Dir(path)) // a directory that cannot be listed shows no later writes
+	whole := "a log, and lacks what was written after the last rewrite"
+	beside, _ := listData(filepath.Dir(path)) // a directory that cannot be listed rules nothing out
+	empty := 0
 	for _, other := range beside[".aof"] {
 		later := partName.FindStringSubmatch(filepath.Base(other))
 		if later == nil || later[1] != parts[1] || later[2] != "incr" {
 			continue
 		}
-		if info, err := os.Stat(other); err == nil && info.Size() > 0 {
-			return "a log, and lacks the writes in " + other
+		if info, err := os.Stat(other); err != nil || info.Size() > 0 {
+			return whole
 		}
+		empty++
+	}
+	if empty == 0 {
+		return whole
 	}
 	return ""
 }

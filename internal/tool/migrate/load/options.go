@@ -20,7 +20,7 @@ type Options struct {
 	Target    remote.Options
 	Name      string // prefix of the connections' names, which no other running import may have
 	Databases Databases
-	Match     string // the glob pattern of the keys that are imported; empty: all
+	Match     []string // glob patterns of the keys that are imported; empty: all
 	Skip      Classes
 	Limits    Limits
 	Layout    rewrite.Layout
@@ -48,12 +48,15 @@ func (o *Options) progress(offset int64) {
 }
 
 // Selects reports whether a key is imported.
-func (o *Options) Selects(key []byte) bool { return o.Match == "" || types.Match([]byte(o.Match), key) }
+func (o *Options) Selects(key []byte) bool {
+	matches := func(pattern string) bool { return types.Match([]byte(pattern), key) }
+	return len(o.Match) == 0 || slices.ContainsFunc(o.Match, matches)
+}
 
 // Stream describes a stream of commands that is applied with these options.
 func (o *Options) Stream(name string) apply.Config {
 	c := apply.Config{Name: name, Map: o.Databases.Target, Skip: o.Skip, Layout: o.Layout}
-	if o.Match != "" {
+	if len(o.Match) > 0 {
 		c.Selects = o.Selects
 	}
 	return c

@@ -93,6 +93,15 @@ func decompressor(file *os.File) (io.ReadCloser, error) {
 	return nil, nil
 }
 
+// endMark is the length of what redis-cli --rdb - leaves after a snapshot.
+const endMark = 40
+
+// hasSnapshotAfter reports whether a second snapshot follows the one that ends at an offset.
+func (p *part) hasSnapshotAfter(end int64) bool {
+	isAt := func(offset int64) bool { return rdb.IsFile(io.NewSectionReader(p.in, offset, p.in.Size())) }
+	return isAt(end) || isAt(end+endMark)
+}
+
 // aux returns one of the facts at the start of an RDB file, or "".
 func (p *part) aux(name string) string {
 	file, err := rdb.Open(p.in)

@@ -43,7 +43,7 @@ func (f *Files) eachCommand(ctx context.Context, o Options, fn func(args [][]byt
 
 // stream describes the commands of the files.
 func (f *Files) stream(o Options) apply.Config {
-	c := o.Stream(f.name)
+	c := o.Stream(fmt.Sprint(f.name, "-", f.Size())) // a log that has grown changes other keys
 	c.Alone = true
 	return c
 }

@@ -88,6 +88,9 @@ func (r *Report) Err() error {
 	if len(classes) > 0 {
 		advice = "\nTo import without that, add --skip " + strings.Join(classes, ",")
 	}
+	if r.Refused[""] != nil {
+		advice += "\nFor a command that cannot be applied, run BGREWRITEAOF on the source, or import its snapshot"
+	}
 	return fmt.Errorf("some data cannot be imported:\n  %s%s", strings.Join(lines, "\n  "), advice)
 }
 
@@ -112,9 +115,13 @@ func (r *Report) Summary() string {
 
 // WriteDetails writes the lines that follow the summary.
 func (r *Report) WriteDetails(w io.Writer) {
+	when := ""
+	if r.Commands > 0 {
+		when = " before the commands"
+	}
 	for _, db := range r.Targets() {
 		if keys := r.Keys[db]; keys > 0 {
-			fmt.Fprintf(w, "  database %d: %s\n", db, counted(keys, "key", "keys"))
+			fmt.Fprintf(w, "  database %d: %s%s\n", db, counted(keys, "key", "keys"), when)
 		}
 	}
 	if r.Expired > 0 {

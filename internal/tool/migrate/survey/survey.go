@@ -1,7 +1,6 @@
 package survey
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -102,11 +101,12 @@ func (e examiner) database(ctx context.Context, db int) error {
 	c := e.shard.Client(db)
 	defer c.Close()
 	for cursor, more := uint64(0), true; more; more = cursor != 0 {
-		names, next, err := c.Scan(ctx, cursor, cmp.Or(e.Match, "*"), pageKeys).Result()
+		names, next, err := c.Scan(ctx, cursor, "", pageKeys).Result()
 		if err != nil {
 			return err
 		}
 		cursor = next
+		names = slices.DeleteFunc(names, func(name string) bool { return !e.Selects([]byte(name)) })
 		pipe := c.Pipeline()
 		kinds, sizes := make([]*redis.StatusCmd, len(names)), make([]*redis.IntCmd, len(names))
 		for i, name := range names {
