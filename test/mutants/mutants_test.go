@@ -331,7 +331,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"a replica is in sync while a write that it lost is in flight", "antientropy/sync.go",
-		"return m.cfg.W > 2 &&", "return false &&",
+		"m.cfg.W.Of(len(m.ring.OwnersOf(e.partition))) > 2", "false",
 		"./antientropy", "TestAReplicaIsNotInSyncWhileAWriteThatItLostIsInFlight",
 	},
 	{

@@ -18,7 +18,7 @@ var verifyMutants = []struct {
 }{
 	{
 		"one copy is a quorum", "coord/machine.go",
-		"return max(1, min(setting, len(owners)))", "return 1",
+		"return setting.Of(len(owners))", "return 1",
 		[]string{`unique SETs` + some + `lost`, `counter INCRs` + some + `lost`, `queue jobs` + some + `lost`},
 	},
 	{

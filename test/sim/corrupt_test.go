@@ -159,12 +159,15 @@ func TestACorruptRowDoesNotBlockTheFullSyncOfASoleOwner(t *testing.T) {
 	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 2, 2 })
 	b, x := h.owner(0), h.owner(1)
 	written := h.do(b, opSet)
+	// A row that is corrupted after the comparison has no second copy, like one that is corrupted after the leave.
+	h.lose = func(_, to int, frame []byte) bool { return to == x && h.carries(frame, wire.MsgHashed) }
 	h.leaving(b, x)
 	h.until("it is alone", func() bool { return len(h.nodes[b].disk.ring.OwnersOf(0)) == 1 })
 	for range 2 {
 		h.ask(b, opSet, h.keys[1])
 	}
 	h.corruptAt(b, h.keys[0])
+	h.lose = nil
 	h.nodes[b].FullSyncer.Behind(h.nodes[b].now(), 0, 0)
 	h.until("it acts again, and the other has left", func() bool { return h.acts(b) && h.gone(x) })
 	if r := h.do(b, opGet); string(r.result.Value) != written.value {
