@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"log/slog"
 	"maps"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -214,11 +213,6 @@ func (s *size) Set(value string) error {
 	return nil
 }
 
-func hasFiles(dir string) bool {
-	entries, _ := os.ReadDir(dir) // opening the directory reports a failure
-	return len(entries) > 0
-}
-
 // finish validates the settings and builds the node's options from them.
 func (s *settings) finish() (err error) {
 	o := &s.Options
@@ -228,7 +222,8 @@ func (s *settings) finish() (err error) {
 		}
 	}
 	for name, v := range map[string]ring.Quorum{"r": o.R, "w": o.W} {
-		if s.Changed("n") && v != ring.Majority && int(v) > o.N && !hasFiles(o.Dir) { // a member's N may have changed
+		exceeds := s.Changed("n") && v != ring.Majority && int(v) > o.N
+		if exceeds && !node.IsResized(o.Dir) {
 			return fmt.Errorf("--%s=%d cannot be more than --n=%d: a key has only N replicas; to join a cluster whose "+
 				"N has changed, remove --n", name, v, o.N)
 		}

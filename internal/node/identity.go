@@ -141,3 +141,14 @@ func replicatedElsewhere(o engine.Options) bool {
 	m, err := ring.DecodeMap(raw)
 	return err == nil && m.N > 1 && len(m.Members) > 1
 }
+
+// IsResized reports whether a data directory belongs to a cluster whose N has been changed, so that Options.N no longer
+// counts. The node must not be running.
+func IsResized(dir string) bool {
+	raw, err := engine.Peek(engine.Options{FS: vfs.Default, Dir: dir}, metaMap)
+	if err != nil || raw == nil {
+		return false
+	}
+	m, err := ring.DecodeMap(raw)
+	return err == nil && m.Resized()
+}
