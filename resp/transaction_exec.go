@@ -293,7 +293,11 @@ func (e *execution) reply(s *Server, c *Conn, call *queuedCall, steps []plan.Ste
 	case call.handler:
 		s.runHandler(c, call.cmd, call.args)
 	case call.cmd.Data == nil || call.cmd.Data.Join == types.Single:
-		writeResult(w, s.tracking.scriptResult(c, e.plan.Result(steps[0])))
+		result := e.plan.Result(steps[0]) // which yields each result only once
+		if data := call.cmd.Data; data != nil && data.Help.Group == groupScripting {
+			s.noteScriptError(c, data, call.args, result.Err)
+		}
+		writeResult(w, s.tracking.scriptResult(c, result))
 	default:
 		joined := joinedReply{join: call.cmd.Data.Join}
 		for _, step := range steps {
@@ -303,9 +307,6 @@ func (e *execution) reply(s *Server, c *Conn, call *queuedCall, steps []plan.Ste
 	}
 	if w.Errors() != before {
 		call.cmd.stats.Failed.Add(1)
-		if data := call.cmd.Data; data != nil && data.Help.Group == groupScripting && len(steps) > 0 {
-			s.noteScriptError(c, data, call.args, e.plan.Result(steps[0]).Err)
-		}
 	}
 	if len(steps) > 0 {
 		s.timer.record(c, call.cmd, call.args, e.took[steps[len(steps)-1].Unit])

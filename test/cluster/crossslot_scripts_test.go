@@ -57,3 +57,15 @@ func TestScriptsThatGetCrossSlotAreReported(t *testing.T) {
 		}
 	})
 }
+
+func TestAFailedScriptKeepsTheLaterRepliesOfItsTransaction(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		pipe := w.machine("n1").up().client().TxPipeline()
+		failed := pipe.Eval(background, "return redis.call('nonsense')", []string{"{a}"})
+		first, second := pipe.Incr(background, "{a}n"), pipe.Incr(background, "{a}n")
+		_, _ = pipe.Exec(background) // it returns the script's error
+		if failed.Err() == nil || first.Val() != 1 || second.Val() != 2 {
+			t.Errorf("the replies are %v, %v and %v", failed, first, second)
+		}
+	})
+}
