@@ -31,6 +31,14 @@ type check struct {
 
 const missing = "<nil>"
 
+// anyStart begins a wanted reply whose first words differ between releases.
+const anyStart = "…"
+
+func (c check) accepts(got string) bool {
+	ending, open := strings.CutPrefix(c.want, anyStart)
+	return got == c.want || open && strings.HasSuffix(got, ending)
+}
+
 // dataset is what a release writes and what must be read after the upgrade. The golden data directories and backups
 // contain it, so a change to its writes requires recording them again.
 type dataset struct {
@@ -196,8 +204,8 @@ func (d *dataset) addCopy(n int) {
 func (d *dataset) addCatalog() {
 	d.write("ACL SETUSER reader on >reader-password ~plain:* +get")
 	d.expect("OK", "ACL DRYRUN reader GET plain:0")
-	d.expect("User reader has no permissions to access the 'other' key", "ACL DRYRUN reader GET other")
-	d.expect("User reader has no permissions to run the 'del' command", "ACL DRYRUN reader DEL plain:0")
+	d.expect(anyStart+"has no permissions to access the 'other' key", "ACL DRYRUN reader GET other")
+	d.expect(anyStart+"has no permissions to run the 'del' command", "ACL DRYRUN reader DEL plain:0")
 	d.expect("OK", "AUTH reader reader-password")
 	d.expect("OK", "AUTH default none")
 	d.early = append(d.early, command{"FUNCTION", "LOAD",
@@ -241,7 +249,7 @@ func checkAll(c *redis.Client, checks []check) error {
 		reads[i] = x.read
 	}
 	return pipelined(c, reads, func(i int, got string) error {
-		if got != checks[i].want {
+		if !checks[i].accepts(got) {
 			return fmt.Errorf("got %.60q, want %.60q", got, checks[i].want)
 		}
 		return nil
