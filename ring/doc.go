@@ -7,6 +7,8 @@
 // epoch e. Any member may propose, and there is exactly one map per epoch. Nodes with empty data directories create the
 // first map together (Bootstrap). Reads and writes never wait for either protocol.
 //
+// Members may be in several sites, each with its own owners of every partition (Sites).
+//
 // The package is pure: it opens no connections, reads no clock, stores nothing and starts no goroutines. It does not
 // track which nodes are alive, since failure detection affects routing but never ownership. It also does not distribute
 // maps, move data, or propose a map on its own.

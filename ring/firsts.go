@@ -17,7 +17,7 @@ func spreadFirsts(members []Member, candidates [][]NodeID, previous [][]int, pre
 		if slices.Contains(list, preferred) {
 			list = []NodeID{preferred}
 		}
-		s.need[p] = 1
+		s.need[p] = min(1, len(list)) // a site may have no owner
 		for _, id := range list {
 			b, _ := searchMembers(members, id)
 			s.max[p*bins+b] = 1

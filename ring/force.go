@@ -24,8 +24,8 @@ var ErrNoSurvivors = errors.New("ring: no member would be left")
 //
 // A partition without a surviving owner goes to nodes that may still hold some of its data, or starts empty. Data that
 // was only on lost nodes is gone. An earlier quorum may have included no survivor, so no replica is in sync until it
-// has synced from all survivors: each must restart as a node that may have lost recent writes. The only error is
-// ErrNoSurvivors.
+// has synced from all survivors: each must restart as a node that may have lost recent writes. If the home site has no
+// survivor, the standby site becomes home. The only error is ErrNoSurvivors.
 func (m *Map) Forced(lost []NodeID) (*Map, error) {
 	next := m.successor()
 	next.Epoch = (m.Epoch/generation+1)*generation + m.Epoch%generation + 1
@@ -59,13 +59,12 @@ func (m *Map) Forced(lost []NodeID) (*Map, error) {
 	for _, id := range lost {
 		next.forget(id)
 	}
-	var stay []Member
-	for _, x := range next.Members {
-		if x.State == Staying {
-			stay = append(stay, x)
-		}
-	}
-	fresh := assign(stay, m.Q, m.N, nil, 0)
+	kept := slices.Clone(next.Owners)
+	clear(next.Owners)
+	next.forceSites()
+	home := next.bySite()[0]
+	fresh := assign(home.staying(), m.Q, home.N, nil, 0)
+	next.Owners = kept
 	for p, list := range next.Owners {
 		var owners, prior []NodeID
 		for i, id := range list {
@@ -101,19 +100,21 @@ func (m *Map) hashWithout(lost []NodeID) uint64 {
 }
 
 // Losses counts the partitions that have no surviving owner, and those with too few survivors to be sure to hold every
-// write that w owners acknowledged.
+// write that w owners of one site acknowledged.
 func (m *Map) Losses(lost []NodeID, w int) (none, few int) {
-	for _, list := range m.Owners {
-		left := 0
-		for _, id := range list {
-			if !slices.Contains(lost, id) {
-				left++
-			}
+	survivors := func(list []NodeID) int {
+		return len(slices.DeleteFunc(slices.Clone(list), func(id NodeID) bool { return slices.Contains(lost, id) }))
+	}
+	sites := m.bySite()
+	for p, list := range m.Owners {
+		lacksQuorum := func(site *Map) bool {
+			n := len(site.Owners[p])
+			return n > 0 && survivors(site.Owners[p]) < n-min(w, n)+1
 		}
 		switch {
-		case left == 0:
+		case survivors(list) == 0:
 			none++
-		case left < len(list)-min(w, len(list))+1:
+		case slices.ContainsFunc(sites, lacksQuorum):
 			few++
 		}
 	}

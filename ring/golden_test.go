@@ -17,7 +17,7 @@ func goldenMaps() map[string]*Map {
 		Owners:  [][]NodeID{{3, 5}, {5, 3}},
 	}
 	later := *still
-	later.OriginID, later.Site, later.Members = ClusterID{8}, 2, []Member{a, b}
+	later.OriginID, later.Link, later.Members = ClusterID{8}, 2, []Member{a, b}
 	later.Members[1].More, later.Sections = "more", []Section{{1, "one"}, {7, ""}}
 	moving := *still
 	leaving := b

@@ -23,9 +23,9 @@ type Map struct {
 	Cluster ClusterID
 	// OriginID is the cluster's ID at bootstrap. Forced maps and linked clusters keep it.
 	OriginID   ClusterID
-	Site       uint8  // the cluster's number among linked clusters; currently 0
+	Link       uint8  // the cluster's number among linked clusters; currently 0
 	Epoch      uint64 // 1 at bootstrap; the map of epoch e+1 is decided by the members of epoch e
-	N          int    // replicas that each partition is to have, 1..MaxN; see replicas.go
+	N          int    // replicas that each partition is to have in all sites, 1..MaxN; see replicas.go
 	Q          int    // partitions, fixed at bootstrap, a power of two, 1..Slots
 	ContextKey [32]byte
 	Members    []Member   // sorted by ID
@@ -36,7 +36,7 @@ type Map struct {
 	Prior    [][]NodeID
 	Left     [][]NodeID // per partition, the nodes that gave up a position without a successor
 	Step     uint8      // reserved, 0
-	Sections []Section  // the feature level, imports, modes, the preference, and later extensions; sorted by Tag
+	Sections []Section  // the feature level, imports, modes, the preference, sites, and later extensions; sorted by Tag
 }
 
 // Section is an optional part of a map. A version that does not know its tag preserves it byte for byte.
@@ -89,21 +89,18 @@ func ValidateShape(n, q int) error {
 
 // WithMember returns the next map with one more member, moving as few partitions as balance allows. They move
 // immediately, so it suits only a cluster without data; see PlanJoin. The error wraps ErrKnownID, ErrKnownName,
-// ErrBadMember or ErrFull.
+// ErrBadMember, ErrFull, ErrSiteRequired, ErrSiteLevel or ErrBadSite.
 func (m *Map) WithMember(add Member) (*Map, error) {
-	add = add.normal()
-	if err := m.admits(add); err != nil {
+	next, err := m.with(add)
+	if err != nil {
 		return nil, err
 	}
-	next := m.successor()
-	i, _ := m.search(add.ID)
-	next.Members = slices.Insert(next.Members, i, add)
-	next.Owners = assign(next.Members, m.Q, m.N, m.Owners, m.preferredID())
+	next.Owners = next.targets(nil)
 	return next.tidy(), nil
 }
 
 func (m *Map) admits(add Member) error {
-	if err := add.Validate(); err != nil {
+	if err := add.weighted().Validate(); err != nil {
 		return fmt.Errorf("%w: %w", ErrBadMember, err)
 	}
 	if len(m.Members) == MaxMembers {
@@ -137,11 +134,11 @@ func (m *Map) OwnersOf(p Partition) []NodeID { return m.Owners[p] }
 
 // Fallbacks returns the staying members that do not own the partition, in the order in which they hold hints for its
 // owners. The order varies by partition, is the same on every node, and is stable when a node joins. The owners
-// followed by the fallbacks form the partition's preference list.
+// followed by the fallbacks form the partition's preference list. With sites, they are in the site of the first owner.
 func (m *Map) Fallbacks(p Partition) []NodeID {
 	rest := make([]NodeID, 0, len(m.Members)-len(m.Owners[p]))
 	for _, x := range m.Members {
-		if m.Position(p, x.ID) < 0 && x.State == Staying {
+		if m.Position(p, x.ID) < 0 && x.State == Staying && m.Near(x.ID, m.Owners[p][0]) {
 			rest = append(rest, x.ID)
 		}
 	}

@@ -19,7 +19,7 @@ const (
 const noMember = 0xFFFF
 
 // Append appends the map's canonical encoding: equal maps have equal bytes. All integers are big-endian. The layout is
-// format u8, cluster 16, founding 16, site u8, epoch u64, context key 32, n u8, q u16, step u8, members u16, per member
+// format u8, cluster 16, founding 16, link u8, epoch u64, context key 32, n u8, q u16, step u8, members u16, per member
 // {id u64, weight u32, name, client, peer, zone: length u8 and bytes; more: length u16 and bytes}, per partition and
 // owner the member's index u16, and to the end sections {tag u16, length u32, bytes}. In the second format each member
 // ends with its state u8, and each partition has four lists, Owners, Next, Prior and Left: length u8, indexes. At most
@@ -31,7 +31,7 @@ func (m *Map) Append(b []byte) []byte {
 	}
 	b = append(b, format)
 	b = append(b, m.Cluster[:]...)
-	b = append(append(b, m.OriginID[:]...), m.Site)
+	b = append(append(b, m.OriginID[:]...), m.Link)
 	b = binary.BigEndian.AppendUint64(b, m.Epoch)
 	b = append(b, m.ContextKey[:]...)
 	b = append(b, uint8(m.N))
@@ -98,7 +98,7 @@ func DecodeMap(b []byte) (*Map, error) {
 	m := &Map{}
 	copy(m.Cluster[:], r.Take(len(m.Cluster)))
 	copy(m.OriginID[:], r.Take(len(m.OriginID)))
-	m.Site = r.Uint8()
+	m.Link = r.Uint8()
 	m.Epoch = r.Uint64()
 	copy(m.ContextKey[:], r.Take(len(m.ContextKey)))
 	m.N, m.Q, m.Step = int(r.Uint8()), int(r.Uint16()), r.Uint8()
@@ -284,6 +284,9 @@ func (m *Map) validateSections() error {
 			return err
 		}
 		if err := m.validateResized(s); err != nil {
+			return err
+		}
+		if err := m.validateSites(s); err != nil {
 			return err
 		}
 		size += 6 + len(s.Body)

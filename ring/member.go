@@ -30,8 +30,10 @@ type Member struct {
 	State  MemberState `json:"State"`
 	// TLS is the port for TLS clients on the host of Client, or 0. If it equals the port of Client, the node accepts
 	// only TLS clients. It is not stored in the map.
-	TLS  uint16 `json:"TLS"`
-	More string `json:"More,omitempty"` // extensions written by later versions, preserved byte for byte
+	TLS uint16 `json:"TLS"`
+	// Site is the name of the site that a node asks to be in, or empty. A map stores only its ID: see Map.SiteOf.
+	Site string `json:"Site,omitempty"`
+	More string `json:"More,omitempty"` // the site's ID and later extensions, preserved byte for byte
 }
 
 // MemberState is a member's stage in its life cycle.
@@ -53,6 +55,8 @@ func (m Member) Validate() error {
 		return fmt.Errorf("name %q: want 1 to %d letters, digits or any of ._-", m.Name, MaxName)
 	case !plainName(m.Zone):
 		return fmt.Errorf("zone %q: want at most %d letters, digits or any of ._-", m.Zone, MaxName)
+	case !plainName(m.Site):
+		return ValidateSiteName(m.Site)
 	case !address(m.Client):
 		return fmt.Errorf("client address %q: want host:port", m.Client)
 	case !address(m.Peer):
@@ -70,7 +74,11 @@ func (m Member) Validate() error {
 // normal returns the member as a map holds it. A map must equal its decoded encoding, or the node that built it would
 // take the members of the next map for changed ones.
 func (m Member) normal() Member {
-	m.TLS = 0
+	m.TLS, m.Site = 0, ""
+	return m.weighted()
+}
+
+func (m Member) weighted() Member {
 	if m.Weight == 0 {
 		m.Weight = 1
 	}

@@ -116,8 +116,12 @@ func (m *Map) successor() *Map {
 	return &next
 }
 
-// tidy sets empty tables to nil, so that equivalent maps compare equal.
+// tidy gives a successor its normal form, so that equivalent maps compare equal. Empty tables are nil.
 func (m *Map) tidy() *Map {
+	if m.HasSites() {
+		m.dropEmptySites()
+		m.sortBySite()
+	}
 	for _, lists := range []*[][]NodeID{&m.Next, &m.Prior, &m.Left} {
 		if !slices.ContainsFunc(*lists, func(list []NodeID) bool { return len(list) > 0 }) {
 			*lists = nil
@@ -139,23 +143,35 @@ func (m *Map) forget(id NodeID) {
 // plan computes the target owners among the staying members. An unreachable member keeps what it has and gets nothing
 // new. A list that only changes its order changes immediately. A preference ends unless its member is staying.
 func (m *Map) plan(away func(NodeID) bool) *Map {
-	var stay []Member
-	for _, x := range m.Members {
-		if x.State == Staying {
-			stay = append(stay, x)
-		}
-	}
 	preferred := m.preferredID()
 	if preferred == 0 {
 		m.setPreference("")
 	}
-	for i, want := range assign(stay, m.Q, m.N, m.Owners, preferred) {
+	for i, want := range m.targets(away) {
 		p := Partition(i)
-		m.Next[p] = toFront(m.reachable(p, want, away), preferred)
+		m.Next[p] = toFront(want, preferred)
 		m.reorder(p, toFront(m.Owners[p], preferred)) // a forced map may have made it an owner
 		m.settle(p)
 	}
 	return m.tidy()
+}
+
+// targets returns the owners that each partition should have. Each site assigns its own.
+func (m *Map) targets(away func(NodeID) bool) [][]NodeID {
+	all := make([][]NodeID, m.Q)
+	for _, site := range m.bySite() {
+		if site.N == 0 {
+			continue
+		}
+		for p, want := range assign(site.staying(), m.Q, site.N, site.Owners, m.preferredID()) {
+			all[p] = append(all[p], site.reachable(Partition(p), want, away)...)
+		}
+	}
+	return all
+}
+
+func (m *Map) staying() []Member {
+	return slices.DeleteFunc(slices.Clone(m.Members), func(x Member) bool { return x.State != Staying })
 }
 
 // reachable removes unreachable new owners from a target list, and leaves their positions with the current holders.
@@ -193,7 +209,7 @@ func (m *Map) reorder(p Partition, want []NodeID) {
 		return
 	}
 	m.Owners[p] = want
-	if m.Prior[p] != nil {
+	if of(m.Prior, int(p)) != nil {
 		prior := make([]NodeID, len(want))
 		for i, id := range want {
 			prior[i] = m.Prior[p][slices.Index(have, id)]
@@ -223,11 +239,14 @@ func (m *Map) Staged(add Member) (*Map, error) {
 }
 
 func (m *Map) with(add Member) (*Map, error) {
-	add = add.normal()
 	if err := m.admits(add); err != nil {
 		return nil, err
 	}
 	next := m.successor()
+	add, err := next.enter(add)
+	if err != nil {
+		return nil, err
+	}
 	i, _ := m.search(add.ID)
 	next.Members = slices.Insert(next.Members, i, add)
 	return next, nil
@@ -243,8 +262,8 @@ func (m *Map) Idle(id NodeID) bool {
 // Planned returns the next map, replanned for the current members.
 func (m *Map) Planned(away func(NodeID) bool) *Map { return m.successor().plan(away) }
 
-// PlanChange applies change to a member's weight or state, and replans. The error wraps ErrUnknownID, ErrLast, ErrLost
-// or ErrBadMember.
+// PlanChange applies change to a member's weight or state, and replans. The error wraps ErrUnknownID, ErrLast,
+// ErrLost, ErrBadMember or ErrHomeEmpty. A site loses its replicas with its last staying member.
 func (m *Map) PlanChange(id NodeID, away func(NodeID) bool, change func(*Member)) (*Map, error) {
 	i, ok := m.search(id)
 	if !ok {
@@ -260,6 +279,9 @@ func (m *Map) PlanChange(id NodeID, away func(NodeID) bool, change func(*Member)
 	}
 	if !slices.ContainsFunc(next.Members, func(x Member) bool { return x.State == Staying }) {
 		return nil, ErrLast
+	}
+	if err := next.vacateSites(); err != nil {
+		return nil, err
 	}
 	return next.plan(away), nil
 }
@@ -282,8 +304,11 @@ func (m *Map) Cancelled() *Map {
 
 // WithPositionsTaken returns the next map, in which by takes a position in each partition where it is a target owner
 // and may returns true. may receives the previous holder, or 0 if the position is new. WithPositionsTaken returns nil
-// if nothing changes.
+// if nothing changes, and while the home site moves.
 func (m *Map) WithPositionsTaken(by NodeID, may func(p Partition, from NodeID) bool) *Map {
+	if m.Sites().Move.Active() {
+		return nil
+	}
 	var next *Map
 	preferred := m.preferredID()
 	for i := range m.Q {
@@ -292,7 +317,7 @@ func (m *Map) WithPositionsTaken(by NodeID, may func(p Partition, from NodeID) b
 			continue
 		}
 		from := m.DonorFor(p, by)
-		if from == 0 && len(m.Owners[p]) >= m.N || !may(p, from) {
+		if have, _, n := m.listsNear(p, by); from == 0 && len(have) >= n || !may(p, from) {
 			continue
 		}
 		if next == nil {
@@ -318,10 +343,10 @@ func (m *Map) WithPositionsTaken(by NodeID, may func(p Partition, from NodeID) b
 }
 
 // DonorFor returns the owner whose position a target owner will take. It returns 0 while the partition has fewer than N
-// owners, because the node then takes a new position; no position is ever vacant.
+// owners, because the node then takes a new position; no position is ever vacant. Only the node's site counts.
 func (m *Map) DonorFor(p Partition, to NodeID) NodeID {
-	have, want := m.Owners[p], m.NextOf(p)
-	if len(have) < m.N {
+	have, want, n := m.listsNear(p, to)
+	if len(have) < n {
 		return 0
 	}
 	turn := 0
@@ -343,15 +368,17 @@ func (m *Map) DonorFor(p Partition, to NodeID) NodeID {
 }
 
 // WithPositionsReleased returns the next map, in which by is removed from each owner list that is to shrink and for
-// which may returns true. It returns nil if nothing changes. Each list keeps an owner that is not lost, because no node
-// could take over a partition from lost owners alone.
+// which may returns true. It returns nil if nothing changes, and while the home site moves. Each list keeps an owner
+// that is not lost, because no node could take over a partition from lost owners alone.
 func (m *Map) WithPositionsReleased(by NodeID, may func(p Partition) bool) *Map {
+	if m.Sites().Move.Active() {
+		return nil
+	}
 	var next *Map
 	for i := range m.Q {
 		p := Partition(i)
 		have, want, at := m.Owners[p], m.NextOf(p), m.Position(p, by)
-		if at < 0 || want == nil || slices.Contains(want, by) || len(have) <= len(want) || !m.hasOther(p, by) ||
-			!may(p) {
+		if at < 0 || slices.Contains(want, by) || !m.Shrinks(p, by) || !m.hasOther(p, by) || !may(p) {
 			continue
 		}
 		if next == nil {
@@ -370,9 +397,14 @@ func (m *Map) WithPositionsReleased(by NodeID, may func(p Partition) bool) *Map 
 	return next.tidy()
 }
 
-// hasOther reports whether a partition has an owner other than by that is not lost.
+// hasOther reports whether a partition has an owner other than by that is not lost. It must be in the same site, unless
+// that gives the partition up.
 func (m *Map) hasOther(p Partition, by NodeID) bool {
-	return slices.ContainsFunc(m.Owners[p], func(id NodeID) bool { return id != by && !m.Lost(id) })
+	owners, want, _ := m.listsNear(p, by)
+	if len(want) == 0 {
+		owners = m.Owners[p]
+	}
+	return slices.ContainsFunc(owners, func(id NodeID) bool { return id != by && !m.Lost(id) })
 }
 
 // Without returns the next map without a member, or nil unless the member is neither a current nor a target owner.

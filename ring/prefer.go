@@ -6,9 +6,9 @@ import (
 	"slices"
 )
 
-// An operator may prefer one staying member, which is then the first owner in every list that has it, current or
-// target. That changes only the order of the lists, never who is in them. The map records the member's name, so the
-// preference passes to a replacement of the same name.
+// An operator may prefer one staying member, which is then the first owner of its site in every list that has it,
+// current or target. That changes only the order of the lists, never who is in them. The map records the member's name,
+// so the preference passes to a replacement of the same name.
 
 // preferredTag is the tag of the section that holds the preferred member's name. It exists only while there is one, and
 // only from Level4 on.
@@ -81,20 +81,27 @@ func (m *Map) setPreference(name string) { m.setSection(preferredTag, name) }
 // chooseFirsts orders all lists anew. The first owners are even once the moves in progress have ended. They do not
 // depend on the previous order, so a cluster whose members have not changed returns to the order of its first map.
 func (m *Map) chooseFirsts() {
+	owners, final := make([][]NodeID, m.Q), make([][]NodeID, m.Q)
 	preferred := m.preferredID()
-	candidates := make([][]NodeID, m.Q)
-	for p := range candidates {
-		candidates[p] = m.mayLead(m.FinalOwnersOf(Partition(p)))
+	for _, site := range m.bySite() {
+		candidates := make([][]NodeID, m.Q)
+		for p := range candidates {
+			candidates[p] = m.mayLead(site.FinalOwnersOf(Partition(p)))
+		}
+		for i, first := range spreadFirsts(site.Members, candidates, nil, preferred) {
+			p := Partition(i)
+			final[p] = append(final[p], ordered(p, site.FinalOwnersOf(p), first)...)
+			if site.Position(p, preferred) >= 0 { // it may be about to give up its position
+				first = preferred
+			}
+			owners[p] = append(owners[p], ordered(p, site.Owners[p], first)...)
+		}
 	}
-	for i, first := range spreadFirsts(m.Members, candidates, nil, preferred) {
-		p := Partition(i)
+	for p := range owners {
 		if m.Next[p] != nil {
-			m.Next[p] = ordered(p, m.Next[p], first)
+			m.Next[p] = final[p]
 		}
-		if m.Position(p, preferred) >= 0 { // it may be about to give up its position
-			first = preferred
-		}
-		m.reorder(p, ordered(p, m.Owners[p], first))
+		m.reorder(Partition(p), owners[p])
 	}
 }
 

@@ -11,11 +11,10 @@ var ErrUnknownID = errors.New("ring: no member with this node id is in the map")
 
 // WithReplacement returns the next map, in which add takes every replica position of the permanently lost member old,
 // and old is removed. add may reuse old's name and addresses. No partition moves between the other members. If old
-// is preferred, so is add if it has the same name; otherwise the preference ends. The error wraps ErrUnknownID,
-// ErrKnownID, ErrKnownName or ErrBadMember.
+// is preferred, so is add if it has the same name; otherwise the preference ends. add is in the site of old. The
+// error wraps ErrUnknownID, ErrKnownID, ErrKnownName, ErrBadMember or ErrSiteChanged.
 func (m *Map) WithReplacement(old NodeID, add Member) (*Map, error) {
-	add = add.normal()
-	if err := add.Validate(); err != nil {
+	if err := add.weighted().Validate(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrBadMember, err)
 	}
 	at, ok := m.search(old)
@@ -24,6 +23,13 @@ func (m *Map) WithReplacement(old NodeID, add Member) (*Map, error) {
 	}
 	if _, known := m.Member(add.ID); known {
 		return nil, fmt.Errorf("%w: %v", ErrKnownID, add.ID)
+	}
+	if site := m.SiteName(old); add.Site != "" && add.Site != site {
+		return nil, fmt.Errorf("%w: %q", ErrSiteChanged, site)
+	}
+	add = add.normal()
+	if m.sitesSection() != "" {
+		add.More = siteField(m.SiteOf(old))
 	}
 	next := m.successor()
 	next.Members = slices.Delete(next.Members, at, at+1)

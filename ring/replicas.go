@@ -29,8 +29,8 @@ func (m *Map) MostOwners() int {
 	return m.N
 }
 
-// PlanReplicas returns the next map, with another N and the moves that it requires. The error is ErrResizeLevel or that
-// of ValidateShape.
+// PlanReplicas returns the next map, with another N and the moves that it requires. The error is ErrResizeLevel, that
+// of ValidateShape, or ErrSiteRequired: with several sites, use PlanSiteReplicas.
 func (m *Map) PlanReplicas(n int, away func(NodeID) bool) (*Map, error) {
 	if err := ValidateShape(n, m.Q); err != nil {
 		return nil, err
@@ -38,11 +38,21 @@ func (m *Map) PlanReplicas(n int, away func(NodeID) bool) (*Map, error) {
 	if m.Level() < Level4 {
 		return nil, ErrResizeLevel
 	}
+	if m.HasSites() {
+		return nil, ErrSiteRequired
+	}
 	next := m.successor()
+	next.setMostOwners(max(n, m.MostOwners()))
 	next.N = n
-	next.setSection(resizedTag, string([]byte{byte(max(n, m.MostOwners()))}))
+	if m.sitesSection() != "" {
+		sites := m.Sites()
+		sites.List[0].Replicas = n
+		next.setSites(sites)
+	}
 	return next.plan(away), nil
 }
+
+func (m *Map) setMostOwners(n int) { m.setSection(resizedTag, string([]byte{byte(n)})) }
 
 func (m *Map) validateResized(s Section) error {
 	if isResized(s) && (len(s.Body) != 1 || m.MostOwners() < m.N || m.MostOwners() > MaxN || m.Level() < Level4) {

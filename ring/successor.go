@@ -17,7 +17,7 @@ func (m *Map) checkNext(next *Map) error {
 	if err := next.validate(); err != nil {
 		return fmt.Errorf("%w: %w", ErrBadSuccessor, err)
 	}
-	if next.Cluster != m.Cluster || next.OriginID != m.OriginID || next.Site != m.Site ||
+	if next.Cluster != m.Cluster || next.OriginID != m.OriginID || next.Link != m.Link ||
 		next.ContextKey != m.ContextKey || !m.mayResizeTo(next) || next.Q != m.Q {
 		return fmt.Errorf("%w: different cluster ID, key, N or Q", ErrBadSuccessor)
 	}
