@@ -41,7 +41,7 @@ func (a *Absences) Ticket(key []byte) uint64 {
 	return ticket
 }
 
-// Written must be called for every write that the coordinator stores.
+// Written must be called for every write that the coordinator stores, or marks as processed.
 func (a *Absences) Written(key []byte) {
 	if len(a.recent)+len(a.older) == 0 {
 		return
@@ -60,25 +60,12 @@ func (s *Space) ShareTickets(exclusive func(f func())) {
 	}
 }
 
-// absenceOf returns the state of a missing key, for its Mark. The ticket covers the writes of the coordinator's own
-// actor. Another actor's write may have been collected before its row got here, and then shows only in the clock. So
-// any new dot of another actor counts as a write to the key; there is none while the partition has one coordinator.
+// absenceOf returns the state of a missing key, for its Mark. The ticket covers the writes whose keys the coordinator
+// has learned. Those that it knows only from an adopted clock may have been to any key of the partition.
 func absenceOf(s *Snapshot, stored []byte) uint64 {
-	state := uint64(s.Last.Actor)
+	state := combine(uint64(s.Last.Actor), s.Adoptions)
 	if s.Ticket != nil {
 		state = combine(state, s.Ticket(stored))
-	}
-	if s.Clock == nil {
-		return state
-	}
-	for _, e := range s.Clock.Entries() {
-		if e.Actor == s.Last.Actor {
-			continue
-		}
-		state = combine(combine(state, uint64(e.Actor)), e.Base)
-		for _, above := range e.Above {
-			state = combine(combine(state, above.From), above.To)
-		}
 	}
 	return state
 }

@@ -8,7 +8,8 @@ import (
 )
 
 var bitmapCommands = []*Command{
-	{Name: "setbit", Code: codeSetBit, Arity: 4, Flags: Grows | Combines | InPlace, Keys: oneKey, Run: setBit,
+	{Name: "setbit", Code: codeSetBit, Class: PrefersHome, Arity: 4, Flags: Grows | Combines | InPlace, Keys: oneKey,
+		Run:          setBit,
 		WithSettings: withBitLimit, Help: Help{
 			Summary: "Sets or clears a bit of a string and returns its old value", Since: "2.2.0", Group: groupBitmap,
 			Complexity: perByte,
@@ -34,7 +35,8 @@ var bitmapCommands = []*Command{
 				{Name: "end_index", Kind: "block", Flags: []string{"optional"},
 					Args: []Argument{integer("end"), argIndexUnit}},
 			}}}}},
-	{Name: "bitfield", Code: codeBitField, Arity: -2, Flags: Grows | InPlace, Keys: oneKey, Run: bitfield(false),
+	{Name: "bitfield", Code: codeBitField, Class: PrefersHome, Arity: -2, Flags: Grows | InPlace, Keys: oneKey,
+		Run:          bitfield(false),
 		WithSettings: withFieldLimit, Help: Help{
 			Summary: "Reads and changes integers of any width within a string", Since: "3.2.0", Group: groupBitmap,
 			Complexity: perByte,

@@ -9,24 +9,28 @@ import (
 
 // claimCommands are conditional writes: among concurrent clients, only one succeeds. SET NX is one too.
 var claimCommands = []*Command{
-	{Name: "setnx", Code: 96 | Writes, Arity: 3, Flags: Fast | Grows | InPlace, Keys: oneKey, Run: setNew, Help: Help{
-		Summary: "Sets a key if it does not exist; only one concurrent client succeeds", Since: "1.0.0",
-		Group: groupString, Complexity: constant,
-		ACL: aclString, KeyFlags: keyUpdate, Args: []Argument{argKey, argValue}}},
-	{Name: "msetnx", Code: 99 | Writes, Arity: -3, Flags: Grows, Keys: keyPairs, Across: setAllNew, Help: Help{
-		Summary: "Sets keys if none of them exists; only one concurrent client succeeds", Since: "1.0.1",
-		Group: groupString, Complexity: perKey,
-		ACL: aclString, KeyFlags: keyInsert, Args: []Argument{
-			{Name: "data", Kind: "block", Flags: []string{"multiple"}, Args: []Argument{argKey, argValue}},
-		}}},
-	{Name: "getdel", Code: 97 | Writes, Arity: 2, Flags: Fast, Keys: oneKey, Run: getDel, Help: Help{
-		Summary: "Returns the value of a key and removes it; only one concurrent client gets it", Since: "6.2.0",
-		Group: groupString, Complexity: constant,
-		ACL: aclString, KeyFlags: keyPop, Args: []Argument{argKey}}},
-	{Name: "delifeq", Code: 98 | Writes, Arity: 3, Flags: Fast | Dots, Keys: oneKey, Run: delIfEqual, Help: Help{
-		Summary: "Removes a key if it has the given value, such as a lock's token", Since: "0.1.0",
-		Group: groupString, Complexity: perSibling,
-		ACL: aclString, KeyFlags: keyRemove, Args: []Argument{argKey, argValue}}},
+	{Name: "setnx", Code: 96 | Writes, Class: OnlyHome, Arity: 3, Flags: Fast | Grows | InPlace, Keys: oneKey,
+		Run: setNew, Help: Help{
+			Summary: "Sets a key if it does not exist; only one concurrent client succeeds", Since: "1.0.0",
+			Group: groupString, Complexity: constant,
+			ACL: aclString, KeyFlags: keyUpdate, Args: []Argument{argKey, argValue}}},
+	{Name: "msetnx", Code: 99 | Writes, Class: OnlyHome, Arity: -3, Flags: Grows, Keys: keyPairs, Across: setAllNew,
+		Help: Help{
+			Summary: "Sets keys if none of them exists; only one concurrent client succeeds", Since: "1.0.1",
+			Group: groupString, Complexity: perKey,
+			ACL: aclString, KeyFlags: keyInsert, Args: []Argument{
+				{Name: "data", Kind: "block", Flags: []string{"multiple"}, Args: []Argument{argKey, argValue}},
+			}}},
+	{Name: "getdel", Code: 97 | Writes, Class: PrefersHome, Arity: 2, Flags: Fast, Keys: oneKey, Run: getDel,
+		Help: Help{
+			Summary: "Returns the value of a key and removes it; only one concurrent client gets it", Since: "6.2.0",
+			Group: groupString, Complexity: constant,
+			ACL: aclString, KeyFlags: keyPop, Args: []Argument{argKey}}},
+	{Name: "delifeq", Code: 98 | Writes, Class: OnlyHome, Arity: 3, Flags: Fast | Dots, Keys: oneKey, Run: delIfEqual,
+		Help: Help{
+			Summary: "Removes a key if it has the given value, such as a lock's token", Since: "0.1.0",
+			Group: groupString, Complexity: perSibling,
+			ACL: aclString, KeyFlags: keyRemove, Args: []Argument{argKey, argValue}}},
 	{Name: "fence", Code: 100, Arity: -2, Flags: Fast | Dots, Keys: oneKey, Run: fence, Help: Help{
 		Summary: "Returns a lock's fencing token, which increases with each holder, if the lock has the given value",
 		Since:   "0.1.0",

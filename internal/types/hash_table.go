@@ -26,10 +26,11 @@ var hashCommands = []*Command{
 	{Name: "hmset", Code: 134 | Writes, Arity: -4, Flags: Fast | Grows, Keys: oneKey, Run: hashSetAll, Help: Help{
 		Summary: "Sets fields of a hash", Since: "2.0.0", Group: groupHash, Complexity: perElement,
 		ACL: aclHash, KeyFlags: keyUpdate, Args: []Argument{argKey, argFieldValues}}},
-	{Name: "hsetnx", Code: 135 | Writes, Arity: 4, Flags: Fast | Grows, Keys: oneKey, Run: hashSetNew, Help: Help{
-		Summary: "Sets a field of a hash if it does not exist; only one concurrent client succeeds", Since: "2.0.0",
-		Group: groupHash, Complexity: perElement,
-		ACL: aclHash, KeyFlags: keyInsert, Args: []Argument{argKey, argField, argValue}}},
+	{Name: "hsetnx", Code: 135 | Writes, Class: OnlyHome, Arity: 4, Flags: Fast | Grows, Keys: oneKey, Run: hashSetNew,
+		Help: Help{
+			Summary: "Sets a field of a hash if it does not exist; only one concurrent client succeeds", Since: "2.0.0",
+			Group: groupHash, Complexity: perElement,
+			ACL: aclHash, KeyFlags: keyInsert, Args: []Argument{argKey, argField, argValue}}},
 	{Name: "hexists", Code: 136, Arity: 3, Flags: Fast, Keys: oneKey, Run: hashExists, Help: Help{
 		Summary: "Returns whether a hash has a field", Since: "2.0.0", Group: groupHash, Complexity: perElement,
 		ACL: aclHash, KeyFlags: keyLook, Args: []Argument{argKey, argField}}},

@@ -44,7 +44,8 @@ var hashTTLCommands = []*Command{
 				Choice("expiration", append(timeChoices[:4:4], Token("keepttl", "KEEPTTL"))...),
 				{Name: "fields", Kind: "block", Token: "FIELDS", Args: []Argument{argNumFields, argFieldValues}},
 			}}},
-	{Name: "hgetdel", Code: 411 | Writes, Arity: -5, Flags: Fast, Keys: oneKey, Run: withFieldTTLs(hashGetDel),
+	{Name: "hgetdel", Code: 411 | Writes, Class: PrefersHome, Arity: -5, Flags: Fast, Keys: oneKey,
+		Run: withFieldTTLs(hashGetDel),
 		Help: Help{
 			Summary: "Returns the values of hash fields and removes them; only one concurrent client gets a value",
 			Since:   "8.0.0", Group: groupHash, Complexity: perElement,

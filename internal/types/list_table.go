@@ -24,12 +24,13 @@ var listCommands = []*Command{
 			Summary: "Appends elements to a list if it exists", Since: "2.2.0", Group: groupList,
 			Complexity: perElement,
 			ACL:        aclList, KeyFlags: keyInsert, Args: []Argument{argKey, argItems}}},
-	{Name: "lpop", Code: 244 | Writes, Arity: -2, Flags: Fast | LargeReply | Combines, Keys: oneKey, Run: listPop(left),
+	{Name: "lpop", Code: 244 | Writes, Class: PrefersHome, Arity: -2, Flags: Fast | LargeReply | Combines, Keys: oneKey,
+		Run: listPop(left),
 		Help: Help{
 			Summary: "Removes and returns the first elements of a list", Since: "1.0.0", Group: groupList,
 			Complexity: perElement,
 			ACL:        aclList, KeyFlags: keyPop, Args: []Argument{argKey, optional(integer("count"))}}},
-	{Name: "rpop", Code: 245 | Writes, Arity: -2, Flags: Fast | LargeReply | Combines, Keys: oneKey,
+	{Name: "rpop", Code: 245 | Writes, Class: PrefersHome, Arity: -2, Flags: Fast | LargeReply | Combines, Keys: oneKey,
 		Run: listPop(right),
 		Help: Help{
 			Summary: "Removes and returns the last elements of a list", Since: "1.0.0", Group: groupList,
@@ -69,45 +70,53 @@ var listCommands = []*Command{
 		Summary: "Trims a list to an index range", Since: "1.0.0", Group: groupList,
 		Complexity: perElement,
 		ACL:        aclList, KeyFlags: keyTake, Args: []Argument{argKey, integer("start"), integer("stop")}}},
-	{Name: "lmove", Code: 254 | Writes, Arity: 5, Flags: Grows, Keys: twoKeys, Across: listMove, Help: Help{
-		Summary: "Pops an element from one list, pushes it to another and returns it", Since: "6.2.0",
-		Group: groupList, Complexity: perElement,
-		ACL: aclList, KeyFlags: keyPop, OtherKeyFlags: keyInsert,
-		Args: []Argument{argSource, argDestination, argFrom, argTo}}},
-	{Name: "rpoplpush", Code: 255 | Writes, Arity: 3, Flags: Grows, Keys: twoKeys, Across: listRotate, Help: Help{
-		Summary: "Moves the last element of a list to the front of another and returns it", Since: "1.2.0",
-		Group: groupList, Complexity: perElement,
-		ACL: aclList, KeyFlags: keyPop, OtherKeyFlags: keyInsert,
-		Args: []Argument{argSource, argDestination}}},
-	{Name: "lmpop", Code: 256 | Writes, Arity: -4, Flags: LargeReply, Keys: Keys{Counted: 1}, Across: listTake,
+	{Name: "lmove", Code: 254 | Writes, Class: PrefersHome, Arity: 5, Flags: Grows, Keys: twoKeys, Across: listMove,
+		Help: Help{
+			Summary: "Pops an element from one list, pushes it to another and returns it", Since: "6.2.0",
+			Group: groupList, Complexity: perElement,
+			ACL: aclList, KeyFlags: keyPop, OtherKeyFlags: keyInsert,
+			Args: []Argument{argSource, argDestination, argFrom, argTo}}},
+	{Name: "rpoplpush", Code: 255 | Writes, Class: PrefersHome, Arity: 3, Flags: Grows, Keys: twoKeys,
+		Across: listRotate, Help: Help{
+			Summary: "Moves the last element of a list to the front of another and returns it", Since: "1.2.0",
+			Group: groupList, Complexity: perElement,
+			ACL: aclList, KeyFlags: keyPop, OtherKeyFlags: keyInsert,
+			Args: []Argument{argSource, argDestination}}},
+	{Name: "lmpop", Code: 256 | Writes, Class: PrefersHome, Arity: -4, Flags: LargeReply, Keys: Keys{Counted: 1},
+		Across: listTake,
 		Help: Help{
 			Summary: "Pops elements from the first non-empty list", Since: "7.0.0",
 			Group: groupList, Complexity: perElement,
 			ACL: aclList, KeyFlags: keyPop, Args: []Argument{argNumKeys, argKeys, argEnd, argCount}}},
-	{Name: "blpop", Code: 257 | Writes, Arity: -3, Keys: keysThenTimeout, Across: listBlockPop(left),
-		Wait: waitsForKeys(causal.KindList), Help: Help{
+	{Name: "blpop", Code: 257 | Writes, Class: PrefersHome, Arity: -3, Keys: keysThenTimeout,
+		Across: listBlockPop(left),
+		Wait:   waitsForKeys(causal.KindList), Help: Help{
 			Summary: "Pops the first element of the first non-empty list; blocks if all are empty",
 			Since:   "2.0.0", Group: groupList, Complexity: perElement,
 			ACL: aclBlockingList, KeyFlags: keyPop, Args: []Argument{argKeys, argTimeout}}},
-	{Name: "brpop", Code: 258 | Writes, Arity: -3, Keys: keysThenTimeout, Across: listBlockPop(right),
-		Wait: waitsForKeys(causal.KindList), Help: Help{
+	{Name: "brpop", Code: 258 | Writes, Class: PrefersHome, Arity: -3, Keys: keysThenTimeout,
+		Across: listBlockPop(right),
+		Wait:   waitsForKeys(causal.KindList), Help: Help{
 			Summary: "Pops the last element of the first non-empty list; blocks if all are empty",
 			Since:   "2.0.0", Group: groupList, Complexity: perElement,
 			ACL: aclBlockingList, KeyFlags: keyPop, Args: []Argument{argKeys, argTimeout}}},
-	{Name: "blmpop", Code: 259 | Writes, Arity: -5, Flags: LargeReply, Keys: Keys{Counted: 2}, Across: listBlockTake,
-		Wait: waitsForCounted(causal.KindList), Help: Help{
+	{Name: "blmpop", Code: 259 | Writes, Class: PrefersHome, Arity: -5, Flags: LargeReply, Keys: Keys{Counted: 2},
+		Across: listBlockTake,
+		Wait:   waitsForCounted(causal.KindList), Help: Help{
 			Summary: "Pops elements from the first non-empty list; blocks if all are empty",
 			Since:   "7.0.0", Group: groupList, Complexity: perElement,
 			ACL: aclBlockingList, KeyFlags: keyPop,
 			Args: []Argument{argTimeout, argNumKeys, argKeys, argEnd, argCount}}},
-	{Name: "blmove", Code: 260 | Writes, Arity: 6, Flags: Grows, Keys: twoKeys, Across: listBlockMove,
-		Wait: waitsForSource, Help: Help{
+	{Name: "blmove", Code: 260 | Writes, Class: PrefersHome, Arity: 6, Flags: Grows, Keys: twoKeys,
+		Across: listBlockMove,
+		Wait:   waitsForSource, Help: Help{
 			Summary: "Pops an element from one list and pushes it to another; blocks if the source is empty",
 			Since:   "6.2.0", Group: groupList, Complexity: perElement,
 			ACL: aclBlockingList, KeyFlags: keyPop, OtherKeyFlags: keyInsert,
 			Args: []Argument{argSource, argDestination, argFrom, argTo, argTimeout}}},
-	{Name: "brpoplpush", Code: 261 | Writes, Arity: 4, Flags: Grows, Keys: twoKeys, Across: listBlockMove,
-		Wait: waitsForSource, Help: Help{
+	{Name: "brpoplpush", Code: 261 | Writes, Class: PrefersHome, Arity: 4, Flags: Grows, Keys: twoKeys,
+		Across: listBlockMove,
+		Wait:   waitsForSource, Help: Help{
 			Summary: "Moves the last element of a list to the front of another; blocks if the source is empty",
 			Since:   "2.2.0", Group: groupList, Complexity: perElement,
 			ACL: aclBlockingList, KeyFlags: keyPop, OtherKeyFlags: keyInsert,

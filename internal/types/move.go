@@ -23,9 +23,11 @@ const (
 )
 
 var moveCommands = []*Command{
-	{Name: "move-read", Code: MoveRead, Arity: 4, Flags: Fast | Dots | LargeReply, Keys: oneKey, Run: moveRead},
+	{Name: "move-read", Code: MoveRead, Class: PrefersHome, Arity: 4, Flags: Fast | Dots | LargeReply, Keys: oneKey,
+		Run: moveRead},
 	{Name: "move-add", Code: MoveAdd, Arity: 3, Flags: Fast | Dots, Keys: oneKey, Run: moveAdd},
-	{Name: "move-remove", Code: MoveRemove, Arity: 4, Flags: Fast | Dots, Keys: oneKey, Run: moveRemove},
+	{Name: "move-remove", Code: MoveRemove, Class: PrefersHome, Arity: 4, Flags: Fast | Dots, Keys: oneKey,
+		Run: moveRemove},
 }
 
 // Move is a call of LMOVE, SMOVE or one of their variants.

@@ -4,7 +4,8 @@ package types
 // replies 1 or 0. Clients cannot call it directly.
 const Release = 101 | Writes
 
-var releaseCommand = &Command{Name: "release", Code: Release, Arity: 3, Flags: Fast, Keys: oneKey, Run: release}
+var releaseCommand = &Command{Name: "release", Code: Release, Class: OnlyHome, Arity: 3, Flags: Fast, Keys: oneKey,
+	Run: release}
 
 func release(c *Call) {
 	v, ok := c.text()

@@ -14,11 +14,12 @@ var carryCommands = []*Command{
 		Complexity: perByte,
 		ACL:        aclKeyspace, KeyFlags: keyMove, OtherKeyFlags: keyOverwrite,
 		Args: argsRename}},
-	{Name: "renamenx", Code: 86 | Writes, Arity: 3, Flags: Fast, Keys: twoKeys, Across: renameNew, Help: Help{
-		Summary: "Renames a key unless the destination exists", Since: "1.0.0", Group: groupGeneric,
-		Complexity: perByte,
-		ACL:        aclKeyspace, KeyFlags: keyMove, OtherKeyFlags: keyInsert,
-		Args: argsRename}},
+	{Name: "renamenx", Code: 86 | Writes, Class: OnlyHome, Arity: 3, Flags: Fast, Keys: twoKeys, Across: renameNew,
+		Help: Help{
+			Summary: "Renames a key unless the destination exists", Since: "1.0.0", Group: groupGeneric,
+			Complexity: perByte,
+			ACL:        aclKeyspace, KeyFlags: keyMove, OtherKeyFlags: keyInsert,
+			Args: argsRename}},
 	{Name: "copy", Code: 87 | Writes, Arity: -3, Flags: Grows, Keys: twoKeys, Across: copyKey, Help: Help{
 		Summary: "Copies a key's value to another key", Since: "6.2.0", Group: groupGeneric, Complexity: perByte,
 		ACL: aclKeyspace, KeyFlags: keyRead, OtherKeyFlags: keyOverwrite,

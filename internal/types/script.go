@@ -12,7 +12,7 @@ type Scripts interface {
 // scriptCommands are sent to coordinators with the source of the script or library. The node that the client is
 // connected to substitutes it for the SHA1, or inserts it before the function name.
 var scriptCommands = []*Command{
-	{Name: "eval", Code: 320 | Writes, Arity: -3, Flags: LargeReply, Keys: scriptKeys,
+	{Name: "eval", Code: 320 | Writes, Class: OnlyHome, Arity: -3, Flags: LargeReply, Keys: scriptKeys,
 		Across: runScript(Scripts.Eval, 2, false), Help: Help{
 			Summary: "Runs a script", Since: "2.6.0", Group: groupScripting, Complexity: perScript,
 			ACL: aclScripting, KeyFlags: keyScript, Args: argsScript("script")}},
@@ -21,7 +21,8 @@ var scriptCommands = []*Command{
 		Help: Help{
 			Summary: "Runs a read-only script", Since: "7.0.0", Group: groupScripting, Complexity: perScript,
 			ACL: aclScripting, KeyFlags: keyScriptRead, Args: argsScript("script")}},
-	{Name: "evalsha", Code: 322 | Writes, Arity: -3, Flags: LargeReply, Keys: scriptKeys, Across: unknownScript,
+	{Name: "evalsha", Code: 322 | Writes, Class: OnlyHome, Arity: -3, Flags: LargeReply, Keys: scriptKeys,
+		Across: unknownScript,
 		Help: Help{
 			Summary: "Runs a script by its SHA1", Since: "2.6.0", Group: groupScripting, Complexity: perScript,
 			ACL: aclScripting, KeyFlags: keyScript, Args: argsScript("sha1")}},
@@ -29,7 +30,7 @@ var scriptCommands = []*Command{
 		Summary: "Runs a read-only script by its SHA1", Since: "7.0.0", Group: groupScripting,
 		Complexity: perScript,
 		ACL:        aclScripting, KeyFlags: keyScriptRead, Args: argsScript("sha1")}},
-	{Name: "fcall", Code: 324 | Writes, Arity: -3, Flags: LargeReply, Keys: scriptKeys,
+	{Name: "fcall", Code: 324 | Writes, Class: OnlyHome, Arity: -3, Flags: LargeReply, Keys: scriptKeys,
 		Across: runScript(Scripts.Call, 3, false), Help: Help{
 			Summary: "Calls a function", Since: "7.0.0", Group: groupScripting,
 			Complexity: "Depends on the function that is executed.",

@@ -5,7 +5,8 @@ import "math"
 const codeSetAll = 423 | Writes
 
 var setAllCommands = []*Command{
-	{Name: "msetex", Code: codeSetAll, Arity: -4, Flags: Grows, Keys: Keys{Counted: 1, CountedValues: 1},
+	{Name: "msetex", Code: codeSetAll, ClassByArgs: classOfSetAll, Arity: -4, Flags: Grows,
+		Keys:   Keys{Counted: 1, CountedValues: 1},
 		Across: setAll, Help: Help{
 			Summary: "Sets several keys with one TTL, optionally only if none or all of them exist", Since: "8.4.0",
 			Group: groupString, Complexity: perKey,

@@ -14,7 +14,7 @@ var setCommands = []*Command{
 		Help: helpSet("Returns whether a set has a member", "1.0.0", nil, keyLook, argMember)},
 	{Name: "smismember", Code: 165, Arity: -3, Flags: Fast, Keys: oneKey, Run: setHasEach,
 		Help: helpSet("Returns for each of several members whether a set has it", "6.2.0", nil, keyRead, argMembers)},
-	{Name: "spop", Code: 166 | Writes, Arity: -2, Flags: Fast | Random, Keys: oneKey, Run: setPop,
+	{Name: "spop", Code: 166 | Writes, Class: PrefersHome, Arity: -2, Flags: Fast | Random, Keys: oneKey, Run: setPop,
 		Help: helpSet("Removes and returns random members of a set",
 			"1.0.0", tipsVaries, keyPop, optional(integer("count")))},
 	{Name: "srandmember", Code: 167, Arity: -2, Flags: LargeReply | Random, Keys: oneKey, Run: setRandom,
@@ -23,10 +23,11 @@ var setCommands = []*Command{
 		Help: helpSet("Iterates over the members of a set",
 			"2.8.0", tipsVaries, keyRead, argsScan[1:]...)},
 
-	{Name: "smove", Code: 169 | Writes, Arity: 4, Flags: Fast, Keys: twoKeys, Across: setMove, Help: Help{
-		Summary: "Moves a member from one set to another", Since: "1.0.0", Group: groupSet, Complexity: perElement,
-		ACL: aclSet, KeyFlags: keyPop, OtherKeyFlags: keyInsert,
-		Args: []Argument{{Name: "source", Kind: "key"}, {Name: "destination", Kind: "key"}, argMember}}},
+	{Name: "smove", Code: 169 | Writes, Class: PrefersHome, Arity: 4, Flags: Fast, Keys: twoKeys, Across: setMove,
+		Help: Help{
+			Summary: "Moves a member from one set to another", Since: "1.0.0", Group: groupSet, Complexity: perElement,
+			ACL: aclSet, KeyFlags: keyPop, OtherKeyFlags: keyInsert,
+			Args: []Argument{{Name: "source", Kind: "key"}, {Name: "destination", Kind: "key"}, argMember}}},
 	{Name: "sinter", Code: 170, Arity: -2, Flags: LargeReply | Narrows, Keys: allKeys, Across: joinSets(intersect),
 		Help: helpJoin("Returns the intersection of sets", "1.0.0")},
 	{Name: "sunion", Code: 171, Arity: -2, Flags: LargeReply, Keys: allKeys, Across: joinSets(unite),

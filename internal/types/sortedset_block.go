@@ -3,17 +3,17 @@ package types
 import "shoal/internal/causal"
 
 var blockingSortedSetCommands = []*Command{
-	{Name: "bzpopmin", Code: 236 | Writes, Arity: -3, Flags: Fast, Keys: keysThenTimeout,
+	{Name: "bzpopmin", Code: 236 | Writes, Class: PrefersHome, Arity: -3, Flags: Fast, Keys: keysThenTimeout,
 		Across: sortedSetBlockPop(false), Wait: waitsForKeys(causal.KindSortedSet), Help: Help{
 			Summary: "Pops the lowest-scoring member of the first non-empty sorted set; blocks if all are empty",
 			Since:   "5.0.0", Group: groupSortedSet, Complexity: perRange,
 			ACL: aclBlockingSortedSet, KeyFlags: keyPop, Args: []Argument{argKeys, argTimeout}}},
-	{Name: "bzpopmax", Code: 237 | Writes, Arity: -3, Flags: Fast, Keys: keysThenTimeout,
+	{Name: "bzpopmax", Code: 237 | Writes, Class: PrefersHome, Arity: -3, Flags: Fast, Keys: keysThenTimeout,
 		Across: sortedSetBlockPop(true), Wait: waitsForKeys(causal.KindSortedSet), Help: Help{
 			Summary: "Pops the highest-scoring member of the first non-empty sorted set; blocks if all are empty",
 			Since:   "5.0.0", Group: groupSortedSet, Complexity: perRange,
 			ACL: aclBlockingSortedSet, KeyFlags: keyPop, Args: []Argument{argKeys, argTimeout}}},
-	{Name: "bzmpop", Code: 238 | Writes, Arity: -5, Flags: LargeReply, Keys: Keys{Counted: 2},
+	{Name: "bzmpop", Code: 238 | Writes, Class: PrefersHome, Arity: -5, Flags: LargeReply, Keys: Keys{Counted: 2},
 		Across: sortedSetBlockTake,
 		Wait:   waitsForCounted(causal.KindSortedSet), Help: Help{
 			Summary: "Pops members from the first non-empty sorted set; blocks if all are empty", Since: "7.0.0",

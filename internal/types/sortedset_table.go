@@ -105,14 +105,16 @@ var sortedSetCommands = []*Command{
 			Summary: "Removes members of a sorted set in a lexicographic range and returns their number",
 			Since:   "2.8.9", Group: groupSortedSet, Complexity: perRange,
 			ACL: aclSortedSet, KeyFlags: keyTake, Args: []Argument{argKey, text("min"), text("max")}}},
-	{Name: "zpopmin", Code: 210 | Writes, Arity: -2, Flags: Fast, Keys: oneKey, Run: sortedSetPop(false), Help: Help{
-		Summary: "Removes and returns the lowest-scoring members of a sorted set", Since: "5.0.0",
-		Group: groupSortedSet, Complexity: perRange,
-		ACL: aclSortedSet, KeyFlags: keyPop, Args: []Argument{argKey, optional(integer("count"))}}},
-	{Name: "zpopmax", Code: 211 | Writes, Arity: -2, Flags: Fast, Keys: oneKey, Run: sortedSetPop(true), Help: Help{
-		Summary: "Removes and returns the highest-scoring members of a sorted set", Since: "5.0.0",
-		Group: groupSortedSet, Complexity: perRange,
-		ACL: aclSortedSet, KeyFlags: keyPop, Args: []Argument{argKey, optional(integer("count"))}}},
+	{Name: "zpopmin", Code: 210 | Writes, Class: PrefersHome, Arity: -2, Flags: Fast, Keys: oneKey,
+		Run: sortedSetPop(false), Help: Help{
+			Summary: "Removes and returns the lowest-scoring members of a sorted set", Since: "5.0.0",
+			Group: groupSortedSet, Complexity: perRange,
+			ACL: aclSortedSet, KeyFlags: keyPop, Args: []Argument{argKey, optional(integer("count"))}}},
+	{Name: "zpopmax", Code: 211 | Writes, Class: PrefersHome, Arity: -2, Flags: Fast, Keys: oneKey,
+		Run: sortedSetPop(true), Help: Help{
+			Summary: "Removes and returns the highest-scoring members of a sorted set", Since: "5.0.0",
+			Group: groupSortedSet, Complexity: perRange,
+			ACL: aclSortedSet, KeyFlags: keyPop, Args: []Argument{argKey, optional(integer("count"))}}},
 	{Name: "zlexcount", Code: 212, Arity: 4, Flags: Fast, Keys: oneKey, Run: sortedSetCount(byName), Help: Help{
 		Summary: "Counts the members of a sorted set in a lexicographic range", Since: "2.8.9", Group: groupSortedSet,
 		Complexity: perElement,
@@ -184,7 +186,8 @@ var sortedSetCommands = []*Command{
 			Complexity: perRange,
 			ACL:        aclSortedSet, KeyFlags: keyOverwrite, OtherKeyFlags: keyRead,
 			Args: slices.Concat(argsTarget, argsCounted)}},
-	{Name: "zmpop", Code: 223 | Writes, Arity: -4, Flags: LargeReply, Keys: countedKeys, Across: sortedSetTake,
+	{Name: "zmpop", Code: 223 | Writes, Class: PrefersHome, Arity: -4, Flags: LargeReply, Keys: countedKeys,
+		Across: sortedSetTake,
 		Help: Help{
 			Summary: "Pops members from the first non-empty sorted set", Since: "7.0.0",
 			Group: groupSortedSet, Complexity: perRange,

@@ -22,8 +22,9 @@ var streamGroupCommands = []*Command{
 			Summary: "Returns stream entries after the given IDs; can block until there are some", Since: "5.0.0",
 			Group: groupStream, Complexity: perElement,
 			ACL: aclBlockingStream, KeyFlags: keyRead, Args: []Argument{argCount, argBlock, argStreams}}},
-	{Name: "xreadgroup", Code: 371 | Writes, Arity: -7, Flags: LargeReply, Keys: streamKeys, Across: streamRead(true),
-		Wait: waitsForStreams(true), Help: Help{
+	{Name: "xreadgroup", Code: 371 | Writes, Class: PrefersHome, Arity: -7, Flags: LargeReply, Keys: streamKeys,
+		Across: streamRead(true),
+		Wait:   waitsForStreams(true), Help: Help{
 			Summary: "Returns new entries for a consumer group, or a consumer's pending ones; can block",
 			Since:   "5.0.0", Group: groupStream, Complexity: perElement,
 			ACL: aclBlockingStream, KeyFlags: keyRead, Args: []Argument{
@@ -62,19 +63,21 @@ var streamGroupCommands = []*Command{
 			{Name: "filters", Kind: "block", Flags: []string{"optional"}, Args: []Argument{
 				{Name: "min-idle-time", Kind: "integer", Token: "IDLE", Flags: []string{"optional"}}, text("start"),
 				text("end"), integer("count"), optional(text("consumer"))}}}}},
-	{Name: "xclaim", Code: 379 | Writes, Arity: -6, Flags: Fast, Keys: oneKey, Run: streamClaim, Help: Help{
-		Summary: "Transfers pending entries to another consumer", Since: "5.0.0", Group: groupStream,
-		Complexity: perElement,
-		ACL:        aclStream, Tips: tipsVaries, KeyFlags: keyUpdate,
-		Args: []Argument{argKey, text("group"), text("consumer"), argMinIdle, argIDs,
-			{Name: "ms", Kind: "integer", Token: "IDLE", Flags: []string{"optional"}},
-			{Name: "unix-time-milliseconds", Kind: "unix-time", Token: "TIME", Flags: []string{"optional"}},
-			{Name: "count", Kind: "integer", Token: "RETRYCOUNT", Flags: []string{"optional"}},
-			optional(Token("force", "FORCE")), argJustID,
-			{Name: "id", Kind: "string", Token: "LASTID", Flags: []string{"optional"}}}}},
-	{Name: "xautoclaim", Code: 380 | Writes, Arity: -6, Flags: Fast, Keys: oneKey, Run: streamAutoClaim, Help: Help{
-		Summary: "Transfers idle pending entries to another consumer", Since: "6.2.0", Group: groupStream,
-		Complexity: perElement,
-		ACL:        aclStream, Tips: tipsVaries, KeyFlags: keyUpdate,
-		Args: []Argument{argKey, text("group"), text("consumer"), argMinIdle, text("start"), argCount, argJustID}}},
+	{Name: "xclaim", Code: 379 | Writes, Class: PrefersHome, Arity: -6, Flags: Fast, Keys: oneKey, Run: streamClaim,
+		Help: Help{
+			Summary: "Transfers pending entries to another consumer", Since: "5.0.0", Group: groupStream,
+			Complexity: perElement,
+			ACL:        aclStream, Tips: tipsVaries, KeyFlags: keyUpdate,
+			Args: []Argument{argKey, text("group"), text("consumer"), argMinIdle, argIDs,
+				{Name: "ms", Kind: "integer", Token: "IDLE", Flags: []string{"optional"}},
+				{Name: "unix-time-milliseconds", Kind: "unix-time", Token: "TIME", Flags: []string{"optional"}},
+				{Name: "count", Kind: "integer", Token: "RETRYCOUNT", Flags: []string{"optional"}},
+				optional(Token("force", "FORCE")), argJustID,
+				{Name: "id", Kind: "string", Token: "LASTID", Flags: []string{"optional"}}}}},
+	{Name: "xautoclaim", Code: 380 | Writes, Class: PrefersHome, Arity: -6, Flags: Fast, Keys: oneKey,
+		Run: streamAutoClaim, Help: Help{
+			Summary: "Transfers idle pending entries to another consumer", Since: "6.2.0", Group: groupStream,
+			Complexity: perElement,
+			ACL:        aclStream, Tips: tipsVaries, KeyFlags: keyUpdate,
+			Args: []Argument{argKey, text("group"), text("consumer"), argMinIdle, text("start"), argCount, argJustID}}},
 }

@@ -17,7 +17,8 @@ var (
 )
 
 var streamCommands = []*Command{
-	{Name: "xadd", Code: 360 | Writes, Arity: -5, Flags: Fast | Grows | Combines, Keys: oneKey, Run: streamAdd,
+	{Name: "xadd", Code: 360 | Writes, Class: PrefersHome, Arity: -5, Flags: Fast | Grows | Combines, Keys: oneKey,
+		Run:          streamAdd,
 		WithSettings: withNodeEntries, Help: Help{
 			Summary: "Appends an entry to a stream and returns its ID", Since: "5.0.0", Group: groupStream,
 			Complexity: perElement,

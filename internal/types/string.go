@@ -7,7 +7,7 @@ var stringCommands = []*Command{
 		Summary: "Returns the value of a key, or the newest of its siblings", Since: "1.0.0", Group: groupString,
 		Complexity: constant,
 		ACL:        aclString, KeyFlags: keyRead, Args: []Argument{argKey}}},
-	{Name: "set", Code: 18 | Writes, Arity: -3, Flags: Grows | InPlace, Keys: oneKey, Run: set,
+	{Name: "set", Code: 18 | Writes, ClassByArgs: classOfSet, Arity: -3, Flags: Grows | InPlace, Keys: oneKey, Run: set,
 		Variant: setVariant, Help: Help{
 			Summary: "Sets a key to a value, replacing every version the coordinator holds", Since: "1.0.0",
 			Group: groupString, Complexity: constant,
@@ -44,16 +44,19 @@ var stringCommands = []*Command{
 		Summary: "Returns a substring of a value, the same as GETRANGE", Since: "1.0.0", Group: groupString,
 		Complexity: perByte,
 		ACL:        aclString, KeyFlags: keyRead, Args: []Argument{argKey, integer("start"), integer("end")}}},
-	{Name: "getset", Code: 26 | Writes, Arity: 3, Flags: Fast | Grows, Keys: oneKey, Run: getSet, Help: Help{
-		Summary: "Sets a key and returns its old value", Since: "1.0.0", Group: groupString,
-		Complexity: constant,
-		ACL:        aclString, KeyFlags: keyExchange, Args: []Argument{argKey, argValue}}},
-	{Name: "append", Code: 27 | Writes, Arity: 3, Flags: Fast | Grows | InPlace, Keys: oneKey, Run: appendTo,
+	{Name: "getset", Code: 26 | Writes, Class: PrefersHome, Arity: 3, Flags: Fast | Grows, Keys: oneKey, Run: getSet,
+		Help: Help{
+			Summary: "Sets a key and returns its old value", Since: "1.0.0", Group: groupString,
+			Complexity: constant,
+			ACL:        aclString, KeyFlags: keyExchange, Args: []Argument{argKey, argValue}}},
+	{Name: "append", Code: 27 | Writes, Class: PrefersHome, Arity: 3, Flags: Fast | Grows | InPlace, Keys: oneKey,
+		Run:          appendTo,
 		WithSettings: withAppendLimit, Help: Help{
 			Summary: "Appends to a value, creating the key if necessary, and returns the new length", Since: "2.0.0",
 			Group: groupString, Complexity: perByte,
 			ACL: aclString, KeyFlags: keyInsert, Args: []Argument{argKey, argValue}}},
-	{Name: "setrange", Code: codeSetRange, Arity: 4, Flags: Grows | InPlace, Keys: oneKey, Run: setRange,
+	{Name: "setrange", Code: codeSetRange, Class: PrefersHome, Arity: 4, Flags: Grows | InPlace, Keys: oneKey,
+		Run:          setRange,
 		WithSettings: withRangeLimit, Help: Help{
 			Summary: "Overwrites part of a value, extending it if necessary, and returns the new length",
 			Since:   "2.2.0", Group: groupString, Complexity: perByte,

@@ -9,7 +9,8 @@ const (
 )
 
 var strongVariants = []*Command{
-	{Name: "strong-delifeq", Code: strongDelIfEqual, Arity: 3, Flags: Fast, Keys: oneKey, Run: delOnlyIfEqual},
+	{Name: "strong-delifeq", Code: strongDelIfEqual, Class: OnlyHome, Arity: 3, Flags: Fast, Keys: oneKey,
+		Run: delOnlyIfEqual},
 	{Name: "strong-fence", Code: strongFence, Arity: -2, Flags: Fast, Keys: oneKey, Run: fence},
 	{Name: "strong-conflicts", Code: strongConflicts, Arity: 3, Flags: Fast, Keys: secondKey, Run: getConflicts},
 }

@@ -13,7 +13,8 @@ import (
 // could not be undone; see Call.Swaps.
 
 var swapCommands = []*Command{
-	{Name: "delex", Code: 421 | Writes, Arity: -2, Flags: Fast | MaySwap | InPlace, Keys: oneKey, Run: deleteIf,
+	{Name: "delex", Code: 421 | Writes, ClassByArgs: classOfDeleteIf, Arity: -2, Flags: Fast | MaySwap | InPlace,
+		Keys: oneKey, Run: deleteIf,
 		Help: Help{
 			Summary: "Removes a key if its value passes a comparison; only one concurrent client succeeds",
 			Since:   "8.4.0", Group: groupString, Complexity: perByte,
@@ -27,7 +28,7 @@ var swapCommands = []*Command{
 
 // setIfCommand is the variant of SET with a comparison.
 var setIfCommand = &Command{
-	Name: "set", Code: 420 | Writes, Arity: -3, Flags: Grows | MaySwap, Keys: oneKey, Run: setIf,
+	Name: "set", Code: 420 | Writes, Class: OnlyHome, Arity: -3, Flags: Grows | MaySwap, Keys: oneKey, Run: setIf,
 }
 
 var (

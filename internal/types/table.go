@@ -17,6 +17,11 @@ type Command struct {
 	Run   func(*Call)
 	Help  Help
 
+	// Class says where the command runs in a cluster with sites. ClassByArgs replaces it for a command whose options
+	// decide that; it gets the arguments of Run or Across.
+	Class       Class
+	ClassByArgs func(args [][]byte) Class
+
 	// Across is set instead of Run for a multi-key command, whose keys must be in one slot; see Space. args holds
 	// everything after the command name. It must validate before it writes: if it returns an error, it has written
 	// nothing.

@@ -15,6 +15,8 @@ const (
 	opImporter // likewise; they are not members during an import
 
 	opSideShift = 5 // two bits; unless they are 0, Attempt comes last
+
+	opAtHome = 1 << 7 // only with sites, which need feature level 4
 )
 
 func (op *Op) append(b []byte) []byte {
@@ -27,6 +29,9 @@ func (op *Op) append(b []byte) []byte {
 	}
 	if op.Importer {
 		flags |= opImporter
+	}
+	if op.AtHome {
+		flags |= opAtHome
 	}
 	if op.Lock != 0 {
 		flags |= opLocked
@@ -56,6 +61,7 @@ func (r *reader) op(op *Op) {
 	op.Code = types.Code(r.uint16())
 	flags := r.byte()
 	op.ReadOne, op.NoTouch, op.Importer = flags&opReadOne != 0, flags&opNoTouch != 0, flags&opImporter != 0
+	op.AtHome = flags&opAtHome != 0
 	op.Side, op.Partition, op.Slot = Side(flags>>opSideShift&3), r.partition(), r.slot()
 	op.Key = r.bytes()
 	n := r.count(1)

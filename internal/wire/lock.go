@@ -69,8 +69,26 @@ func (s LockSet) SpansSlots() bool {
 	return slices.ContainsFunc(s, func(l Lock) bool { return l.Slot != s[0].Slot })
 }
 
-// Op returns the operation that takes the locks.
+// Op returns the operation that takes the locks in the client's site.
 func (s LockSet) Op() Op { return Op{Code: OpLock, Args: [][]byte{s.Encode()}} }
+
+// OpOfClass is Op for a transaction whose highest class, under the rules for its keys, is given. If the locks are taken
+// in the home site, all operations with their token run there.
+func (s LockSet) OpOfClass(class types.Class) Op {
+	op := s.Op()
+	if class != types.Local {
+		op.Args = append(op.Args, []byte{byte(class)})
+	}
+	return op
+}
+
+// ClassOfLocks returns the class that OpOfClass was given.
+func ClassOfLocks(op *Op) types.Class {
+	if len(op.Args) < 2 || len(op.Args[1]) != 1 {
+		return types.Local
+	}
+	return types.Class(op.Args[1][0])
+}
 
 const lockSize = 2 + 1 + 8
 

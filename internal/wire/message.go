@@ -127,6 +127,10 @@ const (
 	// MsgDurables reports durable clocks unasked, at feature level 4: Blob (AppendDurableClocks).
 	MsgDurables
 	MsgUses // is MsgUsed for several keys: Blob (shipping.Keys)
+	// MsgFollows names the writes that precede the next MsgOp with its ID, or with FlagOfResult the next MsgResult. It
+	// is sent to another site, at feature level 4: ID, Partition, Slot, Digest (the size of the rows), Blob
+	// (AppendKeyVectors).
+	MsgFollows
 	itemKinds
 )
 
@@ -198,6 +202,13 @@ const FlagRevealable = FlagShared
 // FlagAwaited on MsgEntries means that an operation waits for one of the copies.
 const FlagAwaited = FlagSame
 
+// FlagPassedOn on MsgWrite, MsgWriteAll, MsgFlush and a shipped copy means that the write comes from another site, and
+// that the sender has stored it.
+const FlagPassedOn = FlagInSync
+
+// FlagOfResult on MsgFollows means that it precedes a result.
+const FlagOfResult = FlagSame
+
 // FlagRepeated on MsgBallot means that no answer to this version has arrived.
 const FlagRepeated = FlagSame
 
@@ -219,6 +230,9 @@ const (
 	FlagRows      = FlagSame       // MsgSync: answer with full rows, not deltas
 	FlagTaken     = FlagComplete   // MsgSync: Rows lists the keys and vectors of rows already merged
 	FlagNoReplica = FlagShared     // MsgSynced: the sender has no replica, and is not assigned one
+	// FlagClockOnly asks for the clock without any rows, between sites, and marks the answer. Its Clock must never be
+	// adopted.
+	FlagClockOnly = FlagUncovered
 )
 
 // LogEntry is an entry of the replication log: a dot and its key. With Dropped, it is a range tombstone and has no key.

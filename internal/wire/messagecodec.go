@@ -37,7 +37,7 @@ func (msg *Message) appendBody(b []byte) []byte {
 	case MsgRead, MsgTurn, MsgLeave, MsgLacks, MsgUsed:
 		b = msg.appendKey(b)
 		b = binary.BigEndian.AppendUint64(b, msg.Digest)
-	case MsgAwait:
+	case MsgAwait, MsgFollows:
 		b = msg.appendKey(b)
 		b = binary.BigEndian.AppendUint64(b, msg.Digest)
 		b = appendBytes(b, msg.Blob)
@@ -223,7 +223,7 @@ func (r *reader) body(msg *Message) {
 	case MsgRead, MsgTurn, MsgLeave, MsgLacks, MsgUsed:
 		r.key(msg)
 		msg.Digest = r.uint64()
-	case MsgAwait:
+	case MsgAwait, MsgFollows:
 		r.key(msg)
 		msg.Digest = r.uint64()
 		msg.Blob = r.bytes()

@@ -25,6 +25,7 @@ type Op struct {
 	Unlock    bool // with Lock: the transaction's locks on the slot end when this operation has been evaluated
 	NoTouch   bool // a read does not count as a use of its key, for eviction (CLIENT NO-TOUCH)
 	Importer  bool // the client has sent CLIENT IMPORT-SOURCE ON
+	AtHome    bool // it runs in the home site, whatever its class and the rules for its keys
 	Side      Side
 	Partition ring.Partition
 	Slot      ring.Slot
