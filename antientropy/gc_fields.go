@@ -46,7 +46,7 @@ func (m *Collector) reclaim(now int64, ref wire.Ref, row causal.Row, expired int
 // replica lacks. It hurries the syncs that are older than a deadline.
 //
 // If every member owns the partition, there are no hints, and an acknowledged write is on W owners. Up to W-1 of them
-// may then be unreachable.
+// may then be unreachable, unless each site has its own W.
 func (m *Collector) changesKnownUntil(now int64, p ring.Partition, deadline, expired int64) int64 {
 	times := []int64{expired}
 	for i := range m.syncer.syncs[p] {
@@ -59,7 +59,7 @@ func (m *Collector) changesKnownUntil(now int64, p ring.Partition, deadline, exp
 		}
 	}
 	slices.Sort(times)
-	if len(m.ring.Members) > len(times) {
+	if len(m.ring.Members) > len(times) || m.ring.HasSites() {
 		return times[0]
 	}
 	return times[m.syncer.cfg.W.Of(len(times))-1]

@@ -61,6 +61,7 @@ type peerSync struct {
 	peer      ring.NodeID
 	current   bool  // synced since the peer connected and since this node became the preferred coordinator
 	retired   bool  // the peer is not an owner, but used to be
+	far       bool  // the peer is in another site; see sync_far.go
 	renewed   bool  // a row was lost here, which the clocks do not show
 	inStep    bool  // the replica covered the peer's last report; see sync_report.go
 	wanted    bool  // a caller of Hurry waits for the next sync
@@ -88,6 +89,10 @@ type peerSync struct {
 	caughtUp  bool // the last sync completed with its first answer
 	taken     taken
 	skim      skimming
+
+	site     ring.SiteID // of the peer
+	gainedAt int64       // when an answer last brought something
+	remote   farSync
 }
 
 // maxIdleShift bounds the backoff of syncs that bring nothing, as a power of two of Every. A connection loses messages
@@ -104,11 +109,15 @@ type Syncer struct {
 	Exhausted func() bool
 	// TakesReports reports whether a peer that has just connected understands wire.MsgDurables. nil: none does.
 	TakesReports func(peer ring.NodeID) bool
+	// Leads reports whether this node coordinates a partition in its site. nil: it never does.
+	Leads func(p ring.Partition) bool
 
 	cfg        Config
 	store      Store
 	peers      *PeerClocks
 	ring       *ring.Map
+	site       ring.SiteID // of this node
+	farAwaited bool        // partitions or the home site are moving
 	up         map[ring.NodeID]bool
 	syncs      [][]peerSync // by partition; empty for partitions not assigned to this node
 	inSync     []bool
@@ -159,15 +168,15 @@ func (m *Syncer) PeerClocks() *PeerClocks { return m.peers }
 // before it took its current actor ID.
 func (m *Syncer) InSync(p ring.Partition) bool { return int(p) < len(m.inSync) && m.inSync[p] }
 
-// Current reports whether this node's replica has synced from every connected owner since that owner connected, and
-// since this node became the preferred coordinator. Until then, the others may hold writes that were acknowledged
-// without this node.
+// Current reports whether this node's replica has synced from every connected owner in its site since that owner
+// connected, and since this node became the preferred coordinator. Until then, the others may hold writes that were
+// acknowledged without this node.
 func (m *Syncer) Current(p ring.Partition) bool {
 	if int(p) >= len(m.syncs) {
 		return false
 	}
 	for i := 0; !m.isCurrent[p] && i < len(m.syncs[p]); i++ {
-		if e := &m.syncs[p][i]; !e.current && !e.retired && m.up[e.peer] {
+		if e := &m.syncs[p][i]; !e.current && !e.retired && !e.far && m.up[e.peer] {
 			return false
 		}
 	}
@@ -203,6 +212,7 @@ func (m *Syncer) Install(now int64, r *ring.Map, trusted func(ring.Partition) bo
 	}
 	m.ring, m.syncs, m.inSync, m.asked = r, make([][]peerSync, r.Q), make([]bool, r.Q), 0
 	m.isCurrent, m.quietUntil = make([]bool, r.Q), 0
+	m.site, m.farAwaited = r.SiteOf(m.cfg.Self), r.Next != nil || r.Sites().Move.Active()
 	m.peers.install(r)
 	m.Succession.install(r, m.cfg.Self)
 	for i := range m.syncs {
@@ -216,33 +226,45 @@ func (m *Syncer) Install(now int64, r *ring.Map, trusted func(ring.Partition) bo
 				kept = old[i]
 			}
 			m.syncs[i] = m.peersOf(now, p, kept)
-			if r.Position(p, m.cfg.Self) == 0 && before != nil && before.Position(p, m.cfg.Self) != 0 {
+			if m.comesFirst(r, p) && before != nil && !m.comesFirst(before, p) {
 				takeOver(now, m.syncs[i])
 			}
 			m.inSync[i] = r.Position(p, m.cfg.Self) >= 0 && lostNothing[i] && !m.inFullSync(p) || m.isRetired(p)
 		}
 		for k := range m.syncs[i] {
-			if e := &m.syncs[i][k]; e.id != 0 && !e.parked {
+			e := &m.syncs[i][k]
+			if e.id != 0 && !e.parked {
 				m.asked++
+			}
+			if e.far && m.farAwaited {
+				m.hurry(now, e)
 			}
 		}
 		m.updateInSync(p) // even if the owners are unchanged: an awaited node may have been declared lost
 		m.checkReady(p)
 	}
 	m.leaveStep(now)
+	if m.farAwaited {
+		m.ReportSoon(now)
+	}
 	clear(m.isCurrent) // it may have been asked about a partition whose syncs were not installed yet
 	m.promote(now)
+}
+
+// comesFirst reports whether a ring map makes this node the first owner of a partition in its site.
+func (m *Syncer) comesFirst(r *ring.Map, p ring.Partition) bool {
+	return slices.Index(r.InSite(m.site, r.OwnersOf(p)), m.cfg.Self) == 0
 }
 
 // updateInSync marks a replica in sync once it has synced from N-W+1 others that were in sync. Any W owners that
 // acknowledged a write then include one of those, or this replica at a time when it had lost nothing. A peer that is
 // not in sync may itself lack writes that it acknowledged, so it counts only when all peers have been drained: the
-// write must be on one of them.
+// write must be on one of them. Only the owners in this node's site count, here as in its quorums.
 func (m *Syncer) updateInSync(p ring.Partition) {
 	if m.inSync[p] || m.inFullSync(p) || m.ring.Position(p, m.cfg.Self) < 0 {
 		return
 	}
-	m.inSync[p] = m.coversQuorums(p, len(m.ring.OwnersOf(p)), m.cfg.W, 0) || m.allDrained(p)
+	m.inSync[p] = m.coversQuorums(p, len(m.nearOwners(p)), m.cfg.W, 0) || m.allDrained(p)
 }
 
 // tooEarly reports whether a request was sent too soon after startup to count toward N-W+1. A write that this replica
@@ -251,7 +273,7 @@ func (m *Syncer) updateInSync(p ring.Partition) {
 // coordinator.
 func (m *Syncer) tooEarly(e *peerSync) bool {
 	return !m.inSync[e.partition] && m.learnerState(e.partition) == causal.NoLearner &&
-		e.sentAt < m.booted+m.cfg.Deadline && m.cfg.W.Of(len(m.ring.OwnersOf(e.partition))) > 2
+		e.sentAt < m.booted+m.cfg.Deadline && m.cfg.W.Of(len(m.nearOwners(e.partition))) > 2
 }
 
 func (m *Syncer) inFullSync(p ring.Partition) bool {
@@ -267,7 +289,7 @@ func (m *Syncer) Up(now int64, peer ring.NodeID) {
 	m.retiredAt[peer] = new(wire.Syncing)
 	m.each(peer, func(e *peerSync) {
 		m.close(e)
-		e.due, e.current, e.idle = now, false, 0
+		e.due, e.current, e.idle, e.remote.clock = now, false, 0, nil
 	})
 }
 
@@ -282,6 +304,7 @@ func (m *Syncer) Down(now int64, peer ring.NodeID) {
 	m.out = slices.DeleteFunc(m.out, func(o Out) bool { return o.To == peer })
 	m.each(peer, func(e *peerSync) {
 		m.close(e)
+		m.doubtFar(e.partition)
 		for i := range m.syncs[e.partition] {
 			if x := &m.syncs[e.partition][i]; x.id == 0 {
 				x.due = now
@@ -336,9 +359,9 @@ func (m *Syncer) Hurry(now int64, p ring.Partition, peer ring.NodeID) {
 
 // hurry cancels the backoff.
 func (m *Syncer) hurry(now int64, e *peerSync) {
-	if e.due > now+m.cfg.Every {
+	if due := now + m.every(e); e.due > due {
 		e.idle = 0
-		m.schedule(e, now+m.cfg.Every)
+		m.schedule(e, due)
 	}
 }
 
@@ -355,8 +378,11 @@ func (m *Syncer) Fetch(now int64, p ring.Partition, peer ring.NodeID) bool {
 	}
 	for i := range m.syncs[p] {
 		if e := &m.syncs[p][i]; e.peer == peer {
+			if e.remote.clockOnly {
+				m.close(e)
+			}
 			if e.id == 0 && (!e.more || now >= e.due) { // if not due, corrupt rows are blocking the sync
-				m.ask(now, e)
+				m.request(now, e, false)
 			}
 			return e.id != 0 && !e.more
 		}
@@ -399,6 +425,7 @@ func (m *Syncer) park(e *peerSync) {
 // out is parked, because peers without a ring map or a replica do not answer.
 func (m *Syncer) Tick(now int64) {
 	m.report(now)
+	defer m.promote(now) // an exchange of clocks may complete without a message
 	if now < m.quietUntil {
 		m.Eager = false
 		return
@@ -433,6 +460,7 @@ func (m *Syncer) askDue(now int64, list []peerSync) (next int64) {
 		case now < e.due:
 		case !m.up[e.peer]:
 			continue
+		case e.far && m.awaitsCopies(now, e):
 		case m.needless(e):
 			e.due = math.MaxInt64
 		case m.shouldAsk(e) && (e.id != 0 && !e.parked || m.asked < m.maxOpen) && (e.id != 0 || !followingUp(list)):
@@ -454,9 +482,12 @@ func (m *Syncer) parkOverdue(now int64) {
 	}
 }
 
-// ask sends a request. An open request is repeated unchanged, with backoff: its answer may already be in flight, and a
-// late answer is as good as a new one.
-func (m *Syncer) ask(now int64, e *peerSync) {
+// ask sends the request that is due.
+func (m *Syncer) ask(now int64, e *peerSync) { m.request(now, e, e.far && !m.wantsRows(now, e)) }
+
+// request sends a request. An open request is repeated unchanged, with backoff: its answer may already be in flight,
+// and a late answer is as good as a new one. One for the clock alone does not count toward MaxInFlight.
+func (m *Syncer) request(now int64, e *peerSync, clockOnly bool) {
 	rep := m.store.Replica(e.partition)
 	if rep == nil || rep.Partial() || m.inSync[e.partition] && m.newSkimmer().exhausted() { // no space for new rows
 		return
@@ -468,9 +499,12 @@ func (m *Syncer) ask(now int64, e *peerSync) {
 		m.close(e)
 		m.nextID++
 		e.id, e.parked, e.actor, e.sentAt = m.nextID, true, rep.ActorID, now
-		e.asked = e.skim.request(&rep.Clock, m.store.Full())
+		e.remote.clockOnly, e.asked = clockOnly, causal.Clock{}
+		if !clockOnly {
+			e.asked = e.skim.request(&rep.Clock, m.store.Full())
+		}
 	}
-	if e.parked {
+	if e.parked && !e.remote.clockOnly {
 		e.parked = false
 		m.asked++
 	}
@@ -479,6 +513,9 @@ func (m *Syncer) ask(now int64, e *peerSync) {
 	e.tries++
 	m.Stats.Syncs++
 	flags := wire.Flags(0)
+	if e.remote.clockOnly {
+		flags |= wire.FlagClockOnly
+	}
 	if e.wantRows {
 		flags |= wire.FlagRows
 	}

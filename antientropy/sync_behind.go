@@ -42,7 +42,7 @@ func (m *Syncer) fallBehind(now int64, e *peerSync, rep *causal.Replica, waterma
 		return
 	}
 	e.due = now + m.cfg.Retry
-	if len(m.lags) < maxLags {
+	if len(m.lags) < maxLags && !m.awaitsTurn(now, e, watermark) {
 		m.lags = append(m.lags, x)
 	}
 }
@@ -65,7 +65,7 @@ func (m *Syncer) Restart(now int64, p ring.Partition) {
 		e := &m.syncs[p][i]
 		m.close(e)
 		e.synced, e.peerInSync, e.current, e.drained, e.noReplica = false, false, false, false, false
-		e.idle, e.due = 0, now
+		e.idle, e.due, e.remote.clock = 0, now, nil
 	}
 	if m.allDrained(p) && m.ring.Position(p, m.cfg.Self) >= 0 { // there is no peer to sync from, or all are lost
 		m.updateInSync(p)

@@ -27,6 +27,10 @@ func (m *Syncer) onSync(from ring.NodeID, msg *wire.Message) {
 		return
 	}
 	m.Stats.Answers++
+	if msg.Has(wire.FlagClockOnly) {
+		m.answerClock(from, msg, rep)
+		return
+	}
 	if !msg.Clock.CoversVector(rep.Watermark) {
 		m.refuse(from, msg, rep)
 		return
@@ -46,13 +50,19 @@ func (m *Syncer) onSync(from ring.NodeID, msg *wire.Message) {
 	if complete {
 		answer.Flags, answer.Clock, answer.Watermark = wire.FlagComplete, &clock, rep.Watermark
 	}
-	if m.InSync(msg.Partition) {
-		answer.Flags |= wire.FlagInSync
-	}
-	if rep.Learner != causal.NoLearner && m.ring.Position(msg.Partition, m.cfg.Self) >= 0 {
-		answer.Flags |= wire.FlagLearner
-	}
+	answer.Flags |= m.stateFlags(msg.Partition, rep)
 	m.out = append(m.out, Out{To: from, Msg: answer})
+}
+
+// stateFlags returns what an answer says about this node's replica.
+func (m *Syncer) stateFlags(p ring.Partition, rep *causal.Replica) (f wire.Flags) {
+	if m.InSync(p) {
+		f |= wire.FlagInSync
+	}
+	if rep.Learner != causal.NoLearner && m.ring.Position(p, m.cfg.Self) >= 0 {
+		f |= wire.FlagLearner
+	}
+	return f
 }
 
 // onSynced handles the answer to the request that is open under the current actor ID, and drops any other.
@@ -72,6 +82,10 @@ func (m *Syncer) onSynced(now int64, from ring.NodeID, msg *wire.Message) {
 		m.Succession.ruleOut(msg.Partition, from)
 		m.updateInSync(msg.Partition)
 		m.checkReady(msg.Partition)
+		return
+	}
+	if msg.Has(wire.FlagClockOnly) {
+		m.onFarClock(now, e, msg)
 		return
 	}
 	if msg.Has(wire.FlagRefused) {
@@ -97,9 +111,12 @@ func (m *Syncer) onSynced(now int64, from ring.NodeID, msg *wire.Message) {
 	}
 	e.idle = min(e.idle+1, maxIdleShift)
 	if len(msg.Entries) > 0 || !msg.Has(wire.FlagComplete) {
-		e.idle = 0
+		e.idle, e.gainedAt = 0, now
 	}
 	e.due = now + m.cfg.Every<<e.idle
+	if e.far {
+		e.due = now + m.every(e)
+	}
 	e.wantRows = missing
 	if missing {
 		e.due = now
@@ -136,26 +153,32 @@ func (m *Syncer) onSynced(now int64, from ring.NodeID, msg *wire.Message) {
 	if !rep.Clock.Covers(msg.Clock) {
 		m.store.AdoptClock(msg.Partition, msg.Clock)
 	}
-	e.current, e.drained = true, true
-	m.Succession.ruleOut(msg.Partition, from)
 	e.caughtUp, e.more = !e.more, false
 	if !e.caughtUp && m.ring.IsLearner(msg.Partition, m.cfg.Self) {
 		e.due = now // after a pause, the writes of that pause would again need several answers
 		m.followUp(now, e)
 	}
-	if !msg.Has(wire.FlagLearner) { // otherwise another node still serves the peer's replica position
+	m.completed(e, rep, msg.Flags)
+}
+
+// completed records that the replica has all that a peer had when it answered with the given flags.
+func (m *Syncer) completed(e *peerSync, rep *causal.Replica, flags wire.Flags) {
+	e.current, e.drained = true, true
+	e.remote.clock, e.remote.overdue, e.remote.completeAt = nil, false, e.sentAt
+	m.Succession.ruleOut(e.partition, e.peer)
+	if flags&wire.FlagLearner == 0 { // otherwise another node still serves the peer's replica position
 		e.synced = true
 		if m.tooEarly(e) {
 			e.due = min(e.due, m.booted+m.cfg.Deadline)
-		} else if msg.Has(wire.FlagInSync) {
+		} else if flags&wire.FlagInSync != 0 {
 			e.peerInSync = true
 		}
-		if msg.Has(wire.FlagInSync) {
+		if flags&wire.FlagInSync != 0 {
 			e.pulled, e.pulledActor = e.sentAt, rep.ActorID
 		}
 	}
-	m.updateInSync(msg.Partition)
-	m.checkReady(msg.Partition)
+	m.updateInSync(e.partition)
+	m.checkReady(e.partition)
 }
 
 // checkAdoption asserts that a replica may adopt the clock of an answer.

@@ -40,7 +40,7 @@ func (m *Syncer) peersOf(now int64, p ring.Partition, was []peerSync) (list []pe
 			list = append(list, was[i])
 			continue
 		}
-		list = append(list, peerSync{partition: p, peer: o, due: now})
+		list = append(list, m.newSync(now, p, o, false))
 	}
 	if m.ring.Position(p, m.cfg.Self) < 0 {
 		return list
@@ -48,10 +48,15 @@ func (m *Syncer) peersOf(now int64, p ring.Partition, was []peerSync) (list []pe
 	for _, x := range m.ring.Members {
 		if x.ID != m.cfg.Self && m.ring.Position(p, x.ID) < 0 &&
 			(m.PeerHasRetired(x.ID, p) || m.ring.WasOwner(p, x.ID)) {
-			list = append(list, peerSync{partition: p, peer: x.ID, due: now, retired: true})
+			list = append(list, m.newSync(now, p, x.ID, true))
 		}
 	}
 	return list
+}
+
+func (m *Syncer) newSync(now int64, p ring.Partition, peer ring.NodeID, retired bool) peerSync {
+	site := m.ring.SiteOf(peer)
+	return peerSync{partition: p, peer: peer, due: now, retired: retired, site: site, far: site != m.site}
 }
 
 // takeOver makes all syncs of a partition due, because this node is now the preferred coordinator and only the other
@@ -84,7 +89,7 @@ func (m *Syncer) onRetired(now int64, from ring.NodeID, msg *wire.Message) {
 		if at := slices.IndexFunc(m.syncs[i], func(e peerSync) bool { return e.peer == from }); at >= 0 {
 			m.hurry(now, &m.syncs[i][at]) // the peer waits for the durable clock in the next request
 		} else {
-			m.syncs[i] = append(m.syncs[i], peerSync{partition: p, peer: from, due: now, retired: true})
+			m.syncs[i] = append(m.syncs[i], m.newSync(now, p, from, true))
 		}
 	}
 }
@@ -104,21 +109,33 @@ func (m *Syncer) shouldAsk(e *peerSync) bool {
 //   - the previous holder of the position, which had stopped serving and was in sync;
 //   - enough in-sync holders of the older positions to intersect every quorum;
 //   - every current and former holder of a position, except those declared lost.
+//
+// Those are in its site. The first owner in a site must also have synced from another site.
 func (m *Syncer) checkReady(p ring.Partition) {
 	if m.learnerState(p) < causal.LearnerReady || m.ring.Position(p, m.cfg.Self) < 0 || slices.Contains(m.ready, p) {
 		return
 	}
 	prior := m.ring.PriorOf(p, m.cfg.Self)
+	if prior == m.cfg.Self && m.aloneInSite(p) && !m.syncedFromFar(p) {
+		return
+	}
 	handed := slices.ContainsFunc(m.syncs[p], func(e peerSync) bool {
 		return e.peer == prior && e.synced && e.peerInSync
 	})
-	positions := len(m.ring.OwnersOf(p))
+	positions := len(m.nearOwners(p))
 	if prior == m.cfg.Self {
 		positions-- // the position is new
 	}
 	if handed || m.coversQuorums(p, positions, m.cfg.W.Lower(m.cfg.R), prior) || m.allDrained(p) {
 		m.ready = append(m.ready, p)
 	}
+}
+
+// syncedFromFar reports whether the replica has synced from an in-sync owner in another site, or from all of them.
+func (m *Syncer) syncedFromFar(p ring.Partition) bool {
+	inSync := func(e peerSync) bool { return e.far && e.synced && e.peerInSync }
+	open := func(e peerSync) bool { return e.far && !e.retired && !e.drained && !m.ring.Lost(e.peer) }
+	return slices.ContainsFunc(m.syncs[p], inSync) || !slices.ContainsFunc(m.syncs[p], open)
 }
 
 // promote promotes all ready learners together, because each call to SetLearner costs an fsync.
@@ -148,6 +165,9 @@ func (m *Syncer) coversQuorums(p ring.Partition, n int, w ring.Quorum, prior rin
 	all, inSync, inSyncAll := n, 0, 0
 	for i := range m.syncs[p] {
 		e := &m.syncs[p][i]
+		if e.far {
+			continue
+		}
 		held := !e.retired || e.peer == prior
 		left := !held && m.ring.LeftBy(p, e.peer) && !e.noReplica
 		if left {
@@ -167,10 +187,10 @@ func (m *Syncer) coversQuorums(p ring.Partition, n int, w ring.Quorum, prior rin
 }
 
 // allDrained reports whether every current holder of a position, and every predecessor of one, has been drained or
-// declared lost.
+// declared lost. Other sites do not count.
 func (m *Syncer) allDrained(p ring.Partition) bool {
 	return !slices.ContainsFunc(m.syncs[p], func(e peerSync) bool {
-		return !e.drained && (!e.retired || m.ring.WasOwner(p, e.peer)) && !m.ring.Lost(e.peer)
+		return !e.drained && !e.far && (!e.retired || m.ring.WasOwner(p, e.peer)) && !m.ring.Lost(e.peer)
 	})
 }
 
@@ -184,21 +204,30 @@ func (m *Syncer) dependsOn(p ring.Partition, retired ring.NodeID) bool {
 	if retired == prior {
 		return true
 	}
-	hasMore := func(e peerSync) bool { return (!e.retired || e.peer == prior) && !e.drained && !m.ring.Lost(e.peer) }
-	return m.ring.WasOwner(p, retired) && !slices.Contains(m.ready, p) && !slices.ContainsFunc(m.syncs[p], hasMore)
+	hasMore := func(e peerSync) bool {
+		return (!e.retired || e.peer == prior) && !e.far && !e.drained && !m.ring.Lost(e.peer)
+	}
+	return m.ring.WasOwner(p, retired) && m.ring.Near(retired, m.cfg.Self) && !slices.Contains(m.ready, p) &&
+		!slices.ContainsFunc(m.syncs[p], hasMore)
 }
 
 // NearlyCaughtUp reports whether a learner has nearly caught up: on the current connections, its last sync completed
 // with the first answer, either from the owner that it replaces or from enough other owners, or from all that are
-// not lost. It reports false while another owner is still syncing or awaiting promotion.
+// not lost. It reports false while another owner is still syncing or awaiting promotion. Other sites count only
+// for the first owner in a site, which needs one of their owners.
 func (m *Syncer) NearlyCaughtUp(p ring.Partition, from ring.NodeID) bool {
 	if m.learnerState(p) < causal.LearnerReady || !m.ring.IsLearner(p, m.cfg.Self) {
 		return false
 	}
+	if m.aloneInSite(p) {
+		caughtUp := func(e peerSync) bool { return e.far && e.current && e.caughtUp && m.up[e.peer] }
+		holds := func(e peerSync) bool { return !e.retired && !m.ring.Lost(e.peer) }
+		return slices.ContainsFunc(m.syncs[p], caughtUp) || !slices.ContainsFunc(m.syncs[p], holds)
+	}
 	current, handing := 0, false
 	for i := range m.syncs[p] {
 		e := &m.syncs[p][i]
-		if e.retired || m.ring.Lost(e.peer) { // a lost node may have been awaiting promotion
+		if e.retired || e.far || m.ring.Lost(e.peer) { // a lost node may have been awaiting promotion
 			continue
 		}
 		if m.peers.inFullSync != nil && m.peers.inFullSync(p, e.peer) || m.peers.isLearner(p, e.peer) {
@@ -209,7 +238,7 @@ func (m *Syncer) NearlyCaughtUp(p ring.Partition, from ring.NodeID) bool {
 			handing = handing || e.peer == from
 		}
 	}
-	owners := m.ring.OwnersOf(p)
+	owners := m.nearOwners(p)
 	n, surviving := len(owners), 0
 	for _, id := range owners {
 		if !m.ring.Lost(id) {
@@ -223,7 +252,8 @@ func (m *Syncer) NearlyCaughtUp(p ring.Partition, from ring.NodeID) bool {
 func (m *Syncer) Awaited(p ring.Partition) (id ring.NodeID) {
 	for i := range m.syncs[p] {
 		e := &m.syncs[p][i]
-		if e.retired && e.peer != m.ring.PriorOf(p, m.cfg.Self) || e.synced && e.current && e.caughtUp && m.up[e.peer] {
+		needed := (!e.retired || e.peer == m.ring.PriorOf(p, m.cfg.Self)) && (!e.far || m.aloneInSite(p))
+		if !needed || e.synced && e.current && e.caughtUp && m.up[e.peer] {
 			continue
 		}
 		if id == 0 || !m.up[e.peer] {

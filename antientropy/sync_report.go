@@ -40,9 +40,13 @@ func (m *Syncer) connectReporter(now int64, peer ring.NodeID, up bool) {
 func (m *Syncer) report(now int64) {
 	for i := range m.reporters {
 		if r := &m.reporters[i]; m.ring != nil && now >= r.due {
-			r.due = now + m.cfg.Every/2
+			every, fullEvery := m.cfg.Every/2, m.cfg.Every<<maxIdleShift
+			if !m.farAwaited && !m.ring.Near(r.peer, m.cfg.Self) {
+				every, fullEvery = farEvery*m.cfg.Every, 4*farEvery*m.cfg.Every
+			}
+			r.due = now + every
 			if now >= r.fullAt || len(r.told) != m.ring.Q {
-				r.fullAt, r.told = now+m.cfg.Every<<maxIdleShift, make([]toldClock, m.ring.Q)
+				r.fullAt, r.told = now+fullEvery, make([]toldClock, m.ring.Q)
 			}
 			m.reportTo(r)
 		}
@@ -101,13 +105,14 @@ func (m *Syncer) syncWith(p ring.Partition, peer ring.NodeID) *peerSync {
 
 // needless reports whether a sync that is due can be left out, because it would change nothing.
 func (m *Syncer) needless(e *peerSync) bool {
-	if !e.inStep || e.wanted || e.id != 0 || e.more || e.wantRows || e.renewed || e.retired || e.noReplica {
+	if !e.inStep || e.wanted || e.id != 0 || e.more || e.wantRows || e.renewed || e.retired || e.noReplica ||
+		e.remote.clock != nil {
 		return false
 	}
 	p := e.partition
 	rep := m.store.Replica(p)
 	return e.current && e.synced && e.peerInSync && m.inSync[p] && rep != nil && !rep.Syncing &&
-		rep.ActorID == e.actor && m.ring.Next == nil && !m.peers.ownerDown(p) && !m.Succession.isRival(p, e.peer)
+		rep.ActorID == e.actor && m.ring.Next == nil && !m.nearOwnerDown(p) && !m.Succession.isRival(p, e.peer)
 }
 
 // leaveStep makes all syncs take place again until the next reports, because the owners or connections have changed.
@@ -116,7 +121,7 @@ func (m *Syncer) leaveStep(now int64) {
 		for i := range m.syncs[p] {
 			if e := &m.syncs[p][i]; e.inStep {
 				e.inStep = false
-				m.schedule(e, min(e.due, now+m.cfg.Every))
+				m.schedule(e, min(e.due, now+m.every(e)))
 			}
 		}
 	}

@@ -19,6 +19,7 @@ import (
 //	read, barrier -> long (a script exceeded its limits); long -> read, barrier, write; see long.go
 //	read, barrier -> held (a key is being voted on); held continues like the phase before it
 //	new, read, barrier -> disk (a group needs rows or pages); disk continues like the phase before it
+//	new     -> remote, follow; remote -> parked, follow; after follow, a request begins again as a new operation
 //	clocks  -> write
 //	write   -> read (a conflict, or watched keys to check)
 type phase uint8
@@ -36,6 +37,8 @@ const (
 	phaseClocks                 // the clocks of R owners, for a flush
 	phaseWrite                  // W acknowledgements of a write, or a majority of votes
 	phaseWriteBack              // R owners holding what a read is about to return
+	phaseRemote                 // the result from another site; see site_remote.go
+	phaseFollow                 // another site's earlier writes; see site_follow.go
 	phaseCount
 )
 
@@ -57,6 +60,8 @@ const (
 
 	stepForward   // see forwardTo
 	stepPark      // wait until an owner can coordinate
+	stepRemote    // see callRemote
+	stepFollow    // wait for operation.awaited
 	stepLock      // wait for locks; see lockSlot
 	stepAdmit     // the wait for locks is over
 	stepRead      // see readQuorum
@@ -98,6 +103,13 @@ func (m *Machine) takeSteps(p *operation, s step) {
 			m.gate.dropClaim(p) // two nodes that each kept a lock would wait for each other's
 			p.phase = phaseForward
 			s = m.forwarder.start(p)
+		case stepRemote:
+			m.gate.dropClaim(p)
+			p.phase = phaseRemote
+			s = m.Remote.start(p)
+		case stepFollow:
+			p.phase = phaseFollow
+			s = m.follower.start(p)
 		case stepPark:
 			p.phase, s = phaseParked, stepWait
 		case stepLock:
@@ -292,6 +304,9 @@ func (m *Machine) deliver(o origin, r wire.Result) {
 	case o.from == 0:
 		m.out.Done = append(m.out.Done, runner.Done{Token: o.token, Index: o.index, Result: r})
 	default:
+		if o.keys != nil {
+			m.follower.announce(o.from, o.reply, o.keys, wire.FlagOfResult)
+		}
 		m.out.answer(o.from, wire.MsgResult, o.reply, &r)
 	}
 }

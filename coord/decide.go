@@ -15,6 +15,7 @@ type decider struct {
 	grants *Grants
 	long   *LongRunner
 	disk   *DiskWaiter
+	remote *remoteCaller
 
 	proposer proposer
 }
@@ -82,6 +83,10 @@ func (d *decider) write(p *operation) step {
 	switch {
 	case len(c.Dots) == 0: // it only read
 		return d.confirm(p, res, oneRow(row))
+	case c.Conditional && !d.sites.decides(p.op, nil):
+		if next := d.remote.withoutVote(p, !c.Removes()); next != stepDecide {
+			return next
+		}
 	case c.Conditional && d.view.canVote(p.op.Partition, p.owners):
 		return d.propose(p, c)
 	case c.Conditional && (d.cfg.Strict || !c.Removes()):

@@ -133,7 +133,7 @@ func (e *Election) review() {
 
 // contestOf collects what this node knows about the election of a partition.
 func (e *Election) contestOf(p ring.Partition) contest {
-	c := contest{self: e.cfg.Self, partition: p, owners: e.ring.OwnersOf(p), voters: e.voters}
+	c := contest{self: e.cfg.Self, partition: p, owners: e.ring.OwnersOf(p), voters: e.voters, far: e.sites.far}
 	c.reconnecting = e.view.reconnecting(c.owners)
 	for _, o := range c.owners {
 		if c.voter(o) == nil && e.view.up[o] {

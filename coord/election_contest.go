@@ -13,6 +13,7 @@ type contest struct {
 	partition ring.Partition
 	owners    []ring.NodeID
 	voters    []voter
+	far       map[ring.NodeID]bool // the members of other sites, which hold elections of their own
 
 	reconnecting bool        // this node has just started or resumed, so the missing owners are probably up
 	suspended    bool        // a connected owner runs an earlier release, and follows View.preferred
@@ -98,7 +99,7 @@ func (c *contest) elects(runsIn uint64, incumbent bool) bool {
 }
 
 func (c *contest) drainsAsFormerOwner(v voter) bool {
-	return v.votes.For(c.partition) == v.id && !slices.Contains(c.owners, v.id)
+	return v.votes.For(c.partition) == v.id && !slices.Contains(c.owners, v.id) && !c.far[v.id]
 }
 
 // route returns where this node, with the given vote, sends the partition's writes.

@@ -1,6 +1,7 @@
 package coord
 
 import (
+	"bytes"
 	"cmp"
 	"slices"
 
@@ -11,8 +12,8 @@ import (
 	"shoal/ring"
 )
 
-// Evaluator runs commands on this node's rows, assigns dots to what they write, and stores it. It knows nothing of
-// other nodes: the Machine decides when a command may run and who must receive the result.
+// Evaluator runs commands on this node's rows, assigns dots to what they write, and stores it. The Machine decides
+// when a command may run, and which owners must receive the result.
 type Evaluator struct {
 	*local
 	runner runner.Runner
@@ -22,8 +23,10 @@ type Evaluator struct {
 	disk   Disk        // set during DiskWaiter.evaluate
 	writer int64       // see Writer
 
-	absences types.Absences
-	ticket   func(key []byte) uint64 // absences.Ticket, bound once
+	crossing  *crossing // gets all that is stored, in a cluster with sites
+	adoptions []uint64  // by partition: see types.Snapshot
+	absences  types.Absences
+	ticket    func(key []byte) uint64 // absences.Ticket, bound once
 
 	expiryReported func(ring.Partition) int64 // see Notify; nil until then
 	soleFirst      func(ring.Partition) bool  // see FirstLaneIf; nil until then
@@ -41,7 +44,7 @@ func (e *Evaluator) run(now int64, op *wire.Op, row causal.Row) *types.Call {
 func (e *Evaluator) snapshot(now int64, op *wire.Op) types.Snapshot {
 	rep := e.store.Replica(op.Partition)
 	s := types.Snapshot{Now: now, HLC: e.hlc, Last: causal.Dot{Actor: rep.ActorID, Seq: rep.Seq}, Clock: &rep.Clock}
-	s.Lane, s.Ticket = e.lane(op.Partition), e.ticket
+	s.Lane, s.Ticket, s.Adoptions = e.lane(op.Partition), e.ticket, e.adoptions[op.Partition]
 	if e.expiryReported != nil {
 		s.ExpiryReported = e.expiryReported(op.Partition)
 	}
@@ -70,6 +73,9 @@ func (e *Evaluator) commit(op *wire.Op, c *types.Call) {
 	e.store.Put(op.Ref(), c.After, c.Dots)
 	e.setUse(op)
 	e.writer = 0
+	if e.sites.others != nil {
+		e.crossing.sendRow(op, c.After)
+	}
 	for _, event := range c.Events {
 		*e.events = append(*e.events, types.KeyEvent{Key: op.Key, Event: event})
 	}
@@ -141,6 +147,13 @@ func (e *Evaluator) storeAll(op *wire.Op, changes []types.Change) {
 		e.store.Together(func() { e.putAll(op, changes) }) // this allocates
 	} else {
 		e.putAll(op, changes)
+	}
+	switch {
+	case e.sites.others == nil:
+	case len(changes) == 1 && bytes.Equal(changes[0].Key, op.Key):
+		e.crossing.sendRow(op, changes[0].After)
+	default:
+		e.crossing.send(op, new(rowList(changedRows(op, changes))))
 	}
 	*e.events = append(*e.events, e.runner.Space.Events...)
 }

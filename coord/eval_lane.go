@@ -10,9 +10,9 @@ import (
 func (e *Evaluator) FirstLaneIf(soleFirst func(ring.Partition) bool) { e.soleFirst = soleFirst }
 
 // lane is the lane in which this node generates a partition's stream IDs. There is one ring map per epoch, so an epoch
-// and a replica position identify one node, even among nodes that have different maps.
+// and a replica position identify one node, even among nodes that have different maps or are in different sites.
 func (e *Evaluator) lane(p ring.Partition) types.Lane {
-	position := e.ring.Position(p, e.cfg.Self)
+	position := e.sites.whole.Position(p, e.cfg.Self)
 	if position == 0 && (e.soleFirst == nil || e.soleFirst(p)) {
 		return 0
 	}

@@ -19,8 +19,9 @@ type flushState struct {
 // flusher handles phaseClocks: it collects the clocks for a flush and stores the range tombstone.
 type flusher struct {
 	*local
-	view *View
-	out  *sender
+	view     *View
+	out      *sender
+	crossing *crossing
 }
 
 func (f *flusher) start(p *operation) step {
@@ -78,6 +79,7 @@ func (f *flusher) progress(p *operation) step {
 	}
 	p.flush.dot = rep.Next()
 	f.store.Flush(part, p.flush.dot, &p.flush.clock)
+	f.crossing.sendFlush(part, &p.flush)
 	return p.replicate(wire.Result{}, rowSet{})
 }
 

@@ -21,6 +21,9 @@ type forwarder struct {
 
 func (f *forwarder) start(p *operation) step {
 	p.forward.tries++
+	if f.sites.isFar(p.forward.target) { // this site has no owner, and a hedge would cross too
+		p.timer.hedged, p.timer.hedgeAt = true, p.origin.deadline
+	}
 	it := f.out.sendOp(p.id, p.op, p.origin.deadline, p.forward.target)
 	if p.forward.handOver {
 		it.Flags = wire.FlagHandedOver

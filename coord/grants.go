@@ -30,6 +30,7 @@ type Grants struct {
 	joining  []ring.Partition // this node is an owner but still syncing; its quiet period starts afterward
 	actors   []causal.Actor   // by partition: the first owner's actor ID, from its newest write; 0: unknown
 	withheld []withheld       // in order
+	passedOn bool             // the first owner has the copy that is being stored; see beginCopy
 }
 
 // grant is a lease granted to a peer, for all partitions of which it is the first owner.
@@ -77,9 +78,23 @@ func (g *Grants) onLease(from ring.NodeID, it *wire.Message) {
 	yes.Digest, yes.ActorID = uint64(g.cfg.Lease), x.foreign
 }
 
-// stored starts a quiet period if the stored dots are not all from the partition's first owner.
+// beginCopy and endCopy enclose the storing of a copy. Another site's write is not foreign if the first owner has
+// passed it on.
+func (g *Grants) beginCopy(from ring.NodeID, p ring.Partition, f wire.Flags) {
+	g.passedOn = f&wire.FlagPassedOn != 0 && g.ring.OwnersOf(p)[0] == from
+}
+
+func (g *Grants) endCopy() { g.passedOn = false }
+
+// stored starts a quiet period unless the partition's first owner has all the stored dots.
 func (g *Grants) stored(p ring.Partition, dots []causal.Dot) {
-	if len(dots) > 0 && !slices.ContainsFunc(dots, func(d causal.Dot) bool { return d.Actor != g.actors[p] }) {
+	foreign := func(d causal.Dot) bool {
+		if g.passedOn {
+			return d.Actor == g.store.Replica(p).ActorID // the merge has buried a value
+		}
+		return d.Actor != g.actors[p]
+	}
+	if (len(dots) > 0 || g.passedOn) && !slices.ContainsFunc(dots, foreign) {
 		return
 	}
 	first := g.ring.OwnersOf(p)[0]
@@ -97,6 +112,13 @@ func (g *Grants) beQuiet(p ring.Partition, x quietPeriod) {
 		x.until, x.allowKnown = max(x.until, was.until), x.allowKnown && was.allowKnown
 	}
 	g.quiet[p] = x
+}
+
+// noteCopy is noteActor for a copy, which may be of another site's write.
+func (g *Grants) noteCopy(from ring.NodeID, p ring.Partition, actor causal.Actor, f wire.Flags) {
+	if f&wire.FlagPassedOn == 0 {
+		g.noteActor(from, p, actor)
+	}
 }
 
 // noteActor records the actor ID of a write, if it comes from the partition's first owner.

@@ -131,6 +131,12 @@ func (d *decider) decideGroup(p *operation) step {
 	}
 	if p.op.Code.Write() {
 		canVote := d.view.canVote(p.op.Partition, p.owners)
+		if (s.Conditional || s.Compares) && !d.sites.decides(p.op, g) {
+			canVote = false
+			if next := d.remote.withoutVote(p, s.Compares || s.NeedsMajority()); next != stepDecide {
+				return next
+			}
+		}
 		if s.Conditional && !canVote && (d.cfg.Strict || s.NeedsMajority()) {
 			return p.finish(d.view.unavailable(p.op, p.owners))
 		}

@@ -18,7 +18,7 @@ type local struct {
 
 	cfg     Config
 	store   Store
-	ring    *ring.Map
+	ring    *ring.Map                 // as this node's site sees it
 	imports ring.DatabaseSet          // of ring
 	strong  ring.DatabaseSet          // likewise
 	modes   ring.Modes                // likewise
@@ -27,6 +27,7 @@ type local struct {
 	drift   int64                     // see Machine.Drift
 	retains bool                      // see Machine.Retains
 
+	sites     sites
 	hedger    hedger
 	proposals proposalTable
 	lastEntry shipping.Entry // see justStored

@@ -27,6 +27,7 @@ type lockAcquirer struct {
 	out      *sender
 	mail     *lockMail
 	ops      *opTable
+	remote   *remoteCaller
 
 	sessions map[uint64]*lockSession // by token
 	earlier  map[ring.NodeID]bool    // peers that do not know the protocol, on their current connection
@@ -40,6 +41,8 @@ type lockSession struct {
 	token    uint64
 	client   origin // of the OpLock
 	locks    wire.LockSet
+	class    types.Class
+	atHome   bool         // the targets are in another site, which is home, and all operations go there
 	targets  []lockTarget // in ascending order of node ID; nil while the session is stalled
 	giveUp   int64        // when it stops starting again; 0: it has not done so yet
 	attempts uint64       // requests so far; an answer counts only for its own request
@@ -84,6 +87,7 @@ func (a *lockAcquirer) lock(op *wire.Op, o origin) {
 	}
 	a.issued++
 	s := &lockSession{token: uint64(a.cfg.Self)*tokenSpread + a.issued, client: o, locks: locks}
+	s.class = wire.ClassOfLocks(op)
 	a.Stats.LockedTransactions++
 	a.sessions[s.token] = s
 	a.start(s)
@@ -92,11 +96,15 @@ func (a *lockAcquirer) lock(op *wire.Op, o origin) {
 // start finds the coordinators of a session's locks and asks them.
 func (a *lockAcquirer) start(s *lockSession) {
 	s.renewAt, s.lacking = a.now+a.cfg.Timeout/4, false
+	s.atHome = a.goesHome(s)
 	var target *lockTarget
 	current := -1
 	for _, l := range s.locks {
 		if p := a.ring.PartitionOfSlot(l.Slot); int(p) != current {
 			r := a.election.routeOf(p)
+			if s.atHome {
+				r = a.remote.homeRoute(p, 0)
+			}
 			if r.kind == routeWait && a.stall(s) {
 				return
 			}
@@ -110,6 +118,15 @@ func (a *lockAcquirer) start(s *lockSession) {
 		target.locks = append(target.locks, l)
 	}
 	a.progress(s)
+}
+
+// goesHome reports whether a transaction takes its locks in another site.
+func (a *lockAcquirer) goesHome(s *lockSession) bool {
+	if !a.sites.away || s.class == types.Local || len(s.locks) == 0 {
+		return false
+	}
+	return s.class == types.OnlyHome || a.cfg.Strict ||
+		a.remote.homeRoute(a.ring.PartitionOfSlot(s.locks[0].Slot), 0).kind != routeNone
 }
 
 // stall releases a session's locks so that it starts again on the next tick, and reports whether it did.
@@ -235,6 +252,10 @@ func (a *lockAcquirer) use(op *wire.Op) (hop ring.NodeID, ok bool) {
 		return 0, false
 	}
 	s.usedAt = a.now
+	if s.atHome { // by way of this site's coordinator, like any other operation
+		op.AtHome = true
+		return 0, false
+	}
 	for i := range s.targets {
 		t := &s.targets[i]
 		_, locked := slices.BinarySearchFunc(t.locks, op.Slot, func(l wire.Lock, slot ring.Slot) int {

@@ -70,6 +70,8 @@ type Config struct {
 	Entries    EntryStore            // nil: all copies travel as messages
 	BlockBytes int                   // the largest block of entries
 	NoChecks   bool                  // act like a release in which every read asks for its row; see checker
+	// Congested, if set, reports whether so much waits to be sent to a peer in another site that copies are left out.
+	Congested func(peer ring.NodeID) bool
 	// Prewrite, if set, is told of a heavy collection that will probably be stored, so that Store.Put has less to do.
 	// It is called outside the tick, and changes no outcome.
 	Prewrite func(ref wire.Ref, row causal.Row)
@@ -98,6 +100,10 @@ type Stats struct {
 	LongScripts                        uint64 // operations whose scripts exceeded the limits of a short run
 	LockedTransactions                 uint64 // this node's clients' requests for locks
 	UnlockedTransactions               uint64 // those that ran without some of their locks
+
+	CopiesCrossed, CopiesLeftOut uint64 // copies for other sites; see Config.Congested
+	SentHome, RefusedHome        uint64 // operations that needed the home site
+	Followed                     uint64 // operations and results that waited for another site's writes; see follower
 }
 
 // Machine coordinates for one node: it takes each request from its arrival through its quorums to its result. It is
@@ -112,6 +118,9 @@ type Machine struct {
 	Buffer    CausalBuffer
 	Long      LongRunner
 	Disk      DiskWaiter
+	Remote    remoteCaller
+	follower  follower
+	crossing  crossing
 	responder responder
 	out       sender
 
@@ -145,7 +154,8 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 	m.prefetch = prefetcher{local: l, ops: &m.ops}
 	m.Election = Election{local: l, view: view, out: out, work: &m.gate}
 	election, mail := &m.Election, &lockMail{view: view, out: out}
-	m.Eval = Evaluator{local: l, events: &out.Events}
+	m.crossing = crossing{local: l, view: view, election: election, out: out}
+	m.Eval = Evaluator{local: l, events: &out.Events, crossing: &m.crossing}
 	m.Eval.runner = runner.New(&l.cfg.Config, types.Rules{Siblings: cfg.SiblingMax, Lacks: cfg.Lacks})
 	m.Eval.ticket = m.Eval.absences.Ticket
 	m.Grants = Grants{
@@ -154,14 +164,16 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 	m.Leases = Leases{local: l, view: view, out: out, grants: grants, from: map[ring.NodeID]*lease{}}
 	m.Buffer = newCausalBuffer(l, view, out, &m.ops)
 	m.responder = responder{local: l, view: view, out: out, grants: grants, buffer: &m.Buffer, waiters: m}
-	m.responder.locks, m.responder.election = &m.locks, election
+	m.responder.locks, m.responder.election, m.responder.crossing = &m.locks, election, &m.crossing
+	m.follower = follower{local: l, out: out, buffer: &m.Buffer, announced: map[followedMessage]*awaitedWrites{}}
+	m.Remote = remoteCaller{local: l, view: view, election: election, out: out, follower: &m.follower}
 	m.forwarder = forwarder{
 		local: l, view: view, election: election, out: out, eval: eval, grants: grants, responder: &m.responder,
 	}
 	m.reader = reader{local: l, view: view, out: out, eval: eval, responder: &m.responder}
 	m.barrier = barrier{local: l, view: view, buffer: &m.Buffer, requests: newClockRequests(out, &m.ops)}
 	m.checker = checker{local: l, view: view, out: out, eval: eval, ops: &m.ops}
-	m.flusher = flusher{local: l, view: view, out: out}
+	m.flusher = flusher{local: l, view: view, out: out, crossing: &m.crossing}
 	m.writer = writer{local: l, view: view, out: out, eval: eval, leases: &m.Leases}
 	m.Long = LongRunner{
 		local: l, host: m, view: view, out: out, eval: eval, ops: &m.ops, gate: &m.gate,
@@ -169,20 +181,21 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 	}
 	m.decider = decider{local: l, view: view, out: out, eval: eval, leases: &m.Leases, grants: grants, long: &m.Long}
 	m.Disk = DiskWaiter{heldWait: heldWait{l}, host: m, eval: eval, ops: &m.ops, gate: &m.gate, view: view}
-	m.decider.disk = &m.Disk
+	m.decider.disk, m.decider.remote = &m.Disk, &m.Remote
 	m.decider.proposer = proposer{
 		local: l, view: view, eval: eval, leases: &m.Leases, writer: &m.writer, responder: &m.responder,
 	}
 	m.keeper = lockKeeper{local: l, election: election, mail: mail, locks: &m.locks, holders: map[uint64]*lockHolder{}}
 	m.gate = lockGate{local: l, host: m, out: out, ops: &m.ops, locks: &m.locks, keeper: &m.keeper, mail: mail}
 	m.acquirer = lockAcquirer{
-		local: l, view: view, election: election, out: out, mail: mail, ops: &m.ops,
+		local: l, view: view, election: election, out: out, mail: mail, ops: &m.ops, remote: &m.Remote,
 		sessions: map[uint64]*lockSession{}, earlier: map[ring.NodeID]bool{},
 	}
 	m.handlers = [phaseCount]handler{
 		phaseForward: &m.forwarder, phaseParked: &m.forwarder, phaseRead: &m.reader, phaseClocks: &m.flusher,
 		phaseBarrier: &m.barrier, phaseWrite: &m.writer, phaseWriteBack: &m.writer, phaseLocked: &m.gate,
-		phaseLong: &m.Long, phaseHeld: heldWait{l}, phaseDisk: &m.Disk,
+		phaseLong: &m.Long, phaseHeld: heldWait{l}, phaseDisk: &m.Disk, phaseRemote: &m.Remote,
+		phaseFollow: &m.follower,
 	}
 	return m
 }
@@ -212,6 +225,16 @@ func (m *Machine) Stored(p ring.Partition, key []byte, dots []causal.Dot) {
 		m.Leases.rows.changed(m.Uptime, key)
 	default:
 		m.Grants.stored(p, dots)
+	}
+}
+
+// Marked must be called for the dots that the store marks as processed without a row. A nil key means that they came in
+// a clock.
+func (m *Machine) Marked(p ring.Partition, key []byte) {
+	if key != nil {
+		m.Eval.absences.Written(key)
+	} else if int(p) < len(m.Eval.adoptions) {
+		m.Eval.adoptions[p]++
 	}
 }
 

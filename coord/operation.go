@@ -22,11 +22,12 @@ type operation struct {
 	self   int           // this node's position in owners, or -1
 	moved  bool          // the owners changed after the operation began
 
-	forward forwarding // phaseForward and phaseParked
-	read    readRound  // phaseRead, phaseBarrier and phaseClocks
-	write   writeRound // phaseWrite and phaseWriteBack
-	lock    lockWait   // phaseLocked
-	run     *longRun   // from phaseLong until it is evaluated
+	forward forwarding     // phaseForward, phaseParked and phaseRemote
+	read    readRound      // phaseRead, phaseBarrier and phaseClocks
+	write   writeRound     // phaseWrite and phaseWriteBack
+	lock    lockWait       // phaseLocked
+	awaited *awaitedWrites // phaseFollow
+	run     *longRun       // from phaseLong until it is evaluated
 	attempt attempt
 	found   findings
 	group   *group // nil unless the operation has several keys
@@ -52,6 +53,8 @@ type origin struct {
 	handedOver bool        // an owner chose this node, so the request is not handed over again
 	resent     uint8       // how often the deadline was extended because the elected coordinator changed
 	orphan     bool        // the peer disconnected, so the result is dropped
+	voted      bool        // the request has turned out to need a vote, which this site must not hold
+	keys       *namedKeys  // of a write from another site; see follower
 
 	claim     *slotClaim // under which the request waits for locks, or passes them; nil: none
 	long      longState
@@ -178,7 +181,12 @@ func (p *operation) stuck() bool {
 	case phaseWrite, phaseWriteBack:
 		return (p.write.held() | p.write.open()).count() < p.write.need
 	}
-	return p.phase == phaseParked || p.phase == phaseLocked || p.phase == phaseLong
+	return p.phase == phaseParked || p.phase == phaseLocked || p.phase == phaseLong || p.phase == phaseFollow
+}
+
+// coordinatedHere reports whether this node evaluates the request, rather than waits for another node to do so.
+func (p *operation) coordinatedHere() bool {
+	return p.phase != phaseForward && p.phase != phaseParked && p.phase != phaseRemote && p.phase != phaseFollow
 }
 
 // hedgeable reports whether another owner may be asked to do the same. A forwarded write is never sent twice, and must

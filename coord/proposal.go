@@ -124,6 +124,9 @@ func (x *proposer) commit(p *operation) bool {
 	x.eval.writer = p.op.ClientID
 	x.responder.commit()
 	x.eval.writer = 0
+	if x.sites.others != nil {
+		x.eval.crossing.send(p.op, new(a.rows))
+	}
 	*x.eval.events = append(*x.eval.events, p.group.events...)
 	if p.write.acked.count() >= quorum(x.cfg.R, p.owners) && p.write.state() == roundReached {
 		x.noteReplicated(p)

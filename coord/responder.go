@@ -17,6 +17,7 @@ type responder struct {
 	view     *View
 	out      *sender
 	grants   *Grants
+	crossing *crossing
 	buffer   *CausalBuffer
 	waiters  deltaWaiters
 	locks    *lockTable

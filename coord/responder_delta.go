@@ -64,6 +64,7 @@ func (r *responder) onIncomplete(from ring.NodeID, it *wire.Message) {
 		x := &it.Rows[i]
 		r.onWrite(from, &wire.Message{
 			Kind: wire.MsgWrite, Partition: it.Partition, Slot: x.Slot, Key: x.Key, ActorID: it.ActorID, Row: x.Row,
+			Flags: it.Flags & wire.FlagPassedOn,
 		})
 	}
 }

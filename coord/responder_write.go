@@ -15,7 +15,7 @@ func (r *responder) onWrite(from ring.NodeID, it *wire.Message) {
 		r.acknowledge(from, it, wire.FlagRefused)
 		return
 	}
-	r.grants.noteActor(from, it.Partition, it.ActorID)
+	r.grants.noteCopy(from, it.Partition, it.ActorID, it.Flags)
 	if vote && !r.inSync(it.Partition) { // see vote
 		r.acknowledge(from, it, wire.FlagRefused)
 		return
@@ -70,7 +70,12 @@ func (r *responder) settle(from ring.NodeID, it *wire.Message, result copyResult
 	if result.refusal != 0 {
 		r.unstage()
 	}
+	r.grants.beginCopy(from, it.Partition, it.Flags)
 	r.commit()
+	r.grants.endCopy()
+	if result.refusal == 0 && r.crossing.hasCrossed(from, it.ID) {
+		r.crossing.passOn(it)
+	}
 	switch {
 	case result.refusal&wire.FlagLacks != 0:
 		r.onIncomplete(from, it)
@@ -95,11 +100,18 @@ func (r *responder) vote(rep *causal.Replica, ref wire.Ref, actor causal.Actor, 
 func (r *responder) onFlush(from ring.NodeID, it *wire.Message) {
 	rep := r.replicaOf(it.Partition)
 	if rep == nil || r.store.Full() {
-		r.out.send(from, wire.MsgAck, it.ID).Flags = wire.FlagRefused
+		if it.ID != 0 {
+			r.out.send(from, wire.MsgAck, it.ID).Flags = wire.FlagRefused
+		}
 		return
 	}
-	r.grants.noteActor(from, it.Partition, it.ActorID)
+	r.grants.noteCopy(from, it.Partition, it.ActorID, it.Flags)
+	r.grants.beginCopy(from, it.Partition, it.Flags)
 	Drop(r.store, rep, it.Partition, it.Dot, it.Clock)
+	r.grants.endCopy()
+	if r.crossing.hasCrossed(from, it.ID) {
+		r.crossing.passOn(it)
+	}
 	r.acknowledge(from, it, 0)
 }
 

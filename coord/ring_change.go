@@ -17,10 +17,15 @@ import (
 func (m *Machine) Install(now int64, r *ring.Map) {
 	was := m.ring
 	m.ops.first() // a brief relies on the map of its beginning
+	m.sites.install(now, r, m.cfg.Self)
+	m.Eval.runner.Install(r)
+	if len(m.Eval.adoptions) != r.Q {
+		m.Eval.adoptions = make([]uint64, r.Q)
+	}
+	r = r.SeenFrom(m.cfg.Self)
 	m.ring, m.View.fallbacks = r, nil
 	m.Leases.install()
 	m.Grants.install(was)
-	m.Eval.runner.Install(r)
 	m.imports, m.strong, m.modes = r.Imports(), r.RaftDatabases(), r.Modes()
 	m.View.at(now)
 	m.View.installedAt = now
@@ -43,7 +48,7 @@ func (m *Machine) Install(now int64, r *ring.Map) {
 			restart = stepAdmit // begins again without releasing its transaction's lock
 		}
 		switch {
-		case p.phase == phaseForward || p.phase == phaseParked:
+		case !p.coordinatedHere():
 			p.forward.refused = 0
 		case p.phase == phaseLong:
 			if reordered && p.run != nil && !p.run.ended && p.run.exit == stepWait {

@@ -21,6 +21,8 @@ func (m *Machine) route(op *wire.Op, o origin) {
 	case op.Code == wire.OpLock:
 		m.acquirer.lock(op, o)
 		return
+	case m.sites.away && !op.Code.Write() && op.Lock == 0 && m.sentHome(op, o):
+		return
 	}
 	if hop, locked := m.acquirer.use(op); locked && hop != m.cfg.Self {
 		m.Stats.Forwarded++
@@ -50,6 +52,10 @@ func (m *Machine) onOp(from ring.NodeID, it *wire.Message) {
 		from: from, reply: it.ID, partition: it.Op.Partition, deadline: it.Deadline - m.View.offsets[from].ms,
 		handedOver: it.Has(wire.FlagHandedOver), takesCopy: it.Has(wire.FlagShared), arrived: m.now,
 	}
+	var awaited *awaitedWrites
+	if m.sites.isFar(from) && it.Op.Code.Write() && it.Op.Code.Keyed() {
+		o.keys, awaited = keysOf(it.Op), m.follower.take(from, it.ID, 0)
+	}
 	switch {
 	case m.ring == nil:
 		m.deliver(o, status(wire.Loading))
@@ -60,6 +66,10 @@ func (m *Machine) onOp(from ring.NodeID, it *wire.Message) {
 		m.out.refuse(o)
 	case m.Pending() >= m.cfg.MaxPending:
 		m.deliver(o, wire.Result{Status: wire.TryAgain, Err: errOverloaded})
+	case awaited != nil:
+		p := m.begin(it.Op, o)
+		p.awaited = awaited
+		m.advance(p, stepFollow)
 	default:
 		m.coordinate(it.Op, o)
 	}
@@ -96,6 +106,7 @@ func (m *Machine) coordinate(op *wire.Op, o origin) {
 			Err:    "ERR the coordinating node runs a version of shoal that does not support this operation",
 		})
 	case m.locks.active() && o.claim == nil && m.gate.meet(op, o):
+	case m.sites.away && m.sentHome(op, o):
 	case op.Code.Write():
 		m.startGuarded(op, o, func() { m.coordinateWrite(op, o, r.kind != routeNone) })
 	default:
@@ -211,11 +222,19 @@ func (m *Machine) forward(op *wire.Op, o origin, target ring.NodeID, handOver bo
 }
 
 // park keeps a request that no owner can serve now, if an owner is about to take over a position or this node is
-// reconnecting after a start or a pause. Otherwise the request fails.
+// reconnecting after a start or a pause. Otherwise it goes to another site if no owner is live here, or it fails.
 func (m *Machine) park(op *wire.Op, o origin, owners []ring.NodeID) {
-	if m.now < o.deadline && (m.View.takeovers(op.Partition, owners) > 0 || m.View.reconnecting(owners)) {
+	_, live := m.View.preferred(op.Partition, owners)
+	switch far := m.Remote.elsewhere(op); {
+	case m.now >= o.deadline:
+		m.deliver(o, m.View.unavailable(op, owners))
+	case m.View.takeovers(op.Partition, owners) > 0 || m.View.reconnecting(owners):
 		m.advance(m.begin(op, o), stepPark)
-	} else {
+	case !live && far != 0:
+		m.Stats.Forwarded++
+		p := m.begin(op, o)
+		m.advance(p, p.callRemote(far))
+	default:
 		m.deliver(o, m.View.unavailable(op, owners))
 	}
 }

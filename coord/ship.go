@@ -96,7 +96,7 @@ func (s *sender) acknowledgeStored(to ring.NodeID, id uint64) {
 
 // passesCopies reports whether a message says nothing about its sender's rows, so that later copies may overtake it.
 func passesCopies(k wire.Kind) bool {
-	return k == wire.MsgOp || k == wire.MsgResult || k == wire.MsgCheck || k == wire.MsgUsed
+	return k == wire.MsgOp || k == wire.MsgResult || k == wire.MsgCheck || k == wire.MsgUsed || k == wire.MsgFollows
 }
 
 // growingBlob is the Blob of a message that stays open in its outbox, while later messages follow it.

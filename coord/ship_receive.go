@@ -67,6 +67,8 @@ func (r *responder) appendCopy(from ring.NodeID, c *shipping.Copy) bool {
 		return false
 	}
 	switch p := c.Ref.Partition; {
+	case r.crossing.hasCrossed(from, c.ID):
+		r.crossing.passOnEntry(c)
 	case c.ID == 0:
 	case r.grants.Quiet(p, false):
 		r.acknowledge(from, &wire.Message{Kind: wire.MsgWrite, ID: c.ID, Partition: p}, 0)
@@ -84,8 +86,11 @@ func (r *responder) append(from ring.NodeID, c *shipping.Copy) bool {
 		r.proposals.holds(key) || c.Flags&wire.FlagConditional != 0 && !r.inSync(p) {
 		return false
 	}
-	r.grants.noteActor(from, p, c.Actor())
-	return r.cfg.Entries.Append(c)
+	r.grants.noteCopy(from, p, c.Actor(), c.Flags)
+	r.grants.beginCopy(from, p, c.Flags)
+	stored := r.cfg.Entries.Append(c)
+	r.grants.endCopy()
+	return stored
 }
 
 // onStored processes the acknowledgements of copies.

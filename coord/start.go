@@ -56,7 +56,8 @@ func (m *Machine) startWrite(op *wire.Op, o origin, owners []ring.NodeID) {
 		return
 	}
 	c := m.Eval.run(m.wall(), op, row)
-	if replicated && c.Mixed { // it could not be evaluated again after a lost vote
+	// A mixed write could not be evaluated again after a lost vote.
+	if replicated && c.Mixed || c.Conditional && !m.sites.decides(op, nil) {
 		m.readFirst(op, o, row, c)
 		return
 	}
@@ -116,7 +117,8 @@ func (m *Machine) readFirst(op *wire.Op, o origin, row causal.Row, c *types.Call
 // startGroup starts an operation on several keys.
 func (m *Machine) startGroup(op *wire.Op, o origin) {
 	owners, writes := m.ring.OwnersOf(op.Partition), op.Code.Write()
-	if writes && len(owners) > 1 || !writes && !m.View.readsLocally(op) || o.long.known || m.Long.goesFirst(op) {
+	alone := writes && len(owners) == 1 && !m.sites.away || !writes && m.View.readsLocally(op)
+	if !alone || o.long.known || m.Long.goesFirst(op) {
 		p := m.newOperation(op, o)
 		p.beginGroup()
 		m.advance(p, m.decider.startGroup(p))

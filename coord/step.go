@@ -3,6 +3,7 @@ package coord
 import (
 	"slices"
 
+	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -37,7 +38,8 @@ func (m *Machine) Exec(now int64, token uint64, ops []wire.Op) {
 func (m *Machine) execWindow(token uint64, first int, ops []wire.Op) {
 	var checked [prefetchWindow]bool
 	for i := range ops {
-		checked[i] = m.Pending() < m.cfg.MaxPending && m.checker.add(&ops[i], token, first+i)
+		checked[i] = m.Pending() < m.cfg.MaxPending && m.sites.classOf(&ops[i]) == types.Local &&
+			m.checker.add(&ops[i], token, first+i)
 	}
 	m.prefetch.operations(ops, checked[:])
 	for i := range ops {
@@ -87,6 +89,8 @@ func (m *Machine) receive(from ring.NodeID, it *wire.Message) {
 		m.responder.onCheck(from, it)
 	case wire.MsgChecked:
 		m.onChecked(from, it)
+	case wire.MsgFollows:
+		m.follower.onFollows(from, it)
 	case wire.MsgLacks:
 		m.respondGuarded(func() { m.responder.onLacks(from, it) })
 	case wire.MsgFlush:
@@ -177,7 +181,7 @@ func (m *Machine) onComing(from ring.NodeID, it *wire.Message) {
 			p.timer.hedgeAt = hedgeAt
 		}
 	case wire.MsgResult, wire.MsgWritten:
-		awaited = p.phase == phaseForward && p.forward.awaits(from)
+		awaited = (p.phase == phaseForward || p.phase == phaseRemote) && p.forward.awaits(from)
 	case wire.MsgRow, wire.MsgRowAll:
 		awaited = p.phase == phaseRead && (at >= 0 && p.read.asked.has(at) || at < 0 && p.read.fallback(from) != nil)
 	}
@@ -188,6 +192,7 @@ func (m *Machine) onComing(from ring.NodeID, it *wire.Message) {
 
 // Up reports that a peer has connected.
 func (m *Machine) Up(peer ring.NodeID) {
+	m.sites.connected(peer)
 	m.View.connected(peer, true)
 	m.Leases.connected(peer, true)
 	m.Election.connected(peer, true)
@@ -203,6 +208,7 @@ func (m *Machine) Down(now int64, peer ring.NodeID) {
 	m.Grants.dropWithheld(peer)
 	m.proposals.dropReads(peer)
 	m.Buffer.disconnected(peer)
+	m.follower.forget(func(w *awaitedWrites) bool { return w.from == peer })
 	for p := range m.ops.all {
 		if p.origin.from == peer {
 			p.origin.orphan = true
@@ -223,6 +229,7 @@ func (m *Machine) Tick(now int64) {
 	m.View.ticked = now
 	m.Grants.tick(m.sendWithheld)
 	m.Buffer.tick(m)
+	m.follower.forget(func(w *awaitedWrites) bool { return now >= w.until+movePatience*m.cfg.Timeout })
 	m.barrier.requests.tick()
 	m.Election.tick()
 	m.hedgeChecks()

@@ -413,6 +413,10 @@ func (m *FullSyncer) ask(now int64, f *fullSync) {
 	if f.id != 0 || f.sweep != nil || now < f.due || m.budget <= 0 {
 		return
 	}
+	if f.source == 0 && m.awaitsFirstInSite(f.partition) {
+		f.due = now + m.cfg.Retry/4
+		return
+	}
 	lost := slices.ContainsFunc(m.ring.OwnersOf(f.partition), m.ring.Lost)
 	// The remaining sources may have been declared lost in the meantime.
 	if f.source == 0 && (len(f.merged) > 0 || lost) && m.remainingSources(f) == 0 {
@@ -467,12 +471,14 @@ func (m *FullSyncer) sole(p ring.Partition) bool {
 	return len(owners) == 1 && owners[0] == m.cfg.Self && (rep == nil || rep.Learner == causal.NoLearner)
 }
 
-// sources returns the nodes to copy a replica from, normally the owners. A sole owner has only the retired replicas,
-// which wait for it to serve. Any of them may be the newest, so all are merged.
+// sources returns the nodes to copy a replica from, normally the owners, those in this site first. A sole owner has
+// only the retired replicas, which wait for it to serve. Any of them may be the newest, so all are merged.
 func (m *FullSyncer) sources(f *fullSync) (list []ring.NodeID) {
 	p := f.partition
 	if !m.sole(p) {
-		list = slices.Clone(m.ring.OwnersOf(p))
+		owners := m.ring.OwnersOf(p)
+		list = slices.DeleteFunc(slices.Clone(owners), m.isFar)
+		list = append(list, slices.DeleteFunc(slices.Clone(owners), m.isNear)...)
 		if m.behindFormerOwner(f) {
 			list = append(list, f.wanted)
 		}
@@ -484,6 +490,24 @@ func (m *FullSyncer) sources(f *fullSync) (list []ring.NodeID) {
 		}
 	}
 	return list
+}
+
+func (m *FullSyncer) isNear(id ring.NodeID) bool { return m.ring.Near(id, m.cfg.Self) }
+func (m *FullSyncer) isFar(id ring.NodeID) bool  { return !m.isNear(id) }
+
+// awaitsFirstInSite reports whether a learner leaves it to another to bring a partition into their site, and then
+// copies from that one. So the partition crosses once.
+func (m *FullSyncer) awaitsFirstInSite(p ring.Partition) bool {
+	holds := func(id ring.NodeID) bool { return m.isNear(id) && !m.ring.Lost(id) }
+	if !m.ring.HasSites() || slices.ContainsFunc(m.ring.OwnersOf(p), holds) {
+		return false
+	}
+	for _, id := range m.ring.NextOf(p) {
+		if id == m.cfg.Self || m.isNear(id) && m.up[id] {
+			return id != m.cfg.Self
+		}
+	}
+	return false
 }
 
 // behindFormerOwner reports whether a learner has fallen behind a former owner, which it must sync from.
@@ -554,10 +578,10 @@ func (m *FullSyncer) finish(now int64, f *fullSync, watermark causal.Vector, flu
 	m.end(now, f)
 }
 
-// remainingSources counts the sources that are neither merged nor lost.
+// remainingSources counts the sources that are neither merged nor lost. After an intact one, other sites do not count.
 func (m *FullSyncer) remainingSources(f *fullSync) (n int) {
 	for _, id := range m.sources(f) {
-		if id != m.cfg.Self && !slices.Contains(f.merged, id) && !m.ring.Lost(id) {
+		if id != m.cfg.Self && !slices.Contains(f.merged, id) && !m.ring.Lost(id) && (m.isNear(id) || !f.intact) {
 			n++
 		}
 	}

@@ -83,6 +83,7 @@ const (
 	ReleasePositions Step = "give up replica positions" // the partitions are to have fewer owners
 	LeaveCluster     Step = "leave the cluster"         // it holds no more data
 	RemoveLost       Step = "remove a lost member"      // it removes a member that was declared lost
+	HandOverHome     Step = "hand over the home site"   // see HomeMover
 )
 
 // Mover proposes the ring maps that transfer replica positions. It is not safe for concurrent use.
@@ -116,20 +117,14 @@ func (m *Mover) Install(now int64, r *ring.Map) {
 	}
 	for i := range r.Q {
 		p := ring.Partition(i)
-		if r.Position(p, m.self) < 0 || !shrinks(r, p) {
+		if r.Position(p, m.self) < 0 || !r.Shrinks(p, m.self) {
 			delete(m.shared, p)
-		} else if before == nil || !shrinks(before, p) || len(r.OwnersOf(p)) < len(before.OwnersOf(p)) {
+		} else if before == nil || !before.Shrinks(p, m.self) || len(r.OwnersOf(p)) < len(before.OwnersOf(p)) {
 			if rep := m.store.Replica(p); rep != nil {
 				m.shared[p] = rep.Clock.Clone()
 			}
 		}
 	}
-}
-
-// shrinks reports whether a partition is to have fewer owners.
-func shrinks(r *ring.Map, p ring.Partition) bool {
-	want := r.NextOf(p)
-	return want != nil && len(want) < len(r.OwnersOf(p))
 }
 
 // PauseUntil suppresses proposals until the given time, so that those of several nodes do not keep colliding.
@@ -155,7 +150,8 @@ func (m *Mover) Next(now int64, busy func() bool) (*ring.Map, Step) {
 		if x.State != ring.Lost || x.ID == m.self {
 			continue
 		}
-		if next := r.WithPositionsReleased(x.ID, m.served); next != nil {
+		released := func(p ring.Partition) bool { return m.speaksFor(p, x.ID) && m.served(p) }
+		if next := r.WithPositionsReleased(x.ID, released); next != nil {
 			return next, RemoveLost
 		}
 		if next := r.Without(x.ID); next != nil {
@@ -175,6 +171,13 @@ func (m *Mover) up(id ring.NodeID) bool { return m.leaver.up[id] }
 // connected reports whether all owners of a partition are reachable.
 func (m *Mover) connected(p ring.Partition) bool {
 	return !slices.ContainsFunc(m.ring.OwnersOf(p), func(id ring.NodeID) bool { return id != m.self && !m.up(id) })
+}
+
+// speaksFor reports whether this node may give up the position of a lost owner. Only the others in that owner's site
+// know what they must share first, if there are any.
+func (m *Mover) speaksFor(p ring.Partition, lost ring.NodeID) bool {
+	survives := func(id ring.NodeID) bool { return m.ring.Near(id, lost) && !m.ring.Lost(id) }
+	return m.ring.Near(m.self, lost) || !slices.ContainsFunc(m.ring.OwnersOf(p), survives)
 }
 
 // served reports whether this node's replica is in sync and all other owners, except lost ones, have confirmed that

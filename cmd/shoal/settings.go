@@ -88,6 +88,7 @@ func newSettings() *settings {
 		"`host:port` announced to clients (default: --listen, or this machine's address)")
 	s.StringVar(&o.AnnouncePeer, "announce-peer", "",
 		"`host:port` announced to other nodes (default: --peer, or this machine's address)")
+	s.StringVar(&o.Site, "site", "", "`name` of the data center: each site has its own replicas and quorums")
 	s.StringVar(&o.Zone, "zone", "", "failure `domain`: replicas are spread across zones")
 	s.Uint32Var(&o.Weight, "weight", 1, "`share` of the load relative to the other nodes")
 	s.IntVar(&o.N, "n", 0, "`replicas` of each key at bootstrap (default 3); shoal ring replicas changes it later")

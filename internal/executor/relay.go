@@ -36,7 +36,7 @@ func (r *relay) publishEvents(events []types.KeyEvent) {
 	wanted := r.topics.Setting().Events
 	for _, ref := range r.member.Collector.ExpiredKeys() {
 		// Every owner sees the key expire, but only one publishes the event.
-		if wanted&types.ExpiredEvents != 0 && r.member.Coord.Election.Leads(ref.Partition) {
+		if wanted&types.ExpiredEvents != 0 && r.member.Coord.Election.Announces(ref.Partition) {
 			events = append(events, types.KeyEvent{
 				Key: ref.Key, Event: types.Event{Class: types.ExpiredEvents, Name: "expired"},
 			})

@@ -29,7 +29,7 @@ func (x *Executor) Install(m *ring.Map, origin member.Origin) error {
 
 // onInstalled passes on a ring map that the member has installed. The lock is held.
 func (x *Executor) onInstalled(was, m *ring.Map) {
-	x.scans.lister.Install(m)
+	x.scans.lister.Install(x.member.SiteMap())
 	x.evictor.install(m)
 	x.blocked.waiters.Install(m)
 	x.followReadQuorum()

@@ -101,7 +101,7 @@ type verdict struct {
 }
 
 // compare judges this node's clock. r is the ring map, or nil before there is one.
-func (c *Clock) compare(r *ring.Map) verdict {
+func (c *Clock) compare(r *ring.Map, self ring.NodeID) verdict {
 	v := verdict{live: 1 + len(c.peers)}
 	for peer := range c.peers { // order-free: a count
 		if c.exceedsBound(peer) {
@@ -113,9 +113,25 @@ func (c *Clock) compare(r *ring.Map) verdict {
 	// outlasts a network partition while this clock does not jump, and another shows that it keeps its rate. A member
 	// that is isolated or has just started may coordinate with its clock, but not collect expired keys.
 	agreeing := v.live - v.disagreeing
-	c.agreed = !v.skewed && r != nil && (c.agreed || agreeing*2 > len(r.Members))
+	c.agreed = !v.skewed && r != nil &&
+		(c.agreed || agreeing*2 > len(r.Members) || v.disagreeing == 0 && c.hasSite(r, self))
 	v.unsure = !c.agreed || agreeing == 1 && len(r.Members) > 1
 	return v
+}
+
+// hasSite reports whether this node hears a majority of its site, and at least one other member of it. That suffices if
+// no clock disagrees, because a site may be cut off for days.
+func (c *Clock) hasSite(r *ring.Map, self ring.NodeID) bool {
+	if !r.HasSites() {
+		return false
+	}
+	members, live := r.MembersOf(r.SiteOf(self)), 1
+	for _, x := range members {
+		if _, heard := c.peers[x.ID]; heard {
+			live++
+		}
+	}
+	return live > 1 && 2*live > len(members)
 }
 
 // Drift sets how many milliseconds the wall clock, which decides expiry, is ahead of the monotonic time in now. A jump
@@ -140,7 +156,7 @@ func (m *Member) checkClock(now int64) {
 	if m.cfg.Clock.Manual {
 		return
 	}
-	v := m.Clock.compare(m.maps.ring)
+	v := m.Clock.compare(m.maps.ring, m.cfg.Self)
 	m.SetClockUnsure(v.unsure)
 	if v.skewed != m.Clock.skewed {
 		m.SetClockSkewed(now, v.skewed)

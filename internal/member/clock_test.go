@@ -76,7 +76,7 @@ func TestHalfOfTheMembersMayTrustTheirClocks(t *testing.T) {
 	const now = 1_000_000
 	expect := func(unsure bool, when string) {
 		t.Helper()
-		if got := c.compare(r).unsure; got != unsure {
+		if got := c.compare(r, 0).unsure; got != unsure {
 			t.Fatalf("%s: unsure: %v", when, got)
 		}
 	}

@@ -116,7 +116,8 @@ func (d *Disks) Shortage(p ring.Partition, strong bool) wire.DiskSpace {
 	// Fallbacks stand in for absent owners, but not for a quorum of full ones, which deletions need.
 	for i := 0; i < len(r.Members) && d.sloppy && !strong && short <= len(owners)-need; i++ {
 		id := r.Members[i].ID
-		if space, live := d.spaceOf(id); live && space == wire.SpaceAmple && !slices.Contains(owners, id) {
+		space, live := d.spaceOf(id)
+		if live && space == wire.SpaceAmple && !slices.Contains(owners, id) && r.Near(id, owners[0]) {
 			levels = append(levels, space)
 		}
 	}

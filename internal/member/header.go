@@ -28,6 +28,9 @@ func (m *Member) OnHeader(now int64, from ring.NodeID, h wire.Header, quick bool
 	if quick && m.Clock.observe(now, from, h.HLC) {
 		m.checkClock(now)
 	}
+	if quick && len(m.lags.sites) > 0 {
+		m.lags.heard(now, m.maps.ring.SiteOf(from), now+m.Clock.drift-int64(h.HLC>>16))
+	}
 	m.Coord.View.Heard(now, from, h.HLC)
 	m.Coord.View.SetSkewed(from, h.State&wire.StateNoCoordinate != 0)
 	m.Coord.View.Full(from, h.State&wire.StateDiskFull != 0)

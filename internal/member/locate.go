@@ -128,7 +128,7 @@ func (m *Member) ShardOf(key []byte) ring.Partition {
 }
 
 // SeesAllWrites reports whether this member stores every write to a shard, at the latest shortly after the write is
-// acknowledged.
+// acknowledged, or has reached its site.
 func (m *Member) SeesAllWrites(shard ring.Partition) bool {
 	if db := int(shard) - m.Map().Q; db >= 0 {
 		return m.Strong.Follows(db)
@@ -138,7 +138,7 @@ func (m *Member) SeesAllWrites(shard ring.Partition) bool {
 		!m.Syncer.InSync(shard) || !m.Syncer.Current(shard) {
 		return false
 	}
-	return !slices.ContainsFunc(m.Map().OwnersOf(shard), func(o ring.NodeID) bool {
+	return !slices.ContainsFunc(m.SiteMap().OwnersOf(shard), func(o ring.NodeID) bool {
 		return o != m.cfg.Self && !m.Connected(o)
 	})
 }

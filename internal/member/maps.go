@@ -13,6 +13,7 @@ import (
 // maps holds the member's ring map and its part in deciding the next one.
 type maps struct {
 	ring     *ring.Map // nil: none yet
+	site     *ring.Map // ring as this member's site sees it
 	encoded  []byte    // the encoding of ring
 	agree    *ring.Agreement
 	acceptor ring.AcceptorState // as stored on disk
@@ -32,6 +33,9 @@ const mapRequestEvery = 100
 
 // Map returns the ring map, or nil before there is one.
 func (m *Member) Map() *ring.Map { return m.maps.ring }
+
+// SiteMap returns the ring map as this member's site sees it, or nil before there is one: see ring.Map.SeenFrom.
+func (m *Member) SiteMap() *ring.Map { return m.maps.site }
 
 // Origin describes how a member came to have its first ring map.
 type Origin struct {
@@ -123,19 +127,21 @@ func (m *Member) install(now int64, r *ring.Map) error {
 		return !m.store.TailMayBeLost()
 	}
 	m.followQuorums(was, r)
-	m.maps.ring, m.maps.encoded = r, r.Append(nil)
+	m.maps.ring, m.maps.site, m.maps.encoded = r, r.SeenFrom(self), r.Append(nil)
 	m.Coord.Install(now, r)
 	if bootstrapped {
 		m.Coord.Grants.Bootstrapped()
 	}
 	m.Comparer.Install(now, r)
-	m.Keeper.Install(now, r)
+	m.Keeper.Install(now, m.maps.site)
 	m.Syncer.Install(now, r, trusted)
 	m.FullSyncer.Install(now, r)
 	m.Collector.Install(now, r)
 	m.Retirer.Install(r)
 	m.Leaver.Install(now, r)
 	m.Mover.Install(now, r)
+	m.HomeMover.Install(now, r)
+	m.lags.install(r, self)
 	own, _ := r.Member(self)
 	m.Moves.install(now, own.State)
 	if m.Strong != nil {

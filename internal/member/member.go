@@ -84,6 +84,7 @@ type Member struct {
 	Retirer    *antientropy.Retirer
 	Leaver     *handoff.Leaver
 	Mover      *handoff.Mover
+	HomeMover  *handoff.HomeMover
 	Strong     *strong.Machine // nil without Config.StrongStore
 
 	Frames Frames
@@ -109,6 +110,7 @@ type Member struct {
 	origin      Origin
 	rate        rateLimit
 	fences      fences
+	lags        siteLags
 	maps        maps
 	out         outbox
 }
@@ -126,7 +128,7 @@ func New(cfg Config, store Store) *Member {
 	}
 	m.Disks = Disks{
 		self: cfg.Self, after: cfg.SpaceAfter, w: cfg.Coord.W, sloppy: !cfg.Coord.Strict,
-		ringMap: m.Map, isUp: m.Connected, peers: map[ring.NodeID]wire.DiskSpace{},
+		ringMap: m.SiteMap, isUp: m.Connected, peers: map[ring.NodeID]wire.DiskSpace{},
 	}
 	m.store = &notifyingStore{Store: store, disk: &m.Disks}
 	store = backgroundStore{m.store, wire.SpaceScarce}
@@ -151,10 +153,12 @@ func New(cfg Config, store Store) *Member {
 	m.FullSyncer = handoff.NewFullSyncer(cfg.FullSync, store, m.Syncer)
 	m.FullSyncer.OnCorruptRows = m.fetchCorruptRows
 	m.Collector = antientropy.NewCollector(cfg.GC, freeing, m.Syncer)
-	m.Collector.Leads = func(p ring.Partition) bool { return m.Coord.Election.Leads(p) }
+	m.Collector.Leads = func(p ring.Partition) bool { return m.Coord.Election.Announces(p) }
+	m.Syncer.Leads = func(p ring.Partition) bool { return m.Coord.Election.Leads(p) }
 	m.Retirer = antientropy.NewRetirer(cfg.Retire, store, m.Syncer.PeerClocks(), m.Collector.Blocking, m.Keeper.Held)
 	m.Leaver = handoff.NewLeaver(cfg.Leave, store, m.Syncer.PeerClocks(), m.Comparer.Compared)
 	m.Mover = handoff.NewMover(cfg.Self, cfg.Settle, store, m.Syncer, m.Leaver)
+	m.HomeMover = handoff.NewHomeMover(cfg.Self, store, m.Syncer)
 	if cfg.StrongStore != nil {
 		m.Strong = newStrong(&cfg, m)
 	}
@@ -323,6 +327,7 @@ func (m *Member) Tick(now int64) {
 			m.Strong.DropRows()
 		}
 	}
+	m.followSites(now)
 	m.fences.tick(now)
 	m.fences.add(m.Retirer.Fenced())
 	m.perform(now, m.maps.agree.Tick(now))

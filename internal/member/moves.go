@@ -25,6 +25,8 @@ type Moves struct {
 	drained  bool      // it has been empty at some time while leaving
 	removal  *ring.Map // the newest map that does not list the member
 	sentAt   int64     // when that map was last sent to the remaining members
+
+	handOverAt int64 // when it may next propose a step of moving the home site
 }
 
 // loadedInterval multiplies the interval between proposals while the member has clients and full syncs are running,
@@ -71,6 +73,15 @@ func (x *Moves) next(now int64, p planner, c moveConditions, busy func() bool) (
 	return next, step
 }
 
+// handOverHome paces the proposals of a handoff.HomeMover. The members of a site become ready at the same moment.
+func (x *Moves) handOverHome(now int64, next *ring.Map) (*ring.Map, handoff.Step) {
+	if now < x.handOverAt {
+		return nil, ""
+	}
+	x.handOverAt = now + x.cfg.Every + int64(x.random()%uint64(x.cfg.Every))
+	return next, handoff.HandOverHome
+}
+
 // install notes the member's state in a new map.
 func (x *Moves) install(now int64, state ring.MemberState) {
 	if state != ring.Leaving {
@@ -112,6 +123,9 @@ func (x *Moves) announce(now int64) (outs []wire.Out) {
 func (m *Member) NextMove(now int64, busy func() bool) (*ring.Map, handoff.Step) {
 	if m.maps.ring == nil || m.Proposing() || m.Full() {
 		return nil, ""
+	}
+	if next := m.HomeMover.Next(m.Coord.StillDecides); next != nil {
+		return m.Moves.handOverHome(now, next)
 	}
 	return m.Moves.next(now, m.Mover, moveConditions{
 		syncingUnderLoad: !m.rate.idle(now) && m.FullSyncer.Progress().Asking > 0,

@@ -35,5 +35,5 @@ func (m *Member) WriteQuorum() int {
 	if m.maps.ring == nil {
 		return 1
 	}
-	return m.maps.ring.LowestQuorum(m.cfg.W)
+	return m.maps.site.LowestQuorum(m.cfg.W)
 }

@@ -11,11 +11,11 @@ type Backlog struct {
 
 // Backlog counts the replicas that have not caught up since this boot. The member must have a ring map.
 //
-// A replica has caught up when it has synced with every owner that can be reached, and is in sync by the quorum rule.
-// The second condition is waived for a member that kept its data and only doubts the tail of its log, as after a power
-// cut: otherwise one machine that stays down would keep all the others from ever becoming ready.
+// A replica has caught up when it has synced with every owner in its site that can be reached, and is in sync by the
+// quorum rule. The second condition is waived for a member that kept its data and only doubts the tail of its log, as
+// after a power cut: otherwise one machine that stays down would keep all the others from ever becoming ready.
 func (m *Member) Backlog(now int64) (b Backlog) {
-	r := m.maps.ring
+	r := m.maps.site
 	keptData := m.origin.WasMember && m.FullSyncer.Stats.Finished == 0
 	for i := range r.Q {
 		p := ring.Partition(i)

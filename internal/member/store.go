@@ -14,6 +14,7 @@ type notifyingStore struct {
 	Store
 	writes interface {
 		Stored(p ring.Partition, key []byte, dots []causal.Dot)
+		Marked(p ring.Partition, key []byte)
 	}
 	renewals interface{ Renewed(p ring.Partition) }
 	disk     *Disks
@@ -34,6 +35,16 @@ func (s *notifyingStore) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 func (s *notifyingStore) Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock) {
 	s.Store.Flush(p, dot, dropped)
 	s.writes.Stored(p, nil, []causal.Dot{dot})
+}
+
+func (s *notifyingStore) Mark(ref wire.Ref, dots []causal.Dot) {
+	s.Store.Mark(ref, dots)
+	s.writes.Marked(ref.Partition, ref.Key)
+}
+
+func (s *notifyingStore) AdoptClock(p ring.Partition, c *causal.Clock) {
+	s.Store.AdoptClock(p, c)
+	s.writes.Marked(p, nil)
 }
 
 func (s *notifyingStore) Renew(p ring.Partition) error {

@@ -109,7 +109,8 @@ func (b *bootstrapper) round() (*ring.Map, string, error) {
 		}
 	}
 	if len(b.id.Seeds) == 0 {
-		return b.firstMap([]ring.Member{b.self}, b.opts.FeatureLevel), "", nil
+		m, err := b.firstMap([]ring.Member{b.self}, b.opts.FeatureLevel)
+		return m, "", err
 	}
 	addrs := b.ask.allAddresses(ctx, b.id.Seeds)
 	b.mu.Lock()
@@ -147,7 +148,8 @@ func (b *bootstrapper) round() (*ring.Map, string, error) {
 	founders, why := b.protocol.EndRound()
 	b.mu.Unlock()
 	if founders != nil {
-		return b.firstMap(founders, level), "", nil
+		m, err := b.firstMap(founders, level)
+		return m, "", err
 	}
 	if len(silent) > 0 {
 		why += "; no answer from " + strings.Join(silent, ", ")
@@ -212,7 +214,7 @@ func (b *bootstrapper) requestAdmission(addr string) (*ring.Map, reply, string, 
 }
 
 // firstMap creates the first ring map of a new cluster.
-func (b *bootstrapper) firstMap(founders []ring.Member, level ring.Level) *ring.Map {
+func (b *bootstrapper) firstMap(founders []ring.Member, level ring.Level) (*ring.Map, error) {
 	var id ring.ClusterID
 	var key [32]byte
 	for _, random := range [][]byte{id[:], key[:]} {
@@ -223,9 +225,9 @@ func (b *bootstrapper) firstMap(founders []ring.Member, level ring.Level) *ring.
 	b.log.Info("bootstrapping a new cluster", "members", admin.Names(founders), "n", b.opts.initialN())
 	m := ring.NewMap(id, key, b.opts.initialN(), b.opts.partitions(), founders...).AtLevel(level)
 	if b.opts.Standalone {
-		return m.AllStrong()
+		m = m.AllStrong()
 	}
-	return m
+	return m.WithFoundingSites(founders)
 }
 
 // answer replies to a node without a ring map.

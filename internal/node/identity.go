@@ -126,8 +126,9 @@ func NameIn(disk vfs.FS, dir string) (string, error) {
 // member returns the ring map entry of a node with these options.
 func (o *Options) member(id ring.NodeID) ring.Member {
 	return ring.Member{
-		ID: id, Name: o.Name, Client: o.Announce, Peer: o.AnnouncePeer, Zone: o.Zone, Weight: o.Weight,
-		TLS: o.announcedTLS(),
+		ID: id, Name: o.Name, Client: o.Announce, Peer: o.AnnouncePeer, Site: o.Site, Zone: o.Zone,
+		Weight: o.Weight,
+		TLS:    o.announcedTLS(),
 	}
 }
 

@@ -63,6 +63,7 @@ type Options struct {
 	// HideCluster makes the node present itself as a single Redis, as the nodes of a standalone cluster always do.
 	HideCluster bool
 
+	Site   string // that the node asks to be in when it joins; "": the cluster's only one
 	Zone   string
 	Weight uint32
 	// ZoneGiven and WeightGiven say that the operator set Zone or Weight, so a ring that differs is reported.

@@ -54,8 +54,8 @@ func (n *node) startFrontend() {
 	n.front = f
 }
 
-func (f *frontend) install(m *ring.Map) {
-	f.lister.Install(m)
+func (f *frontend) install(m, site *ring.Map) {
+	f.lister.Install(site)
 	f.waiters.Install(m)
 }
 

@@ -258,7 +258,7 @@ func (n *node) installed(was, now *ring.Map) {
 		n.Keeper.Install(n.now(), hostsHints(now))
 	}
 	if n.front != nil {
-		n.front.install(now)
+		n.front.install(now, n.SiteMap())
 	}
 	n.w.checkLevel(now)
 	n.w.checkPreference(now)

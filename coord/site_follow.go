@@ -1,0 +1,178 @@
+package coord
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+
+	"shoal/internal/causal"
+	"shoal/internal/types"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// follower keeps the order between a site's own commands and those that it sends to the home site, and handles
+// phaseFollow. A write that goes home follows a wire.MsgFollows with the vectors of its keys' rows, and so does its
+// result. The receiver goes on once it has those writes. Their copies went ahead on the same connection, so it usually
+// has; but a large copy is overtaken, and one may have been lost or left out.
+//
+// So the home site runs a command on its site's earlier writes, and that site has the command's writes when the client
+// gets the reply. After a bounded wait the receiver goes on without them.
+type follower struct {
+	*local
+	out    *sender
+	buffer *CausalBuffer
+
+	announced map[followedMessage]*awaitedWrites // only those that were missing when they were announced
+}
+
+// followedMessage identifies a forwarded operation or its result.
+type followedMessage struct {
+	from  ring.NodeID
+	id    uint64
+	flags wire.Flags
+}
+
+// awaitedWrites is the writes that a peer had to some keys of a slot.
+type awaitedWrites struct {
+	from  ring.NodeID
+	slot  wire.Ref // without a key
+	keys  []wire.KeyVector
+	large bool // the rows should not be requested whole
+	until int64
+}
+
+// namedKeys is the keys that an operation names, in memory of their own.
+type namedKeys struct {
+	slot wire.Ref // without a key
+	list [][]byte
+}
+
+// maxFollowedKeys bounds the keys of one operation whose order is kept.
+const maxFollowedKeys = 256
+
+func keysOf(op *wire.Op) *namedKeys {
+	keys := &namedKeys{slot: op.Ref().WithKey(nil)}
+	types.NamedKeys(op.Code, op.Key, op.Args, func(key []byte, _ types.Code, _ [][]byte) {
+		isKey := func(other []byte) bool { return bytes.Equal(other, key) }
+		if len(keys.list) < maxFollowedKeys && ring.SlotOf(key) == op.Slot && !slices.ContainsFunc(keys.list, isKey) {
+			keys.list = append(keys.list, bytes.Clone(key))
+		}
+	})
+	return keys
+}
+
+// announce tells a peer in another site which writes to some keys precede the next message with an ID.
+func (f *follower) announce(to ring.NodeID, id uint64, keys *namedKeys, flags wire.Flags) {
+	if f.replicaOf(keys.slot.Partition) == nil {
+		return
+	}
+	var list []wire.KeyVector
+	size := 0
+	for _, key := range keys.list {
+		if row, err := f.store.Look(keys.slot.WithKey(key)); err == nil && len(row.Vector) > 0 {
+			list, size = append(list, wire.KeyVector{Key: key, Vector: row.Vector}), size+row.Size()
+		}
+	}
+	if list == nil {
+		return
+	}
+	it := f.out.send(to, wire.MsgFollows, id)
+	it.Flags, it.Partition, it.Slot = flags, keys.slot.Partition, keys.slot.Slot
+	it.Digest, it.Blob = uint64(size), wire.AppendKeyVectors(nil, list)
+}
+
+// onFollows requests the announced writes that are missing, and remembers them for their message.
+func (f *follower) onFollows(from ring.NodeID, it *wire.Message) {
+	keys, _ := wire.DecodeKeyVectors(it.Blob) // a malformed list counts as lost
+	travel := f.cfg.Travel.Time(int(min(it.Digest, wire.MaxRow)))
+	w := &awaitedWrites{
+		from: from, slot: it.Ref().WithKey(nil), keys: keys, large: travel > 0, until: f.now + f.cfg.Timeout + travel,
+	}
+	if f.arrived(w) || len(f.announced) >= f.cfg.MaxPending {
+		return
+	}
+	for i := range w.keys {
+		w.keys[i].Key = bytes.Clone(w.keys[i].Key)
+		if !w.large {
+			ask := f.out.send(from, wire.MsgLacks, 0)
+			ask.Partition, ask.Slot, ask.Key = w.slot.Partition, w.slot.Slot, w.keys[i].Key
+		}
+	}
+	f.announced[followedMessage{from, it.ID, it.Flags & wire.FlagOfResult}] = w
+}
+
+// arrived removes the keys whose writes this node has, and reports whether none is left.
+func (f *follower) arrived(w *awaitedWrites) bool {
+	rep := f.replicaOf(w.slot.Partition)
+	w.keys = slices.DeleteFunc(w.keys, func(k wire.KeyVector) bool {
+		if rep == nil || f.store.Full() {
+			return true
+		}
+		row, err := f.store.Look(w.slot.WithKey(k.Key))
+		missing := func(d causal.Dot) bool { return !row.Vector.Covers(d) && !rep.Clock.Contains(d) }
+		return err != nil || !slices.ContainsFunc(k.Vector, missing)
+	})
+	return len(w.keys) == 0
+}
+
+// take returns the writes that a message must still wait for, or nil.
+func (f *follower) take(from ring.NodeID, id uint64, flags wire.Flags) *awaitedWrites {
+	if len(f.announced) == 0 {
+		return nil
+	}
+	name := followedMessage{from, id, flags}
+	w := f.announced[name]
+	delete(f.announced, name)
+	if w == nil || f.arrived(w) {
+		return nil
+	}
+	w.until = max(w.until, f.now+f.cfg.Timeout) // a large message has taken its time
+	return w
+}
+
+// forget drops what matching messages would have waited for.
+func (f *follower) forget(which func(w *awaitedWrites) bool) {
+	maps.DeleteFunc(f.announced, func(_ followedMessage, w *awaitedWrites) bool { return which(w) })
+}
+
+func (f *follower) start(p *operation) step {
+	f.Stats.Followed++
+	p.timer.hedged = true
+	return f.progress(p)
+}
+
+func (f *follower) progress(p *operation) step {
+	w := p.awaited
+	if f.now >= w.until || f.arrived(w) {
+		return f.expire(p)
+	}
+	if w.large && f.buffer.Fetch != nil {
+		f.buffer.Fetch(f.now, w.slot.Partition, w.from)
+	}
+	f.out.prolong(p)
+	return stepWait
+}
+
+func (f *follower) onReply(*operation, ring.NodeID, *wire.Message) step { return stepWait }
+
+func (f *follower) hedge(*operation) {}
+
+func (f *follower) onDown(p *operation, peer ring.NodeID) step {
+	switch {
+	case peer != p.awaited.from:
+		return stepWait
+	case p.origin.orphan && p.forward.target == 0: // no client waits, so it need not run at all
+		return p.finish(status(wire.TryAgain))
+	}
+	return f.expire(p)
+}
+
+// expire ends the wait: a result is delivered, and a request is coordinated.
+func (f *follower) expire(p *operation) step {
+	if p.forward.target != 0 {
+		return p.finish(p.result)
+	}
+	f.out.prolong(p)
+	return stepCoordinate
+}

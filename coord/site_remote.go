@@ -1,0 +1,209 @@
+package coord
+
+import (
+	"bytes"
+	"fmt"
+
+	"shoal/internal/types"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// remoteCaller handles phaseRemote: operations that run in another site. That is the home site, for those that need one
+// order, or any site while this one has no live owner of a partition.
+//
+// A write leaves from this site's coordinator, which has the site's earlier writes; see follower.
+type remoteCaller struct {
+	// OnHome, if set, is told the key of each operation that is sent to the home site, or refused for lack of it.
+	OnHome func(key []byte, refused bool)
+
+	*local
+	view     *View
+	election *Election
+	out      *sender
+	follower *follower
+}
+
+const (
+	// In Timeouts: how long an operation waits while the home site moves, and for the first connection to it.
+	movePatience, connectPatience = 10, 3
+
+	maxShownPrefix = 32 // bytes of a key in an error
+)
+
+// homeRoute says what becomes of an operation on a partition that needs the home site. routeNone means that there is
+// none to wait for.
+func (r *remoteCaller) homeRoute(p ring.Partition, turn int) route {
+	s := &r.sites
+	if s.moving() {
+		if r.now < s.moveSeen+movePatience*r.cfg.Timeout {
+			return route{kind: routeWait}
+		}
+		return route{}
+	}
+	owners := s.homeOwners(p)
+	if to := r.election.coordinatorAmong(p, owners, turn); to != 0 {
+		return route{kind: routeThere, to: path{node: to}}
+	}
+	if r.view.inGracePeriod(owners) || r.now < s.started+connectPatience*r.cfg.Timeout {
+		return route{kind: routeWait}
+	}
+	return route{}
+}
+
+// refusal is the result of an operation that needs the home site while there is none.
+func (r *remoteCaller) refusal(op *wire.Op) wire.Result {
+	r.Stats.RefusedHome++
+	if r.OnHome != nil {
+		r.OnHome(op.Key, true)
+	}
+	res := wire.Result{Status: wire.ClusterDown}
+	if op.Code.Write() {
+		res.Status = wire.NoReplicas
+	}
+	if r.sites.moving() {
+		res.Err = fmt.Sprintf("this command runs in the home site, whose move to %s has not ended: see SITE STATUS",
+			r.sites.all.ByID(r.sites.all.Move.To).Name)
+		return res
+	}
+	res.Err = fmt.Sprintf("this command runs in the home site %s, which cannot be reached. To run it in each site, "+
+		"with one winner per site: shoal site rule %q local", r.sites.all.ByID(r.sites.home).Name, PrefixOf(op.Key))
+	return res
+}
+
+// PrefixOf returns the part of a stored key for which an operator would make a rule: up to its first colon.
+func PrefixOf(stored []byte) []byte {
+	_, key := ring.DatabaseOf(stored)
+	key = key[:min(len(key), maxShownPrefix)]
+	if colon := bytes.IndexByte(key, ':'); colon >= 0 {
+		return key[:colon+1]
+	}
+	return key
+}
+
+// elsewhere returns an owner in another site for an operation that no owner in this site can serve, or 0. That site
+// may lack this one's latest writes, and has other winners for the keys that a rule keeps local.
+func (r *remoteCaller) elsewhere(op *wire.Op) ring.NodeID {
+	if r.cfg.Strict || !op.Code.Keyed() || op.Place(r.sites.all.Rules) == ring.AlwaysHere {
+		return 0
+	}
+	for i := range r.sites.others {
+		if to := r.election.coordinatorAmong(op.Partition, r.sites.others[i].owners[op.Partition], 0); to != 0 {
+			return to
+		}
+	}
+	return 0
+}
+
+// callRemote sends the request to an owner in another site.
+func (p *operation) callRemote(target ring.NodeID) step {
+	p.forward.target = target
+	return stepRemote
+}
+
+func (r *remoteCaller) start(p *operation) step {
+	p.timer.hedged = true
+	r.out.prolong(p) // it may have waited for a route
+	if p.op.Code.Write() {
+		r.follower.announce(p.forward.target, p.id, keysOf(p.op), 0)
+	}
+	r.out.sendOp(p.id, p.op, p.origin.deadline, p.forward.target)
+	return stepWait
+}
+
+func (r *remoteCaller) onReply(p *operation, from ring.NodeID, it *wire.Message) step {
+	switch {
+	case it.Kind != wire.MsgResult || from != p.forward.target:
+		return stepWait
+	case it.Has(wire.FlagRefused): // its site is changing its coordinator, or is no longer home
+		return r.again(p)
+	}
+	if p.awaited = r.follower.take(from, p.id, wire.FlagOfResult); p.awaited == nil {
+		return p.finish(*it.Result)
+	}
+	p.result = *it.Result
+	p.result.Value = bytes.Clone(p.result.Value)
+	return stepFollow
+}
+
+// maxRemoteTries bounds how often an operation is sent to another site, since each time restarts its deadline.
+const maxRemoteTries = 8
+
+// again routes an operation anew that the other site has not run.
+func (r *remoteCaller) again(p *operation) step {
+	p.origin.resent++
+	if p.origin.resent >= maxRemoteTries {
+		return p.finish(wire.Result{Status: wire.TryAgain, Err: "no owner in the other site could coordinate the key"})
+	}
+	p.forward.target = 0
+	r.out.prolong(p)
+	return stepPark
+}
+
+// onDown sends a read again. A write may have been applied.
+func (r *remoteCaller) onDown(p *operation, peer ring.NodeID) step {
+	switch {
+	case peer != p.forward.target:
+		return stepWait
+	case p.op.Code.Write():
+		return r.expire(p)
+	}
+	return r.again(p)
+}
+
+func (r *remoteCaller) progress(*operation) step { return stepWait }
+
+func (r *remoteCaller) hedge(*operation) {}
+
+func (r *remoteCaller) expire(p *operation) step {
+	if p.op.Code.Write() && p.op.Code != types.Watch {
+		return p.finish(wire.Result{
+			Status: wire.Uncertain,
+			Err:    "UNCERTAIN the site that runs this command did not answer; it may or may not be applied",
+		})
+	}
+	return p.finish(wire.Result{Status: wire.ClusterDown, Err: "the site that runs this command did not answer"})
+}
+
+// sentHome sends an operation to the home site, keeps it until there is one, or refuses it. It reports false, having
+// done nothing, if the operation runs here.
+func (m *Machine) sentHome(op *wire.Op, o origin) bool {
+	class := m.sites.classOf(op)
+	if o.voted {
+		class = types.OnlyHome
+	}
+	if class == types.Local {
+		return false
+	}
+	switch r := m.Remote.homeRoute(op.Partition, int(o.resent)); {
+	case o.orphan:
+	case r.kind == routeThere:
+		m.Stats.SentHome++
+		if m.Remote.OnHome != nil {
+			m.Remote.OnHome(op.Key, false)
+		}
+		p := m.begin(op, o)
+		m.advance(p, p.callRemote(r.to.node))
+	case m.sites.isFar(o.from): // its site decides what to do without a home
+		m.out.refuse(o)
+	case r.kind == routeWait:
+		p := m.begin(op, o)
+		m.out.prolong(p)
+		m.advance(p, stepPark)
+	case class == types.PrefersHome && !m.cfg.Strict:
+		return false
+	default:
+		m.deliver(o, m.Remote.refusal(op))
+	}
+	return true
+}
+
+// withoutVote continues a conditional write that has written nothing, and on which this site must not vote. It returns
+// stepDecide if the write may be stored without a vote, as a removal may be while the home site cannot be reached.
+func (r *remoteCaller) withoutVote(p *operation, needsVote bool) step {
+	if needsVote || r.cfg.Strict || r.homeRoute(p.op.Partition, 0).kind != routeNone {
+		p.origin.voted = true
+		return stepCoordinate
+	}
+	return stepDecide
+}

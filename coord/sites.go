@@ -1,0 +1,163 @@
+package coord
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"shoal/internal/types"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// In a cluster with sites, the machine's ring map shows its own site only (ring.Map.SeenFrom). Quorums, the election,
+// hints, locks and leases therefore never wait for another site. Two things cross:
+//   - A coordinator sends each write once to each other site, and nobody waits for it; see crossing.
+//   - An operation that needs one order runs in the home site; see remoteCaller.
+
+// sites is what the machine knows beyond its own site.
+type sites struct {
+	whole  *ring.Map
+	all    ring.Sites
+	own    ring.SiteID
+	others []otherSite          // nil without sites
+	far    map[ring.NodeID]bool // the members of other sites; only true entries
+
+	home     ring.SiteID // the one that acts as home: that of the map, unless another has taken over
+	takeover string      // the name of the site that has; "": none
+	away     bool        // this site must not run the operations that need one order
+	moveSeen int64       // since when the home site is known to move; 0: it does not
+	started  int64       // when the first map was installed
+}
+
+// otherSite is the owners in another site.
+type otherSite struct {
+	id     ring.SiteID
+	owners [][]ring.NodeID // by partition
+}
+
+func (s *sites) install(now int64, r *ring.Map, self ring.NodeID) {
+	if s.whole == nil {
+		s.started = now
+	}
+	was := s.all.Move.Since
+	s.whole, s.all, s.own, s.others, s.far = r, r.Sites(), r.SiteOf(self), nil, nil
+	if move := s.all.Move; !move.Active() {
+		s.moveSeen = 0
+	} else if move.Since != was {
+		s.moveSeen = now
+	}
+	if r.HasSites() {
+		s.findOthers()
+	}
+	s.findHome()
+}
+
+func (s *sites) findOthers() {
+	s.far = map[ring.NodeID]bool{}
+	for _, site := range s.all.InOrder() {
+		if site.ID == s.own {
+			continue
+		}
+		for _, x := range s.whole.MembersOf(site.ID) {
+			s.far[x.ID] = true
+		}
+		other := otherSite{id: site.ID, owners: make([][]ring.NodeID, s.whole.Q)}
+		for p, owners := range s.whole.Owners {
+			other.owners[p] = s.whole.InSite(site.ID, owners)
+		}
+		s.others = append(s.others, other)
+	}
+}
+
+func (s *sites) findHome() {
+	s.home = s.all.Home
+	if site, ok := s.all.ByName(s.takeover); ok && site.ID != s.all.Home {
+		s.home = site.ID
+	} else {
+		s.takeover = ""
+	}
+	s.away = s.home != s.own || s.moving()
+}
+
+// moving reports whether no site acts as home, because the home site is being moved.
+func (s *sites) moving() bool { return s.moveSeen != 0 && s.takeover == "" }
+
+// isFar reports whether a peer is in another site.
+func (s *sites) isFar(peer ring.NodeID) bool { return s.far != nil && s.far[peer] }
+
+// homeOwners returns a partition's owners in the site that acts as home, or nil if that is this one.
+func (s *sites) homeOwners(p ring.Partition) []ring.NodeID {
+	for i := range s.others {
+		if s.others[i].id == s.home {
+			return s.others[i].owners[p]
+		}
+	}
+	return nil
+}
+
+// classOf returns types.Local for an operation that this site runs itself.
+func (s *sites) classOf(op *wire.Op) types.Class {
+	if !s.away {
+		return types.Local
+	}
+	return op.Class(s.all.Rules)
+}
+
+// decides reports whether the owners in this site may vote on an operation, which has touched the keys of g, if that
+// is not nil.
+func (s *sites) decides(op *wire.Op, g *group) bool {
+	if !s.away {
+		return true
+	}
+	isLocal := op.Place(s.all.Rules) == ring.AlwaysHere
+	for i := 0; isLocal && g != nil && i < len(g.keys); i++ {
+		isLocal = s.all.Rules.PlaceOf(g.keys[i].Key) == ring.AlwaysHere
+	}
+	return isLocal
+}
+
+// connected ends a takeover when a member of the home site has connected.
+func (s *sites) connected(peer ring.NodeID) {
+	if s.takeover != "" && s.whole.SiteOf(peer) == s.all.Home {
+		s.takeover = ""
+		s.findHome()
+	}
+}
+
+// ErrHomeConnected is returned on an attempt to take over from a home site that can be reached.
+var ErrHomeConnected = errors.New("the home site can be reached from this node")
+
+// SetTakeover makes a site act as home, as far as this node is concerned, until a member of the home site connects. An
+// empty name ends that. If the home site is only cut off, a conditional write then has a winner on each side.
+func (m *Machine) SetTakeover(name string) error {
+	s := &m.sites
+	if name != "" {
+		reached := func(x ring.Member) bool { return x.ID == m.cfg.Self || m.View.up[x.ID] }
+		switch site, ok := s.all.ByName(name); {
+		case !ok || site.Replicas == 0:
+			return fmt.Errorf("no site with replicas is named %q", name)
+		case slices.ContainsFunc(s.whole.MembersOf(s.all.Home), reached):
+			return ErrHomeConnected
+		}
+	}
+	s.takeover = name
+	s.findHome()
+	return nil
+}
+
+// Takeover returns the name of the site that acts as home in place of the ring map's, or "".
+func (m *Machine) Takeover() string { return m.sites.takeover }
+
+// Away reports whether the commands that need one order run outside this node's site.
+func (m *Machine) Away() bool { return m.sites.away }
+
+// StillDecides reports whether this node still evaluates or replicates a write that began no later than the given time.
+func (m *Machine) StillDecides(then int64) bool {
+	for p := range m.ops.all {
+		if p.timer.begun <= then && p.op.Code.Write() && p.coordinatedHere() {
+			return true
+		}
+	}
+	return false
+}

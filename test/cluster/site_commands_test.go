@@ -1,0 +1,172 @@
+package cluster
+
+import (
+	"fmt"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+)
+
+var twoSites, threeSites = []string{"eu", "us"}, []string{"eu", "sa", "us"}
+
+// inSites runs a test with two sites 80 ms apart, and with three that are 250 ms apart. The home site is eu.
+func inSites(t *testing.T, test func(t *testing.T, x *wan), changes ...change) {
+	t.Run("two sites", func(t *testing.T) {
+		inBubble(t, func(t *testing.T, w *world) { test(t, w.threePerSite(80*time.Millisecond, twoSites, changes...)) })
+	})
+	t.Run("three sites", func(t *testing.T) {
+		inBubble(t, func(t *testing.T, w *world) {
+			test(t, w.threePerSite(250*time.Millisecond, threeSites, changes...))
+		})
+	})
+}
+
+// took runs a command that must succeed, and returns how long that took.
+func took(t *testing.T, c *redis.Client, args ...any) time.Duration {
+	t.Helper()
+	began := time.Now()
+	do(t, c, args...)
+	return time.Since(began)
+}
+
+func TestOnlyHomeCommandsWaitForAnotherSite(t *testing.T) {
+	inSites(t, func(t *testing.T, x *wan) {
+		eu, us := x.clientsIn("eu"), x.clientsIn("us")
+		checkLocal := func(i int) {
+			for _, c := range []*redis.Client{eu[i%3], us[i%3]} {
+				key := fmt.Sprint(i % 7)
+				for _, args := range [][]any{
+					{"SET", "s" + key, i}, {"GET", "s" + key}, {"INCR", "n" + key}, {"HSET", "h" + key, i, i},
+					{"EXPIRE", "h" + key, 100}, {"RPUSH", "l" + key, i}, {"DEL", "s" + key},
+				} {
+					if d := took(t, c, args...); d > x.roundTrip/4 {
+						t.Fatalf("%v takes %v", args, d)
+					}
+				}
+			}
+		}
+		for i := range 30 {
+			checkLocal(i)
+			for _, args := range [][]any{
+				{"SET", fmt.Sprint("lock", i), 1, "NX"}, {"LPOP", fmt.Sprint("l", i%7)},
+				{"EVAL", "return redis.call('incr', KEYS[1])", 1, "counted"},
+			} {
+				if d := took(t, us[i%3], args...); d < x.roundTrip || d > x.roundTrip*5/4 {
+					t.Fatalf("%v takes %v outside the home site", args, d)
+				}
+			}
+			if d := took(t, eu[i%3], "SET", fmt.Sprint("own", i), 1, "NX"); d > x.roundTrip/4 {
+				t.Fatalf("SET NX takes %v in the home site", d)
+			}
+		}
+		x.cutOff("us")
+		for i := range 60 {
+			checkLocal(i)
+			time.Sleep(50 * time.Millisecond)
+		}
+		wantError(t, us[0], `NOREPLICAS this command runs in the home site eu, which cannot be reached. To run it in `+
+			`each site, with one winner per site: shoal site rule "lock:" local`, "SET", "lock:a", 1, "NX")
+		want(t, eu[0], "OK", "SET", "lock:a", 1, "NX")
+		do(t, us[0], "RPUSH", "queue", "job")
+		want(t, us[1], "job", "LPOP", "queue")
+	})
+}
+
+// everywhere calls f at once with a client of each node, and waits for all.
+func (x *wan) everywhere(f func(c *redis.Client)) {
+	var all sync.WaitGroup
+	for _, m := range x.all {
+		c := m.client()
+		all.Go(func() { f(c) })
+	}
+	all.Wait()
+}
+
+func TestAllSitesHaveOneWinner(t *testing.T) {
+	inSites(t, func(t *testing.T, x *wan) {
+		const locks, jobs = 100, 60
+		var won [locks]atomic.Int32
+		var popped [jobs]atomic.Int32
+		for i := range jobs {
+			do(t, x.all[i%len(x.all)].client(), "RPUSH", "jobs", i)
+		}
+		time.Sleep(x.roundTrip)
+		x.everywhere(func(c *redis.Client) {
+			for i := range locks {
+				time.Sleep(time.Until(time.Now().Truncate(2 * x.roundTrip).Add(2 * x.roundTrip)))
+				if ok, err := c.SetNX(background, fmt.Sprint("lock", i), 1, 0).Result(); err != nil {
+					t.Error(err)
+				} else if ok {
+					won[i].Add(1)
+				}
+				if job, err := c.LPop(background, "jobs").Int(); err == nil {
+					popped[job].Add(1)
+				}
+			}
+		})
+		for i := range won {
+			if n := won[i].Load(); n != 1 {
+				t.Errorf("lock %d has %d winners", i, n)
+			}
+		}
+		for i := range popped {
+			if n := popped[i].Load(); n != 1 {
+				t.Errorf("job %d was popped %d times", i, n)
+			}
+		}
+	})
+}
+
+func TestWatchLosesNoIncrementAcrossSites(t *testing.T) {
+	inSites(t, func(t *testing.T, x *wan) {
+		const each = 3
+		do(t, x.all[0].client(), "SET", "n", 0)
+		time.Sleep(x.roundTrip)
+		x.everywhere(func(c *redis.Client) {
+			increment := func(tx *redis.Tx) error {
+				n, _ := tx.Get(background, "n").Int()
+				_, err := tx.TxPipelined(background, func(p redis.Pipeliner) error {
+					return p.Set(background, "n", n+1, 0).Err()
+				})
+				return err
+			}
+			for done := 0; done < each && !t.Failed(); {
+				if err := c.Watch(background, increment, "n"); err == nil {
+					done++
+				} else if err != redis.TxFailedErr {
+					t.Error(err)
+				}
+			}
+		})
+		time.Sleep(x.roundTrip)
+		for _, m := range x.all {
+			want(t, m.client(), each*len(x.all), "GET", "n")
+		}
+	})
+}
+
+// A large copy is overtaken by the command or the result that follows it.
+func TestASiteSeesItsOwnCommandsInOrder(t *testing.T) {
+	inSites(t, func(t *testing.T, x *wan) {
+		us := x.clientsIn("us")
+		next := func() *redis.Client { return us[random()>>32%3] }
+		for i, size := range []int{1, 1, 1, 1, 1, 1, 600 << 10, 2 << 20} {
+			key, value := fmt.Sprint("k", i), strings.Repeat("v", size)
+			want(t, next(), 1, "RPUSH", key, value)
+			if do(t, next(), "LPOP", key) != value {
+				t.Fatalf("LPOP misses a push of %d bytes", size)
+			}
+			want(t, next(), "OK", "SET", key, value, "NX")
+			want(t, next(), size, "STRLEN", key)
+			want(t, next(), 1, "DEL", key)
+			want(t, next(), "OK", "SET", key, value, "NX")
+			want(t, next(), "OK", "SET", key, value+"w")
+			want(t, next(), size+2, "APPEND", key, "x")
+			want(t, next(), "wx", "GETRANGE", key, -2, -1)
+		}
+	})
+}
