@@ -46,6 +46,12 @@ func (m *Syncer) nearOwners(p ring.Partition) []ring.NodeID {
 	return m.ring.InSite(m.site, m.ring.OwnersOf(p))
 }
 
+// IsFar reports whether an actor ID is known to be the current one of a replica in another site.
+func (m *Syncer) IsFar(p ring.Partition, a causal.Actor) bool {
+	isFar := func(x peerClock) bool { return x.actor == a && m.ring.SiteOf(x.peer) != m.site }
+	return int(p) < len(m.peers.known) && slices.ContainsFunc(m.peers.known[p], isFar)
+}
+
 // aloneInSite reports whether other sites have a partition, and no other owner in this site does.
 func (m *Syncer) aloneInSite(p ring.Partition) bool {
 	holds := func(e peerSync) bool { return !e.far && !e.retired && !m.ring.Lost(e.peer) }

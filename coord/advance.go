@@ -19,7 +19,8 @@ import (
 //	read, barrier -> long (a script exceeded its limits); long -> read, barrier, write; see long.go
 //	read, barrier -> held (a key is being voted on); held continues like the phase before it
 //	new, read, barrier -> disk (a group needs rows or pages); disk continues like the phase before it
-//	new     -> remote, follow; remote -> parked, follow; after follow, a request begins again as a new operation
+//	new     -> remote, follow; after follow, a request begins again as a new operation
+//	remote  -> parked, follow, confirm; follow -> confirm
 //	clocks  -> write
 //	write   -> read (a conflict, or watched keys to check)
 type phase uint8
@@ -39,6 +40,7 @@ const (
 	phaseWriteBack              // R owners holding what a read is about to return
 	phaseRemote                 // the result from another site; see site_remote.go
 	phaseFollow                 // another site's earlier writes; see site_follow.go
+	phaseConfirm                // W owners holding what another site has written; see site_confirm.go
 	phaseCount
 )
 
@@ -62,6 +64,7 @@ const (
 	stepPark      // wait until an owner can coordinate
 	stepRemote    // see callRemote
 	stepFollow    // wait for operation.awaited
+	stepConfirm   // another site has sent its result
 	stepLock      // wait for locks; see lockSlot
 	stepAdmit     // the wait for locks is over
 	stepRead      // see readQuorum
@@ -110,6 +113,9 @@ func (m *Machine) takeSteps(p *operation, s step) {
 		case stepFollow:
 			p.phase = phaseFollow
 			s = m.follower.start(p)
+		case stepConfirm:
+			p.phase = phaseConfirm
+			s = m.confirmer.start(p)
 		case stepPark:
 			p.phase, s = phaseParked, stepWait
 		case stepLock:

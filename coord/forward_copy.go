@@ -113,7 +113,7 @@ func (f *forwarder) onWritten(p *operation, it *wire.Message) step {
 	}
 	if a := f.responder.admit(rep, op.Ref(), row, in); f.responder.concurrent(p.op.Key, &a, it.ActorID, in) {
 		f.Stats.Conflicts++
-		if !it.Has(wire.FlagComplete) {
+		if !it.Has(wire.FlagComplete) && f.mayPrecede(op.Partition, a.Row, it.ActorID, in.Vector) {
 			p.result.Value = bytes.Clone(it.Result.Value)
 			p.attempt.dot = newestOf(it.ActorID, in)
 			return stepRetry
@@ -127,15 +127,17 @@ func (m *Machine) awaitsDelta(id uint64) bool { return m.ops.find(id) != nil }
 
 func (m *Machine) deltaApplied(id uint64, delta *wire.Message, row *causal.Row) {
 	p := m.ops.find(id)
-	m.guardOperation(p, func() { m.takeSteps(p, afterDelta(p, delta, row, expiryTime(&m.local, m.wall(), p.op))) })
+	m.guardOperation(p, func() { m.takeSteps(p, m.afterDelta(p, delta, row)) })
 }
 
 // afterDelta is the next step of a forwarded write whose delta has been applied; see deltaWaiters.
-func afterDelta(p *operation, delta *wire.Message, row *causal.Row, now int64) step {
+func (l *local) afterDelta(p *operation, delta *wire.Message, row *causal.Row) step {
+	now := expiryTime(l, l.wall(), p.op)
 	switch {
 	case row == nil:
 		return p.finish(uncertain(1, 2))
-	case !delta.Has(wire.FlagComplete) && contested(*row, delta.Row, causal.Dot{Actor: delta.ActorID}, now):
+	case !delta.Has(wire.FlagComplete) && contested(*row, delta.Row, causal.Dot{Actor: delta.ActorID}, now) &&
+		l.mayPrecede(p.op.Partition, *row, delta.ActorID, delta.Row.Vector):
 		p.attempt.dot = newestOf(delta.ActorID, delta.Row)
 		return stepRetry
 	}

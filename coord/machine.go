@@ -70,6 +70,8 @@ type Config struct {
 	Entries    EntryStore            // nil: all copies travel as messages
 	BlockBytes int                   // the largest block of entries
 	NoChecks   bool                  // act like a release in which every read asks for its row; see checker
+	// IsFar, if set, reports whether an actor ID is known to be that of a replica in another site.
+	IsFar func(p ring.Partition, a causal.Actor) bool
 	// Congested, if set, reports whether so much waits to be sent to a peer in another site that copies are left out.
 	Congested func(peer ring.NodeID) bool
 	// Prewrite, if set, is told of a heavy collection that will probably be stored, so that Store.Put has less to do.
@@ -120,6 +122,7 @@ type Machine struct {
 	Disk      DiskWaiter
 	Remote    remoteCaller
 	follower  follower
+	confirmer confirmer
 	crossing  crossing
 	responder responder
 	out       sender
@@ -166,6 +169,7 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 	m.responder = responder{local: l, view: view, out: out, grants: grants, buffer: &m.Buffer, waiters: m}
 	m.responder.locks, m.responder.election, m.responder.crossing = &m.locks, election, &m.crossing
 	m.follower = follower{local: l, out: out, buffer: &m.Buffer, announced: map[followedMessage]*awaitedWrites{}}
+	m.confirmer = confirmer{local: l, view: view, out: out}
 	m.Remote = remoteCaller{local: l, view: view, election: election, out: out, follower: &m.follower}
 	m.forwarder = forwarder{
 		local: l, view: view, election: election, out: out, eval: eval, grants: grants, responder: &m.responder,
@@ -195,7 +199,7 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 		phaseForward: &m.forwarder, phaseParked: &m.forwarder, phaseRead: &m.reader, phaseClocks: &m.flusher,
 		phaseBarrier: &m.barrier, phaseWrite: &m.writer, phaseWriteBack: &m.writer, phaseLocked: &m.gate,
 		phaseLong: &m.Long, phaseHeld: heldWait{l}, phaseDisk: &m.Disk, phaseRemote: &m.Remote,
-		phaseFollow: &m.follower,
+		phaseFollow: &m.follower, phaseConfirm: &m.confirmer,
 	}
 	return m
 }

@@ -22,17 +22,18 @@ type operation struct {
 	self   int           // this node's position in owners, or -1
 	moved  bool          // the owners changed after the operation began
 
-	forward forwarding     // phaseForward, phaseParked and phaseRemote
-	read    readRound      // phaseRead, phaseBarrier and phaseClocks
-	write   writeRound     // phaseWrite and phaseWriteBack
-	lock    lockWait       // phaseLocked
-	awaited *awaitedWrites // phaseFollow
-	run     *longRun       // from phaseLong until it is evaluated
-	attempt attempt
-	found   findings
-	group   *group // nil unless the operation has several keys
-	spare   *group // the memory of an earlier operation's group, or nil
-	flush   flushState
+	forward    forwarding     // phaseForward, phaseParked and phaseRemote
+	read       readRound      // phaseRead, phaseBarrier and phaseClocks
+	write      writeRound     // phaseWrite and phaseWriteBack
+	lock       lockWait       // phaseLocked
+	awaited    *awaitedWrites // phaseFollow
+	confirming *confirmation  // phaseConfirm
+	run        *longRun       // from phaseLong until it is evaluated
+	attempt    attempt
+	found      findings
+	group      *group // nil unless the operation has several keys
+	spare      *group // the memory of an earlier operation's group, or nil
+	flush      flushState
 
 	result wire.Result // the reply if the quorum is reached
 	// early means that result was evaluated before the read round, and that no answer has differed from the local row
@@ -180,13 +181,19 @@ func (p *operation) stuck() bool {
 		return p.read.asked == 0 && !p.read.awaitsHints()
 	case phaseWrite, phaseWriteBack:
 		return (p.write.held() | p.write.open()).count() < p.write.need
+	case phaseParked, phaseLocked, phaseLong, phaseFollow, phaseConfirm:
+		return true
 	}
-	return p.phase == phaseParked || p.phase == phaseLocked || p.phase == phaseLong || p.phase == phaseFollow
+	return false
 }
 
 // coordinatedHere reports whether this node evaluates the request, rather than waits for another node to do so.
 func (p *operation) coordinatedHere() bool {
-	return p.phase != phaseForward && p.phase != phaseParked && p.phase != phaseRemote && p.phase != phaseFollow
+	switch p.phase {
+	case phaseForward, phaseParked, phaseRemote, phaseFollow, phaseConfirm:
+		return false
+	}
+	return true
 }
 
 // hedgeable reports whether another owner may be asked to do the same. A forwarded write is never sent twice, and must

@@ -49,6 +49,7 @@ func (r *responder) onWrite(from ring.NodeID, it *wire.Message) {
 type copyResult struct {
 	refusal    wire.Flags // why nothing is stored; 0: all rows are
 	concurrent bool       // a row has a sibling that the write had not seen
+	precedes   bool       // and that may be older; see local.mayPrecede
 	fresh      bool       // such a row brought a new dot
 }
 
@@ -59,6 +60,8 @@ func (r *responder) stageCopy(
 	a := r.stageMerge(rep, ref, own, in)
 	if r.concurrent(ref.Key, &a, actor, in) || r.proposals.holds(ref.Key) {
 		result.concurrent, result.fresh = true, result.fresh || len(a.Fresh) > 0
+		result.precedes = result.precedes || r.proposals.holds(ref.Key) ||
+			r.mayPrecede(ref.Partition, a.Row, actor, in.Vector)
 	}
 	return a.Row
 }
@@ -83,6 +86,9 @@ func (r *responder) settle(from ring.NodeID, it *wire.Message, result copyResult
 		r.acknowledge(from, it, result.refusal)
 	case it.ID == 0 && result.fresh:
 		r.Stats.Conflicts++ // the coordinator will not hear of it
+	case !result.precedes:
+		r.Stats.Conflicts++
+		r.acknowledge(from, it, 0)
 	default:
 		r.acknowledge(from, it, wire.FlagUncovered)
 	}

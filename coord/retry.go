@@ -6,6 +6,7 @@ import (
 	"shoal/internal/causal"
 	"shoal/internal/types"
 	"shoal/internal/wire"
+	"shoal/ring"
 )
 
 // A blind write, such as a plain SET, is evaluated on one owner's row. If a copy meets a value that the write had not
@@ -100,6 +101,14 @@ func builtOn(row causal.Row, first, last causal.Dot) bool {
 	return attempt != nil && slices.ContainsFunc(row.Versions, func(v causal.Version) bool {
 		own := v.Dot.Actor == last.Actor && v.Dot.Seq <= last.Seq
 		return (v.Kind == causal.KindCount || v.IsTTL()) && !own && v.HLC > attempt.HLC
+	})
+}
+
+// mayPrecede reports whether a row has a write that an actor's write, with the vector seen, had not seen, and that may
+// have been acknowledged in this site before. The writes of other sites are simply concurrent, and cause no retry.
+func (l *local) mayPrecede(p ring.Partition, row causal.Row, actor causal.Actor, seen causal.Vector) bool {
+	return l.sites.others == nil || l.cfg.IsFar == nil || slices.ContainsFunc(row.Vector, func(d causal.Dot) bool {
+		return d.Actor != actor && !seen.Covers(d) && !l.cfg.IsFar(p, d.Actor)
 	})
 }
 

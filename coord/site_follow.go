@@ -168,10 +168,10 @@ func (f *follower) onDown(p *operation, peer ring.NodeID) step {
 	return f.expire(p)
 }
 
-// expire ends the wait: a result is delivered, and a request is coordinated.
+// expire ends the wait: a result is confirmed, and a request is coordinated.
 func (f *follower) expire(p *operation) step {
 	if p.forward.target != 0 {
-		return p.finish(p.result)
+		return stepConfirm
 	}
 	f.out.prolong(p)
 	return stepCoordinate

@@ -118,12 +118,15 @@ func (r *remoteCaller) onReply(p *operation, from ring.NodeID, it *wire.Message)
 	case it.Has(wire.FlagRefused): // its site is changing its coordinator, or is no longer home
 		return r.again(p)
 	}
-	if p.awaited = r.follower.take(from, p.id, wire.FlagOfResult); p.awaited == nil {
+	if !p.op.Code.Write() || it.Result.Refused() {
 		return p.finish(*it.Result)
 	}
 	p.result = *it.Result
 	p.result.Value = bytes.Clone(p.result.Value)
-	return stepFollow
+	if p.awaited = r.follower.take(from, p.id, wire.FlagOfResult); p.awaited != nil {
+		return stepFollow
+	}
+	return stepConfirm
 }
 
 // maxRemoteTries bounds how often an operation is sent to another site, since each time restarts its deadline.

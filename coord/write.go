@@ -130,7 +130,8 @@ func (w *writer) copyTo(p *operation, at int) int {
 	if err != nil {
 		return -1
 	}
-	if p.wrote() && !a.conditional && !a.retried && gainedSibling(rows.one, a.dot, w.expiredForAll(p.op.Key)) {
+	if p.wrote() && !a.conditional && !a.retried && gainedSibling(rows.one, a.dot, w.expiredForAll(p.op.Key)) &&
+		w.mayPrecede(p.op.Partition, rows.one, a.dot.Actor, nil) {
 		p.write.conflict = true // the receiver cannot tell that the write had not seen all of this row
 	}
 	w.out.sendRows(p.owners[at], p.id, p.op, p.outgoing(rows)).Flags = p.copyFlags() | p.heavyFlag(&w.cfg, rows)

@@ -40,13 +40,17 @@ func (m *HomeMover) Install(now int64, r *ring.Map) {
 // Next returns the map in which this member has handed over, or nil if it has not or need not. stillDecides reports
 // whether a write that began no later than a given time is still coordinated here.
 func (m *HomeMover) Next(stillDecides func(then int64) bool) *ring.Map {
-	if m.round == 0 || !slices.Contains(m.ring.HomeMoveAwaits(), m.self) {
+	if m.round == 0 {
+		return nil
+	}
+	turn := slices.Index(m.ring.HomeMoveAwaits(), m.self)
+	if turn < 0 {
 		return nil
 	}
 	if m.had == nil && !stillDecides(m.since) {
 		m.had = m.clocks()
 	}
-	if m.had == nil || !m.delivered() {
+	if turn > 0 || m.had == nil || !m.delivered() { // all become ready at once, and their proposals would collide
 		return nil
 	}
 	return m.ring.WithHomeHandedOver(m.self)

@@ -188,7 +188,7 @@ func (m *Member) ListParts() {
 
 // NewCoordinator creates the coordinator. For inSync, see coord.New.
 func (m *Member) NewCoordinator(cfg coord.Config, inSync func(ring.Partition) bool) {
-	cfg.Others = m.Syncer
+	cfg.Others, cfg.IsFar = m.Syncer, m.Syncer.IsFar
 	if cfg.Entries != nil {
 		cfg.Entries = notifyingEntries{cfg.Entries, m.store}
 	}

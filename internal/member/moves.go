@@ -25,8 +25,6 @@ type Moves struct {
 	drained  bool      // it has been empty at some time while leaving
 	removal  *ring.Map // the newest map that does not list the member
 	sentAt   int64     // when that map was last sent to the remaining members
-
-	handOverAt int64 // when it may next propose a step of moving the home site
 }
 
 // loadedInterval multiplies the interval between proposals while the member has clients and full syncs are running,
@@ -73,15 +71,6 @@ func (x *Moves) next(now int64, p planner, c moveConditions, busy func() bool) (
 	return next, step
 }
 
-// handOverHome paces the proposals of a handoff.HomeMover. The members of a site become ready at the same moment.
-func (x *Moves) handOverHome(now int64, next *ring.Map) (*ring.Map, handoff.Step) {
-	if now < x.handOverAt {
-		return nil, ""
-	}
-	x.handOverAt = now + x.cfg.Every + int64(x.random()%uint64(x.cfg.Every))
-	return next, handoff.HandOverHome
-}
-
 // install notes the member's state in a new map.
 func (x *Moves) install(now int64, state ring.MemberState) {
 	if state != ring.Leaving {
@@ -125,7 +114,7 @@ func (m *Member) NextMove(now int64, busy func() bool) (*ring.Map, handoff.Step)
 		return nil, ""
 	}
 	if next := m.HomeMover.Next(m.Coord.StillDecides); next != nil {
-		return m.Moves.handOverHome(now, next)
+		return next, handoff.HandOverHome
 	}
 	return m.Moves.next(now, m.Mover, moveConditions{
 		syncingUnderLoad: !m.rate.idle(now) && m.FullSyncer.Progress().Asking > 0,

@@ -1,0 +1,86 @@
+package coord
+
+import (
+	"slices"
+
+	"shoal/internal/causal"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// confirmer handles phaseConfirm: the home site has run a write, and its result waits until W owners in this site have
+// the rows. Nobody acknowledges a copy that is passed on, so a read quorum here could otherwise miss the write. The
+// result stands in any case, so the wait is bounded, and ends if too few owners are left.
+type confirmer struct {
+	*local
+	view *View
+	out  *sender
+}
+
+// confirmation is the state of phaseConfirm.
+type confirmation struct {
+	dots        []causal.Dot
+	asked, have []ring.NodeID
+	until       int64
+}
+
+func (c *confirmer) start(p *operation) step {
+	rep := c.replicaOf(p.op.Partition)
+	if rep == nil || p.op.Place(c.sites.all.Rules) == ring.AlwaysHome { // the reads go there too
+		return c.expire(p)
+	}
+	x, keys := &confirmation{until: c.now + c.cfg.Timeout/2}, keysOf(p.op)
+	for _, key := range keys.list {
+		row, _ := c.store.Look(keys.slot.WithKey(key)) // a corrupt row has no vector
+		x.dots = append(x.dots, row.Vector...)
+	}
+	x.dots = slices.DeleteFunc(x.dots, func(d causal.Dot) bool { return !rep.Clock.Contains(d) })
+	p.confirming = x
+	return c.progress(p)
+}
+
+func (c *confirmer) progress(p *operation) step {
+	x, part := p.confirming, p.op.Partition
+	if len(x.dots) == 0 || 1+len(x.have) >= quorum(c.cfg.W, p.owners) || c.now >= x.until {
+		return c.expire(p)
+	}
+	for _, owner := range p.owners {
+		if c.view.acceptsCopy(owner, part) && !slices.Contains(x.asked, owner) && !slices.Contains(x.have, owner) {
+			x.asked = append(x.asked, owner)
+			c.out.send(owner, wire.MsgClockRead, p.id).Partition = part
+		}
+	}
+	if len(x.asked) == 0 {
+		return c.expire(p)
+	}
+	c.out.prolong(p)
+	return stepWait
+}
+
+// onReply counts an owner that has the rows. One that lacks them is asked again in the next tick.
+func (c *confirmer) onReply(p *operation, from ring.NodeID, it *wire.Message) step {
+	x := p.confirming
+	if it.Kind != wire.MsgClock || !slices.Contains(x.asked, from) {
+		return stepWait
+	}
+	x.forget(from)
+	if it.Has(wire.FlagRefused) || slices.ContainsFunc(x.dots, func(d causal.Dot) bool { return !it.Clock.Contains(d) }) {
+		return stepWait
+	}
+	x.have = append(x.have, from)
+	return c.progress(p)
+}
+
+func (x *confirmation) forget(owner ring.NodeID) {
+	is := func(id ring.NodeID) bool { return id == owner }
+	x.asked, x.have = slices.DeleteFunc(x.asked, is), slices.DeleteFunc(x.have, is)
+}
+
+func (c *confirmer) onDown(p *operation, peer ring.NodeID) step {
+	p.confirming.forget(peer)
+	return stepWait
+}
+
+func (c *confirmer) hedge(*operation) {}
+
+func (c *confirmer) expire(p *operation) step { return p.finish(p.result) }
