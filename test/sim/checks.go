@@ -6,6 +6,7 @@ import (
 
 	"shoal/internal/causal"
 	"shoal/internal/wire"
+	"shoal/ring"
 )
 
 // checkVersions checks that a dot always names the same value, and that every stored version was written by a
@@ -118,7 +119,7 @@ func (o *oracle) ended(op *operation) {
 		for _, f := range op.facts {
 			if op.status == wire.OK && !f.withdrawn {
 				f.acked, f.ackedAt = true, o.w.now
-				o.w.checkTold(f)
+				o.w.checkTold(f, o.w.coordinatedIn(f))
 				o.checkCopyCount(f)
 			}
 		}
@@ -129,6 +130,7 @@ func (o *oracle) ended(op *operation) {
 	if op.status != wire.OK || op.any || op.conditional() {
 		return
 	}
+	o.w.noteSites(nil)
 	if op.collection != nil {
 		o.readElements(op)
 		return
@@ -194,15 +196,17 @@ func (o *oracle) read(op *operation) {
 	if !o.w.cfg.quorumReads() {
 		return
 	}
+	site := o.w.cfg.siteOf(op.node)
 	for _, f := range o.facts {
 		if f.key != op.key && !f.flush {
 			continue
 		}
-		known := f.acked && f.ackedAt < op.begun || f.shown && f.shownAt < op.begun
-		if !known {
+		_, ifShown := o.w.promisedTo(site, f)
+		acked := o.w.precedes(f, op)
+		if !acked && !(ifShown && f.shown && f.shownAt < op.begun) {
 			continue
 		}
-		if f.acked && f.ackedAt < op.begun && (op.code == opVGet || len(o.byValue[string(op.result.Value)]) == 1) {
+		if acked && (op.code == opVGet || len(o.byValue[string(op.result.Value)]) == 1) {
 			for _, s := range shown {
 				if f.seen.has(s.n) {
 					o.w.fail(
@@ -214,7 +218,7 @@ func (o *oracle) read(op *operation) {
 		missing := !f.gone() && !f.expires && !f.killed && !closure.has(f.n) && !o.overruled(f)
 		if missing && (op.code == opVGet || len(shown) == 0) {
 			what := "missed"
-			if !f.acked || f.ackedAt >= op.begun {
+			if !acked {
 				what = "unshown"
 			}
 			o.w.fail("%s: read op %d of key %s shows %d values and not %s (%s, op %d)",
@@ -223,8 +227,10 @@ func (o *oracle) read(op *operation) {
 	}
 	for _, f := range shown {
 		if !f.shown && o.w.cfg.r >= o.w.cfg.w && (op.code == opVGet || len(o.byValue[f.value]) == 1) && o.exists(f) {
-			f.shown, f.shownAt = true, o.w.now
-			o.w.checkTold(f)
+			f.shown, f.shownAt, f.shownIn = true, o.w.now, site
+			if _, promised := o.w.promisedTo(site, f); promised && o.w.cfg.place != ring.AlwaysHome {
+				o.w.checkTold(f, site)
+			}
 		}
 	}
 }
@@ -288,7 +294,7 @@ func (o *oracle) mayLose(at *node, left state) bool {
 		if o.w.cfg.moves > 0 && !o.existsElsewhere(at, f) {
 			return false
 		}
-		if f.lost+1 > allowed && (o.w.cfg.careful || o.w.cfg.moves > 0 && allowed == 0 || !o.existsElsewhere(at, f)) {
+		if f.lostIn[at.site()]+1 > allowed && (o.w.cfg.careful || o.w.cfg.moves > 0 && allowed == 0 || !o.existsElsewhere(at, f)) {
 			return false
 		}
 	}
@@ -318,6 +324,7 @@ func (o *oracle) loses(at *node, left state) {
 	for _, f := range o.facts {
 		if o.takenFrom(at, left, f) {
 			f.lost++
+			f.lostIn[at.site()]++
 		}
 		if o.reflects(at.disk.synced, f) && !o.reflects(left, f) {
 			f.broken.add(at.index)

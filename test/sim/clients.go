@@ -308,6 +308,7 @@ func (w *World) finished(op *operation, r wire.Result) {
 		w.stats.ok++
 	}
 	w.oracle.ended(op)
+	w.checkLocal(op)
 	if w.model != nil {
 		w.model.ended(op)
 	}

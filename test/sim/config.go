@@ -89,6 +89,8 @@ type Config struct {
 	noChecks    bool // every read asks for its row
 	latest      bool // the workload's guarantee needs levelOn and the election
 	later       bool // a node runs a later version of the program: see laterFrame
+
+	siteShape
 }
 
 // quorumReads reports whether every answered read had R owners.

@@ -219,7 +219,7 @@ func (o *oracle) readElements(op *operation) {
 		len(op.facts) == 0 && !there {
 		o.w.fail("acknowledged, not written: %s op %d wrote nothing", codeName(op.code), op.id)
 	}
-	as, known := op.collection, func(f *fact) bool { return f.key == op.key && f.acked && f.ackedAt < op.begun }
+	as, known := op.collection, func(f *fact) bool { return f.key == op.key && o.w.precedes(f, op) }
 	var shown []string
 	switch {
 	case !o.w.cfg.quorumReads():

@@ -21,6 +21,9 @@ func (w *World) fault() {
 		q.fault()
 		return
 	}
+	if w.cfg.sites > 0 && w.siteFault(n) {
+		return
+	}
 	if w.cfg.sequence {
 		w.routineFault(n)
 		return

@@ -43,6 +43,7 @@ const (
 	evRelease // postponed copies have waited long enough
 	evCall    // an input only: a client calls into its node
 	evPrefer  // an operator changes the preferred node
+	evSite    // an operator changes the sites
 )
 
 // asksNode reports whether the node itself handles the event, which it cannot while it is paused.

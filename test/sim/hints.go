@@ -184,7 +184,7 @@ func (o *oracle) putHint(d *disk, key string, before, after causal.Row) {
 				d.node, o.name(dot), key, f.value, f.op.id, o.names(after))
 			return
 		}
-		for _, n := range o.w.ownersOf(key) {
+		for _, n := range o.w.ownersInSite(key, o.w.cfg.siteOf(d.node)) {
 			if r := n.disk.live[f.op.partition]; r == nil || r.Syncing { // it is not its place yet
 				continue
 			}

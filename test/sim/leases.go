@@ -33,6 +33,9 @@ func (w *World) drawReader(key string) *operation {
 
 // nearest returns the node of a client that mostly reads: the first owner of one of its keys.
 func (w *World) nearest(c *client) int {
+	if w.cfg.sites > 0 {
+		return w.nodeInSite(c.index)
+	}
 	if w.cfg.readers > 0 && len(c.keys) > 0 && w.rand.percent(w.cfg.readers) {
 		if at := w.byID(w.newest().OwnersOf(w.partition(c.keys[0]))[0]); at >= 0 {
 			return at
@@ -62,7 +65,7 @@ func (w *World) checkLeases(n *node) {
 	}
 	w.stats.leased += len(leased)
 	for _, x := range w.nodes {
-		if x == n || !x.up || x.disk.ring == nil {
+		if x == n || !x.up || x.disk.ring == nil || x.site() != n.site() {
 			continue
 		}
 		x.Coord.Uptime = x.uptime()
@@ -77,7 +80,7 @@ func (w *World) checkLeases(n *node) {
 			if x.Coord.Leases.Hold(p) {
 				w.fail("two leases: nodes %d and %d answer alone for partition %d", n.index, x.index, p)
 			}
-			owners := x.disk.ring.OwnersOf(p)
+			owners := x.SiteMap().OwnersOf(p)
 			if promised && slices.Contains(owners, x.id) && owners[0] != n.id && !x.Coord.Grants.Quiet(p, false) {
 				w.fail("broken promise: node %d answers alone for partition %d, and node %d, by a newer map, "+
 					"is not quiet",
@@ -107,14 +110,14 @@ func (w *World) checkRows(n, x *node, leased []ring.Partition) {
 	}
 }
 
-// checkTold runs when a client learns of the newest fact of a key. It checks that no node would answer without that
-// fact.
-func (w *World) checkTold(f *fact) {
+// checkTold runs when the owners in a site have revealed the newest fact of a key. It checks that none of them would
+// answer without that fact.
+func (w *World) checkTold(f *fact, site int) {
 	if w.cfg.lease == 0 || !w.cfg.quorumReads() || f.flush {
 		return
 	}
 	for _, x := range w.nodes {
-		if !x.up || w.now < x.frozen || x.disk.ring == nil {
+		if !x.up || w.now < x.frozen || x.disk.ring == nil || x.site() != site {
 			continue
 		}
 		p, key := w.partition(f.key), []byte(f.key)

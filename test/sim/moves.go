@@ -61,7 +61,7 @@ func (w *World) promised(p ring.Partition) int {
 	}
 	for _, n := range w.nodes {
 		if n.disk.ring != nil {
-			least = min(least, len(n.disk.ring.OwnersOf(p)))
+			least = min(least, fewestOwners(n.disk.ring, p))
 		}
 	}
 	return least

@@ -185,7 +185,7 @@ func (w *World) transmit(from *node, to int, frame []byte) {
 			!w.healing && (w.rand.percent(w.cfg.loss) || w.cfg.lostWrites > 0 && w.losesWrite(frame)) {
 			return
 		}
-		e.at = max(w.now, l.stall[dir]) + w.rand.delay(w.cfg.latency) + w.travels(frame)
+		e.at = max(w.now, l.stall[dir]) + w.rand.delay(w.cfg.latency) + w.travels(frame) + w.cfg.between(from.index, to)
 		if w.rand.percent(w.cfg.late) && !w.healing {
 			e.at += int64(w.rand.between(300, 4000))
 		}
@@ -209,7 +209,7 @@ func (w *World) transmit(from *node, to int, frame []byte) {
 	if l.broken[dir] {
 		return
 	}
-	e.at = max(l.last[dir], l.stall[dir], w.now+w.rand.delay(w.cfg.latency))
+	e.at = max(l.last[dir], l.stall[dir], w.now+w.rand.delay(w.cfg.latency)+w.cfg.between(from.index, to))
 	if w.cfg.large(frame) { // others pass between its pieces
 		e.at += w.travels(frame)
 	} else {

@@ -262,6 +262,7 @@ func (n *node) installed(was, now *ring.Map) {
 	}
 	n.w.checkLevel(now)
 	n.w.checkPreference(now)
+	n.w.noteSites(was)
 	n.w.oracle.decided(now.Epoch, n.w.maps.encode(now), n.index)
 	if was != nil {
 		n.w.trace(" node %d has map %d", n.index, now.Epoch)
@@ -406,6 +407,7 @@ func (n *node) batch(list []*operation) (token uint64, ops []wire.Op) {
 	ops = make([]wire.Op, len(list))
 	for i, op := range list {
 		ops[i] = op.wire(n.wall(), n.w.cfg.jumps > 0)
+		n.w.cfg.lockAtHome(&ops[i])
 		n.note(&ops[i], op)
 	}
 	return n.w.token, ops

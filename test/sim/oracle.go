@@ -73,12 +73,14 @@ type fact struct {
 	ackedAt   int64
 	shown     bool // a read with R owners has returned it
 	shownAt   int64
+	shownIn   int  // the site of that read
 	killed    bool // a delete, a flush or a version that can expire has seen it
 	collected bool
 	forgotten bool          // a node has collected it with a mortal row; others may still have it
 	void      bool          // declared to exist nowhere
 	withdrawn bool          // by the operation itself, so it was never acknowledged
 	lost      int           // crashes that destroyed a copy of it
+	lostIn    [4]int        // the same by site
 	broken    set           // nodes that had it durably, may have reported that, and lost or restored their disk
 	dropped   *causal.Clock // by a flush
 	dead      bool          // the final check has found it gone

@@ -45,6 +45,7 @@ func (w *World) run() {
 		w.push(event{at: w.now + int64(w.rand.between(1, w.cfg.moves)), kind: evChange})
 	}
 	w.planPreference()
+	w.planSiteMove()
 	w.loadEnds = w.now + w.cfg.load
 	w.planFull()
 	for i, c := range w.clients {
@@ -58,6 +59,7 @@ func (w *World) run() {
 	if n := w.finalStats().again; n > 0 && !w.cfg.faults && !w.cfg.fulls && w.cfg.moves == 0 {
 		w.fail("costly without a fault: %d SETs were written twice", n)
 	}
+	w.settleHome()
 	w.settleMoves()
 	w.converge()
 	if w.workload != nil && w.broken == nil {
@@ -195,8 +197,8 @@ func (w *World) finalReads() {
 	w.cfg.latency = min(w.cfg.latency, 20) // slower links are a fault: a DEL takes six hops in sequence
 	for _, key := range w.keys {
 		w.waitPastExpiry(key)
-		first, all := "", w.members()
-		any := func() int { return all[w.rand.below(len(all))].index }
+		first, all, near := "", w.members(), w.finalNodes()
+		any := func() int { return near[w.rand.below(len(near))].index }
 		for i, n := range all {
 			r := w.askOp(n.index, w.look(key))
 			if got := string(r.result.Value) + r.result.Err; i == 0 {

@@ -23,7 +23,7 @@ func (s *Stats) list() []*int {
 		&s.fulls, &s.locks, &s.vetoes, &s.forgotten, &s.changes, &s.taken, &s.dropped, &s.gone, &s.shown, &s.pairs,
 		&s.forced, &s.leased, &s.beside, &s.alone, &s.later, &s.scripts, &s.blocked, &s.scans, &s.combined, &s.commits,
 		&s.moved, &s.buried, &s.patches, &s.reclaimed, &s.evicted, &s.shed, &s.preferences, &s.resizes,
-		&s.shipped, &s.appended, &s.checked,
+		&s.shipped, &s.appended, &s.checked, &s.siteCuts, &s.homeMoves, &s.crossed, &s.sentHome,
 	}
 }
 
@@ -44,14 +44,16 @@ func (s *Stats) String() string {
 		"%d operations by a lease (%d ticks with one, %d answers that waited for the end of one, %d looks behind it), "+
 		"%d scripts, %d blocked clients, %d complete scans, %d combined operations, %d commits after WATCH, "+
 		"%d elements moved between slots, %d copies buried, %d patches stored, %d fields reclaimed, %d keys evicted, "+
-		"%d rows shed, %d nodes preferred, %d changes of N, %d copies shipped (%d appended), %d reads checked",
+		"%d rows shed, %d nodes preferred, %d changes of N, %d copies shipped (%d appended), %d reads checked, "+
+		"%d sites cut off, %d moves of the home site, %d copies sent to other sites, %d operations sent home",
 		s.Seeds, s.ops, s.ok, s.uncertain, s.acked, s.flushed, s.siblings, s.kills, s.losses, s.refused, s.cuts,
 		s.collected, s.forgotten, s.joins, s.repaired, s.sloppy, s.readFirst, s.pulledKeys, s.frames, s.events, s.left,
 		s.exchanges, s.vanished, s.corrupted, s.restoredRows, s.sloppyWrites, s.hinted, s.replayed, s.trims, s.retired,
 		s.surveys, s.disks, s.replaced, s.restored, s.fullSyncs, s.fullSyncRows, s.jumps, s.again, s.fulls, s.locks,
 		s.vetoes, s.changes, s.taken, s.dropped, s.gone, s.forced, s.pairs, s.alone, s.leased, s.later, s.beside,
 		s.scripts, s.blocked, s.scans, s.combined, s.commits, s.moved, s.buried, s.patches, s.reclaimed,
-		s.evicted, s.shed, s.preferences, s.resizes, s.shipped, s.appended, s.checked)
+		s.evicted, s.shed, s.preferences, s.resizes, s.shipped, s.appended, s.checked,
+		s.siteCuts, s.homeMoves, s.crossed, s.sentHome)
 }
 
 func (w *World) finalStats() Stats {
@@ -84,6 +86,8 @@ func (w *World) finalStats() Stats {
 		s.shipped += int(m.Shipped)
 		s.appended += int(m.Appended)
 		s.checked += int(m.CheckedReads)
+		s.crossed += int(m.CopiesCrossed)
+		s.sentHome += int(m.SentHome)
 		s.later += int(m.WithheldReplies)
 		s.vetoes += int(m.LostVotes)
 		s.readFirst += int(m.ReadFirst)

@@ -60,7 +60,7 @@ const workloadSeeds = 1_000_000_000_000
 
 // workloadOf returns the workload that a seed runs, or nil for the default clients.
 func workloadOf(seed uint64) *workloadKind {
-	if hasPreferences(seed) || hasResizes(seed) {
+	if hasPreferences(seed) || hasResizes(seed) || hasSites(seed) {
 		seed %= preferenceSeeds
 	}
 	if i := seed / workloadSeeds; i > 0 && i <= uint64(len(workloadKinds)) {
@@ -115,7 +115,7 @@ func (w *World) nextValue() string { return "v" + strconv.Itoa(len(w.ops)) }
 
 // askAny runs an operation on a random member of the healed cluster and requires it to succeed.
 func (w *World) askAny(op *operation) *operation {
-	all := w.members()
+	all := w.finalNodes()
 	return w.askOp(all[w.rand.below(len(all))].index, op)
 }
 

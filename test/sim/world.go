@@ -45,6 +45,7 @@ type World struct {
 	lua       *lua             // nil unless there is a workload
 	succeeded []*types.Command // by the commands workload
 	outage    majorityLoss
+	sites     siteHistory
 	idleKey   *idleKey // a key that nobody writes to
 	ending    bool     // the final reads have begun, so no more rows vanish
 	healing   bool     // the adversary has stopped
@@ -76,6 +77,7 @@ type Stats struct {
 	buried                                                          int // copies of removed values
 	patches, reclaimed, evicted, shed, preferences, resizes         int
 	shipped, appended, checked                                      int
+	siteCuts, homeMoves, crossed, sentHome                          int
 	leased, beside, alone, later                                    int
 }
 
@@ -119,15 +121,18 @@ func newWorld(seed uint64, verbose func(string)) *World {
 }
 
 func configureSeed(seed uint64, r *random) Config {
-	shape := configure
+	shape, workload := configure, ""
 	if k := workloadOf(seed); k != nil {
-		shape = k.configure
+		shape, workload = k.configure, k.name
 	}
 	var c Config
 	if hasResizes(seed) {
 		c = drawResizing(shape, r)
 	} else {
 		c = shape(r)
+	}
+	if hasSites(seed) {
+		c.shapeSites(r.apart(95), workload)
 	}
 	if !c.latest {
 		c.shapeLevel(r.apart(98))
@@ -168,6 +173,9 @@ func build(seed uint64, r *random, cfg Config, verbose func(string)) *World {
 	w.bootstrap()
 	for i := range cfg.clients {
 		c := &client{index: i, keys: mine}
+		if cfg.sites > 0 {
+			c.node = w.nodeInSite(i)
+		}
 		if cfg.owned {
 			c.keys = nil
 			for k := i; k < len(w.keys); k += cfg.clients {
@@ -197,6 +205,9 @@ func (w *World) addNode(i int) {
 	n.member = ring.Member{
 		ID: id, Name: fmt.Sprintf("n%d", i), Client: fmt.Sprintf("n%d:1", i), Peer: fmt.Sprintf("n%d:2", i), Weight: 1,
 	}
+	if w.cfg.sites > 0 {
+		n.member.Site = siteNames[n.site()]
+	}
 	n.rate = int64(w.rand.apart(99).between(950, 1050))
 	if w.cfg.faults && w.rand.percent(8) && !w.cfg.judges {
 		n.offset += int64(w.rand.between(-500, 500))
@@ -216,7 +227,9 @@ func (w *World) newDisk(node int) *disk {
 func (w *World) bootstrap() {
 	cluster := ring.ClusterID{1}
 	m := ring.NewMap(cluster, [32]byte{2}, w.cfg.n, w.cfg.q, w.nodes[0].member).AtLevel(w.nodes[0].level)
-	if !w.cfg.joins {
+	if w.cfg.sites > 0 {
+		m = w.firstMapOfSites(cluster)
+	} else if !w.cfg.joins {
 		for _, n := range w.nodes[1:w.cfg.start] {
 			next, err := m.WithMember(n.member)
 			if err != nil {
@@ -270,8 +283,8 @@ func (w *World) byID(id ring.NodeID) int {
 	return -1 // its disk was lost
 }
 
-// owners is the number of owners of a partition when all have joined.
-func (w *World) owners() int { return min(w.cfg.n, w.cfg.members) }
+// owners is the number of owners of a partition, in one site, when all have joined.
+func (w *World) owners() int { return min(w.cfg.n, w.cfg.members/max(1, w.cfg.sites)) }
 
 func (w *World) ownersOf(key string) []*node { return w.ownersOfPartition(w.partition(key)) }
 
@@ -379,6 +392,8 @@ func (w *World) dispatch(e *event) {
 		w.join(n)
 	case evPrefer:
 		w.changePreference()
+	case evSite:
+		w.moveSite()
 	case evChange:
 		w.change()
 	case evOut:

@@ -1,0 +1,30 @@
+package sim
+
+import "testing"
+
+// The worlds of the default clients and of every workload hold in several sites.
+func TestSeedsWithSites(t *testing.T) {
+	if *oneSeed >= 0 || *with != "" {
+		t.Skip("-seed and -with apply to TestSeeds")
+	}
+	run := func(name string, base uint64, count int) (total Stats) {
+		t.Run(name, func(t *testing.T) {
+			total = runSeeds(t, siteSeeds+base+*fromSeed, count, func(uint64) bool { return true })
+		})
+		return total
+	}
+	if count := *seeds / 10; *onlyWorkload == "" {
+		total := run("default", 0, count)
+		if count >= 100 && min(total.siteCuts, total.homeMoves, total.crossed, total.sentHome) == 0 && !t.Failed() {
+			t.Error("the sites were not exercised")
+		}
+	}
+	for _, k := range workloadKinds {
+		switch *onlyWorkload {
+		case "":
+			run(k.name, seedBase(k.name), max(2, *seeds/workloadShare/10))
+		case k.name:
+			run(k.name, seedBase(k.name), *seeds)
+		}
+	}
+}
