@@ -46,6 +46,8 @@ func importCommand() *cobra.Command {
 		"shards")
 	f.BoolVar(&i.options.Replace, "replace", false, "import into databases that already have keys, and overwrite "+
 		"the keys and function libraries of the same name")
+	f.Var(&i.options.SetAside, "set-aside", "`decision` about the keys that a killed import has set aside: put-back, "+
+		"which undoes later writes to them, or discard; this needs no source")
 	f.BoolVar(&i.check, "check", false, "only report what would be imported; this needs no cluster")
 	i.live.add(f)
 	c.RunE = func(c *cobra.Command, args []string) error { return runImport(c, i, args) }
@@ -63,6 +65,24 @@ func (i *importFlags) connect(c *cobra.Command) (err error) {
 		return err
 	}
 	i.options.Layout = load.AskLayout(c.Context(), i.options.Target)
+	return nil
+}
+
+// decideLeftovers serves --set-aside without a source.
+func (i *importFlags) decideLeftovers(c *cobra.Command) error {
+	if err := i.connect(c); err != nil {
+		return err
+	}
+	keys, err := load.DecideLeftovers(c.Context(), i.options)
+	if err != nil {
+		return err
+	}
+	done := "Put back"
+	if i.options.SetAside == load.Discard {
+		done = "Discarded"
+	}
+	fmt.Fprintf(c.OutOrStdout(), "%s %s that an import had set aside. Other keys that it has written stay.\n", done,
+		counted(keys, "key", "keys"))
 	return nil
 }
 

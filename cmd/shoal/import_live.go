@@ -47,6 +47,9 @@ func (l *liveFlags) add(to *pflag.FlagSet) {
 func runImport(c *cobra.Command, i *importFlags, args []string) error {
 	l := &i.live
 	if len(args) == 0 && !l.finish && !l.abort {
+		if i.options.SetAside != "" && !i.check {
+			return i.decideLeftovers(c)
+		}
 		return wrong(errors.New("import needs one source, such as dump.rdb or redis://host:6379"))
 	}
 	if len(args) == 0 || strings.Contains(args[0], "://") && !strings.HasPrefix(args[0], s3Scheme) {
@@ -76,6 +79,8 @@ func importLive(c *cobra.Command, i *importFlags, args []string) error {
 		return checkLive(c, o.Source, i.options)
 	case i.options.Partial:
 		return wrong(errors.New("--partial is for files"))
+	case i.options.SetAside != "":
+		return wrong(errors.New("--set-aside is for files"))
 	case i.options.Replace:
 		return wrong(errors.New("--replace is for files: a live import needs empty databases"))
 	}

@@ -48,14 +48,11 @@ func importReshardedLogs(t *testing.T, c *cluster) {
 		requireSameContent(t, to, 0, c, 0, false)
 	}
 
-	// An import fails while the other shard's keys are set aside, and the next one is of other files.
+	// An import fails while the other shard's keys are set aside, and puts them back.
 	c.do(0, "ACL", "SETUSER", "default", "-rpush")
-	importFile(t, c, 1, filepath.Join(from.Data, "appendonlydir")+" --replace", "may be set aside")
-	requireReply(t, c.instance, 0, "0", "EXISTS", "{b}7")
+	importFile(t, c, 1, filepath.Join(from.Data, "appendonlydir")+" --replace", "The import is incomplete")
+	requireReply(t, c.instance, 0, "[]", "KEYS", "shoal-import:*")
 	c.do(0, "ACL", "SETUSER", "default", "+@all")
-	from.do(0, "SET", "{user1000}", "of the first shard")
-	importFile(t, c, 0, saved(from)+" --replace")
-	c.do(0, "DEL", "{user1000}")
 	requireSameContent(t, to, 0, c, 0, false)
 }
 

@@ -37,7 +37,7 @@ func (c *Cluster) fetch(
 		switch {
 		case err == nil:
 			defer entries.Close()
-			p, err = save(ctx, entries, meter, put)
+			p, err = save(ctx, entries, partial, meter, put)
 			return err
 		case !hasCode(err, "TRYAGAIN"):
 			return err
@@ -54,12 +54,12 @@ func (c *Cluster) fetch(
 
 // save writes a snapshot with put. Only a failure of the snapshot may be retried.
 func save(
-	ctx context.Context, s *remote.Snapshot, meter *progress.Meter, put func(func(io.Writer) error) error,
+	ctx context.Context, s *remote.Snapshot, partial bool, meter *progress.Meter, put func(func(io.Writer) error) error,
 ) (p Partition, err error) {
 	var keys int64
 	entries := &watchedReader{Reader: cancellable{ctx, s}}
 	err = put(func(out io.Writer) (err error) {
-		p, err = writePartition(out, s.Header, entries, func() {
+		p, err = writePartition(out, s.Header, entries, importFilter{partial: partial}, func() {
 			keys++
 			meter.Add(1)
 		})

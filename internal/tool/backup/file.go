@@ -172,16 +172,27 @@ func eachEntry(in io.Reader, visit func(snapshot.Entry) error) (keys map[int]int
 	}
 }
 
-// writePartition writes a stream of entries as a partition's file, and calls onKey for each.
-func writePartition(out io.Writer, header snapshot.Header, entries io.Reader, onKey func()) (p Partition, err error) {
-	p.Header = header
-	p.File, err = compress(out, func(w io.Writer) (err error) {
-		p.Keys, err = eachEntry(io.TeeReader(entries, w), func(snapshot.Entry) error {
+// writePartition writes the entries of a stream that a filter admits as a partition's file, and calls onKey for each.
+func writePartition(
+	out io.Writer, header snapshot.Header, entries io.Reader, filter importFilter, onKey func(),
+) (p Partition, err error) {
+	p.Header, p.Keys = header, map[int]int64{}
+	p.File, err = compress(out, func(w io.Writer) error {
+		var encoded []byte
+		_, err := eachEntry(entries, func(e snapshot.Entry) error {
+			admitted, err := filter.admits(e)
+			if !admitted {
+				return err
+			}
+			p.Keys[e.DB]++
 			onKey()
-			return nil
+			encoded = e.Append(encoded[:0])
+			_, err = w.Write(encoded)
+			return err
 		})
 		return err
 	})
+	p.Partial = p.Partial || filter.setAside
 	return p, err
 }
 

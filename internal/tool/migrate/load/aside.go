@@ -61,7 +61,7 @@ func (f *Files) clearKeys(ctx context.Context, o Options, config apply.Config) e
 			return err
 		}
 	}
-	return f.forChangedKeys(ctx, o, occupied, func(_ int, key []byte) command { return command{"DEL", key} })
+	return f.forChangedKeys(ctx, o, occupied, deleteKey)
 }
 
 func exists(ctx context.Context, t *apply.Target, db int, key string) (bool, error) {
@@ -106,6 +106,9 @@ func (f *Files) forChangedKeys(ctx context.Context, o Options, dbs []int, on fun
 // attempt that follows an interruption has all of them or begins anew.
 func putBack(ctx context.Context, config apply.Config) error {
 	t, aside := config.Target, rewrite.NewNames(config.Name).Aside()
+	if err := requireImportMode(ctx, t, config.Claimed()); err != nil {
+		return err
+	}
 	for _, db := range config.Claimed() {
 		err := forKeys(ctx, t, db, aside+"{*", func(copies []string) error { return restoreAbsent(ctx, t, db, copies) })
 		if err != nil {
@@ -118,13 +121,47 @@ func putBack(ctx context.Context, config apply.Config) error {
 	return nil
 }
 
-// removeKeys deletes one key, and then all that match a pattern.
-func removeKeys(ctx context.Context, t *apply.Target, db int, first, pattern string) error {
-	remove := func(names []string) error { return t.Client(db).Del(ctx, names...).Err() }
-	if err := t.Retry(ctx, func() error { return remove([]string{first}) }); err != nil {
+// rollBack gives the keys that the log changes the values that they had before a failed attempt.
+func (f *Files) rollBack(ctx context.Context, o Options, config apply.Config) error {
+	t, names := config.Target, rewrite.NewNames(config.Name)
+	var replaced []int
+	for _, db := range config.Claimed() {
+		found, err := exists(ctx, t, db, names.Aside())
+		if err != nil {
+			return err
+		}
+		if found {
+			replaced = append(replaced, db)
+		} else if err := removeMatching(ctx, t, db, names.Aside()+"{*"); err != nil { // the keys are intact
+			return err
+		}
+	}
+	if err := requireImportMode(ctx, t, replaced); err != nil {
 		return err
 	}
-	return forKeys(ctx, t, db, pattern, remove)
+	if err := f.forChangedKeys(ctx, o, replaced, deleteKey); err != nil {
+		return err
+	}
+	for _, db := range replaced {
+		if err := undo(ctx, t, db, names); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func deleteKey(_ int, key []byte) command { return command{"DEL", key} }
+
+// removeKeys deletes one key, and then all that match a pattern.
+func removeKeys(ctx context.Context, t *apply.Target, db int, first, pattern string) error {
+	if err := t.Retry(ctx, func() error { return t.Client(db).Del(ctx, first).Err() }); err != nil {
+		return err
+	}
+	return removeMatching(ctx, t, db, pattern)
+}
+
+func removeMatching(ctx context.Context, t *apply.Target, db int, pattern string) error {
+	return forKeys(ctx, t, db, pattern, func(names []string) error { return t.Client(db).Del(ctx, names...).Err() })
 }
 
 // originalOf returns the key that is set aside under a name.

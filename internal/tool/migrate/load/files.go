@@ -10,6 +10,8 @@ import (
 
 	"shoal/internal/rdb"
 	"shoal/internal/tool/migrate/aof"
+	"shoal/internal/tool/migrate/apply"
+	"shoal/internal/tool/migrate/rewrite"
 	"shoal/internal/tool/room"
 )
 
@@ -41,7 +43,8 @@ func OpenCopy(path, source string) (*Files, error) {
 			return nil, err
 		}
 	}
-	f := &Files{found: found, source: source, name: fmt.Sprintf(filePrefix+"%.6x", sha256.Sum256([]byte(identity)))}
+	name := fmt.Sprintf("%s%.6x", rewrite.FileStream, sha256.Sum256([]byte(identity)))
+	f := &Files{found: found, source: source, name: name}
 	for _, file := range found.paths {
 		p, err := openPart(file)
 		if err != nil {
@@ -148,16 +151,8 @@ func (f *Files) Import(ctx context.Context, o Options, planned *Report) (*Report
 	o.Name = f.name
 	t := o.connect("commands")
 	defer t.Close()
-	if err := refuseOtherImports(ctx, t, planned.Targets()); err != nil {
+	if err := f.prepare(ctx, t, o, planned); err != nil {
 		return nil, err
-	}
-	if err := refuseOverwrites(ctx, t, planned, o.Replace); err != nil {
-		return nil, err
-	}
-	for _, db := range planned.Targets() {
-		if err := undoLeftovers(ctx, t, db, f.stream(o).Name); err != nil {
-			return nil, err
-		}
 	}
 	before := room.Measure(ctx, o.Target)
 	if err := before.Fits(planned.Bytes); err != nil && !o.Replace { // replaced keys make room
@@ -174,13 +169,31 @@ func (f *Files) Import(ctx context.Context, o Options, planned *Report) (*Report
 		report.Commands, report.Warnings = planned.Commands, planned.Warnings
 		err = confirm(ctx, t, before, report)
 	}
-	if err != nil && planned.Commands > 0 && o.Replace {
-		err = fmt.Errorf("%w\nKeys that the cluster had may be set aside, until the next import puts them back", err)
-	}
 	if err != nil {
 		return nil, fmt.Errorf("%w\nThe import is incomplete. To start again, repeat the command with --replace", err)
 	}
 	return report, nil
+}
+
+// prepare refuses a target that the import must not write to, and clears away what unfinished imports have left.
+func (f *Files) prepare(ctx context.Context, t *apply.Target, o Options, planned *Report) error {
+	leftovers, err := findLeftovers(ctx, t, planned.Targets())
+	if err != nil {
+		return err
+	}
+	if err := refuseUnfinished(ctx, t, planned.Targets(), leftovers, o.SetAside); err != nil {
+		return err
+	}
+	if err := refuseOverwrites(ctx, t, planned, o.Replace); err != nil {
+		return err
+	}
+	if planned.Commands > 0 { // replay keeps the import mode that a killed importer has left, and ends it
+		return clearLeftovers(ctx, t, leftovers, o.SetAside, f.stream(o).Name)
+	}
+	if err := clearLeftovers(ctx, t, leftovers, o.SetAside, ""); err != nil {
+		return err
+	}
+	return setImportMode(ctx, t, "END", databasesOf(leftovers))
 }
 
 func (f *Files) loadSnapshot(ctx context.Context, o Options) (*Report, error) {

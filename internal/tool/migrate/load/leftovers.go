@@ -2,57 +2,165 @@ package load
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"shoal/internal/tool/migrate/apply"
 	"shoal/internal/tool/migrate/rewrite"
+	"shoal/ring"
 )
 
-// filePrefix begins the name of every import of files.
-const filePrefix = "file-"
+// A copy that is set aside stands for its key only while the import mode keeps other clients from writing. A later
+// process cannot know whether that mode has ended in between, so it uses or deletes such a copy only when told to.
 
-// undoLeftovers puts back all keys that unfinished imports of other files have set aside in a database, and deletes
-// those imports' own keys. The stream own is about to be repeated, and is left alone.
-func undoLeftovers(ctx context.Context, t *apply.Target, db int, own string) error {
-	streams := map[string]bool{}
-	err := forKeys(ctx, t, db, rewrite.Prefix+filePrefix+"*", func(names []string) error {
-		for _, name := range names {
-			stream, _, _ := strings.Cut(strings.TrimPrefix(name, rewrite.Prefix), ":")
-			streams[stream] = true
-		}
-		return nil
-	})
-	if err != nil {
-		return err
+// Decision is the value of --set-aside: what becomes of the keys that an unfinished import has set aside.
+type Decision string
+
+// The decisions. The empty value is none.
+const (
+	PutBack Decision = "put-back"
+	Discard Decision = "discard"
+)
+
+// Set accepts the name of a decision.
+func (d *Decision) Set(text string) error {
+	if Decision(text) != PutBack && Decision(text) != Discard {
+		return fmt.Errorf("expected %s or %s", PutBack, Discard)
 	}
-	delete(streams, own)
-	for _, stream := range slices.Sorted(maps.Keys(streams)) {
-		if err := undo(ctx, t, db, rewrite.NewNames(stream)); err != nil {
+	*d = Decision(text)
+	return nil
+}
+
+func (d Decision) String() string { return string(d) }
+
+// Type names the value in a flag's help.
+func (Decision) Type() string { return "decision" }
+
+// leftover is what an unfinished import of files has left in one database.
+type leftover struct {
+	db     int
+	stream string
+	copies int64 // of keys that the import may have deleted or changed
+}
+
+func findLeftovers(ctx context.Context, t *apply.Target, dbs []int) ([]leftover, error) {
+	var found []leftover
+	for _, db := range dbs {
+		copies := map[string]int64{}
+		err := forKeys(ctx, t, db, rewrite.Prefix+rewrite.FileStream+"*", func(names []string) error {
+			for _, name := range names {
+				stream, isCopy := rewrite.StreamOf(name)
+				count := copies[stream]
+				if isCopy {
+					count++
+				}
+				copies[stream] = count
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+		for _, stream := range slices.Sorted(maps.Keys(copies)) {
+			replaced, err := exists(ctx, t, db, rewrite.NewNames(stream).Aside())
+			if err != nil {
+				return nil, err
+			}
+			if !replaced { // the keys themselves are intact
+				copies[stream] = 0
+			}
+			found = append(found, leftover{db: db, stream: stream, copies: copies[stream]})
+		}
+	}
+	return found, nil
+}
+
+// refuseUnfinished fails if another import is writing to one of the databases, or if one has left keys set aside. A
+// decision about those keys also says that their import is no longer running.
+func refuseUnfinished(ctx context.Context, t *apply.Target, dbs []int, leftovers []leftover, d Decision) error {
+	for _, l := range leftovers {
+		if l.copies > 0 && d == "" {
+			return fmt.Errorf("an unfinished import has set aside %s of database %d: unless it is still running, add "+
+				"--set-aside put-back, which undoes what clients have since done to those keys, or --set-aside discard",
+				counted(l.copies, "key", "keys"), l.db)
+		}
+	}
+	importing, err := underImport(ctx, t)
+	for _, db := range importing {
+		abandoned := d != "" && slices.Contains(databasesOf(leftovers), db)
+		if slices.Contains(dbs, db) && !abandoned {
+			return fmt.Errorf("another import is writing to database %d: wait for it, or send IMPORT END %[1]d if it "+
+				"was killed", db)
+		}
+	}
+	return err
+}
+
+func databasesOf(leftovers []leftover) (dbs []int) {
+	for _, l := range leftovers {
+		dbs = append(dbs, l.db)
+	}
+	return slices.Compact(dbs)
+}
+
+// clearLeftovers carries out a decision, and deletes the imports' own keys. The stream own is about to be repeated: unless
+// its copies are discarded, it must recognize its earlier attempt, and puts them back itself.
+func clearLeftovers(ctx context.Context, t *apply.Target, leftovers []leftover, d Decision, own string) error {
+	for _, l := range leftovers {
+		names := rewrite.NewNames(l.stream)
+		var err error
+		switch keep := d == PutBack && l.copies > 0; {
+		case l.stream == own && keep:
+		case l.stream == own && l.copies == 0:
+			err = removeMatching(ctx, t, l.db, names.Aside()+"{*")
+		case keep:
+			err = undo(ctx, t, l.db, names)
+		default:
+			err = removeKeys(ctx, t, l.db, names.Aside(), names.Prefix()+"*")
+		}
+		if err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
+// undo overwrites keys with the copies that a stream has set aside, and deletes the stream's own keys.
 func undo(ctx context.Context, t *apply.Target, db int, names rewrite.Names) error {
-	replaced, err := exists(ctx, t, db, names.Aside()) // otherwise the keys themselves are intact
+	err := forKeys(ctx, t, db, names.Aside()+"{*", func(copies []string) error {
+		var restore []command
+		for _, name := range copies {
+			restore = append(restore, command{"COPY", name, originalOf(name), "REPLACE"})
+		}
+		_, err := pipeline(ctx, t.Client(db), restore)
+		return err
+	})
 	if err != nil {
 		return err
 	}
-	if replaced {
-		err := forKeys(ctx, t, db, names.Aside()+"{*", func(copies []string) error {
-			var restore []command
-			for _, name := range copies {
-				restore = append(restore, command{"COPY", name, originalOf(name), "REPLACE"})
-			}
-			_, err := pipeline(ctx, t.Client(db), restore)
-			return err
-		})
-		if err != nil {
-			return err
-		}
-	}
 	return removeKeys(ctx, t, db, names.Aside(), names.Prefix()+"*")
+}
+
+// DecideLeftovers carries out o.SetAside in all databases, and ends the import mode of those that an unfinished import
+// of files has used. It returns how many keys were set aside.
+func DecideLeftovers(ctx context.Context, o Options) (keys int64, _ error) {
+	o.Name = "leftovers"
+	t := o.connect("commands")
+	defer t.Close()
+	var all []int
+	for db := range ring.Databases {
+		all = append(all, db)
+	}
+	leftovers, err := findLeftovers(ctx, t, all)
+	if err != nil {
+		return 0, err
+	}
+	for _, l := range leftovers {
+		keys += l.copies
+	}
+	if err := clearLeftovers(ctx, t, leftovers, o.SetAside, ""); err != nil {
+		return 0, err
+	}
+	return keys, setImportMode(ctx, t, "END", databasesOf(leftovers))
 }

@@ -30,6 +30,8 @@ type Options struct {
 	Partial bool
 	// Replace allows a target that has data. Keys and libraries of the same name are overwritten, and others stay.
 	Replace bool
+	// SetAside decides about the keys that an unfinished import has set aside. Without it, they stop an import.
+	SetAside Decision
 	// KeepExpired loads expired keys too, because later commands may renew them. The target must be in import mode.
 	KeepExpired bool
 

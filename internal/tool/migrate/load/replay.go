@@ -14,7 +14,7 @@ import (
 	"shoal/internal/types"
 )
 
-// cleanupTimeout bounds the attempt to end the import mode after a failure or an interrupt.
+// cleanupTimeout bounds each step after a failure or an interrupt: undoing the attempt, and ending the import mode.
 const cleanupTimeout = 30 * time.Second
 
 // eachCommand calls fn for the commands of all files, with offsets that increase from one file to the next.
@@ -104,6 +104,7 @@ func (f *Files) replay(ctx context.Context, t *apply.Target, o Options, planned 
 	applier := apply.New(config, rewrite.Position{})
 	defer func() {
 		if err != nil {
+			err = errors.Join(err, f.abandon(ctx, o, config))
 			var cancel context.CancelFunc
 			ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 			defer cancel()
@@ -150,14 +151,42 @@ func setImportMode(ctx context.Context, t *apply.Target, verb string, dbs []int)
 	return t.Retry(ctx, func() error { return t.Client(0).Do(ctx, args...).Err() })
 }
 
-// refuseOtherImports fails if one of the databases is in import mode.
-func refuseOtherImports(ctx context.Context, t *apply.Target, dbs []int) error {
-	importing, err := t.Client(0).Do(ctx, "IMPORT", "STATUS").Int64Slice()
-	for _, db := range importing {
-		if slices.Contains(dbs, int(db)) {
-			return fmt.Errorf("another import is writing to database %d: wait for it, or send IMPORT END %[1]d if it "+
-				"was killed", db)
+// underImport returns the databases that are in import mode.
+func underImport(ctx context.Context, t *apply.Target) (dbs []int, _ error) {
+	var numbers []int64
+	err := t.Retry(ctx, func() (err error) {
+		numbers, err = t.Client(0).Do(ctx, "IMPORT", "STATUS").Int64Slice()
+		return err
+	})
+	for _, db := range numbers {
+		dbs = append(dbs, int(db))
+	}
+	return dbs, err
+}
+
+// requireImportMode fails if other clients can write to one of the databases.
+func requireImportMode(ctx context.Context, t *apply.Target, dbs []int) error {
+	importing, err := underImport(ctx, t)
+	if err != nil {
+		return err
+	}
+	for _, db := range dbs {
+		if !slices.Contains(importing, db) {
+			return fmt.Errorf("database %d has left import mode, so other clients may have written to it", db)
 		}
 	}
-	return err
+	return nil
+}
+
+// abandon undoes a failed attempt while other clients still cannot write, as far as time allows.
+func (f *Files) abandon(ctx context.Context, o Options, config apply.Config) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+	defer cancel()
+	config.Target.Close() // so that writes in flight settle first
+	err := f.rollBack(ctx, o, config)
+	if err != nil && o.Replace {
+		return fmt.Errorf("keys that the cluster had may still be set aside (%w): add --set-aside put-back or "+
+			"--set-aside discard to the next import", err)
+	}
+	return nil
 }
