@@ -63,6 +63,12 @@ func (m *Machine) Library(code []byte) (*Library, error) {
 	return lib, nil
 }
 
+// LibraryName returns the name that the code of a library declares.
+func LibraryName(code string) (string, error) {
+	name, _, err := libraryName(code)
+	return name, err
+}
+
 // libraryName parses the first line of a library. The body keeps the line break, so that line numbers stay right.
 func libraryName(code string) (name, body string, err error) {
 	if !strings.HasPrefix(code, "#!") {

@@ -32,6 +32,9 @@ type Config struct {
 	// Claimed returns the target databases of the import.
 	Claimed func() []int
 
+	// ChangeLibraries is called for each FUNCTION command, and again if that command is replayed.
+	ChangeLibraries func(context.Context, LibraryChange) error
+
 	// Owns is set for one shard of a Redis Cluster, whose flushes remove only its own keys.
 	Owns func(key []byte) bool
 	// Checkpoint durably records that a restart must not begin before a position. Marks cover the rest.
@@ -283,11 +286,15 @@ func (a *Applier) checkpoint() error {
 }
 
 func (a *Applier) global(ctx context.Context, args [][]byte) error {
+	if types.Is(args[0], "function") {
+		change, err := LibraryChangeOf(args)
+		if err != nil {
+			return err
+		}
+		return a.config.ChangeLibraries(ctx, change)
+	}
 	return a.config.Target.Retry(ctx, func() error {
 		_, err := a.do(ctx, 0, args)
-		if refusal := new(rewrite.Refusal); errors.As(err, &refusal) && types.Is(args[0], "function") {
-			refusal.Class = rewrite.Functions
-		}
 		return err
 	})
 }

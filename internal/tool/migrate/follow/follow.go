@@ -52,12 +52,13 @@ type feed interface {
 // importer holds the parts of one run.
 type importer struct {
 	Options
-	store   *store
-	source  *source
-	target  *apply.Target
-	claims  *claims
-	changes *changes
-	display *display
+	store     *store
+	source    *source
+	target    *apply.Target
+	claims    *claims
+	libraries *libraries
+	changes   *changes
+	display   *display
 
 	tolerated int // commands that could not be applied
 }
@@ -72,6 +73,9 @@ func newImporter(o Options, s *store) *importer {
 	i.Waiting = func(cause error) { i.display.say("Waiting until all nodes are up and in sync: %v", cause) }
 	i.target = &apply.Target{Options: o.Target, Name: i.Name, Waiting: i.Waiting}
 	i.claims = &claims{store: s, target: &apply.Target{Options: o.Target, Name: i.Name + "-mode", Waiting: i.Waiting}}
+	i.libraries = &libraries{
+		store: s, target: &apply.Target{Options: o.Target, Name: i.Name + "-libraries", Waiting: i.Waiting},
+	}
 	return i
 }
 
@@ -80,6 +84,7 @@ func (i *importer) close() {
 	i.source.close()
 	i.target.Close()
 	i.claims.target.Close()
+	i.libraries.target.Close()
 }
 
 // Run begins or continues an import. It returns nil only after the cut-over.
@@ -192,6 +197,7 @@ func (i *importer) applyConfig(shard int) apply.Config {
 	c := i.Stream(streamName(s, shard))
 	c.Target, c.Owns, c.Tolerate = i.target, s.Streams[shard].owner(), i.tolerate
 	c.Claim, c.Claimed = i.claims.claim, i.claims.list
+	c.ChangeLibraries = i.libraries.change
 	return c
 }
 

@@ -28,7 +28,7 @@ func (i *importer) scanning() feed {
 func (i *importer) scanConfig(role string, shard int) scan.Config {
 	c := scan.Config{
 		Options: i.Options.Options, Owns: i.source.list()[shard].owner(),
-		Claimed: i.claims.list, Changed: i.changes.add,
+		Claimed: i.claims.list, Changed: i.changes.add, ChangeLibraries: i.libraries.change,
 		Source: func() remote.Options { return i.source.at(i.source.list()[shard].Addr) },
 		Notice: func(text string) { i.display.say("%s", text) },
 	}

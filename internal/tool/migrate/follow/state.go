@@ -42,6 +42,8 @@ type state struct {
 	Claims  map[int]bool  `json:"claims"`
 	Streams []streamState `json:"streams"` // one for each shard
 
+	Libraries []string `json:"libraries,omitempty"` // the function libraries that the import has loaded
+
 	Broken string `json:"broken"` // why the import cannot continue
 	Phase  phase  `json:"phase"`
 }

@@ -144,6 +144,13 @@ func (s *stream) load(ctx context.Context, path string) (db int, err error) {
 	} else if err := report.Err(); err != nil {
 		return 0, err
 	}
+	// A library that one shard of a Redis Cluster lacks may be another's.
+	libraries := apply.LibraryChange{Load: report.Code, Flush: s.config.Owns == nil}
+	if !o.Skip.Has(rewrite.Functions) {
+		if err := s.config.ChangeLibraries(ctx, libraries); err != nil {
+			return 0, err
+		}
+	}
 	for _, db := range report.Targets() {
 		if err := s.config.Claim(ctx, db); err != nil {
 			return 0, err

@@ -96,7 +96,7 @@ func refuseOverwrites(ctx context.Context, t *apply.Target, planned *Report, rep
 				"database %d of the cluster: run BGREWRITEAOF on the source, or empty that database first", db)
 		}
 	}
-	if planned.Libraries == 0 && !planned.changesLibraries {
+	if len(planned.Code) == 0 {
 		return nil
 	}
 	var libraries []redis.Library
@@ -110,9 +110,6 @@ func refuseOverwrites(ctx context.Context, t *apply.Target, planned *Report, rep
 	case !replace:
 		return errors.New("the cluster already has function libraries: add --replace to overwrite those of the same " +
 			"name, or --skip functions")
-	case planned.flushesLibraries:
-		return errors.New("the append-only file would delete all function libraries of the cluster: run " +
-			"BGREWRITEAOF on the source, or add --skip functions")
 	}
 	return nil
 }

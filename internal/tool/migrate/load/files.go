@@ -158,6 +158,9 @@ func (f *Files) Import(ctx context.Context, o Options, planned *Report) (*Report
 	if err := before.Fits(planned.Bytes); err != nil && !o.Replace { // replaced keys make room
 		return nil, err
 	}
+	if err := PutLibraries(ctx, t, planned.Code); err != nil {
+		return nil, err
+	}
 	var report *Report
 	var err error
 	if planned.Commands > 0 {

@@ -53,6 +53,11 @@ func (f *Files) checkCommands(ctx context.Context, o Options, report *Report) er
 	translator := f.stream(o).Translator()
 	return f.eachCommand(ctx, o, func(args [][]byte, _ int64) error {
 		action, err := translator.Translate(args)
+		if action.Global != nil && types.Is(action.Global[0], "function") {
+			var change apply.LibraryChange
+			change, err = apply.LibraryChangeOf(action.Global)
+			change.ApplyTo(report.Code)
+		}
 		var refusal *rewrite.Refusal
 		if errors.As(err, &refusal) {
 			class := refusal.Class
@@ -77,11 +82,6 @@ func (r *Report) plan(a *rewrite.Action) {
 	switch {
 	case a.Flush != nil:
 		r.flushes[*a.Flush] = true
-	case a.Global != nil && types.Is(a.Global[0], "function"):
-		r.changesLibraries = true
-		if types.Is(a.Global[1], "flush") || types.Is(a.Global[len(a.Global)-1], "flush") {
-			r.flushesLibraries = true
-		}
 	case a.Barrier != nil:
 		r.include(a.Barrier.DB)
 	case a.Global == nil && len(a.Writes) == 0:
@@ -101,6 +101,8 @@ func (f *Files) replay(ctx context.Context, t *apply.Target, o Options, planned 
 	config.Target = t
 	config.Claim = func(context.Context, int) error { return nil }
 	config.Claimed = func() []int { return targets }
+	// Import has loaded the libraries that the commands leave, so the cluster keeps those that they delete.
+	config.ChangeLibraries = func(context.Context, apply.LibraryChange) error { return nil }
 	applier := apply.New(config, rewrite.Position{})
 	defer func() {
 		if err != nil {

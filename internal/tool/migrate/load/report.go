@@ -27,15 +27,18 @@ type Report struct {
 	Refused   map[Class]*Refusals // the class is "" for what cannot be skipped
 	Warnings  []string
 
+	// Code has the function libraries that the source has in the end, by name.
+	Code map[string]string
+
 	Aux map[string]string // facts about an RDB file, such as repl-stream-db
 	End int64             // the offset after an RDB file's checksum
 
 	lasting map[int]int64 // those of Keys that cannot expire
 	slots   slotSet       // of the keys of the source's database 0
 
-	// These fields record the effects of the commands besides writing keys.
-	flushes                            map[rewrite.Flush]bool
-	changesLibraries, flushesLibraries bool
+	otherDatabases bool // of the source than database 0, have keys
+
+	flushes map[rewrite.Flush]bool // of the commands
 }
 
 // Refusals lists the items of one class that cannot be imported.
@@ -48,6 +51,7 @@ func newReport() *Report {
 	return &Report{
 		Keys: map[int]int64{}, Skipped: map[Class]int64{}, Refused: map[Class]*Refusals{},
 		Aux: map[string]string{}, flushes: map[rewrite.Flush]bool{}, lasting: map[int]int64{},
+		Code: map[string]string{},
 	}
 }
 

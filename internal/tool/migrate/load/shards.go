@@ -62,7 +62,7 @@ func (f *Files) checkShards(ctx context.Context, o Options) (*Report, error) {
 		if err := s.read(ctx, p.in); err != nil {
 			return nil, p.located(err)
 		}
-		if !all.merge(&s.report.slots) || s.otherDatabases {
+		if !all.merge(&s.report.slots) || s.report.otherDatabases {
 			return nil, fmt.Errorf("%s holds several data sets, which are not the shards of one Redis Cluster: name "+
 				"one of %s", f.source, f)
 		}

@@ -6,7 +6,6 @@ import (
 	"io"
 	"time"
 
-	"github.com/cespare/xxhash/v2"
 	"github.com/dustin/go-humanize"
 
 	"shoal/internal/rdb"
@@ -26,7 +25,7 @@ func Check(ctx context.Context, in *io.SectionReader, o Options) (*Report, error
 	return s.report, s.read(ctx, in)
 }
 
-// RDB imports an RDB file, and overwrites keys and libraries of the same name whatever o.Replace says. It stops at the
+// RDB imports the keys of an RDB file, and overwrites those of the same name whatever o.Replace says. It stops at the
 // first thing that it cannot import, and sees a wrong checksum only at the end, so callers run Check first.
 func RDB(ctx context.Context, in *io.SectionReader, o Options) (*Report, error) {
 	s := snapshot{Options: o, report: newReport(), out: newWriter(ctx, &o)}
@@ -38,9 +37,6 @@ type snapshot struct {
 	Options
 	report *Report
 	out    *writer // nil when the file is only checked
-
-	otherDatabases bool            // than database 0, have keys
-	libraries      map[uint64]bool // hashes of those that were read: each shard of a Redis Cluster has them all
 }
 
 func (s *snapshot) read(ctx context.Context, in *io.SectionReader) error {
@@ -97,22 +93,20 @@ func (s *snapshot) library(code []byte) error {
 	if len(code) > script.MaxText {
 		return s.leaveOut(rewrite.Functions, "%s is larger than %s", libraryName(code), size(script.MaxText))
 	}
-	if s.libraries == nil {
-		s.libraries = map[uint64]bool{}
+	name, err := script.LibraryName(string(code))
+	if err != nil {
+		return s.leaveOut(rewrite.Functions, "%s: %v", libraryName(code), err)
 	}
-	s.libraries[xxhash.Sum64(code)] = true
-	s.report.Libraries = int64(len(s.libraries))
-	if s.out == nil {
-		return nil
-	}
-	return s.out.library(code)
+	s.report.Code[name] = string(code) // each shard of a Redis Cluster has all libraries
+	s.report.Libraries = int64(len(s.report.Code))
+	return nil
 }
 
 func (s *snapshot) key(ctx context.Context, k *key) error {
 	if k.DB == 0 {
 		s.report.slots.add(ring.SlotOf(k.Name))
 	} else {
-		s.otherDatabases = true
+		s.report.otherDatabases = true
 	}
 	if !s.Selects(k.Name) {
 		s.report.Unmatched++

@@ -126,13 +126,6 @@ func pipeline(ctx context.Context, c *redis.Client, commands []command) (failed 
 	return failed, first
 }
 
-func (w *writer) library(code []byte) error {
-	if err := w.run(0, command{"FUNCTION", "LOAD", "REPLACE", code}); err != nil {
-		return fmt.Errorf("cannot load %s, which --skip functions leaves out: %w", libraryName(code), err)
-	}
-	return nil
-}
-
 // run runs a command that may be repeated, and waits for it.
 func (w *writer) run(db int, c command) error {
 	return w.single.Retry(w.ctx, func() error { return w.single.Client(db).Do(w.ctx, c...).Err() })

@@ -314,8 +314,7 @@ func global(name string, args [][]byte) (Action, error) {
 
 // Harmless reports whether an error reply to a translated command leaves the target as it should be.
 func (t *Translator) Harmless(errText string) bool {
-	return errText == "ERR Library not found" || // FUNCTION DELETE, repeated
-		errText == "ERR no such key" && len(t.Skip) > 0 // RENAME of a key that was left out
+	return errText == "ERR no such key" && len(t.Skip) > 0 // RENAME of a key that was left out
 }
 
 func database(arg []byte) (db int, ok bool) {

@@ -266,7 +266,7 @@ func (c *copier) copyStreams(ctx context.Context) error {
 	return nil
 }
 
-// copyLibraries deletes only libraries that this process has copied, because the target may have its own.
+// copyLibraries passes on how the function libraries have changed since the last call.
 func (c *copier) copyLibraries(ctx context.Context) error {
 	if c.Skip.Has(rewrite.Functions) {
 		return nil
@@ -275,23 +275,18 @@ func (c *copier) copyLibraries(ctx context.Context) error {
 	if err != nil {
 		return fromSource(err)
 	}
+	if c.libraries != nil && maps.Equal(now, c.libraries) {
+		return nil
+	}
+	// A library that one shard of a Redis Cluster has never had may be another's.
+	change := apply.LibraryChange{Load: now, Flush: c.Owns == nil}
 	for name := range c.libraries {
-		if _, kept := now[name]; kept {
-			continue
-		}
-		// Another shard's copier, or an attempt whose reply was lost, may have deleted it.
-		err := c.run(ctx, 0, []any{"FUNCTION", "DELETE", name})
-		if err != nil && !strings.Contains(err.Error(), "Library not found") {
-			return err
+		if _, kept := now[name]; !kept {
+			change.Delete = append(change.Delete, name)
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(now)) {
-		if now[name] == c.libraries[name] {
-			continue
-		}
-		if err := c.run(ctx, 0, []any{"FUNCTION", "LOAD", "REPLACE", now[name]}); err != nil {
-			return fmt.Errorf("cannot load the function library %q, which --skip functions leaves out: %w", name, err)
-		}
+	if err := c.ChangeLibraries(ctx, change); err != nil {
+		return err
 	}
 	c.libraries = now
 	return nil

@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"shoal/internal/sleep"
+	"shoal/internal/tool/migrate/apply"
 	"shoal/internal/tool/migrate/load"
 	"shoal/internal/tool/remote"
 )
@@ -36,6 +37,8 @@ type Config struct {
 	Claimed func() []int
 	// Changed is called after a key of a target database was written.
 	Changed func(db int, key []byte)
+	// ChangeLibraries is called when the server's function libraries have changed.
+	ChangeLibraries func(context.Context, apply.LibraryChange) error
 	// Notice shows a sentence to the user.
 	Notice func(text string)
 }
