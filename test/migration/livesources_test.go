@@ -67,13 +67,8 @@ func TestLiveImportFollowsASentinel(t *testing.T) {
 	t.Parallel()
 	master, target := startRedis(t, redis74), startCluster(t, 1)
 	host, port, _ := strings.Cut(master.Addr, ":")
-	addr, config := freeAddress(t), filepath.Join(t.TempDir(), "sentinel.conf")
-	_, own, _ := strings.Cut(addr, ":")
-	text := fmt.Sprintf("bind 127.0.0.1\nport %s\nsentinel monitor first %s %s 1\n", own, host, port)
-	must(t, os.WriteFile(config, []byte(text), 0o600))
-	p := startProcess(t, redis74.path(t), config, "--sentinel")
-	p.Addr = addr
-	must(t, p.AwaitReply(t.Context(), "PONG", "PING"))
+	p := startSentinel(t, master)
+	addr := p.Addr
 
 	l := startLiveImport(t, "redis://"+addr, target)
 	l.await("Loaded the snapshot of "+master.Addr, 1)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"slices"
 	"strings"
 
@@ -48,7 +47,7 @@ func begin(ctx context.Context, o Options, s *store) error {
 	return s.update(func(s *state) {
 		*s = state{
 			Format: firstFormat, ID: id, Source: o.Source.Addr, Mapping: o.Databases.String(), Phase: following,
-			Match: o.Match, Unslotted: o.Layout.Unslotted,
+			Match: o.Match, Unslotted: o.Layout.Unslotted, Master: src.masterName,
 		}
 		if len(s.Match) > 0 || s.Unslotted {
 			s.Format = secondFormat
@@ -74,7 +73,9 @@ func (s *source) resolve(ctx context.Context) ([]shard, error) {
 	addr := s.options.Addr
 	server, err := s.info(ctx, addr, "server")
 	if err == nil && server["shoal_version"] == "" && isSentinel(server) {
-		if addr, err = s.masterOf(ctx, addr); err == nil {
+		var m master
+		if m, err = s.askSentinel(ctx); err == nil {
+			addr, s.masterName = m.addr, m.name
 			server, err = s.info(ctx, addr, "server")
 		}
 	}
@@ -87,31 +88,4 @@ func (s *source) resolve(ctx context.Context) ([]shard, error) {
 		return nil, errors.New("the source is a shoal cluster: use shoal backup and shoal restore")
 	}
 	return s.discover(ctx, addr)
-}
-
-func isSentinel(server info) bool {
-	return server["redis_mode"] == "sentinel" || server["server_mode"] == "sentinel"
-}
-
-// masterOf returns the address of the only master that a Sentinel monitors.
-func (s *source) masterOf(ctx context.Context, sentinel string) (string, error) {
-	masters := redis.NewMapStringStringSliceCmd(ctx, "SENTINEL", "MASTERS")
-	if err := s.client(sentinel).Process(ctx, masters); err != nil {
-		return "", fmt.Errorf("the Sentinel at %s: %w", sentinel, err)
-	}
-	var addr string
-	var all []string
-	for _, master := range masters.Val() {
-		addr = net.JoinHostPort(master["ip"], master["port"])
-		all = append(all, fmt.Sprintf("%q at %s", master["name"], addr))
-	}
-	switch len(all) {
-	case 0:
-		return "", fmt.Errorf("%s is a Sentinel that monitors no master: give the address of a server", sentinel)
-	case 1:
-		return addr, nil
-	}
-	slices.Sort(all)
-	return "", fmt.Errorf("%s is a Sentinel of several masters: give the address of one of %s", sentinel,
-		strings.Join(all, ", "))
 }

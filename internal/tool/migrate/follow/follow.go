@@ -66,7 +66,10 @@ type importer struct {
 func newImporter(o Options, s *store) *importer {
 	i := &importer{
 		Options: o, store: s, changes: &changes{}, display: &display{out: o.Out},
-		source: &source{options: o.Source, clients: map[string]*redis.Client{}},
+		source: &source{options: o.Source, masterName: s.get().Master, clients: map[string]*redis.Client{}},
+	}
+	for _, stream := range s.get().Streams {
+		i.source.shards = append(i.source.shards, stream.shard)
 	}
 	i.KeepExpired, i.Name = true, "live-"+s.get().ID
 	i.Layout = rewrite.Layout{Unslotted: s.get().Unslotted}
@@ -159,7 +162,6 @@ func (i *importer) follow(ctx context.Context, answer io.Writer) (*cutover, erro
 	s := i.store.get()
 	var current []string
 	for n, stream := range s.Streams {
-		i.source.shards = append(i.source.shards, stream.shard)
 		current = append(current, i.store.generationDir(n, stream.Generation))
 	}
 	if err := errors.Join(i.store.removeGenerations(current...), removeRequest(i.Dir)); err != nil {
@@ -173,6 +175,7 @@ func (i *importer) follow(ctx context.Context, answer io.Writer) (*cutover, erro
 			return nil, err
 		}
 	}
+	i.source.followMaster(ctx)
 	if !s.Scan {
 		r := i.replication()
 		c, err := i.drive(ctx, r, answer)
@@ -297,7 +300,13 @@ func (i *importer) attempt(ctx context.Context, c *cutover) error {
 			}
 		}
 	}()
-	err := c.verify(ctx)
+	before, err := i.source.settledMaster(ctx)
+	if err == nil {
+		err = c.verify(ctx)
+	}
+	if err == nil {
+		err = i.source.confirmMaster(ctx, before)
+	}
 	if err == nil {
 		err = i.source.refresh(ctx)
 	}

@@ -100,6 +100,7 @@ func (r *receiver) run(ctx context.Context) error {
 			return fmt.Errorf("no link to %s for %v: %w", addr, sourcePatience, err)
 		}
 		sleep.For(ctx, reconnectPause)
+		r.source.followMaster(ctx)
 	}
 }
 
@@ -115,6 +116,7 @@ func (r *receiver) receive(ctx context.Context, addr string) error {
 	}
 	r.linked.Store(true)
 	group.Go(func() error { return r.acknowledge(ctx, link) })
+	group.Go(func() error { return r.awaitFailover(ctx, addr) })
 	group.Go(func() error {
 		for buf := make([]byte, 256<<10); ; {
 			n, err := link.Read(buf)
@@ -129,6 +131,16 @@ func (r *receiver) receive(ctx context.Context, addr string) error {
 	err = group.Wait()
 	_, syncErr := r.current.spool.Sync()
 	return errors.Join(err, syncErr)
+}
+
+// awaitFailover returns an error once another server has taken the place of the one at addr, which may stay up.
+func (r *receiver) awaitFailover(ctx context.Context, addr string) error {
+	for sleep.For(ctx, statusInterval) {
+		if now := r.source.list()[r.index].Addr; now != addr {
+			return fmt.Errorf("%s has taken its place", now)
+		}
+	}
+	return ctx.Err()
 }
 
 // synchronize continues the current generation if the source can, and otherwise begins the next.

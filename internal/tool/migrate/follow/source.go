@@ -46,7 +46,10 @@ var errSlotsMoved = errors.New(rewrite.ReasonSlotsMove)
 
 // source asks the servers of the source about their state. It is safe for concurrent use.
 type source struct {
-	options remote.Options
+	options    remote.Options
+	masterName string // at the Sentinel, if that is known
+
+	turning sync.Mutex // keeps an older answer of the Sentinel from replacing a newer one
 
 	mu      sync.Mutex
 	shards  []shard // a failover changes an address
@@ -81,6 +84,12 @@ func (s *source) list() []shard {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.shards
+}
+
+func (s *source) setShards(shards []shard) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.shards = shards
 }
 
 // servers returns the shards for a comparison.
@@ -150,10 +159,12 @@ func shardsOf(ranges []redis.ClusterSlot, asked string) (shards []shard, _ error
 	return shards, nil
 }
 
-// refresh learns of failovers in a Redis Cluster from the first server that answers. It returns errSlotsMoved, or nil.
+// refresh learns of failovers from the Sentinel, or from the first server of a Redis Cluster that answers. It returns
+// errSlotsMoved, or nil.
 func (s *source) refresh(ctx context.Context) error {
 	known := s.list()
 	if known[0].Slots == nil {
+		s.followMaster(ctx)
 		return nil
 	}
 	for _, asked := range slices.Concat(known, []shard{{Addr: s.options.Addr}}) {
@@ -164,9 +175,7 @@ func (s *source) refresh(ctx context.Context) error {
 		if !slices.EqualFunc(known, found, func(a, b shard) bool { return slices.Equal(a.Slots, b.Slots) }) {
 			return errSlotsMoved
 		}
-		s.mu.Lock()
-		s.shards = found
-		s.mu.Unlock()
+		s.setShards(found)
 		break
 	}
 	return nil

@@ -28,10 +28,11 @@ const (
 // state is what an import must remember across a restart. It holds no credentials.
 type state struct {
 	Format  int    `json:"format"`
-	ID      string `json:"id"`      // names the marks and the connections
-	Source  string `json:"source"`  // the address that the user gave
-	Mapping string `json:"mapping"` // --db
-	Scan    bool   `json:"scan"`    // the source forbids PSYNC
+	ID      string `json:"id"`               // names the marks and the connections
+	Source  string `json:"source"`           // the address that the user gave
+	Mapping string `json:"mapping"`          // --db
+	Scan    bool   `json:"scan"`             // the source forbids PSYNC
+	Master  string `json:"master,omitempty"` // its name, if Source is a Sentinel
 
 	// These fields need the second format.
 	Match     []string `json:"match,omitempty"`

@@ -198,6 +198,9 @@ func (f *Follower) scan(ctx context.Context, w *watch) error {
 
 // check waits for the names of all earlier writes, and looks for the changes that have no names.
 func (f *Follower) check(ctx context.Context, w *watch, flushesBefore string) error {
+	if now := f.config.Source().Addr; now != f.copier.source.options.Addr {
+		return fromSource(fmt.Errorf("%s has taken its place", now))
+	}
 	if err := w.drain(ctx); err != nil {
 		return fromSource(err)
 	}
