@@ -152,10 +152,18 @@ func TestLiveImportStopsAndRecovers(t *testing.T) {
 	if status := l.wait(); status != 0 || target.do(0, "INCR", "last") != int64(2) {
 		t.Errorf("exit status %d, or the last write is missing", status)
 	}
-	requireText(t, runShoal(t, 0, l.Args...), "already finished")
+	requireText(t, runShoal(t, 1, l.Args...), "already finished")
 
 	state, err := os.ReadFile(filepath.Join(l.state, "state.json"))
 	must(t, err)
+
+	// A cut-over that was interrupted at its very end counts only while both sides are still equal.
+	interrupted := strings.Replace(string(state), `"finished"`, `"verified"`, 1)
+	must(t, os.WriteFile(filepath.Join(l.state, "state.json"), []byte(interrupted), 0o600))
+	requireText(t, runShoal(t, 1, l.Args...), "cannot be confirmed", `key "last"`)
+	target.do(0, "DECR", "last")
+	requireText(t, runShoal(t, 0, l.Args...), "The import is finished")
+
 	wrong := runShoal(t, 1, "import", "redis://mover:x"+secret+"@"+source.Addr, "--at", target.Addr)
 	malformed := runShoal(t, 2, "import", "redis://mover:"+secret+"%@"+source.Addr, "--at", target.Addr)
 	requireText(t, wrong, "refuses the user or password")

@@ -3,6 +3,7 @@ package follow
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 
 	"github.com/dustin/go-humanize"
@@ -52,4 +53,30 @@ func (s servers) libraries(ctx context.Context) error {
 		return errors.New(strings.Join(differences, "; "))
 	}
 	return err
+}
+
+// verifyAgain checks a cut-over that an earlier process has verified but not finished. Both sides may have changed
+// since, and the stream cannot be continued, because its marks may be gone.
+func (i *importer) verifyAgain(ctx context.Context) error {
+	if _, err := i.source.settledMaster(ctx); err != nil {
+		return err
+	}
+	if i.Finish == Freeze || i.Finish == AwaitFreeze {
+		frozen, err := i.source.frozen(ctx)
+		if err != nil {
+			return err
+		}
+		if !frozen {
+			return errors.New("the source is no longer frozen")
+		}
+	}
+	both := servers{target: i.Options.Options, source: i.source, claims: i.claims, display: i.display}
+	var differs error
+	_, err := both.all(ctx, func(d compare.Difference) {
+		differs = fmt.Errorf("the target differs from the source in %s", d)
+	})
+	if err != nil || differs != nil {
+		return errors.Join(err, differs)
+	}
+	return both.libraries(ctx)
 }

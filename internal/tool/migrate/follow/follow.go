@@ -108,8 +108,8 @@ func Run(ctx context.Context, o Options) error {
 		return err
 	}
 	if s.get().Phase == finished {
-		i.display.say("This import has already finished. To begin another, remove %s.", o.Dir)
-		return nil
+		return fmt.Errorf("%s belongs to an import that has already finished, so nothing was imported, compared or "+
+			"frozen now: remove it to begin another, or check the cluster with shoal compare", o.Dir)
 	}
 	answer, err := openAnswer(o.Dir, os.O_WRONLY|os.O_APPEND)
 	if err != nil {
@@ -122,6 +122,9 @@ func Run(ctx context.Context, o Options) error {
 		if verifiedBy, err = i.follow(ctx, answer); err != nil {
 			return i.stopped(ctx, err)
 		}
+	} else if err := i.verifyAgain(ctx); err != nil {
+		return fmt.Errorf("the interrupted cut-over cannot be confirmed: %w\nIf the clients already use shoal, run "+
+			"shoal import --abort, which keeps the keys. Otherwise %s", err, startAgain)
 	}
 	return i.finish(ctx, verifiedBy)
 }
@@ -321,7 +324,7 @@ func (i *importer) attempt(ctx context.Context, c *cutover) error {
 	return err
 }
 
-// finish hands the verified databases to their clients. c is nil if an earlier process has verified them.
+// finish hands the verified databases to their clients. c is nil after verifyAgain.
 func (i *importer) finish(ctx context.Context, c *cutover) error {
 	err := i.store.update(func(s *state) { s.Phase = verified })
 	if err == nil {
