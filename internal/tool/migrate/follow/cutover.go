@@ -38,7 +38,8 @@ type cutover struct {
 
 	allowEmpty bool
 
-	unverified bool // whether the followed replicas have all writes is unknown
+	unverified bool      // whether the followed replicas have all writes is unknown
+	stillness  stillness // of a source that the operator calls frozen
 
 	suspects suspects
 	compared int64        // keys in the last full comparison
@@ -76,7 +77,7 @@ func (c *cutover) verify(ctx context.Context) error {
 			return errors.New("the source has no keys to import: check that it is the right one, or start the " +
 				"importer again with --allow-empty")
 		case frozen && len(c.suspects) == 0:
-			return c.comparer.libraries(ctx)
+			return c.conclude(ctx)
 		case frozen && frozenRounds == maxFrozenRounds:
 			return fmt.Errorf("the source is still changing, so %w", differences(c.suspects))
 		case frozen:
@@ -100,10 +101,24 @@ func (c *cutover) verify(ctx context.Context) error {
 	}
 }
 
+// conclude makes the last checks, once all keys are equal.
+func (c *cutover) conclude(ctx context.Context) error {
+	if err := c.comparer.libraries(ctx); err != nil || c.request() != Frozen || c.unverified {
+		return err
+	}
+	return c.stillness.await(ctx, c.source)
+}
+
 // isFrozen ignores a source that does not report its state, until the importer has frozen it itself.
 func (c *cutover) isFrozen(ctx context.Context) (bool, error) {
 	if c.request() == Frozen {
-		return true, c.awaitReplicas(ctx)
+		if err := c.awaitReplicas(ctx); err != nil || c.unverified {
+			return true, err
+		}
+		if err := c.stillness.check(ctx, c.source); err != nil {
+			return true, err
+		}
+		return true, c.awaitReplicas(ctx) // for the writes before the first check
 	}
 	frozen, err := c.source.frozen(ctx)
 	if c.thaw == nil {
