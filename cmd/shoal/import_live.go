@@ -28,6 +28,7 @@ type liveFlags struct {
 	source                        redisFlags
 	state, spoolSize              string
 	finish, freeze, frozen, abort bool
+	allowLoss                     bool
 }
 
 func (l *liveFlags) add(to *pflag.FlagSet) {
@@ -39,6 +40,8 @@ func (l *liveFlags) add(to *pflag.FlagSet) {
 	f.BoolVar(&l.freeze, "freeze", false, "with --finish: freeze the source at the right moment, by CONFIG SET")
 	f.BoolVar(&l.frozen, "frozen", false, "with --finish: all clients that write to the source have been stopped")
 	f.BoolVar(&l.abort, "abort", false, "give up a live import, and let clients write to its databases")
+	f.BoolVar(&l.allowLoss, "allow-loss", false, "copy a running source again although it has lost most of its keys, "+
+		"which deletes them in the cluster too")
 	l.flags = f
 	to.AddFlagSet(f)
 }
@@ -97,6 +100,7 @@ func importLive(c *cobra.Command, i *importFlags, args []string) error {
 		return err
 	}
 	o.Options = i.options
+	o.AllowLoss = i.live.allowLoss
 	if i.live.abort {
 		return follow.Abort(c.Context(), o)
 	}

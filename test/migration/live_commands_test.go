@@ -104,9 +104,13 @@ func TestLiveImportStopsAndRecovers(t *testing.T) {
 	}
 	requireText(t, runShoal(t, 1, l.Args...), "another shoal import is using")
 
-	// A source that has lost its data sends a new snapshot, which replaces the first.
+	// A source that has lost its data sends a new snapshot, which replaces the first if the user allows that.
 	source.restart()
-	l.await("Loaded the snapshot", 2)
+	l.wait()
+	l.Args = append(l.Args, "--allow-loss")
+	l.start()
+	source.do(0, "INCR", "probe") // so that the first snapshot's value is not taken for the new one
+	l.catchUp(source.client(0), 0)
 	if target.do(0, "EXISTS", "early") != int64(0) {
 		t.Error("a key of the first snapshot is left")
 	}

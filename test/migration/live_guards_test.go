@@ -41,3 +41,32 @@ func TestFrozenIsRefusedWhileAClientWrites(t *testing.T) {
 		})
 	}
 }
+
+func TestASourceThatRestartsEmptyDoesNotEraseItsCopy(t *testing.T) {
+	for _, feed := range []string{"replication", "scan"} {
+		t.Run(feed, func(t *testing.T) {
+			t.Parallel()
+			var args []string
+			if feed == "scan" {
+				args = []string{"--rename-command", "PSYNC", ""}
+			}
+			source, target := startRedis(t, redis74, args...), startCluster(t, 1)
+			source.do(0, "DEBUG", "POPULATE", 250)
+			l := startLiveImport(t, "redis://"+source.Addr, target)
+			l.catchUp(source.client(0), 0)
+			l.catchUp(source.client(0), 0)
+			source.restart()
+			source.do(0, "SET", "only", 1)
+			l.wait()
+			requireText(t, l.Output(), "the cluster has 251 keys from it", "--allow-loss")
+			requireText(t, runShoal(t, 1, l.Args...), "--allow-loss")
+			requireReply(t, target.instance, 0, "value:7", "GET", "key:7")
+
+			source.do(0, "DEBUG", "POPULATE", 250)
+			l.start()
+			l.catchUp(source.client(0), 0)
+			l.finish("--freeze")
+			requireReply(t, target.instance, 0, "252", "DBSIZE")
+		})
+	}
+}

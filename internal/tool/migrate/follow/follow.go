@@ -154,6 +154,8 @@ func (i *importer) stopped(ctx context.Context, cause error) error {
 		return errors.Join(fmt.Errorf("%w\nTo recover, %s", cause, startAgain), err)
 	case errors.As(cause, &refusal) && refusal.Class == "":
 		return fmt.Errorf("%w\nTo recover, %s", cause, startAgain)
+	case errors.Is(cause, load.ErrLoss):
+		return cause
 	case ctx.Err() != nil:
 		cause = errors.New("interrupted")
 	}

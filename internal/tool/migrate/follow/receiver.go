@@ -67,7 +67,7 @@ type receiver struct {
 // resume opens the generation that an earlier process has left.
 func (r *receiver) resume() error {
 	s := r.store.get().Streams[r.index]
-	if s.Generation == 0 {
+	if s.History == "" {
 		return nil
 	}
 	g := &generation{number: s.Generation, from: s.Applied, loaded: s.Loaded}

@@ -60,7 +60,7 @@ const (
 type streamState struct {
 	shard
 	Generation int              `json:"generation"` // counts the snapshots; 0 before the first
-	History    string           `json:"history"`    // the source's replication ID
+	History    string           `json:"history"`    // the source's replication ID; "": a snapshot is needed
 	Loaded     bool             `json:"loaded"`     // the generation's snapshot is in the target
 	Applied    rewrite.Position `json:"applied"`    // the checkpoint
 }

@@ -144,6 +144,9 @@ func (s *stream) load(ctx context.Context, path string) (db int, err error) {
 	} else if err := report.Err(); err != nil {
 		return 0, err
 	}
+	if err := s.refuseLoss(ctx, report.Total()); err != nil {
+		return 0, err
+	}
 	// A library that one shard of a Redis Cluster lacks may be another's.
 	libraries := apply.LibraryChange{Load: report.Code, Flush: s.config.Owns == nil}
 	if !o.Skip.Has(rewrite.Functions) {
@@ -168,6 +171,20 @@ func (s *stream) load(ctx context.Context, path string) (db int, err error) {
 	report.WriteDetails(s.display)
 	db, _ = strconv.Atoi(report.Aux["repl-stream-db"]) // without it, the stream begins with SELECT
 	return db, nil
+}
+
+// refuseLoss checks a snapshot that replaces an earlier one. If it refuses, the next process asks for a new snapshot,
+// because the source may have been restored by then.
+func (s *stream) refuseLoss(ctx context.Context, keys int64) error {
+	if s.generation.number == 1 || s.options.AllowLoss {
+		return nil
+	}
+	imported := load.Imported{Target: s.config.Target, Databases: s.config.Claimed(), Owns: s.config.Owns}
+	err := imported.RefuseLoss(ctx, keys)
+	if errors.Is(err, load.ErrLoss) {
+		return errors.Join(err, s.record(func(own *streamState) { own.History = "" }))
+	}
+	return err
 }
 
 // close is called when the receiver and the stream have stopped. It loses nothing that the state file refers to.

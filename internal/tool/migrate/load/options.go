@@ -26,6 +26,8 @@ type Options struct {
 	Layout    rewrite.Layout
 	// AllowEmpty accepts a source that has nothing to import.
 	AllowEmpty bool
+	// AllowLoss lets a live import copy a source again that has lost most of its keys.
+	AllowLoss bool
 	// Partial accepts files that are only a part of a server's or a Redis Cluster's data.
 	Partial bool
 	// Replace allows a target that has data. Keys and libraries of the same name are overwritten, and others stay.

@@ -101,13 +101,17 @@ func (r *Report) Err() error {
 // isEmpty reports whether the import writes nothing.
 func (r *Report) isEmpty() bool { return len(r.Keys) == 0 && r.Libraries == 0 && r.Commands == 0 }
 
-// Summary returns the totals, such as "1,200 keys, 1 function library".
-func (r *Report) Summary() string {
-	var keys int64
+// Total returns the keys of all databases.
+func (r *Report) Total() (keys int64) {
 	for _, n := range r.Keys {
 		keys += n
 	}
-	text := counted(keys, "key", "keys")
+	return keys
+}
+
+// Summary returns the totals, such as "1,200 keys, 1 function library".
+func (r *Report) Summary() string {
+	text := counted(r.Total(), "key", "keys")
 	if r.Libraries > 0 {
 		text += ", " + counted(r.Libraries, "function library", "function libraries")
 	}

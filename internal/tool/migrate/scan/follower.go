@@ -58,6 +58,7 @@ type Follower struct {
 	copier   copier
 	requests chan chan struct{} // of CatchUp
 	waiting  []chan struct{}    // requests that Run has taken
+	flushed  bool               // a client's flush has ended the last subscription, which explains missing keys
 
 	watch                  atomic.Pointer[watch]
 	following, unconfirmed atomic.Bool
@@ -107,6 +108,7 @@ func (f *Follower) Run(ctx context.Context) error {
 	for {
 		server := f.config.Source()
 		linked, err := f.follow(ctx, server)
+		f.flushed = errors.Is(err, errFlushed)
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
@@ -172,6 +174,12 @@ func (f *Follower) scan(ctx context.Context, w *watch) error {
 	dbs, total, err := f.copier.databases(ctx)
 	if err != nil {
 		return err
+	}
+	if !f.flushed && !f.config.AllowLoss {
+		imported := load.Imported{Target: f.copier.target, Databases: f.config.Claimed(), Owns: f.config.Owns}
+		if err := imported.RefuseLoss(ctx, total); err != nil {
+			return err
+		}
 	}
 	f.scanned.Store(0)
 	f.total.Store(total)
