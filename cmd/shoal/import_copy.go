@@ -50,6 +50,9 @@ func (i *importFlags) open(c *cobra.Command, source string) (*load.Files, error)
 	if err != nil {
 		return nil, fmt.Errorf("cannot copy %s: %w", source, err)
 	}
+	if !strings.HasPrefix(source, s3Scheme) {
+		return load.OpenStream(local, source)
+	}
 	return load.OpenCopy(local, source)
 }
 
@@ -81,7 +84,8 @@ func copyTo(ctx context.Context, local string, in io.Reader) error {
 	return errors.Join(err, out.Close())
 }
 
-// download copies an object, or the data files under a prefix, into a directory, and returns the path to import.
+// download copies an object, a manifest with its files, or the data files under a prefix, into a directory. It returns
+// the path to import.
 func (i *importFlags) download(ctx context.Context, dir, source string) (string, error) {
 	bucket, key, _ := strings.Cut(strings.TrimPrefix(source, s3Scheme), "/")
 	objects, err := i.stores.open(s3Scheme + bucket)
@@ -90,6 +94,10 @@ func (i *importFlags) download(ctx context.Context, dir, source string) (string,
 	}
 	if key != "" {
 		local, err := downloadObject(ctx, objects, key, dir)
+		if err == nil && path.Ext(key) == ".manifest" {
+			folder, _ := path.Split(key)
+			return local, downloadLog(ctx, objects, strings.TrimSuffix(folder, "/"), dir)
+		}
 		if !errors.Is(err, fs.ErrNotExist) {
 			return local, err
 		}
@@ -117,11 +125,10 @@ func (i *importFlags) download(ctx context.Context, dir, source string) (string,
 // downloadLog copies a folder if it is an append-only directory.
 func downloadLog(ctx context.Context, objects store.Store, folder, dir string) error {
 	names, err := objects.List(ctx, folder)
-	isManifest := func(name string) bool { return strings.Contains(name, ".manifest") }
-	if err != nil || !slices.ContainsFunc(names, isManifest) {
+	if err != nil || !slices.ContainsFunc(names, load.IsLogFile) {
 		return err
 	}
-	if err := os.Mkdir(dir, 0o700); err != nil {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
 	for _, name := range names {

@@ -159,6 +159,13 @@ func importIncompleteSources(t *testing.T, c *cluster) {
 	importFile(t, c, 1, place.location+flags, "whether s3://bucket/some/prefix/appendonlydir/")
 	importFile(t, c, 1, place.location+"/appendonlydir/appendonly.aof.2.base.rdb"+flags, "is only a part of a log")
 	importFile(t, c, 0, place.location+"/appendonlydir"+flags)
+	importFile(t, c, 0, place.location+"/appendonlydir/appendonly.aof.manifest --replace"+flags,
+		"s3://bucket/some/prefix/appendonlydir/appendonly.aof.2.incr.aof")
+
+	place = s3Place(t)
+	must(t, os.CopyFS(place.dir, os.DirFS(source.Data)))
+	must(t, os.Remove(filepath.Join(place.dir, "appendonlydir", "appendonly.aof.manifest")))
+	importFile(t, c, 1, place.location+" "+strings.Join(place.flags, " "), "appendonlydir lacks its manifest")
 }
 
 func importSelectedKeys(t *testing.T, c *cluster) {

@@ -31,8 +31,12 @@ func Open(path string) (*Files, error) { return OpenCopy(path, path) }
 // OpenCopy is Open for a local copy of a source that is elsewhere. Messages name that source.
 func OpenCopy(path, source string) (*Files, error) {
 	found, err := locate(path)
+	local, remote := path, source
+	if path != source && extension(path) == ".manifest" { // it names the files beside it
+		local, remote = filepath.Dir(path), strings.TrimSuffix(source, "/"+filepath.Base(path))
+	}
 	if err != nil && path != source {
-		return nil, errors.New(strings.ReplaceAll(err.Error(), path, source))
+		return nil, errors.New(strings.ReplaceAll(err.Error(), local, remote))
 	}
 	if err != nil {
 		return nil, err
@@ -52,9 +56,23 @@ func OpenCopy(path, source string) (*Files, error) {
 			return nil, err
 		}
 		if path != source {
-			p.name = source + strings.TrimPrefix(file, path)
+			p.name = remote + strings.TrimPrefix(file, local)
 		}
 		f.parts = append(f.parts, p)
+	}
+	return f, nil
+}
+
+// OpenStream is OpenCopy for a copy of a pipe, of which only the content can show that it is a part of a log.
+func OpenStream(path, source string) (*Files, error) {
+	f, err := OpenCopy(path, source)
+	if err != nil {
+		return nil, err
+	}
+	first := make([]byte, 1)
+	_, _ = f.parts[0].in.ReadAt(first, 0) // an empty file is refused later
+	if first[0] == '*' || first[0] == '#' {
+		f.partOf = "a log, unless it is a whole appendonly.aof without a snapshot"
 	}
 	return f, nil
 }

@@ -50,6 +50,7 @@ const twoFiles = "file base.rdb seq 1 type b\nfile 1.aof seq 1 type i\n"
 
 func TestLocate(t *testing.T) {
 	earlier, later := snapshotOf("\xfa\x05ctime\x041999"), snapshotOf("\xfa\x05ctime\x042001")
+	const base, incr = "file a.2.base.rdb seq 2 type b\n", "file a.2.incr.aof seq 2 type i\n"
 	const undecided = "do not show whether"
 	for _, c := range []struct {
 		files map[string]string
@@ -63,6 +64,12 @@ func TestLocate(t *testing.T) {
 		{map[string]string{"appendonly.aof": "", "dump.rdb": earlier}, undecided},
 		{map[string]string{"a.rdb": "", "b.rdb.gz": ""}, "[/a.rdb /b.rdb.gz] true"},
 		{map[string]string{"a.aof": "", "b.aof": ""}, "sets: name one of /a.aof, /b.aof"},
+		{map[string]string{"d/a.1.base.rdb": "", "d/a.1.incr.aof": "x", "dump.rdb": ""}, "/d lacks its manifest"},
+		{map[string]string{"a.1.base.rdb": "", "a.1.incr.aof": "x"}, "restore a.manifest"},
+		{map[string]string{"d/a.manifest": base, "d/a.2.incr.aof": "x", "dump.rdb": later}, "seq 2 type i"},
+		{map[string]string{"a.manifest": base + incr, "a.3.incr.aof": "x"}, "does not list a.3.incr.aof"},
+		{map[string]string{"a.manifest": incr, "a.2.base.rdb": "x"}, "a.2.base.rdb seq 2 type b"},
+		{map[string]string{"a.manifest": base + incr, "a.1.incr.aof": "x", "a.3.incr.aof": ""}, "} <nil>"},
 		{map[string]string{"notes": ""}, "holds no .rdb file"},
 	} {
 		dir := writeFiles(t, c.files)
@@ -153,6 +160,20 @@ func TestCheck(t *testing.T) {
 		fmt.Fprint(&got, err)
 		if !strings.Contains(got.String(), c.want) {
 			t.Errorf("got %s\nwant %s", &got, c.want)
+		}
+	}
+}
+
+func TestCommandsFromAPipeMayBeAPartOfALog(t *testing.T) {
+	dir := writeFiles(t, map[string]string{"input": "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n"})
+	files, err := OpenStream(filepath.Join(dir, "input"), "standard input")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer files.Close()
+	for _, partial := range []bool{false, true} {
+		if _, err := files.Check(t.Context(), Options{Partial: partial}); (err == nil) != partial {
+			t.Errorf("with Partial %v: %v", partial, err)
 		}
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -49,38 +48,7 @@ func locate(path string) (found, error) {
 	for i, name := range files {
 		files[i] = filepath.Join(filepath.Dir(path), name)
 	}
-	return found{paths: files}, nil
-}
-
-// partName matches the names of the files in an append-only directory, such as appendonly.aof.3.incr.aof.
-var partName = regexp.MustCompile(`^(.*)\.\d+\.(base|incr)\.(rdb|aof)(\.gz|\.zst)?$`)
-
-// wholeOf describes the log that a file belongs to, unless the file is all of it.
-func wholeOf(path string) string {
-	parts := partName.FindStringSubmatch(filepath.Base(path))
-	if parts == nil {
-		return ""
-	}
-	if parts[2] == "incr" {
-		return "a log, and lacks what was written before the last rewrite"
-	}
-	whole := "a log, and lacks what was written after the last rewrite"
-	beside, _ := listData(filepath.Dir(path)) // a directory that cannot be listed rules nothing out
-	empty := 0
-	for _, other := range beside[".aof"] {
-		later := partName.FindStringSubmatch(filepath.Base(other))
-		if later == nil || later[1] != parts[1] || later[2] != "incr" {
-			continue
-		}
-		if info, err := os.Stat(other); err != nil || info.Size() > 0 {
-			return whole
-		}
-		empty++
-	}
-	if empty == 0 {
-		return whole
-	}
-	return ""
+	return found{paths: files}, refuseUnlisted(path, files)
 }
 
 // locateIn finds the data in an append-only directory, a data directory or a directory of snapshots.
@@ -93,6 +61,9 @@ func locateIn(dir string) (found, error) {
 	if len(logs) > 0 {
 		snapshots = nil // it is the base
 	} else if logs = manifestsBelow(dir); len(logs) == 0 {
+		if err := refuseLostManifest(dir); err != nil {
+			return found{}, err
+		}
 		logs = names[".aof"]
 	}
 	switch all := slices.Concat(logs, snapshots); {

@@ -1,0 +1,120 @@
+package load
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+)
+
+// Only its manifest says which files of an append-only directory count. If that has been lost or cut short, the newest
+// writes would be left out, or an older snapshot would be taken instead.
+
+// partName matches the names of the files in an append-only directory, such as appendonly.aof.3.incr.aof.
+var partName = regexp.MustCompile(`^(.*)\.(\d+)\.(base|incr)\.(rdb|aof)(\.gz|\.zst)?$`)
+
+// logPart is what the name of a file in an append-only directory says.
+type logPart struct {
+	log         string // such as appendonly.aof
+	number      int64
+	incremental bool
+}
+
+func logPartOf(path string) (_ logPart, ok bool) {
+	fields := partName.FindStringSubmatch(filepath.Base(path))
+	if fields == nil {
+		return logPart{}, false
+	}
+	number, _ := strconv.ParseInt(fields[2], 10, 64) // one that is too large counts as the largest
+	return logPart{log: fields[1], number: number, incremental: fields[3] == "incr"}, true
+}
+
+// IsLogFile reports whether a file of this name belongs in an append-only directory.
+func IsLogFile(name string) bool {
+	return IsDataFile(name) && (extension(name) == ".manifest" || partName.MatchString(name))
+}
+
+// partsIn returns the paths in a directory that are named like parts of a log.
+func partsIn(dir string) []string {
+	names, _ := listData(dir) // a directory that cannot be listed has none
+	isOther := func(path string) bool { return !IsLogFile(filepath.Base(path)) }
+	return slices.DeleteFunc(slices.Concat(names[".rdb"], names[".aof"]), isOther)
+}
+
+// refuseLostManifest fails if there are parts of a log in or below a directory, in which no manifest was found.
+func refuseLostManifest(dir string) error {
+	dirs := []string{dir}
+	entries, _ := os.ReadDir(dir) // the caller has read it
+	for _, e := range entries {
+		dirs = append(dirs, filepath.Join(dir, e.Name()))
+	}
+	for _, dir := range dirs {
+		if paths := partsIn(dir); len(paths) > 0 {
+			part, _ := logPartOf(paths[0])
+			return fmt.Errorf("%s lacks its manifest: restore %s.manifest, or write it with the line \"file NAME seq "+
+				"NUMBER type b\" for the base and one with \"type i\" for each incr file, or name a snapshot", dir,
+				part.log)
+		}
+	}
+	return nil
+}
+
+// refuseUnlisted fails if a manifest lacks a file that is not merely left from before a rewrite, or from a failed one.
+func refuseUnlisted(manifest string, listed []string) error {
+	for _, path := range partsIn(filepath.Dir(manifest)) {
+		part, _ := logPartOf(path)
+		covers := func(file string) bool {
+			other, ok := logPartOf(file)
+			if !part.incremental {
+				return !ok || !other.incremental
+			}
+			return ok && other.incremental && other.number >= part.number
+		}
+		if part.log+".manifest" != filepath.Base(manifest) || isEmptyFile(path) || slices.ContainsFunc(listed, covers) {
+			continue
+		}
+		kind := "b"
+		if part.incremental {
+			kind = "i"
+		}
+		return fmt.Errorf("%s does not list %s, so it seems to be incomplete: add the line \"file %[2]s seq %d type "+
+			"%s\", or move that file away", manifest, filepath.Base(path), part.number, kind)
+	}
+	return nil
+}
+
+func isEmptyFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Size() == 0
+}
+
+// What a single file of a log is, for the user.
+const (
+	lacksEarlier = "a log, and lacks what was written before the last rewrite"
+	lacksLater   = "a log, and lacks what was written after the last rewrite"
+)
+
+// wholeOf describes the log that a file belongs to, unless the file is all of it.
+func wholeOf(path string) string {
+	part, ok := logPartOf(path)
+	if !ok {
+		return ""
+	}
+	if part.incremental {
+		return lacksEarlier
+	}
+	whole := lacksLater
+	for _, other := range partsIn(filepath.Dir(path)) {
+		later, _ := logPartOf(other)
+		if later.log != part.log || !later.incremental {
+			continue
+		}
+		if !isEmptyFile(other) {
+			return lacksLater
+		}
+		whole = ""
+	}
+	return whole
+}
