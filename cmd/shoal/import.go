@@ -42,8 +42,8 @@ func importCommand() *cobra.Command {
 	i := &importFlags{client: addClientFlags(c), stores: addStoreFlags(c, new(bucketPatience))}
 	f := c.Flags()
 	addSelectionFlags(f, &i.options)
-	f.BoolVar(&i.options.Partial, "partial", false, "accept one file of an appendonlydir, or the dumps of only some "+
-		"shards")
+	f.BoolVar(&i.options.Partial, "partial", false, "accept one file of an appendonlydir, the files of only some "+
+		"shards, or dumps of shards that were taken at different times")
 	f.BoolVar(&i.options.Replace, "replace", false, "import into databases that already have keys, and overwrite "+
 		"the keys and function libraries of the same name")
 	f.Var(&i.options.SetAside, "set-aside", "`decision` about the keys that a killed import has set aside: put-back, "+

@@ -112,6 +112,9 @@ func (f *Files) Check(ctx context.Context, o Options) (*Report, error) {
 		check = f.checkShards
 	}
 	report, err := check(ctx, o)
+	if err == nil && !f.shards {
+		err = f.refuseLoneShard(o, report)
+	}
 	if err == nil && report.isEmpty() && len(report.Refused) == 0 && !o.AllowEmpty {
 		var details strings.Builder
 		report.WriteDetails(&details)
@@ -134,10 +137,6 @@ func (f *Files) checkServer(ctx context.Context, o Options) (report *Report, err
 			if first.hasSnapshotAfter(report.End) {
 				return nil, first.located(fmt.Errorf("another RDB file follows at offset %d: put the files into one "+
 					"directory, or import them one by one", report.End))
-			}
-			if from, to, found := report.slots.gap(); found {
-				report.Warnings = append(report.Warnings, fmt.Sprintf("no key is in the slots %d to %d: if this is "+
-					"one shard of a Redis Cluster, import the others too", from, to))
 			}
 			if rest := first.in.Size() - report.End; rest > 0 {
 				report.Warnings = append(report.Warnings, fmt.Sprintf("%d bytes after the checksum are ignored", rest))

@@ -177,3 +177,37 @@ func TestCommandsFromAPipeMayBeAPartOfALog(t *testing.T) {
 		}
 	}
 }
+
+func TestShardsThatAreAloneOrOldNeedAFlag(t *testing.T) {
+	var dump, log string
+	for i := range 300 {
+		if key := fmt.Sprintf("key:%03d", i); ring.SlotOf([]byte(key)) < ring.Slots/3 {
+			dump += "\x00\x07" + key + "\x01v"
+			log += "*3\r\n$3\r\nSET\r\n$7\r\n" + key + "\r\n$1\r\nv\r\n"
+		}
+	}
+	takenAt := func(unix, key string) string {
+		return snapshotOf("\xfa\x05ctime\x04" + unix + "\x00\x01" + key + "\x01v")
+	}
+	for _, c := range []struct {
+		files map[string]string
+		want  string
+	}{
+		{map[string]string{"a.rdb": snapshotOf(dump)}, "seems to be one shard"},
+		{map[string]string{"a.aof": log}, "seems to be one shard"},
+		{map[string]string{"a.rdb": takenAt("9000", "a"), "b.rdb": takenAt("1000", "b")}, "b.rdb was taken at"},
+		{map[string]string{"a.rdb": takenAt("9000", "a"), "b.rdb": takenAt("8000", "b")}, "<nil>"},
+	} {
+		files, err := Open(writeFiles(t, c.files))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := files.Check(t.Context(), Options{}); !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("got %v, want %s", err, c.want)
+		}
+		if _, err := files.Check(t.Context(), Options{Partial: true}); err != nil {
+			t.Errorf("with Partial: %v", err)
+		}
+		files.Close()
+	}
+}

@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
 	"shoal/internal/tool/migrate/aof"
@@ -144,6 +143,5 @@ func takenAt(path string) int64 {
 		return 0
 	}
 	defer p.close()
-	at, _ := strconv.ParseInt(p.aux("ctime"), 10, 64)
-	return at
+	return p.takenAt()
 }

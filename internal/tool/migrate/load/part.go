@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strconv"
 
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
@@ -100,6 +101,12 @@ const endMark = 40
 func (p *part) hasSnapshotAfter(end int64) bool {
 	isAt := func(offset int64) bool { return rdb.IsFile(io.NewSectionReader(p.in, offset, p.in.Size())) }
 	return isAt(end) || isAt(end+endMark)
+}
+
+// takenAt returns the Unix time at which a snapshot was taken, or 0 if it does not say.
+func (p *part) takenAt() int64 {
+	at, _ := strconv.ParseInt(p.aux("ctime"), 10, 64)
+	return at
 }
 
 // aux returns one of the facts at the start of an RDB file, or "".

@@ -69,6 +69,7 @@ func (f *Files) checkCommands(ctx context.Context, o Options, report *Report) er
 			refusal = &rewrite.Refusal{Args: args, Reason: "an argument exceeds proto-max-bulk-len or the query buffer"}
 			report.refuse("", refusal.Error())
 		}
+		action.Changes(func(_ int, key []byte) { report.place(translator.DB, key) })
 		report.plan(&action)
 		return err
 	})

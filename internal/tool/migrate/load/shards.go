@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"math/bits"
+	"time"
 
 	"shoal/ring"
 )
@@ -71,7 +72,60 @@ func (f *Files) checkShards(ctx context.Context, o Options) (*Report, error) {
 		return nil, fmt.Errorf("no file in %s has a key of the slots %d to %d, so the dump of a shard seems to be "+
 			"missing: add it, or add --partial", f.source, first, last)
 	}
+	if !o.Partial {
+		return s.report, f.refuseStaleShard()
+	}
 	return s.report, nil
+}
+
+// maxShardSpread is how far apart the dumps of one Redis Cluster may have been taken.
+const maxShardSpread = time.Hour
+
+// refuseStaleShard fails if a dump is much older than another. A dump that does not say its time is accepted.
+func (f *Files) refuseStaleShard() error {
+	var oldest, newest *part
+	for _, p := range f.parts {
+		if p.takenAt() == 0 {
+			continue
+		}
+		if oldest == nil || p.takenAt() < oldest.takenAt() {
+			oldest = p
+		}
+		if newest == nil || p.takenAt() > newest.takenAt() {
+			newest = p
+		}
+	}
+	if oldest == nil || newest.takenAt()-oldest.takenAt() <= int64(maxShardSpread.Seconds()) {
+		return nil
+	}
+	when := func(p *part) string { return time.Unix(p.takenAt(), 0).UTC().Format(time.RFC3339) }
+	return fmt.Errorf("%s was taken at %s and %s at %s, so the first may lack writes: replace it with a newer dump of "+
+		"its shard, or add --partial", oldest.name, when(oldest), newest.name, when(newest))
+}
+
+// place records where the source has a key.
+func (r *Report) place(db int, key []byte) {
+	if db == 0 {
+		r.slots.add(ring.SlotOf(key))
+	} else {
+		r.otherDatabases = true
+	}
+}
+
+// refuseLoneShard fails if the files of one server seem to be those of a shard. It only warns with o.Replace, with
+// which shards are imported one after the other.
+func (f *Files) refuseLoneShard(o Options, report *Report) error {
+	first, last, found := report.slots.gap()
+	if !found || report.otherDatabases {
+		return nil
+	}
+	if !o.Partial && !o.Replace {
+		return fmt.Errorf("%s has no key of the slots %d to %d, so it seems to be one shard of a Redis Cluster: name "+
+			"a directory with the dumps of all shards, or add --partial", f.source, first, last)
+	}
+	report.Warnings = append(report.Warnings, fmt.Sprintf("no key is in the slots %d to %d: if this is one shard of "+
+		"a Redis Cluster, import the others too", first, last))
+	return nil
 }
 
 // loadShards imports the snapshots of the shards.

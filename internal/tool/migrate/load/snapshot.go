@@ -103,11 +103,7 @@ func (s *snapshot) library(code []byte) error {
 }
 
 func (s *snapshot) key(ctx context.Context, k *key) error {
-	if k.DB == 0 {
-		s.report.slots.add(ring.SlotOf(k.Name))
-	} else {
-		s.report.otherDatabases = true
-	}
+	s.report.place(k.DB, k.Name)
 	if !s.Selects(k.Name) {
 		s.report.Unmatched++
 		return nil
