@@ -128,8 +128,11 @@ func verifyChain(c tls.ConnectionState, roots *x509.CertPool) error {
 	return err
 }
 
-// withNameHint adds the remedy to an error about the names in a certificate.
-func withNameHint(err error) error {
+// withCertificateHint adds the remedy to an error about a missing certificate, or about the names in one.
+func withCertificateHint(err error) error {
+	if err != nil && strings.Contains(err.Error(), "tls: certificate required") { // the alert has no exported type
+		return fmt.Errorf("%w\nIf the source asks for that client certificate, add --source-cert and --source-key", err)
+	}
 	if errors.As(err, new(x509.HostnameError)) {
 		return fmt.Errorf("%w\nIf that is the source's certificate, give one of its alternative names with "+
 			"--source-sni, or add --source-any-name", err)

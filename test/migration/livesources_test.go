@@ -57,6 +57,9 @@ func TestLiveImportOfSelectedKeys(t *testing.T) {
 	runLines(source, 2, "MSET user:2 2 page:3 3\nRENAME page:1 user:3\nRENAME user:1 page:4")
 	runLines(source, 0, "MOVE user:moved 2\nFLUSHDB")
 	l.finishRepairing("--frozen")
+	if out := l.Output() + runShoal(t, 0, "import", url, "--check"); strings.Contains(out, "extra-databases") {
+		t.Errorf("the other databases count as skipped:\n%s", out)
+	}
 	requireReply(t, target.instance, 3, "[2 1 1]", "MGET", "user:2", "user:3", "user:moved")
 	requireReply(t, target.instance, 3, "3", "DBSIZE")
 	requireReply(t, target.instance, 0, "[other]", "KEYS", "*")
@@ -116,6 +119,9 @@ func TestLiveImportFromACertificateWithoutNames(t *testing.T) {
 	requireText(t, check(1, "--source-cacert", stranger, "--source-any-name"), "unknown authority")
 	requireText(t, check(2, "--source-any-name"), "needs --source-cacert")
 	check(0, "--source-insecure")
+	source.do(0, "CONFIG", "SET", "tls-ca-cert-file", certificate, "tls-auth-clients", "yes")
+	requireText(t, check(1, "--source-insecure"), "--source-cert")
+	source.do(0, "CONFIG", "SET", "tls-auth-clients", "no")
 	l := startLiveImport(t, "rediss://"+addr, startCluster(t, 1), "--source-cacert", certificate, "--source-any-name")
 	l.catchUp(source.client(0), 0)
 	l.finish("--freeze")
@@ -153,6 +159,13 @@ func documentedRules(t *testing.T, rows ...string) (rules []any) {
 		}
 	}
 	return rules
+}
+
+func TestCheckOfASourceThatCannotBeFollowed(t *testing.T) {
+	t.Parallel()
+	source := startRedis(t, redis88)
+	source.do(0, append([]any{"ACL", "SETUSER", "mover", "on", ">secret"}, documentedRules(t)...)...)
+	requireText(t, runShoal(t, 1, "import", "redis://mover:secret@"+source.Addr, "--check"), "+psubscribe")
 }
 
 func TestDocumentedPermissionsSuffice(t *testing.T) {

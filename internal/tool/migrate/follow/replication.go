@@ -128,7 +128,9 @@ func (r *replication) skipped() (lines []string) {
 	for _, s := range r.streams {
 		if s.applier != nil {
 			for class, n := range s.applier.Skipped() {
-				total[class] += n
+				if class != rewrite.ExtraDatabases || !s.options.Databases.IsSingle() {
+					total[class] += n
+				}
 			}
 		}
 	}

@@ -78,6 +78,12 @@ func (o *Options) OnlyDatabase(source int) {
 	o.Skip = append(o.Skip, rewrite.ExtraDatabases)
 }
 
+// IsSingle reports whether the user has chosen one database, so that leaving out the others is no news.
+func (d Databases) IsSingle() bool {
+	_, single := d[unlisted]
+	return single
+}
+
 // Target returns the target of a source database. One that is not mapped keeps its number, unless another is mapped to
 // that. A result of ring.Databases or more means that it has no target.
 func (d Databases) Target(source int) int {

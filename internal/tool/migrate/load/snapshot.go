@@ -104,6 +104,9 @@ func (s *snapshot) library(code []byte) error {
 
 func (s *snapshot) key(ctx context.Context, k *key) error {
 	s.report.place(k.DB, k.Name)
+	if k.target >= ring.Databases && s.Databases.IsSingle() {
+		return nil
+	}
 	if !s.Selects(k.Name) {
 		s.report.Unmatched++
 		return nil

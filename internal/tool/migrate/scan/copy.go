@@ -67,9 +67,11 @@ func (c *copier) databases(ctx context.Context) (dbs []int, keys int64, _ error)
 		return nil, 0, err
 	}
 	for db, size := range sizes {
-		if c.Databases.Target(db) >= ring.Databases && c.Skip.Has(rewrite.ExtraDatabases) {
+		switch unmapped := c.Databases.Target(db) >= ring.Databases; {
+		case unmapped && c.Databases.IsSingle():
+		case unmapped && c.Skip.Has(rewrite.ExtraDatabases):
 			c.skip(rewrite.ExtraDatabases)
-		} else {
+		default:
 			dbs, keys = append(dbs, db), keys+size
 		}
 	}

@@ -72,10 +72,25 @@ func startWatch(ctx context.Context, server remote.Options, ask *redis.Client) (
 	}
 	w, err = subscribe(ctx, server.Redis(0), func(s *redis.PubSub) error { return s.PSubscribe(ctx, keyEvents) })
 	if err != nil {
-		return nil, fmt.Errorf("PSUBSCRIBE: %w", err)
+		return nil, fmt.Errorf("without PSYNC and CLIENT TRACKING, an import needs PSUBSCRIBE and the ACL rules "+
+			"&* +psubscribe: %w", err)
 	}
 	w.unconfirmed = !shown
 	return w, nil
+}
+
+// Probe subscribes to a server's changes as a Follower would, and ends the subscription. It returns why the server
+// refuses that, or else any other failure.
+func Probe(ctx context.Context, server remote.Options, ask *redis.Client) (refusal, failure error) {
+	w, err := startWatch(ctx, server, ask)
+	switch {
+	case isRefusal(err), errors.Is(err, errNoWatching):
+		return err, nil
+	case err != nil:
+		return nil, err
+	}
+	w.close()
+	return nil, nil
 }
 
 // subscribe returns once the server has confirmed the subscription.

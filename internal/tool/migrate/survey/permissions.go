@@ -10,6 +10,7 @@ import (
 
 	"shoal/internal/tool/migrate/load"
 	"shoal/internal/tool/migrate/rewrite"
+	"shoal/internal/tool/migrate/scan"
 )
 
 // need says what an import uses a command for.
@@ -71,7 +72,11 @@ func (e examiner) permissions(ctx context.Context, c *redis.Client) error {
 			return fmt.Errorf("%s: %w", p.command, err)
 		}
 	}
-	return nil
+	if e.report.forbiddenFor(replicate) == "" || e.report.unwatchable != nil {
+		return nil
+	}
+	e.report.unwatchable, err = scan.Probe(ctx, e.shard.Options, c)
+	return err
 }
 
 func isReply(err error) bool { return errors.As(err, new(redis.Error)) }

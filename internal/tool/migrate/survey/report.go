@@ -22,6 +22,7 @@ type Report struct {
 	large       int64         // keys that may exceed a limit
 	unsupported map[string]int64
 	forbidden   map[string]need
+	unwatchable error // why a server that forbids PSYNC cannot be followed by notifications either
 	refused     map[load.Class]*refusals
 	skip        load.Classes
 }
@@ -120,7 +121,7 @@ func (r *Report) forbiddenFor(n need) string {
 
 // Err lists what would stop an import, or returns nil.
 func (r *Report) Err() error {
-	var obstacles []error
+	obstacles := []error{r.unwatchable}
 	if commands := r.forbiddenFor(always); commands != "" {
 		obstacles = append(obstacles, fmt.Errorf("the source forbids %s, which an import needs", commands))
 	}

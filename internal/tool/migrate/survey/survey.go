@@ -68,7 +68,11 @@ func (e examiner) run(ctx context.Context) error {
 		return err
 	}
 	for _, db := range slices.Sorted(maps.Keys(sizes)) {
-		if e.Databases.Target(db) >= ring.Databases {
+		unmapped := e.Databases.Target(db) >= ring.Databases
+		if unmapped && e.Databases.IsSingle() {
+			continue
+		}
+		if unmapped {
 			e.report.refuse(rewrite.ExtraDatabases, sizes[db], fmt.Sprintf("database %d has no target", db))
 		} else if err := e.database(ctx, db); err != nil {
 			return err
