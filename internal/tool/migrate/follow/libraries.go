@@ -20,13 +20,10 @@ type libraries struct {
 	target *apply.Target
 }
 
-// change may be repeated.
+// change may be repeated. It deletes first, because a new library may reuse the name of a deleted one's function.
 func (l *libraries) change(ctx context.Context, c apply.LibraryChange) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if err := l.load(ctx, c.Load); err != nil {
-		return err
-	}
 	for _, name := range l.store.get().Libraries {
 		_, kept := c.Load[name]
 		if kept || !c.Flush && !slices.Contains(c.Delete, name) {
@@ -36,7 +33,7 @@ func (l *libraries) change(ctx context.Context, c apply.LibraryChange) error {
 			return err
 		}
 	}
-	return nil
+	return l.load(ctx, c.Load)
 }
 
 // load records the names first, so that a crash leaves no library that the import takes for another's.
