@@ -17,8 +17,8 @@ import (
 // This file has what shoal backup, restore and export share.
 
 const (
-	partialUsage = "go on if too few owners of a partition are reachable, although acknowledged writes may then be " +
-		"missing"
+	partialUsage = "go on if too few owners of a partition are reachable, or an import has set keys aside, although " +
+		"acknowledged writes may then be missing"
 	onlyClientFlagsFromEnvironment = "Only --at and the password and TLS flags can be given as SHOAL_ variables."
 )
 

@@ -104,8 +104,8 @@ func databasesOf(leftovers []leftover) (dbs []int) {
 	return slices.Compact(dbs)
 }
 
-// clearLeftovers carries out a decision, and deletes the imports' own keys. The stream own is about to be repeated: unless
-// its copies are discarded, it must recognize its earlier attempt, and puts them back itself.
+// clearLeftovers carries out a decision, and deletes the imports' own keys. The stream own is about to be repeated:
+// unless its copies are discarded, it must recognize its earlier attempt, and puts them back itself.
 func clearLeftovers(ctx context.Context, t *apply.Target, leftovers []leftover, d Decision, own string) error {
 	for _, l := range leftovers {
 		names := rewrite.NewNames(l.stream)
