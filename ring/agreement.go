@@ -110,8 +110,12 @@ func (a *Agreement) receive(now int64, from NodeID, msg *AgreeMsg) {
 		if a.decided != nil {
 			a.sendDecided(from, a.decided)
 		} else if a.isAcceptor() {
+			was := a.state
 			if reply := a.answer(msg); reply.Kind != 0 {
 				a.send(from, reply)
+			}
+			if a.attempt != nil && (a.state.Promised != was.Promised || a.state.Accepted != was.Accepted) {
+				a.attempt.giveWay(now, &a.random)
 			}
 		}
 	case AgreePromise, AgreeAccepted, AgreeRefused:

@@ -59,12 +59,6 @@ func (m *Map) Forced(lost []NodeID) (*Map, error) {
 	for _, id := range lost {
 		next.forget(id)
 	}
-	kept := slices.Clone(next.Owners)
-	clear(next.Owners)
-	next.forceSites()
-	home := next.bySite()[0]
-	fresh := assign(home.staying(), m.Q, home.N, nil, 0)
-	next.Owners = kept
 	for p, list := range next.Owners {
 		var owners, prior []NodeID
 		for i, id := range list {
@@ -75,19 +69,34 @@ func (m *Map) Forced(lost []NodeID) (*Map, error) {
 				}
 			}
 		}
+		next.Owners[p], next.Prior[p] = owners, prior
+	}
+	next.forceSites()
+	fresh := next.assignAtHome()
+	for p, owners := range next.Owners {
 		if owners == nil { // prefer nodes that may have data: an empty owner would only wait for them
 			left := next.Left[p]
-			owners, prior = slices.Clone(left[:min(len(left), m.N)]), nil
+			owners = slices.Clone(left[:min(len(left), m.N)])
 		}
 		if len(owners) == 0 {
 			owners = fresh[p]
 		}
-		next.Owners[p], next.Prior[p] = owners, prior
+		next.Owners[p] = owners
 		next.Left[p] = slices.DeleteFunc(slices.Clone(next.Left[p]), func(id NodeID) bool {
 			return slices.Contains(owners, id)
 		})
 	}
 	return next.plan(nil), nil
+}
+
+// assignAtHome returns owner lists from scratch, in the home site if there are sites.
+func (m *Map) assignAtHome() [][]NodeID {
+	home := *m
+	if m.HasSites() {
+		site := m.Sites().ByID(m.Sites().Home)
+		home.Members, home.N = m.MembersOf(site.ID), site.Replicas
+	}
+	return assign(home.staying(), m.Q, home.N, nil, 0)
 }
 
 // hashWithout hashes the identity of this map together with the lost members.

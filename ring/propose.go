@@ -160,9 +160,22 @@ func (t *attempt) defeated(now int64, msg *AgreeMsg, r *random) {
 	if msg.Ballot != t.ballot || t.restartAt != 0 {
 		return
 	}
-	most := min(int64(agreeBackoff)<<min(t.defeats, 16), agreeBackoffMax)
+	t.restartAt = now + 1 + r.below(t.backoff())
 	t.defeats++
-	t.restartAt = now + 1 + r.below(most)
+}
+
+// giveWay puts off the next ballot, because another proposer has begun a phase and needs a round trip for it. Without
+// this, many proposers that are far apart would start ballots faster than any can finish.
+func (t *attempt) giveWay(now int64, r *random) {
+	half := t.backoff() / 2
+	if t.restartAt == 0 {
+		t.defeats++
+	}
+	t.restartAt = max(t.restartAt, now+half+r.below(half))
+}
+
+func (t *attempt) backoff() int64 {
+	return min(int64(agreeBackoff)<<min(t.defeats, 16), agreeBackoffMax)
 }
 
 // won announces a value that a majority has accepted. A member that misses the announcement learns the map as it would
