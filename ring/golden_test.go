@@ -35,8 +35,17 @@ func goldenMaps() map[string]*Map {
 	shrinking := still.AtLevel(Level4)
 	shrinking.N, shrinking.Next = 1, [][]NodeID{{3}, {5}}
 	shrinking.setSection(resizedTag, "\x03")
+	sited := still.AtLevel(Level4)
+	sited.N, sited.Members, sited.Owners = 2, []Member{a, b}, [][]NodeID{{3, 5}, {3, 5}}
+	sited.Members[1].More = siteField(1)
+	sited.setSection(sitesTag, string(Sites{
+		List:  []Site{{ID: 0, Name: "eu", Replicas: 1}, {ID: 1, Name: "us", Replicas: 1}},
+		Move:  HomeMove{To: 1, Since: 8, round: 77, handedOver: []NodeID{3}},
+		Rules: SiteRules{{Database: 2, Prefix: "bull:", Place: AlwaysHome}, {Database: AnyDatabase, Place: AlwaysHere}},
+	}.append(nil)))
 	return map[string]*Map{
-		"at rest": still, "with what a later version says": &later, "moving": &moving, "with strong databases": strong,
+		"with sites": sited,
+		"at rest":    still, "with what a later version says": &later, "moving": &moving, "with strong databases": strong,
 		"with a preferred member": preferring, "with a lowered N": shrinking,
 	}
 }

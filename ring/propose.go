@@ -164,13 +164,11 @@ func (t *attempt) defeated(now int64, msg *AgreeMsg, r *random) {
 	t.defeats++
 }
 
-// giveWay puts off the next ballot, because another proposer has begun a phase and needs a round trip for it. Without
-// this, many proposers that are far apart would start ballots faster than any can finish.
+// giveWay puts off the next ballot, because another proposer has begun a phase and needs a round trip for it. The wait
+// grows with each: many proposers that are far apart would otherwise start ballots faster than any can finish.
 func (t *attempt) giveWay(now int64, r *random) {
 	half := t.backoff() / 2
-	if t.restartAt == 0 {
-		t.defeats++
-	}
+	t.defeats++
 	t.restartAt = max(t.restartAt, now+half+r.below(half))
 }
 

@@ -21,7 +21,8 @@ type store struct {
 	hlc  uint64
 	call Call
 
-	absences Absences
+	absences  Absences
+	adoptions uint64
 
 	large bool // store every collection in the large representation
 }
@@ -50,7 +51,7 @@ func (s *store) try(name, key string, args ...string) *Call {
 	c.Code = cmd.For(append([][]byte{[]byte(name), c.Key}, c.Args...)).Code
 	c.Snapshot = Snapshot{
 		Row: s.rows[key], Now: s.now, HLC: s.hlc, Last: causal.Dot{Actor: s.r.ActorID, Seq: s.r.Seq}, Clock: &s.r.Clock,
-		Ticket: s.absences.Ticket,
+		Ticket: s.absences.Ticket, Adoptions: s.adoptions,
 	}
 	c.Run()
 	return c

@@ -18,7 +18,7 @@ func (s *store) together(f func(*Space)) *Space {
 	for range 10 {
 		space.Begin(ring.SlotOf([]byte("{k}")), Snapshot{
 			Now: s.now, HLC: s.hlc, Last: causal.Dot{Actor: s.r.ActorID, Seq: s.r.Seq}, Clock: &s.r.Clock,
-			Ticket: s.absences.Ticket,
+			Ticket: s.absences.Ticket, Adoptions: s.adoptions,
 		})
 		for _, key := range keys {
 			space.AddRow(key, s.rows[string(key)])

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"shoal/internal/causal"
 	"shoal/ring"
 )
 
@@ -142,7 +141,7 @@ func TestWatchNoticesASibling(t *testing.T) {
 // The coordinator learns only the dot of a write whose row the other owners have collected.
 func TestWatchOfAMissingKeyDistrustsOtherCoordinators(t *testing.T) {
 	for name, event := range map[string]func(*store){
-		"another actor has written": func(s *store) { s.r.Mark([]causal.Dot{{Actor: 0xb, Seq: 7}}) },
+		"a clock was adopted":       func(s *store) { s.adoptions++ },
 		"another actor coordinates": func(s *store) { s.r.ActorID, s.absences = 0xb, Absences{} },
 	} {
 		s := newStore(t)

@@ -126,6 +126,7 @@ func oneOfEach() []Message {
 		{Kind: MsgUses, Blob: []byte{0, 1, 0, 2, 1, 'k'}},
 		{Kind: MsgFsync, ID: 4, Blob: someFsyncRequest.Encode()},
 		{Kind: MsgFsynced, ID: 4, Blob: someFsyncReport().Encode()},
+		{Kind: MsgFollows, ID: 4, Flags: FlagOfResult, Blob: AppendKeyVectors(nil, []KeyVector{{[]byte("k"), row.Vector}})},
 		{Kind: MsgStrong, Blob: []byte{1, 2, 3}},
 		{Kind: MsgOp, ID: 1, Op: &Op{Code: types.Named("get"), Key: []byte("k"), NoTouch: true}},
 		{Kind: MsgLease, ID: 1 << 40},
@@ -137,6 +138,9 @@ func oneOfEach() []Message {
 		{Kind: MsgSync, Flags: FlagTaken, ID: 34, Partition: 1, ActorID: 7, Clock: clock,
 			Repair: &Repair{Durable: clock},
 			Rows:   []KeyRow{{Slot: 3, Key: []byte("k"), Row: causal.Row{Vector: row.Vector}}}},
+		{Kind: MsgSync, ID: 4, Flags: FlagClockOnly, Partition: 1, ActorID: 7, Clock: clock,
+			Repair: &Repair{Durable: clock}},
+		{Kind: MsgOp, ID: 1, Op: &Op{Code: types.Named("get"), Key: []byte("k"), AtHome: true}},
 	}
 }
 
