@@ -117,9 +117,10 @@ type FullSyncer struct {
 	up            map[ring.NodeID]bool
 	announcedTo   map[ring.NodeID]bool // peers that were notified of a full sync on the current connection
 	syncingAt     map[ring.NodeID]*wire.Syncing
-	syncs         []*fullSync // ordered by partition
-	rows          int         // rows that may be merged or scanned per Tick
-	budget        int         // rows left in this Tick
+	syncs         []*fullSync             // ordered by partition
+	timeouts      map[ring.Partition]uint // of full syncs that ended without the peer that they were behind
+	rows          int                     // rows that may be merged or scanned per Tick
+	budget        int                     // rows left in this Tick
 	nextID        uint64
 	announcements uint64 // sequence number of the last MsgSyncing
 	change        bool   // the set of syncing replicas has changed
@@ -140,6 +141,7 @@ func NewFullSyncer(cfg FullSyncConfig, store FullSyncStore, syncer *antientropy.
 	m := &FullSyncer{
 		cfg: cfg, store: store, syncer: syncer, rows: cfg.TickRows,
 		up: map[ring.NodeID]bool{}, announcedTo: map[ring.NodeID]bool{}, syncingAt: map[ring.NodeID]*wire.Syncing{},
+		timeouts: map[ring.Partition]uint{},
 	}
 	syncer.PeerClocks().SyncingIf(m.PeerSyncing)
 	return m
@@ -202,6 +204,7 @@ func (m *FullSyncer) Behind(now int64, p ring.Partition, peer ring.NodeID) {
 	m.syncer.Restart(now, p)
 	m.syncs = append(m.syncs, &fullSync{
 		partition: p, wanted: peer, due: now, intact: m.store.Replica(p).Learner == causal.NoLearner,
+		timeouts: m.timeouts[p],
 	})
 	slices.SortFunc(m.syncs, func(a, b *fullSync) int { return int(a.partition) - int(b.partition) })
 	m.change = true
@@ -443,15 +446,6 @@ func (m *FullSyncer) ask(now int64, f *fullSync) {
 	}})
 }
 
-// alone reports whether no other node may have data of a partition, because all that did are lost. Learners do not
-// count, because they wait for this replica.
-func (m *FullSyncer) alone(p ring.Partition) bool {
-	return !slices.ContainsFunc(m.ring.Members, func(x ring.Member) bool {
-		had := (m.ring.WasOwner(p, x.ID) || m.syncer.PeerHasRetired(x.ID, p)) && !m.ring.IsLearner(p, x.ID)
-		return x.ID != m.cfg.Self && (m.ring.Position(p, x.ID) >= 0 || had)
-	})
-}
-
 // timeout returns how long to wait for an answer. It grows with the progress that switching to another source would
 // lose.
 func (m *FullSyncer) timeout(now int64, f *fullSync) int64 {
@@ -463,92 +457,6 @@ const (
 	maxTimeoutFactor = 60 // multiple of Retry
 	maxRetryShift    = 4  // doublings of Retry after sources timed out
 )
-
-// sole reports whether this node is the only owner of a partition, and is not awaiting promotion.
-func (m *FullSyncer) sole(p ring.Partition) bool {
-	owners := m.ring.OwnersOf(p)
-	rep := m.store.Replica(p)
-	return len(owners) == 1 && owners[0] == m.cfg.Self && (rep == nil || rep.Learner == causal.NoLearner)
-}
-
-// sources returns the nodes to copy a replica from, normally the owners, those in this site first. A sole owner has
-// only the retired replicas, which wait for it to serve. Any of them may be the newest, so all are merged.
-func (m *FullSyncer) sources(f *fullSync) (list []ring.NodeID) {
-	p := f.partition
-	if !m.sole(p) {
-		owners := m.ring.OwnersOf(p)
-		list = slices.DeleteFunc(slices.Clone(owners), m.isFar)
-		list = append(list, slices.DeleteFunc(slices.Clone(owners), m.isNear)...)
-		if m.behindFormerOwner(f) {
-			list = append(list, f.wanted)
-		}
-		return list
-	}
-	for _, x := range m.ring.Members {
-		if m.ring.WasOwner(p, x.ID) || m.syncer.PeerHasRetired(x.ID, p) {
-			list = append(list, x.ID)
-		}
-	}
-	return list
-}
-
-func (m *FullSyncer) isNear(id ring.NodeID) bool { return m.ring.Near(id, m.cfg.Self) }
-func (m *FullSyncer) isFar(id ring.NodeID) bool  { return !m.isNear(id) }
-
-// awaitsFirstInSite reports whether a learner leaves it to another to bring a partition into their site, and then
-// copies from that one. So the partition crosses once.
-func (m *FullSyncer) awaitsFirstInSite(p ring.Partition) bool {
-	holds := func(id ring.NodeID) bool { return m.isNear(id) && !m.ring.Lost(id) }
-	if !m.ring.HasSites() || slices.ContainsFunc(m.ring.OwnersOf(p), holds) {
-		return false
-	}
-	for _, id := range m.ring.NextOf(p) {
-		if id == m.cfg.Self || m.isNear(id) && m.up[id] {
-			return id != m.cfg.Self
-		}
-	}
-	return false
-}
-
-// behindFormerOwner reports whether a learner has fallen behind a former owner, which it must sync from.
-func (m *FullSyncer) behindFormerOwner(f *fullSync) bool {
-	return f.wanted != 0 && m.ring.WasOwner(f.partition, f.wanted) &&
-		m.store.Replica(f.partition).Learner != causal.NoLearner
-}
-
-// choose picks a source. In order of preference: the peer that this replica fell behind, one that may be in sync, any
-// that is not merged yet, and one that is merged but may have become in sync since.
-func (m *FullSyncer) choose(f *fullSync) bool {
-	owners := m.sources(f)
-	if prior := m.ring.PriorOf(f.partition, m.cfg.Self); prior != 0 && prior != m.cfg.Self {
-		owners = append(owners, prior)
-	}
-	find := func(may func(id ring.NodeID) bool) bool {
-		for _, id := range owners {
-			if id != m.cfg.Self && m.up[id] && !slices.Contains(f.refused, id) && may(id) {
-				f.begin(id)
-				return true
-			}
-		}
-		return false
-	}
-	idle := func(id ring.NodeID) bool { return !m.PeerSyncing(f.partition, id) && !slices.Contains(f.notInSync, id) }
-	fresh := func(id ring.NodeID) bool { return !slices.Contains(f.merged, id) }
-	f.acceptAny = true
-	if find(func(id ring.NodeID) bool { return id == f.wanted && fresh(id) }) {
-		return true
-	}
-	f.acceptAny = false
-	if find(func(id ring.NodeID) bool { return fresh(id) && idle(id) }) {
-		return true
-	}
-	f.acceptAny = true
-	if find(fresh) {
-		return true
-	}
-	f.acceptAny = false
-	return find(idle)
-}
 
 // finish adopts the clock, flushes and watermark of a completely merged source in one step. It starts over instead if,
 // between the first range and the last, the source collected, trimmed or flushed dots that its first clock lacks. Rows
@@ -578,16 +486,6 @@ func (m *FullSyncer) finish(now int64, f *fullSync, watermark causal.Vector, flu
 	m.end(now, f)
 }
 
-// remainingSources counts the sources that are neither merged nor lost. After an intact one, other sites do not count.
-func (m *FullSyncer) remainingSources(f *fullSync) (n int) {
-	for _, id := range m.sources(f) {
-		if id != m.cfg.Self && !slices.Contains(f.merged, id) && !m.ring.Lost(id) && (m.isNear(id) || !f.intact) {
-			n++
-		}
-	}
-	return n
-}
-
 // end finishes a full sync once the replica has all rows.
 func (m *FullSyncer) end(now int64, f *fullSync) {
 	if m.store.Replica(f.partition).Learner != causal.NoLearner {
@@ -602,6 +500,10 @@ func (m *FullSyncer) end(now int64, f *fullSync) {
 	}
 	m.Stats.Finished++
 	m.noteLoss(f)
+	delete(m.timeouts, f.partition)
+	if f.wanted != 0 && !slices.Contains(f.merged, f.wanted) { // another may follow, and must wait longer for it
+		m.timeouts[f.partition] = f.timeouts
+	}
 	m.syncs = slices.DeleteFunc(m.syncs, func(x *fullSync) bool { return x == f })
 	m.change = true
 	m.syncer.Restart(now, f.partition)
