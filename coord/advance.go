@@ -63,7 +63,7 @@ const (
 	stepForward   // see forwardTo
 	stepPark      // wait until an owner can coordinate
 	stepRemote    // see callRemote
-	stepFollow    // wait for operation.awaited
+	stepFollow    // wait for farWait.awaited
 	stepConfirm   // another site has sent its result
 	stepLock      // wait for locks; see lockSlot
 	stepAdmit     // the wait for locks is over

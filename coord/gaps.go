@@ -64,13 +64,13 @@ func (r *readRound) mergedClocks() (list []*causal.Clock) {
 	return list
 }
 
-// seeksGap keeps a round that has its quorum open, and reports whether it did. It asks one owner after another while
-// none has the gap that the round is to fill.
+// seeksGap keeps a round that has its quorum open, and reports whether it did. A round that is to fill a gap asks one
+// owner after another while any remains: different owners may have different ones.
 func (r *reader) seeksGap(p *operation) bool {
 	if !p.needsClocks() || p.group.gaps.sought == (causal.Dot{}) {
 		return false
 	}
-	if gap, err := r.eval.firstGap(p, p.read.mergedClocks()); err != nil || gap != p.group.gaps.sought {
+	if gap, err := r.eval.firstGap(p, p.read.mergedClocks()); err != nil || gap == (causal.Dot{}) {
 		return false
 	}
 	r.askMore(p, 1-p.read.asked.count())
@@ -99,6 +99,9 @@ func (d *decider) fillGaps(p *operation, read int) step {
 	}
 	// No reachable owner has the write, but another owner may reach its coordinator. Failing that, the operation goes
 	// on: the write may be lost for good, and most likely concerns other keys.
+	if d.sites.others != nil && p.read.answered.count() == len(p.owners) { // it is another site's, and on its way
+		return stepDecide
+	}
 	if _, ok := d.view.alternative(p.op, p.owners, 0); ok && !p.op.Code.Write() && p.op.Lock == 0 &&
 		(!p.origin.handedOver || p.mayHandBack()) {
 		return stepYield

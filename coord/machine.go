@@ -120,10 +120,6 @@ type Machine struct {
 	Buffer    CausalBuffer
 	Long      LongRunner
 	Disk      DiskWaiter
-	Remote    remoteCaller
-	follower  follower
-	confirmer confirmer
-	crossing  crossing
 	responder responder
 	out       sender
 
@@ -136,13 +132,27 @@ type Machine struct {
 	decider   decider
 	handlers  [phaseCount]handler // by phase
 
+	lockParts
+	siteParts
+
+	ops      opTable
+	prefetch prefetcher
+}
+
+// lockParts are the parts of a Machine that serve transactions over several slots.
+type lockParts struct {
 	locks    lockTable
 	gate     lockGate
 	keeper   lockKeeper
 	acquirer lockAcquirer
+}
 
-	ops      opTable
-	prefetch prefetcher
+// siteParts are those that deal with other sites.
+type siteParts struct {
+	Remote    remoteCaller
+	follower  follower
+	confirmer confirmer
+	crossing  crossing
 }
 
 // New makes a machine without a ring map; until Install, every request fails with Loading. inSync reports whether this

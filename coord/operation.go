@@ -22,18 +22,17 @@ type operation struct {
 	self   int           // this node's position in owners, or -1
 	moved  bool          // the owners changed after the operation began
 
-	forward    forwarding     // phaseForward, phaseParked and phaseRemote
-	read       readRound      // phaseRead, phaseBarrier and phaseClocks
-	write      writeRound     // phaseWrite and phaseWriteBack
-	lock       lockWait       // phaseLocked
-	awaited    *awaitedWrites // phaseFollow
-	confirming *confirmation  // phaseConfirm
-	run        *longRun       // from phaseLong until it is evaluated
-	attempt    attempt
-	found      findings
-	group      *group // nil unless the operation has several keys
-	spare      *group // the memory of an earlier operation's group, or nil
-	flush      flushState
+	forward forwarding // phaseForward, phaseParked and phaseRemote
+	read    readRound  // phaseRead, phaseBarrier and phaseClocks
+	write   writeRound // phaseWrite and phaseWriteBack
+	lock    lockWait   // phaseLocked
+	far     farWait    // phaseFollow and phaseConfirm
+	run     *longRun   // from phaseLong until it is evaluated
+	attempt attempt
+	found   findings
+	group   *group // nil unless the operation has several keys
+	spare   *group // the memory of an earlier operation's group, or nil
+	flush   flushState
 
 	result wire.Result // the reply if the quorum is reached
 	// early means that result was evaluated before the read round, and that no answer has differed from the local row
@@ -41,6 +40,12 @@ type operation struct {
 	early    bool
 	outcome  wire.Result // what stepFinish delivers
 	leaseTag uint64      // see Leases.watch; 0: none
+}
+
+// farWait is what an operation between sites waits for in this site.
+type farWait struct {
+	awaited    *awaitedWrites
+	confirming *confirmation
 }
 
 // origin is where a request came from and where its result goes.

@@ -68,7 +68,7 @@ func (m *Machine) onOp(from ring.NodeID, it *wire.Message) {
 		m.deliver(o, wire.Result{Status: wire.TryAgain, Err: errOverloaded})
 	case awaited != nil:
 		p := m.begin(it.Op, o)
-		p.awaited = awaited
+		p.far.awaited = awaited
 		m.advance(p, stepFollow)
 	default:
 		m.coordinate(it.Op, o)

@@ -35,12 +35,12 @@ func (c *confirmer) start(p *operation) step {
 		x.dots = append(x.dots, row.Vector...)
 	}
 	x.dots = slices.DeleteFunc(x.dots, func(d causal.Dot) bool { return !rep.Clock.Contains(d) })
-	p.confirming = x
+	p.far.confirming = x
 	return c.progress(p)
 }
 
 func (c *confirmer) progress(p *operation) step {
-	x, part := p.confirming, p.op.Partition
+	x, part := p.far.confirming, p.op.Partition
 	if len(x.dots) == 0 || 1+len(x.have) >= quorum(c.cfg.W, p.owners) || c.now >= x.until {
 		return c.expire(p)
 	}
@@ -59,12 +59,13 @@ func (c *confirmer) progress(p *operation) step {
 
 // onReply counts an owner that has the rows. One that lacks them is asked again in the next tick.
 func (c *confirmer) onReply(p *operation, from ring.NodeID, it *wire.Message) step {
-	x := p.confirming
+	x := p.far.confirming
 	if it.Kind != wire.MsgClock || !slices.Contains(x.asked, from) {
 		return stepWait
 	}
 	x.forget(from)
-	if it.Has(wire.FlagRefused) || slices.ContainsFunc(x.dots, func(d causal.Dot) bool { return !it.Clock.Contains(d) }) {
+	lacks := func(d causal.Dot) bool { return !it.Clock.Contains(d) }
+	if it.Has(wire.FlagRefused) || slices.ContainsFunc(x.dots, lacks) {
 		return stepWait
 	}
 	x.have = append(x.have, from)
@@ -77,7 +78,7 @@ func (x *confirmation) forget(owner ring.NodeID) {
 }
 
 func (c *confirmer) onDown(p *operation, peer ring.NodeID) step {
-	p.confirming.forget(peer)
+	p.far.confirming.forget(peer)
 	return stepWait
 }
 

@@ -133,7 +133,8 @@ func (f *follower) take(from ring.NodeID, id uint64, flags wire.Flags) *awaitedW
 
 // forget drops what matching messages would have waited for.
 func (f *follower) forget(which func(w *awaitedWrites) bool) {
-	maps.DeleteFunc(f.announced, func(_ followedMessage, w *awaitedWrites) bool { return which(w) })
+	matches := func(_ followedMessage, w *awaitedWrites) bool { return which(w) }
+	maps.DeleteFunc(f.announced, matches) // order-free: each entry is judged alone
 }
 
 func (f *follower) start(p *operation) step {
@@ -143,7 +144,7 @@ func (f *follower) start(p *operation) step {
 }
 
 func (f *follower) progress(p *operation) step {
-	w := p.awaited
+	w := p.far.awaited
 	if f.now >= w.until || f.arrived(w) {
 		return f.expire(p)
 	}
@@ -160,7 +161,7 @@ func (f *follower) hedge(*operation) {}
 
 func (f *follower) onDown(p *operation, peer ring.NodeID) step {
 	switch {
-	case peer != p.awaited.from:
+	case peer != p.far.awaited.from:
 		return stepWait
 	case p.origin.orphan && p.forward.target == 0: // no client waits, so it need not run at all
 		return p.finish(status(wire.TryAgain))

@@ -123,7 +123,7 @@ func (r *remoteCaller) onReply(p *operation, from ring.NodeID, it *wire.Message)
 	}
 	p.result = *it.Result
 	p.result.Value = bytes.Clone(p.result.Value)
-	if p.awaited = r.follower.take(from, p.id, wire.FlagOfResult); p.awaited != nil {
+	if p.far.awaited = r.follower.take(from, p.id, wire.FlagOfResult); p.far.awaited != nil {
 		return stepFollow
 	}
 	return stepConfirm
