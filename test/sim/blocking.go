@@ -199,7 +199,8 @@ func (b *blocking) serveInOrder() {
 		}
 		for _, x := range before {
 			for _, y := range before {
-				if x.ended && !y.ended && x.takesFrom(key) && y.since < x.since && b.queue != streamQueue {
+				near := w.cfg.siteOfClient(x.client.index) == w.cfg.siteOfClient(y.client.index)
+				if x.ended && !y.ended && near && x.takesFrom(key) && y.since < x.since && b.queue != streamQueue {
 					w.fail("served out of order: client %d is served before client %d, which has waited %d ms longer",
 						x.client.index, y.client.index, x.since-y.since)
 				}

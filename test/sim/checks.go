@@ -215,7 +215,8 @@ func (o *oracle) read(op *operation) {
 				}
 			}
 		}
-		missing := !f.gone() && !f.expires && !f.killed && !closure.has(f.n) && !o.overruled(f)
+		spent := o.numbers[op.key] && f.collected // a SET that had not seen its TTL change has replaced the count
+		missing := !f.gone() && !f.expires && !f.killed && !closure.has(f.n) && !o.overruled(f) && !spent
 		if missing && (op.code == opVGet || len(shown) == 0) {
 			what := "missed"
 			if !acked {
@@ -294,7 +295,8 @@ func (o *oracle) mayLose(at *node, left state) bool {
 		if o.w.cfg.moves > 0 && !o.existsElsewhere(at, f) {
 			return false
 		}
-		if f.lostIn[at.site()]+1 > allowed && (o.w.cfg.careful || o.w.cfg.moves > 0 && allowed == 0 || !o.existsElsewhere(at, f)) {
+		spared := o.w.cfg.careful || o.w.cfg.moves > 0 && allowed == 0
+		if f.lostIn[at.site()]+1 > allowed && (spared || !o.existsElsewhere(at, f)) {
 			return false
 		}
 	}

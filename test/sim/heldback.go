@@ -129,7 +129,8 @@ func (w *World) checkGC() {
 
 // awaitGC waits until no garbage remains. begun is the current time, in unix ms.
 func (w *World) awaitGC(begun int64) {
-	for limit := w.now + 45_000; w.broken == nil; w.advance(w.now + 200) {
+	patience := 45_000 * int64(max(1, w.cfg.sites)) // each actor needs a survey of its own
+	for limit := w.now + patience; w.broken == nil; w.advance(w.now + 200) {
 		soon := w.now + epochMs + 100_000
 		if w.cfg.jumps > 0 { // a wrong clock may have set any expiry, even one after the limit
 			soon = begun + 30_000
@@ -139,7 +140,7 @@ func (w *World) awaitGC(begun int64) {
 			break
 		}
 		if w.now > limit {
-			w.fail("held back: 45 s after the replicas are equal %s", what)
+			w.fail("held back: %d s after the replicas are equal %s", patience/1000, what)
 		}
 	}
 }

@@ -159,6 +159,9 @@ func withoutHoles(c *causal.Clock) *causal.Clock {
 // mangleIn changes the messages that a node receives, if a bug is planted.
 func (n *node) mangleIn(peer int, msg *wire.Message) {
 	n.mangleHintsIn(peer, msg)
+	n.mangleFarIn(peer, msg)
+	n.ignoreOtherSites(peer, msg)
+	n.takeNoTurns(peer, msg)
 	switch {
 	case (bug(RemoteCandidateIgnored) || bug(IncumbentNotAwaited)) && msg.Kind == wire.MsgBallot:
 		n.falsifyBallot(peer, msg)

@@ -49,6 +49,7 @@ type node struct {
 	postpones   bool                    // the release of postponed copies is planned
 	fresh       []causal.Dot            // dots that this tick made
 	early       map[ring.Partition]bool // taken too early, for a planted bug
+	misled      *ring.Map               // see VotedOutsideHome
 	known       []ring.NodeID           // by peer: the node ID at the other end of the newest connection
 	emptyBuffer coord.CausalBuffer      // as it is after a boot, for a planted bug
 	backup      state                   // an earlier copy of the synced state; nil: none
@@ -125,7 +126,7 @@ func (n *node) boot(lost bool) {
 	switch {
 	case bug(StaleReplicaCounts):
 		n.NewCoordinator(n.coordinator(), func(ring.Partition) bool { return true })
-	case bug(PromotedAtOnce):
+	case bug(PromotedAtOnce), bug(FarOwnerCountsForInSync):
 		n.NewCoordinator(n.coordinator(), func(p ring.Partition) bool { return n.Syncer.InSync(p) || n.early[p] })
 	case bug(RetiredNotCompared):
 		cfg := n.settings().Leave
@@ -306,6 +307,7 @@ func (n *node) work(timer bool) {
 		n.checkLosses()
 		n.reclaim()
 		n.mangleMoves()
+		n.mangleHome(now)
 		n.raiseLevel(now)
 		n.move(now)
 		if n.w.cfg.flushes && n.w.rand.percent(5) {

@@ -156,6 +156,17 @@ const (
 	CheckNotCompared          // an owner reads its own row after any answer to a check
 	CheckNeverRefused         // a check is answered despite locks, proposals, or a replica that is not in sync
 	QuorumsStayBehindN        // R and W stay 2 when N grows
+
+	// The following bugs need sites.
+
+	FarClockAdopted         // a replica adopts the clock that it has exchanged with another site
+	VotedOutsideHome        // every site votes on its own conditional writes
+	ScriptFallsBack         // a script runs in the client's site while the home site is cut off
+	GCIgnoresSite           // a tombstone is collected when the owners in one site hold it durably
+	FarOwnerCountsForInSync // a replica becomes in sync by syncing from another site
+	FullSyncsAtOnce         // all owners in a site take a full sync at the same time
+	SitesShareLane          // the first owners of all sites generate the same stream IDs
+	HomeMovesUnsynced       // the home site moves before the new one has its writes
 	bugs
 )
 
@@ -305,6 +316,14 @@ var bugNames = [bugs]string{
 	"check not compared",
 	"check never refused",
 	"quorums stay behind N",
+	"clock of another site adopted",
+	"vote outside the home site",
+	"script falls back to the client's site",
+	"collected although a site lacks it",
+	"in sync after syncing from another site",
+	"full syncs in a site do not take turns",
+	"two sites generate the same stream IDs",
+	"home site moves without a sync",
 }
 
 func (b Bug) String() string { return bugNames[b] }

@@ -76,6 +76,11 @@ var directed = map[Bug]func(testing.TB){
 	ShedWithoutDots:           func(t testing.TB) { persistBesideShedding(t, false) },
 	ShedRegardless:            persistBesideNewElement,
 	ShedElementNotBuried:      laterTTLBesideOneShedding,
+
+	SitesShareLane:          twinStreamIDsInSites,
+	FarOwnerCountsForInSync: lostTailBesideAnotherSite,
+	FullSyncsAtOnce:         siteBehindTrimmedLogs,
+	HomeMovesUnsynced:       homeMovedBeforeItsLock,
 }
 
 // foundBy names the workload that finds a bug. The default clients find the others.
@@ -107,6 +112,7 @@ var foundBy = map[Bug]string{
 	EvictionDroppedByWrite: "evictions",
 	EvictionClearedEarly:   "evictions",
 	CheckNeverRefused:      "transfers",
+	ScriptFallsBack:        "scriptlock",
 }
 
 // searchAbove shortens the longest searches by starting them just below a seed that finds the bug. If a change to the
@@ -120,6 +126,11 @@ var searchAbove = map[Bug]uint64{
 	LeaseNotHonored:     750,
 	LeaseHolderNotTold:  1230,
 	QuorumsStayBehindN:  resizeSeeds,
+
+	FarClockAdopted:  siteSeeds,
+	VotedOutsideHome: siteSeeds,
+	ScriptFallsBack:  siteSeeds,
+	GCIgnoresSite:    siteSeeds,
 }
 
 // manyBootstraps searches for the planted bugs of bootstrap.
@@ -183,7 +194,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		}
 		base := searchAbove[b]
 		if name := foundBy[b]; name != "" {
-			base = seedBase(name)
+			base += seedBase(name)
 		}
 		if f := firstFailure(t, base); f != nil {
 			t.Logf("%-45s %5d seeds: %s", b, f.Seed-base, f.Check)

@@ -56,7 +56,7 @@ func (w *World) run() {
 	w.advance(w.loadEnds)
 	w.heal()
 	w.advance(w.now + 2*w.cfg.timeout)
-	if n := w.finalStats().again; n > 0 && !w.cfg.faults && !w.cfg.fulls && w.cfg.moves == 0 {
+	if n := w.finalStats().again; n > 0 && !w.cfg.faults && !w.cfg.fulls && w.cfg.moves == 0 && w.cfg.sites == 0 {
 		w.fail("costly without a fault: %d SETs were written twice", n)
 	}
 	w.settleHome()

@@ -62,7 +62,8 @@ func (d *disk) checkAppend(r *replica, key string, row causal.Row, dots []causal
 // shipsWith reports whether nodes ship their logs and check their reads while a bug is planted. The other bugs are
 // planted in the messages that those replace.
 func shipsWith(b Bug) bool {
-	return b == NoBug || b >= EntryAppendedOverAnyRow && b <= CheckNeverRefused
+	return b == NoBug || b >= EntryAppendedOverAnyRow && b <= CheckNeverRefused ||
+		b >= FarClockAdopted && b != GCIgnoresSite
 }
 
 // withoutBlocks returns a frame's messages as a release without blocks and checks would have sent them, as far as

@@ -34,6 +34,7 @@ var siteNames = []string{"eu", "sa", "us", "witness"}
 // that sends everything home, and the clients of one site do under a rule that keeps everything there.
 type siteReach struct {
 	spread bool // so do clients in all sites without a rule
+	mixed  bool // they do not if all are outside the home site: a command at home misses their concurrent local writes
 	noHome bool // except under the first rule, because it uses operations that never leave a site
 }
 
@@ -41,7 +42,7 @@ var siteReaches = map[string]siteReach{
 	"": {spread: true}, "scripts": {spread: true}, "scriptlock": {spread: true}, "swaps": {spread: true},
 	"watch": {spread: true}, "renewals": {spread: true}, "evictions": {spread: true}, "expiries": {spread: true},
 	"fields": {spread: true}, "patching": {spread: true}, "commands": {spread: true}, "absences": {spread: true},
-	"scan": {noHome: true},
+	"scan": {noHome: true}, "longscripts": {mixed: true}, "renames": {mixed: true},
 }
 
 // shapeSites repeats the members of a configuration in several sites.
@@ -73,7 +74,7 @@ func (c *Config) shapeSites(r *random, workload string) {
 func (c *Config) shapePlace(r *random, reach siteReach) {
 	switch x := r.below(100); {
 	case x < 60 && reach.spread:
-	case x < 40 && !c.faults && !c.fulls && c.moves == 0:
+	case x < 40 && !reach.mixed && !c.faults && !c.fulls && c.moves == 0:
 		c.onlySite = 2
 	case x%2 == 0 && !reach.noHome && !c.flushes:
 		c.place = ring.AlwaysHome
@@ -128,13 +129,17 @@ func (w *World) firstMapOfSites(cluster ring.ClusterID) *ring.Map {
 	return m
 }
 
-// nodeInSite returns a random node of a client's site. Clients never change their site.
-func (w *World) nodeInSite(client int) int {
-	site := w.cfg.onlySite - 1
-	if site < 0 {
-		site = client % w.cfg.sites
+// siteOfClient returns a client's site, which never changes.
+func (c *Config) siteOfClient(client int) int {
+	if c.onlySite > 0 {
+		return c.onlySite - 1
 	}
-	return site + w.cfg.sites*w.rand.below(w.cfg.members/w.cfg.sites)
+	return client % max(1, c.sites)
+}
+
+// nodeInSite returns a random node of a client's site.
+func (w *World) nodeInSite(client int) int {
+	return w.cfg.siteOfClient(client) + w.cfg.sites*w.rand.below(w.cfg.members/w.cfg.sites)
 }
 
 // lockAtHome makes a transaction take its locks at home, unless its keys are local.

@@ -9,7 +9,7 @@ func init() {
 	cmd := types.Named("xadd").Command()
 	right := cmd.Run
 	cmd.Run = func(c *types.Call) {
-		if bug(StreamLaneShared) {
+		if bug(StreamLaneShared) || bug(SitesShareLane) {
 			c.Lane = 0
 		}
 		right(c)

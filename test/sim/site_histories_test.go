@@ -1,0 +1,105 @@
+package sim
+
+import (
+	"slices"
+	"testing"
+
+	"shoal/internal/causal"
+	"shoal/internal/wire"
+	"shoal/ring"
+)
+
+// twoSites is a history with three owners in the home site, and three in another.
+func twoSites(t testing.TB, place ring.Place) (h *history, home, away []int) {
+	h = newHistory(t, func(c *Config) {
+		c.members, c.start, c.contexts, c.latest, c.every = 6, 6, false, true, 100
+		c.sites, c.distance, c.place = 2, 40, place
+	})
+	h.advance(h.now + 1000)
+	for i := range 3 {
+		home, away = append(home, h.owner(i)), append(away, h.owner(3+i))
+	}
+	return h, home, away
+}
+
+// Each site has a first owner, and the two must not generate the same stream IDs.
+func TestSitesGenerateDifferentStreamIDs(t *testing.T) { twinStreamIDsInSites(t) }
+
+func twinStreamIDsInSites(t testing.TB) {
+	h, home, away := twoSites(t, ring.AlwaysHere)
+	h.onStream(home[0], "xadd KEY "+futureMs+"-0 job old")
+	h.advance(h.now + 500)
+	left, right := h.onStream(home[0], "xadd KEY * job left"), h.onStream(away[0], "xadd KEY * job right")
+	if slices.Equal(left, right) {
+		t.Fatalf("both sites generated the ID %q", left)
+	}
+}
+
+// A write was acknowledged by two owners in one site, and has not crossed. One loses it, and the other is down.
+func TestAnotherSiteDoesNotPutAReplicaInSync(t *testing.T) { lostTailBesideAnotherSite(t) }
+
+func lostTailBesideAnotherSite(t testing.TB) {
+	h, home, _ := twoSites(t, ring.ByCommand)
+	a, b, c := home[0], home[1], home[2]
+	h.separate(500, a, b)
+	h.do(a, opSet)
+	h.crash(b, false)
+	h.crash(a, true)
+	h.heap.drop(evBoot)
+	h.bootAgain(h.nodes[a])
+	h.advance(h.now + 3000)
+	read := h.begin(c, opGet)
+	h.until("the read ends", func() bool { return read.done })
+	if read.status == wire.OK {
+		t.Fatal("a read is answered without the only copy that has the value")
+	}
+}
+
+// After a long cut, all owners in a site are behind the other site's logs. Two of them keep serving at all times.
+func TestFullSyncsInASiteTakeTurns(t *testing.T) { siteBehindTrimmedLogs(t) }
+
+func siteBehindTrimmedLogs(t testing.TB) {
+	h, home, away := twoSites(t, ring.ByCommand)
+	h.separate(2000, home...)
+	h.do(home[0], opSet)
+	h.advance(h.now + 500)
+	for _, n := range home {
+		h.trimAt(h.nodes[n], 0, func(causal.Actor) bool { return true })
+	}
+	lacksValue := func(n int) bool { return len(h.nodes[n].disk.live[0].rows) == 0 || !h.nodes[n].CaughtUp() }
+	h.until("the other site has the value", func() bool {
+		serving := slices.DeleteFunc(slices.Clone(away), func(n int) bool { return h.nodes[n].FullSyncer.Syncing(0) })
+		if len(serving) < 2 {
+			t.Fatalf("only %d owners in the site serve", len(serving))
+		}
+		return !slices.ContainsFunc(away, lacksValue)
+	})
+}
+
+// Only ring maps cross, so the new home site would not know of the lock.
+func TestTheHomeSiteMovesOnlyWithItsWrites(t *testing.T) { homeMovedBeforeItsLock(t) }
+
+func homeMovedBeforeItsLock(t testing.TB) {
+	h, home, away := twoSites(t, ring.ByCommand)
+	crossesWithData := func(from, to int, k wire.Kind) bool {
+		return h.cfg.siteOf(from) != h.cfg.siteOf(to) && (k == wire.MsgWrite || k == wire.MsgEntries ||
+			k == wire.MsgSynced)
+	}
+	h.losing(crossesWithData, func() {
+		if !h.finish(home[0], h.lock()).won() {
+			t.Fatal("the first client does not get the lock")
+		}
+		h.commands(home[0], "SITE HOME", func(m *ring.Map) (*ring.Map, error) { return m.WithHome(siteNames[1]) })
+		h.advance(h.now + 10_000)
+		second := h.lock()
+		h.start(away[0], second)
+		h.until("the second client is answered", func() bool { return second.done })
+		if second.won() {
+			t.Fatal("the lock has two holders")
+		}
+	})
+	h.until("the home site has moved", func() bool { return !h.homeMoving() })
+	if op := h.finish(away[0], h.lock()); op.status != wire.OK || op.won() {
+		t.Fatalf("in the new home site: status %d, won %v", op.status, op.won())
+	}
+}
