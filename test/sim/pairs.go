@@ -178,6 +178,10 @@ func (w *World) checkPair(n *node) {
 	if r == nil || r.Syncing || w.ending || w.cfg.appends {
 		return
 	}
+	// A row that a command has fetched from another site comes alone. Readers notice that it is ahead of the clock.
+	if w.cfg.sites > 0 && !r.Clock.CoversVector(r.rows[pairA].Vector) {
+		return
+	}
 	if a, b := valuesOf(r, pairA), valuesOf(r, pairB); !slices.Equal(a, b) {
 		w.fail("half of a write: node %d has %q and %q", n.index, a, b)
 	}

@@ -13,7 +13,7 @@ import (
 func twoSites(t testing.TB, place ring.Place) (h *history, home, away []int) {
 	h = newHistory(t, func(c *Config) {
 		c.members, c.start, c.contexts, c.latest, c.every = 6, 6, false, true, 100
-		c.sites, c.distance, c.place = 2, 40, place
+		c.sites, c.distance, c.place, c.syncs, c.ranges = 2, 40, place, 300, 10
 	})
 	h.advance(h.now + 1000)
 	for i := range 3 {

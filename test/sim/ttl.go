@@ -22,7 +22,9 @@ func (o *oracle) noteTTL(f *fact, before, after causal.Row) {
 	created, deleted := before.Visible(now) == nil, after.Visible(now) == nil
 	// A removal wins over a concurrent EXPIRE, even a newer one, so a write that finds both begins without a TTL.
 	overTTL := created && slices.ContainsFunc(before.Versions, func(v causal.Version) bool { return v.Expiry != 0 })
-	if deleted || f.op.code == opSet || f.op.code == opPersist || overTTL {
+	// So does a concurrent SET, and an increment of its value has no TTL either.
+	overSet := f.op.code == opIncrement && slices.ContainsFunc(before.Versions, isLastingString)
+	if deleted || f.op.code == opSet || f.op.code == opPersist || overTTL || overSet {
 		o.ttlCleared[f.key] = max(o.ttlCleared[f.key], f.hlc)
 	}
 	if f.op.code == opExpire && (f.kind == causal.KindCount || f.isTTL) {
@@ -67,9 +69,11 @@ func outlivesTTL(row causal.Row) bool {
 	const longAfter = epochMs + 1_000_000_000
 	c := types.Call{Code: opGet, Rules: &types.Rules{}, Snapshot: types.Snapshot{Row: row, Now: longAfter}}
 	c.Run()
-	return c.Reply.Form != types.Null && !slices.ContainsFunc(row.Versions, func(v causal.Version) bool {
-		return (v.Kind == causal.KindString || v.Kind == causal.KindOverCounts) && v.Expiry == 0
-	})
+	return c.Reply.Form != types.Null && !slices.ContainsFunc(row.Versions, isLastingString)
+}
+
+func isLastingString(v causal.Version) bool {
+	return (v.Kind == causal.KindString || v.Kind == causal.KindOverCounts) && v.Expiry == 0
 }
 
 // endElements applies a new TTL version to the elements of its key, or the newest TTL version to a new element.
