@@ -32,6 +32,8 @@ type attempt struct {
 	restartAt int64 // when to take a higher ballot; 0 when not defeated
 	resendAt  int64
 	endAt     int64 // when it is withdrawn; 0: never
+	offered   bool  // acceptors have been asked to accept the proposal, under some ballot
+	overdue   bool  // Withdraw came too late
 }
 
 // Propose starts proposing the next map. Tick continues until some map is decided, which may be another node's,
@@ -58,6 +60,27 @@ func (a *Agreement) Propose(now int64, next *Map) (AgreeEffects, error) {
 	a.begin(now)
 	return a.take(), nil
 }
+
+// Withdraw stops proposing a map, and reports whether this node can no longer cause it to be decided. Once an acceptor
+// may have accepted the map, any later proposer could complete it, however much later. The proposal then continues, so
+// that the outcome is known as soon as a majority is connected.
+func (a *Agreement) Withdraw(next *Map) bool {
+	t := a.attempt
+	switch {
+	case a.decided != nil || a.current.Epoch >= next.Epoch:
+		return false
+	case t == nil || !bytes.Equal(t.proposal, next.Append(nil)):
+		return a.state.Value == nil
+	case t.offered:
+		t.overdue = true
+		return false
+	}
+	a.attempt = nil
+	return true
+}
+
+// Overdue reports whether this node still proposes a map that it was too late to withdraw.
+func (a *Agreement) Overdue() bool { return a.attempt != nil && a.attempt.overdue }
 
 func (m *Map) replacesGeneration(next *Map) bool {
 	after := next.Modes()
@@ -150,6 +173,7 @@ func (a *Agreement) onReply(now int64, from NodeID, msg *AgreeMsg) {
 		t.value = t.proposal
 	}
 	t.accepting, t.votes = true, nil
+	t.offered = t.offered || bytes.Equal(t.value, t.proposal)
 	t.resendAt = now + agreeResend
 	a.ask(now)
 }

@@ -101,7 +101,7 @@ func runNode(ctx context.Context, s *settings, shown *soleNode, started func() b
 		o.Log.Info("restarting", "why", cause)
 		notify("STATUS=restarting: " + cause.Error())
 	case node.Removed(cause): // afterRemoval decides whether the process ends
-		o.Log.Info("stopping")
+		o.Log.Info("stopping", "why", cause)
 	default:
 		o.Log.Info("stopping")
 		notify(daemon.SdNotifyStopping)

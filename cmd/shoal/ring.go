@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -74,6 +75,8 @@ type ringRun struct {
 	switchedOff bool
 	nodes       int
 	timeout     time.Duration
+
+	preview []any // the command whose warnings are printed after the reply; nil: none
 }
 
 func (r *ringRun) check(args []string) error {
@@ -121,6 +124,9 @@ func (r *ringRun) run(c *cobra.Command, args []string) error {
 	if r.switchedOff {
 		words = append(words, admin.SwitchedOff)
 	}
+	if strings.EqualFold(args[0], "replicas") {
+		r.preview = slices.Insert(slices.Clone(words), 1, any("PLAN"))
+	}
 	if !r.wait {
 		return r.print(ctx, c.OutOrStdout(), words)
 	}
@@ -148,6 +154,7 @@ func (r *ringRun) run(c *cobra.Command, args []string) error {
 }
 
 func (r *ringRun) print(ctx context.Context, out io.Writer, words []any) error {
+	warnings := r.warnings(ctx)
 	text, err := r.ask.do(ctx, words...)
 	if err != nil && r.json && len(words) == 3 && strings.HasPrefix(err.Error(), "wrong number of arguments") {
 		return fmt.Errorf("the node at %s is older than 0.3.0 and has no --json: ask an upgraded node with --at",
@@ -155,8 +162,23 @@ func (r *ringRun) print(ctx context.Context, out io.Writer, words []any) error {
 	}
 	if err == nil {
 		fmt.Fprintln(out, strings.TrimRight(text, "\n"))
+		fmt.Fprint(out, warnings)
 	}
 	return err
+}
+
+// warnings returns those lines of the preview.
+func (r *ringRun) warnings(ctx context.Context) (lines string) {
+	if r.preview == nil {
+		return ""
+	}
+	plan, _ := r.ask.do(ctx, r.preview...) // the command itself reports a refusal
+	for line := range strings.Lines(plan) {
+		if strings.HasPrefix(line, "warning:") {
+			lines += line
+		}
+	}
+	return lines
 }
 
 // command builds a subcommand that uses a nodeClient.

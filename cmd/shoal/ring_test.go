@@ -138,3 +138,24 @@ func TestRingWaitFindsTheMembersOfAnEarlierRelease(t *testing.T) {
 		t.Errorf("it prints %q, and fails with %v", out, err)
 	}
 }
+
+func TestAWaitNamesTheCommandThatItNeeds(t *testing.T) {
+	for progress, want := range map[string]string{
+		"behind:1\ndatabases:1\ndatabases_without_majority:1": "shoal strong recover",
+		"keys:5\nsilent:1\nsilent_leaving:1":                  "--switched-off",
+		"leaving:1\ncancelled:4":                              "shoal ring commit",
+	} {
+		if got := new(ringWaiter).line(fieldsOf(progress), false); !strings.Contains(got, want) {
+			t.Errorf("%q is shown as %q", progress, got)
+		}
+	}
+}
+
+func TestRingReplicasPrintsTheWarningsOfItsPlan(t *testing.T) {
+	addr := scriptedNode(t, map[string]string{
+		"RING PLAN REPLICAS 1": bulkReply("table\nwarning: one copy\n"), "RING REPLICAS 1": "+OK\r\n",
+	})
+	if out, err := runAgainst(ringCommand(), addr, "replicas 1"); err != nil || out != "OK\nwarning: one copy\n" {
+		t.Errorf("%q, %v", out, err)
+	}
+}

@@ -181,6 +181,13 @@ func (w *ringWaiter) line(now map[string]int64, early bool) string {
 	switch {
 	case w.members < w.want:
 		return fmt.Sprintf("the ring has %d of %d nodes", w.members, w.want)
+	case now["silent_leaving"] > 0:
+		return "a leaving node does not answer: start it or, if its machine is off for good, run shoal ring forget " +
+			"NODE --switched-off"
+	case now["cancelled"] > 0:
+		return "moves were cancelled: run shoal ring commit"
+	case now["databases_without_majority"] > 0 && now["silent"] == 0:
+		return "a strong database has no majority: see shoal strong recover --all"
 	case keys > 0:
 		done := 1 - float64(keys)/float64(w.most)
 		bar := strings.Repeat("#", int(done*progressWidth))

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"shoal/ring"
 )
@@ -52,6 +51,8 @@ func (o *Operator) status(m *ring.Map, args []string) (string, error) {
 		return "", errors.New("RING STATUS takes JSON or no argument")
 	}
 	st := o.survey(m).status(o.Membership.Live)
+	r, w := o.Quorums()
+	st.WeakQuorums = weakQuorums(r, w, len(m.Owners[0]))
 	if len(args) == 1 {
 		return st.json()
 	}
@@ -152,34 +153,6 @@ func state(id ring.NodeID, want ring.MemberState) func(m *ring.Map) bool {
 		return !listed || x.State == want
 	}
 }
-
-// apply gets the members to agree on a change, and retries if another change wins.
-func (o *Operator) apply(ctx context.Context, s change) error {
-	for end := time.Now().Add(agreeTimeout); time.Now().Before(end) && ctx.Err() == nil; {
-		m := o.Membership.Map()
-		if perr := o.Membership.Propose(m, s.plan); perr != nil {
-			if errors.Is(perr, ring.ErrLast) || errors.Is(perr, ring.ErrUnknownID) || errors.Is(perr, ring.ErrLost) ||
-				errors.Is(perr, ring.ErrBadMember) || isRefusal(perr) {
-				return plain(perr)
-			}
-			pause(ctx)
-			continue
-		}
-		for time.Now().Before(end) && ctx.Err() == nil {
-			if now := o.Membership.Map(); now.Epoch > m.Epoch {
-				if s.done(now) {
-					return nil
-				}
-				break
-			}
-			pause(ctx)
-		}
-	}
-	return errNoAgreement
-}
-
-var errNoAgreement = errors.New("a majority of the members has not agreed to the change yet, but still may: see " +
-	"RING STATUS. If a majority is permanently lost, see RING FORCE")
 
 // plain strips the package prefix from an error.
 func plain(err error) error { return errors.New(strings.TrimPrefix(err.Error(), "ring: ")) }

@@ -25,6 +25,8 @@ type Membership interface {
 	Gone(ring.Member) error
 	// Propose starts the agreement on the successor of m.
 	Propose(m *ring.Map, plan Planner) error
+	// Withdraw stops proposing a map, and reports whether that was in time to keep it from being decided.
+	Withdraw(next *ring.Map) bool
 }
 
 // Peers sends an operator's requests to other nodes.

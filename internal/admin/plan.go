@@ -92,7 +92,7 @@ func (o *Operator) plan(m *ring.Map, args []string) (string, error) {
 func (o *Operator) planned(m *ring.Map, args []string) (*ring.Map, error) {
 	if len(args) == 0 {
 		staged := slices.ContainsFunc(m.Members, func(x ring.Member) bool { return m.Idle(x.ID) })
-		if staged || shortPartitions(m) > 0 {
+		if staged || shortPartitions(m)+strandedPartitions(m) > 0 {
 			return m.Planned(o.Membership.Away), nil
 		}
 		return m, nil

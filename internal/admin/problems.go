@@ -110,9 +110,11 @@ func (l *problemList) addOfConfiguration(v *overview) {
 		l.add(severityWarning, "", fmt.Sprintf(
 			"The link between %s and %s is broken, so they reach each other through another node", pair[0], pair[1]))
 	}
-	if copies := len(v.Owners[0]); v.R+v.W <= copies {
-		l.add(severityWarning, "", fmt.Sprintf(
-			"With R=%d, W=%d and %d replicas, a read may miss an acknowledged write", v.R, v.W, copies))
+	for _, name := range v.Undecided {
+		l.add(severityWarning, name, undecidedText(name))
+	}
+	for _, text := range weakQuorums(v.R, v.W, len(v.Owners[0])) {
+		l.add(severityWarning, "", "With "+text)
 	}
 	if len(v.RefusingScripts) > 0 {
 		l.add(severityWarning, "", "Scripts "+v.crossSlotText())

@@ -57,7 +57,7 @@ func (o *Operator) replacement(m *ring.Map, old ring.Member, by []string) (s cha
 		return s, errors.New("RING REPLACE needs the names of the old node and the new node")
 	}
 	x, err := named(m, by[0])
-	dead := old.ID != o.Self.ID && (vouched || o.Membership.Away(old.ID))
+	dead := old.ID != o.Self.ID && (vouched || o.Peers.Reports(m)[old.ID] == nil)
 	switch {
 	case err != nil:
 		return s, err
@@ -79,6 +79,8 @@ func (o *Operator) replacement(m *ring.Map, old ring.Member, by []string) (s cha
 			"that node's share over the others", x.Name, spread, old.Name)
 	case o.Membership.Away(x.ID):
 		return s, fmt.Errorf("%s cannot be reached", x.Name)
+	case dead && !vouched && o.Membership.Live(old.ID): // its connection has not timed out yet
+		return s, errSilent(old)
 	}
 	to := ring.Leaving
 	if dead || vouched {
@@ -128,8 +130,12 @@ func (o *Operator) checkDead(x ring.Member, vouched bool) error {
 	case isRefusal(err):
 		return alive
 	case err != nil && !vouched:
-		return fmt.Errorf("%s may only be behind a network partition, because its peer address is silent: if you have "+
-			"checked that its machine is off for good, add %s", x.Name, switchedOffForms)
+		return errSilent(x)
 	}
 	return nil
+}
+
+func errSilent(x ring.Member) error {
+	return fmt.Errorf("%s may only be behind a network partition, because its peer address is silent: if you have "+
+		"checked that its machine is off for good, add %s", x.Name, switchedOffForms)
 }

@@ -95,6 +95,14 @@ func unsuited(q Quorums, m, next *ring.Map) string {
 	return ""
 }
 
+// weakQuorums returns a warning, without its first word "with", if reads and writes need not meet on a replica.
+func weakQuorums(r, w, copies int) []string {
+	if r+w > copies {
+		return nil
+	}
+	return []string{fmt.Sprintf("R=%d, W=%d and %d replicas, a read may miss an acknowledged write", r, w, copies)}
+}
+
 // replicasText is the line of RING PLAN about a change of N, or "".
 func (v *preview) replicasText() string {
 	if v.N == v.NAfter {

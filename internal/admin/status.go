@@ -30,6 +30,8 @@ type ringStatus struct {
 	Preferred   string                    `json:"preferred_node,omitempty"` // its name
 
 	RefusingScripts []string `json:"crossslot_scripts,omitempty"` // the nodes that have refused one in the last hour
+	Undecided       []string `json:"undecided_on,omitempty"`      // the nodes that still propose a timed-out change
+	WeakQuorums     []string `json:"weak_quorums,omitempty"`      // warnings; RING OVERVIEW has them as problems
 
 	zoned bool // the members are in several zones
 }
@@ -75,6 +77,9 @@ func (s *survey) status(reachable func(ring.NodeID) bool) *ringStatus {
 		if h := s.of[x.ID]; h != nil && h.RefusesScripts {
 			st.RefusingScripts = append(st.RefusingScripts, x.Name)
 		}
+		if h := s.of[x.ID]; h != nil && h.Undecided {
+			st.Undecided = append(st.Undecided, x.Name)
+		}
 	}
 	st.Differences = stats.Differences(settings)
 	if !now.done() {
@@ -107,6 +112,10 @@ func (s *survey) member(x ring.Member) memberStatus {
 // crossSlotText says what has happened to scripts, and what to do.
 func (st *ringStatus) crossSlotText() string {
 	return "got CROSSSLOT on " + strings.Join(st.RefusingScripts, ", ") + " in the last hour: " + resp.CrossSlotRemedy
+}
+
+func undecidedText(node string) string {
+	return node + " has proposed a change of the ring map, which may take effect when a majority answers again"
 }
 
 func (st *ringStatus) json() (string, error) {
@@ -162,6 +171,12 @@ func (st *ringStatus) text() string {
 	for _, pair := range st.BrokenLinks {
 		fmt.Fprintf(&b, "warning: the link between %s and %s is broken; they reach each other through another node\n",
 			pair[0], pair[1])
+	}
+	for _, name := range st.Undecided {
+		fmt.Fprintln(&b, "warning:", undecidedText(name))
+	}
+	for _, line := range st.WeakQuorums {
+		fmt.Fprintln(&b, "warning: with", line)
 	}
 	if len(st.RefusingScripts) > 0 {
 		fmt.Fprintln(&b, "warning: scripts", st.crossSlotText())

@@ -35,6 +35,8 @@ type Report struct {
 	Quorums  Quorums `json:"Quorums,omitzero"`   // versions before 0.4.0 do not send it
 	// RefusesScripts says that a script has got CROSSSLOT in the last hour. Versions before 0.4.0 do not send it.
 	RefusesScripts bool `json:"RefusesScripts,omitempty"`
+	// Undecided says that it still proposes a change whose command has given up. Versions before 0.4.0 do not send it.
+	Undecided bool `json:"Undecided,omitempty"`
 
 	Strong     []strong.Status        `json:"Strong,omitempty"`
 	StrongKeys map[int]int64          `json:"StrongKeys,omitempty"` // in its replicas, by database
@@ -84,6 +86,11 @@ type progress struct {
 	links      int   // pairs of members that reach each other only through a third
 	databases  int   // strong databases that are switching, have no leader, or whose replicas move or catch up
 
+	// These wait for the operator.
+	stranded      int // partitions that a cancelled move has left with an owner that must give them up
+	silentLeaving int // leaving members that do not answer
+	noMajority    int // strong databases
+
 	// These are no work in progress.
 	full  []string // members with a full disk
 	short int      // partitions that a cancelled change of N has left with too few replicas
@@ -91,6 +98,8 @@ type progress struct {
 
 func (s *survey) progress() progress {
 	x := progress{partitions: s.ring.Moving(), lost: len(s.lost()), links: len(s.brokenLinks())}
+	x.stranded, x.silentLeaving = strandedPartitions(s.ring), len(s.silentLeaving())
+	x.noMajority = len(s.withoutMajority().List())
 	for _, db := range s.ring.RaftDatabases().List() {
 		if !s.group(db).settled() {
 			x.databases++
@@ -142,6 +151,23 @@ func shortPartitions(m *ring.Map) (short int) {
 		}
 	}
 	return short
+}
+
+// strandedPartitions counts the partitions that no move takes away from a lost owner.
+func strandedPartitions(m *ring.Map) (stranded int) {
+	for p := range ring.Partition(m.Q) {
+		if slices.ContainsFunc(m.FinalOwnersOf(p), m.Lost) {
+			stranded++
+		}
+	}
+	return stranded
+}
+
+// silentLeaving returns the members that cannot finish leaving, because they do not answer.
+func (s *survey) silentLeaving() []ring.Member {
+	return slices.DeleteFunc(byName(s.ring.Members), func(x ring.Member) bool {
+		return x.State != ring.Leaving || s.of[x.ID] != nil
+	})
 }
 
 // fullDisks names the members whose disks are full, in sorted order.
@@ -216,6 +242,10 @@ func (s *survey) reasons() []string {
 		if take := s.incoming(x.ID); take > 0 && s.of[x.ID] == nil {
 			lines = append(lines, x.Name+" does not answer, and "+inState("moving to it").sentence(take))
 		}
+	}
+	for _, x := range s.silentLeaving() {
+		lines = append(lines, fmt.Sprintf("%s cannot leave while it does not answer: start it or, if its machine is "+
+			"off for good, run shoal ring forget %[1]s --switched-off", x.Name))
 	}
 	slices.Sort(lines)
 	return lines

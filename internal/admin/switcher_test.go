@@ -169,6 +169,9 @@ func (w *switchWorld) check() {
 
 func (w *switchWorld) Map() *ring.Map { return w.ring }
 
+func (w *switchWorld) Live(ring.NodeID) bool   { return true }
+func (w *switchWorld) Withdraw(*ring.Map) bool { return false }
+
 var errInjected = errors.New("injected failure")
 
 func (w *switchWorld) Propose(m *ring.Map, plan Planner) error {

@@ -88,6 +88,9 @@ func (x progress) String() string {
 	say(int64(x.links), "1 link is broken", "%d links are broken")
 	say(int64(x.behind), "1 node is catching up", "%d nodes are catching up")
 	say(int64(x.databases), "1 strong database has not settled", "%d strong databases have not settled")
+	if x.stranded > 0 {
+		words = append(words, "RING COMMIT must resume the cancelled moves of "+plural(x.stranded, "partition"))
+	}
 	settled := words == nil
 	if settled && x.lost > 0 {
 		words = append(words, "data was lost")
@@ -112,9 +115,10 @@ func (x progress) String() string {
 // lines is the output of RING PROGRESS, which `shoal ring --wait` parses.
 func (x progress) lines() string {
 	return fmt.Sprintf("settled:%d\npartitions:%d\nkeys:%d\nkeys_per_second:%d\nseconds:%d\nfills:%d\nformer:%d\n"+
-		"leaving:%d\nsilent:%d\nbehind:%d\nlost:%d\nbroken_links:%d\ndatabases:%d\n",
+		"leaving:%d\nsilent:%d\nbehind:%d\nlost:%d\nbroken_links:%d\ndatabases:%d\n"+
+		"cancelled:%d\nsilent_leaving:%d\ndatabases_without_majority:%d\n",
 		map[bool]int{true: 1}[x.done()], x.partitions, x.keys, x.rate, x.secondsLeft(), x.fullSyncs, x.retired,
-		x.leaving, x.silent, x.behind, x.lost, x.links, x.databases)
+		x.leaving, x.silent, x.behind, x.lost, x.links, x.databases, x.stranded, x.silentLeaving, x.noMajority)
 }
 
 // plural returns a number with its noun.

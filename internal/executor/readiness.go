@@ -25,17 +25,22 @@ func (x *Executor) Backlog(uptime int64) string {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	m := x.member
-	return cmp.Or(describeBacklog(m.Backlog(x.clock.Now()), x.opts.NameOf), x.missingQuorum(),
+	syncing := describeBacklog(m.Backlog(x.clock.Now()), x.opts.NameOf, m.Roster.CheckMajority(m.Map()))
+	return cmp.Or(syncing, x.missingQuorum(),
 		describeStrongBacklog(m.Map(), x.self.ID, m.Strong.Statuses(), uptime))
 }
 
-// describeBacklog says what the replicas wait for; "" if nothing.
-func describeBacklog(b member.Backlog, nameOf func(ring.NodeID) string) string {
+// describeBacklog says what the replicas wait for; "" if nothing. noMajority is from member.CheckMajority.
+func describeBacklog(b member.Backlog, nameOf func(ring.NodeID) string, noMajority error) string {
 	if b.Behind == 0 {
 		return ""
 	}
 	why := fmt.Sprintf("%d of %d replicas are still syncing with the other nodes", b.Behind, b.Replicas)
-	if b.Awaited != 0 {
+	switch {
+	case b.Awaited == 0:
+	case noMajority != nil:
+		why += fmt.Sprintf("; %s cannot be reached; %v", nameOf(b.Awaited), noMajority)
+	default:
 		why += fmt.Sprintf(`; %s cannot be reached: start it, or run "shoal ring forget %[1]s" if it is gone for good`,
 			nameOf(b.Awaited))
 	}

@@ -33,6 +33,7 @@ func (x *Executor) FillReport(h *admin.Report, ready bool) bool {
 	}
 	inSync, all := x.member.Syncer.InSyncCount()
 	h.Lacking, h.Epoch = all-inSync, m.Epoch
+	h.Undecided = x.member.ProposalOverdue()
 	h.DiskFull = x.member.Disks.Own() > wire.SpaceAmple
 	if !ready && x.service.refusal == "" { // the cluster is not "settled" before every node is ready
 		h.Lacking = max(h.Lacking, 1)

@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -84,10 +85,20 @@ func (x *Executor) Propose(m *ring.Map, plan admin.Planner) (err error) {
 	return err
 }
 
+// Withdraw is ring.Agreement.Withdraw.
+func (x *Executor) Withdraw(next *ring.Map) (withdrawn bool) {
+	x.locked(func() { withdrawn = x.member.Withdraw(next) })
+	return withdrawn
+}
+
 // ProposeJoin proposes the successor of a ring map that admits a node; see member.Roster.Successor.
 func (x *Executor) ProposeJoin(m *ring.Map, req member.JoinRequest, found member.Probe) error {
 	return x.Propose(m, func(m *ring.Map, _ func(ring.NodeID) bool) (*ring.Map, error) {
-		return x.member.Roster.Successor(x.clock.Now(), m, req, found)
+		next, err := x.member.Roster.Successor(x.clock.Now(), m, req, found)
+		if errors.As(err, new(member.Refusal)) {
+			return nil, err
+		}
+		return next, cmp.Or(x.member.Roster.CheckMajority(m), err)
 	})
 }
 

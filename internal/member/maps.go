@@ -206,6 +206,12 @@ func (m *Member) Propose(now int64, next *ring.Map) error {
 	return err
 }
 
+// Withdraw is ring.Agreement.Withdraw.
+func (m *Member) Withdraw(next *ring.Map) bool { return m.maps.agree.Withdraw(next) }
+
+// ProposalOverdue is ring.Agreement.Overdue.
+func (m *Member) ProposalOverdue() bool { return m.maps.agree.Overdue() }
+
 // Proposing reports whether this member has a proposal in progress.
 func (m *Member) Proposing() bool { return m.maps.agree.Proposing() }
 

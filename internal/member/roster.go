@@ -120,6 +120,11 @@ func (r *Roster) CheckGone(old ring.Member, found Probe) error {
 	return nil
 }
 
+// CheckMajority is the function CheckMajority for the members that are connected.
+func (r *Roster) CheckMajority(m *ring.Map) error {
+	return CheckMajority(m, func(id ring.NodeID) bool { return id == r.self || r.connected[id] })
+}
+
 // Replaces reports whether a member was seen, since startup, to replace another. A new node that is not told so starts
 // with incremental sync, and takes a full sync as soon as an owner finds it to be behind.
 func (r *Roster) Replaces(id ring.NodeID) bool { return r.replaced[id] }
@@ -157,5 +162,7 @@ func RemovalError(m *ring.Map, was ring.Member) Refusal {
 			"place of %q (ring map of epoch %d). Its data was not transferred, and the cluster can no longer use "+
 			"its data directory", was.Name, m.Epoch))
 	}
-	return Refusal(fmt.Sprintf("this node is no longer a member of the ring map (epoch %d)", m.Epoch))
+	return Refusal(fmt.Sprintf("this node is no longer a member of the ring map (epoch %d), because an operator has "+
+		`removed it, as "shoal ring forget" and "shoal ring replace" do: to join again, start it with an empty data `+
+		"directory", m.Epoch))
 }

@@ -35,6 +35,8 @@ func (s *membership) Propose(m *ring.Map, plan admin.Planner) error {
 	return s.primary().Propose(m, plan)
 }
 
+func (s *membership) Withdraw(next *ring.Map) bool { return s.primary().Withdraw(next) }
+
 func (s *membership) Gone(x ring.Member) error {
 	found := s.checkAddress(x)
 	found.Alive = found.Alive || errors.Is(found.Err, errBehindBrokenLink)

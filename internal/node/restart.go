@@ -115,6 +115,7 @@ func (r *restarter) discoveredForced(next *ring.Map) error {
 		return r.FollowForced(next)
 	}
 	return fmt.Errorf("this node was given up as lost by RING FORCE, and %s continued without it. Its data directory "+
-		"may hold keys that no other node has: to read them, start it with another --peer and without the cluster "+
-		"secret. To rejoin, start it with an empty data directory", admin.Names(next.Members))
+		"may hold keys that no other node has: to read them, run "+
+		`"shoal serve --isolated --restored --dir %s" with a --port that clients do not use. To rejoin, start it `+
+		"with an empty data directory", admin.Names(next.Members), r.opts.Dir)
 }

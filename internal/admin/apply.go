@@ -1,0 +1,85 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"shoal/internal/member"
+	"shoal/ring"
+)
+
+// errNoAgreement is wrapped by the errors for a valid change that the members have not decided in time.
+var errNoAgreement = errors.New("the members have not agreed to the change")
+
+var (
+	errBusy      = fmt.Errorf("%w, because other changes came first: repeat the command", errNoAgreement)
+	errWithdrawn = fmt.Errorf("%w, and it was withdrawn, because no majority answered: see RING STATUS, and repeat "+
+		"the command", errNoAgreement)
+	errUndecided = fmt.Errorf("%w yet, but it was too late to withdraw it, so it may still take effect when a "+
+		"majority answers again: see RING STATUS", errNoAgreement)
+)
+
+// apply gets the members to agree on a change, and retries if another change wins. It proposes nothing while no
+// majority is connected, and withdraws its proposal when it gives up.
+func (o *Operator) apply(ctx context.Context, s change) error {
+	ctx, cancel := context.WithTimeout(ctx, agreeTimeout)
+	defer cancel()
+	failure := errBusy
+	for ctx.Err() == nil {
+		next, err := o.propose(s.plan)
+		switch {
+		case errors.Is(err, errNoAgreement):
+			failure = err
+			pause(ctx)
+			continue
+		case err != nil:
+			return err
+		}
+		if err := o.awaitDecision(ctx, next); err != nil {
+			return err
+		}
+		if s.done(o.Membership.Map()) {
+			return nil
+		}
+		failure = errBusy
+	}
+	return failure
+}
+
+// propose returns the map that it has proposed. An error wraps errNoAgreement if another attempt may succeed.
+func (o *Operator) propose(plan Planner) (next *ring.Map, _ error) {
+	m := o.Membership.Map()
+	noMajority := member.CheckMajority(m, o.Membership.Live)
+	var refusal error
+	err := o.Membership.Propose(m, func(m *ring.Map, away func(ring.NodeID) bool) (*ring.Map, error) {
+		next, refusal = plan(m, away)
+		return next, errors.Join(refusal, noMajority)
+	})
+	switch {
+	case refusal != nil:
+		return nil, plain(refusal)
+	case noMajority != nil:
+		return nil, fmt.Errorf("%w, and nothing is pending: %w", errNoAgreement, noMajority)
+	case err != nil:
+		return nil, errBusy
+	}
+	return next, nil
+}
+
+// awaitDecision returns nil once any map with the epoch of the proposed one has been decided.
+func (o *Operator) awaitDecision(ctx context.Context, proposed *ring.Map) error {
+	decided := func() bool { return o.Membership.Map().Epoch >= proposed.Epoch }
+	for ; ctx.Err() == nil; pause(ctx) {
+		if decided() {
+			return nil
+		}
+	}
+	switch {
+	case o.Membership.Withdraw(proposed):
+		return errWithdrawn
+	case decided():
+		return nil
+	}
+	return errUndecided
+}
