@@ -19,7 +19,7 @@ func ringCommands() []*Command {
 		sub("weight", 4, FlagAdmin),
 		sub("zone", 4, FlagAdmin),
 		sub("prefer", 3, FlagAdmin),
-		sub("replicas", 3, FlagAdmin),
+		sub("replicas", -3, FlagAdmin),
 		sub("cancel", 2, FlagAdmin),
 		{Name: "backed-up", Arity: 3, Flags: FlagAdmin | FlagNoscript | FlagNoMulti, Run: runRingBackedUp},
 		{Name: "config", Arity: -3, Flags: FlagAdmin | FlagNoscript | FlagStale, Run: runRingConfig},

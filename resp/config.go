@@ -23,6 +23,8 @@ type Parameter struct {
 	Get  func() string
 	// Parse checks a value and returns the function that puts it into force. If that fails, the old value stays.
 	Parse func(value string) (apply func() error, err error)
+	// Transient says that CONFIG REWRITE does not store it.
+	Transient bool
 }
 
 // nodeParameter finds a parameter that the node owns, or returns nil.

@@ -17,7 +17,8 @@ type changed struct {
 func (c *changed) note(s *Settings, before, after parameterList) {
 	for _, p := range after {
 		was, _ := before.find(p.name)
-		if settable := p.set != nil || s.nodeParameter(p.name) != nil; settable && was.value != p.value {
+		owned := s.nodeParameter(p.name)
+		if stored := p.set != nil || owned != nil && !owned.Transient; stored && was.value != p.value {
 			c.configured[p.name] = c.configuredValue(was)
 		}
 	}

@@ -34,10 +34,10 @@ func TestClientMemoryAsAPercentage(t *testing.T) {
 func TestAFailingParameterUndoesTheOthers(t *testing.T) {
 	s, value := NewServer(Options{Backend: newCmdBackend()}), "old"
 	s.Settings().NodeParameters = []Parameter{
-		{"good", func() string { return value }, func(v string) (func() error, error) {
+		{Name: "good", Get: func() string { return value }, Parse: func(v string) (func() error, error) {
 			return func() error { value = v; return nil }, nil
 		}},
-		{"bad", func() string { return "" }, func(string) (func() error, error) {
+		{Name: "bad", Get: func() string { return "" }, Parse: func(string) (func() error, error) {
 			return func() error { return errors.New("the disk is full") }, nil
 		}},
 	}

@@ -449,7 +449,9 @@ var docs = map[string]types.Help{
 		Group:      groupCluster,
 		Complexity: "O(N) where N is the number of partitions", Args: []types.Argument{text("node"), switchedOff}},
 	"ring|replicas": {Summary: "Changes the number of replicas of each key", Since: "0.4.0", Group: groupCluster,
-		Complexity: "O(N) where N is the number of partitions", Args: []types.Argument{{Name: "n", Kind: "integer"}}},
+		Complexity: "O(N) where N is the number of partitions", Args: []types.Argument{
+			{Name: "n", Kind: "integer"}, {Name: "site", Kind: "string", Token: "SITE", Flags: optional},
+		}},
 	"ring|weight": {Summary: "Sets a node's share of the data relative to the others", Since: "0.1.0",
 		Group:      groupCluster,
 		Complexity: "O(N) where N is the number of partitions", Args: []types.Argument{

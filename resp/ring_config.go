@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"shoal/ring"
 )
 
 // ClusterConfig is the part of a Backend that runs CONFIG on the other nodes.
@@ -72,6 +74,7 @@ func runRingConfig(s *Server, c *Conn, args [][]byte, w *Writer) {
 	results := withPeers(c, ConfigResult{Values: values, Err: err}, words)
 	if verb == "set" {
 		s.shareConfig(words[1:]) // or a node that restarts would take an earlier value
+		results = excuseHomeSite(c.backend.Ring(), words[1:], results)
 	}
 	if verb != "get" {
 		writeOutcome(w, unconfirmed(results))
@@ -95,6 +98,20 @@ func withPeers(c *Conn, own ConfigResult, args []string) []ConfigResult {
 	results := append([]ConfigResult{own}, c.backend.ConfigOnPeers(args)...)
 	slices.SortFunc(results, func(a, b ConfigResult) int { return strings.Compare(a.Node, b.Node) })
 	return results
+}
+
+// SiteTakeover is the parameter that lets another site act as home.
+const SiteTakeover = "site-takeover"
+
+// excuseHomeSite leaves out the home site's members if only SiteTakeover is set, which is for when they are away.
+func excuseHomeSite(m *ring.Map, pairs []string, results []ConfigResult) []ConfigResult {
+	if len(pairs) != 2 || !strings.EqualFold(pairs[0], SiteTakeover) {
+		return results
+	}
+	home := m.MembersOf(m.Sites().Home)
+	return slices.DeleteFunc(results, func(r ConfigResult) bool {
+		return slices.ContainsFunc(home, func(x ring.Member) bool { return x.Name == r.Node })
+	})
 }
 
 // unconfirmed names the nodes that did not confirm a change. It is nil when all did.

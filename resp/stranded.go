@@ -27,7 +27,7 @@ func isOperators(last *Command) bool {
 	if last != nil && last.parent != nil {
 		last = last.parent
 	}
-	return last != nil && slices.Contains([]string{"ring", "strong", "snapshot", "monitor"}, last.Name)
+	return last != nil && slices.Contains([]string{"ring", "site", "strong", "snapshot", "monitor"}, last.Name)
 }
 
 // runRingServing is RING SERVING, the equivalent of /servingz.

@@ -22,6 +22,7 @@ func Commands() *Table {
 		dataCommands(),
 		clusterCommands(),
 		ringCommands(),
+		siteCommands(),
 		snapshotCommands(),
 		importCommands(),
 		strongCommands(),
@@ -70,7 +71,7 @@ func describe(c *Command) {
 		}
 	} else if c.Data == nil {
 		for _, some := range []map[string]types.Help{
-			docs, operatorDocs, importDocs, conflictDocs, topKeysDocs, strongDocs,
+			docs, operatorDocs, importDocs, conflictDocs, topKeysDocs, strongDocs, siteDocs,
 		} {
 			if help, ok := some[c.FullName()]; ok {
 				c.Help = help

@@ -20,6 +20,20 @@ var (
 		"majority answers again: see RING STATUS", errNoAgreement)
 )
 
+// applyAll applies the steps of a command in their order.
+func (o *Operator) applyAll(ctx context.Context, steps []change) error {
+	for i, s := range steps {
+		switch err := o.apply(ctx, s); {
+		case err != nil && i > 0:
+			return fmt.Errorf("%d of %d steps are done, and repeating the command does the rest: %w",
+				i, len(steps), err)
+		case err != nil:
+			return err
+		}
+	}
+	return nil
+}
+
 // apply gets the members to agree on a change, and retries if another change wins. It proposes nothing while no
 // majority is connected, and withdraws its proposal when it gives up.
 func (o *Operator) apply(ctx context.Context, s change) error {

@@ -37,29 +37,41 @@ func (o *Operator) Run(ctx context.Context, m *ring.Map, args []string) (string,
 		return o.survey(m).progress().lines(), nil
 	case args[0] == "plan":
 		return o.plan(m, args[1:])
+	case args[0] == "site" && len(args) > 1 && strings.EqualFold(args[1], "status"):
+		return o.siteStatus(m, args[2:])
 	}
-	s, err := o.parseChange(m, args)
+	steps, err := o.parseSteps(m, args)
 	if err != nil {
 		return "", err
 	}
-	return "OK", o.apply(ctx, s)
+	return "OK", o.applyAll(ctx, steps)
 }
+
+// parseSteps parses and validates a command that changes the ring map, possibly in several steps.
+func (o *Operator) parseSteps(m *ring.Map, args []string) ([]change, error) {
+	if strings.EqualFold(args[0], "site") {
+		return o.parseSite(m, args[1:])
+	}
+	return oneStep(o.parseChange(m, args))
+}
+
+func oneStep(s change, err error) ([]change, error) { return []change{s}, err }
 
 // status is RING STATUS [JSON].
 func (o *Operator) status(m *ring.Map, args []string) (string, error) {
 	if len(args) > 1 || len(args) == 1 && !strings.EqualFold(args[0], "json") {
 		return "", errors.New("RING STATUS takes JSON or no argument")
 	}
-	st := o.survey(m).status(o.Membership.Live)
-	r, w := o.Quorums()
-	st.WeakQuorums = weakQuorums(r, w, len(m.Owners[0]))
+	s := o.survey(m)
+	st := s.status(o.Membership.Live)
+	st.WeakQuorums = s.weakQuorums(o.Quorums())
 	if len(args) == 1 {
 		return st.json()
 	}
 	return st.text(), nil
 }
 
-// parseChange parses and validates a command that changes the ring map.
+// parseChange parses and validates a RING command that changes the ring map.
 func (o *Operator) parseChange(m *ring.Map, args []string) (s change, err error) {
 	switch args[0] = strings.ToLower(args[0]); args[0] {
 	case "cancel":
@@ -140,9 +152,12 @@ func named(m *ring.Map, name string) (ring.Member, error) {
 	return m.Members[i], nil
 }
 
+// isStaged reports whether a member waits for its first partitions. One whose site has no replicas waits for nothing.
+func isStaged(m *ring.Map, id ring.NodeID) bool { return m.Idle(id) && siteOf(m, id).Replicas > 0 }
+
 // committed reports whether a map's plan includes every reachable staged member.
 func (o *Operator) committed(m *ring.Map) bool {
-	waits := func(x ring.Member) bool { return m.Idle(x.ID) && !o.Membership.Away(x.ID) }
+	waits := func(x ring.Member) bool { return isStaged(m, x.ID) && !o.Membership.Away(x.ID) }
 	return !slices.ContainsFunc(m.Members, waits) && (m.Next != nil || m.Planned(o.Membership.Away).Next == nil)
 }
 

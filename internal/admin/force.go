@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 
+	"shoal/internal/member"
 	"shoal/ring"
 )
 
@@ -22,9 +23,13 @@ func (o *Operator) force(m *ring.Map, lost []string, planOnly bool) (string, err
 		return "", plain(err)
 	}
 	_, w := o.Quorums()
+	if m.HasSites() {
+		w = o.lowestW(m)
+	}
 	none, few := m.Losses(gone, w)
 	text := fmt.Sprintf("remaining nodes: %s\npartitions that start empty because no replica is left: %d of %d\n"+
 		"partitions that may lack recent writes: %d\n", Names(next.Members), none, m.Q, few)
+	text += forcedSitesText(m, next)
 	if dbs := o.survey(m).withoutMajority().List(); dbs != nil {
 		text += fmt.Sprintf("strong databases without a majority there, which need shoal strong recover: %s\n",
 			joinNumbers(dbs, ", "))
@@ -37,6 +42,30 @@ func (o *Operator) force(m *ring.Map, lost []string, planOnly bool) (string, err
 		return "", err
 	}
 	return text, o.Restarter.FollowForced(next)
+}
+
+// lowestW returns the fewest copies with which any site acknowledges a write.
+func (o *Operator) lowestW(m *ring.Map) int {
+	lowest := ring.MaxN
+	for _, site := range m.Sites().List {
+		_, w := o.Configured().under(m, member.QuorumN(m, site.ID))
+		lowest = min(lowest, w)
+	}
+	return lowest
+}
+
+// forcedSitesText says which sites a forced map has lost, and which one becomes home.
+func forcedSitesText(m, next *ring.Map) (text string) {
+	before, after := m.Sites(), next.Sites()
+	for _, site := range before.InOrder() {
+		if site.Replicas > 0 && len(next.MembersOf(site.ID)) == 0 {
+			text += fmt.Sprintf("the site %s is removed, and its writes that had not crossed are lost\n", site.Name)
+		}
+	}
+	if after.Home != before.Home {
+		text += homeLostText(after.ByID(after.Home).Name) + "\n"
+	}
+	return text
 }
 
 // lostMembers resolves the names given to RING FORCE, and checks that these are exactly the unreachable members and at
@@ -76,9 +105,18 @@ func (o *Operator) lostMembers(m *ring.Map, lost []string) (gone []ring.NodeID, 
 	case len(silent) > 0:
 		return nil, fmt.Errorf("%s cannot be reached either: start it, or name it as lost too",
 			strings.Join(silent, ", "))
+	case 2*len(gone) < len(m.Members) && isWholeSite(m, gone):
+		return nil, fmt.Errorf("a majority of the nodes remains, so RING FORCE is not needed: run SITE REMOVE %s "+
+			"with %s", m.SiteName(gone[0]), switchedOffForms)
 	case 2*len(gone) < len(m.Members):
 		return nil, fmt.Errorf("a majority of the nodes remains, so RING FORCE is not needed: run RING FORGET %s. "+
 			"For a machine that is off, add %s", strings.Join(lost, ", then "), switchedOffForms)
 	}
 	return gone, nil
+}
+
+// isWholeSite reports whether some distinct members are exactly those of one site.
+func isWholeSite(m *ring.Map, list []ring.NodeID) bool {
+	site := m.SiteOf(list[0])
+	return len(m.InSite(site, list)) == len(list) && len(m.MembersOf(site)) == len(list)
 }

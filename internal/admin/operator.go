@@ -51,14 +51,15 @@ type Restarter interface {
 	ResetAndJoin(addr string) error
 }
 
-// Operator runs RING and STRONG commands. Each runs in its client's goroutine and may block.
+// Operator runs RING, SITE and STRONG commands. Each runs in its client's goroutine and may block.
 type Operator struct {
 	Self       ring.Member
 	Membership Membership
 	Peers      Peers
 	Restarter  Restarter
 	Settler    Settler
-	Quorums    func() (r, w int)
+	Quorums    func() (r, w int) // in this node's site
+	Configured func() Quorums
 	Now        func() int64 // unix ms
 	Random     func() uint64
 

@@ -139,7 +139,7 @@ func (s *survey) overview(asked string, r, w int, now int64) *overview {
 		}
 		v.Owners, v.Keys = append(v.Owners, owners), v.Keys+s.keys[p]
 	}
-	v.Problems = v.problems()
+	v.Problems = v.problems(s.weakQuorums(r, w))
 	return v
 }
 

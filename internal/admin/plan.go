@@ -45,6 +45,13 @@ type preview struct {
 	CopiesAfter   int `json:"copies_after"`
 	Failures      int `json:"failures_tolerated"` // of those owners, with a quorum left
 	FailuresAfter int `json:"failures_tolerated_after"`
+
+	// With several sites, N and the copies are sums, R and W are those of the asked node's site, and the failures are
+	// those of the site that tolerates the fewest.
+	Sites     []sitePreview `json:"sites,omitempty"`
+	Home      string        `json:"home,omitempty"`
+	HomeAfter string        `json:"home_after,omitempty"`
+	HomeLost  bool          `json:"home_lost,omitempty"` // it changes without a handover
 }
 
 type memberPreview struct {
@@ -78,7 +85,8 @@ func (o *Operator) plan(m *ring.Map, args []string) (string, error) {
 	s := o.survey(m)
 	p := s.preview(next)
 	if own := s.of[o.Self.ID]; own != nil {
-		p.addQuorums(own.Quorums, m, next)
+		p.addQuorums(own.Quorums, m.SiteOf(o.Self.ID), m, next)
+		p.addSites(own.Quorums, m, next)
 	}
 	if !asJSON {
 		return p.text(), nil
@@ -91,21 +99,27 @@ func (o *Operator) plan(m *ring.Map, args []string) (string, error) {
 // start.
 func (o *Operator) planned(m *ring.Map, args []string) (*ring.Map, error) {
 	if len(args) == 0 {
-		staged := slices.ContainsFunc(m.Members, func(x ring.Member) bool { return m.Idle(x.ID) })
+		staged := slices.ContainsFunc(m.Members, func(x ring.Member) bool { return isStaged(m, x.ID) })
 		if staged || shortPartitions(m)+strandedPartitions(m) > 0 {
 			return m.Planned(o.Membership.Away), nil
 		}
 		return m, nil
 	}
-	s, err := o.parseChange(m, args)
+	steps, err := o.parseSteps(m, args)
 	if err != nil {
 		return nil, err
 	}
-	next, err := s.plan(m, o.Membership.Away)
-	if err != nil {
-		return nil, plain(err)
+	return o.outcome(m, steps)
+}
+
+// outcome returns the map after all steps.
+func (o *Operator) outcome(m *ring.Map, steps []change) (_ *ring.Map, err error) {
+	for _, s := range steps {
+		if m, err = s.plan(m, o.Membership.Away); err != nil {
+			return nil, plain(err)
+		}
 	}
-	return next, nil
+	return m, nil
 }
 
 func (s *survey) preview(next *ring.Map) *preview {
@@ -168,6 +182,7 @@ func (v *preview) text() string {
 	}
 	b.WriteByte('\n')
 	b.WriteString(v.replicasText())
+	b.WriteString(v.sitesText())
 	b.WriteString(v.preferenceText())
 	b.WriteString(v.toleranceText())
 	if v.Emptied > 0 {

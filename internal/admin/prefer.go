@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"shoal/internal/member"
@@ -53,13 +54,14 @@ func preferredName(m *ring.Map) string {
 	return x.Name
 }
 
-// firstOwned counts the partitions whose first owner is a member: now, and once all moves are done.
+// firstOwned counts the partitions whose first owner in a member's site is that member: now, and once all moves are done.
 func firstOwned(m *ring.Map, id ring.NodeID) (now, final int) {
+	isFirst := func(owners []ring.NodeID) bool { return slices.Index(m.InSite(m.SiteOf(id), owners), id) == 0 }
 	for p := range ring.Partition(m.Q) {
-		if m.OwnersOf(p)[0] == id {
+		if isFirst(m.OwnersOf(p)) {
 			now++
 		}
-		if m.FinalOwnersOf(p)[0] == id {
+		if isFirst(m.FinalOwnersOf(p)) {
 			final++
 		}
 	}
@@ -70,8 +72,8 @@ func firstOwned(m *ring.Map, id ring.NodeID) (now, final int) {
 func (st *ringStatus) preferenceText() string {
 	for _, x := range st.Nodes {
 		if x.Name == st.Preferred {
-			return fmt.Sprintf("preferred node: %s, the first owner of %d of %d partitions\n",
-				x.Name, x.FirstOwned, st.Partitions)
+			return fmt.Sprintf("preferred node: %s, the first owner of %d of %d partitions%s\n",
+				x.Name, x.FirstOwned, st.Partitions, inSite(x.Site))
 		}
 	}
 	return ""

@@ -35,13 +35,15 @@ func (l *problemList) add(s severity, node, sentence string) {
 }
 
 // problems lists the cluster's problems, errors first.
-func (v *overview) problems() []problem {
-	list := problemList{}
+func (v *overview) problems(weakQuorums []string) []problem {
+	list := append(problemList{}, v.Sites.problems()...)
 	list.addOfData(v)
 	for _, m := range v.Nodes {
-		list.addOfMember(m)
+		if !v.Sites.isSilent(m.Site) {
+			list.addOfMember(m)
+		}
 	}
-	list.addOfConfiguration(v)
+	list.addOfConfiguration(v, weakQuorums)
 	slices.SortStableFunc(list, func(a, b problem) int { return cmp.Compare(a.Severity, b.Severity) })
 	return list
 }
@@ -105,15 +107,19 @@ func (l *problemList) addOfMember(m memberStatus) {
 		fmt.Sprintf("has %d clients, and maxclients is %d", x.Clients, x.MaxClients))
 }
 
-func (l *problemList) addOfConfiguration(v *overview) {
-	for _, pair := range v.BrokenLinks {
+func (l *problemList) addOfConfiguration(v *overview, weakQuorums []string) {
+	near, far := v.splitBrokenLinks()
+	for _, links := range far {
+		l.add(severityWarning, "", "The "+links.text())
+	}
+	for _, pair := range near {
 		l.add(severityWarning, "", fmt.Sprintf(
 			"The link between %s and %s is broken, so they reach each other through another node", pair[0], pair[1]))
 	}
 	for _, name := range v.Undecided {
 		l.add(severityWarning, name, undecidedText(name))
 	}
-	for _, text := range weakQuorums(v.R, v.W, len(v.Owners[0])) {
+	for _, text := range weakQuorums {
 		l.add(severityWarning, "", "With "+text)
 	}
 	if len(v.RefusingScripts) > 0 {

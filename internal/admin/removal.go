@@ -3,9 +3,9 @@ package admin
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
-	"shoal/internal/member"
 	"shoal/ring"
 )
 
@@ -40,8 +40,8 @@ func (o *Operator) forgetting(x ring.Member, options []string) (change, error) {
 func (o *Operator) removal(x ring.Member, to ring.MemberState) change {
 	return change{
 		func(m *ring.Map, away func(ring.NodeID) bool) (*ring.Map, error) {
-			if err := o.checkShrink(m, x); err != nil {
-				return nil, member.Refusal(err.Error())
+			if err := o.checkShrink(m, x, to); err != nil {
+				return nil, err
 			}
 			return m.PlanState(x.ID, away, to)
 		},
@@ -63,6 +63,9 @@ func (o *Operator) replacement(m *ring.Map, old ring.Member, by []string) (s cha
 		return s, err
 	case x.ID == old.ID:
 		return s, fmt.Errorf("%s cannot replace itself", old.Name)
+	case !m.Near(old.ID, x.ID):
+		return s, fmt.Errorf("%s is in the site %s, and %s in %s: start the new node with --site %[2]s and an empty "+
+			"data directory", old.Name, m.SiteName(old.ID), x.Name, m.SiteName(x.ID))
 	case old.State == ring.Leaving && vouched: // an earlier call has assigned its partitions
 		return o.forgetting(old, []string{SwitchedOff})
 	case old.State == ring.Leaving && dead:
@@ -89,28 +92,37 @@ func (o *Operator) replacement(m *ring.Map, old ring.Member, by []string) (s cha
 		}
 		to = ring.Lost
 	}
-	return change{
-		func(m *ring.Map, away func(ring.NodeID) bool) (*ring.Map, error) {
-			return m.PlanState(old.ID, away, to)
-		},
-		state(old.ID, to),
-	}, nil
+	return changingState(old.ID, to), nil
 }
 
-// checkShrink refuses to leave fewer than N nodes while R or W is 1: a removed owner behind a network partition would
-// keep answering alone with its old map.
-func (o *Operator) checkShrink(m *ring.Map, gone ring.Member) error {
-	stay := 0
-	for _, x := range m.Members {
-		if x.State == ring.Staying && x.ID != gone.ID {
-			stay++
-		}
+// changingState puts a member into a state, without any check of the operator's.
+func changingState(id ring.NodeID, to ring.MemberState) change {
+	return change{
+		func(m *ring.Map, away func(ring.NodeID) bool) (*ring.Map, error) { return m.PlanState(id, away, to) },
+		state(id, to),
 	}
+}
+
+// checkShrink refuses to leave a site fewer nodes than replicas while R or W is 1: a removed owner behind a network
+// partition would keep answering alone with its old map.
+func (o *Operator) checkShrink(m *ring.Map, gone ring.Member, to ring.MemberState) error {
+	site := siteOf(m, gone.ID)
+	stay := len(slices.DeleteFunc(stayingIn(m, site.ID), func(x ring.Member) bool { return x.ID == gone.ID }))
 	r, w := o.Quorums()
 	switch {
+	case stay == 0 && m.HasSites():
+		return checkSiteKept(m, gone, to)
 	case stay == 0:
 		return fmt.Errorf("%s is the last node and holds all data: to shut the cluster down, stop it", gone.Name)
-	case stay < m.N && min(r, w) < 2:
+	case stay >= site.Replicas:
+		return nil
+	case m.HasSites():
+		r, w = o.Configured().under(m, site.Replicas)
+		if min(r, w) < 2 {
+			return fmt.Errorf("with R=%d and W=%d the site %s cannot have fewer nodes than its %d replicas: start "+
+				"another one first", r, w, site.Name, site.Replicas)
+		}
+	case min(r, w) < 2:
 		return fmt.Errorf("with R=%d and W=%d the cluster cannot have fewer than N=%d nodes: start another one first",
 			r, w, m.N)
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 
 	"shoal/internal/member"
 	"shoal/ring"
@@ -15,97 +16,138 @@ type Quorums struct {
 	W ring.Quorum `json:"W"`
 }
 
-// under returns R and W for partitions with the N owners of a map.
-func (q Quorums) under(m *ring.Map) (r, w int) {
-	return m.Resolve(q.R).Of(m.N), m.Resolve(q.W).Of(m.N)
+// under returns R and W for partitions with n owners.
+func (q Quorums) under(m *ring.Map, n int) (r, w int) {
+	return m.Resolve(q.R).Of(n), m.Resolve(q.W).Of(n)
 }
 
-// parseReplicas parses the argument of RING REPLICAS, and checks that every member's quorums suit the new N.
+// spare returns how many of n owners may fail, with a quorum left.
+func (q Quorums) spare(m *ring.Map, n int) int {
+	r, w := q.under(m, n)
+	return n - max(r, w)
+}
+
+// parseReplicas parses the arguments of RING REPLICAS.
 func (o *Operator) parseReplicas(m *ring.Map, args []string) (change, error) {
-	if len(args) != 1 {
-		return change{}, errors.New("RING REPLICAS needs the number of replicas")
+	switch {
+	case len(args) == 3 && strings.EqualFold(args[1], "site"):
+		return o.parseSiteReplicas(m, args[2], args[0])
+	case len(args) != 1:
+		return change{}, errors.New("RING REPLICAS takes the number of replicas, and optionally SITE and a name")
+	case m.HasSites():
+		return change{}, fmt.Errorf("each of the sites %s has its own number of replicas: add --site NAME (in a "+
+			"Redis client: SITE NAME)", member.SiteNames(m))
 	}
-	n, err := strconv.Atoi(args[0])
-	if err != nil || n < 1 || n > ring.MaxN {
-		return change{}, fmt.Errorf("the number of replicas %q is not from 1 to %d", args[0], ring.MaxN)
+	n, err := parseCount(args[0], 1)
+	if err != nil {
+		return change{}, err
 	}
 	if n == m.N {
 		return change{}, fmt.Errorf("the cluster has N=%d already; RING COMMIT resumes moves that were cancelled", n)
 	}
-	reports := o.Peers.Reports(m)
+	reports, site := o.Peers.Reports(m), m.Sites().Home
 	return change{
 		plan: func(m *ring.Map, away func(ring.NodeID) bool) (*ring.Map, error) {
-			next, err := resize(m, n, reports, away)
-			if err != nil {
-				return nil, member.Refusal(err.Error())
+			next, err := m.PlanReplicas(n, away)
+			if errors.Is(err, ring.ErrResizeLevel) {
+				return nil, errLevel("changing N needs", m)
 			}
-			return next, nil
+			if err != nil {
+				return nil, err
+			}
+			return next, checkResize(m, next, site, reports)
 		},
 		done: func(m *ring.Map) bool { return m.N == n },
 	}, nil
 }
 
-// resize returns the map after m with n replicas, or says why there is none.
-func resize(m *ring.Map, n int, reports map[ring.NodeID]*Report, away func(ring.NodeID) bool) (*ring.Map, error) {
-	next, err := m.PlanReplicas(n, away)
-	if err != nil {
-		return nil, fmt.Errorf("changing N needs feature level %d, and the cluster is at level %d: upgrade all "+
-			"nodes, and start them without --feature-level", ring.Level4, m.Level())
+// parseCount parses a number of replicas.
+func parseCount(text string, least int) (int, error) {
+	n, err := strconv.Atoi(text)
+	if err != nil || n < least || n > ring.MaxN {
+		return 0, fmt.Errorf("the number of replicas %q is not from %d to %d", text, least, ring.MaxN)
 	}
-	staying := 0
-	for _, x := range byName(m.Members) {
+	return n, nil
+}
+
+// errLevel refuses something that needs feature level 4. The subject includes its verb.
+func errLevel(subject string, m *ring.Map) error {
+	return fmt.Errorf("%s feature level %d, and the cluster is at level %d: upgrade all nodes, and start them "+
+		"without --feature-level", subject, ring.Level4, m.Level())
+}
+
+// checkResize checks that a site has enough members for its replicas in the next map, and that their quorums suit them.
+func checkResize(m, next *ring.Map, id ring.SiteID, reports map[ring.NodeID]*Report) error {
+	was, site := m.Sites().ByID(id), next.Sites().ByID(id)
+	for _, x := range byName(m.MembersOf(id)) {
 		if x.State == ring.Lost {
 			continue
 		}
-		if x.State == ring.Staying {
-			staying++
-		}
 		if h := reports[x.ID]; h == nil || h.Epoch == 0 {
-			return nil, fmt.Errorf("%s does not answer, so its R and W are unknown: start it, or forget it first",
-				x.Name)
+			return fmt.Errorf("%s does not answer, so its R and W are unknown: start it, or forget it first", x.Name)
 		}
-		if why := unsuited(reports[x.ID].Quorums, m, next); why != "" {
-			return nil, fmt.Errorf("on %s, %s: run RING CONFIG SET r majority w majority, or set other numbers, and "+
+		if why := unsuited(reports[x.ID].Quorums, m, next, id); why != "" {
+			return fmt.Errorf("on %s, %s: run RING CONFIG SET r majority w majority, or set other numbers, and "+
 				"change the nodes' flags or files too", x.Name, why)
 		}
 	}
-	if n > m.N && staying < n {
-		return nil, fmt.Errorf("%d replicas need %[1]d nodes, and the cluster has %d: start the others with --staged "+
-			"first", n, staying)
+	switch n, staying := site.Replicas, len(stayingIn(m, id)); {
+	case n <= was.Replicas || staying >= n:
+		return nil
+	case m.HasSites():
+		return fmt.Errorf("%d replicas need %[1]d nodes, and the site %s has %d: start the others with --site %[2]s "+
+			"--staged first, or give it fewer replicas", n, site.Name, staying)
+	default:
+		return fmt.Errorf("%d replicas need %[1]d nodes, and the cluster has %d: start the others with --staged first",
+			n, staying)
 	}
-	return next, nil
 }
 
-// unsuited says which property of a member's quorums would be lost with another N; "" if none.
-func unsuited(q Quorums, m, next *ring.Map) string {
-	r, w := q.under(m)
-	nextR, nextW := q.under(next)
-	n := next.N
+// unsuited says which property of a member's quorums would be lost with other replicas in its site; "" if none. A site
+// that gets its first replicas must keep the properties that the quorums have in the home site.
+func unsuited(q Quorums, m, next *ring.Map, site ring.SiteID) string {
+	was, n := member.QuorumN(m, site), next.Sites().ByID(site).Replicas
+	r, w := q.under(m, was)
+	nextR, nextW := q.under(next, n)
 	fixed := func(q ring.Quorum) bool { return next.Resolve(q) != ring.Majority }
 	switch {
-	case n < m.N && min(r, w) < 2:
+	case n == 0:
+	case n < m.Sites().ByID(site).Replicas && min(r, w) < 2:
 		return fmt.Sprintf("R=%d and W=%d let a single replica answer, also one that has missed its removal", r, w)
-	case r+w > m.N && nextR+nextW <= n:
+	case r+w > was && nextR+nextW <= n:
 		return fmt.Sprintf("R=%d and W=%d would let a read of %d replicas miss an acknowledged write", nextR, nextW, n)
-	case 2*w > m.N && 2*nextW <= n:
+	case 2*w > was && 2*nextW <= n:
 		return fmt.Sprintf("W=%d would let two writes to %d replicas miss each other", nextW, n)
-	case n > 2 && (fixed(q.R) && nextR == n && r < m.N || fixed(q.W) && nextW == n && w < m.N):
+	case n > 2 && (fixed(q.R) && nextR == n && r < was || fixed(q.W) && nextW == n && w < was):
 		return fmt.Sprintf("R=%d and W=%d would need all %d replicas, so that none may fail", nextR, nextW, n)
 	}
 	return ""
 }
 
-// weakQuorums returns a warning, without its first word "with", if reads and writes need not meet on a replica.
-func weakQuorums(r, w, copies int) []string {
-	if r+w > copies {
-		return nil
+// weakQuorums returns a warning, without its first word "with", for each site whose reads and writes need not meet on a
+// replica. r and w are the asked node's. With several sites, those of the first member that answers count in each.
+func (s *survey) weakQuorums(r, w int) (warnings []string) {
+	for _, site := range s.ring.Sites().InOrder() {
+		copies, where := len(s.ring.InSite(site.ID, s.ring.Owners[0])), ""
+		if s.ring.HasSites() {
+			answering := s.answeringIn(site.ID)
+			if len(answering) == 0 {
+				continue
+			}
+			r, w = s.of[answering[0].ID].Quorums.under(s.ring, copies)
+			where = inSite(site.Name)
+		}
+		if r+w <= copies {
+			warnings = append(warnings, fmt.Sprintf("R=%d, W=%d and %d replicas%s, a read may miss an acknowledged "+
+				"write", r, w, copies, where))
+		}
 	}
-	return []string{fmt.Sprintf("R=%d, W=%d and %d replicas, a read may miss an acknowledged write", r, w, copies)}
+	return warnings
 }
 
 // replicasText is the line of RING PLAN about a change of N, or "".
 func (v *preview) replicasText() string {
-	if v.N == v.NAfter {
+	if v.N == v.NAfter || v.Sites != nil {
 		return ""
 	}
 	return fmt.Sprintf("N=%d, R=%d, W=%d; after: N=%d, R=%d, W=%d\n", v.N, v.R, v.W, v.NAfter, v.RAfter, v.WAfter)
@@ -117,6 +159,7 @@ func (v *preview) toleranceText() string {
 	case v.CopiesAfter == 1 && v.Copies > 1:
 		return "warning: each key will have one copy, so it is unavailable while its node is down, and " +
 			"lost with its disk\n"
+	case v.Sites != nil: // sitesText warns of each
 	case v.FailuresAfter == 0 && v.Failures > 0:
 		return fmt.Sprintf("warning: each key will have %d copies and a quorum needs them all, so no failure of a "+
 			"node is tolerated\n", v.CopiesAfter)
@@ -125,17 +168,14 @@ func (v *preview) toleranceText() string {
 }
 
 // addQuorums fills in what a plan means for the quorums of the node that is asked.
-func (v *preview) addQuorums(q Quorums, m, next *ring.Map) {
+func (v *preview) addQuorums(q Quorums, own ring.SiteID, m, next *ring.Map) {
 	v.N, v.NAfter = m.N, next.N
-	v.R, v.W = q.under(m)
-	v.RAfter, v.WAfter = q.under(next)
+	v.R, v.W = q.under(m, member.QuorumN(m, own))
+	v.RAfter, v.WAfter = q.under(next, member.QuorumN(next, own))
 	v.Copies, v.CopiesAfter = ring.MaxN, ring.MaxN
 	for p := range ring.Partition(m.Q) {
 		v.Copies = min(v.Copies, len(m.OwnersOf(p)))
 		v.CopiesAfter = min(v.CopiesAfter, len(next.FinalOwnersOf(p)))
 	}
-	spare := func(m *ring.Map, copies int) int {
-		return copies - max(m.Resolve(q.R).Of(copies), m.Resolve(q.W).Of(copies))
-	}
-	v.Failures, v.FailuresAfter = spare(m, v.Copies), spare(next, v.CopiesAfter)
+	v.Failures, v.FailuresAfter = q.spare(m, v.Copies), q.spare(next, v.CopiesAfter)
 }

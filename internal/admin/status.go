@@ -28,6 +28,7 @@ type ringStatus struct {
 	Imports     []int                     `json:"importing_databases,omitempty"`
 	Databases   []DatabaseStatus          `json:"strong_databases,omitempty"`
 	Preferred   string                    `json:"preferred_node,omitempty"` // its name
+	Sites       *sitesStatus              `json:"sites,omitempty"`          // only with several sites
 
 	RefusingScripts []string `json:"crossslot_scripts,omitempty"` // the nodes that have refused one in the last hour
 	Undecided       []string `json:"undecided_on,omitempty"`      // the nodes that still propose a timed-out change
@@ -44,6 +45,7 @@ type memberStatus struct {
 	Reachable   bool                   `json:"reachable"`
 	Address     string                 `json:"address"`
 	PeerAddress string                 `json:"peer_address"`
+	Site        string                 `json:"site,omitempty"` // only with several sites
 	Zone        string                 `json:"zone"`
 	Weight      uint32                 `json:"weight"`
 	Partitions  int                    `json:"partitions"`
@@ -81,6 +83,9 @@ func (s *survey) status(reachable func(ring.NodeID) bool) *ringStatus {
 			st.Undecided = append(st.Undecided, x.Name)
 		}
 	}
+	if s.ring.HasSites() {
+		st.Sites = s.sitesStatus()
+	}
 	st.Differences = stats.Differences(settings)
 	if !now.done() {
 		st.Waiting = append(st.Waiting, s.reasons()...)
@@ -99,7 +104,10 @@ func (s *survey) member(x ring.Member) memberStatus {
 		Partitions: has.replicas, ToTake: take, ToGive: has.replicas + take - will.replicas, Keys: has.keys,
 	}
 	m.FirstOwned, _ = firstOwned(s.ring, x.ID)
-	if x.State != ring.Lost && s.ring.Idle(x.ID) {
+	if s.ring.HasSites() {
+		m.Site = s.ring.SiteName(x.ID)
+	}
+	if isStaged(s.ring, x.ID) {
 		m.State = "staged"
 	}
 	if h := s.of[x.ID]; h != nil {
@@ -128,13 +136,17 @@ func (st *ringStatus) json() (string, error) {
 func (st *ringStatus) text() string {
 	var b strings.Builder
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	row := func(name, state, zone string, rest ...string) {
+	row := func(name, state, zone, site string, rest ...string) {
 		if st.zoned {
 			state += "\t" + zone
 		}
+		if st.Sites != nil {
+			rest = append(rest, site)
+		}
 		fmt.Fprintln(t, name+"\t"+state+"\t"+strings.Join(rest, "\t"))
 	}
-	row("node", "state", "zone", "weight", "partitions", "to take", "to give", "keys", "address", "version", "disk")
+	row("node", "state", "zone", "site", "weight", "partitions", "to take", "to give", "keys", "address",
+		"version", "disk")
 	for _, m := range st.Nodes {
 		version, disk := "-", "-"
 		if m.Version != nil {
@@ -143,8 +155,8 @@ func (st *ringStatus) text() string {
 		if m.DiskBytes != nil {
 			disk = strings.ReplaceAll(formatBytes(float64(*m.DiskBytes)), " ", "")
 		}
-		row(m.Name, m.stateText(), m.Zone, fmt.Sprint(m.Weight), strconv.Itoa(m.Partitions), strconv.Itoa(m.ToTake),
-			strconv.Itoa(m.ToGive), fmt.Sprint(m.Keys), m.Address, version, disk)
+		row(m.Name, m.stateText(), m.Zone, m.Site, fmt.Sprint(m.Weight), strconv.Itoa(m.Partitions),
+			strconv.Itoa(m.ToTake), strconv.Itoa(m.ToGive), fmt.Sprint(m.Keys), m.Address, version, disk)
 	}
 	_ = t.Flush() // a strings.Builder does not fail
 	fmt.Fprintf(&b, "epoch %d: %s\n", st.Epoch, st.Summary)
@@ -168,7 +180,12 @@ func (st *ringStatus) text() string {
 	for _, line := range st.Waiting {
 		fmt.Fprintln(&b, line)
 	}
-	for _, pair := range st.BrokenLinks {
+	b.WriteString(st.Sites.problems().text())
+	near, far := st.splitBrokenLinks()
+	for _, links := range far {
+		fmt.Fprintln(&b, "warning: the", links.text())
+	}
+	for _, pair := range near {
 		fmt.Fprintf(&b, "warning: the link between %s and %s is broken; they reach each other through another node\n",
 			pair[0], pair[1])
 	}

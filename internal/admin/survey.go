@@ -38,6 +38,9 @@ type Report struct {
 	// Undecided says that it still proposes a change whose command has given up. Versions before 0.4.0 do not send it.
 	Undecided bool `json:"Undecided,omitempty"`
 
+	Lags     []Lag  `json:"Lags,omitempty"`     // behind each other site
+	Takeover string `json:"Takeover,omitempty"` // the site that it takes for home in place of the ring map's
+
 	Strong     []strong.Status        `json:"Strong,omitempty"`
 	StrongKeys map[int]int64          `json:"StrongKeys,omitempty"` // in its replicas, by database
 	Switches   map[int]SwitchProgress `json:"Switches,omitempty"`   // by database
@@ -85,6 +88,7 @@ type progress struct {
 	lost       int   // partitions that lost every replica in the last 24 hours; they need no more work
 	links      int   // pairs of members that reach each other only through a third
 	databases  int   // strong databases that are switching, have no leader, or whose replicas move or catch up
+	handovers  int   // members for which a move of the home site waits
 
 	// These wait for the operator.
 	stranded      int // partitions that a cancelled move has left with an owner that must give them up
@@ -99,7 +103,7 @@ type progress struct {
 func (s *survey) progress() progress {
 	x := progress{partitions: s.ring.Moving(), lost: len(s.lost()), links: len(s.brokenLinks())}
 	x.stranded, x.silentLeaving = strandedPartitions(s.ring), len(s.silentLeaving())
-	x.noMajority = len(s.withoutMajority().List())
+	x.noMajority, x.handovers = len(s.withoutMajority().List()), len(s.ring.HomeMoveAwaits())
 	for _, db := range s.ring.RaftDatabases().List() {
 		if !s.group(db).settled() {
 			x.databases++
@@ -137,26 +141,31 @@ func (s *survey) progress() progress {
 	return x
 }
 
-// shortPartitions counts the partitions that will have fewer replicas than a changed N and the members allow.
+// shortPartitions counts the partitions that will have fewer replicas in some site than a changed N and the members
+// allow.
 func shortPartitions(m *ring.Map) (short int) {
-	staying := 0
-	for _, x := range m.Members {
-		if x.State == ring.Staying {
-			staying++
-		}
+	if !m.Resized() {
+		return 0
+	}
+	sites := m.Sites().List
+	for i, site := range sites {
+		sites[i].Replicas = min(site.Replicas, len(stayingIn(m, site.ID)))
 	}
 	for p := range ring.Partition(m.Q) {
-		if m.Resized() && len(m.FinalOwnersOf(p)) < min(m.N, staying) {
+		lacks := func(site ring.Site) bool { return len(m.InSite(site.ID, m.FinalOwnersOf(p))) < site.Replicas }
+		if slices.ContainsFunc(sites, lacks) {
 			short++
 		}
 	}
 	return short
 }
 
-// strandedPartitions counts the partitions that no move takes away from a lost owner.
+// strandedPartitions counts the partitions that no move takes away from a lost owner, or from a site without replicas.
 func strandedPartitions(m *ring.Map) (stranded int) {
+	sites := m.Sites()
+	mustGo := func(id ring.NodeID) bool { return m.Lost(id) || sites.ByID(m.SiteOf(id)).Replicas == 0 }
 	for p := range ring.Partition(m.Q) {
-		if slices.ContainsFunc(m.FinalOwnersOf(p), m.Lost) {
+		if slices.ContainsFunc(m.FinalOwnersOf(p), mustGo) {
 			stranded++
 		}
 	}
@@ -208,7 +217,8 @@ func (s *survey) brokenLinks() (pairs [][2]string) {
 
 // done reports whether the cluster has settled. A rolling restart waits for that between nodes.
 func (x progress) done() bool {
-	return x.partitions+x.fullSyncs+x.retired+x.leaving+x.silent+x.behind+x.links+x.databases == 0
+	return x.partitions+x.fullSyncs+x.retired+x.leaving+x.silent+x.behind+x.links+x.databases+
+		x.handovers+x.stranded == 0
 }
 
 // secondsLeft estimates the remaining time for copying; -1: unknown.

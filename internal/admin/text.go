@@ -37,31 +37,44 @@ func (s *survey) owned(m *ring.Map, id ring.NodeID) (has, will owned) {
 	return has, will
 }
 
-// zones counts the zones of the members that are not being removed.
-func zones(m *ring.Map) int {
-	seen := map[string]bool{}
-	for _, x := range m.Members {
-		if x.State == ring.Staying {
+// zones counts the zones of the members that are not being removed, in the site that has the most.
+func zones(m *ring.Map) (most int) {
+	for _, site := range m.Sites().List {
+		seen := map[string]bool{}
+		for _, x := range stayingIn(m, site.ID) {
 			seen[x.Zone] = true
 		}
+		most = max(most, len(seen))
 	}
-	return len(seen)
+	return most
 }
 
-// sharingZone counts the partitions that have two replicas in one zone once all moves are done.
+// sharingZone counts the partitions that have two replicas in one zone of one site once all moves are done.
 func sharingZone(m *ring.Map) (n int) {
+	type zone struct {
+		site ring.SiteID
+		name string
+	}
 	for i := range m.Q {
 		list := m.FinalOwnersOf(ring.Partition(i))
-		seen := map[string]bool{}
+		seen := map[zone]bool{}
 		for _, id := range list {
 			x, _ := m.Member(id)
-			seen[x.Zone] = true
+			seen[zone{m.SiteOf(id), x.Zone}] = true
 		}
 		if len(seen) < len(list) {
 			n++
 		}
 	}
 	return n
+}
+
+// inSite returns the words that limit a statement to a site, or "" if the name is empty.
+func inSite(name string) string {
+	if name == "" {
+		return ""
+	}
+	return " in site " + name
 }
 
 func (x progress) String() string {
@@ -88,6 +101,8 @@ func (x progress) String() string {
 	say(int64(x.links), "1 link is broken", "%d links are broken")
 	say(int64(x.behind), "1 node is catching up", "%d nodes are catching up")
 	say(int64(x.databases), "1 strong database has not settled", "%d strong databases have not settled")
+	say(int64(x.handovers), "the home site is moving, and awaits 1 node",
+		"the home site is moving, and awaits %d nodes")
 	if x.stranded > 0 {
 		words = append(words, "RING COMMIT must resume the cancelled moves of "+plural(x.stranded, "partition"))
 	}
@@ -116,9 +131,10 @@ func (x progress) String() string {
 func (x progress) lines() string {
 	return fmt.Sprintf("settled:%d\npartitions:%d\nkeys:%d\nkeys_per_second:%d\nseconds:%d\nfills:%d\nformer:%d\n"+
 		"leaving:%d\nsilent:%d\nbehind:%d\nlost:%d\nbroken_links:%d\ndatabases:%d\n"+
-		"cancelled:%d\nsilent_leaving:%d\ndatabases_without_majority:%d\n",
+		"cancelled:%d\nsilent_leaving:%d\ndatabases_without_majority:%d\nhandovers:%d\n",
 		map[bool]int{true: 1}[x.done()], x.partitions, x.keys, x.rate, x.secondsLeft(), x.fullSyncs, x.retired,
-		x.leaving, x.silent, x.behind, x.lost, x.links, x.databases, x.stranded, x.silentLeaving, x.noMajority)
+		x.leaving, x.silent, x.behind, x.lost, x.links, x.databases, x.stranded, x.silentLeaving, x.noMajority,
+		x.handovers)
 }
 
 // plural returns a number with its noun.

@@ -23,6 +23,7 @@ type Executor struct {
 	stall    stallWatch
 	long     longRuns
 	fsyncs   memberFsyncs
+	takeover takeover
 
 	// mu guards the fields below. Its holder never waits for anything but the disk.
 	mu      sync.Mutex

@@ -53,5 +53,5 @@ func (x *Executor) MissingQuorum() (why string) {
 
 func (x *Executor) missingQuorum() string {
 	m := x.member
-	return describeMissingQuorum(m.Map(), x.self.ID, m.WriteQuorum(), m.Connected)
+	return describeMissingQuorum(m.SiteMap(), x.self.ID, m.WriteQuorum(), m.Connected)
 }

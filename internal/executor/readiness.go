@@ -3,6 +3,7 @@ package executor
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"shoal/internal/member"
 	"shoal/internal/strong"
@@ -47,20 +48,38 @@ func describeBacklog(b member.Backlog, nameOf func(ring.NodeID) string, noMajori
 	return why
 }
 
-// describeMissingQuorum says why the node cannot reach a write quorum; "" if it can.
+// describeMissingQuorum says why the node cannot reach a write quorum; "" if it can. m is the map as its site sees it,
+// so only the sites that serve its partitions count: its own, once that has them all.
 func describeMissingQuorum(m *ring.Map, self ring.NodeID, w int, connected func(ring.NodeID) bool) string {
+	live := func(id ring.NodeID) bool { return id == self || connected(id) }
+	if !m.HasSites() {
+		return describeMissingMembers(m.Members, "members", min(w, m.N), live)
+	}
+	for _, site := range m.Sites().List {
+		serves := func(owners []ring.NodeID) bool { return m.SiteOf(owners[0]) == site.ID }
+		if !slices.ContainsFunc(m.Owners, serves) {
+			continue
+		}
+		if why := describeMissingMembers(m.MembersOf(site.ID), "members of site "+site.Name, w, live); why != "" {
+			return why
+		}
+	}
+	return ""
+}
+
+func describeMissingMembers(list []ring.Member, noun string, w int, live func(ring.NodeID) bool) string {
 	members, reachable := 0, 0
-	for _, x := range m.Members {
+	for _, x := range list {
 		if x.State != ring.Lost {
 			members++
 		}
-		if x.ID == self || connected(x.ID) {
+		if live(x.ID) {
 			reachable++
 		}
 	}
-	if need := min(w, m.N, members); reachable < need {
-		return fmt.Sprintf("only %d of %d members can be reached, and a write needs %d: see the log for the cause",
-			reachable, members, need)
+	if need := min(w, members); reachable < need {
+		return fmt.Sprintf("only %d of %d %s can be reached, and a write needs %d: see the log for the cause",
+			reachable, members, noun, need)
 	}
 	return ""
 }

@@ -34,6 +34,10 @@ func (x *Executor) FillReport(h *admin.Report, ready bool) bool {
 	inSync, all := x.member.Syncer.InSyncCount()
 	h.Lacking, h.Epoch = all-inSync, m.Epoch
 	h.Undecided = x.member.ProposalOverdue()
+	h.Takeover = x.member.Coord.Takeover()
+	for _, lag := range x.member.SiteLags(x.clock.Now()) {
+		h.Lags = append(h.Lags, admin.Lag{Site: lag.Site.ID, Ms: lag.Ms, Connected: lag.Connected})
+	}
 	h.DiskFull = x.member.Disks.Own() > wire.SpaceAmple
 	if !ready && x.service.refusal == "" { // the cluster is not "settled" before every node is ready
 		h.Lacking = max(h.Lacking, 1)

@@ -39,11 +39,18 @@ func (x *Executor) onInstalled(was, m *ring.Map) {
 	if was != nil {
 		x.log.Info("ring map changed", "epoch", m.Epoch, "members", len(m.Members), "moving", m.Moving())
 	}
+	if was == nil && !hasReplicas(m, x.self.ID) {
+		x.log.Info(fmt.Sprintf(`this node's site has no replicas, so it forwards its clients' commands: to give it `+
+			`data, run "shoal site add %s"`, m.SiteName(x.self.ID)))
+	}
 	if was != nil && m.Level() > was.Level() {
 		x.log.Info("all members support a higher feature level; older releases can no longer run in this cluster",
 			"level", m.Level())
 	}
 }
+
+// hasReplicas reports whether a member's site is to have replicas.
+func hasReplicas(m *ring.Map, id ring.NodeID) bool { return m.Sites().ByID(m.SiteOf(id)).Replicas > 0 }
 
 // onRemoved handles a ring map that no longer lists this node. The lock is held.
 func (x *Executor) onRemoved(m *ring.Map) {

@@ -1,6 +1,17 @@
 package member
 
-import "shoal/ring"
+import (
+	"cmp"
+
+	"shoal/ring"
+)
+
+// QuorumN returns the number of replicas within which the members of a site count R and W. A site without replicas
+// forwards to the home site.
+func QuorumN(m *ring.Map, site ring.SiteID) int {
+	sites := m.Sites()
+	return cmp.Or(sites.ByID(site).Replicas, sites.ByID(sites.Home).Replicas)
+}
 
 // SetQuorums changes R and W of a running member. Either may be ring.DefaultQuorum.
 func (m *Member) SetQuorums(r, w ring.Quorum) {

@@ -75,6 +75,11 @@ func Namesake(m *ring.Map, newcomer ring.Member) (ring.Member, bool) {
 // Successor returns the map after m that a join request asks for. It adds a member, or replaces the newcomer's
 // Namesake, whose address the driver has probed.
 func (r *Roster) Successor(now int64, m *ring.Map, req JoinRequest, namesake Probe) (*ring.Map, error) {
+	next, err := r.successor(now, m, req, namesake)
+	return next, refuseSite(m, req.Member, err)
+}
+
+func (r *Roster) successor(now int64, m *ring.Map, req JoinRequest, namesake Probe) (*ring.Map, error) {
 	if err := CheckN(m, req.N); err != nil {
 		return nil, err
 	}

@@ -85,7 +85,7 @@ func (n *Node) assemble() (requester, error) {
 		reporter: n.reporter,
 		operator: &admin.Operator{
 			Self: n.self, Membership: members, Peers: peers, Restarter: restart,
-			Quorums: n.config.tunables.quorums.numbers,
+			Quorums: n.config.tunables.quorums.numbers, Configured: n.config.tunables.quorums.configured,
 			Settler: admin.Settler{Map: n.book.current.Load, Ask: settle.ask},
 			Now:     n.clock.Wall, Random: n.world.Random,
 		},

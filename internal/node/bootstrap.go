@@ -227,7 +227,15 @@ func (b *bootstrapper) firstMap(founders []ring.Member, level ring.Level) (*ring
 	if b.opts.Standalone {
 		m = m.AllStrong()
 	}
-	return m.WithFoundingSites(founders)
+	first, err := m.WithFoundingSites(founders)
+	switch {
+	case errors.Is(err, ring.ErrSiteLevel):
+		return nil, fmt.Errorf("sites need feature level %d, and a new node supports only level %d: run the same "+
+			"release everywhere without --feature-level, or remove --site", ring.Level4, level)
+	case errors.Is(err, ring.ErrBadSite):
+		return nil, fmt.Errorf("the new nodes name more than %d sites: correct their --site", ring.MaxSites)
+	}
+	return first, err
 }
 
 // answer replies to a node without a ring map.

@@ -19,7 +19,7 @@ type configuration struct {
 	settings *resp.Settings
 	tunables tunables
 	peers    peerConfig
-	// ignored is the zone and weight that the node was started with, where its first ring map contradicted them.
+	// ignored is the site, zone and weight that the node was started with, where its first ring map contradicted them.
 	ignored atomic.Pointer[stats.Placement]
 }
 
@@ -36,16 +36,17 @@ func newConfiguration(e env, x executors, book *addressBook, post courier, setti
 	q.r.Store(int64(e.opts.R))
 	q.w.Store(int64(e.opts.W))
 	q.ring, q.initialN, q.log, q.copies = book.current.Load, e.opts.initialN(), e.log, &settings.Copies
-	q.apply = x.primary().SetQuorums
+	q.self, q.apply = e.self.ID, x.primary().SetQuorums
+	t.takeover = x.primary()
 	t.setDurability = x.primary().SetDurability
 
 	p := &c.peers
 	p.self, p.log, p.ring, p.courier = e.self.ID, e.log, book.current.Load, post
 	p.heard, p.sentinel = map[ring.NodeID]announcement{}, e.opts.announcedSentinel()
 	p.own = func() stats.SharedSettings {
-		r, w := q.numbers()
+		r, w := q.compared()
 		return stats.SharedSettings{
-			"r": strconv.Itoa(r), "w": strconv.Itoa(w),
+			"r": r, "w": w,
 			"strict":           map[bool]string{true: "yes", false: "no"}[e.opts.Strict],
 			"maxmemory-policy": settings.MemoryPolicy.Load().Name,
 		}
@@ -71,12 +72,15 @@ func (c *configuration) watch(ctx context.Context, ready <-chan struct{}, given 
 	c.peers.keepAnnouncing(ctx, boot)
 }
 
-// member is this node's entry in the ring map.
+// member is this node's entry in the ring map, with the name of its site.
 func (c *configuration) member() (ring.Member, bool) {
-	if m := c.peers.ring(); m != nil {
-		return m.Member(c.peers.self)
+	m := c.peers.ring()
+	if m == nil {
+		return ring.Member{}, false
 	}
-	return ring.Member{}, false
+	self, ok := m.Member(c.peers.self)
+	self.Site = m.SiteName(self.ID)
+	return self, ok
 }
 
 // ignoredSettings lists the start-up settings that the ring contradicted and still does.
@@ -107,9 +111,12 @@ func (c *configuration) fixedParameters(o *Options) []resp.InfoField {
 	return fields
 }
 
-// placementGiven returns the zone and weight that the operator set explicitly.
+// placementGiven returns the site, zone and weight that the operator set explicitly.
 func placementGiven(o *Options) stats.Placement {
 	p := stats.Placement{}
+	if o.Site != "" {
+		p["site"] = o.Site
+	}
 	if o.ZoneGiven {
 		p["zone"] = o.Zone
 	}

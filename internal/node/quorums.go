@@ -4,10 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"strconv"
 	"sync"
 	"sync/atomic"
 
 	"shoal/internal/admin"
+	"shoal/internal/member"
 	"shoal/internal/types"
 	"shoal/resp"
 	"shoal/ring"
@@ -17,6 +19,7 @@ import (
 type quorums struct {
 	r, w atomic.Int64 // each a ring.Quorum
 
+	self     ring.NodeID
 	ring     func() *ring.Map // nil before there is one
 	initialN int
 	apply    func(r, w ring.Quorum)
@@ -38,6 +41,14 @@ func (q *quorums) n() int {
 	return q.initialN
 }
 
+// siteN returns the number of replicas within which R and W count: N, or those of this node's site.
+func (q *quorums) siteN() int {
+	if m := q.ring(); m.HasSites() {
+		return member.QuorumN(m, m.SiteOf(q.self))
+	}
+	return q.n()
+}
+
 // shown returns a setting as CONFIG GET shows it. The default is 2 until N has been changed, also with N=1.
 func (q *quorums) shown(setting ring.Quorum) ring.Quorum {
 	if setting == ring.DefaultQuorum && !q.ring().Resized() {
@@ -48,15 +59,36 @@ func (q *quorums) shown(setting ring.Quorum) ring.Quorum {
 
 func (q *quorums) number(setting ring.Quorum) int {
 	if setting = q.shown(setting); setting == ring.Majority {
-		return setting.Of(q.n())
+		return setting.Of(q.siteN())
 	}
 	return int(setting)
 }
 
-// numbers returns R and W for partitions with N owners.
+// numbers returns R and W for partitions with siteN owners.
 func (q *quorums) numbers() (r, w int) {
 	c := q.configured()
 	return q.number(c.R), q.number(c.W)
+}
+
+// compared returns R and W in the form that should be equal on all nodes. The size of a majority differs between sites.
+func (q *quorums) compared() (r, w string) {
+	c := q.configured()
+	if q.ring().HasSites() {
+		return q.shown(c.R).String(), q.shown(c.W).String()
+	}
+	return strconv.Itoa(q.number(c.R)), strconv.Itoa(q.number(c.W))
+}
+
+// highest returns the limit of a number for R or W. One number suits all sites, because each caps it at its replicas.
+func (q *quorums) highest() (n int) {
+	m := q.ring()
+	if m == nil {
+		return q.initialN
+	}
+	for _, site := range m.Sites().List {
+		n = max(n, site.Replicas)
+	}
+	return n
 }
 
 // publish tells the RESP server how many copies an acknowledged write has at least.
@@ -65,7 +97,7 @@ func (q *quorums) publish() {
 	defer q.publishing.Unlock()
 	copies := 1
 	if m := q.ring(); m != nil {
-		copies = m.LowestQuorum(q.configured().W)
+		copies = m.SeenFrom(q.self).LowestQuorum(q.configured().W)
 	}
 	q.copies.Store(int64(copies))
 }
@@ -99,8 +131,8 @@ func (q *quorums) parse(value string) (ring.Quorum, error) {
 	if !ok {
 		return 0, errors.New("argument couldn't be parsed into an integer")
 	}
-	if owners < 1 || owners > int64(q.n()) {
-		return 0, fmt.Errorf("argument must be between 1 and %d inclusive", q.n())
+	if owners < 1 || owners > int64(q.highest()) {
+		return 0, fmt.Errorf("argument must be between 1 and %d inclusive", q.highest())
 	}
 	return ring.Quorum(owners), nil
 }
@@ -109,9 +141,9 @@ func (q *quorums) changed() {
 	c := q.configured()
 	q.apply(c.R, c.W)
 	q.publish()
-	if r, w := q.numbers(); r+w <= q.n() {
+	if r, w := q.numbers(); r+w <= q.siteN() {
 		q.log.Warn("quorums changed; R+W is not above N, so a read may miss an acknowledged write",
-			"r", r, "w", w, "n", q.n())
+			"r", r, "w", w, "n", q.siteN())
 	} else {
 		q.log.Info("quorums changed", "r", r, "w", w)
 	}

@@ -50,7 +50,22 @@ func (r *reporter) departing() string {
 }
 
 // notReady is the reason with which /readyz answers 503, or "".
-func (r *reporter) notReady() string { return cmp.Or(r.departing(), r.behind()) }
+func (r *reporter) notReady() string { return cmp.Or(r.departing(), r.filling(), r.behind()) }
+
+// filling says that this node's site is getting its first replicas; "" if it is not. A client can miss its own write
+// at the moment when the site stops forwarding a partition.
+func (r *reporter) filling() string {
+	m := r.book.current.Load()
+	if !m.HasSites() {
+		return ""
+	}
+	unfilled := m.Unfilled(m.SiteOf(r.self.ID))
+	if unfilled == 0 {
+		return ""
+	}
+	return fmt.Sprintf(`the site %s has no replica of %d of %d partitions yet: see "shoal site status"`,
+		m.SiteName(r.self.ID), unfilled, m.Q)
+}
 
 // behind explains why the next node of a rolling restart must not be stopped yet. It is
 // empty once this node reaches a write quorum and its replicas have caught up and are on its disk. From then on the

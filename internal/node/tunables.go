@@ -15,6 +15,7 @@ import (
 // start. The RESP server makes one change at a time.
 type tunables struct {
 	quorums    quorums
+	takeover   takeoverSwitch
 	durability atomic.Uint32 // an engine.Durability
 
 	level   *slog.LevelVar // nil: the log level is fixed
@@ -31,6 +32,7 @@ func (t *tunables) parameters() []resp.Parameter {
 	list := []resp.Parameter{
 		t.quorums.parameter("r", &t.quorums.r), t.quorums.parameter("w", &t.quorums.w),
 		{Name: "appendfsync", Get: func() string { return t.fsync().String() }, Parse: t.parseFsync},
+		takeoverParameter(t.takeover, t.quorums.ring),
 	}
 	if t.level != nil {
 		list = append(list, resp.Parameter{Name: "loglevel", Get: t.levelName, Parse: t.parseLevel})

@@ -54,17 +54,17 @@ func CompareNames(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), 
 
 // IgnoredSetting is a start-up setting that had no effect, because the ring already had another value for the node.
 type IgnoredSetting struct {
-	Setting string `json:"setting"` // zone or weight
+	Setting string `json:"setting"` // site, zone or weight
 	Given   string `json:"given"`
 	Ring    string `json:"ring"`
 }
 
-// Placement is the zone and weight that a node was started with, as far as the operator gave them.
+// Placement is the site, zone and weight that a node was started with, as far as the operator gave them.
 type Placement map[string]string
 
-// PlacementOf returns the zone and weight that the ring map has for a member.
+// PlacementOf returns the site, zone and weight of a member, whose Site the caller has filled in.
 func PlacementOf(x ring.Member) Placement {
-	return Placement{"zone": x.Zone, "weight": strconv.Itoa(int(x.Weight))}
+	return Placement{"site": x.Site, "zone": x.Zone, "weight": strconv.Itoa(int(x.Weight))}
 }
 
 // IgnoredBy lists the settings that the ring's entry for the node contradicts.
@@ -80,6 +80,18 @@ func (p Placement) IgnoredBy(x ring.Member) []IgnoredSetting {
 
 // Describe states the conflict and its remedy.
 func (s IgnoredSetting) Describe(node string) string {
+	if s.Setting == "site" {
+		return s.describeSite(node)
+	}
 	return fmt.Sprintf("%s was started with --%s %q, but the ring has %q, which stays in force: to change it, run "+
 		"shoal ring %s %s %q", node, s.Setting, s.Given, s.Ring, s.Setting, node, s.Given)
+}
+
+func (s IgnoredSetting) describeSite(node string) string {
+	remedy := "correct --site, or remove the node and let it join again with an empty data directory"
+	if s.Ring == ring.DefaultSite {
+		remedy = fmt.Sprintf("to give that site the name, run shoal site rename %s %s", s.Ring, s.Given)
+	}
+	return fmt.Sprintf("%s was started with --site %q, but is in the site %q, and a member's site never changes: %s",
+		node, s.Given, s.Ring, remedy)
 }

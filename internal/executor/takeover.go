@@ -1,0 +1,69 @@
+package executor
+
+import (
+	"fmt"
+	"slices"
+	"sync/atomic"
+
+	"shoal/ring"
+)
+
+// takeover mirrors coord.Machine.Takeover for readers without the lock.
+type takeover struct{ site atomic.Pointer[string] }
+
+// Takeover returns the name of the site that acts as home in place of the ring map's, or "". It takes no lock.
+func (x *Executor) Takeover() string {
+	if site := x.takeover.site.Load(); site != nil {
+		return *site
+	}
+	return ""
+}
+
+// SetTakeover is coord.Machine.SetTakeover. It also refuses while the home site is reached through a third node.
+func (x *Executor) SetTakeover(site string) (err error) {
+	x.tick(func(int64) {
+		switch m := x.member.Map(); {
+		case m == nil:
+		case site != "" && x.reachesHome(m):
+			sites := m.Sites()
+			err = fmt.Errorf("the home site %s can be reached, so locks would have two holders: to move it, run "+
+				"SITE HOME %s", sites.ByID(sites.Home).Name, site)
+		default:
+			err = x.member.Coord.SetTakeover(site)
+			x.noteTakeover()
+		}
+	})
+	return err
+}
+
+// reachesHome reports whether this node is in the home site, or has a route to it. The lock is held.
+func (x *Executor) reachesHome(m *ring.Map) bool {
+	return slices.ContainsFunc(m.MembersOf(m.Sites().Home), func(peer ring.Member) bool {
+		return peer.ID == x.self.ID || x.relay.topics.Via(peer.ID) != 0
+	})
+}
+
+// followTakeover ends a takeover once any route to the home site exists. The lock is held.
+func (x *Executor) followTakeover() {
+	if x.member.Coord.Takeover() != "" && x.reachesHome(x.member.Map()) {
+		_ = x.member.Coord.SetTakeover("") // ending one cannot fail
+	}
+	x.noteTakeover()
+}
+
+// noteTakeover publishes and logs the beginning or end of a takeover. The lock is held.
+func (x *Executor) noteTakeover() {
+	was := x.Takeover()
+	if x.member.Coord.Takeover() == was {
+		return
+	}
+	site, sites := x.member.Coord.Takeover(), x.member.Map().Sites()
+	x.takeover.site.Store(&site)
+	home := sites.ByID(sites.Home).Name
+	if site == "" {
+		x.log.Warn("the takeover has ended", "site", was, "home", home)
+		return
+	}
+	x.log.Warn("a takeover begins: another site acts as home until the home site can be reached. If that is only cut "+
+		"off, a lock can have a holder on each side", "site", site, "home", home)
+}
