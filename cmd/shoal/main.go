@@ -124,7 +124,7 @@ func shoal() *cobra.Command {
 	})
 	root.AddCommand(devCommand(), serveCommand(), initCommand(), statusCommand(), ringCommand(), configCommand(),
 		pingCommand(), importCommand(), compareCommand(), backupCommand(), restoreCommand(), exportCommand(),
-		verifyCommand(), versionCommand(), conflictsCommand(), strongCommand(), referenceCommand())
+		verifyCommand(), versionCommand(), conflictsCommand(), strongCommand(), siteCommand(), referenceCommand())
 	return root
 }
 

@@ -23,7 +23,7 @@ func ringCommand() *cobra.Command {
 	}
 	c := checked(&cobra.Command{
 		Use: "ring status | plan ... | commit | cancel | leave NODE | replace OLD NEW | forget NODE | weight NODE " +
-			"W | zone NODE Z | prefer NODE | replicas N | force LOST ...",
+			"W | zone NODE Z | prefer NODE | replicas N [--site NAME] | force LOST ...",
 		Short: "Show or change the nodes and the partitions that they own",
 		Long: "Show or change the nodes and the partitions that they own. Nodes join by themselves: see shoal " +
 			"serve --join. `plan` before " +
@@ -39,6 +39,7 @@ func ringCommand() *cobra.Command {
 		"(command line only)")
 	f.BoolVar(&r.switchedOff, "switched-off", false, "with forget, replace and force: you have checked that the old "+
 		"machine is off for good, although its address is only silent (command line only)")
+	f.StringVar(&r.site, "site", "", "with replicas: the `name` of the site whose replicas change (command line only)")
 	c.RunE = r.run
 	return c
 }
@@ -73,6 +74,7 @@ type ringRun struct {
 	wait, json  bool
 	none        bool
 	switchedOff bool
+	site        string
 	nodes       int
 	timeout     time.Duration
 
@@ -87,6 +89,14 @@ func (r *ringRun) check(args []string) error {
 		return errors.New("--none works only with shoal ring prefer, in place of a node")
 	case r.switchedOff && !removesDeadNode(args):
 		return errors.New("--switched-off works only with shoal ring forget, replace and force, and their nodes")
+	case r.site != "" && !isReplicas(args):
+		return errors.New("--site works only with shoal ring replicas and its number")
+	}
+	return r.checkWait()
+}
+
+func (r *ringRun) checkWait() error {
+	switch {
 	case r.nodes < 0 || r.timeout < 0:
 		return errors.New("--nodes and --timeout cannot be negative")
 	case !r.wait && (r.nodes > 0 || r.timeout > 0):
@@ -99,6 +109,12 @@ func (r *ringRun) check(args []string) error {
 func isBarePrefer(args []string) bool {
 	words := strings.ToLower(strings.Join(args, " "))
 	return words == "prefer" || words == "plan prefer"
+}
+
+// isReplicas reports whether the arguments are "replicas N" or "plan replicas N".
+func isReplicas(args []string) bool {
+	words := strings.ToLower(strings.Join(args[:len(args)-1], " "))
+	return words == "replicas" || words == "plan replicas"
 }
 
 // removesDeadNode reports whether the arguments are a complete command that takes --switched-off, or its plan.
@@ -114,7 +130,7 @@ func (r *ringRun) run(c *cobra.Command, args []string) error {
 	if err := errors.Join(fromEnvironment(r.ask.flags), r.check(args)); err != nil {
 		return wrong(err)
 	}
-	ctx, words := c.Context(), command("RING", args...)
+	words := command("RING", args...)
 	if r.json {
 		words = append(words, "JSON")
 	}
@@ -124,9 +140,18 @@ func (r *ringRun) run(c *cobra.Command, args []string) error {
 	if r.switchedOff {
 		words = append(words, admin.SwitchedOff)
 	}
+	if r.site != "" {
+		words = append(words, "SITE", r.site)
+	}
 	if strings.EqualFold(args[0], "replicas") {
 		r.preview = slices.Insert(slices.Clone(words), 1, any("PLAN"))
 	}
+	return r.send(c, words)
+}
+
+// send runs a command and prints its reply. With --wait it then waits until the ring has settled.
+func (r *ringRun) send(c *cobra.Command, words []any) error {
+	ctx := c.Context()
 	if !r.wait {
 		return r.print(ctx, c.OutOrStdout(), words)
 	}

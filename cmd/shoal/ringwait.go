@@ -200,6 +200,8 @@ func (w *ringWaiter) line(now map[string]int64, early bool) string {
 		}
 		return fmt.Sprintf("[%-*s] %3.0f%%  %d keys to copy, %d per second, %s",
 			progressWidth, bar, 100*done, keys, now["keys_per_second"], left)
+	case now["handovers"] > 0:
+		return "the home site is moving: see shoal site status"
 	case now["partitions"] == 1:
 		return "1 partition is moving"
 	case now["partitions"] > 0:
