@@ -148,6 +148,7 @@ func (c *conn) Write(b []byte) (int, error) {
 		if err != nil {
 			return written, opError("write", err)
 		}
+		c.out.net.count(c.out.from, c.out.to, n)
 		written += n
 		if written == len(b) {
 			return written, nil

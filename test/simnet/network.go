@@ -15,6 +15,7 @@ type Network struct {
 	isolated map[string]bool
 	changed  signal // fires when a link changes
 	latency  func(from, to string) time.Duration
+	written  map[direction]int64
 }
 
 type direction struct{ from, to string }
@@ -25,6 +26,7 @@ func New() *Network {
 		hosts:    make(map[string]*Host),
 		cut:      make(map[direction]bool),
 		isolated: make(map[string]bool),
+		written:  make(map[direction]int64),
 	}
 }
 
@@ -61,6 +63,19 @@ func (n *Network) HealAll() { n.set(func() { clear(n.cut); clear(n.isolated) }) 
 
 // SetLatency sets how long what is sent from now on takes; nil: no time. Order on one connection is kept.
 func (n *Network) SetLatency(f func(from, to string) time.Duration) { n.set(func() { n.latency = f }) }
+
+// Written returns how many bytes one host has written to its connections with another.
+func (n *Network) Written(from, to string) int64 {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.written[direction{from, to}]
+}
+
+func (n *Network) count(from, to string, bytes int) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.written[direction{from, to}] += int64(bytes)
+}
 
 func (n *Network) set(change func()) {
 	n.mu.Lock()
