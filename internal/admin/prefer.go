@@ -54,7 +54,8 @@ func preferredName(m *ring.Map) string {
 	return x.Name
 }
 
-// firstOwned counts the partitions whose first owner in a member's site is that member: now, and once all moves are done.
+// firstOwned counts the partitions whose first owner in a member's site is that member: now, and once all moves
+// are done.
 func firstOwned(m *ring.Map, id ring.NodeID) (now, final int) {
 	isFirst := func(owners []ring.NodeID) bool { return slices.Index(m.InSite(m.SiteOf(id), owners), id) == 0 }
 	for p := range ring.Partition(m.Q) {

@@ -36,7 +36,7 @@ type siteStatus struct {
 	Members   []string    `json:"members"`   // except lost ones
 	Reachable int         `json:"reachable"` // of those, how many have answered
 	Filled    int         `json:"filled"`    // partitions of which it has an owner
-	Lags      []lagStatus `json:"lags"`      // behind the other sites with replicas, as far as its members have answered
+	Lags      []lagStatus `json:"lags"`      // behind the other sites with replicas; none if no member answers
 }
 
 type lagStatus struct {

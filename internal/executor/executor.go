@@ -3,6 +3,7 @@ package executor
 import (
 	"log/slog"
 	"sync"
+	"sync/atomic"
 
 	"shoal/engine"
 	"shoal/internal/member"
@@ -23,7 +24,6 @@ type Executor struct {
 	stall    stallWatch
 	long     longRuns
 	fsyncs   memberFsyncs
-	takeover takeover
 
 	// mu guards the fields below. Its holder never waits for anything but the disk.
 	mu      sync.Mutex
@@ -63,6 +63,8 @@ type service struct {
 	closed  bool   // no more ticks will end
 	// leftKnownBy holds the members that know that this node has left the cluster; nil until it has.
 	leftKnownBy map[ring.NodeID]bool
+	// takeover mirrors coord.Machine.Takeover. Unlike the other fields, it may be read without the lock.
+	takeover atomic.Pointer[string]
 }
 
 // New returns an Executor whose Loop the RESP server and the transport can be built on. It cannot run until Attach.

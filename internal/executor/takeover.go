@@ -3,17 +3,13 @@ package executor
 import (
 	"fmt"
 	"slices"
-	"sync/atomic"
 
 	"shoal/ring"
 )
 
-// takeover mirrors coord.Machine.Takeover for readers without the lock.
-type takeover struct{ site atomic.Pointer[string] }
-
 // Takeover returns the name of the site that acts as home in place of the ring map's, or "". It takes no lock.
 func (x *Executor) Takeover() string {
-	if site := x.takeover.site.Load(); site != nil {
+	if site := x.service.takeover.Load(); site != nil {
 		return *site
 	}
 	return ""
@@ -58,7 +54,7 @@ func (x *Executor) noteTakeover() {
 		return
 	}
 	site, sites := x.member.Coord.Takeover(), x.member.Map().Sites()
-	x.takeover.site.Store(&site)
+	x.service.takeover.Store(&site)
 	home := sites.ByID(sites.Home).Name
 	if site == "" {
 		x.log.Warn("the takeover has ended", "site", was, "home", home)

@@ -46,7 +46,7 @@ func newConfiguration(e env, x executors, book *addressBook, post courier, setti
 	p.own = func() stats.SharedSettings {
 		r, w := q.compared()
 		return stats.SharedSettings{
-			"r": r, "w": w,
+			"r": strconv.Itoa(r), "w": strconv.Itoa(w),
 			"strict":           map[bool]string{true: "yes", false: "no"}[e.opts.Strict],
 			"maxmemory-policy": settings.MemoryPolicy.Load().Name,
 		}

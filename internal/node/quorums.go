@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"strconv"
 	"sync"
 	"sync/atomic"
 
@@ -57,9 +56,9 @@ func (q *quorums) shown(setting ring.Quorum) ring.Quorum {
 	return q.ring().Resolve(setting)
 }
 
-func (q *quorums) number(setting ring.Quorum) int {
+func (q *quorums) number(setting ring.Quorum, owners int) int {
 	if setting = q.shown(setting); setting == ring.Majority {
-		return setting.Of(q.siteN())
+		return setting.Of(owners)
 	}
 	return int(setting)
 }
@@ -67,16 +66,14 @@ func (q *quorums) number(setting ring.Quorum) int {
 // numbers returns R and W for partitions with siteN owners.
 func (q *quorums) numbers() (r, w int) {
 	c := q.configured()
-	return q.number(c.R), q.number(c.W)
+	return q.number(c.R, q.siteN()), q.number(c.W, q.siteN())
 }
 
-// compared returns R and W in the form that should be equal on all nodes. The size of a majority differs between sites.
-func (q *quorums) compared() (r, w string) {
+// compared returns R and W in the form that should be equal on all nodes: as they count in the site with the most
+// replicas, because the size of a majority differs between sites.
+func (q *quorums) compared() (r, w int) {
 	c := q.configured()
-	if q.ring().HasSites() {
-		return q.shown(c.R).String(), q.shown(c.W).String()
-	}
-	return strconv.Itoa(q.number(c.R)), strconv.Itoa(q.number(c.W))
+	return q.number(c.R, q.highest()), q.number(c.W, q.highest())
 }
 
 // highest returns the limit of a number for R or W. One number suits all sites, because each caps it at its replicas.
