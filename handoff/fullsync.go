@@ -71,6 +71,7 @@ type fullSync struct {
 	merged    []ring.NodeID // owners that were merged completely
 	notInSync []ring.NodeID // owners that reported not being in sync
 	refused   []ring.NodeID // owners that could not help in this round
+	retries   int           // by retryNear
 
 	source       ring.NodeID // 0: none
 	acceptAny    bool        // the source is accepted even if it is not in sync
@@ -416,7 +417,7 @@ func (m *FullSyncer) ask(now int64, f *fullSync) {
 	if f.id != 0 || f.sweep != nil || now < f.due || m.budget <= 0 {
 		return
 	}
-	if f.source == 0 && m.awaitsFirstInSite(f.partition) {
+	if f.source == 0 && (m.awaitsFirstInSite(f.partition) || m.retryNear(f)) {
 		f.due = now + m.cfg.Retry/4
 		return
 	}

@@ -55,6 +55,25 @@ func (m *FullSyncer) awaitsFirstInSite(p ring.Partition) bool {
 	return false
 }
 
+// nearRetries bounds retryNear. A retry takes a quarter of FullSyncConfig.Retry.
+const nearRetries = 40
+
+// retryNear reports whether a learner asks the only owner in its site again, instead of copying from another site. That
+// owner has just taken its position, and is in sync a few round trips later.
+func (m *FullSyncer) retryNear(f *fullSync) bool {
+	p := f.partition
+	if !m.ring.HasSites() || !m.ring.IsLearner(p, m.cfg.Self) || f.retries == nearRetries {
+		return false
+	}
+	near := m.ring.InSite(m.ring.SiteOf(m.cfg.Self), m.ring.OwnersOf(p))
+	if len(near) != 1 || !m.up[near[0]] || !slices.Contains(f.notInSync, near[0]) && !m.PeerSyncing(p, near[0]) {
+		return false
+	}
+	f.retries++
+	f.notInSync = nil
+	return true
+}
+
 // behindFormerOwner reports whether a learner has fallen behind a former owner, which it must sync from.
 func (m *FullSyncer) behindFormerOwner(f *fullSync) bool {
 	return f.wanted != 0 && m.ring.WasOwner(f.partition, f.wanted) &&

@@ -29,6 +29,7 @@ func startSiteLoad(t *testing.T, at ...*machine) *siteLoad {
 	ctx, stop := context.WithCancel(background)
 	l := &siteLoad{t: t, stop: stop, winners: map[string]int{}, failed: map[*machine]error{}}
 	began := time.Now()
+	at[0].w.atEnd(l.halt)
 	for _, m := range at {
 		c := m.client()
 		l.running.Go(func() {
@@ -58,12 +59,16 @@ func (l *siteLoad) record(at *machine, key string, written error, lock string, w
 	}
 }
 
+func (l *siteLoad) halt() {
+	l.stop()
+	l.running.Wait()
+}
+
 // end stops the load, and checks that no lock was given twice and that the given nodes have failed no write and
 // have every acknowledged one.
 func (l *siteLoad) end(at ...*machine) {
 	l.t.Helper()
-	l.stop()
-	l.running.Wait()
+	l.halt()
 	time.Sleep(3 * time.Second)
 	if len(l.winners) < 10 {
 		l.t.Errorf("only %d locks were won", len(l.winners))
