@@ -50,7 +50,7 @@ func TestCommandSubcommands(t *testing.T) {
 		{"COMMAND GETKEYS PING x", "-ERR The command has no key arguments"},
 		{"COMMAND GETKEYS CONFIG GET x", "-ERR The command has no key arguments"},
 		{"COMMAND GETKEYS GET a b", "-ERR Invalid number of arguments specified for command"},
-		{"COMMAND LIST FILTERBY PATTERN *rename", `["rename"]`},
+		{"COMMAND LIST FILTERBY PATTERN *rename", `["rename" "site|rename"]`},
 		{"COMMAND LIST FILTERBY PATTERN config*",
 			`["config" "config|get" "config|set" "config|resetstat" "config|rewrite" "config|help"]`},
 		{"COMMAND LIST FILTERBY ACLCAT transaction", `["discard" "exec" "multi" "unwatch" "watch"]`},
