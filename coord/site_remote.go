@@ -58,7 +58,7 @@ func (r *remoteCaller) refusal(op *wire.Op) wire.Result {
 		r.OnHome(op.Key, true)
 	}
 	res := wire.Result{Status: wire.ClusterDown}
-	if op.Code.Write() {
+	if op.Code.Write() || op.Lock != 0 { // a write over several slots begins with reads
 		res.Status = wire.NoReplicas
 	}
 	if r.sites.moving() {

@@ -37,6 +37,7 @@ type Conn struct {
 	skipReply    bool // CLIENT REPLY SKIP applies to the next command
 	backendReady bool // already checked in this pipeline
 
+	sites       *plan.Sites      // as of that check; nil without sites
 	strong      ring.DatabaseSet // the strong databases, as of that check; it changes only between batches
 	wroteStrong ring.DatabaseSet // those that the client has written to, for WAIT
 

@@ -254,7 +254,8 @@ func (s *Server) resolve(c *Conn, args [][]byte) (*Command, string) {
 			}
 			c.backendReady = true
 		}
-		c.strong = s.opts.Backend.Ring().RaftDatabases()
+		m := s.opts.Backend.Ring()
+		c.strong, c.sites = m.RaftDatabases(), s.sites.get(m, s.opts.Backend)
 	}
 	if led := s.departure.leaving.Load(); led != nil && !s.hidesCluster() {
 		if moved := s.redirect(c, *led, cmd, args); moved != "" {

@@ -34,7 +34,7 @@ func execMultiKey(c *Conn, cmd *types.Command, args [][]byte) (r wire.Result) {
 	case errText != "":
 		return wire.Result{Status: wire.Failed, Err: errText}
 	case steps != nil:
-		return execSteps(c, steps, cmd.Keys.Of(args))
+		return execSteps(c, steps, types.ClassOf(cmd.Code, args[1:]), cmd.Keys.Of(args))
 	case cross != nil:
 		return cross(c, cmd, args)
 	case !cmd.Code.Write():
@@ -150,7 +150,11 @@ func transferValue(c *Conn, x transfer) wire.Result {
 	if len(locks) == 0 {
 		return transferLocked(c, x)
 	}
-	return c.withLocks(&locks, func() wire.Result { return transferLocked(c, x) })
+	class := types.Local
+	if x.onlyIfAbsent {
+		class = types.OnlyHome
+	}
+	return c.withLocks(&locks, c.sites.ClassOn(class, x.from, x.to), func() wire.Result { return transferLocked(c, x) })
 }
 
 func transferLocked(c *Conn, x transfer) wire.Result {

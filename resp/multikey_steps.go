@@ -7,12 +7,12 @@ import (
 )
 
 // execSteps executes the steps of a write across slots while it holds the locks of the command's keys.
-func execSteps(c *Conn, steps plan.CrossSlot, keys [][]byte) wire.Result {
+func execSteps(c *Conn, steps plan.CrossSlot, class types.Class, keys [][]byte) wire.Result {
 	var locks wire.LockSet
 	for _, key := range keys {
 		locks.Key(key, wire.LockExclusive)
 	}
-	return c.withLocks(&locks, func() wire.Result {
+	return c.withLocks(&locks, c.sites.ClassOn(class, keys...), func() wire.Result {
 		ops, reply := steps.Next(nil)
 		for len(ops) > 0 {
 			ops, reply = steps.Next(execInBatches(c, ops))
@@ -55,5 +55,6 @@ func execStoring(c *Conn, cmd *types.Command, args [][]byte) wire.Result {
 			locks.Key(key, wire.LockShared)
 		}
 	}
-	return c.withLocks(&locks, func() wire.Result { return execOnCopies(c, cmd, args) })
+	class := c.sites.ClassOn(cmd.Class, keys...)
+	return c.withLocks(&locks, class, func() wire.Result { return execOnCopies(c, cmd, args) })
 }

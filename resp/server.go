@@ -151,6 +151,7 @@ type Server struct {
 	monitors     monitors
 	pause        pauseGate
 	departure    departure
+	sites        siteCache
 	topologies   [2]atomic.Pointer[topology] // cached, for clients without TLS and with it
 	changed      changed
 

@@ -123,7 +123,11 @@ func (e *execution) finishSegment(s *Server, c *Conn) bool {
 	if !e.started {
 		// The reply to this segment is due before it is known what the later ones do.
 		e.started, e.wrote = true, len(e.calls) < len(c.tx.queue) && c.tx.hasSideEffects()
-		if writeFailure(&c.w, e.lock(c)) {
+		class := e.class(c)
+		if class == types.OnlyHome && c.sites.Away && !e.watchAtHome(c) {
+			return false
+		}
+		if writeFailure(&c.w, e.lock(c, class)) {
 			return false
 		}
 		unchanged := false
@@ -165,7 +169,7 @@ func (e *execution) isLast(c *Conn) bool { return e.added == len(c.tx.queue) }
 
 // lock takes the transaction's locks, when its first segment is planned. A transaction in one slot needs none, unless
 // a barrier separates its writes from the check of its watched keys.
-func (e *execution) lock(c *Conn) wire.Result {
+func (e *execution) lock(c *Conn, class types.Class) wire.Result {
 	if e.isLast(c) && !e.plan.SpansSlots() {
 		return wire.Result{}
 	}
@@ -176,7 +180,7 @@ func (e *execution) lock(c *Conn) wire.Result {
 	if len(locks) == 0 || !locks.SpansSlots() && len(c.tx.watched) == 0 {
 		return wire.Result{}
 	}
-	return c.lock(locks)
+	return c.lock(locks, class)
 }
 
 // checkWatched compares the watched keys with their versions. If one has changed or cannot be read, it writes the reply

@@ -23,13 +23,13 @@ func (h *heldLocks) mark(ops []wire.Op) {
 // withLocks calls run while the connection holds the locks, which its operations then pass. If they are not granted in
 // time, it returns the refusal instead. run must be safe without them: see coord.lockAcquirer. Within a transaction
 // that holds its locks already, it only calls run.
-func (c *Conn) withLocks(locks *wire.LockSet, run func() wire.Result) wire.Result {
+func (c *Conn) withLocks(locks *wire.LockSet, class types.Class, run func() wire.Result) wire.Result {
 	if c.locks.token != 0 {
 		defer func(was bool) { c.locks.borrowed = was }(c.locks.borrowed)
 		c.locks.borrowed = true
 		return run()
 	}
-	if r := c.lock(*locks); r.Status != wire.OK {
+	if r := c.lock(*locks, class); r.Status != wire.OK {
 		return r
 	}
 	r := run()
@@ -37,9 +37,10 @@ func (c *Conn) withLocks(locks *wire.LockSet, run func() wire.Result) wire.Resul
 	return r
 }
 
-// lock waits for the locks. Conn.exec adds their token to every operation until unlock.
-func (c *Conn) lock(locks wire.LockSet) wire.Result {
-	r := c.execOne(locks.Op())
+// lock waits for the locks, in the site that the class decides. Conn.exec adds their token to every operation until
+// unlock.
+func (c *Conn) lock(locks wire.LockSet, class types.Class) wire.Result {
+	r := c.execOne(locks.OpOfClass(class))
 	if r.Status == wire.OK {
 		c.locks.token = uint64(r.Int)
 	}
@@ -61,26 +62,33 @@ func lockKey(locks *wire.LockSet, strong ring.DatabaseSet, key []byte, mode wire
 	}
 }
 
-// addLocks adds the locks for the queued commands from index first on, which have not been planned yet.
-func (t *transaction) addLocks(locks *wire.LockSet, session plan.Session, strong ring.DatabaseSet, first int) {
+// eachKeyed calls f for the queued commands on keys from index first on, each with the session that it will have.
+func (t *transaction) eachKeyed(session plan.Session, first int, f func(plan.Session, *Command, [][]byte)) {
 	i := 0
 	for cmd, args := range t.commands {
 		i++
 		if i <= first {
 			continue
 		}
-		mode := wire.LockShared
-		if cmd.mayWrite() {
-			mode = wire.LockExclusive
-		}
 		if cmd.Name == "select" {
 			if db, errText := parseDB(args[1]); errText == "" {
 				session.DB = db
 			}
 		} else if cmd.Data != nil || cmd.Flags&(FlagWrite|FlagReadonly) != 0 {
-			addCommandLocks(locks, session, strong, cmd, args, mode)
+			f(session, cmd, args)
 		}
 	}
+}
+
+// addLocks adds the locks for the queued commands from index first on, which have not been planned yet.
+func (t *transaction) addLocks(locks *wire.LockSet, session plan.Session, strong ring.DatabaseSet, first int) {
+	t.eachKeyed(session, first, func(session plan.Session, cmd *Command, args [][]byte) {
+		mode := wire.LockShared
+		if cmd.mayWrite() {
+			mode = wire.LockExclusive
+		}
+		addCommandLocks(locks, session, strong, cmd, args, mode)
+	})
 }
 
 func addCommandLocks(
@@ -101,14 +109,22 @@ func addCommandLocks(
 			lockKey(locks, strong, session.Key(key), mode)
 		}
 	}
+	if key := otherDatabaseKey(cmd, args); key != nil {
+		lockKey(locks, strong, key, mode)
+	}
+}
+
+// otherDatabaseKey returns the stored key that MOVE or COPY writes in a database that the call names, or nil.
+func otherDatabaseKey(cmd *Command, args [][]byte) []byte {
 	switch cmd.Name {
 	case "move":
 		if db, errText := parseDB(args[2]); errText == "" {
-			lockKey(locks, strong, ring.InDatabase(db, args[1]), mode)
+			return ring.InDatabase(db, args[1])
 		}
 	case "copy":
 		if _, db, errText := types.CopyOptions(args[1:]); errText == "" && db >= 0 {
-			lockKey(locks, strong, ring.InDatabase(db, args[2]), mode)
+			return ring.InDatabase(db, args[2])
 		}
 	}
+	return nil
 }

@@ -134,6 +134,20 @@ func (m Mark) stillIs(later Mark) bool {
 	return m.Flags == later.Flags && m.State == later.State && m.Vector.CoversAll(later.Vector)
 }
 
+// MarksAbsence reports whether an encoded mark is that of a missing key.
+func MarksAbsence(mark []byte) bool {
+	return len(mark) >= markHead && MarkFlags(mark[0]) == markEncoded
+}
+
+// StillAbsent reports whether a key that was missing has not been written since, by two later marks: one of the same
+// coordinator, and one of another site's.
+func StillAbsent(mark, later, elsewhere []byte) bool {
+	was, wasMark := DecodeMark(mark)
+	here, isMark := DecodeMark(later)
+	there, _ := DecodeMark(elsewhere)
+	return wasMark && isMark && was.stillIs(here) && MarksAbsence(elsewhere) && was.Vector.CoversAll(there.Vector)
+}
+
 // CheckedMark returns the mark for a transaction that compares its watched keys in one operation and writes in a later
 // one. It passes every comparison, and tells the coordinator that the key is watched, because a write may then renew a
 // lock. ok is false if the key is no lock, or the cluster's level lacks such marks.
