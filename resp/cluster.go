@@ -12,13 +12,16 @@ import (
 )
 
 // topology is the ring as CLUSTER SLOTS presents it: the live owners of each slot range. Clients with and without TLS
-// get different ports, and a member without a port for the client's kind serves no slots.
+// get different ports, and a member without a port for the client's kind serves no slots. It shows only the site of
+// this node, so that a client opens no connection to another.
 type topology struct {
-	ring   *ring.Map
-	self   ring.NodeID
-	tls    bool // for clients with TLS
-	live   map[ring.NodeID]bool
-	ranges []slotRange
+	ring    *ring.Map
+	self    ring.NodeID
+	site    ring.SiteID
+	members []ring.Member // of the site
+	tls     bool          // for clients with TLS
+	live    map[ring.NodeID]bool
+	ranges  []slotRange
 
 	derive  sync.Once // computes the following fields, which costs a walk over all ranges for every member
 	primary map[ring.NodeID][][2]ring.Slot
@@ -68,8 +71,8 @@ func (t *topology) current(m *ring.Map, self ring.NodeID, live func(ring.NodeID)
 // derived returns the topology after computing its lazy fields.
 func (t *topology) derived() *topology {
 	t.derive.Do(func() {
-		t.primary = make(map[ring.NodeID][][2]ring.Slot, len(t.ring.Members))
-		for _, x := range t.ring.Members {
+		t.primary = make(map[ring.NodeID][][2]ring.Slot, len(t.members))
+		for _, x := range t.members {
 			t.primary[x.ID] = t.primaryRanges(x.ID)
 		}
 		t.nodes = t.nodesText()
@@ -81,6 +84,8 @@ func (t *topology) derived() *topology {
 // newTopology samples each member's liveness once, so that a reply is consistent. This node always counts as live.
 func newTopology(m *ring.Map, self ring.NodeID, live func(ring.NodeID) bool, tls bool) *topology {
 	t := &topology{ring: m, self: self, tls: tls, live: make(map[ring.NodeID]bool, len(m.Members))}
+	t.site = m.SiteOf(self)
+	t.members = m.MembersOf(t.site)
 	for _, x := range m.Members {
 		t.live[x.ID] = x.ID == self || live(x.ID)
 	}
@@ -106,12 +111,17 @@ func plainPort(x ring.Member) int64 {
 }
 
 // extend adds the slots of a partition, and merges them into the last range if that is adjacent and has the same
-// owners. If no live owner has a port for these clients, this node serves the slots.
+// owners. If no live owner has a port for these clients, this node serves the slots. If all live owners are in other
+// sites, a member of this site does.
 func (t *topology) extend(p ring.Partition) {
 	var owners []ring.NodeID
-	live := false
+	live, elsewhere := false, false
 	for _, id := range t.ring.OwnersOf(p) {
 		if !t.live[id] {
+			continue
+		}
+		if t.ring.SiteOf(id) != t.site {
+			elsewhere = true
 			continue
 		}
 		live = true
@@ -122,6 +132,9 @@ func (t *topology) extend(p ring.Partition) {
 	if live && len(owners) == 0 {
 		owners = append(owners, t.self)
 	}
+	if elsewhere && len(owners) == 0 {
+		owners = append(owners, t.forwarder(p))
+	}
 	if len(owners) == 0 {
 		return
 	}
@@ -131,6 +144,18 @@ func (t *topology) extend(p ring.Partition) {
 		return
 	}
 	t.ranges = append(t.ranges, slotRange{first, last, owners})
+}
+
+// forwarder returns the member of this site that clients should ask to forward the commands on a partition. The site's
+// members choose alike, and share the slots evenly.
+func (t *topology) forwarder(p ring.Partition) ring.NodeID {
+	fit := slices.DeleteFunc(slices.Clone(t.members), func(x ring.Member) bool {
+		return !t.live[x.ID] || t.port(x) == 0 || x.State != ring.Staying
+	})
+	if len(fit) == 0 {
+		return t.self
+	}
+	return fit[int(p)*len(fit)/t.ring.Q].ID
 }
 
 // primaryRanges returns the slots of which a node is the preferred live coordinator, as sorted and merged [first, last]
@@ -159,12 +184,17 @@ func (t *topology) servedSlots() int {
 	return n
 }
 
-// owningMembers is how many members own at least one partition.
+// owningMembers is how many members own at least one partition, or serve slots for another site.
 func (t *topology) owningMembers() int {
-	owning := make(map[ring.NodeID]bool, len(t.ring.Members))
+	owning := make(map[ring.NodeID]bool, len(t.members))
 	for _, owners := range t.ring.Owners {
-		for _, id := range owners {
+		for _, id := range t.ring.InSite(t.site, owners) {
 			owning[id] = true
+		}
+	}
+	if t.ring.HasSites() {
+		for _, r := range t.ranges {
+			owning[r.owners[0]] = true
 		}
 	}
 	return len(owning)
@@ -173,7 +203,7 @@ func (t *topology) owningMembers() int {
 // nodesText is CLUSTER NODES: one line per member, a master of its primary ranges.
 func (t *topology) nodesText() string {
 	var b strings.Builder
-	for _, x := range t.ring.Members {
+	for _, x := range t.members {
 		host, _ := hostPort(x.Client)
 		port := t.port(x)
 		_, bus := hostPort(x.Peer)
@@ -213,7 +243,7 @@ func (t *topology) infoFields() []InfoField {
 		{"cluster_slots_ok", itoa(int64(served))},
 		{"cluster_slots_pfail", "0"},
 		{"cluster_slots_fail", itoa(int64(ring.Slots - served))},
-		{"cluster_known_nodes", itoa(int64(len(t.ring.Members)))},
+		{"cluster_known_nodes", itoa(int64(len(t.members)))},
 		{"cluster_size", itoa(int64(t.derived().owning))},
 		{"cluster_current_epoch", epoch},
 		{"cluster_my_epoch", epoch},

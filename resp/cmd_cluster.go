@@ -71,8 +71,8 @@ func writeSlots(_ *Conn, t *topology, w *Writer) {
 // writeShards writes one shard per member, with that member as its only node. A node has one role in a shard, so the
 // other owners of a range cannot be listed.
 func writeShards(_ *Conn, t *topology, w *Writer) {
-	w.Array(len(t.ring.Members))
-	for _, x := range t.ring.Members {
+	w.Array(len(t.members))
+	for _, x := range t.members {
 		w.Map(2)
 		w.BulkString("slots")
 		ranges := t.derived().primary[x.ID]

@@ -115,7 +115,7 @@ func (m *sentinelMaster) runMaster(s *Server, _ *Conn, _ [][]byte, w *Writer) {
 // sentinelQuorum returns how many nodes a write needs.
 func sentinelQuorum(s *Server) int64 {
 	if m := s.Backend().Ring(); m != nil {
-		return int64(len(m.OwnersOf(0))/2 + 1)
+		return int64(len(m.OwnersNear(0, s.Backend().Self()))/2 + 1)
 	}
 	return 1
 }

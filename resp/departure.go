@@ -27,7 +27,8 @@ type routing struct {
 // minAffinity is unlikely to be reached by a client that sends all keys to one of several nodes.
 const minAffinity = 4
 
-// Follow passes on the node's ring map, and whether the node has handed off all its data. Calls must not overlap.
+// Follow passes on the ring map as the node's site sees it, and whether the node has handed off all its data. Calls
+// must not overlap.
 func (s *Server) Follow(m *ring.Map, draining bool) {
 	d := &s.departure
 	if d.draining.Load() != draining {

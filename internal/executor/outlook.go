@@ -29,11 +29,15 @@ func (x *Executor) Outlook() sentinel.Outlook {
 	return o
 }
 
-// candidates returns the reachable members that could be the master. The lock is held.
+// candidates returns the reachable members that could be the master. Each site of a merging cluster has its own.
+// The lock is held.
 func (x *Executor) candidates(m *ring.Map) (list []sentinel.Candidate) {
 	for _, peer := range m.Members {
 		self := peer.ID == x.self.ID
 		if !self && x.relay.topics.Via(peer.ID) == 0 || m.IsStandalone() && m.Position(m.Home(0), peer.ID) < 0 {
+			continue
+		}
+		if !m.IsStandalone() && !m.Near(peer.ID, x.self.ID) {
 			continue
 		}
 		stopping := self && x.member.Coord.Election.Resigned()

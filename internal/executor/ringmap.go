@@ -146,7 +146,7 @@ var ErrLeft = errors.New("the node has left the cluster: the other nodes have it
 // one of them, and stops a node that has left.
 func (x *Executor) proposeMove(now int64) {
 	knownBy := x.service.leftKnownBy
-	x.clients.Follow(x.member.Map(), x.member.Moves.Draining())
+	x.clients.Follow(x.member.SiteMap(), x.member.Moves.Draining())
 	if knownBy != nil && x.member.MayExit(now, func(id ring.NodeID) bool { return knownBy[id] }) {
 		x.tasks.Fail(ErrLeft)
 	}

@@ -166,7 +166,8 @@ func (c *peerConfig) runOn(ctx context.Context, peer ring.Member, args []string)
 	return result
 }
 
-// sentinels lists the other members that have announced a Sentinel port since this node started.
+// sentinels lists the other members of this site that have announced a Sentinel port since this node started. A client
+// that learned of another site's would follow it to that site's master.
 func (c *peerConfig) sentinels() (peers []resp.SentinelPeer) {
 	m := c.ring()
 	if m == nil {
@@ -176,7 +177,7 @@ func (c *peerConfig) sentinels() (peers []resp.SentinelPeer) {
 		c.mu.Lock()
 		addr := c.heard[x.ID].Sentinel
 		c.mu.Unlock()
-		if addr != "" {
+		if addr != "" && m.Near(x.ID, c.self) {
 			peers = append(peers, resp.SentinelPeer{ID: x.ID, Addr: addr, Reachable: c.courier.via(x.ID) != 0})
 		}
 	}
