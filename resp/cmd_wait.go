@@ -118,7 +118,7 @@ func runWaitAOF(s *Server, c *Conn, args [][]byte, w *Writer) {
 	case strong && c.written.empty():
 		got = durable.Progress{Local: true, Replicas: copies - 1}
 	default:
-		got, errText = awaitFsync(s, c, enough, timeout)
+		got, errText = awaitFsync(s, c, int(min(replicas, ring.MaxN))+1, enough, timeout)
 		if c.closing {
 			return
 		}
@@ -145,7 +145,7 @@ func boolInt(b bool) int64 {
 // awaitFsync blocks until enough copies have fsynced the client's writes, or it is interrupted. In a transaction it
 // returns what is known already.
 func awaitFsync(
-	s *Server, c *Conn, enough func(durable.Progress) bool, timeout time.Duration,
+	s *Server, c *Conn, copies int, enough func(durable.Progress) bool, timeout time.Duration,
 ) (got durable.Progress, errText string) {
 	written, mayBlock := &c.written, c.tx.state != executing
 	if got = written.fsynced; !written.empty() && (enough(got) || !mayBlock) {
@@ -156,12 +156,14 @@ func awaitFsync(
 	var stop func()
 	c.outsideLoop(func() {
 		writes := durable.Writes{Partitions: written.partitions(c.backend.Ring()), W: written.quorum}
+		writes.AtHome, writes.Copies = written.atHome, copies
 		progress, stop = c.backend.AwaitFsync(writes, began.Sub(written.since))
 	})
 	defer stop()
 	take := func(p durable.Progress) { // an earlier call's confirmations stay true
 		got = durable.Progress{
 			Local: got.Local || p.Local, Replicas: max(got.Replicas, p.Replicas), Complete: p.Complete, Lost: p.Lost,
+			InSite: p.InSite,
 		}
 	}
 	if len(progress) > 0 {

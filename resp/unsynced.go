@@ -17,6 +17,7 @@ type unsyncedWrites struct {
 	count   int                     // of those bits
 	since   time.Time               // no later than the first write that no node is known to have fsynced
 	quorum  int                     // the lowest W since the first write
+	atHome  bool                    // see durable.Writes.AtHome; until W owners in this site have fsynced the write
 	fsynced durable.Progress        // as of the last WAITAOF, if nothing was written since
 }
 
@@ -38,9 +39,12 @@ func (c *Conn) noteWrites(ops []wire.Op) {
 			begun = true
 			c.beginWrite()
 		}
+		if c.sites != nil && !c.written.atHome {
+			c.written.atHome = c.sites.KeptAtHome(&ops[i])
+		}
 		if c.written.count < slotGroups {
 			c.written.add(int(ring.SlotOf(ops[i].Key)) * slotGroups / ring.Slots)
-		} else if c.strong == 0 {
+		} else if c.strong == 0 && c.sites == nil {
 			return
 		}
 	}
@@ -95,6 +99,6 @@ func (u *unsyncedWrites) confirm(p durable.Progress, began time.Time) {
 	case p.Complete || p.Lost:
 		*u = unsyncedWrites{}
 	case p.Local || p.Replicas > 0:
-		u.since, u.fsynced = began, p
+		u.since, u.fsynced, u.atHome = began, p, u.atHome && !p.InSite
 	}
 }

@@ -40,7 +40,9 @@ func (r *Responder) accept(now int64, from ring.NodeID, id uint64, q wire.FsyncR
 	}
 	for _, p := range q.Behind {
 		for _, owner := range m.OwnersOf(p) {
-			r.cfg.CatchUp(now, p, owner)
+			if m.Near(owner, r.cfg.Self) || m.Near(owner, from) { // no third site is needed for the target
+				r.cfg.CatchUp(now, p, owner)
+			}
 		}
 	}
 	r.queued = append(without(r.queued, from), request{from, id, q.Partitions})

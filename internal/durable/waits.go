@@ -20,6 +20,10 @@ type Writes struct {
 	Partitions []ring.Partition
 	Since      int64 // no later than the first that no node is known to have fsynced
 	W          int   // the lowest write quorum that they may have had
+
+	// The following matter only with sites.
+	AtHome bool // a rule has sent some to the home site, which is not this node's
+	Copies int  // that the client waits for
 }
 
 // Progress is how many copies have fsynced all of the writes.
@@ -28,6 +32,7 @@ type Progress struct {
 	Local    bool
 	Replicas int  // the other copies
 	Complete bool // every owner has fsynced them
+	InSite   bool // W owners in this node's site have
 	Lost     bool // power failures may have destroyed some, so they can never be confirmed
 }
 
@@ -49,6 +54,7 @@ type partitionWait struct {
 	target    *causal.Clock // includes the writes; nil until enough reports have arrived
 	targetAt  uint64        // the last request before the target was set
 	confirmed []ring.NodeID
+	short     bool // the writing site has fewer reachable owners than the client waits for
 }
 
 // node is the state of the exchange with one member, which may be this node.
@@ -144,7 +150,7 @@ func (m *Waits) report(id ring.NodeID, p ring.Partition, after uint64) *wire.Par
 }
 
 func (m *Waits) update(r *ring.Map, w *Wait) {
-	now := Progress{Local: true, Replicas: r.N - 1, Complete: true}
+	now := Progress{Local: true, Replicas: r.N - 1, Complete: true, InSite: r.HasSites()}
 	if len(w.parts) == 0 { // as in Redis, every connected node has all of no writes
 		peers := 0
 		for _, x := range r.Members {
@@ -162,6 +168,9 @@ func (m *Waits) update(r *ring.Map, w *Wait) {
 		owners := r.OwnersOf(x.partition)
 		copies := m.confirm(owners, x)
 		now.Complete = now.Complete && copies == len(owners)
+		if r.HasSites() {
+			now.InSite = m.reviewSite(r, &w.writes, x) && now.InSite
+		}
 		if slices.Contains(x.confirmed, m.cfg.Self) || copies > 0 && !slices.Contains(owners, m.cfg.Self) {
 			copies--
 		} else {
@@ -191,37 +200,64 @@ func (m *Waits) confirm(owners []ring.NodeID, x *partitionWait) (copies int) {
 // findTarget sets the target if the reports must include the writes. Each write is on W nodes, of which at least one is
 // an owner. So it is on a witness, an in-sync owner that has not lost power since, if all owners are witnesses, or if
 // fewer than W other nodes may hold it. findTarget reports whether only power failures prevent that.
+//
+// With sites, those are the nodes of the writing site. A write under a home rule had its quorum only in the home site,
+// and may have returned to one owner here. If that could be a missing one, the home site's reports are needed too.
 func (m *Waits) findTarget(r *ring.Map, writes *Writes, x *partitionWait) (lost bool) {
-	owners, holders := r.OwnersOf(x.partition), m.hintHolders(r, x)
-	w, silent, failed := writes.W, 0, 0
-	var target causal.Clock
+	near := m.survey(r, writes, x, r.OwnersNear(x.partition, m.cfg.Self))
+	if !near.suffices(near.missing()) {
+		pending := slices.ContainsFunc(r.Members, func(y ring.Member) bool { // one more report may suffice
+			return m.reachable(y.ID) && m.inWritingSite(r, x, y.ID) && !slices.Contains(x.hintless, y.ID) &&
+				m.report(y.ID, x.partition, x.after) == nil
+		})
+		return near.suffices(near.silent) && !pending
+	}
+	if writes.AtHome && near.missing() > 0 {
+		home := m.survey(r, writes, x, homeOwners(r, x.partition))
+		if !home.suffices(home.missing()) {
+			return false
+		}
+		near.clock.Union(&home.clock)
+	}
+	x.target, x.targetAt = &near.clock, m.lastID
+	return false
+}
+
+// survey is what the owners of a partition in one site have reported.
+type survey struct {
+	clock           causal.Clock // the union of the witnesses'
+	owners, holders int
+	silent, failed  int // owners that are no witnesses
+	w               int
+}
+
+func (s *survey) missing() int { return s.silent + s.failed }
+
+func (s *survey) suffices(missing int) bool {
+	return missing == 0 || missing < s.owners && missing+s.holders < s.w
+}
+
+func (m *Waits) survey(r *ring.Map, writes *Writes, x *partitionWait, owners []ring.NodeID) survey {
+	s := survey{owners: len(owners), holders: m.hintHolders(r, x, owners[0]), w: writes.W}
 	for _, id := range owners {
 		switch got := m.report(id, x.partition, x.after); {
 		case got == nil || !got.Serves || !got.InSync:
-			silent++
+			s.silent++
 		case m.nodes[id].lostAt > writes.Since:
-			failed++
+			s.failed++
 		default:
-			w = min(w, m.nodes[id].w)
-			target.Union(&got.Clock)
+			s.w = min(s.w, m.nodes[id].w)
+			s.clock.Union(&got.Clock)
 		}
 	}
-	suffices := func(missing int) bool { return missing == 0 || missing < len(owners) && missing+holders < w }
-	if suffices(silent + failed) {
-		x.target, x.targetAt = &target, m.lastID
-		return false
-	}
-	pending := slices.ContainsFunc(r.Members, func(y ring.Member) bool { // one more report may suffice
-		return m.reachable(y.ID) && !slices.Contains(x.hintless, y.ID) && m.report(y.ID, x.partition, x.after) == nil
-	})
-	return suffices(silent) && !pending
+	return s
 }
 
-// hintHolders returns how many non-owners may hold one of the writes as a hint. A holder deletes a hint once the owners
-// have it, so the owners' reports must be newer than the report that it holds none.
-func (m *Waits) hintHolders(r *ring.Map, x *partitionWait) (n int) {
+// hintHolders returns how many non-owners in an owner's site may hold one of the writes as a hint. A holder deletes a
+// hint once the owners have it, so the owners' reports must be newer than the report that it holds none.
+func (m *Waits) hintHolders(r *ring.Map, x *partitionWait, owner ring.NodeID) (n int) {
 	for _, y := range r.Members {
-		if r.Position(x.partition, y.ID) >= 0 || slices.Contains(x.hintless, y.ID) {
+		if r.Position(x.partition, y.ID) >= 0 || !r.Near(y.ID, owner) || slices.Contains(x.hintless, y.ID) {
 			continue
 		}
 		if got := m.report(y.ID, x.partition, x.first); got != nil && !got.Hints {
@@ -252,7 +288,10 @@ func (m *Waits) ask(now int64, r *ring.Map, waits []*Wait) {
 }
 
 // needs reports whether a wait needs a report of a member on a partition. Non-owners matter only if owners are missing.
-func (w *Wait) needs(now int64, r *ring.Map, x *partitionWait, id ring.NodeID) bool {
+func (m *Waits) needs(now int64, r *ring.Map, w *Wait, x *partitionWait, id ring.NodeID) bool {
+	if !m.inWritingSite(r, x, id) && !w.needsOtherSites(now, x) {
+		return false
+	}
 	if r.Position(x.partition, id) >= 0 {
 		return !slices.Contains(x.confirmed, id)
 	}
@@ -265,7 +304,7 @@ func (m *Waits) due(now int64, r *ring.Map, w *Wait, id ring.NodeID) bool {
 	n := m.nodes[id]
 	for i := range w.parts {
 		x := &w.parts[i]
-		if w.needs(now, r, x, id) && (n.asked <= x.after || now >= n.askedAt+pollEvery ||
+		if m.needs(now, r, w, x, id) && (n.asked <= x.after || now >= n.askedAt+pollEvery ||
 			x.target != nil && n.asked <= x.targetAt) {
 			return true
 		}
@@ -278,7 +317,7 @@ func (m *Waits) request(now int64, r *ring.Map, id ring.NodeID) (q wire.FsyncReq
 	behind := map[ring.Partition]bool{}
 	for _, w := range m.list {
 		for i := range w.parts {
-			if x := &w.parts[i]; w.needs(now, r, x, id) {
+			if x := &w.parts[i]; m.needs(now, r, w, x, id) {
 				got := m.report(id, x.partition, x.targetAt)
 				lacks := x.target != nil && got != nil && !got.Clock.Covers(x.target)
 				behind[x.partition] = behind[x.partition] || lacks
