@@ -46,10 +46,10 @@ func newConflictWatch(e env, m *member.Member, s *store, observer Observer) *con
 }
 
 // leads reports whether this node reports a partition's conflicts. It does not follow the election, which has no
-// winner or two just when a network partition heals.
+// winner or two just when a network partition heals. Of the connected sites, only one has such a node.
 func (w *conflictWatch) leads(p ring.Partition) bool {
 	preferred, _ := w.member.Coord.View.Preferred(p)
-	return preferred == w.self.ID
+	return preferred == w.self.ID && firstSiteOf(w.member, w.self.ID, p)
 }
 
 func (w *conflictWatch) onWrite(p ring.Partition, stored []byte, before, after causal.Row) {

@@ -129,7 +129,7 @@ func (x *evictor) divide(now int64) {
 	}
 	nodes := []ring.NodeID{x.self.ID}
 	for _, peer := range x.member.Map().Members {
-		if peer.ID != x.self.ID && x.member.Connected(peer.ID) {
+		if peer.ID != x.self.ID && x.member.Connected(peer.ID) && x.mayEvictHere(peer.ID) {
 			nodes = append(nodes, peer.ID)
 		}
 	}
@@ -153,6 +153,14 @@ func (x *evictor) divide(now int64) {
 			x.member.Send(g.To, wire.Message{Kind: wire.MsgQuota, Blob: g.Encode()})
 		}
 	}
+}
+
+// mayEvictHere reports whether a peer can be the one that evicts from a replica of this node: it is in the same site,
+// or it leads a strong database.
+func (x *evictor) mayEvictHere(peer ring.NodeID) bool {
+	m := x.member.Map()
+	return m.Near(peer, x.self.ID) ||
+		slices.ContainsFunc(m.RaftDatabases().List(), func(db int) bool { return x.member.Strong.Leader(db) == peer })
 }
 
 // answer sends the surveys that owners have asked for. It must run after the tick's results are delivered.

@@ -8,7 +8,8 @@ import (
 	"shoal/ring"
 )
 
-// Frames carry each node's evict.State. A write waits or fails by the states of its key's owners.
+// Frames carry each node's evict.State. A write waits or fails by the states of its key's owners. It never waits for
+// one in another site, but fails if that is out of memory, because the copy would only add to it.
 
 func (x *evictor) setPeerState(now int64, peer ring.NodeID, s evict.State) {
 	was := x.peers[peer]
@@ -54,9 +55,8 @@ func (x *evictor) stateBits() (bits uint32) {
 	return bits
 }
 
-// anyOwner reports whether the state of an owner of a home slot passes a test.
-func (x *evictor) anyOwner(slot ring.Slot, test func(evict.State) bool) bool {
-	m := x.member.Map()
+// anyOwner reports whether the state of an owner of a home slot passes a test. m may be nil.
+func (x *evictor) anyOwner(m *ring.Map, slot ring.Slot, test func(evict.State) bool) bool {
 	return m != nil && slices.ContainsFunc(m.OwnersOf(m.PartitionOfSlot(slot)), func(id ring.NodeID) bool {
 		return test(x.peers[id]) || id == x.self.ID && test(x.state)
 	})
@@ -64,11 +64,12 @@ func (x *evictor) anyOwner(slot ring.Slot, test func(evict.State) bool) bool {
 
 // ownerIsShort reports whether an owner of a slot is out of memory.
 func (x *evictor) ownerIsShort(slot ring.Slot) bool {
-	return x.anyOwner(slot, func(s evict.State) bool { return s.Short })
+	return x.anyOwner(x.member.Map(), slot, func(s evict.State) bool { return s.Short })
 }
 
 func (x *evictor) ownerIsOverfull(key []byte) bool {
-	return x.member.Map() != nil && x.anyOwner(x.member.HomeSlot(key), func(s evict.State) bool { return s.Overfull })
+	m := x.member.SiteMap()
+	return m != nil && x.anyOwner(m, x.member.HomeSlot(key), func(s evict.State) bool { return s.Overfull })
 }
 
 // refusesScriptWrite is ownerIsShort with a fast path for a cluster in which no node is short.

@@ -36,7 +36,7 @@ func (r *relay) publishEvents(events []types.KeyEvent) {
 	wanted := r.topics.Setting().Events
 	for _, ref := range r.member.Collector.ExpiredKeys() {
 		// Every owner sees the key expire, but only one publishes the event.
-		if wanted&types.ExpiredEvents != 0 && r.member.Coord.Election.Announces(ref.Partition) {
+		if wanted&types.ExpiredEvents != 0 && r.announces(ref.Partition) {
 			events = append(events, types.KeyEvent{
 				Key: ref.Key, Event: types.Event{Class: types.ExpiredEvents, Name: "expired"},
 			})
@@ -67,6 +67,12 @@ func (r *relay) publishEvents(events []types.KeyEvent) {
 			publish("__keyevent@"+strconv.Itoa(db)+"__:"+e.Name, key)
 		}
 	}
+}
+
+// announces reports whether this node publishes the expiries of a partition. Sites that have lost the home site, but
+// not each other, still publish each once.
+func (r *relay) announces(p ring.Partition) bool {
+	return r.member.Coord.Election.Announces(p) && firstSiteOf(r.member, r.self.ID, p)
 }
 
 // behindBrokenLink reports whether a node is reached only through another one.

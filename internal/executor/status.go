@@ -81,7 +81,8 @@ func (x *Executor) fillRingStatus(st *stats.Status, current *ring.Map) {
 	}
 }
 
-// fillKeyCounts counts the keys of this node's replicas, and its share of each database. The lock is held.
+// fillKeyCounts counts the keys of this node's replicas, and its share of each database. The shares of
+// each site add up to the whole. The lock is held.
 func (x *Executor) fillKeyCounts(st *stats.Status, current *ring.Map) {
 	now, led := x.clock.Wall(), []ring.Partition(nil)
 	st.OwnKeys = heldKeys(x.member, x.store, now)
@@ -117,7 +118,7 @@ func (x *Executor) fillStrongStatus(st *stats.Status, current *ring.Map) {
 		}
 		st.Databases[d.DB] = stats.DatabaseStatus{}
 		serving := slices.DeleteFunc(slices.Sorted(slices.Values(d.Voters)), func(id ring.NodeID) bool {
-			return id != x.self.ID && x.relay.topics.Via(id) == 0
+			return id != x.self.ID && (x.relay.topics.Via(id) == 0 || !current.Near(id, x.self.ID))
 		})
 		if rows, live := x.member.Strong.Rows(d.DB); live && slices.Contains(serving, x.self.ID) {
 			whole := countDatabase(x.store, rows, d.DB, x.clock.Wall())
@@ -126,9 +127,9 @@ func (x *Executor) fillStrongStatus(st *stats.Status, current *ring.Map) {
 	}
 }
 
-// servingOwners returns the reachable owners of a partition that are not in a full sync. The lock is held.
+// servingOwners returns the reachable owners of a partition in this site that are not in a full sync. The lock is held.
 func (x *Executor) servingOwners(current *ring.Map, p ring.Partition) []ring.NodeID {
-	return slices.DeleteFunc(slices.Clone(current.OwnersOf(p)), func(id ring.NodeID) bool {
+	return slices.DeleteFunc(slices.Clone(current.OwnersNear(p, x.self.ID)), func(id ring.NodeID) bool {
 		if id == x.self.ID {
 			r := x.store.Replica(p)
 			return r == nil || r.Syncing

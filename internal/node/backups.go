@@ -26,6 +26,8 @@ type snapshotOwners struct {
 	own *online.Owner
 }
 
+func (o snapshotOwners) Near(id ring.NodeID) bool { return o.Map().Near(id, o.self) }
+
 func (o snapshotOwners) Ask(ctx context.Context, to ring.Member, q online.Request) (online.Reply, error) {
 	if to.ID == o.self {
 		return o.own.Answer(ctx, q), nil

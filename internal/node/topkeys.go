@@ -42,6 +42,9 @@ type rankedMembers struct {
 	own *topkeys.Responder
 }
 
+// Map has the owners in this node's site only, so that no walk waits for another.
+func (m rankedMembers) Map() *ring.Map { return m.memberView.Map().SeenFrom(m.self) }
+
 func (m rankedMembers) Ask(ctx context.Context, to ring.Member, q topkeys.Request) (topkeys.Reply, error) {
 	if to.ID == m.self {
 		return m.own.Answer(ctx, q), nil

@@ -33,10 +33,10 @@ func JoinPlaces(a, b ring.Place) ring.Place {
 	return ring.ByCommand
 }
 
-// Class returns where an operation runs under the rules.
+// Class returns where an operation runs under the rules. No rule keeps a site from evicting or flushing its keys.
 func (op *Op) Class(rules ring.SiteRules) types.Class {
 	switch {
-	case !op.Code.Keyed():
+	case !op.Code.Keyed(), op.Code == types.Evict, op.Code == types.ClearEviction, op.Code == types.Drop:
 		return types.Local
 	case op.AtHome:
 		return types.OnlyHome

@@ -18,6 +18,7 @@ import (
 type Members interface {
 	Map() *ring.Map
 	Reachable(id ring.NodeID) bool
+	Near(id ring.NodeID) bool // it is in this node's site
 	Ask(ctx context.Context, to ring.Member, q Request) (Reply, error)
 }
 
@@ -75,11 +76,19 @@ func (c *Cluster) open(q Opening) (*Stream, error) {
 }
 
 // candidates returns the owners in the order in which they are asked. The preferred coordinator is first, because it
-// has the partition's writes in the order in which they were made.
+// has the partition's writes in the order in which they were made. Other sites follow this node's own.
 func (c *Cluster) candidates(m *ring.Map, p ring.Partition) []ring.NodeID {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	owners := m.OwnersOf(p)
+	var near, far []ring.NodeID
+	for _, id := range m.OwnersOf(p) {
+		if c.members.Near(id) {
+			near = append(near, id)
+		} else {
+			far = append(far, id)
+		}
+	}
+	owners := slices.Concat(near, far)
 	after := slices.Index(owners, c.failed[p]) + 1
 	return slices.Concat(owners[after:], owners[:after])
 }

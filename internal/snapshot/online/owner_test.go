@@ -109,6 +109,7 @@ func clusterOf(t *testing.T, nodes ...*fakeNode) *Cluster {
 
 func (m *fakeMembers) Map() *ring.Map             { return &m.ring }
 func (m *fakeMembers) Reachable(ring.NodeID) bool { return true }
+func (m *fakeMembers) Near(ring.NodeID) bool      { return true }
 
 func (m *fakeMembers) Ask(ctx context.Context, to ring.Member, q Request) (Reply, error) {
 	return m.owners[to.ID].Answer(ctx, q), nil
