@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"shoal/internal/types"
 )
 
 var update = flag.Bool("update", false, "write docs/reference/commands.md")
@@ -120,12 +122,13 @@ func referencePage(t *testing.T) string {
 		default:
 			state = "refused"
 		}
-		groups[r.group] = append(groups[r.group], fmt.Sprintf("| %s | %s | %s |", title(r.name), state, note))
+		groups[r.group] = append(groups[r.group],
+			fmt.Sprintf("| %s | %s | %s | %s |", title(r.name), state, classCell(t, c), note))
 	}
 	var own []string
 	for name, c := range have {
 		if !listed[name] && len(c.Subcommands) == 0 && c.Name != "help" {
-			own = append(own, fmt.Sprintf("| %s | %s |", title(name), c.Help.Summary))
+			own = append(own, fmt.Sprintf("| %s | %s | %s |", title(name), classCell(t, c), c.Help.Summary))
 		}
 	}
 	slices.Sort(own)
@@ -133,12 +136,54 @@ func referencePage(t *testing.T) string {
 	fmt.Fprintf(b, "# Commands\n\nEvery command of Redis 7.4, and what it does here: %d of %d work. What is "+
 		"refused gets an error and changes nothing.\n", works, total)
 	b.WriteString("This page is written by `go test ./resp -update` from the table of commands and `notes.txt`.\n")
+	b.WriteString(classLegend)
 	for _, group := range slices.Sorted(maps.Keys(groups)) {
-		fmt.Fprintf(b, "\n## %s\n\n| Command | | |\n|---|---|---|\n%s\n",
+		fmt.Fprintf(b, "\n## %s\n\n| Command | | Class | |\n|---|---|---|---|\n%s\n",
 			strings.ToUpper(group[:1])+group[1:], strings.Join(groups[group], "\n"))
 	}
-	fmt.Fprintf(b, "\n## Beyond Redis 7.4\n\n| Command | |\n|---|---|\n%s\n", strings.Join(own, "\n"))
+	fmt.Fprintf(b, "\n## Beyond Redis 7.4\n\n| Command | Class | |\n|---|---|---|\n%s\n", strings.Join(own, "\n"))
 	return b.String()
+}
+
+const classLegend = `
+In a cluster with sites, the class of a command on keys says where it runs, unless a rule for its keys says otherwise.
+
+| Class | Runs | While the home site cannot be reached |
+|---|---|---|
+| local | In the client's site | It works. |
+| prefers-home | In the home site | It runs in the client's site, or is refused with ` + "`--strict`" + `. |
+| only-home | In the home site | It is refused. |
+`
+
+// variableClasses describes the commands whose class depends on the call.
+var variableClasses = map[string]string{
+	"set":     "local; prefers-home with GET; only-home with NX or a comparison",
+	"msetex":  "local; only-home with NX or XX",
+	"hsetex":  "local; only-home with FNX or NX",
+	"delex":   "local; only-home with a comparison",
+	"copy":    "only-home; local with REPLACE",
+	"restore": "only-home; local with REPLACE",
+	"move":    "only-home",
+	"exec":    "the highest of its commands; only-home after WATCH",
+}
+
+// classCell returns the class of a command, or "" if it has no keys. c may be nil.
+func classCell(t *testing.T, c *Command) string {
+	if c == nil {
+		return ""
+	}
+	text, varies := variableClasses[c.FullName()]
+	switch {
+	case varies:
+		return text
+	case c.Data != nil && c.Data.ClassByArgs != nil:
+		t.Errorf("the class of %s depends on its arguments: say how in variableClasses", c.Name)
+	case c.Data != nil:
+		return c.Data.Class.String()
+	case c.Flags&(FlagWrite|FlagReadonly) != 0 || c.Name == "watch":
+		return types.Local.String()
+	}
+	return ""
 }
 
 func hasSubcommands(t *testing.T, name string) bool {

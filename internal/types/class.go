@@ -92,6 +92,19 @@ func classOfSetAll(args [][]byte) Class {
 	return Local
 }
 
+// classOfSetFields is the class of HSETEX, whose options precede its fields.
+func classOfSetFields(args [][]byte) Class {
+	for _, arg := range args {
+		switch {
+		case Is(arg, "fields"):
+			return Local
+		case Is(arg, "fnx"), Is(arg, "nx"):
+			return OnlyHome
+		}
+	}
+	return Local
+}
+
 // classOfDeleteIf is the class of DELEX, which is DEL without a comparison.
 func classOfDeleteIf(args [][]byte) Class {
 	if len(args) == 0 {

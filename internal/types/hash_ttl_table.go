@@ -34,7 +34,7 @@ var hashTTLCommands = []*Command{
 			Args: []Argument{
 				argKey, Choice("expiration", append(timeChoices[:4:4], Token("persist", "PERSIST"))...), argFieldList,
 			}}},
-	{Name: "hsetex", Code: 410 | Writes, Arity: -6, Flags: Fast | Grows, Keys: oneKey,
+	{Name: "hsetex", Code: 410 | Writes, ClassByArgs: classOfSetFields, Arity: -6, Flags: Fast | Grows, Keys: oneKey,
 		Run: withFieldTTLs(hashSetExpiring), Help: Help{
 			Summary: "Sets fields of a hash with a TTL; with FNX only one concurrent client succeeds", Since: "8.0.0",
 			Group: groupHash, Complexity: perElement, ACL: aclHash, KeyFlags: keyUpdate,
