@@ -32,6 +32,11 @@ func ValidateSiteName(name string) error {
 // none are in DefaultSite. The site with the most members is home; of several, the first by name. Each site gets N
 // replicas if it has N members, or as many as the home site. The error wraps ErrSiteLevel or ErrBadSite.
 func (m *Map) WithFoundingSites(founders []Member) (*Map, error) {
+	return m.WithFoundingHome(founders, "")
+}
+
+// WithFoundingHome is WithFoundingSites with the site that is home if no other has more members.
+func (m *Map) WithFoundingHome(founders []Member, home string) (*Map, error) {
 	if !slices.ContainsFunc(founders, func(x Member) bool { return x.Site != "" }) {
 		return m, nil
 	}
@@ -39,6 +44,9 @@ func (m *Map) WithFoundingSites(founders []Member) (*Map, error) {
 		return nil, ErrSiteLevel
 	}
 	names, size := foundingOrder(founders)
+	if i := slices.Index(names, home); i > 0 && size[home] == size[names[0]] {
+		names = slices.Concat(names[i:i+1], names[:i], names[i+1:])
+	}
 	if len(names) > MaxSites {
 		return nil, fmt.Errorf("%w: %d sites, want at most %d", ErrBadSite, len(names), MaxSites)
 	}

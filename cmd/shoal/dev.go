@@ -8,6 +8,8 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -16,6 +18,7 @@ import (
 	"shoal/internal/node"
 	"shoal/internal/transport/secure"
 	"shoal/resp"
+	"shoal/ring"
 )
 
 // defaultDevConsole is where shoal dev serves the console, unless the port is taken.
@@ -28,15 +31,28 @@ type devFlags struct {
 	dir, console     string
 	verbose, secured bool
 	standalone       bool
-	deadline         time.Duration
+	deadline, delay  time.Duration
+	sites            []string
 }
+
+const (
+	maxDevNodes = 64
+	maxDevSites = ring.MaxN / 3 // each has three replicas
+	maxDevDelay = 500 * time.Millisecond
+)
+
+// count returns the number of nodes in all sites.
+func (f *devFlags) count() int { return f.nodes * max(1, len(f.sites)) }
 
 func devCommand() *cobra.Command {
 	var f devFlags
 	c := checked(&cobra.Command{
 		Use: "dev", Short: "Run a cluster in this process, for trying things out",
 		Long: "Run a cluster in this process, for trying things out. Type cut to split its nodes with a network " +
-			"partition, and heal to reconnect them. Its web console can also cut single links and stop nodes.",
+			"partition, and heal to reconnect them. Its web console can also cut single links and stop nodes.\n\n" +
+			"With --sites, each site has three nodes, on consecutive ports in the order of the list. The first site " +
+			"is home, and cut separates the last one from the others.",
+		Example: "  shoal dev\n  shoal dev --sites eu,us --delay 80ms",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := fromEnvironment(c.Flags()); err != nil {
 				return wrong(err)
@@ -50,7 +66,9 @@ func devCommand() *cobra.Command {
 			return dev(ctx, f, c.InOrStdin(), c.OutOrStdout(), c.ErrOrStderr())
 		},
 	}, 0, 0, "")
-	c.Flags().IntVar(&f.nodes, "nodes", 3, "number of nodes")
+	c.Flags().IntVar(&f.nodes, "nodes", 3, "number of nodes; with --sites, in each site")
+	c.Flags().StringSliceVar(&f.sites, "sites", nil, "`names` of sites, such as eu,us (default: none)")
+	c.Flags().DurationVar(&f.delay, "delay", 0, "round-trip `time` between the sites, such as 80ms")
 	c.Flags().IntVar(&f.port, "port", 6379,
 		"client port of the first node; the others follow, and peer ports are 10000 higher")
 	c.Flags().IntVar(&f.sentinelPort, "sentinel-port", 0,
@@ -72,15 +90,35 @@ func (f *devFlags) check() error {
 	if f.console == "off" {
 		f.console = ""
 	}
-	switch {
-	case f.nodes < 1 || f.nodes > 64:
-		return fmt.Errorf("--nodes %d: want 1 to 64", f.nodes)
-	case f.port < 1 || f.port+f.nodes-1+10000 > 65535:
+	if err := f.checkSites(); err != nil {
+		return err
+	}
+	switch most := maxDevNodes / max(1, len(f.sites)); {
+	case f.nodes < 1 || f.nodes > most:
+		return fmt.Errorf("--nodes %d: want 1 to %d", f.nodes, most)
+	case f.port < 1 || f.port+f.count()-1+peerPortOffset > 65535:
 		return fmt.Errorf("--port %d: too high: each peer port is the client port + 10000", f.port)
-	case f.sentinelPort < 0 || f.sentinelPort+f.nodes-1 > 65535:
+	case f.sentinelPort < 0 || f.sentinelPort+f.count()-1 > 65535:
 		return fmt.Errorf("--sentinel-port %d: want a port, with one above it for each further node", f.sentinelPort)
 	}
 	return checkConsoleAddress(f.console)
+}
+
+func (f *devFlags) checkSites() error {
+	list := strings.Join(f.sites, ",")
+	switch n := len(f.sites); {
+	case n == 0 && f.delay != 0:
+		return errors.New("--delay needs --sites, as in --sites eu,us")
+	case n == 1 || n > maxDevSites:
+		return fmt.Errorf("--sites %s: want 2 to %d names", list, maxDevSites)
+	case slices.Contains(f.sites, ""):
+		return fmt.Errorf("--sites %s: each site needs a name", list)
+	case len(slices.Compact(slices.Sorted(slices.Values(f.sites)))) < n:
+		return fmt.Errorf("--sites %s: a site is named twice", list)
+	case f.delay < 0 || f.delay > maxDevDelay:
+		return fmt.Errorf("--delay %v: want 0s to %v", f.delay, maxDevDelay)
+	}
+	return nil
 }
 
 func dev(ctx context.Context, f devFlags, stdin io.Reader, stdout, stderr io.Writer) (err error) {
@@ -111,10 +149,13 @@ func dev(ctx context.Context, f devFlags, stdin io.Reader, stdout, stderr io.Wri
 		}
 		fmt.Fprintf(stdout, "\nConnect to any of them, for example:\n  redis-cli -p %d%s\n  redis-cli%s -p %d%s\n"+
 			"Type cut to simulate a network partition, and heal to end it. Ctrl-C stops the cluster.\n",
-			f.port, how, follow, f.port+f.nodes-1, how)
+			f.port, how, follow, f.port+f.count()-1, how)
+		if f.sites != nil {
+			fmt.Fprintf(stdout, "The home site is %s, and a round trip between sites takes %v.\n", f.sites[0], f.delay)
+		}
 		if f.sentinelPort != 0 {
 			fmt.Fprintf(stdout, "Sentinel clients find the master %s at ports %d to %d.\n",
-				node.DefaultSentinelName, f.sentinelPort, f.sentinelPort+f.nodes-1)
+				node.DefaultSentinelName, f.sentinelPort, f.sentinelPort+f.count()-1)
 		}
 		readInBackground()
 		go c.network.readCommands(stdin, stdout, p.HealAll)

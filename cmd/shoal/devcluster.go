@@ -53,27 +53,32 @@ func address(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Ito
 
 // newDevCluster prepares a cluster. Without certificates it uses no TLS.
 func newDevCluster(f devFlags, certificates *secure.Certificates, stdout, stderr io.Writer) *devCluster {
-	c := &devCluster{network: newNetwork(f.port+10000, f.nodes), stdout: stdout, failed: make(chan error, 1)}
+	peers, count := f.port+peerPortOffset, f.count()
+	c := &devCluster{network: newNetwork(peers, count), stdout: stdout, failed: make(chan error, 1)}
+	c.network.sites, c.network.roundTrip = f.sites, f.delay
 	level := levelNothing
 	if f.verbose {
 		level = slog.LevelInfo
 	}
 	var join []string
-	for i := range f.nodes {
-		join = append(join, address(f.port+i+10000))
+	for i := range count {
+		join = append(join, address(peers+i))
 	}
-	for i := range f.nodes {
+	for i := range count {
 		o := node.Options{
 			Name:      devName(i),
 			Listen:    address(f.port + i),
 			Dir:       filepath.Join(f.dir, devName(i)),
 			Join:      join,
-			Expect:    f.nodes,
+			Expect:    count,
 			Timeout:   f.deadline,
 			ReadLease: node.DefaultReadLease,
 			OnFatal:   die,
 
 			Standalone: f.standalone,
+		}
+		if f.sites != nil {
+			o.Site, o.Home = c.network.siteOf(i), f.sites[0]
 		}
 		o.Log, o.LogLevel = newLog(stderr, level)
 		if certificates != nil {
@@ -84,7 +89,7 @@ func newDevCluster(f devFlags, certificates *secure.Certificates, stdout, stderr
 			o.Sentinel = node.Sentinel{Port: f.sentinelPort + i, TLS: certificates != nil}
 		}
 		world := c.network.world(i)
-		world.OpenFiles = func(need int64) int64 { return raiseFileLimit(need*int64(f.nodes)) / int64(f.nodes) }
+		world.OpenFiles = func(need int64) int64 { return raiseFileLimit(need*int64(count)) / int64(count) }
 		c.nodes = append(c.nodes, &devNode{options: o, world: world, address: address(f.port + i)})
 	}
 	return c
@@ -118,7 +123,11 @@ func (c *devCluster) start(ctx context.Context) error {
 			st := n.Status()
 			return st.Live == st.Members && st.ReplicasInSync == st.Replicas && n.NotReady() == ""
 		})
-		fmt.Fprintf(c.stdout, "%s ready on %s\n", d.options.Name, n.ClientAddr())
+		where := n.ClientAddr().String()
+		if d.options.Site != "" {
+			where += " in " + d.options.Site
+		}
+		fmt.Fprintf(c.stdout, "%s ready on %s\n", d.options.Name, where)
 	}
 	for _, d := range c.nodes {
 		c.supervise(d)

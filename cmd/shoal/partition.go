@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"shoal/internal/node"
 	"shoal/internal/transport/loop"
@@ -20,7 +22,10 @@ import (
 
 // network connects the nodes of a cluster in this process, which it knows by index. It can cut any link.
 type network struct {
-	first, count int // the first node's peer port, and the number of nodes
+	first, count int           // the first node's peer port, and the number of nodes
+	sites        []string      // each has the same number of consecutive nodes; nil: none
+	roundTrip    time.Duration // between sites
+
 	sync.Mutex
 	cuts  map[pair]bool
 	links map[*link]bool // the connections between nodes
@@ -42,6 +47,44 @@ func (w *network) route(node int, addr string) (pair, bool) {
 	port, err := strconv.Atoi(portOf(addr))
 	other := port - w.first
 	return pairOf(node, other), err == nil && other >= 0 && other < w.count
+}
+
+// siteOf returns the site of a node, or "".
+func (w *network) siteOf(node int) string {
+	if w.sites == nil {
+		return ""
+	}
+	return w.sites[node*len(w.sites)/w.count]
+}
+
+// delayOf returns how long a link takes in one direction.
+func (w *network) delayOf(p pair) time.Duration {
+	if w.siteOf(p[0]) == w.siteOf(p[1]) {
+		return 0
+	}
+	return w.roundTrip / 2
+}
+
+// halves returns the two sides of the usual network partition. With sites, the second is the last site.
+func (w *network) halves() (left, right []int) {
+	all := make([]int, w.count)
+	for i := range all {
+		all[i] = i
+	}
+	at := w.count / 2
+	if w.sites != nil {
+		at = w.count - w.count/len(w.sites)
+	}
+	return all[:at], all[at:]
+}
+
+// nameOf names some consecutive nodes, or their sites if there are any.
+func (w *network) nameOf(nodes []int) string {
+	names := devNames(nodes)
+	for i := 0; w.sites != nil && i < len(nodes); i++ {
+		names[i] = w.siteOf(nodes[i])
+	}
+	return strings.Join(slices.Compact(names), " and ")
 }
 
 func (w *network) isCut(p pair) bool {
@@ -74,6 +117,9 @@ func (w *network) world(self int) node.World {
 		}
 		maps.DeleteFunc(w.links, func(old *link, _ bool) bool { return old.loop != nil && old.loop.Closed() })
 		w.links[l] = true
+		if delay := w.delayOf(ends); delay > 0 {
+			return withDelay(l, delay), nil
+		}
 		return l, nil
 	}
 	world.ListenPacket = func(addr string) (gossip.PacketConn, error) {
@@ -169,7 +215,7 @@ func (l *link) Close() error {
 	return l.TCPConn.Close()
 }
 
-// packets drops the packets that would cross a cut link.
+// packets drops the packets that would cross a cut link, and delays those between sites.
 type packets struct {
 	gossip.PacketConn
 	of   *network
@@ -177,7 +223,12 @@ type packets struct {
 }
 
 func (p packets) WriteTo(b []byte, addr net.Addr) (int, error) {
-	if ends, ok := p.of.route(p.node, addr.String()); ok && p.of.isCut(ends) {
+	switch ends, ok := p.of.route(p.node, addr.String()); {
+	case ok && p.of.isCut(ends):
+		return len(b), nil
+	case ok && p.of.delayOf(ends) > 0:
+		held := bytes.Clone(b)
+		time.AfterFunc(p.of.delayOf(ends), func() { _, _ = p.PacketConn.WriteTo(held, addr) })
 		return len(b), nil
 	}
 	return p.PacketConn.WriteTo(b, addr)
@@ -185,18 +236,13 @@ func (p packets) WriteTo(b []byte, addr net.Addr) (int, error) {
 
 // readCommands starts and ends a network partition between the halves of the cluster as the user types cut and heal.
 func (w *network) readCommands(in io.Reader, out io.Writer, heal func() error) {
-	all := make([]int, w.count)
-	for i := range all {
-		all[i] = i
-	}
-	left, right := all[:w.count/2], all[w.count/2:]
+	left, right := w.halves()
 	lines := bufio.NewScanner(in)
 	for lines.Scan() {
 		switch strings.TrimSpace(lines.Text()) {
 		case "cut":
 			w.separate(left, right)
-			fmt.Fprintf(out, "cut: network partition separates %s from %s\n",
-				strings.Join(devNames(left), " and "), strings.Join(devNames(right), " and "))
+			fmt.Fprintf(out, "cut: network partition separates %s from %s\n", w.nameOf(left), w.nameOf(right))
 		case "heal":
 			if err := heal(); err != nil {
 				fmt.Fprintln(out, err)

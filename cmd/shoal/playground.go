@@ -92,7 +92,8 @@ func (p *playground) SetLink(a, b string, cut bool) error {
 	return nil
 }
 
-// Split separates the first half of the running nodes from all others, and waits until the nodes have noticed.
+// Split separates the first half of the running nodes from all others, or else the last site if there are sites. It
+// waits until the nodes have noticed.
 func (p *playground) Split(ctx context.Context) error {
 	c := p.cluster
 	c.mu.Lock()
@@ -107,7 +108,9 @@ func (p *playground) Split(ctx context.Context) error {
 			right = append(right, i)
 		}
 	}
-	if st := c.nodes[left[0]].running.Load().Status(); len(left) < max(st.R, st.W) {
+	if c.network.sites != nil { // each has its own quorums
+		left, right = c.network.halves()
+	} else if st := c.nodes[left[0]].running.Load().Status(); len(left) < max(st.R, st.W) {
 		p.usual.CompareAndSwap(nil, &quorums{ring.Quorum(st.R), ring.Quorum(st.W)})
 		if err := p.setQuorums(lowestQuorums); err != nil {
 			return err

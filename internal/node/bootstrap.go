@@ -227,7 +227,7 @@ func (b *bootstrapper) firstMap(founders []ring.Member, level ring.Level) (*ring
 	if b.opts.Standalone {
 		m = m.AllStrong()
 	}
-	first, err := m.WithFoundingSites(founders)
+	first, err := m.WithFoundingHome(founders, b.opts.Home)
 	switch {
 	case errors.Is(err, ring.ErrSiteLevel):
 		return nil, fmt.Errorf("sites need feature level %d, and a new node supports only level %d: run the same "+

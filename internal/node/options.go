@@ -64,6 +64,7 @@ type Options struct {
 	HideCluster bool
 
 	Site   string // that the node asks to be in when it joins; "": the cluster's only one
+	Home   string // of the largest sites of a new cluster, the one that becomes home; "": the first by name
 	Zone   string
 	Weight uint32
 	// ZoneGiven and WeightGiven say that the operator set Zone or Weight, so a ring that differs is reported.
