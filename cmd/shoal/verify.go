@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -31,10 +32,12 @@ func verifyCommand() *cobra.Command {
 			"is lost. Then every operation is checked against the guarantees. It needs Linux, but no privileges.\n\n" +
 			"With --sentinel there are three standalone nodes, and the clients find the master through Sentinel. " +
 			"--against then runs a Redis master, two replicas and three Sentinels through the same faults.\n\n" +
+			"With --sites the nodes are in two sites 80 ms apart. The link is cut, and each site is killed and " +
+			"restarted. After the duration, one site is lost for good.\n\n" +
 			"The exit status is 1 after a violation, and the logs are then kept. It is also 1 if there were too few " +
 			"faults or acknowledged operations to prove anything. What Redis loses does not change it.",
 		Example: "  shoal verify\n  shoal verify --standalone\n  shoal verify --against redis-server\n" +
-			"  shoal verify --sentinel --against redis-server",
+			"  shoal verify --sentinel --against redis-server\n  shoal verify --sites",
 	}, 0, 0, "")
 	c.Flags().DurationVar(&o.Duration, "duration", time.Minute,
 		"how long the clients run; a fault of each kind takes about 30s (with --sentinel: about 1m, and default 3m)")
@@ -45,9 +48,14 @@ func verifyCommand() *cobra.Command {
 		"check a cluster of strong databases: aim the faults at the leader, and permit no repeated number or job")
 	c.Flags().BoolVar(&o.Sentinel, "sentinel", false,
 		"like --standalone, with three nodes and Sentinel clients; --against then uses Redis with three Sentinels")
+	c.Flags().BoolVar(&o.Sites, "sites", false,
+		"check two sites of three nodes: cut the link between them, kill each, and lose one")
 	c.RunE = func(c *cobra.Command, _ []string) (err error) {
 		if err := fromEnvironment(c.Flags()); err != nil {
 			return wrong(err)
+		}
+		if o.Sites && (o.Standalone || o.Sentinel || c.Flags().Changed("against")) {
+			return wrong(errors.New("--sites cannot be combined with --standalone, --sentinel or --against"))
 		}
 		if o.Sentinel && !c.Flags().Changed("duration") {
 			o.Duration = sentinelVerifyDuration

@@ -28,12 +28,19 @@ type nodeSet uint32
 
 func (s nodeSet) has(i int) bool { return s&(1<<i) != 0 }
 
-func (s nodeSet) String() string {
-	var names []string
+func (s nodeSet) list() (nodes []int) {
 	for i := range nodeCount {
 		if s.has(i) {
-			names = append(names, nodeName(i))
+			nodes = append(nodes, i)
 		}
+	}
+	return nodes
+}
+
+func (s nodeSet) String() string {
+	var names []string
+	for _, i := range s.list() {
+		names = append(names, nodeName(i))
 	}
 	return strings.Join(names, " and ")
 }

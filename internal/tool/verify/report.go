@@ -37,6 +37,9 @@ type report struct {
 	crashes []string
 	redis   *comparison // nil without --against
 	pauses  []pauses    // with --sentinel: of shoal, and then of Redis
+
+	sites      bool  // the faults hit whole sites
+	divergence error // how the sites still differed when they should have converged
 }
 
 // comparison is the result of the unique writes on Redis.
@@ -45,18 +48,36 @@ type comparison struct {
 	result
 }
 
+func (r *report) violations() int {
+	n := len(r.crashes)
+	if r.divergence != nil {
+		n++
+	}
+	for _, result := range r.shoal {
+		n += result.violations.count
+	}
+	return n
+}
+
+// faultsText describes the faults that took effect.
+func (r *report) faultsText() string {
+	if !r.sites {
+		return r.faults.String()
+	}
+	return fmt.Sprintf("%s between the sites, %s and %s",
+		count(r.faults[faultPartition], "network partition", "network partitions"),
+		count(r.faults[faultKill], "killed site", "killed sites"),
+		count(r.faults[faultDiskLoss], "lost site", "lost sites"))
+}
+
 // err is the verdict: nil if shoal passed.
 func (r *report) err() error {
-	violations := len(r.crashes)
-	for _, result := range r.shoal {
-		violations += result.violations.count
-	}
-	if violations > 0 {
+	if violations := r.violations(); violations > 0 {
 		return fmt.Errorf("FAILED with %s of the guarantees", count(violations, "violation", "violations"))
 	}
 	if min(r.faults[faultPartition], r.faults[faultKill], r.faults[faultDiskLoss]) == 0 {
 		return fmt.Errorf("%w: it needs a fault of each kind, and had %v; use a longer --duration",
-			errInconclusive, r.faults)
+			errInconclusive, r.faultsText())
 	}
 	for _, result := range r.shoal {
 		if n := result.outcomes[acknowledged]; n < minAcknowledged {
@@ -73,7 +94,7 @@ func (r *report) print(w io.Writer) {
 		fmt.Fprintf(w, columns, system, r.workload, thousands(r.outcomes[acknowledged]), thousands(r.outcomes[refused]),
 			thousands(r.outcomes[unknown]), r.summary())
 	}
-	fmt.Fprintf(w, "\nAfter %v:\n\n", r.faults)
+	fmt.Fprintf(w, "\nAfter %v:\n\n", r.faultsText())
 	fmt.Fprintf(w, columns, "", "", "acknowledged", "refused", "unknown", "result")
 	for _, result := range r.shoal {
 		row("shoal", result)
@@ -89,6 +110,9 @@ func (r *report) print(w io.Writer) {
 		fmt.Fprintln(w, "\nAnomalies that shoal's guarantees permit during such faults:")
 	}
 	violations := r.crashes
+	if r.divergence != nil {
+		violations = append(violations, "the sites did not converge: "+r.divergence.Error())
+	}
 	for _, result := range r.shoal {
 		if result.anomaly != "" {
 			fmt.Fprintf(w, "  %s: %s\n", result.anomaly, thousands(result.anomalies))
@@ -105,7 +129,13 @@ func (r *report) print(w io.Writer) {
 	if len(violations) > 0 {
 		fmt.Fprintf(w, "\nExamples of shoal's violations:\n  %s\n", strings.Join(violations, "\n  "))
 	}
-	if r.err() == nil {
+	switch {
+	case r.err() != nil:
+	case r.sites:
+		fmt.Fprintln(w, "\nPASSED: no local command failed in a running site, no lock had two holders, the sites "+
+			"converged, and\nshoal kept every acknowledged write but the lost site's last local ones, which count "+
+			"as unknown.")
+	default:
 		fmt.Fprintln(w, "\nPASSED: shoal kept every acknowledged write, and no lock had two holders.")
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
-// shoalCluster is the cluster under test. Its nodes have the default settings, apart from --standalone and
-// --sentinel-port.
+// shoalCluster is the cluster under test. Its nodes have the default settings, apart from --standalone,
+// --sentinel-port and --site.
 type shoalCluster struct {
 	*cluster
 	standalone bool
@@ -36,8 +36,15 @@ func newShoalCluster(o Options, dir string, ports *portBlock) (*shoalCluster, er
 		if o.Sentinel {
 			c.nodes[i].Args = append(c.nodes[i].Args, "--sentinel-port", portOf(c.sentinels[i]))
 		}
+		if o.Sites {
+			c.nodes[i].Args = append(c.nodes[i].Args, "--site", siteOf(i))
+		}
 	}
-	return c, c.proxy(fronts, peers)
+	err := c.proxy(fronts, peers)
+	if err == nil && o.Sites {
+		c.spread()
+	}
+	return c, err
 }
 
 // form starts the nodes and waits until they are one cluster.
@@ -87,11 +94,14 @@ func (c *shoalCluster) send(ctx context.Context, node int, args ...any) *redis.C
 	return c.clients[node].Do(ctx, args...)
 }
 
-// checkEverywhere checks a workload through each node, and returns the first result that has violations, if any does.
-func (c *shoalCluster) checkEverywhere(ctx context.Context, w workload) (r result, err error) {
-	for i := 0; i < len(c.nodes) && r.violations.count == 0; i++ {
+// checkEach checks a workload through some nodes, and returns the first result that has violations, if any does.
+func (c *shoalCluster) checkEach(ctx context.Context, nodes nodeSet, w workload) (r result, err error) {
+	for _, i := range nodes.list() {
 		if r, err = w.check(ctx, c.clients[i]); err != nil {
 			return r, fmt.Errorf("reading through shoal node %s: %w", nodeName(i), err)
+		}
+		if r.violations.count > 0 {
+			break
 		}
 	}
 	return r, nil

@@ -31,6 +31,8 @@ type Options struct {
 	// Sentinel runs three standalone nodes, whose clients find the master through Sentinel. Redis then has three
 	// Sentinels instead of a cluster, and gets all the faults.
 	Sentinel bool
+	// Sites puts the nodes in two sites, and aims the faults at whole sites. It excludes the other modes and Redis.
+	Sites bool
 }
 
 func (o Options) shoalNodes() int {
@@ -87,6 +89,9 @@ func (r *run) execute(ctx context.Context, dir string) error {
 	if r.Standalone {
 		settings = "--standalone"
 	}
+	if r.Sites {
+		settings = fmt.Sprintf("the sites %s and %s, %v apart", homeSite, awaySite, siteRoundTrip)
+	}
 	r.say("starting %d shoal nodes on 127.0.0.1 with %s (seed %d)", r.shoalNodes(), settings, r.Seed)
 	if r.shoal, err = newShoalCluster(r.Options, filepath.Join(dir, "shoal"), ports); err != nil {
 		return err
@@ -106,9 +111,12 @@ func (r *run) execute(ctx context.Context, dir string) error {
 		}
 	}
 	var report *report
-	if r.Sentinel {
+	switch {
+	case r.Sentinel:
 		report, err = r.testSentinel(ctx, dir, ports)
-	} else {
+	case r.Sites:
+		report, err = r.testSites(ctx)
+	default:
 		report, err = r.test(ctx)
 	}
 	if err != nil {
@@ -152,19 +160,24 @@ func (r *run) test(ctx context.Context) (*report, error) {
 	return report, nil
 }
 
-// checkShoal checks each workload through every node. Replicas of a merging database may still be converging, so there
-// a violation counts only if it remains after convergeWithin.
+// checkShoal checks each workload through every node, once the cluster has recovered.
 func (r *run) checkShoal(ctx context.Context, workloads []workload) ([]result, error) {
 	if err := r.shoal.recover(ctx); err != nil {
 		return nil, err
 	}
+	return r.checkThrough(ctx, 1<<len(r.shoal.nodes)-1, workloads)
+}
+
+// checkThrough checks each workload through some nodes. Replicas of a merging database may still be converging, so
+// there a violation counts only if it remains after convergeWithin.
+func (r *run) checkThrough(ctx context.Context, nodes nodeSet, workloads []workload) ([]result, error) {
 	deadline := time.Now().Add(convergeWithin)
 	var results []result
 	for _, w := range workloads {
-		result, err := r.shoal.checkEverywhere(ctx, w)
+		result, err := r.shoal.checkEach(ctx, nodes, w)
 		for (err != nil || result.violations.count > 0 && !r.Standalone) && time.Now().Before(deadline) &&
 			sleep.For(ctx, time.Second) {
-			result, err = r.shoal.checkEverywhere(ctx, w)
+			result, err = r.shoal.checkEach(ctx, nodes, w)
 		}
 		if err != nil {
 			return nil, err

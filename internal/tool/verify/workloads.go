@@ -110,8 +110,10 @@ type queues struct {
 	delivered record[string]
 }
 
-func waitingKey(queue int) string { return fmt.Sprintf("{queue:%d}:waiting", queue) }
-func activeKey(queue int) string  { return fmt.Sprintf("{queue:%d}:active", queue) }
+const queuePrefix = "{queue:"
+
+func waitingKey(queue int) string { return fmt.Sprintf("%s%d}:waiting", queuePrefix, queue) }
+func activeKey(queue int) string  { return fmt.Sprintf("%s%d}:active", queuePrefix, queue) }
 func jobName(i int) string        { return "job:" + strconv.Itoa(i) }
 
 func (w *queues) step(c client) {
