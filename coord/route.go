@@ -62,7 +62,7 @@ func (m *Machine) onOp(from ring.NodeID, it *wire.Message) {
 	case m.now > o.deadline:
 		m.Stats.Late++
 		m.deliver(o, wire.Result{Status: wire.TryAgain, Err: "the request reached the key's owner after its deadline"})
-	case !m.owns(it.Op.Partition):
+	case !m.owns(it.Op.Partition), o.keys != nil && m.View.cannotFollow(it.Op.Partition):
 		m.out.refuse(o)
 	case m.Pending() >= m.cfg.MaxPending:
 		m.deliver(o, wire.Result{Status: wire.TryAgain, Err: errOverloaded})

@@ -116,6 +116,13 @@ func (f *follower) arrived(w *awaitedWrites) bool {
 	return len(w.keys) == 0
 }
 
+// cannotFollow reports whether this node's disk is full, and another owner's is not. A request from another site must
+// then be sent to that one: handed over from here, it would arrive without the writes that it follows.
+func (v *View) cannotFollow(p ring.Partition) bool {
+	stores := func(id ring.NodeID) bool { return id != v.cfg.Self && v.up[id] && v.hasSpace(id) }
+	return v.store.Full() && slices.ContainsFunc(v.ring.OwnersOf(p), stores)
+}
+
 // take returns the writes that a message must still wait for, or nil.
 func (f *follower) take(from ring.NodeID, id uint64, flags wire.Flags) *awaitedWrites {
 	if len(f.announced) == 0 {

@@ -118,6 +118,7 @@ func (s *scripts) ended(op *operation) {
 		s.tokens[c.index] = ""
 	case (text == deletePair || text == flushPair) && r.Int == 1:
 		w.fail("half of a write: op %d deletes one key of the pair", op.id)
+	case text == readPair && w.mayLackPart(op):
 	case text == readPair, text == swapPair:
 		if values := linesOf(r); len(values) != 2 || values[0] != values[1] {
 			w.fail("half of a write: op %d reads %q", op.id, values)

@@ -87,6 +87,13 @@ func (w *World) checkLocal(op *operation) {
 	}
 }
 
+// mayLackPart reports whether a read may see a part of another site's transaction, because copies were lost on the way.
+// A read does not wait for another site to bring the rest.
+func (w *World) mayLackPart(read *operation) bool {
+	runsAtHome := w.cfg.siteMoves == 0 && w.cfg.siteOf(read.node) == 0
+	return w.cfg.sites > 0 && w.cfg.faults && w.cfg.place == ring.ByCommand && !runsAtHome
+}
+
 // ownersInSite returns the owners of a key in a site.
 func (w *World) ownersInSite(key string, site int) []*node {
 	return slices.DeleteFunc(w.ownersOf(key), func(n *node) bool { return n.site() != site })
