@@ -23,7 +23,8 @@ const (
 	DefaultPingEvery = 250 * time.Millisecond
 	DefaultDownAfter = time.Second
 
-	handshakeTimeout = time.Second
+	handshakeTimeout = time.Second     // for opening a connection, and for a handshake with a nearby node
+	maxHandshake     = 5 * time.Second // for a handshake with a distant one
 	requestTimeout   = 5 * time.Second // for sending a one-shot request, and for sending its answer
 	minBackoff       = 50 * time.Millisecond
 	maxBackoff       = 500 * time.Millisecond
@@ -49,6 +50,7 @@ type Identity struct {
 type Peer struct {
 	ID   ring.NodeID
 	Addr string // host:port of its peer listener
+	Far  bool   // it is in another site
 }
 
 // Config configures a Transport. Listen, Dial, Self and OnFrame are required.
@@ -72,6 +74,9 @@ type Config struct {
 	Secret []byte // cluster secret; if empty, only loopback addresses are allowed
 	// AcceptSecret is a second secret that nodes dialling this one may prove instead, so that Secret can be rotated.
 	AcceptSecret []byte
+
+	// InSite says that the node was given a site, so that an address may be distant before any peer is known.
+	InSite bool
 
 	IsLoopback func(net.Addr) bool // nil: the address is a loopback IP
 

@@ -23,6 +23,8 @@ const (
 	typePing = 2 // a heartbeat; no payload
 	// typePosition carries the sender's log position. It is sent only to peers with CapProgress.
 	typePosition = 3
+	// typeReceipt carries the payload bytes that the sender has read. It is sent only to peers in another site.
+	typeReceipt = 4
 )
 
 type header struct {
@@ -79,6 +81,10 @@ func decodeHeader(b []byte) (header, error) {
 	case h.kind == typePosition:
 		if h.length != positionSize || h.stream != 0 || h.more {
 			return header{}, fmt.Errorf("%w: a malformed log position", ErrProtocol)
+		}
+	case h.kind == typeReceipt:
+		if h.length != receiptSize || h.stream != 0 || h.more {
+			return header{}, fmt.Errorf("%w: a malformed receipt", ErrProtocol)
 		}
 	case h.kind != typeData:
 		return header{}, fmt.Errorf("%w: unknown type %d", ErrProtocol, h.kind)

@@ -14,6 +14,7 @@ import (
 // peer is a member to stay connected with.
 type peer struct {
 	id     ring.NodeID
+	far    bool // see Peer.Far
 	addr   atomic.Pointer[string]
 	ctx    context.Context // cancelled when the node is no longer a peer
 	cancel context.CancelFunc
@@ -21,6 +22,8 @@ type peer struct {
 	latest atomic.Pointer[link] // the newest connection, whatever its state
 	link   atomic.Pointer[link] // the connection that is up
 	turn   chan struct{}        // held while a connection is up, so that one ends before the next begins
+
+	traffic traffic // counted only if far
 }
 
 // remove stops dialling the peer and closes its connection.
@@ -37,6 +40,7 @@ type link struct {
 	remote  Identity
 	dialled bool // by this node
 	box     *outbox
+	flow    *flow // nil: the peer is in this site
 
 	reported atomic.Uint64 // the log position last sent to the peer, plus 1
 
@@ -98,10 +102,13 @@ func (t *Transport) serve(p *peer, l *link) {
 
 // exchange runs a connection from OnUp to OnDown.
 func (t *Transport) exchange(p *peer, l *link) {
+	if p.far {
+		l.flow = newFlow(&p.traffic)
+	}
 	writerDone := make(chan struct{})
 	go func() {
 		defer close(writerDone)
-		w := writer{conn: l.conn, box: l.box, stall: stallFactor * t.cfg.DownAfter}
+		w := writer{conn: l.conn, box: l.box, stall: stallFactor * t.silenceOf(p)}
 		if err := w.run(l.done); err != nil {
 			l.close(err)
 		}
@@ -111,31 +118,32 @@ func (t *Transport) exchange(p *peer, l *link) {
 	}
 	p.link.Store(l)
 	t.cfg.OnUp(l.remote)
-	l.close(t.runReader(p.id, l))
+	l.close(t.runReader(p, l))
 	p.link.Store(nil)
 	<-writerDone
 	t.cfg.OnDown(p.id, l.remote.Incarnation, l.cause)
 }
 
 // runReader calls read, on the loop if the loop has adopted the connection.
-func (t *Transport) runReader(id ring.NodeID, l *link) error {
+func (t *Transport) runReader(p *peer, l *link) error {
 	task, ok := l.conn.(*loop.Conn)
 	if !ok {
-		return t.read(id, l)
+		return t.read(p, l)
 	}
 	cause := make(chan error, 1)
-	task.Go(func() { cause <- t.read(id, l) })
+	task.Go(func() { cause <- t.read(p, l) })
 	return <-cause
 }
 
 // read delivers frames until the connection ends, and returns the cause.
-func (t *Transport) read(id ring.NodeID, l *link) error {
-	rd := newReader(l.conn, t.cfg.MaxFrame, t.cfg.DownAfter)
+func (t *Transport) read(p *peer, l *link) error {
+	rd := newReader(l.conn, t.cfg.MaxFrame, t.silenceOf(p))
+	rd.flow = l.flow
 	rd.parts.sizeOf = t.cfg.FrameSize
 	rd.onPing = t.beats.heard
 	if t.tracksProgress(l) {
 		rd.onPosition = func(position uint64) {
-			t.cfg.Progress.Record(id, wire.Progress{Boot: l.remote.Incarnation, Position: position})
+			t.cfg.Progress.Record(p.id, wire.Progress{Boot: l.remote.Incarnation, Position: position})
 		}
 	}
 	_, looped := l.conn.(*loop.Conn)
@@ -144,7 +152,7 @@ func (t *Transport) read(id ring.NodeID, l *link) error {
 		if err != nil {
 			return err
 		}
-		t.cfg.OnFrame(id, l.remote.Incarnation, frame, looped || rd.more())
+		t.cfg.OnFrame(p.id, l.remote.Incarnation, frame, looped || rd.more())
 	}
 }
 
@@ -185,13 +193,11 @@ func (t *Transport) dialPeer(p *peer) (l *link, err error) {
 }
 
 func (t *Transport) dialAt(p *peer, addr string) (*link, error) {
-	ctx, cancel := context.WithTimeout(p.ctx, handshakeTimeout)
-	defer cancel()
-	conn, err := t.dial(ctx, addr)
+	conn, limit, err := t.dial(p.ctx, addr)
 	if err != nil {
 		return nil, err
 	}
-	_ = conn.SetDeadline(time.Now().Add(handshakeTimeout))
+	_ = conn.SetDeadline(time.Now().Add(limit))
 	remote, err := t.greet(conn, preamblePeer, p.id)
 	if err == nil {
 		err = conn.SetDeadline(time.Time{})

@@ -8,13 +8,12 @@ import (
 // Probe returns the identity of the node at addr, authenticated by the cluster secret, and disconnects. The errors come
 // from the handshake, the network (including a refused connection) or ctx.
 func (t *Transport) Probe(ctx context.Context, addr string) (Identity, error) {
-	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
-	defer cancel()
-	conn, err := t.dial(ctx, addr)
+	conn, limit, err := t.dial(ctx, addr)
 	if err != nil {
 		return Identity{}, err
 	}
 	defer t.drop(conn)
-	_ = conn.SetDeadline(time.Now().Add(handshakeTimeout))
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	_ = conn.SetDeadline(time.Now().Add(limit))
 	return t.greet(conn, preambleRequest, 0)
 }

@@ -27,6 +27,7 @@ type reader struct {
 	onPing  func() // may be nil
 
 	onPosition func(uint64) // nil: positions are ignored
+	flow       *flow        // nil: the peer is in this site
 }
 
 func newReader(conn net.Conn, maxFrame int, silence time.Duration) *reader {
@@ -54,6 +55,15 @@ func (rd *reader) next() ([]byte, error) {
 				rd.onPosition(binary.BigEndian.Uint64(payload))
 			}
 			continue
+		}
+		if h.kind == typeReceipt {
+			if rd.flow != nil {
+				rd.flow.onReceipt(payload)
+			}
+			continue
+		}
+		if rd.flow != nil {
+			rd.flow.onRead(len(payload))
 		}
 		if h.stream == 0 {
 			if len(payload) > rd.max {

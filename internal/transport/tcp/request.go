@@ -9,16 +9,24 @@ import (
 	"time"
 )
 
-// dial connects to an allowed address, with TLS if configured, and tracks the connection.
-func (t *Transport) dial(ctx context.Context, addr string) (net.Conn, error) {
-	conn, err := t.connect(ctx, addr)
+// dial connects to an allowed address, with TLS if configured, and tracks the connection. limit is the time to allow
+// for the handshake.
+func (t *Transport) dial(ctx context.Context, addr string) (conn net.Conn, limit time.Duration, err error) {
+	began := time.Now()
+	conn, err = t.connect(ctx, addr)
 	if err != nil {
-		return nil, err
+		return nil, 0, err
 	}
-	return t.dialTLS(ctx, conn, func() (net.Conn, error) { return t.connect(ctx, addr) })
+	limit = t.handshakeLimit(addr, time.Since(began))
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	conn, err = t.dialTLS(ctx, conn, func() (net.Conn, error) { return t.connect(ctx, addr) })
+	return conn, limit, err
 }
 
 func (t *Transport) connect(ctx context.Context, addr string) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
+	defer cancel()
 	conn, err := t.cfg.Dial(ctx, addr)
 	if err != nil {
 		return nil, err
@@ -57,16 +65,14 @@ func (t *Transport) Request(ctx context.Context, addr string, frame []byte) ([]b
 }
 
 func (t *Transport) request(ctx context.Context, addr string, frame []byte) ([]byte, error) {
-	dialCtx, cancel := context.WithTimeout(ctx, handshakeTimeout)
-	defer cancel()
-	conn, err := t.dial(dialCtx, addr)
+	conn, limit, err := t.dial(ctx, addr)
 	if err != nil {
 		return nil, err
 	}
 	defer t.drop(conn)
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 
-	_ = conn.SetDeadline(time.Now().Add(handshakeTimeout))
+	_ = conn.SetDeadline(time.Now().Add(limit))
 	if _, err := t.greet(conn, preambleRequest, 0); err != nil {
 		return nil, err
 	}
@@ -149,7 +155,7 @@ func writeFrame(conn net.Conn, frame []byte) error {
 
 // DialGossip opens a gossip stream to the peer port at addr. The connection belongs to the caller.
 func (t *Transport) DialGossip(ctx context.Context, addr string) (net.Conn, error) {
-	conn, err := t.dial(ctx, addr)
+	conn, _, err := t.dial(ctx, addr)
 	if err != nil {
 		return nil, err
 	}

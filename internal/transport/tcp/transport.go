@@ -103,7 +103,7 @@ func (t *Transport) SetPeers(peers []Peer) {
 			continue
 		}
 		p := old[want.ID]
-		if p == nil {
+		if p == nil || p.far != want.Far {
 			p = t.newPeer(want, self)
 		}
 		p.addr.Store(&want.Addr)
@@ -112,7 +112,7 @@ func (t *Transport) SetPeers(peers []Peer) {
 	t.table.Store(&next)
 	t.mu.Unlock()
 	for id, p := range old {
-		if next[id] == nil {
+		if next[id] != p {
 			p.remove(ErrRemoved)
 		}
 	}
@@ -125,7 +125,7 @@ func (t *Transport) newPeer(want Peer, self ring.NodeID) *peer {
 		turn = make(chan struct{}, 1)
 		t.turns[want.ID] = turn
 	}
-	p := &peer{id: want.ID, turn: turn}
+	p := &peer{id: want.ID, far: want.Far, turn: turn}
 	p.addr.Store(&want.Addr)
 	p.ctx, p.cancel = context.WithCancel(t.ctx)
 	if self < want.ID {
@@ -165,6 +165,9 @@ func (t *Transport) Send(to ring.NodeID, unit []byte) bool {
 			l.close(err)
 		}
 		return false
+	}
+	if p.far {
+		l.flow.onSent(len(unit) - HeaderSize)
 	}
 	return true
 }

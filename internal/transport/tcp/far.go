@@ -1,0 +1,120 @@
+package tcp
+
+import (
+	"encoding/binary"
+	"sync/atomic"
+	"time"
+
+	"shoal/ring"
+)
+
+// A peer in another site differs in three ways: it may be silent for longer, its bytes are counted, and its heartbeats
+// are receipts, which say how many bytes of frames have arrived.
+
+const (
+	// farSilence is how many times DownAfter such a peer may be silent. TCP needs about half of that to repeat a
+	// segment twice over 250 ms.
+	farSilence = 3
+	// farRequest is what a one-shot request to such a peer may take beyond a local one: five round trips with TLS, and
+	// a few lost segments.
+	farRequest = 3 * time.Second
+
+	receiptSize = 8 // payload of a typeReceipt unit
+)
+
+// flow follows the payload bytes on one connection to another site.
+type flow struct {
+	traffic *traffic
+	sent    atomic.Uint64
+	read    atomic.Uint64
+	allowed atomic.Uint64 // the connection is congested while sent exceeds it
+
+	born   time.Time
+	window window // only the reader uses it
+}
+
+// traffic counts the bytes of the frames that were exchanged with a peer, on all connections.
+type traffic struct{ sent, received atomic.Uint64 }
+
+func newFlow(t *traffic) *flow {
+	f := &flow{traffic: t, born: time.Now(), window: window{size: firstWindow}}
+	f.allowed.Store(firstWindow)
+	return f
+}
+
+func (f *flow) onSent(payload int) {
+	f.sent.Add(uint64(payload))
+	f.traffic.sent.Add(uint64(HeaderSize + payload))
+}
+
+func (f *flow) onRead(payload int) {
+	f.read.Add(uint64(payload))
+	f.traffic.received.Add(uint64(HeaderSize + payload))
+}
+
+func (f *flow) onReceipt(payload []byte) {
+	received := binary.BigEndian.Uint64(payload)
+	f.window.onReceipt(time.Since(f.born), f.sent.Load(), received)
+	f.allowed.Store(received + f.window.size)
+}
+
+func (f *flow) receipt() []byte {
+	return appendUnit(nil, typeReceipt, 0, false, binary.BigEndian.AppendUint64(nil, f.read.Load()))
+}
+
+// Congested reports whether a frame for a peer in another site would wait behind about a second of traffic. It takes no
+// lock.
+func (t *Transport) Congested(id ring.NodeID) bool {
+	p := (*t.table.Load())[id]
+	if p == nil || !p.far {
+		return false
+	}
+	l := p.link.Load()
+	return l != nil && l.flow.sent.Load() > l.flow.allowed.Load()
+}
+
+// Traffic returns the bytes of the frames that were sent to a peer in another site, and received from it.
+func (t *Transport) Traffic(id ring.NodeID) (sent, received uint64) {
+	p := (*t.table.Load())[id]
+	if p == nil {
+		return 0, 0
+	}
+	return p.traffic.sent.Load(), p.traffic.received.Load()
+}
+
+// RequestAllowance returns the time to add to the timeout of one-shot requests to all peers. It is 0 unless a peer in
+// another site is connected, so nobody waits longer for a site that is cut off.
+func (t *Transport) RequestAllowance() time.Duration {
+	for _, p := range *t.table.Load() {
+		if p.far && p.link.Load() != nil {
+			return farRequest
+		}
+	}
+	return 0
+}
+
+// silenceOf returns the silence after which a peer is down.
+func (t *Transport) silenceOf(p *peer) time.Duration {
+	if p.far {
+		return farSilence * t.cfg.DownAfter
+	}
+	return t.cfg.DownAfter
+}
+
+// handshakeLimit returns how long a dialler waits for TLS, and then for the handshake, on a connection that took the
+// given time to open. That time is one round trip, unless a proxy has answered; so an address that is not known to be
+// in this site gets the longest limit if there may be other sites.
+func (t *Transport) handshakeLimit(addr string, opening time.Duration) time.Duration {
+	distant := t.cfg.InSite
+	for _, p := range *t.table.Load() {
+		if !p.far && *p.addr.Load() == addr {
+			distant = false
+			break
+		}
+		distant = distant || p.far
+	}
+	if distant {
+		return maxHandshake
+	}
+	return min(handshakeTimeout+16*opening, maxHandshake)
+}
