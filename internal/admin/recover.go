@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"shoal/internal/strong"
 	"shoal/ring"
 )
 
@@ -100,7 +101,7 @@ func (s *survey) survivor(db int) replica {
 	if g := s.group(db); len(g.replicas) > 0 {
 		return g.replicas[0]
 	}
-	for _, id := range s.ring.OwnersOf(s.ring.Home(db)) {
+	for _, id := range strong.Voters(s.ring, db) {
 		if owner, _ := s.ring.Member(id); s.of[id] != nil {
 			return replica{node: owner}
 		}
@@ -202,7 +203,7 @@ func (o *Operator) withoutGone(members []ring.Member) (rest []ring.Member) {
 
 // blocksGeneration reports whether a silent member is an owner of a database of whose owners no majority answers.
 func (s *survey) blocksGeneration(id ring.NodeID, db int) bool {
-	owners := s.ring.OwnersOf(s.ring.Home(db))
+	owners := strong.Voters(s.ring, db)
 	silent := slices.DeleteFunc(slices.Clone(owners), func(id ring.NodeID) bool { return s.of[id] != nil })
 	return slices.Contains(silent, id) && 2*len(silent) >= len(owners)
 }

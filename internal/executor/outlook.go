@@ -1,7 +1,10 @@
 package executor
 
 import (
+	"slices"
+
 	"shoal/internal/sentinel"
+	"shoal/internal/strong"
 	"shoal/ring"
 )
 
@@ -32,9 +35,10 @@ func (x *Executor) Outlook() sentinel.Outlook {
 // candidates returns the reachable members that could be the master. Each site of a merging cluster has its own.
 // The lock is held.
 func (x *Executor) candidates(m *ring.Map) (list []sentinel.Candidate) {
+	voters := strong.Voters(m, 0)
 	for _, peer := range m.Members {
 		self := peer.ID == x.self.ID
-		if !self && x.relay.topics.Via(peer.ID) == 0 || m.IsStandalone() && m.Position(m.Home(0), peer.ID) < 0 {
+		if !self && x.relay.topics.Via(peer.ID) == 0 || m.IsStandalone() && !slices.Contains(voters, peer.ID) {
 			continue
 		}
 		if !m.IsStandalone() && !m.Near(peer.ID, x.self.ID) {

@@ -93,7 +93,7 @@ const leaderPatience = 30_000
 func describeStrongBacklog(m *ring.Map, self ring.NodeID, statuses []strong.Status, uptime int64) string {
 	modes := m.Modes()
 	for _, s := range statuses {
-		switch owner := m.Position(m.Home(s.DB), self) >= 0; {
+		switch owner := slices.Contains(strong.Voters(m, s.DB), self); {
 		case modes[s.DB].Mode != ring.Strong:
 		case s.Leader == 0 && s.DB != 0 && uptime >= leaderPatience:
 		case s.Leader == 0 || s.Role == strong.Leader && !s.Serving:

@@ -86,14 +86,13 @@ func (d *Disks) Own() wire.DiskSpace { return d.own }
 // AnyShort reports whether this member or a connected one lacks ample space.
 func (d *Disks) AnyShort() bool { return d.own > wire.SpaceAmple || len(d.peers) > 0 }
 
-// Shortage returns wire.SpaceAmple if clients may add data to a partition, or to a strong database that it is the home
-// of. Otherwise it returns the room of the owner that would complete a quorum.
-func (d *Disks) Shortage(p ring.Partition, strong bool) wire.DiskSpace {
+// Shortage returns wire.SpaceAmple if clients may add data that the given nodes store: the owners of a partition in
+// this site, or the voters of a strong database. Otherwise it returns the room of the one that would complete a quorum.
+func (d *Disks) Shortage(owners []ring.NodeID, strong bool) wire.DiskSpace {
 	r := d.ringMap()
 	if r == nil || !d.AnyShort() {
 		return wire.SpaceAmple
 	}
-	owners := r.OwnersOf(p)
 	need := d.w.Of(len(owners))
 	if strong {
 		need = len(owners)/2 + 1

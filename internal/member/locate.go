@@ -149,9 +149,10 @@ func (m *Member) DiskShortage(slot ring.Slot) wire.DiskSpace {
 	if r == nil || !m.Disks.AnyShort() {
 		return wire.SpaceAmple
 	}
-	isStrong := false
 	for db := range ring.Databases {
-		isStrong = isStrong || ring.SlotOfDatabase(db) == slot && r.RaftDatabases().Has(db)
+		if ring.SlotOfDatabase(db) == slot && r.RaftDatabases().Has(db) {
+			return m.Disks.Shortage(strong.Voters(r, db), true)
+		}
 	}
-	return m.Disks.Shortage(r.PartitionOfSlot(slot), isStrong)
+	return m.Disks.Shortage(m.SiteMap().OwnersOf(r.PartitionOfSlot(slot)), false)
 }

@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 
+	"shoal/internal/strong"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -10,10 +11,10 @@ import (
 // countDatabases returns how many keys the partitions hold of each database other than 0, each from its first live
 // owner. A strong database has keys there only while it switches.
 func (b *backend) countDatabases() (out []wire.Result) {
-	ops, strong := make([]wire.Op, len(otherDatabases)), b.Ring().RaftDatabases()
+	ops, raft := make([]wire.Op, len(otherDatabases)), b.Ring().RaftDatabases()
 	for i, db := range otherDatabases {
 		ops[i] = (wire.Op{Code: wire.OpCountDatabase, Slot: ring.SlotOfDatabase(db)})
-		if strong.Has(db) {
+		if raft.Has(db) {
 			ops[i].Side = wire.MergingSide
 		}
 	}
@@ -50,7 +51,7 @@ func (b *backend) FewestVoters(dbs ring.DatabaseSet) (n int) {
 	n = m.N
 	for _, s := range b.primary().StrongStatuses() {
 		if dbs.Has(s.DB) {
-			n = min(n, cmp.Or(len(s.Voters), len(m.OwnersOf(m.Home(s.DB)))))
+			n = min(n, cmp.Or(len(s.Voters), len(strong.Voters(m, s.DB))))
 		}
 	}
 	return n

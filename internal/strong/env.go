@@ -24,6 +24,9 @@ type env struct {
 	now, drift  int64
 	ring        *ring.Map
 	modes       ring.Modes
+	voters      [ring.Databases][]ring.NodeID // see owners
+	hasSites    bool
+	spread      ring.DatabaseSet // those whose replicas are, or should be, in several sites
 	health      Health
 	keepExpired bool
 	caching     bool    // see Machine.SetCaching
@@ -54,12 +57,14 @@ func (e *env) jitter(limit int64) int64 { return int64(e.cfg.Random() % uint64(l
 func (e *env) newID() uint64 { return e.cfg.Random()>>1 | 1 }
 
 // owners returns the nodes that should have the replicas of a database, the preferred leader first.
-func (e *env) owners(db int) []ring.NodeID {
-	owners := e.ring.OwnersOf(e.ring.Home(db))
-	if slices.ContainsFunc(owners, e.ring.Lost) {
-		return slices.DeleteFunc(slices.Clone(owners), e.ring.Lost)
+func (e *env) owners(db int) []ring.NodeID { return e.voters[db] }
+
+// install makes r the ring map.
+func (e *env) install(r *ring.Map) {
+	e.ring, e.modes, e.hasSites = r, r.Modes(), r.HasSites()
+	for db := range e.voters {
+		e.voters[db] = slices.DeleteFunc(slices.Clone(Voters(r, db)), r.Lost)
 	}
-	return owners
 }
 
 func (e *env) owns(db int) bool { return slices.Contains(e.owners(db), e.cfg.Self) }

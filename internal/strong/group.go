@@ -66,6 +66,7 @@ func (g *group) candidate() bool {
 // review starts or stops the replica, as the disk and the ring map require.
 func (g *group) review() {
 	d, mode := g.disk, g.modes[g.disk.db]
+	g.chooseTiming()
 	if r := g.replica; r != nil && r.failure != nil {
 		g.lose(r.failure)
 	} else if r != nil && (r.links.generation != mode.Generation || r.storage.joining && !g.owns(d.db)) {

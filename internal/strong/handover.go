@@ -19,11 +19,8 @@ type handover struct {
 	relay       ring.NodeID // that has passed its request on; 0: none
 }
 
-// Times in ms.
-const (
-	handOverWithin = 500
-	preferAfter    = 5000 // of a leadership and a connection, before a fit leader yields to an earlier owner
-)
+// preferAfter is the age, in ms, of a leadership and a connection before a fit leader yields to an earlier owner.
+const preferAfter = 5000
 
 // beginHandover chooses the first of the nodes that can lead, and reports whether there is one.
 func (s *steward) beginHandover(nodes []ring.NodeID) bool {
@@ -34,7 +31,8 @@ func (s *steward) beginHandover(nodes []ring.NodeID) bool {
 	for _, node := range nodes {
 		a := s.advertOf(node, s.disk.db)
 		if a != nil && a.fit && s.disk.state.votes(a.replica) && slices.Contains(s.inSync(), a.replica) {
-			h.successor, h.endsAt, h.nextAt = a.replica, s.now+handOverWithin, s.now+2*handOverWithin
+			within := s.times(s.disk.db).handOverWithin
+			h.successor, h.endsAt, h.nextAt = a.replica, s.now+within, s.now+2*within
 			return true
 		}
 	}
@@ -55,7 +53,7 @@ func (s *steward) yieldToEarlierOwner() bool {
 		return false
 	}
 	for i, owner := range owners[:rank] {
-		if s.cfg.StableLeader && s.disk.db == 0 && !s.ring.Prefers(owner) {
+		if s.cfg.StableLeader && s.disk.db == 0 && !s.ring.Prefers(owner) && !s.bringsHome(owner) {
 			continue
 		}
 		at, connected := s.findPeer(owner)
@@ -66,6 +64,11 @@ func (s *steward) yieldToEarlierOwner() bool {
 		}
 	}
 	return false
+}
+
+// bringsHome reports whether a node is in the home site, and this one is not.
+func (s *steward) bringsHome(node ring.NodeID) bool {
+	return !s.ring.Near(node, s.cfg.Self) && s.ring.SiteOf(node) == s.ring.Sites().Home
 }
 
 // wantNewTerm notes a peer's request. relay is the node that has passed it on, or 0.

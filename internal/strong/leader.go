@@ -237,8 +237,8 @@ func (l *leadership) tick(serving bool) {
 	}
 	if l.run != nil {
 		for _, r := range l.queue {
-			if r.deadline-l.now < l.cfg.Timeout/2 {
-				l.extend(r, l.now+l.cfg.Timeout)
+			if r.deadline-l.now < l.timeout(r.db)/2 {
+				l.extend(r, l.now+l.timeout(r.db))
 			}
 		}
 	}

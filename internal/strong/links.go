@@ -55,6 +55,7 @@ func (l *links) nodeOf(id uint64) ring.NodeID {
 }
 
 func (l *links) responds(id uint64) bool {
+	silence := l.times(l.disk.db).silence
 	return id == l.self ||
 		slices.ContainsFunc(l.contacts, func(c contact) bool { return c.id == id && l.now-c.heardAt < silence })
 }

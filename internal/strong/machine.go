@@ -55,7 +55,8 @@ func New(cfg Config, store Store, jobs *wire.Jobs) *Machine {
 // Install makes r the ring map. The first call reads the stored replicas.
 func (m *Machine) Install(now int64, r *ring.Map) {
 	e, first := m.env, m.env.ring == nil
-	e.now, e.ring, e.modes = now, r, r.Modes()
+	e.now = now
+	e.install(r)
 	e.runner.Install(r)
 	if first {
 		m.stateLost = e.store.StateLost()
@@ -115,7 +116,7 @@ func (m *Machine) Exec(now int64, token uint64, ops []wire.Op) {
 		}
 		m.router.add(&request{
 			db: db, ops: ops[first:end], token: token, first: first,
-			deadline: now + e.cfg.Timeout + e.cfg.Travel.Time(weight+growth),
+			deadline: now + e.timeout(db) + e.cfg.Travel.Time(weight+growth),
 		})
 	}
 }

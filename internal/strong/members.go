@@ -25,6 +25,7 @@ type steward struct {
 	changing  uint64 // the index of the last change that it has proposed
 	dismissAt int64
 	handover  handover
+	applied   trail
 }
 
 const (
@@ -71,12 +72,21 @@ func (s *steward) catchingUp() uint64 {
 // inSync returns the replicas that respond and have caught up.
 func (s *steward) inSync() (ids []uint64) {
 	s.node.WithProgress(func(id uint64, _ raft.ProgressType, p tracker.Progress) {
-		caughtUp := p.Match+s.links.heldBack(id)+caughtUpWithin >= s.disk.state.index
+		caughtUp := p.Match+s.links.heldBack(id)+caughtUpWithin >= s.expectedOf(id)
 		if p.State == tracker.StateReplicate && caughtUp && s.links.responds(id) {
 			ids = append(ids, id)
 		}
 	})
 	return ids
+}
+
+// expectedOf returns the index that a replica which keeps up has confirmed. One in another site always lacks the
+// entries of the last round trip, however many those are.
+func (s *steward) expectedOf(id uint64) uint64 {
+	if s.hasSites && s.applied.older != 0 && !s.ring.Near(s.links.nodeOf(id), s.cfg.Self) {
+		return s.applied.older
+	}
+	return s.disk.state.index
 }
 
 func (s *steward) votersInSync() int {
@@ -122,6 +132,7 @@ func (s *steward) settled() bool {
 
 // tick takes the next step. busy says that a long script is running.
 func (s *steward) tick(fit, busy bool) {
+	s.applied.note(s.now, s.disk.state.index)
 	s.endLateHandover()
 	if s.handingOver() {
 		return

@@ -63,7 +63,7 @@ func (r *replica) advance() (advanced bool) {
 func (r *replica) observe(ready *raft.Ready) {
 	if hard := ready.HardState; hard != nil {
 		if hard.GetVote() != 0 && (hard.GetVote() != r.vote || hard.GetTerm() != r.term) {
-			r.election.postpone(r.env) // the candidate gets time to win
+			r.election.postpone(r.env, r.times(r.disk.db)) // the candidate gets time to win
 		}
 		r.term, r.vote = hard.GetTerm(), hard.GetVote()
 	}
@@ -72,7 +72,7 @@ func (r *replica) observe(ready *raft.Ready) {
 	}
 	if r.lead != nil && (r.leader != r.id || r.lead.term != r.term) {
 		r.resign()
-		r.election.postpone(r.env)
+		r.election.postpone(r.env, r.times(r.disk.db))
 	}
 	switch {
 	case r.lead == nil && r.leader == r.id:
@@ -112,7 +112,7 @@ func (r *replica) persist(m *pb.Message) {
 			r.links.lane(r.id).appends.sent(r.now, d.last)
 		}
 		if size := entryBytes(m.Entries); size > 2*r.cfg.Limits.Entry {
-			r.slowUntil = max(r.slowUntil, r.now+r.cfg.Timeout+r.cfg.Travel.Time(size))
+			r.slowUntil = max(r.slowUntil, r.now+r.timeout(r.disk.db)+r.cfg.Travel.Time(size))
 		}
 		if fsync, n := r.fsyncs.request(), len(r.unsynced); n == 0 || r.unsynced[n-1].fsync != fsync {
 			r.unsynced = append(r.unsynced, heldResponses{fsync: fsync})

@@ -161,9 +161,10 @@ func (r *replica) forgetLeader() {
 	if rank < 0 {
 		rank = len(owners)
 	}
-	delay := int64(rank)*campaignStagger + r.jitter(campaignStagger/2)
+	times := r.times(r.disk.db)
+	delay := int64(rank)*times.campaignStagger + r.jitter(times.campaignStagger/2)
 	if !r.fit() {
-		delay += unfitDelay
+		delay += times.unfitDelay
 	}
 	r.election.start(r.now + delay)
 }
@@ -201,10 +202,10 @@ func (r *replica) tick() {
 	switch {
 	case r.lead != nil:
 		r.tickLeader()
-	case r.election.expired(r.now):
+	case r.election.expired(r.now, r.times(r.disk.db)):
 		r.forgetLeader()
 	case r.election.due(r.now) && len(r.unsynced) == 0: // or else the last campaign may still wait for the disk
-		r.election.postpone(r.env)
+		r.election.postpone(r.env, r.times(r.disk.db))
 		if !r.storage.joining && r.disk.state.votes(r.id) && !r.health.Stopping {
 			_ = r.node.Campaign()
 		}
@@ -221,7 +222,8 @@ func (r *replica) tickLeader() {
 		}
 		r.steward.tick(r.fit(), r.lead.run != nil)
 	}
-	if r.now/heartbeatEvery != r.beatAt/heartbeatEvery { // all groups beat in the same tick, and share frames
+	every := r.times(r.disk.db).heartbeatEvery
+	if r.now/every != r.beatAt/every { // all groups beat in the same tick, and share frames
 		r.beatAt = r.now
 		r.node.Tick()
 	}

@@ -86,7 +86,7 @@ func (r *router) dispatch(db int, local *replica) {
 			r.fail(x, wire.Result{Status: wire.TryAgain, Err: "the mode of the database has just changed"})
 		case to.leader == r.cfg.Self:
 			local.lead.enqueue(x)
-		case to.leader == 0 || r.now < x.retryAt || x.deadline-r.now <= r.transit():
+		case to.leader == 0 || r.now < x.retryAt || x.deadline-r.now <= r.transit(x.db):
 			left = append(left, x)
 		default:
 			r.forward(x, to, local)
@@ -97,7 +97,7 @@ func (r *router) dispatch(db int, local *replica) {
 }
 
 // transit is by how much the receiver's deadline is earlier than the sender's, so that its refusal arrives in time.
-func (r *router) transit() int64 { return r.cfg.Timeout / 10 }
+func (r *router) transit(db int) int64 { return r.timeout(db) / 10 }
 
 func (r *router) forward(x *request, to route, local *replica) {
 	f := forwarded{id: x.token, to: to.via, request: x, term: to.term} // a relay keeps the ID, for the log
@@ -115,7 +115,7 @@ func (r *router) forward(x *request, to route, local *replica) {
 		size += x.ops[i].Size() + 12 + 2*len(x.ops[i].Args)
 	}
 	b := newMessage(msgRequest, x.db, r.modes[x.db].Generation, size)
-	b = appendNumbers(b, f.id, to.term, uint64(x.deadline-r.now-r.transit()))
+	b = appendNumbers(b, f.id, to.term, uint64(x.deadline-r.now-r.transit(x.db)))
 	r.send(to.via, wire.AppendOps(b, x.ops[x.done:]))
 	r.stats.Forwarded++
 	r.stats.Relayed += bit(x.from != 0)
@@ -155,7 +155,7 @@ func (r *router) onResults(from ring.NodeID, body *binread.Reader) {
 
 func (r *router) onWait(from ring.NodeID, body *binread.Reader) {
 	if f := r.forwarded.find(body.Uvarint()); f != nil && f.to == from {
-		r.extend(f.request, r.now+int64(min(body.Uvarint(), maxBudget))+r.transit())
+		r.extend(f.request, r.now+int64(min(body.Uvarint(), maxBudget))+r.transit(f.request.db))
 	}
 }
 
@@ -184,11 +184,11 @@ func (r *router) tick() {
 	for i := range r.forwarded {
 		r.pursue(&r.forwarded[i])
 	}
-	stalled := r.now-r.tickedAt > silence
+	stalled := r.now-r.tickedAt > nearTiming.silence
 	for _, x := range r.requests {
 		r.notePause(x)
-		if x.deadline-r.now < r.cfg.Timeout/2 && r.deservesTime(x, stalled) {
-			r.extend(x, r.now+r.cfg.Timeout)
+		if x.deadline-r.now < r.timeout(x.db)/2 && r.deservesTime(x, stalled) {
+			r.extend(x, r.now+r.timeout(x.db))
 		}
 		if r.now >= x.deadline && !x.running {
 			r.abandon(x)

@@ -20,11 +20,8 @@ import (
 
 var checksums = crc32.MakeTable(crc32.Castagnoli)
 
-// Times in ms.
-const (
-	resendChunkAfter = 250
-	transferTimeout  = 10_000 // without progress
-)
+// transferTimeout ends a transfer that makes no progress, in ms.
+const transferTimeout = 10_000
 
 // sender sends a snapshot to one replica.
 type sender struct {
@@ -67,7 +64,7 @@ func (s *sender) tick() {
 		s.ended = true
 	case s.now >= s.resendAt:
 		s.send(s.to.node, s.message)
-		s.resendAt = s.now + resendChunkAfter + s.cfg.Travel.Time(len(s.message))
+		s.resendAt = s.now + s.times(s.db).resendChunkAfter + s.cfg.Travel.Time(len(s.message))
 	}
 }
 

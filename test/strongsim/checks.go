@@ -210,7 +210,7 @@ func (n *node) healthy() bool {
 
 func (w *world) unsettledDatabase(db *database) error {
 	m := w.ring()
-	owners := slices.Sorted(slices.Values(m.OwnersOf(m.Home(db.number))))
+	owners := slices.Sorted(slices.Values(strong.Voters(m, db.number)))
 	leader, lead := w.leader(db)
 	if !lead.Serving || !lead.Settled || !slices.Equal(slices.Sorted(slices.Values(lead.Voters)), owners) {
 		return fmt.Errorf("the owners are %d, and the leader has %+v", owners, lead)
