@@ -82,6 +82,8 @@ type Config struct {
 
 	// Broadcast sends a request to all reachable members, once, and returns the replies that are not empty.
 	Broadcast func(Request) [][]byte
+	// Allowance, if set, returns the time that requests need beyond Timeout, because members are in other sites.
+	Allowance func() time.Duration
 	// LearnUsers merges user entries and applies them to the open connections.
 	LearnUsers func(entries []byte) error
 }
@@ -112,7 +114,7 @@ func Open(ctx context.Context, cfg Config) (*Catalog, error) {
 	policies := newPolicySet(c.Policies)
 	c.sync = replicator{
 		self: cfg.Self, peers: cfg.Peers, sets: []*replicatedSet{users, libraries, saves, policies},
-		timeout: max(minConfirmTimeout, 2*cfg.Timeout),
+		timeout: max(minConfirmTimeout, 2*cfg.Timeout), allowance: cfg.Allowance,
 	}
 	c.Users.Publish = func(entries []byte) error { return c.sync.publish(ctx, users, entries) }
 	c.Functions.Publish = func(entries []byte) error { return c.sync.publish(ctx, libraries, entries) }

@@ -105,6 +105,8 @@ type replicator struct {
 	peers   Peers
 	sets    []*replicatedSet
 	timeout time.Duration // see minConfirmTimeout
+
+	allowance func() time.Duration // see Config.Allowance
 }
 
 // publish pushes changed entries to all reachable members. The error names those that did not confirm them.
@@ -145,7 +147,11 @@ func (s *replicator) pushToAll(ctx context.Context, set *replicatedSet, chunks [
 	for _, chunk := range chunks {
 		size += len(chunk)
 	}
-	ctx, cancel := context.WithTimeout(ctx, s.timeout+time.Duration(size/maxPushBytes)*time.Second)
+	timeout := s.timeout + time.Duration(size/maxPushBytes)*time.Second
+	if s.allowance != nil {
+		timeout += s.allowance()
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	peers := s.peers.Reachable()
 	failures := make([]string, len(peers))

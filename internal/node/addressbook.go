@@ -164,9 +164,10 @@ func (b *addressBook) redial() {
 	b.dialing.Lock()
 	defer b.dialing.Unlock()
 	var peers []tcp.Peer
-	for _, x := range b.current.Load().Members {
+	m := b.current.Load()
+	for _, x := range m.Members {
 		if x.ID != b.self.ID {
-			peers = append(peers, tcp.Peer{ID: x.ID, Addr: x.Peer})
+			peers = append(peers, tcp.Peer{ID: x.ID, Addr: x.Peer, Far: !m.Near(x.ID, b.self.ID)})
 		}
 	}
 	b.transport.SetPeers(peers)

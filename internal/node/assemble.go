@@ -31,6 +31,7 @@ func (n *Node) assemble() (requester, error) {
 	n.catalog, err = catalog.Open(n.tasks.Ctx, catalog.Config{
 		Self: n.self.ID, Store: n.store, Timeout: n.opts.Timeout, PasswordAt: n.opts.PasswordAt, Log: n.log,
 		Peers: peers, Broadcast: peers.broadcast, NameOf: n.book.nameOf, Commands: resp.ACLCommands(),
+		Allowance:  peers.allowance,
 		LearnUsers: func(entries []byte) error { return n.server.LearnUsers(entries) },
 	})
 	if err != nil {
@@ -107,6 +108,7 @@ func (n *Node) attachExecutor() *observer {
 	}
 	cfg := memberConfig(n.env, n.store.Incarnation(), n.book.nameOf)
 	cfg.Acceptor, cfg.Coord.Panicked = n.id.acceptor, panicLogger(n.log, n.server.Stats())
+	cfg.Coord.Congested = n.transport.Congested
 	// Send drops a frame if its connection is gone, which onDown reports, or leaves a large row to a later sync.
 	send := func(to ring.NodeID, frame []byte) { n.transport.Send(to, frame) }
 	n.primary().Attach(cfg, clients{n.env, n.server, n.settings, n.catalog.ScriptCache}, events, send)
@@ -135,6 +137,7 @@ func (n *Node) transportConfig(h *peerHandler) tcp.Config {
 		Self:     h.identity,
 		Secret:   n.opts.Secret,
 		Security: n.opts.TLS.Cluster,
+		InSite:   n.opts.Site != "",
 
 		AcceptSecret: n.opts.AcceptSecret,
 		Certificates: n.opts.TLS.Certificates,

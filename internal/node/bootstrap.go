@@ -21,7 +21,7 @@ import (
 
 const (
 	roundEvery   = 100 * time.Millisecond
-	roundTimeout = 1500 * time.Millisecond
+	roundTimeout = 3 * time.Second // five round trips to a distant seed; the transport gives up sooner on a near one
 	listenFirst  = time.Second     // before a lone node bootstraps; members probe for a missing one twice a second
 	initTimeout  = 8 * time.Second // more than two rounds, even if an address is silent
 	repeatLog    = 5 * time.Second // between two identical log lines

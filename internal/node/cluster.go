@@ -44,7 +44,7 @@ func (c *cluster) reachable(m *ring.Map) (peers []ring.Member) {
 
 // sendTo sends a request to some members, except this node, and returns the replies that arrive in time.
 func (c *cluster) sendTo(members []ring.Member, timeout time.Duration, q request) []response {
-	ctx, cancel := context.WithTimeout(c.tasks.Ctx, timeout)
+	ctx, cancel := c.courier.ask.within(c.tasks.Ctx, timeout)
 	defer cancel()
 	responses := make([][]response, len(members))
 	var all sync.WaitGroup
@@ -73,6 +73,9 @@ func (c *cluster) Request(ctx context.Context, peer ring.Member, q catalog.Reque
 	}
 	return nil, err
 }
+
+// allowance implements catalog.Config.Allowance.
+func (c *cluster) allowance() time.Duration { return c.courier.ask.transport.RequestAllowance() }
 
 // broadcast implements catalog.Config.Broadcast.
 func (c *cluster) broadcast(q catalog.Request) (replies [][]byte) {
@@ -112,7 +115,7 @@ func (c *cluster) SendForced(next *ring.Map) error {
 }
 
 func (c *cluster) CheckJoinable(addr string) error {
-	ctx, cancel := context.WithTimeout(c.tasks.Ctx, probeTimeout)
+	ctx, cancel := c.courier.ask.within(c.tasks.Ctx, probeTimeout)
 	defer cancel()
 	err := errUnresolved
 	for _, resolved := range c.courier.ask.addresses(ctx, addr) {

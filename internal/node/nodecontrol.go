@@ -24,7 +24,7 @@ func (c nodeControl) Reachable() []ring.Member {
 }
 
 func (c nodeControl) AskClients(peers []ring.Member, q resp.ClientRequest) []resp.ClientResult {
-	ctx, cancel := context.WithTimeout(c.tasks.Ctx, c.opts.Timeout)
+	ctx, cancel := c.peers.courier.ask.within(c.tasks.Ctx, c.opts.Timeout)
 	defer cancel()
 	results := make([]resp.ClientResult, len(peers))
 	forEach(ctx, peers, func(ctx context.Context, i int) { results[i] = c.askClients(ctx, peers[i], q) })
@@ -58,7 +58,7 @@ func (c nodeControl) ConfigOn(peer ring.Member, args []string) resp.ConfigResult
 
 // ShareConfig ignores failures, because the announcements bring the values to the nodes that have missed them.
 func (c nodeControl) ShareConfig(values resp.SharedValues) {
-	ctx, cancel := context.WithTimeout(c.tasks.Ctx, c.opts.Timeout)
+	ctx, cancel := c.peers.courier.ask.within(c.tasks.Ctx, c.opts.Timeout)
 	defer cancel()
 	peers := c.Reachable()
 	forEach(ctx, peers, func(ctx context.Context, i int) {

@@ -91,6 +91,11 @@ type requester struct {
 	resolve   func(ctx context.Context, host string) ([]string, error) // nil: names are dialled as they are
 }
 
+// within returns a context for requests that take at most the given time within a site.
+func (r requester) within(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(ctx, timeout+r.transport.RequestAllowance())
+}
+
 // send sends a request to a resolved address.
 func (r requester) send(ctx context.Context, addr string, q request) (reply, error) {
 	raw, err := json.Marshal(q)

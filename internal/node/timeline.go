@@ -27,7 +27,7 @@ type timelines struct {
 }
 
 func (t timelines) Collect(members []ring.Member, q timeline.Query) []timeline.Report {
-	ctx, cancel := context.WithTimeout(t.tasks.Ctx, timelineTimeout)
+	ctx, cancel := t.courier.ask.within(t.tasks.Ctx, timelineTimeout)
 	defer cancel()
 	reports := make([]timeline.Report, len(members))
 	forEach(ctx, members, func(ctx context.Context, i int) {
