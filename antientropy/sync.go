@@ -43,6 +43,8 @@ type Config struct {
 	MaxInFlight int         // concurrent sync requests
 	Travel      wire.Travel
 	HeavyFrom   causal.HeavyFrom
+
+	Room func(ring.NodeID) int // bytes that the link to a peer in another site can take now; nil: any number
 }
 
 // Stats holds the Syncer's cumulative counters.

@@ -21,8 +21,9 @@ type sent struct {
 	taken      causal.Vector // vector of the row that the requester got from an earlier answer
 }
 
-// buildAnswer adds log entries and rows to answer, and reports whether it is complete. For room, see Inflow.Room.
-func (m *Syncer) buildAnswer(msg, answer *wire.Message, room int) bool {
+// buildAnswer adds log entries and rows to answer, and reports whether it is complete. limit is in bytes. For room, see
+// Inflow.Room.
+func (m *Syncer) buildAnswer(msg, answer *wire.Message, limit, room int) bool {
 	complete, names, rows := true, 0, 0 // names and rows count bytes
 	seen := map[string]*sent{}          // by key
 	for i := range msg.Rows {
@@ -35,7 +36,7 @@ func (m *Syncer) buildAnswer(msg, answer *wire.Message, room int) bool {
 			bytes = names
 		}
 		n := len(answer.Entries)
-		if (n >= m.cfg.MaxEntries || bytes >= m.cfg.MaxBytes) && (n >= room || bytes >= MaxInflowBytes) {
+		if (n >= m.cfg.MaxEntries || bytes >= limit) && (n >= room || bytes >= MaxInflowBytes) {
 			complete = false
 			return false
 		}

@@ -46,7 +46,7 @@ func (m *Syncer) onSync(from ring.NodeID, msg *wire.Message) {
 	if msg.Has(wire.FlagLearner) {
 		room = m.inflow.Room(from, msg.Partition, &clock)
 	}
-	complete := m.buildAnswer(msg, &answer, room)
+	complete := m.buildAnswer(msg, &answer, m.answerLimit(from), room)
 	if complete {
 		answer.Flags, answer.Clock, answer.Watermark = wire.FlagComplete, &clock, rep.Watermark
 	}

@@ -108,7 +108,7 @@ func (n *Node) attachExecutor() *observer {
 	}
 	cfg := memberConfig(n.env, n.store.Incarnation(), n.book.nameOf)
 	cfg.Acceptor, cfg.Coord.Panicked = n.id.acceptor, panicLogger(n.log, n.server.Stats())
-	cfg.Coord.Congested = n.transport.Congested
+	cfg.Coord.Congested, cfg.Sync.Room = n.transport.Congested, n.transport.Room
 	// Send drops a frame if its connection is gone, which onDown reports, or leaves a large row to a later sync.
 	send := func(to ring.NodeID, frame []byte) { n.transport.Send(to, frame) }
 	n.primary().Attach(cfg, clients{n.env, n.server, n.settings, n.catalog.ScriptCache}, events, send)

@@ -60,7 +60,7 @@ func (t *Transport) admit(conn net.Conn) {
 // receive determines a connection's type, and serves it until it ends.
 func (t *Transport) receive(conn net.Conn) {
 	defer t.wg.Done()
-	_ = conn.SetDeadline(time.Now().Add(maxHandshake))
+	_ = conn.SetDeadline(time.Now().Add(t.acceptLimit()))
 	var kind [1]byte
 	_, err := io.ReadFull(conn, kind[:])
 	if err == nil {

@@ -10,6 +10,8 @@
 // interleaved with small frames, so later frames may overtake it. Callers that need an order across sizes must encode
 // it in the frames.
 //
+// A peer in another site gets more time, and confirms what it has received: see Peer.Far and Transport.Room.
+//
 // Connections may use TLS (see Security). Without TLS nothing is encrypted: the secret authenticates only the
 // handshake, and the checksum of later frames detects corruption but not forgery.
 //

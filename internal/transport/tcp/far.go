@@ -2,6 +2,7 @@ package tcp
 
 import (
 	"encoding/binary"
+	"math"
 	"sync/atomic"
 	"time"
 
@@ -54,7 +55,7 @@ func (f *flow) onRead(payload int) {
 
 func (f *flow) onReceipt(payload []byte) {
 	received := binary.BigEndian.Uint64(payload)
-	f.window.onReceipt(time.Since(f.born), f.sent.Load(), received)
+	f.window.onReceipt(time.Since(f.born), max(f.sent.Load(), received), received) // a frame is counted after it is sent
 	f.allowed.Store(received + f.window.size)
 }
 
@@ -62,16 +63,22 @@ func (f *flow) receipt() []byte {
 	return appendUnit(nil, typeReceipt, 0, false, binary.BigEndian.AppendUint64(nil, f.read.Load()))
 }
 
-// Congested reports whether a frame for a peer in another site would wait behind about a second of traffic. It takes no
-// lock.
-func (t *Transport) Congested(id ring.NodeID) bool {
+// Room returns how many more bytes may be sent to a peer in another site before half a second of traffic is on its way.
+// For any other peer there is no limit. It takes no lock.
+func (t *Transport) Room(id ring.NodeID) int {
 	p := (*t.table.Load())[id]
 	if p == nil || !p.far {
-		return false
+		return math.MaxInt
 	}
 	l := p.link.Load()
-	return l != nil && l.flow.sent.Load() > l.flow.allowed.Load()
+	if l == nil {
+		return math.MaxInt
+	}
+	return int(int64(l.flow.allowed.Load() - l.flow.sent.Load()))
 }
+
+// Congested reports whether a peer has no Room.
+func (t *Transport) Congested(id ring.NodeID) bool { return t.Room(id) <= 0 }
 
 // Traffic returns the bytes of the frames that were sent to a peer in another site, and received from it.
 func (t *Transport) Traffic(id ring.NodeID) (sent, received uint64) {
@@ -101,20 +108,38 @@ func (t *Transport) silenceOf(p *peer) time.Duration {
 	return t.cfg.DownAfter
 }
 
-// handshakeLimit returns how long a dialler waits for TLS, and then for the handshake, on a connection that took the
-// given time to open. That time is one round trip, unless a proxy has answered; so an address that is not known to be
-// in this site gets the longest limit if there may be other sites.
-func (t *Transport) handshakeLimit(addr string, opening time.Duration) time.Duration {
-	distant := t.cfg.InSite
+// mayBeDistant reports whether a node that is not known to be in this site may be in another.
+func (t *Transport) mayBeDistant() bool {
 	for _, p := range *t.table.Load() {
-		if !p.far && *p.addr.Load() == addr {
-			distant = false
-			break
+		if p.far {
+			return true
 		}
-		distant = distant || p.far
 	}
-	if distant {
+	return t.cfg.InSite
+}
+
+// acceptLimit returns how long an acceptor waits for TLS, and then for the handshake.
+func (t *Transport) acceptLimit() time.Duration {
+	if t.mayBeDistant() {
 		return maxHandshake
 	}
-	return min(handshakeTimeout+16*opening, maxHandshake)
+	return handshakeTimeout
+}
+
+// handshakeLimit returns how long a dialler waits for TLS, and then for the handshake, on a connection that took the
+// given time to open. That time is one round trip, unless a proxy has answered, so it is not relied on between sites.
+func (t *Transport) handshakeLimit(addr string, opening time.Duration) time.Duration {
+	if t.mayBeDistant() && !t.isNear(addr) {
+		return maxHandshake
+	}
+	return min(handshakeTimeout+4*opening, maxHandshake)
+}
+
+func (t *Transport) isNear(addr string) bool {
+	for _, p := range *t.table.Load() {
+		if !p.far && *p.addr.Load() == addr {
+			return true
+		}
+	}
+	return false
 }

@@ -42,6 +42,7 @@ type link struct {
 	box     *outbox
 	flow    *flow // nil: the peer is in this site
 
+	spare    atomic.Pointer[spare]
 	reported atomic.Uint64 // the log position last sent to the peer, plus 1
 
 	ended atomic.Bool
@@ -120,6 +121,7 @@ func (t *Transport) exchange(p *peer, l *link) {
 	t.cfg.OnUp(l.remote)
 	l.close(t.runReader(p, l))
 	p.link.Store(nil)
+	t.dropSpare(l)
 	<-writerDone
 	t.cfg.OnDown(p.id, l.remote.Incarnation, l.cause)
 }

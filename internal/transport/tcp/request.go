@@ -65,17 +65,50 @@ func (t *Transport) Request(ctx context.Context, addr string, frame []byte) ([]b
 }
 
 func (t *Transport) request(ctx context.Context, addr string, frame []byte) ([]byte, error) {
-	conn, limit, err := t.dial(ctx, addr)
+	s, err := t.openRequest(ctx, addr)
 	if err != nil {
 		return nil, err
 	}
-	defer t.drop(conn)
-	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	disarm := context.AfterFunc(ctx, func() { _ = s.conn.Close() })
+	reply, err := t.ask(s.conn, frame)
+	if disarm() && err == nil {
+		t.keepSpare(s)
+	} else {
+		t.drop(s.conn)
+	}
+	return reply, err
+}
 
-	_ = conn.SetDeadline(time.Now().Add(limit))
-	if _, err := t.greet(conn, preambleRequest, 0); err != nil {
+// openRequest returns a connection for a request, after its handshake.
+func (t *Transport) openRequest(ctx context.Context, addr string) (*spare, error) {
+	if s := t.takeSpare(addr); s != nil {
+		return s, nil
+	}
+	conn, remote, err := t.dialRequest(ctx, addr)
+	if err != nil {
 		return nil, err
 	}
+	return &spare{conn: conn, addr: addr, peer: remote}, nil
+}
+
+// dialRequest opens a connection for requests, and performs its handshake.
+func (t *Transport) dialRequest(ctx context.Context, addr string) (net.Conn, Identity, error) {
+	conn, limit, err := t.dial(ctx, addr)
+	if err != nil {
+		return nil, Identity{}, err
+	}
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	_ = conn.SetDeadline(time.Now().Add(limit))
+	remote, err := t.greet(conn, preambleRequest, 0)
+	if err != nil {
+		t.drop(conn)
+		return nil, remote, err
+	}
+	return conn, remote, nil
+}
+
+// ask sends a request, and returns the answer.
+func (t *Transport) ask(conn net.Conn, frame []byte) ([]byte, error) {
 	_ = conn.SetDeadline(time.Now().Add(requestTimeout))
 	if err := writeFrame(conn, frame); err != nil {
 		return nil, err
@@ -108,13 +141,16 @@ func (t *Transport) receiveRequest(conn net.Conn) {
 		}
 	})
 	<-t.handshakes
-	if served {
-		defer func() { <-t.requests }()
-	}
 	if err == nil {
 		err = t.serveRequest(conn, remote)
 	}
-	if err != nil && !errors.Is(err, io.EOF) { // Probe disconnects without a request
+	if served {
+		<-t.requests
+	}
+	if p := (*t.table.Load())[remote.Node]; err == nil && p != nil && p.far {
+		t.serveAgain(conn, remote)
+	}
+	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, ErrRefused) { // Probe disconnects without a request
 		t.log.warn("request "+kindOf(err), "request on the peer port failed",
 			"addr", conn.RemoteAddr(), "peer", t.cfg.Name(remote.Node), "cause", err)
 	}
@@ -126,9 +162,14 @@ func (t *Transport) serveRequest(conn net.Conn, remote Identity) error {
 	if err != nil {
 		return err
 	}
+	return t.reply(conn, remote, request)
+}
+
+// reply answers a request, or returns ErrRefused.
+func (t *Transport) reply(conn net.Conn, remote Identity, request []byte) error {
 	reply := t.cfg.OnRequest(remote, request)
 	if reply == nil {
-		return nil
+		return ErrRefused
 	}
 	_ = conn.SetDeadline(time.Now().Add(requestTimeout))
 	return writeFrame(conn, reply)

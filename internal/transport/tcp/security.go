@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"strings"
+	"time"
 
 	"shoal/internal/transport/secure"
 )
@@ -74,6 +75,7 @@ func (t *Transport) acceptTLS(conn net.Conn, first byte) (net.Conn, byte, error)
 	if err != nil {
 		return sealed, 0, err
 	}
+	_ = under.SetDeadline(time.Now().Add(t.acceptLimit()))
 	var kind [1]byte
 	_, err = io.ReadFull(under, kind[:])
 	return under, kind[0], err
