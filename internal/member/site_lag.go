@@ -1,19 +1,22 @@
 package member
 
 import (
+	"slices"
+
 	"shoal/antientropy"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
 
-// SiteLag is how far this member's replicas are behind another site.
+// SiteLag is how far this member's site is behind another, in the partitions that the member coordinates. A write
+// crosses to the coordinator, so the other owners may get it later, from within the site.
 type SiteLag struct {
 	Site      ring.Site
 	Connected bool // to some member of the site
-	// Ms is the age of the moment up to which the replicas have all of that site's writes. While nothing is missing, it
+	// Ms is the age of the moment up to which they have all of that site's writes. While nothing is missing, it
 	// is how long the site's last frame took, by the two wall clocks. After a restart it is at most the uptime.
 	Ms     int64
-	Behind int // partitions that lack more than the writes in flight
+	Behind int // of those partitions, how many lack more than the writes in flight
 }
 
 // siteLags follows the other sites.
@@ -31,6 +34,7 @@ type followedSite struct {
 	delay   int64   // how long that frame took
 	upTo    []int64 // by partition: the replica has all that the site had by then; 0: no such pair of replicas
 	behind  int
+	oldest  int64 // the least upTo of a partition that is behind, and that this member coordinates
 }
 
 // lagEvery is the interval at which the lag is updated, and at which each member of another site is sent a frame, in
@@ -70,35 +74,42 @@ func (l *siteLags) heard(now int64, site ring.SiteID, delay int64) {
 }
 
 // update advances the moment up to which each partition is complete.
-func (s *followedSite) update(now int64, syncer *antientropy.Syncer) {
-	s.behind = 0
+func (s *followedSite) update(now int64, syncer *antientropy.Syncer, leads func(ring.Partition) bool) {
+	s.behind, s.oldest = 0, now
 	for p := range s.upTo {
 		switch state, ok := syncer.FarState(ring.Partition(p), s.id); {
 		case !ok:
 			s.upTo[p] = 0
+			continue
 		case state.InStep:
 			s.upTo[p] = max(s.upTo[p], s.sentAt)
+			continue
 		case s.upTo[p] == 0:
 			s.upTo[p] = now
-			s.behind++
 		default:
 			s.upTo[p] = max(s.upTo[p], state.Until)
+		}
+		if leads(ring.Partition(p)) {
 			s.behind++
+			s.oldest = min(s.oldest, s.upTo[p])
 		}
 	}
 }
 
 func (s *followedSite) lag(now int64) int64 {
-	if s.behind == 0 && now-s.sentAt <= s.delay+3*lagEvery {
-		return s.delay
+	lag := s.delay
+	if s.behind > 0 {
+		lag = max(lag, now-s.oldest)
 	}
-	oldest := now
-	for _, upTo := range s.upTo {
-		if upTo != 0 {
-			oldest = min(oldest, upTo)
-		}
+	if silence := now - s.sentAt; silence > s.delay+3*lagEvery && s.sentAt != 0 && s.holdsData() {
+		lag = max(lag, silence)
 	}
-	return now - oldest
+	return lag
+}
+
+// holdsData reports whether the site and this member have a partition in common.
+func (s *followedSite) holdsData() bool {
+	return slices.ContainsFunc(s.upTo, func(upTo int64) bool { return upTo != 0 })
 }
 
 // followSites updates the lags, and gives the other sites a frame for theirs.
@@ -109,7 +120,7 @@ func (m *Member) followSites(now int64) {
 	}
 	l.checkedAt = now
 	for i := range l.sites {
-		l.sites[i].update(now, m.Syncer)
+		l.sites[i].update(now, m.Syncer, m.Coord.Election.Leads)
 		for _, peer := range l.sites[i].members {
 			if m.Connected(peer) {
 				m.Send(peer, wire.Message{Kind: wire.MsgDurables})
