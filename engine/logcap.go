@@ -25,13 +25,13 @@ const (
 
 func (s *checkpoints) settleLogCap() {
 	s.cap.most = s.opt.LogKeepBytes
-	if s.cap.most > 0 {
-		return
+	if s.cap.most <= 0 {
+		s.cap.most = leastLogKeep
+		if usage, err := s.fs.GetDiskUsage(s.opt.Dir); err == nil {
+			s.cap.most = max(s.cap.most, int64(usage.TotalBytes/100)*diskShareKeep)
+		}
 	}
-	s.cap.most = leastLogKeep
-	if usage, err := s.fs.GetDiskUsage(s.opt.Dir); err == nil {
-		s.cap.most = max(s.cap.most, int64(usage.TotalBytes/100)*diskShareKeep)
-	}
+	s.stats.logMost.Store(s.cap.most)
 }
 
 // dotRow returns the mean size of a dot's row.
@@ -76,6 +76,8 @@ func (s *checkpoints) capLog() {
 			total += int64(n) * row
 		}
 	}
+	s.stats.logRow.Store(row)
+	s.stats.logKept.Store(total)
 	if total <= s.cap.most {
 		return
 	}

@@ -17,6 +17,7 @@ type counters struct {
 	spills, spilledRows, stalls          atomic.Int64
 	memory                               atomic.Int64
 	logEntries, logTrimmed, collected    atomic.Int64
+	logKept, logRow, logMost             atomic.Int64 // bytes; see logCap
 	hints, hintBytes                     atomic.Int64
 	withValues                           [maxSiblings + 1]atomic.Int64
 
@@ -47,6 +48,8 @@ func (s *base) Stats() Stats {
 		LogEntries: c.logEntries.Load(), LogTrimmed: c.logTrimmed.Load(), Collected: c.collected.Load(),
 		Hints: c.hints.Load(), HintBytes: c.hintBytes.Load(),
 	}
+	out.LogKeepBytes = c.logMost.Load()
+	out.LogKeptBytes = min(c.logKept.Load(), out.LogEntries*c.logRow.Load()) // entries may have gone since then
 	out.PageReads, _ = s.rows.Pages.Loads()
 	for n := range c.withValues {
 		if keys := c.withValues[n].Load(); keys > 0 {

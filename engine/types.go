@@ -111,6 +111,8 @@ type Stats struct {
 	PageReads     int64 // pages of large rows read from the sorted store since Open
 	LogEntries    int64 // dots that the log has entries of, all partitions
 	LogTrimmed    int64 // log entries trimmed since Open because they took too much of the disk
+	LogKeptBytes  int64 // estimated size of the entries that count toward LogKeepBytes, as of the last checkpoint
+	LogKeepBytes  int64 // the limit in effect; see Options
 	Collected     int64 // rows garbage-collected since Open
 	Hints         int64 // hints kept, all partitions
 	HintBytes     int64 // of their names and values

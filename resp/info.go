@@ -12,6 +12,7 @@ import (
 
 // infoSection is a section of INFO. fields may be nil: then only the backend's Info(name) fills it.
 type infoSection struct {
+	optional    bool // it is left out if it has no fields
 	name, title string
 	onDemand    bool // not part of plain INFO
 	fields      func(s *Server) []InfoField
@@ -42,6 +43,7 @@ var infoSections = []infoSection{
 	{name: "conflicts", title: "Conflicts"},
 	{name: "repair", title: "Repair"},
 	{name: "strong", title: "Strong"},
+	{name: "sites", title: "Sites", optional: true},
 }
 
 // runInfo answers INFO [section ...]. The backend's fields replace those of the same name and follow the others.
@@ -60,6 +62,9 @@ func infoText(s *Server, wanted [][]byte) string {
 			fields = section.fields(s)
 		}
 		fields = mergeFields(fields, s.Backend().Info(section.name))
+		if section.optional && len(fields) == 0 {
+			continue
+		}
 		if section.name == "memory" {
 			fields = withHuman(fields)
 		}

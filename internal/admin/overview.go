@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"shoal/handoff"
+	"shoal/internal/stats"
 	"shoal/ring"
 )
 
@@ -51,6 +52,8 @@ type Vitals struct {
 	ClockOff    bool   `json:"clock_off"`
 	Unreadable  int64  `json:"unreadable"`        // rows and blocks
 	Refusal     string `json:"refusal,omitempty"` // why it refuses all operations
+
+	OtherSites []stats.SiteStatus `json:"other_sites,omitempty"`
 }
 
 // overview is the reply of RING OVERVIEW. Its JSON form is public: keys may be added, but not changed.
@@ -70,6 +73,8 @@ type overview struct {
 	Moves      []move       `json:"moves"`
 	Progress   moveProgress `json:"progress"`
 	Problems   []problem    `json:"problems"`
+
+	BySite []siteOverview `json:"by_site,omitempty"`
 }
 
 // move is a partition that is changing owners.
@@ -120,6 +125,7 @@ func (s *survey) overview(asked string, r, w int, now int64) *overview {
 		Time: now, Asked: asked, N: s.ring.N, R: r, W: w, FeatureLevel: int(s.ring.Level()),
 		ringStatus: *s.status(func(ring.NodeID) bool { return false }), Moves: s.moves(),
 		Progress: moveProgress{left.partitions, left.keys, left.rate, left.secondsLeft()},
+		BySite:   s.siteOverviews(),
 	}
 	index := map[ring.NodeID]int{}
 	for i, x := range byName(s.ring.Members) {

@@ -49,6 +49,7 @@ func (x *Executor) FillStatus(st *stats.Status, current *ring.Map) {
 		x.fillKeyCounts(st, current)
 		x.fillRingStatus(st, current)
 		x.fillStrongStatus(st, current)
+		st.Sites = x.sitesStatus(current, &es)
 		x.relay.conflicts.fillStatus(st, x.store.Store)
 	}
 }

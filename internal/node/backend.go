@@ -111,7 +111,7 @@ func (b *backend) Info(section string) []resp.InfoField {
 	if section == "config" {
 		return b.config.fixedParameters(b.opts)
 	}
-	if !stats.HasSection(section) {
+	if !stats.HasSection(section) || section == stats.SitesSection && !b.Ring().HasSites() {
 		return nil
 	}
 	st := b.reporter.status()

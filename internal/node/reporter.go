@@ -122,7 +122,23 @@ func (r *reporter) status() stats.Status {
 		st.NodeFeatureLevel = int(member.Level(r.opts.FeatureLevel, current))
 	}
 	r.primary().FillStatus(&st, current)
+	for i := range st.Sites.Others {
+		r.addTraffic(&st.Sites.Others[i], current)
+	}
 	return st
+}
+
+// addTraffic adds the bytes that this node has exchanged with the members of another site.
+func (r *reporter) addTraffic(other *stats.SiteStatus, m *ring.Map) {
+	site, known := m.Sites().ByName(other.Name)
+	if !known {
+		return
+	}
+	for _, x := range m.MembersOf(site.ID) {
+		sent, received := r.book.transport.Traffic(x.ID)
+		other.SentBytes += sent
+		other.ReceivedBytes += received
+	}
 }
 
 // holdings returns this node's report for RING commands.

@@ -20,7 +20,7 @@ func (r *reporter) vitals() *admin.Vitals {
 		ConflictsDetected: st.ConflictsDetected,
 		Uptime:            int64(server.Now().Sub(server.Started()).Seconds()), LastBackup: st.LastBackup,
 		DiskFull: st.DiskFull, ClockOff: st.ClockOff, Unreadable: st.Unreadable, Refusal: st.Displaced,
-		DiskStalled: st.DiskStalled,
+		DiskStalled: st.DiskStalled, OtherSites: st.Sites.Others,
 	}
 	v.DiskFreeBytes, v.DiskTotalBytes = r.diskSpace()
 	v.OutOfMemory = r.primary().IsShortOfMemory()

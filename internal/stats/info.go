@@ -21,6 +21,9 @@ func Info(section string, st *Status, since *Baseline) []resp.InfoField {
 	if section == "strong" {
 		return strongInfo(st, since)
 	}
+	if section == SitesSection {
+		return sitesInfo(st, since)
+	}
 	fields := append(infoOf(section, st, since), legacyInfo(section, st, since)...)
 	if section == "ring" {
 		for _, d := range st.SettingsDiffer {

@@ -16,7 +16,7 @@ import (
 type metric struct {
 	section string // of INFO and /status.json
 	// name is the INFO field and the JSON key. A dot separates an INFO line from a part of it, as in
-	// db0:keys=3,expires=1. A star stands for the name of a peer, or the number of a database.
+	// db0:keys=3,expires=1. A star stands for the name of a peer or a site, or the number of a database.
 	name string
 	kind kind
 	help string
@@ -31,16 +31,21 @@ var metricNames = map[string]string{
 	"instantaneous_ops_per_sec": "instantaneous_commands_per_second",
 }
 
-// label returns the Prometheus label of a metric with one value per peer or database, and "" for a single value.
+// label returns the Prometheus label of a metric with one value per peer, site or database; otherwise "".
 func (x *metric) label() string {
 	switch {
 	case !strings.Contains(x.name, "*"):
 		return ""
 	case strings.Contains(x.name, "db*"):
 		return "database"
+	case x.section == SitesSection:
+		return "site"
 	}
 	return "peer"
 }
+
+// appliesTo reports whether a node has the metric.
+func (x *metric) appliesTo(s *Status) bool { return x.section != SitesSection || s.HasSites() }
 
 // value returns the metric's single value, or its series.
 func (x *metric) value(s *Status) (value float64, of series) {
@@ -201,8 +206,14 @@ func Document(s *Status) map[string]any {
 		"settings_differ": s.SettingsDiffer, "settings_ignored": s.SettingsIgnored,
 	}
 	maps.Copy(d, legacyDocument(s))
+	if s.HasSites() {
+		d[SitesSection] = sitesDocument(&s.Sites)
+	}
 	for i := range table {
 		x := &table[i]
+		if !x.appliesTo(s) {
+			continue
+		}
 		section, _ := d[x.section].(map[string]any)
 		if section == nil {
 			section = map[string]any{}

@@ -78,6 +78,9 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	st := c.status()
 	for i := range table {
 		x := &table[i]
+		if !x.appliesTo(&st) {
+			continue
+		}
 		value, of := x.value(&st)
 		for _, p := range of {
 			ch <- prometheus.MustNewConstMetric(x.desc(), x.metricType(), x.metricValue(p.value), p.of)

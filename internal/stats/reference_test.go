@@ -24,8 +24,9 @@ those of 'INFO' and '/status.json'. See [monitoring](../monitoring.md) for which
 - Prometheus names end in their unit: seconds, bytes or a ratio from 0 to 1. 'INFO' and '/status.json' use milliseconds,
   KiB per second or percent where the INFO field says so; 'avg_ttl' is in milliseconds.
 - Counters start at 0 when the node starts. 'CONFIG RESETSTAT' resets the counters of these sections in 'INFO' only.
-- A '*' stands for a peer's name or a database number. 'db*.keys' is the 'keys' part of a line such as
+- A '*' stands for the name of a peer or a site, or a database number. 'db*.keys' is the 'keys' part of a line such as
   'db0:keys=3,expires=1,avg_ttl=500'. A line such as 'strong_db1' also has the parts 'mode', 'role' and 'leader'.
+- The section 'sites' exists only in a cluster with sites. It also has [fields of text](../monitoring.md#sites).
 - '/metrics' also has the standard 'go_*' and 'process_*' metrics.
 `
 

@@ -119,6 +119,7 @@ type Status struct {
 	RepairThrottled bool // repair is throttled because this node or a peer has clients
 
 	Peers []PeerStatus
+	Sites SitesStatus
 
 	SettingsDiffer  []SettingDifference
 	SettingsIgnored []IgnoredSetting
@@ -150,8 +151,8 @@ type PeerStatus struct {
 	LinkBroken    bool   `json:"link_broken,omitempty"` // it is reached only through another member
 }
 
-// DatabaseStatus is this node's share of a database. The shares of all nodes add up to the whole. Of database 0 it is
-// the keys that the node coordinates. Any other database lies in one partition, whose owners take equal shares.
+// DatabaseStatus is this node's share of a database. The shares of a site's nodes add up to the whole. Of database 0
+// it is the keys that the node coordinates. Any other database lies in one partition, whose owners take equal shares.
 // So do the voters of a strong database.
 type DatabaseStatus struct {
 	Keys, Expiring int64 // live keys, and how many of them will expire

@@ -99,6 +99,8 @@ var causes = map[string]struct {
 	"ShoalStrongElections":    {"shoal_strong_term", is(100)},
 	"ShoalStrongSwitchStuck":  {"shoal_strong_switching", is(1)},
 	"ShoalStrongNoRedundancy": {"shoal_strong_failures_tolerated", is(0)},
+	"ShoalSiteLag":            {"shoal_site_lag_seconds", is(60)},
+	"ShoalSiteLogHalfFull":    {"shoal_sites_log_kept_bytes", is(60)},
 	"ShoalBug":                {"shoal_alarms_two_values_total", is(1)},
 }
 

@@ -100,6 +100,7 @@ func (w *watcher) scrape() error {
 		if families, err := metrics(n); err == nil {
 			up = 1
 			w.take(families, "shoal", n.HTTP)
+			w.addSite("job", "shoal", "instance", n.HTTP)
 		} else if !slices.Contains(w.cluster.killed, n) {
 			return fmt.Errorf("%s: /metrics: %w", n.Name, err)
 		}

@@ -64,6 +64,17 @@ func (d *database) add(name string, value float64, pairs ...string) {
 	s.times, s.values = append(s.times, d.now), append(s.values, value)
 }
 
+// addSite adds what a node would report of a healthy second site, which the cluster does not have.
+func (d *database) addSite(pairs ...string) {
+	for _, name := range []string{"shoal_site_lag_seconds", "shoal_site_sent_bytes_total"} {
+		d.add(name, 0, append(slices.Clone(pairs), "site", "us")...)
+	}
+	for _, name := range []string{"sent_home_total", "refused_home_total", "copies_left_out_total", "log_kept_bytes"} {
+		d.add("shoal_sites_"+name, 0, pairs...)
+	}
+	d.add("shoal_sites_log_max_bytes", 100, pairs...)
+}
+
 // take takes in what a target answered.
 func (d *database) take(families []*dto.MetricFamily, job, instance string) {
 	for _, f := range families {
