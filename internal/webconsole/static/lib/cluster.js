@@ -43,6 +43,14 @@ export const total = (overview, vital) => overview.nodes.reduce((sum, node) => s
 export const allStrong = (overview) => overview?.strong_databases?.length === databases;
 export const isStrong = (overview, db) => overview?.strong_databases?.some((x) => x.db === db) ?? false;
 
+// siteOf returns the site of a node, or undefined in a cluster without sites.
+export const siteOf = (overview, node) => overview.by_site?.find((site) => site.nodes.includes(node.name));
+
+// bySite returns the nodes grouped by site, the home site first.
+export const bySite = (overview) => (overview.by_site
+  ? overview.by_site.flatMap((site) => overview.nodes.filter((node) => site.nodes.includes(node.name)))
+  : overview.nodes);
+
 // colorVariable names the CSS variable with the color of the node at an index of overview.nodes.
 export const colorVariable = (index) => `--series-${index % 10}`;
 export const nodeColor = (index) => `var(${colorVariable(index)})`;

@@ -1,5 +1,6 @@
 // Who reaches whom, as a table with a row and a column for each node.
 
+import { bySite } from '../../lib/cluster.js';
 import { html } from '../../lib/preact.js';
 import { Card } from '../../ui/layout.js';
 
@@ -19,7 +20,8 @@ function Cell({ from, to }) {
     </td>`;
 }
 
-export function Connections({ overview: { nodes } }) {
+export function Connections({ overview }) {
+  const nodes = bySite(overview);
   const upright = nodes.some((node) => node.name.length > 3);
   return html`
     <${Card} title="Who reaches whom" note="Each row is one node's direct connections.">

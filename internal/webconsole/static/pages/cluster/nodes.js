@@ -1,11 +1,12 @@
 // The table of nodes.
 
-import { nodeColor } from '../../lib/cluster.js';
+import { bySite, nodeColor, siteOf } from '../../lib/cluster.js';
 import { count, duration, known, size } from '../../lib/format.js';
 import { html } from '../../lib/preact.js';
 import { nodeLink } from '../../lib/route.js';
 import { Card, Table } from '../../ui/layout.js';
 import { Badge, Swatch } from '../../ui/status.js';
+import { SiteName } from './sites.js';
 
 export function State({ node }) {
   if (node.state === 'lost') return html`<${Badge} tone="bad">lost<//>`;
@@ -16,11 +17,19 @@ export function State({ node }) {
 
 const number = (title, read, format) => ({ title, style: 'right', cell: (node) => known(read(node), format) });
 
-const columns = [
-  {
-    title: 'Node',
-    cell: ({ name }, i) => html`<${Swatch} color=${nodeColor(i)} /><a href=${nodeLink(name)}><b>${name}</b></a>`,
-  },
+const nameColumn = (overview) => ({
+  title: 'Node',
+  cell: (node) => html`
+    <${Swatch} color=${nodeColor(overview.nodes.indexOf(node))} />
+    <a href=${nodeLink(node.name)}><b>${node.name}</b></a>`,
+});
+
+const siteColumn = (overview) => ({
+  title: 'Site',
+  cell: (node) => html`<${SiteName} site=${siteOf(overview, node)} />`,
+});
+
+const details = [
   { title: 'State', cell: (node) => html`<${State} node=${node} />` },
   { title: 'Address', cell: (node) => html`<span class="muted">${node.address}</span>` },
   number('Keys', (node) => (node.reachable ? node.keys : null), count),
@@ -31,5 +40,8 @@ const columns = [
   number('Version', (node) => node.version, String),
 ];
 
-export const Nodes = ({ overview }) => html`
-  <${Card} title="Nodes" flush><${Table} label="Nodes" columns=${columns} rows=${overview.nodes} /><//>`;
+export function Nodes({ overview }) {
+  const columns = [nameColumn(overview), ...(overview.by_site ? [siteColumn(overview)] : []), ...details];
+  return html`
+    <${Card} title="Nodes" flush><${Table} label="Nodes" columns=${columns} rows=${bySite(overview)} /><//>`;
+}

@@ -11,6 +11,7 @@ import { Connections } from './connections.js';
 import { Databases } from './databases.js';
 import { Nodes } from './nodes.js';
 import { Ring } from './ring.js';
+import { Sites } from './sites.js';
 
 export function ClusterPage({ cluster }) {
   const { overview, failure } = cluster;
@@ -20,6 +21,7 @@ export function ClusterPage({ cluster }) {
       <${WithOverview} cluster=${cluster}>${() => html`
         <${Problems} problems=${overview.problems} />
         <${Figures} figures=${figures(overview)} />
+        ${overview.by_site && html`<${Sites} overview=${overview} />`}
         <${Charts} cluster=${cluster} measures=${['rate', 'p99', 'disk', 'hints']}>
           <${Ring} overview=${overview} />
         <//>
