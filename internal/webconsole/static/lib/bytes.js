@@ -6,8 +6,10 @@ const binary = /[^\P{Cc}\t\r\n]/u;
 const hexByte = (byte) => byte.toString(16).padStart(2, '0');
 const escapeByte = (byte) => `\\x${hexByte(byte)}`;
 
+const encoder = new TextEncoder();
+
 export function bytesOf(value) {
-  if (typeof value === 'string') return new TextEncoder().encode(value);
+  if (typeof value === 'string') return encoder.encode(value);
   return Uint8Array.from(atob(value.base64), (c) => c.charCodeAt(0));
 }
 
@@ -67,15 +69,19 @@ export function fromHex(text) {
 const namedEscapes = new Map([['\\', '\\\\'], ['\n', '\\n'], ['\r', '\\r'], ['\t', '\\t']]);
 const namedBytes = new Map([...namedEscapes].map(([character, escape]) => [escape, character.charCodeAt(0)]));
 
+const escapedBytes = Array.from({ length: 256 }, (_, byte) => {
+  const c = String.fromCharCode(byte);
+  return namedEscapes.get(c) ?? (byte >= 0x20 && byte < 0x7f ? c : escapeByte(byte));
+});
+const escapeBytes = (bytes) => Array.from(bytes, (byte) => escapedBytes[byte]).join('');
+
+// escapeCharacter avoids the encoder for ASCII, because a value may consist of control characters.
+const escapeCharacter = (c) => (c < '\x80' ? escapedBytes[c.charCodeAt(0)] : escapeBytes(bytesOf(c)));
+
 // escaped returns all of a value on one line, with backslash escapes for what is not visible text.
 export function escaped(value) {
   const text = textOf(value);
-  const escape = (c, bytes) => namedEscapes.get(c) ?? Array.from(bytes, escapeByte).join('');
-  if (text !== null) return text.replace(/[\\\p{C}\p{Zl}\p{Zp}]/gu, (c) => escape(c, bytesOf(c)));
-  return Array.from(bytesOf(value), (byte) => {
-    const c = String.fromCharCode(byte);
-    return byte >= 0x20 && byte < 0x7f && c !== '\\' ? c : escape(c, [byte]);
-  }).join('');
+  return text === null ? escapeBytes(bytesOf(value)) : text.replace(/[\\\p{C}\p{Zl}\p{Zp}]/gu, escapeCharacter);
 }
 
 // fromEscaped is the reverse of escaped. It returns null if a backslash begins no escape.

@@ -45,6 +45,10 @@ function Databases({ strong, onChange }) {
   const [chosen, setChosen] = useState(null);
   const refusedOn = useRefusal(['STRONG', 'ON', '1']);
   const refusedOff = useRefusal(['STRONG', 'OFF', '1']);
+  const refusalOf = ({ db, group }) => {
+    if (db === 0) return 'Database 0 keeps the mode that its cluster was founded with.';
+    return aimsAtStrong(group) ? refusedOff : refusedOn;
+  };
   const keysOf = ({ db, group }) => (group ? group.keys : sizes?.get(db));
   const columns = [
     { title: 'Database', cell: ({ db }) => html`<a href=${keyLink('keys', db, null)}><b>${db}</b></a>` },
@@ -56,7 +60,7 @@ function Databases({ strong, onChange }) {
       title: html`<span class="unseen">Actions</span>`,
       style: 'actions',
       cell: (row) => html`
-        <${Permitted} class="compact" refused=${aimsAtStrong(row.group) ? refusedOff : refusedOn}
+        <${Permitted} class="compact" refused=${refusalOf(row)}
           onClick=${() => setChosen(row)}>${aimsAtStrong(row.group) ? 'Make merging' : 'Make strong'}<//>`,
     },
   ];

@@ -2,7 +2,7 @@
 
 import { command, Failure } from '../../lib/api.js';
 import { createKey, fieldsOfNew } from '../../lib/edits.js';
-import { duration } from '../../lib/format.js';
+import { count, duration } from '../../lib/format.js';
 import { types } from '../../lib/keys.js';
 import { html, useState } from '../../lib/preact.js';
 import { ActionDialog, Input, Select } from '../../ui/forms.js';
@@ -11,17 +11,28 @@ import { useFields } from './editor.js';
 
 const units = { seconds: 1, minutes: 60, hours: 3600, days: 86_400 };
 
-// useTTL returns the inputs for a TTL, and its seconds, or null for none. They admit no 0, which would delete the key.
+const maxAmount = 9_999_999_999;
+
+// useTTL returns the inputs for a TTL, and its seconds: null for none, and NaN for an amount that the inputs refuse.
+// They admit no 0, which would delete the key.
 function useTTL(initial = '') {
   const [amount, setAmount] = useState(initial);
   const [unit, setUnit] = useState('seconds');
   const inputs = html`
     <div class="row fields">
-      <${Input} label="TTL" name="ttl" type="number" min="1" max="9999999999" placeholder="None" value=${amount}
+      <${Input} label="TTL" name="ttl" type="number" min="1" max=${maxAmount} placeholder="None" value=${amount}
         onChange=${setAmount} />
       <${Select} label="Unit" width="medium" options=${Object.keys(units)} value=${unit} onChange=${setUnit} />
     </div>`;
-  return [inputs, amount === '' ? null : Number(amount) * units[unit]];
+  if (amount === '') return [inputs, null];
+  const n = Number(amount);
+  return [inputs, Number.isInteger(n) && n >= 1 && n <= maxAmount ? n * units[unit] : NaN];
+}
+
+function describeTTL(seconds) {
+  if (seconds === null) return 'The key will not expire.';
+  if (Number.isNaN(seconds)) return `Enter a whole number from 1 to ${count(maxAmount)}, or nothing for no TTL.`;
+  return `The key will expire in ${duration(seconds * 1000)}.`;
 }
 
 export function NewKey({ db, onCreated, onClose }) {
@@ -51,9 +62,7 @@ export function SetTTL({ db, name, ttl, onChange, onClose }) {
   return html`
     <${ActionDialog} title="Set the TTL" action="Save" onSubmit=${save} onClose=${onClose}>
       ${inputs}
-      <p class="muted">
-        ${seconds === null ? 'The key will not expire.' : `The key will expire in ${duration(seconds * 1000)}.`}
-      </p>
+      <p class="muted">${describeTTL(seconds)}</p>
     <//>`;
 }
 

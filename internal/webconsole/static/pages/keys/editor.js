@@ -1,17 +1,19 @@
 // The form of an edit of lib/edits.js.
 
 import { editable, fromEditable, identity } from '../../lib/bytes.js';
-import { html, useState } from '../../lib/preact.js';
+import { html, useMemo, useState } from '../../lib/preact.js';
 import { useLoad } from '../../lib/requests.js';
 import { ActionForm, BytesInput, Dialog, Input, Select } from '../../ui/forms.js';
 import { Failed, Loading } from '../../ui/status.js';
 
 const holdsBytes = ({ kind }) => kind === 'line' || kind === 'text';
+const firstDraft = (f) => (holdsBytes(f) ? editable(f.value, f.kind === 'text') : f.value);
 
 // useFields returns the inputs for some fields, and a function that returns their values by name.
 export function useFields(fields) {
   const [drafts, setDrafts] = useState({});
-  const draftOf = (f) => drafts[f.name] ?? (holdsBytes(f) ? editable(f.value, f.kind === 'text') : f.value);
+  const initial = useMemo(() => new Map(fields.map((f) => [f.name, firstDraft(f)])), [fields]); // a value may be large
+  const draftOf = (f) => drafts[f.name] ?? initial.get(f.name);
   const inputs = fields.map((f) => {
     const onChange = (draft) => setDrafts((old) => ({ ...old, [f.name]: draft }));
     const common = { label: f.label, value: draftOf(f), onChange };
