@@ -57,6 +57,13 @@ func (x *wan) add(site string, changes ...change) *machine {
 func (w *world) threePerSite(roundTrip time.Duration, sites []string, changes ...change) *wan {
 	w.t.Helper()
 	x := w.distant(roundTrip)
+	x.bootstrap(sites, changes...)
+	return x
+}
+
+// bootstrap is threePerSite for a world whose links are set up.
+func (x *wan) bootstrap(sites []string, changes ...change) {
+	x.t.Helper()
 	var names []string
 	for i := range 3 * len(sites) {
 		names = append(names, fmt.Sprint("n", i+1))
@@ -67,9 +74,8 @@ func (w *world) threePerSite(roundTrip time.Duration, sites []string, changes ..
 	for _, m := range x.all {
 		m.ready(time.Minute)
 	}
-	w.together(time.Minute, x.all...)
+	x.together(time.Minute, x.all...)
 	time.Sleep(time.Second) // for the elections
-	return x
 }
 
 // clientsIn returns a client for each node of a site.

@@ -21,6 +21,7 @@ type pipe struct {
 	segments []segment
 	size     int       // bytes in segments
 	last     time.Time // when the last segment arrives
+	busy     time.Time // when a limited link has taken the last segment
 	ended    bool      // the writing end was closed
 	reset    bool      // the writing end died
 	unread   bool      // the reading end is gone
@@ -144,7 +145,7 @@ func (c *conn) Write(b []byte) (int, error) {
 		answered, links := c.out.net.open(c.out.to, c.out.from)
 		open, _ := c.out.net.open(c.out.from, c.out.to)
 		due := c.out.net.due(c.out.from, c.out.to)
-		n, space, err := c.out.put(b[written:], due, open && answered)
+		n, space, err := c.out.put(b[written:], due, c.out.net.rate(c.out.from, c.out.to), open && answered)
 		if err != nil {
 			return written, opError("write", err)
 		}
@@ -160,7 +161,7 @@ func (c *conn) Write(b []byte) (int, error) {
 }
 
 // put buffers what fits. The writer learns that the reader is gone only through links that carry both ways.
-func (p *pipe) put(b []byte, due time.Time, seen bool) (int, <-chan struct{}, error) {
+func (p *pipe) put(b []byte, due time.Time, rate int, seen bool) (int, <-chan struct{}, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.unread && seen {
@@ -170,6 +171,10 @@ func (p *pipe) put(b []byte, due time.Time, seen bool) (int, <-chan struct{}, er
 	if n <= 0 {
 		return 0, p.changed.wait(), nil
 	}
+	if rate > 0 {
+		n = min(n, limitedSegment)
+		due = p.occupy(n, rate, due)
+	}
 	if due.Before(p.last) {
 		due = p.last
 	}
@@ -178,6 +183,19 @@ func (p *pipe) put(b []byte, due time.Time, seen bool) (int, <-chan struct{}, er
 	p.size += n
 	p.changed.fire()
 	return n, nil, nil
+}
+
+// limitedSegment bounds a segment on a link with a bandwidth, so that its bytes arrive steadily.
+const limitedSegment = 8 << 10
+
+// occupy has a limited link take n bytes, and returns when they arrive instead of at due.
+func (p *pipe) occupy(n, rate int, due time.Time) time.Time {
+	now := time.Now()
+	if p.busy.Before(now) {
+		p.busy = now
+	}
+	p.busy = p.busy.Add(time.Duration(n) * time.Second / time.Duration(rate))
+	return p.busy.Add(max(0, due.Sub(now)))
 }
 
 // Close ends the connection; what was written is still delivered.

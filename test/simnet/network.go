@@ -9,13 +9,14 @@ import (
 
 // Network joins hosts. Its methods may be called by any goroutine. Inside a bubble it must be made there.
 type Network struct {
-	mu       sync.Mutex
-	hosts    map[string]*Host
-	cut      map[direction]bool
-	isolated map[string]bool
-	changed  signal // fires when a link changes
-	latency  func(from, to string) time.Duration
-	written  map[direction]int64
+	mu        sync.Mutex
+	hosts     map[string]*Host
+	cut       map[direction]bool
+	isolated  map[string]bool
+	changed   signal // fires when a link changes
+	latency   func(from, to string) time.Duration
+	bandwidth func(from, to string) int
+	written   map[direction]int64
 }
 
 type direction struct{ from, to string }
@@ -64,6 +65,10 @@ func (n *Network) HealAll() { n.set(func() { clear(n.cut); clear(n.isolated) }) 
 // SetLatency sets how long what is sent from now on takes; nil: no time. Order on one connection is kept.
 func (n *Network) SetLatency(f func(from, to string) time.Duration) { n.set(func() { n.latency = f }) }
 
+// SetBandwidth limits each direction of a connection to the bytes per second that f returns. With 0 or a nil f, there
+// is no limit.
+func (n *Network) SetBandwidth(f func(from, to string) int) { n.set(func() { n.bandwidth = f }) }
+
 // Written returns how many bytes one host has written to its connections with another.
 func (n *Network) Written(from, to string) int64 {
 	n.mu.Lock()
@@ -75,6 +80,17 @@ func (n *Network) count(from, to string, bytes int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.written[direction{from, to}] += int64(bytes)
+}
+
+// rate returns the bytes per second of a connection; 0: there is no limit.
+func (n *Network) rate(from, to string) int {
+	n.mu.Lock()
+	f := n.bandwidth
+	n.mu.Unlock()
+	if f == nil {
+		return 0
+	}
+	return f(from, to)
 }
 
 func (n *Network) set(change func()) {

@@ -1,0 +1,242 @@
+package cluster
+
+import (
+	"crypto/rand"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"shoal/internal/stats"
+)
+
+// crossed returns the bytes that the nodes of one site have written to those of another.
+func (x *wan) crossed(from, to string) (n int64) {
+	for _, a := range x.sites[from] {
+		for _, b := range x.sites[to] {
+			n += x.net.Written(a.ip, b.ip)
+		}
+	}
+	return n
+}
+
+// between is crossed in both directions.
+func (x *wan) between(a, b string) int64 { return x.crossed(a, b) + x.crossed(b, a) }
+
+// siteSeenBy returns what a node reports about another site.
+func siteSeenBy(m *machine, site string) stats.SiteStatus {
+	for _, other := range m.status().Sites.Others {
+		if other.Name == site {
+			return other
+		}
+	}
+	m.w.t.Fatalf("%s knows no site %s", m.name, site)
+	return stats.SiteStatus{}
+}
+
+// lagOf returns the largest lag that the nodes of a site report behind another.
+func (x *wan) lagOf(site, behind string) (most time.Duration) {
+	for _, m := range x.sites[site] {
+		most = max(most, time.Duration(siteSeenBy(m, behind).LagMs)*time.Millisecond)
+	}
+	return most
+}
+
+// awaitKeys waits until every node has a number of keys.
+func (x *wan) awaitKeys(within time.Duration, keys int) {
+	x.t.Helper()
+	x.eventually(within, "every node has the keys", func() string {
+		for _, m := range x.all {
+			if have := m.status().OwnKeys; have != int64(keys) {
+				return fmt.Sprintf("%s has %d of %d", m.name, have, keys)
+			}
+		}
+		return ""
+	})
+}
+
+func randomValue(size int) []byte {
+	value := make([]byte, size)
+	_, _ = rand.Read(value)
+	return value
+}
+
+// numberedKey has numberedKeySize bytes.
+func numberedKey(i int) string { return fmt.Sprintf("key:%06d", i) }
+
+const numberedKeySize = 10
+
+func TestASteadyWriteCrossesOnce(t *testing.T) {
+	inSites(t, func(t *testing.T, x *wan) {
+		const writes, valueSize, every = 600, 1000, 5 * time.Millisecond
+		eu := x.clientsIn("eu")
+		time.Sleep(3 * time.Second)
+		idle := -x.between("eu", "us")
+		time.Sleep(writes * every)
+		idle += x.between("eu", "us")
+
+		bytes, written := -x.between("eu", "us"), -x.crossed("eu", "us")
+		for i := range writes {
+			do(t, eu[i%3], "SET", numberedKey(i), randomValue(valueSize))
+			time.Sleep(every)
+		}
+		x.awaitKeys(time.Second, writes)
+		bytes += x.between("eu", "us")
+		written += x.crossed("eu", "us")
+		overhead := (bytes-idle)/writes - numberedKeySize - valueSize
+		t.Logf("a write crosses as key + value + %d bytes; an idle link carries %d bytes a second", overhead, idle/3)
+		if overhead > 150 {
+			t.Error("that is more than 150")
+		}
+
+		var sent, received int64
+		for i := range 3 {
+			sent += int64(siteSeenBy(x.sites["eu"][i], "us").SentBytes)
+			received += int64(siteSeenBy(x.sites["us"][i], "eu").ReceivedBytes)
+		}
+		if least, most := written*9/10, x.crossed("eu", "us"); min(sent, received) < least || sent > most {
+			t.Errorf("the metrics say %d sent and %d received, want %d to %d", sent, received, least, most)
+		}
+	})
+}
+
+func TestABacklogCrossesOnce(t *testing.T) {
+	inSites(t, func(t *testing.T, x *wan) {
+		const writes, valueSize = 2000, 1000
+		eu := x.clientsIn("eu")
+		x.cutOff("us")
+		time.Sleep(4 * time.Second)
+		for i := range writes {
+			do(t, eu[i%3], "SET", numberedKey(i), randomValue(valueSize))
+		}
+		time.Sleep(time.Second)
+		total := func() int64 { return x.between("eu", "us") + x.between("sa", "us") }
+		bytes, began := -total(), time.Now()
+		x.net.HealAll()
+		x.awaitKeys(time.Minute, writes)
+		bytes += total()
+		times := float64(bytes) / (writes * (numberedKeySize + valueSize))
+		t.Logf("the backlog crosses %.2f times, in %v", times, time.Since(began))
+		if times > 1.5 {
+			t.Error("that is more than 1.5")
+		}
+	})
+}
+
+func TestTheLagIsWithinASecondOfTheTruth(t *testing.T) {
+	inSites(t, func(t *testing.T, x *wan) {
+		const every = 200 * time.Millisecond
+		eu := x.clientsIn("eu")
+		var writtenAt []time.Time
+		var recent []time.Duration          // the truth in the last second
+		us, arrived := x.clientsIn("us"), 0 // the keys before that one have arrived
+		watch := func(phase string, d time.Duration) {
+			worst := time.Duration(0)
+			for range d / every {
+				do(t, eu[0], "SET", numberedKey(len(writtenAt)), 1)
+				writtenAt = append(writtenAt, time.Now())
+				time.Sleep(every)
+				for arrived < len(writtenAt) && do(t, us[arrived%3], "EXISTS", numberedKey(arrived)) == int64(1) {
+					arrived++
+				}
+				truth := x.roundTrip / 2
+				if arrived < len(writtenAt) {
+					truth = time.Since(writtenAt[arrived])
+				}
+				lag := x.lagOf("us", "eu")
+				// A node learns that nothing is missing a few round trips after the last write has arrived.
+				recent = append(recent, truth)[max(0, len(recent)+1-int(time.Second/every)):]
+				off := max(truth-lag, lag-slices.Max(recent))
+				worst = max(worst, off)
+				if off > time.Second {
+					t.Errorf("%s, the lag is %v, and the oldest missing write is %v old", phase, lag, truth)
+				}
+			}
+			t.Logf("%s, the lag is at most %v from the truth", phase, worst)
+		}
+		time.Sleep(3 * time.Second)
+		watch("before the cut", 3*time.Second)
+		x.cutOff("us")
+		watch("during the cut", 4*time.Second)
+		if siteSeenBy(x.sites["us"][0], "eu").Connected {
+			t.Error("the cut has not been noticed")
+		}
+		watch("later in the cut", 8*time.Second)
+		x.net.HealAll()
+		watch("after the cut", 10*time.Second)
+		if lag := x.lagOf("us", "eu"); lag > x.roundTrip {
+			t.Errorf("in the end the lag is %v", lag)
+		}
+	})
+}
+
+func TestASlowLinkDelaysCopiesAndNotHomeCommands(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		const bandwidth, valueSize, writes = 200 << 10, 16 << 10, 1000
+		x := w.threePerSite(80*time.Millisecond, twoSites)
+		w.net.SetBandwidth(func(from, to string) int {
+			a, isNode := x.siteOf.Load(from)
+			b, isPeer := x.siteOf.Load(to)
+			if isNode && isPeer && a != b {
+				return bandwidth
+			}
+			return 0
+		})
+		us := x.clientsIn("us")
+		done := make(chan struct{})
+		go func() {
+			defer close(done)
+			for i := range writes {
+				if err := us[i%3].Set(background, numberedKey(i), randomValue(valueSize), 0).Err(); err != nil {
+					t.Error(err)
+				}
+				time.Sleep(15 * time.Millisecond)
+			}
+		}()
+		time.Sleep(5 * time.Second) // the speed of the link is unknown at first
+		locks, slowest, lag := 0, time.Duration(0), time.Duration(0)
+		for end := time.Now().Add(10 * time.Second); time.Now().Before(end); locks++ {
+			began := time.Now()
+			if err := us[locks%3].SetNX(background, fmt.Sprint("lock:", locks), 1, 0).Err(); err != nil {
+				t.Errorf("lock %d: %v", locks, err)
+			}
+			slowest = max(slowest, time.Since(began))
+			lag = max(lag, x.lagOf("eu", "us"))
+		}
+		<-done
+		leftOut := uint64(0)
+		for _, m := range x.sites["us"] {
+			leftOut += m.status().Coord.CopiesLeftOut
+		}
+		t.Logf("%d of %d copies were left out, the slowest of %d home commands took %v, and the lag reached %v",
+			leftOut, writes, locks, slowest, lag)
+		if leftOut == 0 || lag < time.Second {
+			t.Error("the link was not full")
+		}
+		x.awaitKeys(2*time.Minute, writes+locks)
+	})
+}
+
+func TestInfoNamesThePrefixesThatNeedTheHomeSite(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		x := w.threePerSite(80*time.Millisecond, twoSites)
+		us := x.clientsIn("us")
+		do(t, us[0], "SET", "lock:1", 1, "NX")
+		x.cutOff("us")
+		time.Sleep(6 * time.Second)
+		wantError(t, us[0], "NOREPLICAS", "SET", "job\r\n:1", 1, "NX")
+		info := ""
+		for _, c := range us {
+			info += do(t, c, "INFO").(string)
+		}
+		for _, line := range []string{
+			"# Sites", "sites_own:us", "sites_home:eu", "site_eu:own=0,home=1,connected=0,lag_seconds=",
+			"sites_sent_home_top1:count=1,prefix=lock:\r\n", `sites_refused_home_top1:count=1,prefix=job\x0d\x0a:`,
+		} {
+			if !strings.Contains(info, line) {
+				t.Errorf("INFO lacks %q", line)
+			}
+		}
+	})
+}
