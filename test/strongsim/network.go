@@ -123,7 +123,8 @@ func (n *node) send(receiver ring.NodeID, frame []byte) {
 	}
 	frame = bytes.Clone(frame)
 	w.digest = mix(mix(w.digest, uint64(w.now)), xxhash.Sum64(frame))
-	at := max(l.arrival[side], w.now+w.random.delay(w.config.latency)+max(n.linkLag, to.linkLag))
+	delay := w.random.delay(w.config.latency) + max(n.linkLag, to.linkLag) + w.config.distanceBetween(n, to)
+	at := max(l.arrival[side], w.now+delay)
 	overtaken := w.faulty && len(frame) >= largeFrame && w.random.percent(w.config.overtaking)
 	if overtaken {
 		at += w.random.delay(30)

@@ -24,10 +24,10 @@ func (w *world) ring() *ring.Map { return w.maps[len(w.maps)-1] }
 func (w *world) bootstrap() {
 	var members []ring.Member
 	for i := range w.config.nodes {
-		members = append(members, memberOf(ring.NodeID(i+1)))
+		members = append(members, w.memberOf(ring.NodeID(i+1)))
 	}
-	w.maps = append(w.maps, ring.NewMap(ring.ClusterID{1}, [32]byte{}, w.config.replicas, 4, members...).AtLevel(
-		ring.LatestLevel))
+	first := ring.NewMap(ring.ClusterID{1}, [32]byte{}, w.config.replicas, 4, members...).AtLevel(ring.LatestLevel)
+	w.maps = append(w.maps, must(first.WithFoundingSites(members)))
 	for range members {
 		w.addNode(member.Origin{})
 	}
@@ -44,12 +44,12 @@ func (w *world) bootstrap() {
 	}
 }
 
-func memberOf(id ring.NodeID) ring.Member {
+func (w *world) memberOf(id ring.NodeID) ring.Member {
 	name := "n" + strconv.Itoa(int(id))
-	return ring.Member{ID: id, Name: name, Client: name + ":1", Peer: name + ":2", Weight: 1}
+	return ring.Member{ID: id, Name: name, Client: name + ":1", Peer: name + ":2", Weight: 1, Site: w.config.siteOf(id)}
 }
 
-func (w *world) nextMember() ring.Member { return memberOf(ring.NodeID(len(w.nodes) + 1)) }
+func (w *world) nextMember() ring.Member { return w.memberOf(ring.NodeID(len(w.nodes) + 1)) }
 
 func (w *world) addNode(origin member.Origin) {
 	n := &node{w: w, id: ring.NodeID(len(w.nodes) + 1), origin: origin}
@@ -140,7 +140,9 @@ func (w *world) loseNode(n *node) {
 			w.decide(m, "lost")
 			return
 		}
-		w.decide(must(w.ring().WithReplacement(n.id, w.nextMember())), "replace")
+		replacement := w.nextMember()
+		replacement.Site = w.config.siteOf(n.id)
+		w.decide(must(w.ring().WithReplacement(n.id, replacement)), "replace")
 		w.addNode(member.Origin{Replaces: true})
 	})
 }

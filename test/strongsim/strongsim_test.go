@@ -69,6 +69,14 @@ func TestSeedsWithResizes(t *testing.T) {
 	runSeeds(t, resizeSeeds+*fromFlag, *seedsFlag/10, []string{"changes of N"})
 }
 
+// As many again are spread over sites.
+func TestSeedsWithSites(t *testing.T) {
+	if *seedFlag >= 0 {
+		t.Skip("-seed applies to TestSeeds")
+	}
+	runSeeds(t, siteSeeds+*fromFlag, *seedsFlag/10, []string{"moves of the home site", "changes of a site's replicas"})
+}
+
 // runSeeds runs a range of seeds in parallel. 300 or more must reach what is named.
 func runSeeds(t *testing.T, from, count uint64, reached []string) {
 	var (

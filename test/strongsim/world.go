@@ -38,6 +38,9 @@ type config struct {
 	resizes                  bool // see addResizes
 	prefers                  bool // see addPreferences
 
+	sites    int   // 0: the cluster has none; see addSites
+	distance int64 // one way between two of them
+
 	clients  int
 	families []int
 }
@@ -170,6 +173,9 @@ func runWith(seed uint64, trace io.Writer, draw func(random) config, play func(*
 	if hasResizes(seed) {
 		w.config.addResizes()
 	}
+	if hasSites(seed) {
+		w.config.addSites(w.random)
+	}
 	defer func() {
 		switch cause := recover().(type) {
 		case nil:
@@ -186,6 +192,9 @@ func runWith(seed uint64, trace io.Writer, draw func(random) config, play func(*
 	play(w)
 	w.stopClients()
 	w.settle()
+	if w.config.sites > 0 {
+		w.checkLeadersAtHome()
+	}
 	w.audit()
 	if w.config.bothModes {
 		w.checkMerging()
