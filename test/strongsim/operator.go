@@ -217,7 +217,8 @@ func (w *world) watch(db *database) {
 		db.lostState = slices.DeleteFunc(db.lostState, func(n *node) bool { return !n.disk.hasCorruptRow() })
 		db.atRisk = db.atRisk && len(db.lostState) > 0
 	}
-	if !db.atRisk || w.now < db.servedAt+recoverAfter || len(w.running()) == 0 {
+	patience := recoverAfter + 80*w.config.distance // a snapshot takes a round trip for each chunk
+	if !db.atRisk || w.now < db.servedAt+patience || len(w.running()) == 0 {
 		return
 	}
 	db.servedAt = w.now
