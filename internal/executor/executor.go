@@ -46,8 +46,6 @@ type Executor struct {
 	evictor evictor
 	repairs repairLog
 	jobs    jobRunner
-
-	prefixes homePrefixes
 }
 
 // env is what all parts of an Executor share. It does not change.
@@ -92,7 +90,7 @@ func (x *Executor) Attach(cfg member.Config, clients Clients, observer Observer,
 	x.long.evaluator = clients.NewEvaluator(topics, x.evictor.scriptShortage)
 	m := x.newMember(cfg, send)
 	x.member = m
-	m.Coord.Remote.OnHome = x.prefixes.count
+	m.Coord.Remote.OnHome = x.ticks.prefixes.count
 	x.evictor = newEvictor(x.env, m, x.store, &x.batches, clients)
 	x.attachDisk(&cfg)
 	x.scans = newScans(&cfg, x.store, m.Syncer.InSync)

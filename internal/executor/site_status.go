@@ -28,7 +28,7 @@ func (x *Executor) sitesStatus(current *ring.Map, es *engine.Stats) stats.SitesS
 	sites := current.Sites()
 	s := stats.SitesStatus{
 		Own: current.SiteName(x.self.ID), Home: cmp.Or(x.member.Coord.Takeover(), sites.ByID(sites.Home).Name),
-		SentHome: x.prefixes.sent.Top(), RefusedHome: x.prefixes.refused.Top(),
+		SentHome: x.ticks.prefixes.sent.Top(), RefusedHome: x.ticks.prefixes.refused.Top(),
 		LogKeptBytes: es.LogKeptBytes, LogMaxBytes: es.LogKeepBytes,
 	}
 	for _, lag := range x.member.SiteLags(x.clock.Now()) {

@@ -11,6 +11,8 @@ import (
 
 // tickState tracks the tick in progress.
 type tickState struct {
+	prefixes homePrefixes
+
 	ending    bool // a goroutine has yielded and will end the tick
 	inCycle   bool // the event loop is ending its cycle
 	open      bool // a step has run since the last tick ended

@@ -44,7 +44,7 @@ var siteMetrics = []metric{
 		func(s *Status) any { return s.Coord.SentHome }},
 	{SitesSection, "sites_refused_home", counter, "Operations refused because the home site could not be reached.",
 		func(s *Status) any { return s.Coord.RefusedHome }},
-	{SitesSection, "sites_log_kept_bytes", size, "Log entries that count toward `--log-max`, as of the last checkpoint.",
+	{SitesSection, "sites_log_kept_bytes", size, "Log entries that count toward `--log-max`, at the last checkpoint.",
 		func(s *Status) any { return s.Sites.LogKeptBytes }},
 	{SitesSection, "sites_log_max_bytes", size, "The limit `--log-max`. Beyond it, an absent site needs a full sync.",
 		func(s *Status) any { return s.Sites.LogMaxBytes }},

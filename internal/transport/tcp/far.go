@@ -55,7 +55,8 @@ func (f *flow) onRead(payload int) {
 
 func (f *flow) onReceipt(payload []byte) {
 	received := binary.BigEndian.Uint64(payload)
-	f.window.onReceipt(time.Since(f.born), max(f.sent.Load(), received), received) // a frame is counted after it is sent
+	sent := max(f.sent.Load(), received) // a frame is counted after it is sent
+	f.window.onReceipt(time.Since(f.born), sent, received)
 	f.allowed.Store(received + f.window.size)
 }
 
