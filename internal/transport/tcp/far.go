@@ -29,6 +29,7 @@ type flow struct {
 	sent    atomic.Uint64
 	read    atomic.Uint64
 	allowed atomic.Uint64 // the connection is congested while sent exceeds it
+	safe    atomic.Uint64 // it has Room until sent reaches this
 
 	born   time.Time
 	window window // only the reader uses it
@@ -40,6 +41,7 @@ type traffic struct{ sent, received atomic.Uint64 }
 func newFlow(t *traffic) *flow {
 	f := &flow{traffic: t, born: time.Now(), window: window{size: firstWindow}}
 	f.allowed.Store(firstWindow)
+	f.safe.Store(minWindow)
 	return f
 }
 
@@ -57,6 +59,7 @@ func (f *flow) onReceipt(payload []byte) {
 	received := binary.BigEndian.Uint64(payload)
 	sent := max(f.sent.Load(), received) // a frame is counted after it is sent
 	f.window.onReceipt(time.Since(f.born), sent, received)
+	f.safe.Store(received + max(f.window.proven, minWindow))
 	f.allowed.Store(received + f.window.size)
 }
 
@@ -64,22 +67,34 @@ func (f *flow) receipt() []byte {
 	return appendUnit(nil, typeReceipt, 0, false, binary.BigEndian.AppendUint64(nil, f.read.Load()))
 }
 
-// Room returns how many more bytes may be sent to a peer in another site before half a second of traffic is on its way.
-// For any other peer there is no limit. It takes no lock.
-func (t *Transport) Room(id ring.NodeID) int {
+// flowTo returns nil unless a peer is in another site and connected.
+func (t *Transport) flowTo(id ring.NodeID) *flow {
 	p := (*t.table.Load())[id]
-	if p == nil || !p.far {
-		return math.MaxInt
+	if p == nil {
+		return nil
 	}
-	l := p.link.Load()
-	if l == nil {
-		return math.MaxInt
+	if l := p.link.Load(); l != nil {
+		return l.flow
 	}
-	return int(int64(l.flow.allowed.Load() - l.flow.sent.Load()))
+	return nil
 }
 
-// Congested reports whether a peer has no Room.
-func (t *Transport) Congested(id ring.NodeID) bool { return t.Room(id) <= 0 }
+// Congested reports whether more than half a second of traffic is on its way to a peer in another site. A link counts
+// as fast until it has been full. Congested takes no lock.
+func (t *Transport) Congested(id ring.NodeID) bool {
+	f := t.flowTo(id)
+	return f != nil && f.sent.Load() >= f.allowed.Load()
+}
+
+// Room returns how many bytes that can wait may be sent to a peer now. Unlike Congested, it counts only on the speed
+// that the link has shown. Within a site there is no limit.
+func (t *Transport) Room(id ring.NodeID) int {
+	f := t.flowTo(id)
+	if f == nil {
+		return math.MaxInt
+	}
+	return int(int64(f.safe.Load() - f.sent.Load()))
+}
 
 // Traffic returns the bytes of the frames that were sent to a peer in another site, and received from it.
 func (t *Transport) Traffic(id ring.NodeID) (sent, received uint64) {

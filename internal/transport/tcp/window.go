@@ -18,7 +18,8 @@ const (
 // window estimates, from a peer's receipts, how many bytes may be on their way to it. Receipts also cover what waits in
 // the socket, in routers and in proxies, which the length of the outbox does not show.
 type window struct {
-	size uint64
+	size   uint64
+	proven uint64 // the part of size that the link has been seen to carry
 
 	// The current period:
 	began    time.Duration
@@ -42,5 +43,6 @@ func (w *window) onReceipt(now time.Duration, sent, received uint64) {
 	case carried < w.size/2 && w.size < firstWindow: // the link is not full, and may have recovered
 		w.size = min(w.size+w.size/8, firstWindow)
 	}
+	w.proven = min(max(w.proven, carried), w.size)
 	w.began, w.received, w.standing = now, received, sent-received
 }
