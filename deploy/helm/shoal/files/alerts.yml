@@ -79,6 +79,20 @@ groups:
         annotations:
           summary: "Strong database {{ $labels.database }} of {{ $labels.job }} stops if one more replica fails"
           description: "Start or replace the node that is away. `shoal strong status` names the replicas."
+      - alert: ShoalSiteLag
+        expr: max by (job, site) (shoal_site_lag_seconds) > 30
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Writes of site {{ $labels.site }} of {{ $labels.job }} have not reached another site for {{ $value | humanizeDuration }}"
+          description: "They are lost if that site is lost now. `shoal site status` shows whether the link is down or too slow."
+      - alert: ShoalSiteLogHalfFull
+        expr: shoal_sites_log_kept_bytes / shoal_sites_log_max_bytes > 0.5
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of --log-max for writes that an owner lacks"
+          description: "Beyond the limit, a site that is cut off needs a full sync. Restore the link, or raise --log-max."
       - alert: ShoalHintsStay
         expr: shoal_repair_hints_waiting > 0 and shoal_ring_live == shoal_ring_members
         for: 15m
