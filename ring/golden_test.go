@@ -39,9 +39,11 @@ func goldenMaps() map[string]*Map {
 	sited.N, sited.Members, sited.Owners = 2, []Member{a, b}, [][]NodeID{{3, 5}, {3, 5}}
 	sited.Members[1].More = siteField(1)
 	sited.setSection(sitesTag, string(Sites{
-		List:  []Site{{ID: 0, Name: "eu", Replicas: 1}, {ID: 1, Name: "us", Replicas: 1}},
-		Move:  HomeMove{To: 1, Since: 8, round: 77, handedOver: []NodeID{3}},
-		Rules: SiteRules{{Database: 2, Prefix: "bull:", Place: AlwaysHome}, {Database: AnyDatabase, Place: AlwaysHere}},
+		List: []Site{{ID: 0, Name: "eu", Replicas: 1}, {ID: 1, Name: "us", Replicas: 1}},
+		Move: HomeMove{To: 1, Since: 8, round: 77, handedOver: []NodeID{3}},
+		Rules: SiteRules{
+			{Database: 2, Prefix: "bull:", Place: AlwaysHome}, {Database: AnyDatabase, Place: AlwaysHere},
+		},
 	}.append(nil)))
 	return map[string]*Map{
 		"with sites": sited,

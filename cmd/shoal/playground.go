@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 
 	"shoal/internal/webconsole"
-
 	"shoal/ring"
 )
 

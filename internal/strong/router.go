@@ -204,7 +204,7 @@ func (r *router) tick() {
 	}
 }
 
-// notePause marks a local client's request if this node has just stood still for two timeouts. The client has probably
+// notePause marks a local client's request if this node was just paused for two timeouts. The client has probably
 // gone on at another node, so a write may still get its result, but must not start now.
 func (r *router) notePause(x *request) {
 	x.paused = x.paused || x.from == 0 && r.now-max(r.tickedAt, x.arrived) > 2*r.cfg.Timeout

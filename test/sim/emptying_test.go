@@ -44,7 +44,7 @@ func TestFullDisksTakeDeletions(t *testing.T) {
 		}
 		h.fillOwners(x.levels...)
 		for _, n := range h.nodes {
-			if got := n.Disks.Shortage(0, false); got != x.shortage {
+			if got := n.Disks.Shortage(n.disk.ring.OwnersOf(0), false); got != x.shortage {
 				t.Fatalf("%v: node %d finds the shortage %d", x.levels, n.index, got)
 			}
 		}

@@ -153,7 +153,7 @@ func (w *World) whyNotConverged() string {
 	for _, n := range w.members() {
 		switch {
 		case w.now < n.frozen+settles:
-			return fmt.Sprintf("node %d has just stood still", n.index)
+			return fmt.Sprintf("node %d was just paused", n.index)
 		case !n.CaughtUp() || n.FullSyncer.Progress().Syncing > 0:
 			return fmt.Sprintf("node %d is not in sync", n.index)
 		case n.Coord.Pending() > 0:
