@@ -27,14 +27,28 @@ func TestManualTranscripts(t *testing.T) {
 	}
 	for _, page := range pages {
 		t.Run(page.Path, func(t *testing.T) {
-			inBubble(t, func(t *testing.T, w *world) {
-				r := &manualReader{t: t, w: w, placeholders: manual.Placeholders{}}
-				for _, block := range page.Blocks {
-					r.follow(block)
-				}
-			})
+			for _, blocks := range byCluster(page.Blocks) {
+				inBubble(t, func(t *testing.T, w *world) {
+					r := &manualReader{t: t, w: w, placeholders: manual.Placeholders{}}
+					for _, block := range blocks {
+						r.follow(block)
+					}
+				})
+			}
 		})
 	}
+}
+
+// byCluster splits the blocks of a page where the reader starts shoal dev again.
+func byCluster(blocks []manual.Block) (parts [][]manual.Block) {
+	starts := func(step string) bool { return strings.HasPrefix(step, "shoal dev") }
+	first := 0
+	for i, block := range blocks {
+		if i > first && slices.ContainsFunc(block.Setup, starts) {
+			parts, first = append(parts, blocks[first:i]), i
+		}
+	}
+	return append(parts, blocks[first:])
 }
 
 // manualReader tries the examples of one page, from top to bottom.
@@ -90,15 +104,34 @@ func (r *manualReader) prepare(step string) {
 func (r *manualReader) startCluster(args []string) {
 	flags := flag.NewFlagSet("shoal dev", flag.ContinueOnError)
 	nodes, isStandalone := flags.Int("nodes", 3, ""), flags.Bool("standalone", false, "")
+	sites, delay := flags.String("sites", "", ""), flags.Duration("delay", 0, "")
 	if err := flags.Parse(args); err != nil {
 		r.t.Fatal(err)
 	}
+	if *sites != "" {
+		r.w.threePerSite(*delay, strings.Split(*sites, ","))
+	} else {
+		r.startNodes(*nodes, *isStandalone)
+	}
+	r.w.awaitReadiness(r.w.all...)
+	for _, m := range r.w.all {
+		conn, err := r.w.dialer(inside)(r.t.Context(), "tcp", clientAddr(m.name))
+		if err != nil {
+			r.t.Fatal(err)
+		}
+		c := resptest.NewClient(conn)
+		r.w.atEnd(c.Close)
+		r.clients = append(r.clients, c)
+	}
+}
+
+func (r *manualReader) startNodes(count int, isStandalone bool) {
 	var names []string
-	for i := range *nodes {
+	for i := range count {
 		names = append(names, fmt.Sprint("n", i+1))
 	}
 	for _, name := range names {
-		m := r.w.machine(name, bootstrapping(names...), func(o *node.Options) { o.Standalone = *isStandalone })
+		m := r.w.machine(name, bootstrapping(names...), func(o *node.Options) { o.Standalone = isStandalone })
 		if err := m.start(); err != nil {
 			r.t.Fatal(err)
 		}
@@ -107,16 +140,6 @@ func (r *manualReader) startCluster(args []string) {
 		m.ready(20 * time.Second)
 	}
 	r.w.together(5*time.Second, r.w.all...)
-	r.w.awaitReadiness(r.w.all...)
-	for _, name := range names {
-		conn, err := r.w.dialer(inside)(r.t.Context(), "tcp", clientAddr(name))
-		if err != nil {
-			r.t.Fatal(err)
-		}
-		c := resptest.NewClient(conn)
-		r.w.atEnd(c.Close)
-		r.clients = append(r.clients, c)
-	}
 }
 
 func (r *manualReader) check(e manual.Exchange) {

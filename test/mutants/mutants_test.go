@@ -331,11 +331,11 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"a replica is in sync while a write that it lost is in flight", "antientropy/sync.go",
-		"m.cfg.W.Of(len(m.ring.OwnersOf(e.partition))) > 2", "false",
+		"m.cfg.W.Of(len(m.nearOwners(e.partition))) > 2", "false",
 		"./antientropy", "TestAReplicaIsNotInSyncWhileAWriteThatItLostIsInFlight",
 	},
 	{
-		"a sole owner's full sync ignores former owners", "handoff/fullsync.go",
+		"a sole owner's full sync ignores former owners", "handoff/fullsync_choice.go",
 		"return len(owners) == 1 &&", "return false &&",
 		"./test/sim", "TestASoleOwnerSyncsFromAFormerOwner",
 	},
@@ -401,7 +401,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"a write leaves the ticket of a missing key", "coord/machine.go",
-		"m.Eval.absences.Written(key)", "_ = key",
+		"if len(dots) > 0 {\n\t\tm.Eval.absences.Written(key)", "if len(dots) > 0 {\n\t\t_ = key",
 		"./test/sim", "TestSeedsOfWorkloads -workload=absences -seeds=200",
 	},
 	{
@@ -411,7 +411,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"WATCH of a missing key trusts other coordinators", "internal/types/absences.go",
-		"if s.Clock == nil {", "if true {",
+		"combine(uint64(s.Last.Actor), s.Adoptions)", "uint64(s.Last.Actor)",
 		"./internal/types", "TestWatchOfAMissingKeyDistrustsOtherCoordinators",
 	},
 	{
