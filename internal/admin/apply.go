@@ -20,6 +20,9 @@ var (
 		"majority answers again: see RING STATUS", errNoAgreement)
 )
 
+// farAgreement multiplies agreeTimeout in a cluster with sites, where each change that comes first takes round trips.
+const farAgreement = 5
+
 // applyAll applies the steps of a command in their order.
 func (o *Operator) applyAll(ctx context.Context, steps []change) error {
 	for i, s := range steps {
@@ -37,7 +40,11 @@ func (o *Operator) applyAll(ctx context.Context, steps []change) error {
 // apply gets the members to agree on a change, and retries if another change wins. It proposes nothing while no
 // majority is connected, and withdraws its proposal when it gives up.
 func (o *Operator) apply(ctx context.Context, s change) error {
-	ctx, cancel := context.WithTimeout(ctx, agreeTimeout)
+	timeout := agreeTimeout
+	if o.Membership.Map().HasSites() {
+		timeout *= farAgreement
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	failure := errBusy
 	for ctx.Err() == nil {
