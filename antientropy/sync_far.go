@@ -198,6 +198,25 @@ func (m *Syncer) FarState(p ring.Partition, site ring.SiteID) (s FarState, ok bo
 	return s, ok
 }
 
+// CatchUpWithSites reports whether the replicas have all that the connected owners in other sites had at some time. It
+// makes the exchanges due that have yet to show that.
+func (m *Syncer) CatchUpWithSites(now, since int64) (done bool) {
+	done = true
+	for p := range m.syncs {
+		for i := range m.syncs[p] {
+			e := &m.syncs[p][i]
+			if !e.far || e.retired || e.noReplica || !m.up[e.peer] || e.remote.completeAt >= since {
+				continue
+			}
+			done, e.wanted = false, true
+			if e.id == 0 && e.remote.clock == nil {
+				m.schedule(e, min(e.due, now))
+			}
+		}
+	}
+	return done
+}
+
 // ReportSoon makes the next reports to other sites follow at the usual interval within a site, because copies for them
 // were left out.
 func (m *Syncer) ReportSoon(now int64) {

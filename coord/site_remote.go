@@ -25,7 +25,7 @@ type remoteCaller struct {
 }
 
 const (
-	// In Timeouts: how long an operation waits while the home site moves, and for the first connection to it.
+	// In Timeouts: how long an operation waits while the home site moves or returns, and for the first connection to it.
 	movePatience, connectPatience = 10, 3
 
 	maxShownPrefix = 32 // bytes of a key in an error
@@ -42,7 +42,16 @@ func (r *remoteCaller) homeRoute(p ring.Partition, turn int) route {
 		return route{}
 	}
 	owners := s.homeOwners(p)
-	if to := r.election.coordinatorAmong(p, owners, turn); to != 0 {
+	to := r.election.coordinatorAmong(p, owners, turn)
+	if s.home == s.own {
+		to = s.self
+	}
+	switch since, returning := s.returning[to]; {
+	case returning && r.now < since+movePatience*r.cfg.Timeout:
+		return route{kind: routeWait}
+	case returning:
+		return route{}
+	case to != 0:
 		return route{kind: routeThere, to: path{node: to}}
 	}
 	if r.view.inGracePeriod(owners) || r.now < s.started+connectPatience*r.cfg.Timeout {
@@ -66,9 +75,25 @@ func (r *remoteCaller) refusal(op *wire.Op) wire.Result {
 			r.sites.all.ByID(r.sites.all.Move.To).Name)
 		return res
 	}
+	home := r.sites.all.ByID(r.sites.home).Name
+	if len(r.sites.returning) > 0 {
+		res.Err = fmt.Sprintf("this command runs in the home site %s, which has restarted, and waits for its other "+
+			"nodes or for the writes of the other sites: see SITE STATUS", home)
+		return res
+	}
 	res.Err = fmt.Sprintf("this command runs in the home site %s, which cannot be reached. To run it in each site, "+
-		"with one winner per site: shoal site rule %q local", r.sites.all.ByID(r.sites.home).Name, PrefixOf(op.Key))
+		"with one winner per site: shoal site rule %q local", home, PrefixOf(r.keyForRule(op)))
 	return res
+}
+
+// keyForRule returns the first key of an operation that no rule keeps local.
+func (r *remoteCaller) keyForRule(op *wire.Op) []byte {
+	for _, key := range keysOf(op).list {
+		if r.sites.all.Rules.PlaceOf(key) != ring.AlwaysHere {
+			return key
+		}
+	}
+	return op.Key
 }
 
 // PrefixOf returns the part of a stored key for which an operator would make a rule: up to its first colon.

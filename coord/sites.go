@@ -1,9 +1,7 @@
 package coord
 
 import (
-	"errors"
 	"fmt"
-	"slices"
 
 	"shoal/internal/types"
 	"shoal/internal/wire"
@@ -23,11 +21,13 @@ type sites struct {
 	others []otherSite          // nil without sites
 	far    map[ring.NodeID]bool // the members of other sites; only true entries
 
-	home     ring.SiteID // the one that acts as home: that of the map, unless another has taken over
-	takeover string      // the name of the site that has; "": none
-	away     bool        // this site must not run the operations that need one order
-	moveSeen int64       // since when the home site is known to move; 0: it does not
-	started  int64       // when the first map was installed
+	home      ring.SiteID // the one that acts as home: that of the map, unless another has taken over
+	takeover  string      // the name of the site that has; "": none
+	away      bool        // this site must not run the operations that need one order
+	moveSeen  int64       // since when the home site is known to move; 0: it does not
+	self      ring.NodeID
+	returning map[ring.NodeID]int64 // the members of the home site that do not act as such yet, and since when
+	started   int64                 // when the first map was installed
 }
 
 // otherSite is the owners in another site.
@@ -40,6 +40,7 @@ func (s *sites) install(now int64, r *ring.Map, self ring.NodeID) {
 	if s.whole == nil {
 		s.started = now
 	}
+	s.self = self
 	was := s.all.Move.Since
 	s.whole, s.all, s.own, s.others, s.far = r, r.Sites(), r.SiteOf(self), nil, nil
 	if move := s.all.Move; !move.Active() {
@@ -77,7 +78,8 @@ func (s *sites) findHome() {
 	} else {
 		s.takeover = ""
 	}
-	s.away = s.home != s.own || s.moving()
+	_, returning := s.returning[s.self]
+	s.away = s.home != s.own || s.moving() || returning
 }
 
 // moving reports whether no site acts as home, because the home site is being moved.
@@ -117,33 +119,37 @@ func (s *sites) decides(op *wire.Op, g *group) bool {
 	return isLocal
 }
 
-// connected ends a takeover when a member of the home site has connected.
-func (s *sites) connected(peer ring.NodeID) {
-	if s.takeover != "" && s.whole.SiteOf(peer) == s.all.Home {
-		s.takeover = ""
-		s.findHome()
-	}
-}
-
-// ErrHomeConnected is returned on an attempt to take over from a home site that can be reached.
-var ErrHomeConnected = errors.New("the home site can be reached from this node")
-
-// SetTakeover makes a site act as home, as far as this node is concerned, until a member of the home site connects. An
-// empty name ends that. If the home site is only cut off, a conditional write then has a winner on each side.
+// SetTakeover makes a site act as home, as far as this node is concerned. An empty name ends that. If the home site is
+// only cut off, a conditional write then has a winner on each side.
 func (m *Machine) SetTakeover(name string) error {
 	s := &m.sites
-	if name != "" {
-		reached := func(x ring.Member) bool { return x.ID == m.cfg.Self || m.View.up[x.ID] }
-		switch site, ok := s.all.ByName(name); {
-		case !ok || site.Replicas == 0:
-			return fmt.Errorf("no site with replicas is named %q", name)
-		case slices.ContainsFunc(s.whole.MembersOf(s.all.Home), reached):
-			return ErrHomeConnected
-		}
+	if site, _ := s.all.ByName(name); name != "" && site.Replicas == 0 {
+		return fmt.Errorf("no site with replicas is named %q", name)
 	}
 	s.takeover = name
 	s.findHome()
 	return nil
+}
+
+// SetReturning says whether this node, which is in the home site, may lack the writes of a takeover.
+func (m *Machine) SetReturning(now int64, returning bool) {
+	if m.sites.whole != nil {
+		m.PeerReturning(now, m.cfg.Self, returning)
+		m.sites.findHome()
+	}
+}
+
+// PeerReturning says the same of a peer.
+func (m *Machine) PeerReturning(now int64, peer ring.NodeID, returning bool) {
+	s := &m.sites
+	switch _, known := s.returning[peer]; {
+	case !returning:
+		delete(s.returning, peer)
+	case s.returning == nil:
+		s.returning = map[ring.NodeID]int64{peer: now}
+	case !known:
+		s.returning[peer] = now
+	}
 }
 
 // Takeover returns the name of the site that acts as home in place of the ring map's, or "".

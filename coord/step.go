@@ -192,7 +192,6 @@ func (m *Machine) onComing(from ring.NodeID, it *wire.Message) {
 
 // Up reports that a peer has connected.
 func (m *Machine) Up(peer ring.NodeID) {
-	m.sites.connected(peer)
 	m.View.connected(peer, true)
 	m.Leases.connected(peer, true)
 	m.Election.connected(peer, true)

@@ -62,7 +62,8 @@ type service struct {
 	refusal string // why it refuses them; "" if it does not
 	closed  bool   // no more ticks will end
 	// leftKnownBy holds the members that know that this node has left the cluster; nil until it has.
-	leftKnownBy map[ring.NodeID]bool
+	leftKnownBy   map[ring.NodeID]bool
+	homeReachedAt int64 // see followTakeover
 	// takeover mirrors coord.Machine.Takeover. Unlike the other fields, it may be read without the lock.
 	takeover atomic.Pointer[string]
 }

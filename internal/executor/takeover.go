@@ -17,32 +17,42 @@ func (x *Executor) Takeover() string {
 
 // SetTakeover is coord.Machine.SetTakeover. It also refuses while the home site is reached through a third node.
 func (x *Executor) SetTakeover(site string) (err error) {
-	x.tick(func(int64) {
+	x.tick(func(now int64) {
 		switch m := x.member.Map(); {
 		case m == nil:
 		case site != "" && x.reachesHome(m):
 			sites := m.Sites()
 			err = fmt.Errorf("the home site %s can be reached, so locks would have two holders: to move it, run "+
-				"SITE HOME %s", sites.ByID(sites.Home).Name, site)
+				"SITE HOME %s. If too few of its nodes are left, stop those first", sites.ByID(sites.Home).Name, site)
 		default:
-			err = x.member.Coord.SetTakeover(site)
+			err = x.member.SetTakeover(now, site)
 			x.noteTakeover()
 		}
 	})
 	return err
 }
 
-// reachesHome reports whether this node is in the home site, or has a route to it. The lock is held.
+// reachesHome reports whether this node is in the home site, or has a route to a member of it that is not known to be
+// alone there. The lock is held.
 func (x *Executor) reachesHome(m *ring.Map) bool {
 	return slices.ContainsFunc(m.MembersOf(m.Sites().Home), func(peer ring.Member) bool {
-		return peer.ID == x.self.ID || x.relay.topics.Via(peer.ID) != 0
+		return peer.ID == x.self.ID || x.relay.topics.Via(peer.ID) != 0 && !x.member.IsAloneAtHome(peer.ID)
 	})
 }
 
-// followTakeover ends a takeover once any route to the home site exists. The lock is held.
-func (x *Executor) followTakeover() {
-	if x.member.Coord.Takeover() != "" && x.reachesHome(x.member.Map()) {
-		_ = x.member.Coord.SetTakeover("") // ending one cannot fail
+// directWithin is the time, in ms, that a member of the home site has to connect and to say that it is alone, after a
+// route to it has appeared.
+const directWithin = 2000
+
+// followTakeover ends a takeover once any route to the home site lasts. The lock is held.
+func (x *Executor) followTakeover(now int64) {
+	switch s := &x.service; {
+	case x.member.Coord.Takeover() == "" || !x.reachesHome(x.member.Map()):
+		s.homeReachedAt = 0
+	case s.homeReachedAt == 0:
+		s.homeReachedAt = now
+	case now >= s.homeReachedAt+directWithin:
+		_ = x.member.SetTakeover(now, "") // ending one cannot fail
 	}
 	x.noteTakeover()
 }

@@ -92,7 +92,7 @@ func (x *Executor) fireTimers(now int64) (next time.Duration) {
 	x.disk.expire(now)
 	x.relay.checkCoverage()
 	x.repairs.report(now)
-	x.followTakeover()
+	x.followTakeover(now)
 	x.proposeMove(now)
 	x.observer.TimersFired(int64(m.FullSyncer.Stats.Rows))
 	t.idle, t.due = next > tickEvery, time.Now().Add(next)

@@ -17,7 +17,7 @@ func (m *Member) Header(now int64) wire.Header {
 	if m.Clock.skewed || m.Coord.Election.Resigned() {
 		h.State |= wire.StateNoCoordinate
 	}
-	h.State |= m.Disks.stateBits()
+	h.State |= m.Disks.stateBits() | m.siteStateBits()
 	return h
 }
 
@@ -30,6 +30,7 @@ func (m *Member) OnHeader(now int64, from ring.NodeID, h wire.Header, quick bool
 	}
 	if quick && len(m.lags.sites) > 0 {
 		m.lags.heard(now, m.maps.ring.SiteOf(from), now+m.Clock.drift-int64(h.HLC>>16))
+		m.hearSiteState(now, from, h.State)
 	}
 	m.Coord.View.Heard(now, from, h.HLC)
 	m.Coord.View.SetSkewed(from, h.State&wire.StateNoCoordinate != 0)

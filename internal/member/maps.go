@@ -142,6 +142,10 @@ func (m *Member) install(now int64, r *ring.Map) error {
 	m.Mover.Install(now, r)
 	m.HomeMover.Install(now, r)
 	m.lags.install(r, self)
+	if was == nil {
+		m.back = homeReturn{returning: true, peers: map[ring.NodeID]uint32{}}
+	}
+	m.followReturn(now)
 	own, _ := r.Member(self)
 	m.Moves.install(now, own.State)
 	if m.Strong != nil {

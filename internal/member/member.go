@@ -111,6 +111,7 @@ type Member struct {
 	rate        rateLimit
 	fences      fences
 	lags        siteLags
+	back        homeReturn
 	maps        maps
 	out         outbox
 }
@@ -247,6 +248,7 @@ func (m *Member) Down(now int64, peer ring.NodeID) {
 	m.Disks.heard(peer, wire.SpaceAmple)
 	m.checkClock(now)
 	m.Coord.Down(now, peer)
+	m.forgetSiteState(now, peer)
 	for _, part := range m.parts {
 		part.Down(now, peer)
 	}

@@ -119,6 +119,7 @@ func (m *Member) followSites(now int64) {
 		return
 	}
 	l.checkedAt = now
+	m.followReturn(now)
 	for i := range l.sites {
 		l.sites[i].update(now, m.Syncer, m.Coord.Election.Leads)
 		for _, peer := range l.sites[i].members {

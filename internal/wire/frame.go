@@ -50,6 +50,15 @@ const StateEvicts uint32 = 1 << 4
 // StateOverfull means that eviction has fallen behind at the sender, so writes that add data should wait.
 const StateOverfull uint32 = 1 << 5
 
+// The state bits of a cluster with sites.
+const (
+	StateTakeover  uint32 = 1 << 16 // the sender lets another site act as home
+	StateReturning uint32 = 1 << 17 // the sender is in the home site, and may lack the writes of a takeover
+	StateAlone     uint32 = 1 << 18 // it is returning, and no other member of its site is connected
+
+	StateOfSites = StateTakeover | StateReturning | StateAlone
+)
+
 // MaxMessages bounds the messages in a frame. One takes at least 7 bytes on the wire, but a few hundred in memory.
 const MaxMessages = 1 << 14
 

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/redis/go-redis/v9"
 )
 
 const extendLock = `if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('pexpire', KEYS[1], ARGV[2]) end
@@ -91,4 +93,44 @@ func TestACutBeyondTheLogLimitRefusesNothing(t *testing.T) {
 			t.Error("the cut did not outlast the log")
 		}
 	})
+}
+
+// The home site was down, and not only cut off, so no lock may get a second holder when it returns.
+func TestLocksOfATakeoverSurviveTheReturnOfTheHomeSite(t *testing.T) {
+	const locks = 60
+	for name, headStart := range map[string]time.Duration{"together": 0, "one first": 20 * time.Second} {
+		t.Run(name, func(t *testing.T) {
+			inSites(t, func(t *testing.T, x *wan) {
+				home, us := x.sites["eu"], x.clientsIn("us")
+				for _, m := range home {
+					m.kill()
+				}
+				time.Sleep(5 * time.Second)
+				want(t, us[0], "OK", "RING", "CONFIG", "SET", "site-takeover", "us")
+				if headStart > 0 {
+					home[0].up()
+					time.Sleep(headStart)
+				}
+				for i := range locks {
+					want(t, us[i%3], "OK", "SET", fmt.Sprint("lock", i), "first", "NX")
+				}
+				for _, m := range home[min(1, headStart):] {
+					if err := m.start(); err != nil {
+						t.Fatal(err)
+					}
+				}
+				x.everywhere(func(c *redis.Client) {
+					for i, end := 0, time.Now().Add(10*time.Second); time.Now().Before(end); i++ {
+						if c.SetNX(background, fmt.Sprint("lock", i%locks), "second", 0).Val() {
+							t.Errorf("lock %d has two holders", i%locks)
+							return
+						}
+						time.Sleep(20 * time.Millisecond)
+					}
+				})
+				want(t, home[0].client(), "OK", "SET", "another", 1, "NX")
+				want(t, us[0], nil, "SET", "another", 2, "NX")
+			})
+		})
+	}
 }

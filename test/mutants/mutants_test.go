@@ -335,6 +335,11 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./antientropy", "TestAReplicaIsNotInSyncWhileAWriteThatItLostIsInFlight",
 	},
 	{
+		"the home site grants locks before it has those of a takeover", "internal/member/site_return.go",
+		"x.returning = !m.hasReturned(now)", "x.returning = !m.hasReturned(now) && x.joinedAt == 0",
+		"./test/cluster", "TestLocksOfATakeoverSurviveTheReturnOfTheHomeSite",
+	},
+	{
 		"a sole owner's full sync ignores former owners", "handoff/fullsync_choice.go",
 		"return len(owners) == 1 &&", "return false &&",
 		"./test/sim", "TestASoleOwnerSyncsFromAFormerOwner",

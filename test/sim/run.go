@@ -93,7 +93,7 @@ func (w *World) ready() bool {
 				return false
 			}
 		}
-		if !n.CaughtUp() {
+		if !n.CaughtUp() || n.Returning() {
 			return false
 		}
 	}
@@ -154,7 +154,7 @@ func (w *World) whyNotConverged() string {
 		switch {
 		case w.now < n.frozen+settles:
 			return fmt.Sprintf("node %d was just paused", n.index)
-		case !n.CaughtUp() || n.FullSyncer.Progress().Syncing > 0:
+		case !n.CaughtUp() || n.Returning() || n.FullSyncer.Progress().Syncing > 0:
 			return fmt.Sprintf("node %d is not in sync", n.index)
 		case n.Coord.Pending() > 0:
 			return fmt.Sprintf("an operation waits at node %d", n.index)

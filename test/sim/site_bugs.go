@@ -41,7 +41,7 @@ func (n *node) mangleHome(now int64) {
 		local.Epoch, n.misled = m.Epoch, m
 		n.Coord.Install(now, local)
 	case bug(ScriptFallsBack):
-		_ = n.Coord.SetTakeover(n.member.Site) // refused while the home site can be reached
+		_ = n.SetTakeover(now, n.member.Site) // refused while the home site can be reached
 	case bug(HomeMovesUnsynced) && !n.Proposing():
 		if next := m.WithHomeHandedOver(n.id); next != nil {
 			n.w.propose(n, next, "hand over at once")
