@@ -72,7 +72,8 @@ func TestParseManifest(t *testing.T) {
 		"file a seq 1 type i\nfile a seq 2 type i": `[] "a" is listed twice`,
 		"file ../a seq 1 type b":                   `[] line 1: "../a" is not the name of a file`,
 	} {
-		if got := fmt.Sprint(ParseManifest(text)); !strings.HasPrefix(got, want) {
+		m, err := ParseManifest(text)
+		if got := fmt.Sprint(m.Files, err); !strings.HasPrefix(got, want) {
 			t.Errorf("%q: got %s, want %s", text, got, want)
 		}
 	}
@@ -83,9 +84,9 @@ func FuzzAppendOnly(f *testing.F) {
 	f.Add(encode("SELECT 0", "MULTI", "SET k v", "EXEC") + "#TS:1\r\n*2\r\n$3")
 	f.Add(manifest)
 	f.Fuzz(func(t *testing.T, text string) {
-		names, _ := ParseManifest(text)
-		if strings.Contains(strings.Join(names, ""), "/") {
-			t.Fatalf("the manifest names %q", names)
+		m, _ := ParseManifest(text)
+		if strings.Contains(strings.Join(m.Files, ""), "/") {
+			t.Fatalf("the manifest names %q", m.Files)
 		}
 		if end, err := CompleteEnd(strings.NewReader(text), 0, int64(len(text))); err == nil {
 			if err := Each(strings.NewReader(text), 0, end, func([][]byte, int64) error { return nil }); err != nil {

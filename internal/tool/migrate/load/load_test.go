@@ -79,6 +79,30 @@ func TestLocate(t *testing.T) {
 	}
 }
 
+func TestAManifestMustAccountForEveryIncrFile(t *testing.T) {
+	line := func(kind string, seq int) string {
+		if kind == "b" {
+			return fmt.Sprintf("file a.%d.base.rdb seq %[1]d type b\n", seq)
+		}
+		return fmt.Sprintf("file a.%d.incr.aof seq %[1]d type %s\n", seq, kind)
+	}
+	for _, c := range []struct{ name, manifest, present, want string }{
+		{"earlier", line("b", 2) + line("i", 3), "a.2.incr.aof", "its data is not imported"},
+		{"between", line("b", 2) + line("i", 2) + line("i", 4), "a.3.incr.aof", "does not list a.3.incr.aof"},
+		{"no base", line("i", 2), "a.1.incr.aof", "does not list a.1.incr.aof"},
+		{"numbers apart", line("b", 5) + line("i", 2), "a.1.incr.aof", "does not list a.1.incr.aof"},
+		{"gap", line("b", 2) + line("i", 2) + line("i", 4), "a.2.incr.aof", "no incr file with seq 3"},
+		{"history", line("b", 2) + line("h", 2) + line("i", 3), "a.2.incr.aof", "<nil>"},
+		{"of an older base", line("b", 2) + line("i", 3), "a.1.incr.aof", "<nil>"},
+		{"failed rewrite", line("b", 2) + line("i", 2) + line("i", 3), "a.2.incr.aof", "<nil>"},
+	} {
+		_, err := locate(writeFiles(t, map[string]string{"a.manifest": c.manifest, c.present: "x"}))
+		if !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("%s: got %v, want %s", c.name, err, c.want)
+		}
+	}
+}
+
 func TestALogThatKeptItsTimesWinsOverAnOlderSnapshot(t *testing.T) {
 	dir := writeFiles(t, map[string]string{
 		"d/m.manifest": twoFiles, "d/base.rdb": "", "d/1.aof": "", "dump.rdb": snapshotOf("\xfa\x05ctime\x042001"),

@@ -40,14 +40,15 @@ func locate(path string) (found, error) {
 	if err != nil {
 		return found{}, err
 	}
-	files, err := aof.ParseManifest(string(text))
+	manifest, err := aof.ParseManifest(string(text))
 	if err != nil {
 		return found{}, fmt.Errorf("%s: %w", path, err)
 	}
-	for i, name := range files {
-		files[i] = filepath.Join(filepath.Dir(path), name)
+	var files []string
+	for _, name := range manifest.Files {
+		files = append(files, filepath.Join(filepath.Dir(path), name))
 	}
-	return found{paths: files}, refuseUnlisted(path, files)
+	return found{paths: files}, refuseIncomplete(path, manifest)
 }
 
 // locateIn finds the data in an append-only directory, a data directory or a directory of snapshots.

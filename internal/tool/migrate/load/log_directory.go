@@ -7,9 +7,11 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+
+	"shoal/internal/tool/migrate/aof"
 )
 
-// Only its manifest says which files of an append-only directory count. If that has been lost or cut short, the newest
+// Only its manifest says which files of an append-only directory count. If that has been lost or lacks lines, some
 // writes would be left out, or an older snapshot would be taken instead.
 
 // partName matches the names of the files in an append-only directory, such as appendonly.aof.3.incr.aof.
@@ -61,18 +63,12 @@ func refuseLostManifest(dir string) error {
 	return nil
 }
 
-// refuseUnlisted fails if a manifest lacks a file that is not merely left from before a rewrite, or from a failed one.
-func refuseUnlisted(manifest string, listed []string) error {
-	for _, path := range partsIn(filepath.Dir(manifest)) {
-		part, _ := logPartOf(path)
-		covers := func(file string) bool {
-			other, ok := logPartOf(file)
-			if !part.incremental {
-				return !ok || !other.incremental
-			}
-			return ok && other.incremental && other.number >= part.number
-		}
-		if part.log+".manifest" != filepath.Base(manifest) || isEmptyFile(path) || slices.ContainsFunc(listed, covers) {
+// refuseIncomplete fails if the manifest at a path lacks a file that may have data.
+func refuseIncomplete(path string, m aof.Manifest) error {
+	for _, file := range partsIn(filepath.Dir(path)) {
+		name := filepath.Base(file)
+		part, _ := logPartOf(file)
+		if part.log+".manifest" != filepath.Base(path) || isEmptyFile(file) || accountsFor(m, name, part) {
 			continue
 		}
 		kind := "b"
@@ -80,9 +76,28 @@ func refuseUnlisted(manifest string, listed []string) error {
 			kind = "i"
 		}
 		return fmt.Errorf("%s does not list %s, so it seems to be incomplete: add the line \"file %[2]s seq %d type "+
-			"%s\", or move that file away", manifest, filepath.Base(path), part.number, kind)
+			"%s\", or move that file away, in which case its data is not imported", path, name, part.number, kind)
+	}
+	if seq, found := m.Gap(); found {
+		return fmt.Errorf("%s lists no incr file with seq %d, but earlier and later ones, so writes are missing: "+
+			"restore that file and its line, or renumber the later lines to import without those writes", path, seq)
 	}
 	return nil
+}
+
+// accountsFor reports whether a manifest lists a file, or that file is left from before a rewrite or from a failed one.
+func accountsFor(m aof.Manifest, name string, part logPart) bool {
+	if slices.Contains(m.Files, name) {
+		return true
+	}
+	if part.incremental {
+		hasBase := len(m.Files) > len(m.Incremental)
+		return hasBase && slices.Contains(m.History, name) || m.PrecedesBase(part.number)
+	}
+	return slices.ContainsFunc(m.Files, func(listed string) bool {
+		other, ok := logPartOf(listed)
+		return !ok || !other.incremental
+	})
 }
 
 func isEmptyFile(path string) bool {
