@@ -1,6 +1,10 @@
 package types
 
-import "shoal/ring"
+import (
+	"strings"
+
+	"shoal/ring"
+)
 
 // An importer replays another server's writes, and runs behind it. A key that the source renewed in time may have
 // expired here when the renewal arrives. So nothing expires for the importer: the source sends its expirations as
@@ -9,6 +13,16 @@ import "shoal/ring"
 // ErrImporting refuses a write to a database under import.
 const ErrImporting = "READONLY the database is being imported, and accepts no other writes: wait for the import " +
 	"to finish, or end it with IMPORT END"
+
+// ImportPrefix begins the name of every key that an import keeps in the target for its own use.
+const ImportPrefix = "shoal-import:"
+
+// ImportStreamOf returns the stream that a name with ImportPrefix belongs to, and whether the name is that of a key
+// which the import has set aside.
+func ImportStreamOf(name string) (stream string, isAside bool) {
+	stream, rest, _ := strings.Cut(strings.TrimPrefix(name, ImportPrefix), ":")
+	return stream, strings.HasPrefix(rest, "aside:{")
+}
 
 // BeforeAllDeadlines is the time, in unix ms, by which the importer's commands judge expiry. Only the values that mark
 // special cases, such as causal.Never, have passed by then.

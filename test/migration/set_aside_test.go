@@ -2,9 +2,44 @@ package migration
 
 import (
 	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
+
+// syncReply returns all that a node sends to redis-cli --rdb.
+func syncReply(t *testing.T, node *instance) string {
+	t.Helper()
+	conn, err := net.Dial("tcp", node.Addr)
+	must(t, err)
+	defer conn.Close()
+	_, err = io.WriteString(conn, "REPLCONF capa eof rdb-only 1\r\nSYNC\r\nQUIT\r\n")
+	must(t, err)
+	reply, err := io.ReadAll(conn)
+	must(t, err)
+	return string(reply)
+}
+
+func TestANodesRDBFilesLackTheKeysOfALiveImport(t *testing.T) {
+	t.Parallel()
+	source, c := startRedis(t, redis74), startCluster(t, 1)
+	l := startLiveImport(t, "redis://"+source.Addr, c)
+	l.await("Loaded the snapshot", 1)
+	l.catchUp(source.client(0), 0)
+	requireText(t, fmt.Sprint(c.do(0, "KEYS", "*")), "shoal-import:")
+	c.do(0, "SAVE")
+	file, err := os.ReadFile(filepath.Join(c.Data, "dump.rdb"))
+	must(t, err)
+	for command, content := range map[string]string{"SAVE": string(file), "SYNC": syncReply(t, c.instance)} {
+		if !strings.Contains(content, "probe") || strings.Contains(content, "shoal-import:") {
+			t.Errorf("%s has written %q", command, content)
+		}
+	}
+}
 
 func TestKeysThatAKilledImportHasSetAside(t *testing.T) {
 	t.Parallel()
@@ -45,6 +80,16 @@ func TestKeysThatAKilledImportHasSetAside(t *testing.T) {
 	exported := filepath.Join(t.TempDir(), "dump.rdb")
 	requireText(t, runShoal(t, 1, "backup", t.TempDir(), "--at", c.Addr), "--set-aside put-back")
 	requireText(t, runShoal(t, 1, "export", exported, "--at", c.Addr), "--set-aside put-back")
+	requireText(t, fmt.Sprint(c.client(0).Save(t.Context()).Err()), "--set-aside put-back")
+	requireText(t, syncReply(t, c.instance), "-ERR an unfinished import has set aside keys of database 0")
+	c.do(0, "BGSAVE")
+	eventually(t, "the end of BGSAVE", func() error {
+		if c.info("persistence", "rdb_bgsave_in_progress") != "0" {
+			return errors.New("it is running")
+		}
+		return nil
+	})
+	requireText(t, c.info("persistence", "rdb_last_bgsave_status"), "err")
 	requireText(t, runShoal(t, 0, "export", exported, "--partial", "--at", c.Addr), "The file is partial")
 	importFile(t, c, 1, exported+" --check --match shoal-import:*", "has nothing to import")
 	importFile(t, c, 0, dump+" --set-aside discard")

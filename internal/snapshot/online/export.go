@@ -1,6 +1,7 @@
 package online
 
 import (
+	"errors"
 	"io"
 	"time"
 
@@ -42,6 +43,7 @@ type export struct {
 	cluster *Cluster
 	out     io.Writer
 	file    snapshot.Exporter
+	imports snapshot.ImportFilter
 	held    []byte
 	writes  int
 }
@@ -53,6 +55,9 @@ func (x *export) partition(p ring.Partition) error {
 		err := x.read(p)
 		if err == nil {
 			return x.writeFrom(leastWrite)
+		}
+		if errors.Is(err, snapshot.ErrSetAside) {
+			return err
 		}
 		if x.writes != writes || attempt == exportAttempts || !sleep.For(x.cluster.ctx, exportPause) {
 			return err
@@ -73,7 +78,7 @@ func (x *export) read(p ring.Partition) error {
 			return nil
 		}
 		if err == nil {
-			x.held, err = x.file.Append(x.held, e)
+			err = x.add(e)
 		}
 		if err == nil {
 			err = x.writeFrom(heldBytes)
@@ -82,6 +87,16 @@ func (x *export) read(p ring.Partition) error {
 			return err
 		}
 	}
+}
+
+// add holds an entry, unless it belongs to an import.
+func (x *export) add(e snapshot.Entry) error {
+	admitted, err := x.imports.Admits(e)
+	if !admitted {
+		return err
+	}
+	x.held, err = x.file.Append(x.held, e)
+	return err
 }
 
 // writeFrom writes what is held, if that is at least size bytes.

@@ -59,7 +59,7 @@ func save(
 	var keys int64
 	entries := &watchedReader{Reader: cancellable{ctx, s}}
 	err = put(func(out io.Writer) (err error) {
-		p, err = writePartition(out, s.Header, entries, importFilter{partial: partial}, func() {
+		p, err = writePartition(out, s.Header, entries, snapshot.ImportFilter{Partial: partial}, func() {
 			keys++
 			meter.Add(1)
 		})

@@ -174,13 +174,13 @@ func eachEntry(in io.Reader, visit func(snapshot.Entry) error) (keys map[int]int
 
 // writePartition writes the entries of a stream that a filter admits as a partition's file, and calls onKey for each.
 func writePartition(
-	out io.Writer, header snapshot.Header, entries io.Reader, filter importFilter, onKey func(),
+	out io.Writer, header snapshot.Header, entries io.Reader, filter snapshot.ImportFilter, onKey func(),
 ) (p Partition, err error) {
 	p.Header, p.Keys = header, map[int]int64{}
 	p.File, err = compress(out, func(w io.Writer) error {
 		var encoded []byte
 		_, err := eachEntry(entries, func(e snapshot.Entry) error {
-			admitted, err := filter.admits(e)
+			admitted, err := filter.Admits(e)
 			if !admitted {
 				return err
 			}
@@ -192,7 +192,7 @@ func writePartition(
 		})
 		return err
 	})
-	p.Partial = p.Partial || filter.setAside
+	p.Partial = p.Partial || filter.SetAside
 	return p, err
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"shoal/internal/tool/migrate/apply"
 	"shoal/internal/tool/migrate/rewrite"
+	"shoal/internal/types"
 	"shoal/ring"
 )
 
@@ -50,7 +51,7 @@ func findLeftovers(ctx context.Context, t *apply.Target, dbs []int) ([]leftover,
 		copies := map[string]int64{}
 		err := forKeys(ctx, t, db, rewrite.Prefix+rewrite.FileStream+"*", func(names []string) error {
 			for _, name := range names {
-				stream, isCopy := rewrite.StreamOf(name)
+				stream, isCopy := types.ImportStreamOf(name)
 				count := copies[stream]
 				if isCopy {
 					count++

@@ -2,22 +2,16 @@ package rewrite
 
 import (
 	"strconv"
-	"strings"
 
+	"shoal/internal/types"
 	"shoal/ring"
 )
 
 // Prefix begins the name of every key that an import keeps in the target for its own use.
-const Prefix = "shoal-import:"
+const Prefix = types.ImportPrefix
 
 // FileStream begins the name of the stream of every import of files.
 const FileStream = "file-"
-
-// StreamOf returns the stream that a name with Prefix belongs to, and whether it is one that AsideName has made.
-func StreamOf(name string) (stream string, isAside bool) {
-	stream, rest, _ := strings.Cut(strings.TrimPrefix(name, Prefix), ":")
-	return stream, strings.HasPrefix(rest, "aside:{")
-}
 
 // Names gives the names of one stream's own keys. The names are stored in the target, so they must not change between
 // releases.
