@@ -62,3 +62,94 @@ func TestLiveImportFollowsASentinelsFailover(t *testing.T) {
 		})
 	}
 }
+
+// startReplicaOf starts a replica, and waits until it has its primary's data.
+func startReplicaOf(t *testing.T, primary *instance, args ...string) *instance {
+	host, port, _ := strings.Cut(primary.Addr, ":")
+	replica := startRedis(t, redis74, append(args, "--replicaof", host, port)...)
+	awaitLink(t, replica)
+	return replica
+}
+
+func awaitLink(t *testing.T, replica *instance) {
+	eventually(t, "the replica's link", func() error {
+		if replica.info("replication", "master_link_status") != "up" {
+			return errors.New("it is down")
+		}
+		return nil
+	})
+}
+
+func requireMinReplicas(t *testing.T, server *instance, want string) {
+	t.Helper()
+	requireReply(t, server, 0, "[min-replicas-to-write "+want+"]", "CONFIG", "GET", "min-replicas-to-write")
+}
+
+func TestTheFreezeCoversASentinelsReplicas(t *testing.T) {
+	t.Parallel()
+	master, target, unrelated := startRedis(t, redis74), startCluster(t, 1), startRedis(t, redis74)
+	replica := startReplicaOf(t, master, "--min-replicas-to-write", "1")
+	locked, down := startReplicaOf(t, master), startReplicaOf(t, master)
+	locked.do(0, "ACL", "SETUSER", "default", "-config|set")
+	sentinel := startSentinel(t, master)
+	eventually(t, "the Sentinel to know the replicas", func() error {
+		text, err := sentinel.Ask(t.Context(), "INFO", "sentinel")
+		if !strings.Contains(fmt.Sprint(text), "slaves=3") {
+			return fmt.Errorf("it says %v (%v)", text, err)
+		}
+		return nil
+	})
+	down.Kill()
+	l := startLiveImport(t, "redis://"+sentinel.Addr, target)
+	l.catchUp(master.client(0), 0)
+
+	master.do(0, "CONFIG", "SET", "min-replicas-max-lag", 0)
+	requireText(t, runShoal(t, 1, "import", "--finish", "--freeze", "--state", l.state), "cannot freeze")
+	requireMinReplicas(t, replica, "1")
+	master.do(0, "CONFIG", "SET", "min-replicas-max-lag", 10)
+
+	_, port, _ := strings.Cut(unrelated.Addr, ":")
+	startReplicaOf(t, master, "--replica-announce-port", port)
+	out := l.finishRepairing("--freeze")
+	for _, server := range []*instance{locked, down, unrelated} {
+		requireText(t, out, "the replica at "+server.Addr+" is not frozen")
+	}
+	requireMinReplicas(t, unrelated, "0")
+	requireMinReplicas(t, replica, "99")
+	replica.do(0, "REPLICAOF", "NO", "ONE")
+	requireText(t, fmt.Sprint(replica.client(0).Set(t.Context(), "late", 1, 0).Err()), "NOREPLICAS")
+}
+
+func TestTheFreezeCoversTheReplicasOfARedisCluster(t *testing.T) {
+	t.Parallel()
+	shards, client := startRedisCluster(t, redis74)
+	_, bus, _ := strings.Cut(freeAddress(t), ":")
+	replica := startRedis(t, redis74, "--cluster-enabled", "yes", "--cluster-port", bus)
+	host, port, _ := strings.Cut(replica.Addr, ":")
+	shards[2].do(0, "CLUSTER", "MEET", host, port, bus)
+	eventually(t, "the replica to join", func() error {
+		return replica.client(0).Do(t.Context(), "CLUSTER", "REPLICATE", shards[2].do(0, "CLUSTER", "MYID")).Err()
+	})
+	awaitLink(t, replica)
+	l := startLiveImport(t, "redis://"+shards[0].Addr, startCluster(t, 1))
+	l.catchUp(client, 0)
+	if out := l.finishRepairing("--freeze"); strings.Contains(out, "Warning") {
+		t.Error(out)
+	}
+	requireMinReplicas(t, replica, "99")
+}
+
+func TestAFreezeByHandNamesTheReplicas(t *testing.T) {
+	t.Parallel()
+	primary := startRedis(t, redis74)
+	replica := startReplicaOf(t, primary)
+	l := startLiveImport(t, "redis://"+primary.Addr, startCluster(t, 1))
+	l.catchUp(primary.client(0), 0)
+	finish := startShoal(t, "import", "--finish", "--state", l.state)
+	l.await("on "+replica.Addr+", a replica: CONFIG SET", 1)
+	primary.do(0, "CONFIG", "SET", "min-replicas-to-write", 99)
+	if status := finish.wait(); status != 0 {
+		t.Errorf("the exit status is %d", status)
+	}
+	requireText(t, finish.Output(), "the replica at "+replica.Addr+" is not frozen")
+}

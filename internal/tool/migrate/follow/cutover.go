@@ -45,6 +45,7 @@ type cutover struct {
 	compared int64        // keys in the last full comparison
 	frozenAt time.Time    // when the source was last seen to take writes
 	thaw     func() error // set once the importer has frozen the source
+	unfrozen []error      // the replicas that would accept writes after a failover
 }
 
 // verify returns nil once the source is frozen and the target equals it.
@@ -86,8 +87,7 @@ func (c *cutover) verify(ctx context.Context) error {
 			asked = true
 			if c.request() == Freeze {
 				c.display.say("No differences so far. Freezing the source.")
-				c.frozenAt = time.Now()
-				if c.thaw, err = c.source.freeze(ctx); err != nil {
+				if err := c.freeze(ctx); err != nil {
 					return err
 				}
 				continue
@@ -101,12 +101,35 @@ func (c *cutover) verify(ctx context.Context) error {
 	}
 }
 
+// freeze begins with the replicas, so that a slow one does not lengthen the time without writes.
+func (c *cutover) freeze(ctx context.Context) error {
+	f := c.freezeReplicas(ctx)
+	c.frozenAt = time.Now()
+	return f.freezePrimaries(ctx)
+}
+
+// freezeReplicas returns the freezer whose changes c.thaw undoes.
+func (c *cutover) freezeReplicas(ctx context.Context) *freezer {
+	f := &freezer{source: c.source}
+	c.thaw = func() error { return f.thaw(ctx) }
+	c.unfrozen = c.source.eachReplica(ctx, f.freeze)
+	return f
+}
+
 // conclude makes the last checks, once all keys are equal.
 func (c *cutover) conclude(ctx context.Context) error {
-	if err := c.comparer.libraries(ctx); err != nil || c.request() != Frozen || c.unverified {
+	if err := c.comparer.libraries(ctx); err != nil {
 		return err
 	}
-	return c.stillness.await(ctx, c.source)
+	switch request := c.request(); {
+	case request == Frozen && !c.unverified:
+		return c.stillness.await(ctx, c.source)
+	case request == Freeze && c.thaw == nil: // the primaries were frozen before
+		c.freezeReplicas(ctx)
+	case request == AwaitFreeze && c.thaw == nil:
+		c.unfrozen = c.source.eachReplica(ctx, c.source.requireFrozenReplica)
+	}
+	return nil
 }
 
 // isFrozen ignores a source that does not report its state, until the importer has frozen it itself.
@@ -153,9 +176,13 @@ func (c *cutover) askForFreeze(ctx context.Context) {
 		return
 	}
 	c.display.say("No differences so far. Freeze the source now, which makes it refuse writes and keep serving reads:")
+	replicas, _ := c.source.replicas(ctx) // conclude reports those that are missed
+	for _, addr := range replicas.addrs {
+		c.display.say("  on %s, a replica: CONFIG SET %s %d", addr, freezeSetting, freezeValue)
+	}
 	for _, shard := range c.source.list() {
 		addr, _, _ := c.source.primary(ctx, shard.Addr) // it has just answered
-		c.display.say("  on %s: CONFIG SET %s %s", addr, freezeSetting, freezeValue)
+		c.display.say("  on %s: CONFIG SET %s %d", addr, freezeSetting, freezeValue)
 	}
 	c.display.say("Or %s", byHand)
 }

@@ -343,6 +343,12 @@ func (i *importer) finish(ctx context.Context, c *cutover) error {
 			time.Since(c.frozenAt).Seconds())
 	}
 	i.display.say("The import is finished: switch the clients to shoal now. Keep the source frozen, or stop it.")
+	if c != nil {
+		for _, failure := range c.unfrozen {
+			i.display.say("Warning: %v. If a failover promotes it, it accepts writes that never reach shoal. Run "+
+				"CONFIG SET %s %d there, or stop it before its primary.", failure, freezeSetting, freezeValue)
+		}
+	}
 	return i.store.removeGenerations()
 }
 

@@ -4,7 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strconv"
+	"sync"
 	"time"
+
+	"github.com/redis/go-redis/v9"
 
 	"shoal/internal/sleep"
 )
@@ -12,7 +17,7 @@ import (
 // A primary refuses writes, and still serves reads, while it has fewer replicas than this setting asks for.
 const (
 	freezeSetting = "min-replicas-to-write"
-	freezeValue   = "99"
+	freezeValue   = 99
 )
 
 // frozen reports whether all primaries refuse writes, and the followed servers have all that they accepted.
@@ -79,34 +84,72 @@ func (s *source) awaitReplica(ctx context.Context, addr string) error {
 	}
 }
 
-// freeze makes all primaries refuse writes. Also after an error, thaw undoes what it did.
-func (s *source) freeze(ctx context.Context) (thaw func() error, _ error) {
-	before := map[string]string{}
-	thaw = func() (err error) {
-		for addr, value := range before {
-			if e := s.client(addr).ConfigSet(context.WithoutCancel(ctx), freezeSetting, value).Err(); e != nil {
-				err = errors.Join(err, fmt.Errorf("%s may still refuse writes: run CONFIG SET %s %s there (%w)",
-					addr, freezeSetting, value, e))
-			}
+// freezer changes the setting on servers of the source, and remembers how to undo that.
+type freezer struct {
+	source *source
+
+	mu      sync.Mutex // lets only one server be changed at a time
+	changed []formerSetting
+}
+
+type formerSetting struct{ addr, value string }
+
+// freezePrimaries makes all primaries refuse writes. Also after an error, thaw undoes what it did.
+func (f *freezer) freezePrimaries(ctx context.Context) error {
+	for _, shard := range f.source.list() {
+		addr, _, err := f.source.primary(ctx, shard.Addr)
+		if err != nil {
+			return err
 		}
+		if err := f.freeze(ctx, addr); err != nil {
+			return fmt.Errorf("cannot freeze %s: %w", addr, err)
+		}
+	}
+	return nil
+}
+
+// freeze changes one server. On a replica, the setting has no effect until a failover promotes it.
+func (f *freezer) freeze(ctx context.Context, addr string) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	setting, err := f.source.freezeSettings(ctx, addr)
+	if err != nil {
 		return err
 	}
-	for _, shard := range s.list() {
-		addr, _, err := s.primary(ctx, shard.Addr)
+	err = f.source.client(addr).ConfigSet(ctx, freezeSetting, strconv.Itoa(freezeValue)).Err()
+	var refusal redis.Error
+	if !errors.As(err, &refusal) { // without a reply, the setting may have changed too
+		f.changed = append(f.changed, formerSetting{addr, setting[freezeSetting]})
+	}
+	return err
+}
+
+// thaw restores the settings in reverse order, because one server may have been changed under two addresses.
+func (f *freezer) thaw(ctx context.Context) (failures error) {
+	for _, former := range slices.Backward(f.changed) {
+		err := f.source.client(former.addr).ConfigSet(context.WithoutCancel(ctx), freezeSetting, former.value).Err()
 		if err != nil {
-			return thaw, err
-		}
-		setting, err := s.client(addr).ConfigGet(ctx, "min-replicas-*").Result()
-		if err == nil && setting["min-replicas-max-lag"] == "0" {
-			err = errors.New("min-replicas-max-lag is 0, which turns " + freezeSetting + " off")
-		}
-		if err == nil {
-			before[addr] = setting[freezeSetting]
-			err = s.client(addr).ConfigSet(ctx, freezeSetting, freezeValue).Err()
-		}
-		if err != nil {
-			return thaw, fmt.Errorf("cannot freeze %s: %w", addr, err)
+			failures = errors.Join(failures, fmt.Errorf("%s may still refuse writes: run CONFIG SET %s %s there (%w)",
+				former.addr, freezeSetting, former.value, err))
 		}
 	}
-	return thaw, nil
+	return failures
+}
+
+// freezeSettings returns a server's settings that concern the freeze, and fails if they rule it out.
+func (s *source) freezeSettings(ctx context.Context, addr string) (info, error) {
+	setting, err := s.client(addr).ConfigGet(ctx, "min-replicas-*").Result()
+	if err == nil && setting["min-replicas-max-lag"] == "0" {
+		err = errors.New("min-replicas-max-lag is 0, which turns " + freezeSetting + " off")
+	}
+	return setting, err
+}
+
+// requireFrozenReplica fails if a replica would accept writes after its promotion.
+func (s *source) requireFrozenReplica(ctx context.Context, addr string) error {
+	setting, err := s.freezeSettings(ctx, addr)
+	if err == nil && setting.number(freezeSetting) < freezeValue {
+		err = fmt.Errorf("its %s is %s", freezeSetting, setting[freezeSetting])
+	}
+	return err
 }

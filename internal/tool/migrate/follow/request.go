@@ -82,7 +82,7 @@ func RequestFinish(ctx context.Context, dir string, how Finish, out io.Writer) e
 		return err
 	}
 	return errors.New("the cut-over did not finish, so do not switch clients to shoal. If the source still refuses " +
-		"writes, restore its " + freezeSetting + ", usually to 0")
+		"writes, restore " + freezeSetting + " on its primaries and their replicas, usually to 0")
 }
 
 func inUse(dir string) bool {
