@@ -37,8 +37,9 @@ func ringCommand() *cobra.Command {
 	r, f := newRingRun(c), c.Flags()
 	f.BoolVar(&r.none, "none", false, "with prefer: prefer no node, and spread the first owners evenly again "+
 		"(command line only)")
-	f.BoolVar(&r.switchedOff, "switched-off", false, "with forget, replace and force: you have checked that the old "+
-		"machine is off for good, although its address is only silent (command line only)")
+	f.BoolVar(&r.switchedOff, "switched-off", false, "you have checked that the old machine is off for good, "+
+		"although its address is only silent; forget and replace refuse such a node without it, while force removes "+
+		"it either way and only omits a warning (command line only)")
 	f.StringVar(&r.site, "site", "", "with replicas: the `name` of the site whose replicas change (command line only)")
 	c.RunE = r.run
 	return c

@@ -13,8 +13,8 @@ import (
 // force is RING FORCE. When a majority of the members is permanently lost, no ring map can be agreed on. The operator
 // names the lost members, and the rest continue as a new cluster: see ring.Map.Forced. The output says what that costs.
 func (o *Operator) force(m *ring.Map, lost []string, planOnly bool) (string, error) {
-	lost, _ = cutSwitchedOff(lost, 1) // naming the nodes here says as much
-	gone, err := o.lostMembers(m, lost)
+	lost, vouched := cutSwitchedOff(lost, 1) // release 0.3.0 has no such option, so it cannot be required
+	gone, unproven, err := o.lostMembers(m, lost)
 	if err != nil {
 		return "", err
 	}
@@ -35,6 +35,11 @@ func (o *Operator) force(m *ring.Map, lost []string, planOnly bool) (string, err
 			joinNumbers(dbs, ", "))
 	}
 	text += "if the removed nodes are only unreachable, they continue as a second cluster\n"
+	if len(unproven) > 0 && !vouched {
+		text += fmt.Sprintf("warning: no answer from %s, which may only be behind a network partition: check that "+
+			"each machine is off for good. RING FORCE does not wait for that check, and %s only omits this warning\n",
+			strings.Join(unproven, ", "), switchedOffForms)
+	}
 	if planOnly {
 		return text, nil
 	}
@@ -69,30 +74,35 @@ func forcedSitesText(m, next *ring.Map) (text string) {
 }
 
 // lostMembers resolves the names given to RING FORCE, and checks that these are exactly the unreachable members and at
-// least half of all.
-func (o *Operator) lostMembers(m *ring.Map, lost []string) (gone []ring.NodeID, err error) {
+// least half of all. unproven names those whose addresses are silent, which is no evidence that they have stopped.
+func (o *Operator) lostMembers(m *ring.Map, lost []string) (gone []ring.NodeID, unproven []string, err error) {
 	var probed sync.WaitGroup
 	var mu sync.Mutex
 	var alive []string
 	for _, name := range lost {
 		x, err := named(m, name)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		if slices.Contains(gone, x.ID) {
 			continue
 		}
 		gone = append(gone, x.ID)
 		probed.Go(func() {
-			if isRefusal(o.Membership.Gone(x)) || o.Membership.Live(x.ID) {
-				mu.Lock()
+			doubt := o.Membership.Gone(x)
+			live := o.Membership.Live(x.ID)
+			mu.Lock()
+			defer mu.Unlock()
+			if isRefusal(doubt) || live {
 				alive = append(alive, x.Name)
-				mu.Unlock()
+			} else if doubt != nil {
+				unproven = append(unproven, x.Name)
 			}
 		})
 	}
 	probed.Wait()
 	slices.Sort(alive)
+	slices.Sort(unproven)
 	var silent []string
 	for _, x := range m.Members {
 		if !slices.Contains(gone, x.ID) && !o.Membership.Live(x.ID) {
@@ -101,18 +111,18 @@ func (o *Operator) lostMembers(m *ring.Map, lost []string) (gone []ring.NodeID, 
 	}
 	switch {
 	case len(alive) > 0:
-		return nil, fmt.Errorf("RING FORCE is for lost nodes, but these are alive: %s", strings.Join(alive, ", "))
+		return nil, nil, fmt.Errorf("RING FORCE is for lost nodes, but these are alive: %s", strings.Join(alive, ", "))
 	case len(silent) > 0:
-		return nil, fmt.Errorf("%s cannot be reached either: start it, or name it as lost too",
+		return nil, nil, fmt.Errorf("%s cannot be reached either: start it, or name it as lost too",
 			strings.Join(silent, ", "))
 	case 2*len(gone) < len(m.Members) && isWholeSite(m, gone):
-		return nil, fmt.Errorf("a majority of the nodes remains, so RING FORCE is not needed: run SITE REMOVE %s "+
+		return nil, nil, fmt.Errorf("a majority of the nodes remains, so RING FORCE is not needed: run SITE REMOVE %s "+
 			"with %s", m.SiteName(gone[0]), switchedOffForms)
 	case 2*len(gone) < len(m.Members):
-		return nil, fmt.Errorf("a majority of the nodes remains, so RING FORCE is not needed: run RING FORGET %s. "+
-			"For a machine that is off, add %s", strings.Join(lost, ", then "), switchedOffForms)
+		return nil, nil, fmt.Errorf("a majority of the nodes remains, so RING FORCE is not needed: run RING FORGET "+
+			"%s. For a machine that is off, add %s", strings.Join(lost, ", then "), switchedOffForms)
 	}
-	return gone, nil
+	return gone, unproven, nil
 }
 
 // isWholeSite reports whether some distinct members are exactly those of one site.

@@ -131,7 +131,8 @@ func (o *Operator) planRecovery(s *survey, dbs ring.DatabaseSet) (*Recovery, err
 		}
 	}
 	if 2*len(silent) >= len(s.ring.Members) {
-		cost, err := o.force(s.ring, silent, true)
+		vouched := append(slices.Clone(silent), SwitchedOff) // checkStopped asks for the evidence
+		cost, err := o.force(s.ring, vouched, true)
 		if err != nil {
 			return nil, err
 		}

@@ -116,3 +116,22 @@ func TestAReplacementIsRepeatedForAMachineThatTurnsOutToBeOff(t *testing.T) {
 		n3.stop()
 	})
 }
+
+func TestForceWarnsOfSilentNodesUnlessTheyAreVouchedFor(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, n3 := w.three()
+		n2.stop()
+		w.net.Isolate(n3.ip)
+		time.Sleep(6 * time.Second)
+		c := n1.client(patient)
+		const warning = "warning: no answer from n3, which"
+		wantText(t, c, warning, "RING", "PLAN", "FORCE", "n2", "n3")
+		plan := do(t, c, "RING", "PLAN", "FORCE", "n2", "n3", "SWITCHED-OFF").(string)
+		if strings.Contains(plan, "warning") {
+			t.Errorf("the plan is: %s", plan)
+		}
+		wantText(t, c, warning, "RING", "FORCE", "n2", "n3")
+		<-n1.life.node.Failed()
+		n1.stop()
+	})
+}
