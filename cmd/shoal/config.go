@@ -1,6 +1,8 @@
 package main
 
 import (
+	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -42,6 +44,9 @@ func configCommand() *cobra.Command {
 			return err
 		case verb != "get":
 			fmt.Fprintln(c.OutOrStdout(), "OK")
+			if verb == "set" && setsQuorum(args[1:]) {
+				warnOfWeakQuorums(c.Context(), c.OutOrStdout(), ask)
+			}
 			return nil
 		}
 		nodes, err := reply.Slice()
@@ -51,6 +56,30 @@ func configCommand() *cobra.Command {
 		return printSettings(c.OutOrStdout(), nodes)
 	}
 	return c
+}
+
+// setsQuorum reports whether pairs of a name and a value include R or W.
+func setsQuorum(pairs []string) bool {
+	for pair := range slices.Chunk(pairs, 2) {
+		if strings.EqualFold(pair[0], "r") || strings.EqualFold(pair[0], "w") {
+			return true
+		}
+	}
+	return false
+}
+
+// warnOfWeakQuorums prints those warnings of the status. The change has been made, so a failure here is no error.
+func warnOfWeakQuorums(ctx context.Context, out io.Writer, ask *nodeClient) {
+	var status struct {
+		WeakQuorums []string `json:"weak_quorums"`
+	}
+	text, err := ask.do(ctx, "RING", "STATUS", "JSON")
+	if err != nil || json.Unmarshal([]byte(text), &status) != nil {
+		return
+	}
+	for _, warning := range status.WeakQuorums {
+		fmt.Fprintln(out, "warning: with", warning)
+	}
 }
 
 // printSettings prints the reply of RING CONFIG GET: each node's name, followed by its parameters or by the reason why

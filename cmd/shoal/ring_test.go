@@ -159,3 +159,15 @@ func TestRingReplicasPrintsTheWarningsOfItsPlan(t *testing.T) {
 		t.Errorf("%q, %v", out, err)
 	}
 }
+
+func TestConfigSetWarnsOfWeakQuorums(t *testing.T) {
+	addr := scriptedNode(t, map[string]string{
+		"RING CONFIG SET W 1": "+OK\r\n", "RING CONFIG SET TIMEOUT 1": "+OK\r\n",
+		"RING STATUS JSON": bulkReply(`{"weak_quorums":["R=2, W=1"]}`),
+	})
+	for args, want := range map[string]string{"set w 1": "OK\nwarning: with R=2, W=1\n", "set timeout 1": "OK\n"} {
+		if out, err := runAgainst(configCommand(), addr, args); err != nil || out != want {
+			t.Errorf("%s: %q, %v; want %q", args, out, err, want)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strconv"
@@ -125,24 +126,63 @@ func unsuited(q Quorums, m, next *ring.Map, site ring.SiteID) string {
 }
 
 // weakQuorums returns a warning, without its first word "with", for each site whose reads and writes need not meet on a
-// replica. r and w are the asked node's. With several sites, those of the first member that answers count in each.
+// replica. A read through one node must meet a write through another, so the lowest R and the lowest W of the members
+// that answer count. r and w are the asked node's.
 func (s *survey) weakQuorums(r, w int) (warnings []string) {
 	for _, site := range s.ring.Sites().InOrder() {
 		copies, where := len(s.ring.InSite(site.ID, s.ring.Owners[0])), ""
 		if s.ring.HasSites() {
-			answering := s.answeringIn(site.ID)
-			if len(answering) == 0 {
-				continue
-			}
-			r, w = s.of[answering[0].ID].Quorums.under(s.ring, copies)
 			where = inSite(site.Name)
 		}
-		if r+w <= copies {
-			warnings = append(warnings, fmt.Sprintf("R=%d, W=%d and %d replicas%s, a read may miss an acknowledged "+
-				"write", r, w, copies, where))
+		var reads, writes lowestQuorum
+		for _, x := range s.answeringIn(site.ID) {
+			itsR, itsW := s.quorumsOf(s.of[x.ID], copies, r, w)
+			reads.add(x.Name, itsR)
+			writes.add(x.Name, itsW)
+		}
+		if len(reads.nodes) > 0 && reads.value+writes.value <= copies {
+			warnings = append(warnings, fmt.Sprintf("R=%s, W=%s and %d replicas%s, a read may miss an acknowledged "+
+				"write", reads, writes, copies, where))
 		}
 	}
 	return warnings
+}
+
+// quorumsOf returns a member's R and W. Without sites they are among its shared settings, which release 0.3.0 sends
+// too. A member that does not send them is taken to have the asked node's.
+func (s *survey) quorumsOf(h *Report, copies, askedR, askedW int) (r, w int) {
+	if s.ring.HasSites() {
+		return h.Quorums.under(s.ring, copies)
+	}
+	r, _ = strconv.Atoi(h.Settings["r"]) // a missing one is 0
+	w, _ = strconv.Atoi(h.Settings["w"])
+	return cmp.Or(r, askedR), cmp.Or(w, askedW)
+}
+
+// lowestQuorum finds the lowest R or W of some members.
+type lowestQuorum struct {
+	value int
+	nodes []string // the members that have it
+	seen  int
+}
+
+func (q *lowestQuorum) add(node string, value int) {
+	if q.seen == 0 || value < q.value {
+		q.value = value
+		q.nodes = nil
+	}
+	if value == q.value {
+		q.nodes = append(q.nodes, node)
+	}
+	q.seen++
+}
+
+// String names the members that have the value, unless all do.
+func (q lowestQuorum) String() string {
+	if len(q.nodes) == q.seen {
+		return strconv.Itoa(q.value)
+	}
+	return fmt.Sprintf("%d (on %s)", q.value, strings.Join(q.nodes, ", "))
 }
 
 // replicasText is the line of RING PLAN about a change of N, or "".

@@ -131,6 +131,17 @@ func TestTheStatusWarnsOfQuorumsThatNeedNotMeet(t *testing.T) {
 	})
 }
 
+func TestTheStatusWarnsOfOtherNodesQuorums(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, n3 := w.three()
+		do(t, n2.client(), "CONFIG", "SET", "w", 1)
+		wantText(t, n1.client(), "warning: with R=2, W=1 (on n2) and 3 replicas", "RING", "STATUS")
+		do(t, n2.client(), "CONFIG", "SET", "r", 3)
+		do(t, n3.client(), "CONFIG", "SET", "r", 1, "w", 3)
+		wantText(t, n1.client(), "warning: with R=1 (on n3), W=1 (on n2) and 3 replicas", "RING", "STATUS")
+	})
+}
+
 func TestTheProgressCountsStrongDatabasesWithoutAMajority(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		nodes := w.threeStandalone()
