@@ -2,6 +2,9 @@ package migration
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -68,5 +71,24 @@ func TestASourceThatRestartsEmptyDoesNotEraseItsCopy(t *testing.T) {
 			l.finish("--freeze")
 			requireReply(t, target.instance, 0, "252", "DBSIZE")
 		})
+	}
+}
+
+func TestAnImportLearnsTheLayoutWithoutARefusedScript(t *testing.T) {
+	t.Parallel()
+	source := startRedis(t, redis74)
+	for unslotted, target := range map[bool]*cluster{
+		*standalone: startCluster(t, 1), true: startCluster(t, 1, "--standalone"),
+	} {
+		l := startLiveImport(t, "redis://"+source.Addr, target)
+		l.catchUp(source.client(0), 0)
+		if status := runShoal(t, 0, "status", "--at", target.Addr); strings.Contains(status, "CROSSSLOT") {
+			t.Error(status)
+		}
+		state, err := os.ReadFile(filepath.Join(l.state, "state.json"))
+		must(t, err)
+		if strings.Contains(string(state), "unslotted") != unslotted {
+			t.Errorf("the state is %s", state)
+		}
 	}
 }

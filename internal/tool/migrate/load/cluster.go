@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -55,12 +56,11 @@ func AskLimits(ctx context.Context, target remote.Options) (Limits, error) {
 	return l, nil
 }
 
-// AskLayout finds out whether database 0 has slots. A user who may not run scripts gets the answer that always works.
+// AskLayout finds out whether database 0 has slots, which a strong one does not. A user who may not ask gets the answer
+// that always works. It provokes no CROSSSLOT, because the cluster would report that as an application's problem.
 func AskLayout(ctx context.Context, target remote.Options) rewrite.Layout {
-	c := target.Client(0)
-	defer c.Close()
-	err := c.Do(ctx, "EVAL_RO", "return 1", 2, rewrite.Prefix+"{a}", rewrite.Prefix+"{b}").Err()
-	return rewrite.Layout{Unslotted: err == nil}
+	info, err := remote.Snapshots{Options: target}.Info(ctx)
+	return rewrite.Layout{Unslotted: err == nil && slices.Contains(info.Strong, 0)}
 }
 
 // connect returns a connection of the import, whose name ends with role.
