@@ -89,6 +89,9 @@ func importLive(c *cobra.Command, i *importFlags, args []string) error {
 	}
 	o.Out = c.OutOrStdout()
 	if o.Finish != "" {
+		if err := i.checkTarget(c, o.Dir); err != nil {
+			return err
+		}
 		err := follow.RequestFinish(c.Context(), o.Dir, o.Finish, o.Out)
 		if !errors.Is(err, follow.ErrNoFollower) {
 			return err
@@ -100,11 +103,29 @@ func importLive(c *cobra.Command, i *importFlags, args []string) error {
 		return err
 	}
 	o.Options = i.options
+	o.TargetFlags = i.client.givenFlags()
 	o.AllowLoss = i.live.allowLoss
 	if i.live.abort {
 		return follow.Abort(c.Context(), o)
 	}
 	return follow.Run(c.Context(), o)
+}
+
+// checkTarget refuses --finish with the address of another cluster. The running importer performs the cut-over and
+// names its cluster, so an address that cannot be asked is no obstacle.
+func (i *importFlags) checkTarget(c *cobra.Command, dir string) error {
+	if err := fromEnvironment(i.client.flags); err != nil {
+		return wrong(err)
+	}
+	if !i.client.flags.Changed("at") {
+		return nil
+	}
+	target, err := i.client.connect(c.Context())
+	if err != nil {
+		c.PrintErrf("Warning: cannot check that %s belongs to the import's cluster: %v\n", i.client.at, err)
+		return nil
+	}
+	return follow.CheckTarget(c.Context(), dir, target)
 }
 
 // checkLive reports what an import of a running source would meet.

@@ -37,6 +37,20 @@ func addClientFlags(c *cobra.Command) *nodeClient {
 	return a
 }
 
+// givenFlags returns the connection flags that the user has set, except for the password.
+func (a *nodeClient) givenFlags() (words []string) {
+	a.flags.VisitAll(func(f *pflag.Flag) {
+		switch {
+		case !f.Changed || f.Name == "requirepass":
+		case f.NoOptDefVal != "":
+			words = append(words, "--"+f.Name+"="+f.Value.String())
+		default:
+			words = append(words, "--"+f.Name, f.Value.String())
+		}
+	})
+	return words
+}
+
 // do runs a command on the node and returns its text reply.
 func (a *nodeClient) do(ctx context.Context, words ...any) (string, error) {
 	reply, err := a.call(ctx, words...)

@@ -92,3 +92,34 @@ func TestAnImportLearnsTheLayoutWithoutARefusedScript(t *testing.T) {
 		}
 	}
 }
+
+func TestALiveImportKeepsToItsClusterAndAdvisesWholeCommands(t *testing.T) {
+	t.Parallel()
+	source, target, other := startRedis(t, redis74), startCluster(t, 2), startCluster(t, 1)
+	l := startLiveImport(t, "redis://"+source.Addr, target)
+	l.catchUp(source.client(0), 0)
+	refusal := "writes to the cluster at " + target.Addr
+	requireText(t, runShoal(t, 1, "import", "--finish", "--freeze", "--state", l.state, "--at", other.Addr), refusal)
+
+	finish := startShoal(t, "import", "--finish", "--state", l.state, "--at", target.nodes[1].Addr)
+	l.await("shoal import --finish --frozen --state "+l.state, 1)
+	source.do(0, "SWAPDB", 0, 1)
+	l.wait()
+	finish.wait()
+	requireText(t, finish.Output(), "to the cluster at "+target.Addr)
+	requireText(t, l.Output(), "shoal import --abort --at "+target.Addr+" --state "+l.state)
+
+	requireText(t, runShoal(t, 1, "import", "--abort", "--state", l.state, "--at", other.Addr), refusal)
+	runShoal(t, 0, "import", "--abort", "--state", l.state, "--at", target.nodes[1].Addr)
+	l.requireNoTraces()
+}
+
+func TestALibraryConflictSaysWhichSideToChange(t *testing.T) {
+	t.Parallel()
+	source, target := startRedis(t, redis74), startCluster(t, 1)
+	const library = "#!lua name=lib\nredis.register_function('f', function() return %d end)"
+	source.do(0, "FUNCTION", "LOAD", fmt.Sprintf(library, 1))
+	target.do(0, "FUNCTION", "LOAD", fmt.Sprintf(library, 2))
+	l := startLiveImport(t, "redis://"+source.Addr, target)
+	l.await("remove the cluster's library with FUNCTION DELETE at "+target.Addr, 1)
+}

@@ -36,7 +36,8 @@ type cutover struct {
 	request  func() Finish
 	recopy   func(context.Context, []compare.Key) error
 
-	allowEmpty bool
+	allowEmpty    bool
+	frozenCommand string // with which the operator says that all writers have stopped
 
 	unverified bool      // whether the followed replicas have all writes is unknown
 	stillness  stillness // of a source that the operator calls frozen
@@ -169,7 +170,7 @@ func (c *cutover) awaitReplicas(ctx context.Context) error {
 }
 
 func (c *cutover) askForFreeze(ctx context.Context) {
-	const byHand = "stop all clients that write to it, and then run in another terminal: shoal import --finish --frozen"
+	byHand := "stop all clients that write to it, and then run in another terminal: " + c.frozenCommand
 	if _, err := c.source.frozen(ctx); err != nil {
 		c.display.say("No differences so far. The importer cannot see a freeze of the source (%v).", err)
 		c.display.say("Now %s", byHand)

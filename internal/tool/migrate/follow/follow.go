@@ -36,6 +36,8 @@ type Options struct {
 	SpoolSize int64  // bytes of commands that may wait on disk, for all shards together
 	Finish    Finish // if set, the cut-over begins at once, and its failure ends the run
 	Out       io.Writer
+
+	TargetFlags []string // with which the user has reached the target, for the commands that messages advise
 }
 
 // feed copies the source's data and its changes to the target.
@@ -124,12 +126,10 @@ func Run(ctx context.Context, o Options) error {
 		}
 	} else if err := i.verifyAgain(ctx); err != nil {
 		return fmt.Errorf("the interrupted cut-over cannot be confirmed: %w\nIf the clients already use shoal, run "+
-			"shoal import --abort, which keeps the keys. Otherwise %s", err, startAgain)
+			"%s, which keeps the keys. Otherwise %s", err, i.abortCommand(), i.startAgain())
 	}
 	return i.finish(ctx, verifiedBy)
 }
-
-const startAgain = "run shoal import --abort, empty the target databases and start again"
 
 func (i *importer) refuseToContinue() error {
 	switch s := i.store.get(); {
@@ -140,7 +140,7 @@ func (i *importer) refuseToContinue() error {
 	case !slices.Equal(s.Match, i.Match):
 		return fmt.Errorf("the import in %s began with --match %q, which cannot change", i.Dir, s.Match)
 	case s.Broken != "":
-		return fmt.Errorf("the import cannot continue: %s\nTo recover, %s", s.Broken, startAgain)
+		return fmt.Errorf("the import cannot continue: %s\nTo recover, %s", s.Broken, i.startAgain())
 	}
 	return nil
 }
@@ -151,9 +151,9 @@ func (i *importer) stopped(ctx context.Context, cause error) error {
 	switch {
 	case errors.Is(cause, apply.ErrDiverged), errors.Is(cause, errSlotsMoved):
 		err := i.store.update(func(s *state) { s.Broken = cause.Error() })
-		return errors.Join(fmt.Errorf("%w\nTo recover, %s", cause, startAgain), err)
+		return errors.Join(fmt.Errorf("%w\nTo recover, %s", cause, i.startAgain()), err)
 	case errors.As(cause, &refusal) && refusal.Class == "":
-		return fmt.Errorf("%w\nTo recover, %s", cause, startAgain)
+		return fmt.Errorf("%w\nTo recover, %s", cause, i.startAgain())
 	case errors.Is(cause, load.ErrLoss):
 		return cause
 	case ctx.Err() != nil:
@@ -173,6 +173,10 @@ func (i *importer) follow(ctx context.Context, answer io.Writer) (*cutover, erro
 		return nil, err
 	}
 	if err := i.claims.check(ctx); err != nil {
+		return nil, err
+	}
+	target := destinationAt(ctx, i.Target)
+	if err := i.store.update(func(s *state) { s.Target = target }); err != nil {
 		return nil, err
 	}
 	if i.Finish != "" {
@@ -276,7 +280,9 @@ func (i *importer) serveRequests(ctx context.Context, f feed, answer io.Writer) 
 			comparer: servers{target: i.Options.Options, source: i.source, claims: i.claims, display: i.display},
 			request:  func() Finish { return readRequest(i.Dir) },
 			recopy:   i.recopy, allowEmpty: i.AllowEmpty,
+			frozenCommand: i.command("--finish", "--frozen"),
 		}
+		i.display.say("Cutting over from %s to the cluster at %s.", i.Source.Addr, i.Target.Addr)
 		err := i.attempt(ctx, c)
 		switch {
 		case err == nil:
@@ -378,6 +384,10 @@ func Abort(ctx context.Context, o Options) error {
 	defer s.close()
 	i := newImporter(o, s)
 	defer i.close()
+	// RING FORCE gives a cluster another ID, so one that still has the databases in import mode is accepted.
+	if err := s.get().Target.refuseOther(ctx, o.Dir, o.Target); err != nil && i.claims.check(ctx) != nil {
+		return err
+	}
 	if err := s.update(func(s *state) { s.Broken = "it is being aborted" }); err != nil {
 		return err
 	}

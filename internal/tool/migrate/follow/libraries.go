@@ -58,7 +58,8 @@ func (l *libraries) load(ctx context.Context, code map[string]string) error {
 		case slices.Contains(own, name):
 		case exists:
 			return fmt.Errorf("the cluster has its own function library %q, whose code differs from the source's: "+
-				"remove it with FUNCTION DELETE, or add --skip functions", name)
+				"remove the cluster's library with FUNCTION DELETE at %s, not on the source, or keep it and add "+
+				"--skip functions", name, l.target.Options.Addr)
 		default:
 			own = append(own, name)
 		}

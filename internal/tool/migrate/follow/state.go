@@ -34,6 +34,8 @@ type state struct {
 	Scan    bool   `json:"scan"`             // the source forbids PSYNC
 	Master  string `json:"master,omitempty"` // its name, if Source is a Sentinel
 
+	Target destination `json:"target,omitzero"` // as of the last start
+
 	// These fields need the second format.
 	Match     []string `json:"match,omitempty"`
 	Unslotted bool     `json:"unslotted,omitempty"` // database 0 of the target has one mark
