@@ -74,6 +74,9 @@ func (r *restoreRun) run(c *cobra.Command, args []string) (err error) {
 	}
 	defer cluster.Close()
 	o.Progress = c.ErrOrStderr()
+	for _, db := range o.Absent(b) {
+		fmt.Fprintf(c.OutOrStdout(), "Warning: the backup has no keys of database %d, which --db selects.\n", db)
+	}
 	for _, db := range o.Weakened(b, cluster) {
 		fmt.Fprintln(c.OutOrStdout(), weakenedWarning(db))
 	}

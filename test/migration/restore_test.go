@@ -104,3 +104,15 @@ func TestRestoreChecksTheTarget(t *testing.T) {
 	wantOutput(t, restore(1, asUser...), "nothing was restored")
 	wantOutput(t, restore(1, append(asUser, "--ignore-maxmemory")...), "may have evicted restored keys")
 }
+
+func TestRestoreNamesASelectedDatabaseThatTheBackupLacks(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1)
+	c.do(0, "SET", "a", 1)
+	b := backUp(t, c, t.TempDir())
+	output := runShoal(t, 0, "restore", b.String(), "--at", c.Addr, "--replace", "--db", "0", "--db", "7")
+	wantOutput(t, output, "no keys of database 7", "Restored 1 key")
+	if strings.Contains(output, "database 0") {
+		t.Error(output)
+	}
+}

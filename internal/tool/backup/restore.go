@@ -74,6 +74,17 @@ func (s Selection) Weakened(b *Backup, c *Cluster) (targets []int) {
 	return targets
 }
 
+// Absent lists the selected databases of which the backup has no keys.
+func (s Selection) Absent(b *Backup) (dbs []int) {
+	for db := range s.Databases {
+		if !slices.ContainsFunc(b.Partitions, func(p Partition) bool { return p.Keys[db] > 0 }) {
+			dbs = append(dbs, db)
+		}
+	}
+	slices.Sort(dbs)
+	return dbs
+}
+
 // RestoreOptions are the choices of a restore.
 type RestoreOptions struct {
 	Selection
