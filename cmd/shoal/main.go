@@ -36,7 +36,7 @@ func main() {
 	if err == nil {
 		return
 	}
-	fmt.Fprintln(os.Stderr, "shoal:", err)
+	fmt.Fprintln(os.Stderr, "shoal:", failureText(err))
 	var usage usageError
 	if errors.As(err, &usage) {
 		os.Exit(exitUsage)
@@ -45,6 +45,11 @@ func main() {
 		os.Exit(exitRemoved)
 	}
 	os.Exit(exitFailed)
+}
+
+// failureText words an error for the operator. Only a signal cancels a command's context.
+func failureText(err error) string {
+	return strings.ReplaceAll(err.Error(), context.Canceled.Error(), "interrupted")
 }
 
 // withCommand puts serve before arguments that begin with one of its flags or with a .conf file. Redis's container

@@ -3,8 +3,10 @@ package main
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"strings"
 	"testing"
@@ -169,5 +171,22 @@ func TestConfigSetWarnsOfWeakQuorums(t *testing.T) {
 		if out, err := runAgainst(configCommand(), addr, args); err != nil || out != want {
 			t.Errorf("%s: %q, %v; want %q", args, out, err, want)
 		}
+	}
+}
+
+func TestAnInterruptedWaitSaysSo(t *testing.T) {
+	addr := scriptedNode(t, map[string]string{"RING PROGRESS": bulkReply("partitions:1\n")})
+	c := ringCommand()
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	w := ringWaiter{out: io.Discard, ask: newRingRun(new(cobra.Command)).ask}
+	w.ask.at = addr
+	if err := w.settled(ctx); !strings.HasPrefix(fmt.Sprint(err), "interrupted before the ring had settled") {
+		t.Errorf("the wait ends with %v", err)
+	}
+	c.SetContext(ctx)
+	_, err := runAgainst(c, addr, "status --wait")
+	if err == nil || !strings.Contains(failureText(err), "interrupted") {
+		t.Errorf("the command ends with %v", err)
 	}
 }

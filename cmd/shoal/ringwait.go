@@ -117,7 +117,7 @@ func (w *ringWaiter) settled(ctx context.Context) error {
 		case err != nil:
 			tries++
 			if w.timeout == 0 && (tries > progressTries || len(w.nodes) == 0) {
-				return err
+				return w.explain(ctx, err)
 			}
 			w.nodes = append(w.nodes, w.ask.at)
 			w.ask.at, w.nodes, state = w.nodes[0], w.nodes[1:], err.Error()
@@ -150,8 +150,12 @@ func (w *ringWaiter) pause(ctx context.Context, state string) error {
 	}
 }
 
-// explain replaces an error that --timeout has caused by one that says so.
+// explain replaces an error that --timeout or a signal has caused by one that says so.
 func (w *ringWaiter) explain(ctx context.Context, err error) error {
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return errors.New("interrupted before the ring had settled: a change that has begun continues, and " +
+			"shoal status --wait with the same --at follows it")
+	}
 	if !errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return err
 	}
