@@ -18,20 +18,20 @@ import (
 )
 
 const (
-	maxNodes  = 4
+	maxNodes  = 4 // in each site
 	diskBytes = 1 << 30
 	// nodeDeadline is generous, because replies are compared here, not how soon they come.
 	nodeDeadline = "5s"
 )
 
-// site is where one worker runs its servers. Each has a loopback address of its own, and all have the same port.
-type site struct {
+// station is where one worker runs its servers. Each has a loopback address of its own, and all have the same port.
+type station struct {
 	dir     string
 	network string // the first three bytes of the addresses
 	port    int
 }
 
-func (s site) host(n int) string { return s.network + "." + strconv.Itoa(n) }
+func (s station) host(n int) string { return s.network + "." + strconv.Itoa(n) }
 
 // process is a server that the test has started.
 type process struct{ *launch.Process }
@@ -90,8 +90,9 @@ const retryPause = 100 * time.Millisecond
 type node struct {
 	process
 	ctx  context.Context
+	far  bool   // it is not in the site of the clients
 	disk string // the file system that holds its data directory
-	// open says that clients may use the node. A change that runs beside the steps sets it.
+	// open says that the node may be used. A change that runs beside the steps sets it.
 	open atomic.Bool
 
 	conn *resptest.Client // for the test's own commands; only the steps use it
@@ -148,26 +149,33 @@ func (n *node) launch() error {
 
 // cluster is the nodes that one worker runs its seeds on.
 type cluster struct {
-	site
+	station
 	ctx       context.Context
 	group     launch.Group
 	program   string
 	flags     []string
-	nodes     [maxNodes]*node // nil where there is no member
-	founders  int
+	nodes     [2 * maxNodes]*node // those of the other site are in the second half; nil where there is no member
+	founders  []int               // indexes into nodes
+	hasSites  bool
 	changedAt time.Time // when it last settled after a change
 	prefers   bool      // a node may be preferred
 	created   int       // nodes so far
 }
 
-func startCluster(ctx context.Context, at site, program string, s *scenario) (c *cluster, err error) {
-	c = &cluster{site: at, ctx: ctx, program: program, flags: s.nodeFlags(), founders: s.nodes}
+func startCluster(ctx context.Context, at station, program string, s *scenario) (c *cluster, err error) {
+	c = &cluster{station: at, ctx: ctx, program: program, flags: s.nodeFlags(), hasSites: s.hasSites()}
+	for i := range s.nodes {
+		c.founders = append(c.founders, i)
+	}
+	for i := range s.otherNodes {
+		c.founders = append(c.founders, maxNodes+i)
+	}
 	if c.dir, err = os.MkdirTemp(at.dir, "cluster-"); err != nil {
 		return c, err
 	}
 	c.group.Dir = c.dir
-	for range s.nodes {
-		n, err := c.addNode("--expect", strconv.Itoa(s.nodes))
+	for _, i := range c.founders {
+		n, err := c.addNode(i >= maxNodes, "--expect", strconv.Itoa(len(c.founders)))
 		if err != nil {
 			return c, err
 		}
@@ -186,11 +194,19 @@ func startCluster(ctx context.Context, at site, program string, s *scenario) (c 
 	return c, err
 }
 
-// addNode prepares a node with an empty data directory, at the first free address.
-func (c *cluster) addNode(flags ...string) (*node, error) {
+// addNode prepares a node with an empty data directory, at the first free address of a site.
+func (c *cluster) addNode(far bool, flags ...string) (*node, error) {
 	c.created++
-	i, name := slices.Index(c.nodes[:], nil), "n"+strconv.Itoa(c.created)
-	n := &node{ctx: c.ctx, disk: filepath.Join(c.dir, name)}
+	i, site := slices.Index(c.nodes[:maxNodes], nil), clientSite
+	if far {
+		i, site = maxNodes+slices.Index(c.nodes[maxNodes:], nil), otherSite
+	}
+	name := "n" + strconv.Itoa(c.created)
+	if c.hasSites {
+		name = site + strconv.Itoa(c.created)
+		flags = append(flags, "--site", site)
+	}
+	n := &node{ctx: c.ctx, far: far, disk: filepath.Join(c.dir, name)}
 	if err := os.Mkdir(n.disk, 0o755); err != nil {
 		return nil, err
 	}
@@ -200,8 +216,10 @@ func (c *cluster) addNode(flags ...string) (*node, error) {
 		}
 	}
 	var peers []string
-	for j := range max(c.founders, i+1) {
-		peers = append(peers, c.host(j+1)+":"+strconv.Itoa(c.port+launch.PeerOffset))
+	for j := range c.nodes {
+		if j == i || c.nodes[j] != nil || slices.Contains(c.founders, j) {
+			peers = append(peers, c.host(j+1)+":"+strconv.Itoa(c.port+launch.PeerOffset))
+		}
 	}
 	at := launch.Place{Addr: c.host(i+1) + ":" + strconv.Itoa(c.port), Data: filepath.Join(n.disk, "data")}
 	flags = slices.Concat([]string{"--join", strings.Join(peers, ","), "--deadline", nodeDeadline}, c.flags, flags)
@@ -232,18 +250,27 @@ func (c *cluster) members() []*node {
 	return slices.DeleteFunc(slices.Clone(c.nodes[:]), func(n *node) bool { return n == nil })
 }
 
-// serving returns the nodes that clients may use.
-func (c *cluster) serving() []*node {
+// running returns the nodes of all sites that may be used.
+func (c *cluster) running() []*node {
 	return slices.DeleteFunc(c.members(), func(n *node) bool { return !n.open.Load() })
+}
+
+// serving returns the nodes that clients may use.
+func (c *cluster) serving() []*node { return inSite(c.running(), false) }
+
+// inSite keeps the nodes of the other site, or else those of the clients' site.
+func inSite(nodes []*node, far bool) []*node {
+	return slices.DeleteFunc(nodes, func(n *node) bool { return n.far != far })
 }
 
 // suits reports whether a scenario can run on the cluster as it is.
 func (c *cluster) suits(s *scenario) bool {
-	return len(c.members()) == s.nodes && slices.Equal(c.flags, s.nodeFlags())
+	near, far := inSite(c.members(), false), inSite(c.members(), true)
+	return len(near) == s.nodes && len(far) == s.otherNodes && slices.Equal(c.flags, s.nodeFlags())
 }
 
 func (c *cluster) askEach(args ...string) error {
-	for _, n := range c.serving() {
+	for _, n := range c.running() {
 		if _, err := n.ask(0, args...); err != nil {
 			return failf("administration", nil, "%v", err)
 		}
@@ -251,9 +278,9 @@ func (c *cluster) askEach(args ...string) error {
 	return nil
 }
 
-// settled fails unless the ring consists of the serving nodes, all are in sync, and nothing moves.
+// settled fails unless the ring consists of the running nodes, all are in sync, and nothing moves.
 func (c *cluster) settled() error {
-	nodes := c.serving()
+	nodes := c.running()
 	reply, err := nodes[0].ask(0, "ring", "status", "json")
 	if err != nil {
 		return err
@@ -277,7 +304,7 @@ func (c *cluster) settled() error {
 // converged fails unless all owners of each partition hold the same rows.
 func (c *cluster) converged() error {
 	digests := map[string]string{}
-	for _, n := range c.serving() {
+	for _, n := range c.running() {
 		reply, err := n.ask(0, "cluster", "digest")
 		if err != nil {
 			return err
@@ -306,9 +333,9 @@ func (c *cluster) healthy() error {
 	return nil
 }
 
-// sum adds up an INFO field over the serving nodes.
+// sum adds up an INFO field over the running nodes.
 func (c *cluster) sum(field string) (total int, _ error) {
-	for _, n := range c.serving() {
+	for _, n := range c.running() {
 		info, err := n.ask(0, "info")
 		if err != nil {
 			return 0, err

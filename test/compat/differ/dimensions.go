@@ -44,4 +44,11 @@ var dimensions = []dimension{
 		{"all-full", 1, func(s *scenario) { s.state, s.smallDisks = allDisksFull, true }},
 		{"corrupt", 2, func(s *scenario) { s.state, s.values.onDisk = corruptFile, true }},
 	}},
+	{name: "sites", options: []option{ // after nodes and state, which withSites reads
+		{"none", 20, func(*scenario) {}},
+		{"home", 1, withSites(clientSite, noRule)},
+		{"away", 2, withSites(otherSite, noRule)},
+		{"home-rule", 1, withSites(otherSite, "home")},
+		{"local-rule", 1, withSites(otherSite, "local")},
+	}},
 }

@@ -59,7 +59,7 @@ func (checkpoint) run(t *trial) error {
 // awaitWrites waits until every node's writes succeed again, or fail only because the disks are full.
 func (t *trial) awaitWrites() error {
 	return t.eventually("writes resume", func() error {
-		for _, n := range t.cluster.serving() {
+		for _, n := range t.cluster.running() {
 			for _, database := range fillerDatabases {
 				_, err := n.ask(database, "set", "probe", "1")
 				refusal, _ := errors.AsType[replyError](err)
@@ -183,7 +183,7 @@ func corruptFile(t *trial, victim *node, r *rand.Rand) (*change, error) {
 			return nil, err
 		}
 	}
-	others := t.cluster.serving()
+	others := inSite(t.cluster.running(), victim.far)
 	return &change{errors: append([]string{brokenConnection, corruptCopy}, inFlight...), verify: func() error {
 		t.logf(nil, "%s verifies its rows", victim.Name)
 		err := t.eventually("the corruption is repaired", func() error {
@@ -203,7 +203,7 @@ func corruptFile(t *trial, victim *node, r *rand.Rand) (*change, error) {
 		if err := t.kill(other); err != nil {
 			return err
 		}
-		if err := t.compareContents(t.cluster.serving()...); err != nil {
+		if err := t.compareContents(t.cluster.running()...); err != nil {
 			return err
 		}
 		if err := other.launch(); err != nil {

@@ -50,7 +50,7 @@ func (s setPermissions) run(t *trial) error {
 		return failf("permissions", nil, "%v", err)
 	}
 	return t.eventually("every node has the new permissions", func() error {
-		for _, n := range nodes {
+		for _, n := range t.cluster.running() {
 			user, err := n.ask(t.database, "acl", "getuser", t.user())
 			if err != nil || !strings.Contains(user.String(), marker) {
 				return fmt.Errorf("%s has %s, %v", n.Name, user, err)

@@ -4,7 +4,7 @@ import "time"
 
 // preference is a step that makes a node the preferred one. It permits no error that the cluster's state does not.
 type preference struct {
-	node int // an index among the serving nodes; noNode ends the preference
+	node int // an index among the running nodes; noNode ends the preference
 }
 
 const noNode = -1
@@ -13,10 +13,11 @@ const noNode = -1
 // watches or waits. The other steps stay what they are without it.
 func withPreferences(s *scenario, steps []step) []step {
 	r := randomFor(s.seed, "preferences")
-	mixed := []step{preference{r.IntN(s.nodes)}}
+	nodes := s.nodes + s.otherNodes
+	mixed := []step{preference{r.IntN(nodes)}}
 	for _, next := range steps {
 		if r.IntN(20) == 0 {
-			mixed = append(mixed, preference{noNode + r.IntN(s.nodes+1)})
+			mixed = append(mixed, preference{noNode + r.IntN(nodes+1)})
 		}
 		mixed = append(mixed, next)
 	}
@@ -27,12 +28,12 @@ func (p preference) run(t *trial) error {
 	if t.change != nil { // the members may be unable to agree, or to store a map
 		return nil
 	}
-	serving, name := t.cluster.serving(), "none"
+	running, name := t.cluster.running(), "none"
 	if p.node != noNode {
-		name = serving[p.node%len(serving)].Name
+		name = running[p.node%len(running)].Name
 	}
 	t.logf(nil, "the preferred node is %s", name)
-	if _, err := serving[0].ask(0, "ring", "prefer", name); err != nil {
+	if _, err := running[0].ask(0, "ring", "prefer", name); err != nil {
 		return failf("administration", nil, "%v", err)
 	}
 	t.cluster.changedAt, t.cluster.prefers = time.Now(), p.node != noNode

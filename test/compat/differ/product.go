@@ -51,7 +51,7 @@ func productCommand(ctx context.Context, args []string) (err error) {
 	flags.IntVar(&c.failures, "failures", 1, "stop after this many failing seeds")
 	flags.DurationVar(&c.shrink, "shrink", 0, "time to spend on removing steps from each failing seed")
 	flags.IntVar(&c.lines, "lines", 25, "the length of a failing seed's transcript")
-	flags.BoolVar(&c.cover, "cover", false, "fail unless the seeds have drawn every option")
+	flags.BoolVar(&c.cover, "cover", false, "fail unless the seeds have drawn every option that --only leaves")
 	flags.BoolVar(&c.verbose, "v", false, "print each seed")
 	flags.IntVar(&c.port, "port", 7951, "the port of all servers, each of which has its own loopback address")
 	flags.StringVar(&c.shoal, "shoal", "", "a built shoal (default: build ./cmd/shoal with the tag lowered)")
@@ -111,7 +111,9 @@ func (c *campaign) verdict() error {
 	if needless, quiet := c.counts[needlessAborts], c.counts[quietWatches]; needless > 10+quiet*maxNeedlessPercent/100 {
 		return fmt.Errorf("%d of %d transactions were aborted needlessly", needless, quiet)
 	}
-	missing := slices.DeleteFunc(allOptions(), func(name string) bool { return c.counts[name] > 0 })
+	missing := slices.DeleteFunc(allOptions(), func(name string) bool {
+		return c.counts[name] > 0 || c.only.excludes(name)
+	})
 	if c.cover && len(missing) > 0 && smalldisk.Inside() {
 		return fmt.Errorf("no seed has drawn %v", missing)
 	}
@@ -121,7 +123,8 @@ func (c *campaign) verdict() error {
 // work runs batches of seeds until none is left.
 func (c *campaign) work(ctx context.Context, number int, program string) error {
 	network := fmt.Sprintf("127.%d.%d", 100+os.Getpid()%100, number)
-	b := &bench{site: site{c.dir, network, c.port}, program: program, logBytes: 12 << 20, patience: 10 * time.Second}
+	at := station{c.dir, network, c.port}
+	b := &bench{station: at, program: program, logBytes: 12 << 20, patience: 10 * time.Second}
 	if c.lowered {
 		b.logBytes = 1 << 20
 	}

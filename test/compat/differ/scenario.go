@@ -28,11 +28,16 @@ type scenario struct {
 	drawn []string // as dimension=option
 
 	// The cluster
-	nodes      int
+	nodes      int      // in the site of the clients
 	flags      []string // of shoal serve
 	smallDisks bool     // the state fills disks
 	prefers    bool     // see withPreferences
 	state      state    // nil: healthy
+
+	// The other site
+	otherNodes       int // 0: the cluster has no sites
+	placement        placement
+	strikesOtherSite bool // the state's victim is there
 
 	// The data
 	database int
@@ -60,6 +65,8 @@ func (s *scenario) often(weight int, e episode) {
 	s.episodes = append(s.episodes, slices.Repeat([]episode{e}, weight)...)
 }
 
+func (s *scenario) hasSites() bool { return s.otherNodes > 0 }
+
 // nodeFlags returns the flags of the scenario's nodes. Scenarios can share a cluster if these are equal.
 func (s *scenario) nodeFlags() []string {
 	memory := "16mb"
@@ -83,6 +90,12 @@ func parseChoices(list string) (choices, error) {
 		c[name] = append(c[name], value)
 	}
 	return c, nil
+}
+
+// excludes reports whether the choices keep an option, given as dimension=option, from being drawn.
+func (c choices) excludes(word string) bool {
+	name, value, _ := strings.Cut(word, "=")
+	return c[name] != nil && !slices.Contains(c[name], value)
 }
 
 func allOptions() (names []string) {

@@ -41,7 +41,7 @@ func (b beginState) run(t *trial) error {
 	if err := (liftMemoryLimit{}).run(t); err != nil {
 		return err
 	}
-	members := t.cluster.members()
+	members := inSite(t.cluster.members(), t.strikesOtherSite)
 	c, err := t.state(t, members[b.victim%len(members)], randomFor(b.random, "state"))
 	if err != nil {
 		return err
@@ -190,8 +190,9 @@ func restarting(t *trial, victim *node, r *rand.Rand) (*change, error) {
 	}}, t.closeNode(victim)
 }
 
-func joining(t *trial, _ *node, _ *rand.Rand) (*change, error) {
-	n, err := t.cluster.addNode()
+// joining adds a node to the site of the victim.
+func joining(t *trial, victim *node, _ *rand.Rand) (*change, error) {
+	n, err := t.cluster.addNode(victim.far)
 	if err != nil {
 		return nil, err
 	}

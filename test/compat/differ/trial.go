@@ -120,6 +120,11 @@ func (t *trial) prepare() (err error) {
 	if _, err := askAll(t.oracle, [][]string{{"flushall"}, selectDB(t.database)}); err != nil {
 		return err
 	}
+	if t.hasSites() {
+		if err := t.place(); err != nil {
+			return err
+		}
+	}
 	err = t.eventually("FLUSHALL succeeds", func() error {
 		_, err := t.cluster.serving()[0].ask(0, "flushall")
 		return err
@@ -156,6 +161,9 @@ func (finish) run(t *trial) error {
 		return err
 	}
 	if err := t.eventually("the replicas converge", t.cluster.converged); err != nil {
+		return err
+	}
+	if err := t.compareContents(inSite(t.cluster.running(), true)...); err != nil { // that site has caught up
 		return err
 	}
 	if alarms, err := t.cluster.sum("alarms_two_values"); alarms > 0 || err != nil {

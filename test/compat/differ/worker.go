@@ -16,7 +16,7 @@ import (
 
 // bench is what one worker runs trials on: a Redis, and one cluster at a time.
 type bench struct {
-	site      site
+	station   station
 	program   string
 	logBytes  int           // of writes after which a checkpoint has covered everything before them
 	patience  time.Duration // for what the manual promises "shortly"
@@ -43,7 +43,7 @@ func (f commandFlags) add(commands resptest.Reply) {
 
 // startRedis starts the oracle, and asks what it is.
 func (b *bench) startRedis(ctx context.Context, g *launch.Group, program string) error {
-	at := launch.Place{Addr: b.site.host(maxNodes+1) + ":" + strconv.Itoa(b.site.port)}
+	at := launch.Place{Addr: b.station.host(2*maxNodes+1) + ":" + strconv.Itoa(b.station.port)}
 	redis, err := g.StartRedis(ctx, at, program, "--protected-mode", "no")
 	if err != nil {
 		return err
@@ -99,7 +99,7 @@ func (b *bench) try(ctx context.Context, s *scenario, steps []step) result {
 	}
 	if b.cluster == nil {
 		t.counts["clusters"]++
-		b.cluster, r.err = startCluster(ctx, b.site, b.program, s)
+		b.cluster, r.err = startCluster(ctx, b.station, b.program, s)
 	}
 	if r.err == nil {
 		r.err = t.play(steps)
