@@ -210,6 +210,7 @@ func (m *Machine) sentHome(op *wire.Op, o origin) bool {
 		if m.Remote.OnHome != nil {
 			m.Remote.OnHome(op.Key, false)
 		}
+		m.reportSentHome(op)
 		p := m.begin(op, o)
 		m.advance(p, p.callRemote(r.to.node))
 	case m.sites.isFar(o.from): // its site decides what to do without a home

@@ -46,6 +46,27 @@ func (m *Machine) reportGroup(op *wire.Op, g *group) {
 	}
 }
 
+// reportSentHome counts a read that runs in the home site as a use in this one too, because each site evicts alone. A
+// write counts when its copy arrives.
+func (m *Machine) reportSentHome(op *wire.Op) {
+	if m.Eval.runner.Uses == nil || op.Code.Write() || runner.IsNoUse(op) {
+		return
+	}
+	to, ok := m.View.Preferred(op.Partition)
+	if !ok {
+		return
+	}
+	keys := keysOf(op)
+	for _, key := range keys.list {
+		ref := keys.slot.WithKey(key)
+		if to != m.cfg.Self {
+			m.reportUse(to, ref, types.Use{})
+		} else if m.store.Replica(ref.Partition) != nil {
+			_, _ = m.store.Look(ref) // the lookup is the use, and repair finds a corrupt row
+		}
+	}
+}
+
 func (m *Machine) reportUse(to ring.NodeID, ref wire.Ref, use types.Use) {
 	it := m.out.send(to, wire.MsgUsed, 0)
 	it.Partition, it.Slot, it.Key = ref.Partition, ref.Slot, ref.Key

@@ -175,3 +175,28 @@ func TestEachSiteEvictsAlone(t *testing.T) {
 		x.below(x.all...)
 	}, limited("allkeys-lru"))
 }
+
+// Under the rule home, the reads of a site run elsewhere, but the site still chooses what to evict.
+func TestAReadAtHomeIsAUseInTheClientsSite(t *testing.T) {
+	inTwoSites(t, func(t *testing.T, x *wan) {
+		us, value := x.clientsIn("us"), strings.Repeat("x", 900)
+		want(t, us[0], "OK", "SITE", "RULE", "hot", "home")
+		time.Sleep(time.Second)
+		hot := []string{"hot{a}0", "hot{a}1", "hot{b}", "hot{c}", "hot{d}"}
+		for _, key := range hot {
+			do(t, us[0], "SET", key, value)
+		}
+		for i := range 400 { // twice what there is room for
+			do(t, us[i%3], "SET", fmt.Sprint("cold", i), value)
+			if i%20 != 19 {
+				continue
+			}
+			time.Sleep(time.Second)
+			want(t, us[0], 2, "TOUCH", hot[0], hot[1])
+			for j, c := range us {
+				want(t, c, len(value), "STRLEN", hot[2+j])
+			}
+		}
+		x.below(x.all...)
+	}, limited("allkeys-lru"))
+}
