@@ -20,8 +20,9 @@ type request struct {
 // answer is what shoal replied to a unit.
 type answer struct {
 	unit
-	replies []resptest.Reply
-	outcome outcome
+	replies  []resptest.Reply
+	outcome  outcome
+	inherits bool // it ran on keys in which the two sides had parted
 }
 
 type outcome int
@@ -81,12 +82,30 @@ func (r request) run(t *trial) error {
 	if slices.ContainsFunc(answers, func(a answer) bool { return a.outcome == unknown }) {
 		return t.resolve(c, answers)
 	}
+	if err := t.followAll(c, answers); err != nil {
+		return err
+	}
+	return t.checkOthers()
+}
+
+// followAll follows the units of a pipeline. If the two sides part for a permitted reason, shoal has already run the
+// later units on its own values, so the keys are discarded only at the end.
+func (t *trial) followAll(c *client, answers []answer) error {
+	var parted []string
 	for _, a := range answers {
-		if err := t.follow(c, a); err != nil {
+		a.inherits = len(parted) > 0 && a.dependsOn(parted)
+		err := t.follow(c, a)
+		if err == errParted {
+			parted = append(parted, a.keys()...)
+		} else if err != nil {
 			return err
 		}
 	}
-	return t.checkOthers()
+	if len(parted) == 0 {
+		return nil
+	}
+	slices.Sort(parted)
+	return t.discard(slices.Compact(parted))
 }
 
 // askShoal sends units to shoal, and checks that the cluster's state permits the errors among the replies.
@@ -186,11 +205,10 @@ func (t *trial) follow(c *client, a answer) error {
 	}
 	t.noteReads(c, a)
 	t.noteExceptions(a.unit, lengths)
-	err = t.compare(a, theirs)
-	if err == errParted {
-		return t.discard(a.keys())
+	if a.inherits {
+		return errParted
 	}
-	return err
+	return t.compare(a, theirs)
 }
 
 // compare checks shoal's replies to a unit against those of Redis.

@@ -93,6 +93,12 @@ func (u unit) has(names ...string) bool {
 	return slices.ContainsFunc(u.calls, func(c call) bool { return slices.Contains(names, c.name()) })
 }
 
+// dependsOn reports whether the unit's replies may depend on one of the keys.
+func (u unit) dependsOn(keys []string) bool {
+	among := func(key string) bool { return slices.Contains(keys, key) }
+	return u.has("keys", "dbsize") || slices.ContainsFunc(u.keys(), among)
+}
+
 // atomicIn reports whether the manual promises that the unit is applied entirely or not at all.
 func (u unit) atomicIn(s *scenario) bool {
 	keys := u.keys()
