@@ -89,7 +89,8 @@ func (t *trial) addPages(n *node) error {
 	return err
 }
 
-// dataSizes returns the bytes that count toward maxmemory on each serving node.
+// dataSizes returns the bytes that count toward maxmemory on each serving node. Another site gets no limit here: it
+// does not see the reads of the clients, so it may evict the keys that they use.
 func (t *trial) dataSizes() (map[*node]int, error) {
 	sizes := map[*node]int{}
 	for _, n := range t.cluster.serving() {
