@@ -22,7 +22,7 @@ import (
 //	new     -> remote, follow; after follow, a request begins again as a new operation
 //	remote  -> parked, follow, confirm; follow -> confirm
 //	clocks  -> write
-//	write   -> read (a conflict, or watched keys to check)
+//	write   -> read (a conflict, or watched keys to check), confirm (a flush)
 type phase uint8
 
 const (
@@ -64,7 +64,7 @@ const (
 	stepPark      // wait until an owner can coordinate
 	stepRemote    // see callRemote
 	stepFollow    // wait for farWait.awaited
-	stepConfirm   // another site has sent its result
+	stepConfirm   // another site has sent its result, or must get a flush
 	stepLock      // wait for locks; see lockSlot
 	stepAdmit     // the wait for locks is over
 	stepRead      // see readQuorum

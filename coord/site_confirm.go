@@ -11,10 +11,14 @@ import (
 // confirmer handles phaseConfirm: the home site has run a write, and its result waits until W owners in this site have
 // the rows. Nobody acknowledges a copy that is passed on, so a read quorum here could otherwise miss the write. The
 // result stands in any case, so the wait is bounded, and ends if too few owners are left.
+//
+// A flush waits the other way, for the home site's coordinator, if a rule sends reads there. They leave from any node,
+// so they could overtake it.
 type confirmer struct {
 	*local
-	view *View
-	out  *sender
+	view     *View
+	election *Election
+	out      *sender
 }
 
 // confirmation is the state of phaseConfirm.
@@ -22,9 +26,13 @@ type confirmation struct {
 	dots        []causal.Dot
 	asked, have []ring.NodeID
 	until       int64
+	home        ring.NodeID // the only owner that a flush asks
 }
 
 func (c *confirmer) start(p *operation) step {
+	if p.op.Code == wire.OpFlush {
+		return c.startFlush(p)
+	}
 	rep := c.replicaOf(p.op.Partition)
 	if rep == nil || p.op.Place(c.sites.all.Rules) == ring.AlwaysHome { // the reads go there too
 		return c.expire(p)
@@ -39,7 +47,33 @@ func (c *confirmer) start(p *operation) step {
 	return c.progress(p)
 }
 
+func (c *confirmer) startFlush(p *operation) step {
+	part := p.op.Partition
+	home := c.election.coordinatorAmong(part, c.sites.homeOwners(part), 0)
+	if home == 0 {
+		return c.expire(p)
+	}
+	p.far.confirming = &confirmation{dots: []causal.Dot{p.flush.dot}, until: c.now + c.cfg.Timeout, home: home}
+	return c.progressFlush(p)
+}
+
+func (c *confirmer) progressFlush(p *operation) step {
+	x, part := p.far.confirming, p.op.Partition
+	if len(x.have) > 0 || c.now >= x.until || !c.view.acceptsCopy(x.home, part) {
+		return c.expire(p)
+	}
+	if len(x.asked) == 0 {
+		x.asked = append(x.asked, x.home)
+		c.out.send(x.home, wire.MsgClockRead, p.id).Partition = part
+	}
+	c.out.prolong(p)
+	return stepWait
+}
+
 func (c *confirmer) progress(p *operation) step {
+	if p.op.Code == wire.OpFlush {
+		return c.progressFlush(p)
+	}
 	x, part := p.far.confirming, p.op.Partition
 	if len(x.dots) == 0 || 1+len(x.have) >= quorum(c.cfg.W, p.owners) || c.now >= x.until {
 		return c.expire(p)

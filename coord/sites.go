@@ -2,6 +2,7 @@ package coord
 
 import (
 	"fmt"
+	"slices"
 
 	"shoal/internal/types"
 	"shoal/internal/wire"
@@ -104,6 +105,11 @@ func (s *sites) classOf(op *wire.Op) types.Class {
 		return types.Local
 	}
 	return op.Class(s.all.Rules)
+}
+
+// readsAtHome reports whether a rule sends some of this site's reads to another one.
+func (s *sites) readsAtHome() bool {
+	return s.away && slices.ContainsFunc(s.all.Rules, func(r ring.SiteRule) bool { return r.Place == ring.AlwaysHome })
 }
 
 // decides reports whether the owners in this site may vote on an operation, which has touched the keys of g, if that

@@ -319,6 +319,8 @@ func (w *writer) onQuorum(p *operation) step {
 	case p.group != nil && len(p.group.watched) > 0:
 		p.group.won, p.origin.known = true, p.knownToFirst()
 		return stepRetry
+	case p.op.Code == wire.OpFlush && w.sites.readsAtHome():
+		return stepConfirm
 	case p.phase == phaseWrite && p.write.acked.count() >= quorum(w.cfg.R, p.owners):
 		w.leases.confirm(p.op.Key, p.leaseTag)
 	}

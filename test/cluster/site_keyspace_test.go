@@ -200,3 +200,31 @@ func TestAReadAtHomeIsAUseInTheClientsSite(t *testing.T) {
 		x.below(x.all...)
 	}, limited("allkeys-lru"))
 }
+
+// A flush crosses from each partition's coordinator, whereas a read goes home from the client's node.
+func TestAReadAtHomeDoesNotOvertakeAFlush(t *testing.T) {
+	inTwoSites(t, func(t *testing.T, x *wan) {
+		const keys = 12
+		us, slow := x.clientsIn("us"), x.sites["us"][1].ip
+		want(t, us[0], "OK", "SITE", "RULE", "", "home")
+		time.Sleep(time.Second)
+		exists := []any{"EXISTS"}
+		for i := range keys {
+			do(t, us[0], "SET", fmt.Sprint("key", i), i)
+			exists = append(exists, fmt.Sprint("key", i))
+		}
+		x.net.SetLatency(func(from, to string) time.Duration {
+			a, isNode := x.siteOf.Load(from)
+			b, isPeer := x.siteOf.Load(to)
+			switch {
+			case !isNode || !isPeer || a == b:
+				return 100 * time.Microsecond
+			case from == slow:
+				return x.roundTrip
+			}
+			return x.roundTrip / 2
+		})
+		want(t, us[0], "OK", "FLUSHDB")
+		want(t, us[0], 0, exists...)
+	})
+}
