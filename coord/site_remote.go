@@ -25,7 +25,7 @@ type remoteCaller struct {
 }
 
 const (
-	// In Timeouts: how long an operation waits while the home site moves or returns, and for the first connection to it.
+	// In Timeouts: how long an operation waits while the home site moves or returns, and for a first connection to it.
 	movePatience, connectPatience = 10, 3
 
 	maxShownPrefix = 32 // bytes of a key in an error

@@ -46,9 +46,8 @@ func goldenMaps() map[string]*Map {
 		},
 	}.append(nil)))
 	return map[string]*Map{
-		"with sites": sited,
-		"at rest":    still, "with what a later version says": &later, "moving": &moving, "with strong databases": strong,
-		"with a preferred member": preferring, "with a lowered N": shrinking,
+		"at rest": still, "with what a later version says": &later, "moving": &moving, "with strong databases": strong,
+		"with a preferred member": preferring, "with a lowered N": shrinking, "with sites": sited,
 	}
 }
 

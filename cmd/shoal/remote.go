@@ -14,7 +14,11 @@ import (
 	"shoal/internal/tool/remote"
 )
 
-const askTimeout = 10 * time.Second
+const (
+	askTimeout = 10 * time.Second
+	// siteTimeout is for SITE, which may need a ring map for each node of a site.
+	siteTimeout = 5 * time.Minute
+)
 
 // nodeClient sends commands to one node.
 type nodeClient struct {
@@ -87,7 +91,7 @@ func (a *nodeClient) try(ctx context.Context, words ...any) (o remote.Options, r
 	}
 	for _, o.Password = range passwords {
 		options := o.Redis(0)
-		options.ReadTimeout, options.WriteTimeout = askTimeout, askTimeout
+		options.ReadTimeout, options.WriteTimeout = timeoutOf(words), askTimeout
 		client := redis.NewClient(options)
 		reply = client.Do(ctx, words...)
 		_ = client.Close() // the reply is complete
@@ -103,6 +107,14 @@ func (a *nodeClient) try(ctx context.Context, words ...any) (o remote.Options, r
 	default:
 		return o, nil, nodeError{strings.TrimPrefix(err.Error(), "ERR "), err}
 	}
+}
+
+// timeoutOf returns how long to wait for the reply to a command.
+func timeoutOf(words []any) time.Duration {
+	if words[0] == "SITE" {
+		return siteTimeout
+	}
+	return askTimeout
 }
 
 // passwords returns the passwords to try. Nodes before 0.3.0 take a byte order mark or trailing white space in the file

@@ -21,7 +21,7 @@ var (
 )
 
 // farAgreement multiplies agreeTimeout in a cluster with sites, where each change that comes first takes round trips.
-const farAgreement = 5
+const farAgreement = 3
 
 // applyAll applies the steps of a command in their order.
 func (o *Operator) applyAll(ctx context.Context, steps []change) error {

@@ -79,7 +79,12 @@ func (c *cluster) allowance() time.Duration { return c.courier.ask.transport.Req
 
 // broadcast implements catalog.Config.Broadcast.
 func (c *cluster) broadcast(q catalog.Request) (replies [][]byte) {
-	for _, r := range c.sendTo(c.Reachable(), c.opts.Timeout, request{Catalog: &q}) {
+	peers := c.Reachable()
+	if q.SHA != "" { // EVALSHA must not wait for another site, and its client has the text
+		m := c.book.current.Load()
+		peers = slices.DeleteFunc(peers, func(x ring.Member) bool { return !m.Near(x.ID, c.self.ID) })
+	}
+	for _, r := range c.sendTo(peers, c.opts.Timeout, request{Catalog: &q}) {
 		if r.Catalog != nil {
 			replies = append(replies, r.Catalog)
 		}

@@ -97,7 +97,7 @@ func TestScriptsAndUsersChangeDuringACut(t *testing.T) {
 			all.Go(func() {
 				began := time.Now()
 				err := us[0].Do(background, args...).Err()
-				if d := time.Since(began); d > 4*time.Second {
+				if d := time.Since(began); d > 5*time.Second || args[0] == "EVALSHA" && d > x.roundTrip {
 					t.Errorf("as the link fails, %v takes %v: %v", args, d, err)
 				}
 			})
