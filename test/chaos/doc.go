@@ -23,6 +23,8 @@
 //   - sentinel runs go-redis, ioredis, redis-py, redis-rb, BullMQ and Sidekiq, configured for Redis Sentinel, on a
 //     --standalone cluster. Each node in turn is the master, and is killed, paused, cut off and restarted. It permits
 //     no anomaly, and reports each library's longest pause. With --merging the cluster has --hide-cluster instead.
+//   - sites runs sessions, a rate limiter, locks and BullMQ in both of two sites, with real client libraries. It cuts
+//     the link between the sites and kills single nodes, also at once: see package sites for what must hold.
 //   - accept NAME runs and measures one scenario: a node that was down, wiped or corrupted; a network partition, with
 //     carts and queues on both sides; catch-up traffic; the cost of an idle node; what deletes leave behind; growth
 //     with and without clients; weights and zones; a rolling upgrade; a rollout with empty data directories; a
@@ -31,7 +33,7 @@
 //     that runs long scripts and replaces its leader. The scenario haproxy runs deploy/haproxy/haproxy.cfg
 //     under faults, replicas changes N under faults, and forget removes a silent node that returns later.
 //
-// In the last seven, nodes reach each other through a proxy in this program. Each node advertises its proxy address,
+// In the last eight, nodes reach each other through a proxy in this program. Each node advertises its proxy address,
 // and the proxy identifies the dialing node from the kernel's socket table, so it can cut each direction of each link.
 // A seed fixes the order of faults but not their timing, so runs cannot be replayed. Use --strict to check the
 // registers of five nodes strictly, because consecutive sloppy quorums need not overlap.

@@ -50,7 +50,7 @@ func (h *house) newStagedFleet(ctx context.Context, founders, staged int, flags 
 	f := &fleet{house: h, down: make([]atomic.Bool, count), pids: make([]atomic.Int64, count)}
 	var peers, fronts []string
 	for i := range count {
-		n := h.node(i, names[i], flags...)
+		n := h.fleetNode(i, flags...)
 		f.nodes, peers = append(f.nodes, n), append(peers, n.Peer)
 		fronts = append(fronts, launch.Address(h.port+i+frontsAt))
 		f.hasty = append(f.hasty, impatient(n.Addr))
@@ -58,6 +58,9 @@ func (h *house) newStagedFleet(ctx context.Context, founders, staged int, flags 
 	var err error
 	if f.net, err = harness.NewNetwork(peers, fronts, f.pid); err != nil {
 		return nil, err
+	}
+	if h.twoSites {
+		f.delaySites()
 	}
 	for i, n := range f.nodes {
 		n.Args = append(n.Args, "--announce-peer", f.net.Fronts[i].Address())
@@ -77,6 +80,14 @@ func (h *house) newStagedFleet(ctx context.Context, founders, staged int, flags 
 		return nil, errors.Join(err, f.close())
 	}
 	return f, nil
+}
+
+// fleetNode makes the i-th node of a fleet without starting it.
+func (h *house) fleetNode(i int, flags ...string) *node {
+	if h.twoSites {
+		return h.siteNode(i, flags...)
+	}
+	return h.node(i, names[i], flags...)
 }
 
 // impatient makes a client that never retries and gives up soon: an error of any kind but a refusal means that the

@@ -25,6 +25,7 @@ type house struct {
 	group     launch.Group
 
 	sentinelPorts bool // the nodes have one each
+	twoSites      bool // a fleet's nodes are in two sites: see sites.go
 
 	mu     sync.Mutex
 	faults []string

@@ -30,6 +30,7 @@ const usage = `usage:
   chaos standalone --shoal BIN [--port N] [--dir DIR] [--for 60s] [--hold 3s] [--seed N] [--apps LIST] [--rate 100]
                  [--only TEXT] [--spare | --merging] [--limit 5m]
   chaos sentinel --shoal BIN [--port N] [--dir DIR] [--apps LIST] [--rate 100] [--only TEXT] [--merging] [--limit 20m]
+  chaos sites    --shoal BIN [--port N] [--dir DIR] [--for 60s] [--seed N] [--only TEXT] [--limit 5m]
   chaos accept NAME --shoal BIN [--port N] [--dir DIR] [--keys N] [--away 60s] [--from BIN] [--pause 6ms] [--limit 20m]
                  NAME: %[1]s`
 
@@ -100,7 +101,7 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 	flags.DurationVar(&o.limit, "limit", 0, "give up after this long; default: "+limit.String()+" more than --for")
 	flags.IntVar(&o.count, "nodes", 3, "nodes of repair, 3 or 5")
 	flags.DurationVar(&o.span, "for", time.Minute,
-		"how long repair or standalone makes faults, or ring changes who owns what")
+		"how long repair, standalone or sites makes faults, or ring changes who owns what")
 	flags.DurationVar(&o.stretch, "stretch", 20*time.Second,
 		"length of its stretches; after each everything is checked")
 	flags.DurationVar(&o.pause, "pause", pauseOfWriter,
@@ -121,7 +122,7 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 	flags.BoolVar(&o.spare, "spare", false,
 		"connect all clients of standalone to one node that has no faults, and fail if a job is held or dropped")
 	commands := map[string]func(context.Context, *house) error{"hostile": hostile, "failover": failover,
-		"repair": repair, "sentinel": sentinelUnderFaults,
+		"repair": repair, "sentinel": sentinelUnderFaults, "sites": sitesUnderFaults,
 		"reads": reads, "ring": ringUnderLoad, "apps": appsUnderFaults, "standalone": standaloneUnderFaults}
 	command, rest := commands[args[0]], args[1:]
 	if args[0] == "accept" && len(rest) > 0 {

@@ -13,5 +13,8 @@
 //
 // The driver of a client library has no plan. It reports each INCR of one client, until its standard input ends.
 //
+// A client library also has a relay, for applications that are written once, in Go. It reads each Request as a line of
+// JSON from its standard input, calls the library's own function for it, and reports the result as a Call.
+//
 // A driver leaves the library's options at their defaults, unless its Config or a Job says otherwise.
 package drivers

@@ -23,7 +23,7 @@ var programs embed.FS
 type Process struct {
 	Log string // the file with the driver's own output
 
-	stdin           io.Closer
+	stdin           io.WriteCloser
 	kill            context.CancelFunc
 	stopped, exited chan struct{}
 	err             error // valid once exited is closed

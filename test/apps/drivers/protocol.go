@@ -40,6 +40,8 @@ type Config struct {
 	Sentinel *Sentinel `json:"sentinel,omitempty"`
 	// Counter is the key that the driver of a client library increments.
 	Counter string `json:"counter,omitempty"`
+	// Scripts are those that a relay can run, by name. Each has one key.
+	Scripts map[string]string `json:"scripts,omitempty"`
 }
 
 // Sentinel says how to find the master.
@@ -83,6 +85,7 @@ const (
 	Finish  Op = "finish"  // reported only if it fails
 	Abandon Op = "abandon" // a worker has popped the job, but failed before it could run it
 	Incr    Op = "incr"    // its Number is the reply; the library may have sent it several times
+	Relayed Op = "relayed" // the result of a Request
 	Other   Op = "other"   // reported only if it fails
 	// Complaint is not a call, but an error that the library has given to the application or has logged. The failed
 	// call that caused it may be reported too.
@@ -99,6 +102,7 @@ type Call struct {
 	To     int64  `json:"to"`
 	Job    int    `json:"job"`    // 0 if the call has none, or has delivered one without its payload
 	Number string `json:"number"` // that the server gave to the job, if any
+	Reply  string `json:"reply"`  // to a Request; empty for nil
 	Error  string `json:"error"`  // the start of an error reply or of a complaint
 	Broken bool   `json:"broken"` // the connection broke before the reply
 }
