@@ -22,7 +22,7 @@ type comparison struct {
 
 var comparisons = []comparison{
 	{"valkey", measureCommands, true}, {"cliffs", measureCliffs, true}, {"import", measureLoading, false},
-	{"strong", measureStrong, true}, {"cache", measureCache, true},
+	{"strong", measureStrong, true}, {"cache", measureCache, true}, {"sites", measureSites, false},
 }
 
 var (

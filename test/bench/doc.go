@@ -8,6 +8,7 @@
 //	go run ./test/bench -suite strong       a strong database beside a merging one and Valkey, all with fsync
 //	go run ./test/bench -suite cache        hit ratios under maxmemory, beside Valkey
 //	go run ./test/bench -suite import       shoal import and shoal restore beside pipelined SETs
+//	go run ./test/bench -suite sites        latency in two sites 80 ms apart, and the bytes that cross
 //	go run ./test/bench -suite rate,stop -rounds 5 -out /tmp/results
 //
 // In each round, every system starts on empty data directories, is loaded and measured, and stops before the next one

@@ -120,6 +120,9 @@ func (l *Lane) state() (open chan struct{}, cut bool, delay time.Duration) {
 	return l.open, l.cuts > 0, l.delay
 }
 
+// Carried is how many bytes the lane has delivered.
+func (l *Lane) Carried() int64 { return l.bytes.Load() }
+
 // packet sends one packet by the lane, now or later or never.
 func (l *Lane) packet(size int, send func()) {
 	_, cut, delay := l.state()
