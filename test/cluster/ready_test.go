@@ -157,3 +157,25 @@ func TestANodeIsNotReadyBeforeItReachesAWriteQuorum(t *testing.T) {
 		n2.awaitReadyz(time.Minute)
 	})
 }
+
+// The peers with lower IDs dial a node that returns, and may be anywhere in the pause between two attempts.
+func TestARestartedNodeReadsTheWritesThatItHasMissed(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1, n2, n3 := w.three()
+		w.net.SetLatency(func(string, string) time.Duration { return 20 * time.Millisecond })
+		for m, other := range map[*machine]*machine{n1: n2, n2: n3, n3: n1} {
+			for down := 2 * time.Second; down < 2600*time.Millisecond; down += 100 * time.Millisecond {
+				m.stop()
+				key := m.name + down.String()
+				if err := other.client().Set(t.Context(), key, "new", 0).Err(); err != nil {
+					t.Fatal(err)
+				}
+				time.Sleep(down)
+				if got, err := m.up().client().Get(t.Context(), key).Result(); got != "new" {
+					t.Errorf("after %v, %s reads %q: %v", down, m.name, got, err)
+				}
+				w.together(20*time.Second, n1, n2, n3)
+			}
+		}
+	})
+}

@@ -129,6 +129,27 @@ func TestRefusedDialIsRepeatedForEver(t *testing.T) {
 	})
 }
 
+func TestAPeerThatSendsARequestIsDialledAtOnce(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		netw := simnet.New()
+		a := simNode(t, netw, 1, func(c *Config) {
+			c.OnRequest = func(_ Identity, frame []byte) []byte { return frame }
+		})
+		defer a.Close()
+		a.SetPeers([]Peer{{ID: 2, Addr: "10.0.0.2:7000"}})
+		time.Sleep(time.Minute)
+		b := simNode(t, netw, 2)
+		defer b.Close()
+		introduce(a, b)
+		synctest.Wait()
+		want(t, "up before the request", b.Up(1), false)
+		_, err := b.Request(t.Context(), a.addr, []byte("probe"))
+		want(t, "error", err, nil)
+		synctest.Wait()
+		want(t, "up after the request", b.Up(1), true)
+	})
+}
+
 func TestCrashedPeerIsDownAtOnceAndComesBack(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		netw := simnet.New()

@@ -22,6 +22,7 @@ type peer struct {
 	latest atomic.Pointer[link] // the newest connection, whatever its state
 	link   atomic.Pointer[link] // the connection that is up
 	turn   chan struct{}        // held while a connection is up, so that one ends before the next begins
+	heard  chan struct{}        // holds a token if the peer has sent a request while it was not connected
 
 	traffic traffic // counted only if far
 }
@@ -158,6 +159,18 @@ func (t *Transport) read(p *peer, l *link) error {
 	}
 }
 
+// dialSoon ends the pause before the next dial. A node that has started cannot dial the peers with lower IDs, and waits
+// only briefly for them before it serves reads from its own, stale replicas. Its first requests show that it is back.
+func (p *peer) dialSoon() {
+	if p.link.Load() != nil {
+		return
+	}
+	select {
+	case p.heard <- struct{}{}:
+	default:
+	}
+}
+
 // keepDialling keeps the peer connected until it is removed.
 func (t *Transport) keepDialling(p *peer) {
 	defer t.wg.Done()
@@ -173,6 +186,7 @@ func (t *Transport) keepDialling(p *peer) {
 		}
 		select {
 		case <-time.After(wait):
+		case <-p.heard:
 		case <-p.ctx.Done():
 		}
 		if err != nil {

@@ -147,8 +147,11 @@ func (t *Transport) receiveRequest(conn net.Conn) {
 	if served {
 		<-t.requests
 	}
-	if p := (*t.table.Load())[remote.Node]; err == nil && p != nil && p.far {
-		t.serveAgain(conn, remote)
+	if p := (*t.table.Load())[remote.Node]; err == nil && p != nil {
+		p.dialSoon()
+		if p.far {
+			t.serveAgain(conn, remote)
+		}
 	}
 	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, ErrRefused) { // Probe disconnects without a request
 		t.log.warn("request "+kindOf(err), "request on the peer port failed",

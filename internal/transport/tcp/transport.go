@@ -125,7 +125,7 @@ func (t *Transport) newPeer(want Peer, self ring.NodeID) *peer {
 		turn = make(chan struct{}, 1)
 		t.turns[want.ID] = turn
 	}
-	p := &peer{id: want.ID, far: want.Far, turn: turn}
+	p := &peer{id: want.ID, far: want.Far, turn: turn, heard: make(chan struct{}, 1)}
 	p.addr.Store(&want.Addr)
 	p.ctx, p.cancel = context.WithCancel(t.ctx)
 	if self < want.ID {
