@@ -211,7 +211,8 @@ func (r *siteRun) killOne(ctx context.Context, site int) error {
 	})
 	k.Ready = time.Now()
 	r.made.Kills = append(r.made.Kills, k)
-	r.say("    %s killed at %s, ready %.1f s after its start", n.Name, k.Dying.From.Format("15:04:05.000"), took.Seconds())
+	r.say("    %s killed at %s, ready %.1f s after its start",
+		n.Name, k.Dying.From.Format("15:04:05.000"), took.Seconds())
 	return err
 }
 

@@ -1,4 +1,4 @@
-// ioredis as a relay: it makes each call that it reads from its standard input. See doc.go for the input and the output.
+// ioredis as a relay: it makes each call that it reads from its standard input. See doc.go for input and output.
 const fs = require('fs');
 const readline = require('readline');
 const { Redis } = require('ioredis');

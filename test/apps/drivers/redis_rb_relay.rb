@@ -1,4 +1,4 @@
-# redis-rb as a relay: it makes each call that it reads from its standard input. See doc.go for the input and the output.
+# redis-rb as a relay: it makes each call that it reads from its standard input. See doc.go for input and output.
 require 'digest'
 require 'json'
 require 'redis'

@@ -92,6 +92,8 @@ type call struct {
 
 func (c call) failed() bool { return c.err != "" || c.broken }
 
+func (c call) within(s Span) bool { return c.from.After(s.From) && c.to.Before(s.To) }
+
 // client is one sequential user of a library in one site.
 type client struct {
 	library

@@ -52,7 +52,7 @@ func judgeLocal(c *client, nodes []Node, faults Faults, report *Report) {
 	var slowest time.Duration
 	served := make([]bool, len(faults.Cuts))
 	for _, made := range c.calls {
-		cut := slices.IndexFunc(faults.Cuts, func(s Span) bool { return made.from.After(s.From) && made.to.Before(s.To) })
+		cut := slices.IndexFunc(faults.Cuts, made.within)
 		switch {
 		case !made.failed():
 			if cut >= 0 {
