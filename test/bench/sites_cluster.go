@@ -20,7 +20,7 @@ const (
 	homePrefix    = "home:" // has a home rule
 )
 
-// proxied is a cluster whose nodes reach each other through a proxy, which delays and counts what crosses between sites.
+// proxied is a cluster whose nodes reach each other through a proxy, which delays and counts what crosses sites.
 type proxied struct {
 	*launch.Group
 	network *harness.Network
@@ -46,19 +46,20 @@ func (l *launcher) startProxied(ctx context.Context, sites ...string) (*proxied,
 func (c *proxied) start(ctx context.Context, program string) error {
 	var fronts []string
 	for i, site := range c.sites {
-		port, err := c.Ports(3)
+		port, err := c.Ports(2) // gossip needs UDP, which is free only on their peer ports
 		if err != nil {
 			return err
 		}
-		at := launch.Place{Addr: launch.Address(port), Peer: launch.Address(port + 1)}
-		fronts = append(fronts, launch.Address(port+2))
+		at := launch.Place{Addr: launch.Address(port), Peer: launch.Address(port + launch.PeerOffset)}
+		fronts = append(fronts, launch.Address(port+1+launch.PeerOffset))
 		n := c.NodeAt(at, fmt.Sprint("n", i+1), program, "--announce-peer", fronts[i])
 		if site != "" {
 			n.Args = append(n.Args, "--site", site)
 		}
 	}
 	pids := make([]atomic.Int64, len(fronts))
-	network, err := harness.NewNetwork(launch.Peers(c.Processes), fronts, func(i int) int { return int(pids[i].Load()) })
+	pidOf := func(i int) int { return int(pids[i].Load()) }
+	network, err := harness.NewNetwork(launch.Peers(c.Processes), fronts, pidOf)
 	if err != nil {
 		return err
 	}
