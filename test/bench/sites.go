@@ -205,7 +205,8 @@ func countTraffic(ctx context.Context, c *proxied, work func() error) (crossed, 
 	}, errors.Join(err, ctx.Err())
 }
 
-// siteTraffic counts the bytes that cross for a SET in the site that is not home, less those of an idle cluster.
+// siteTraffic counts the bytes that cross for a SET in the site that is not home. They include the background
+// traffic, which varies too much to be subtracted.
 func (b *bench) siteTraffic(ctx context.Context, c *proxied) (table, error) {
 	if !b.selects("bytes") {
 		return nil, nil
@@ -227,10 +228,10 @@ func (b *bench) siteTraffic(ctx context.Context, c *proxied) (table, error) {
 			if err != nil {
 				return nil, fmt.Errorf("SET of %d bytes: %w", size, err)
 			}
-			each := (busy.toHome - idleToHome*busy.seconds) / trafficWrites
+			each := busy.toHome / trafficWrites
 			toHome = append(toHome, each)
 			beyond = append(beyond, each-float64(trafficKeySize+size))
-			back = append(back, (busy.back-idleBack*busy.seconds)/trafficWrites)
+			back = append(back, busy.back/trafficWrites)
 		}
 		row := []string{"A `SET` of " + strconv.Itoa(size) + " bytes",
 			spreadOf(toHome).format(0), spreadOf(beyond).format(0), spreadOf(back).format(0)}
