@@ -7,8 +7,10 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"os/signal"
 	"slices"
 	"strconv"
+	"syscall"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -94,6 +96,8 @@ func watchAndSet(ctx context.Context, r *redis.Client, key string) error {
 
 // measureSites measures latencies in two sites and in a cluster without sites, and then the traffic between the sites.
 func measureSites(ctx context.Context, b *bench) (f findings, err error) {
+	// The proxy may write to a connection that a node has closed, and that must not end the run.
+	signal.Ignore(syscall.SIGPIPE)
 	single, err := b.launcher.startProxied(ctx, "")
 	if err != nil {
 		return f, err
