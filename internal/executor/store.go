@@ -71,6 +71,7 @@ func (s *store) Range(
 }
 
 func (s *store) Renew(p ring.Partition) error {
-	s.log.Error("a row is corrupt or missing; the replica takes a new actor ID", "partition", p)
+	s.log.Error("a row is corrupt or missing, or a vote has an unknown outcome; the replica takes a new actor ID",
+		"partition", p)
 	return s.Store.Renew(p)
 }
