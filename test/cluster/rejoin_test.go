@@ -118,7 +118,8 @@ func TestWipedSeedNodeRejoinsItsCluster(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1 := w.machine("n1").up()
 		n2, n3 := w.machine("n2", joining("n1")).up(), w.machine("n3", joining("n1")).up()
-		w.together(5*time.Second, n1, n2, n3)
+		// n3 may find n2 awaiting promotion, and asks again only after an idle sync interval.
+		w.together(10*time.Second, n1, n2, n3)
 		do(t, n1.client(), "SET", "k", "v")
 
 		n1.wipe()
