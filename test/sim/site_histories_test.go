@@ -67,13 +67,25 @@ func siteBehindTrimmedLogs(t testing.TB) {
 		h.trimAt(h.nodes[n], 0, func(causal.Actor) bool { return true })
 	}
 	lacksValue := func(n int) bool { return len(h.nodes[n].disk.live[0].rows) == 0 || !h.nodes[n].CaughtUp() }
-	h.until("the other site has the value", func() bool {
-		serving := slices.DeleteFunc(slices.Clone(away), func(n int) bool { return h.nodes[n].FullSyncer.Syncing(0) })
-		if len(serving) < 2 {
-			t.Fatalf("only %d owners in the site serve", len(serving))
-		}
-		return !slices.ContainsFunc(away, lacksValue)
+	syncing := func(n int) bool { return h.nodes[n].FullSyncer.Syncing(0) }
+	await := func(what string, is func() bool) {
+		h.until(what, func() bool {
+			serving := slices.DeleteFunc(slices.Clone(away), syncing)
+			if len(serving) < 2 {
+				t.Fatalf("only %d owners in the site serve", len(serving))
+			}
+			return is()
+		})
+	}
+	await("one owner has the value", func() bool {
+		return slices.ContainsFunc(away, func(n int) bool { return !lacksValue(n) })
 	})
+	// A full sync of one row would end before the next one begins, so the others are held up.
+	h.losing(func(_, _ int, k wire.Kind) bool { return k == wire.MsgFullSynced }, func() {
+		end := h.now + 15_000
+		await("the time has passed", func() bool { return h.now >= end })
+	})
+	await("the other site has the value", func() bool { return !slices.ContainsFunc(away, lacksValue) })
 }
 
 // Only ring maps cross, so the new home site would not know of the lock.
