@@ -97,7 +97,8 @@ func TestScriptsAndUsersChangeDuringACut(t *testing.T) {
 			all.Go(func() {
 				began := time.Now()
 				err := us[0].Do(background, args...).Err()
-				if d := time.Since(began); d > 5*time.Second || args[0] == "EVALSHA" && d > x.roundTrip {
+				limit := 5*time.Second + x.roundTrip/2 // the node's deadline, and the way to the client
+				if d := time.Since(began); d > limit || args[0] == "EVALSHA" && d > x.roundTrip {
 					t.Errorf("as the link fails, %v takes %v: %v", args, d, err)
 				}
 			})
