@@ -61,8 +61,19 @@ func (l *links) endPacing(which func(*pacer) bool) {
 	}
 }
 
+// skipCommitted removes the entries up to a replica's commit index from an append that also has later ones. Raft would
+// ignore the whole append, and a leader on 0.3.0 would then keep repeating it, once a second.
+func skipCommitted(m *pb.Message, commit uint64) {
+	if commit <= m.GetIndex() || commit >= lastIndexOf(m) {
+		return
+	}
+	known := commit - m.GetIndex()
+	m.Index, m.LogTerm = new(commit), new(m.Entries[known-1].GetTerm())
+	m.Entries = m.Entries[known:]
+}
+
 // answered handles the answer to an append. After a rejection, Raft sends the entries again. So it does after an answer
-// from within the large append: a replica ignores an append that begins before its commit index, and names that index.
+// from within the large append, by which a replica that lacks skipCommitted names its commit index.
 func (l *links) answered(m *pb.Message) {
 	ignored := func(p pacer) bool { return p.to == m.GetFrom() && p.after < m.GetIndex() && m.GetIndex() < p.awaited }
 	if m.GetReject() || slices.ContainsFunc(l.pacers, ignored) {

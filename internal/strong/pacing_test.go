@@ -109,3 +109,20 @@ func TestAnIgnoredLargeAppendHoldsUpNoOther(t *testing.T) {
 	l.append(2, 7, 1)
 	l.wantSent(2, 7)
 }
+
+func TestAnAppendFromBeforeTheCommitIndexKeepsItsNewEntries(t *testing.T) {
+	terms := []uint64{2, 3, 3, 4} // of the entries 11 to 14
+	for _, c := range []struct{ commit, index, logTerm uint64 }{
+		{9, 10, 1}, {10, 10, 1}, {11, 11, 2}, {13, 13, 3}, {14, 10, 1}, {20, 10, 1},
+	} {
+		m := &pb.Message{Index: new(uint64(10)), LogTerm: new(uint64(1))}
+		for i, term := range terms {
+			m.Entries = append(m.Entries, &pb.Entry{Index: new(uint64(11 + i)), Term: new(term)})
+		}
+		skipCommitted(m, c.commit)
+		first := m.Entries[0].GetIndex()
+		if m.GetIndex() != c.index || m.GetLogTerm() != c.logTerm || first != c.index+1 || lastIndexOf(m) != 14 {
+			t.Errorf("with commit index %d the append is %v", c.commit, m)
+		}
+	}
+}

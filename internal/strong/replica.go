@@ -121,6 +121,9 @@ func (r *replica) step(from ring.NodeID, m *pb.Message) {
 	if kind == pb.MsgAppResp && current {
 		r.links.answered(m)
 	}
+	if kind == pb.MsgApp && m.GetIndex() < r.disk.last {
+		skipCommitted(m, r.node.BasicStatus().GetCommit())
+	}
 	_ = r.node.Step(m) // an error means that the sender is no member
 }
 
