@@ -80,6 +80,7 @@ type pair struct {
 	retired    bool          // this node's replica is retired: see Compared
 	exchanges  int           // finished exchanges
 	incomplete bool          // the last exchange left some keys out
+	lostRows   bool          // see compare_loss.go
 }
 
 // retiredExchanges bounds how often a retired replica is compared with an owner that keeps differing. They may never
@@ -158,6 +159,8 @@ type Comparer struct {
 
 	// DurableAt, if not nil, is Syncer.DurableAt.
 	DurableAt func(p ring.Partition, peer ring.NodeID) *causal.Clock
+	// SetLostRows, if not nil, is Syncer.SetLostRows.
+	SetLostRows func(p ring.Partition, peer ring.NodeID, lost bool)
 	// Jobs hashes and restores heavy collections. It must be set if the store has any.
 	Jobs *wire.Jobs
 }

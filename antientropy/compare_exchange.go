@@ -32,6 +32,7 @@ type exchange struct {
 	found      map[string]bool  // keys whose hashes differed
 	differed   int              // keys whose rows differed
 	incomplete bool             // some keys could not be examined or repaired
+	lostRows   bool             // it has restored a row that was lost here
 	restarts   int
 	repaired   int  // rows
 	peerIntact bool // no scan of the peer has skipped a row
@@ -412,7 +413,11 @@ func (m *Comparer) repair(
 	if out.Lost > 0 {
 		m.Stats.Lost++
 	}
-	return out.Lost > 0 || err != nil
+	lost := out.Lost > 0 || err != nil
+	if lost {
+		m.noteLoss(now)
+	}
+	return lost
 }
 
 // adoptWatermark raises the GC watermark to the peer's, as far as the local clock reaches, before the peer's row
@@ -467,10 +472,16 @@ func (m *Comparer) finish(now int64) {
 	}
 	m.Stats.Exchanges++
 	of := x.of
+	if of.lostRows { // the operator still sees what the first comparison has found
+		x.differed = max(x.differed, of.differed)
+	}
 	of.compared, of.differed, of.watermark = now, x.differed, x.watermark
 	of.incomplete = x.incomplete
 	of.exchanges++
-	m.reschedule(now, of, x.incomplete || of.retired && !of.enough())
+	if !x.incomplete && !x.lostRows {
+		m.setLostRows(of, false)
+	}
+	m.reschedule(now, of, x.incomplete || of.lostRows || of.retired && !of.enough())
 	if !x.incomplete {
 		of.deep = false
 	}

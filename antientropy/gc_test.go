@@ -218,6 +218,21 @@ func TestAnExpiredVersionIsCollectedWhenAllClocksAgree(t *testing.T) {
 	}
 }
 
+// An abandoned vote gives a replica a new actor ID, although it has lost nothing.
+func TestASyncCountsAsCompleteAfterANewActorID(t *testing.T) {
+	x := newGCWorld(t, 100)
+	x.sync()
+	x.syncers[1].Renewed(0)
+	since := x.now
+	for range 2 {
+		x.pass(25)
+		x.sync()
+	}
+	if at := x.syncers[1].Complete(0, x.ids[0]); at < since {
+		t.Errorf("the last complete sync was at %d, want one since %d", at, since)
+	}
+}
+
 // Expired elements wait for a sync from every other owner. That sync counts after a corrupt row too, although it no
 // longer shows that the replica is complete.
 func TestExpiredElementsAreCollectedAfterACorruptRow(t *testing.T) {
@@ -230,7 +245,7 @@ func TestExpiredElementsAreCollectedAfterACorruptRow(t *testing.T) {
 	if len(x.gcStores[1].rows) != 1 || x.syncers[1].Complete(0, x.ids[0]) == 0 {
 		t.Fatal("the second owner has not synced")
 	}
-	x.syncers[1].Renewed(0)
+	x.syncers[1].SetLostRows(0, x.ids[0], true)
 	x.pass(100)
 	for i, g := range x.gcStores {
 		if len(g.rows) != 0 {

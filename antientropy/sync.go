@@ -64,7 +64,7 @@ type peerSync struct {
 	current   bool  // synced since the peer connected and since this node became the preferred coordinator
 	retired   bool  // the peer is not an owner, but used to be
 	far       bool  // the peer is in another site; see sync_far.go
-	renewed   bool  // a row was lost here, which the clocks do not show
+	lostRows  bool  // see SetLostRows
 	inStep    bool  // the replica covered the peer's last report; see sync_report.go
 	wanted    bool  // a caller of Hurry waits for the next sync
 	due       int64 // when to send the next request
@@ -315,24 +315,30 @@ func (m *Syncer) Down(now int64, peer ring.NodeID) {
 	})
 }
 
-// Renewed records that a replica took a new actor ID at run time, because one of its rows proved unreadable.
+// Renewed records that a replica took a new actor ID at run time. Its earlier syncs no longer count.
 func (m *Syncer) Renewed(p ring.Partition) {
 	if int(p) >= len(m.syncs) {
 		return
 	}
 	for i := range m.syncs[p] {
 		m.close(&m.syncs[p][i])
-		m.syncs[p][i].renewed = true
 		m.schedule(&m.syncs[p][i], 0)
 	}
 }
 
+// SetLostRows sets whether a replica may lack rows that a peer has, although the clocks do not show it.
+func (m *Syncer) SetLostRows(p ring.Partition, peer ring.NodeID, lost bool) {
+	if e := m.syncWith(p, peer); e != nil {
+		e.lostRows = lost
+	}
+}
+
 // Complete returns the time (ms) of the latest request that the peer, while in sync, answered with everything this
-// replica lacked. It returns 0 if there was none, or if this replica has lost a row since.
+// replica lacked. It returns 0 if there was none under the current actor ID, or while rows may be lost.
 func (m *Syncer) Complete(p ring.Partition, peer ring.NodeID) int64 {
 	if int(p) < len(m.syncs) {
 		for i := range m.syncs[p] {
-			if e := &m.syncs[p][i]; e.peer == peer && !e.renewed && m.store.Replica(p).ActorID == e.pulledActor {
+			if e := &m.syncs[p][i]; e.peer == peer && !e.lostRows && m.store.Replica(p).ActorID == e.pulledActor {
 				return e.pulled
 			}
 		}

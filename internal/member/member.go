@@ -150,6 +150,7 @@ func New(cfg Config, store Store) *Member {
 	m.Comparer = antientropy.NewComparer(cfg.Compare, store)
 	m.Comparer.Jobs = &m.Jobs
 	m.Comparer.DurableAt = m.Syncer.DurableAt
+	m.Comparer.SetLostRows = m.Syncer.SetLostRows
 	m.Keeper = handoff.NewKeeper(cfg.Handoff, store)
 	m.FullSyncer = handoff.NewFullSyncer(cfg.FullSync, store, m.Syncer)
 	m.FullSyncer.OnCorruptRows = m.fetchCorruptRows
