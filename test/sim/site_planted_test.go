@@ -1,0 +1,47 @@
+//go:build planted
+
+package sim
+
+import (
+	"strings"
+	"testing"
+)
+
+// Some checks promise less in a world with sites. Each must still find, in such a world, a bug that has nothing to do
+// with sites.
+func TestPlantedBugsAreFoundWithSites(t *testing.T) {
+	defer func() { Planted = NoBug }()
+	for _, x := range []struct {
+		bug   Bug
+		check string
+		above uint64 // see searchAbove
+	}{
+		{ReadNotMerged, "stale read", 0},
+		{NoReadRepair, "acknowledged by too few", 20},
+		{LeaseHolderNotTold, "told behind a lease", 180},
+		{PartialGroupMerged, "half of a write", 390},
+		{GapsIgnored, "part of a transfer", 10},
+		{BarrierSkipsClocks, "lost update", 0},
+		{WaitersOrderedByArrival, "served out of order", 70},
+		{DeadRowNotRevisited, "held back", 0},
+		{CountMissesTTL, "TTL LOST", 30},
+		{CountForgottenBySet, "revived by a TTL change", 0},
+	} {
+		if *onlyBug != 0 && x.bug != Bug(*onlyBug) {
+			continue
+		}
+		Planted = x.bug
+		base := siteSeeds + x.above
+		if name := foundBy[x.bug]; name != "" {
+			base += seedBase(name)
+		}
+		switch f := firstFailure(t, base); {
+		case f == nil:
+			t.Errorf("%-45s not found in %d seeds", x.bug, enough)
+		case !strings.HasPrefix(f.Check, x.check):
+			t.Errorf("%-45s found by another check than %q: %s", x.bug, x.check, f.Check)
+		default:
+			t.Logf("%-45s %5d seeds: %s", x.bug, f.Seed-base, f.Check)
+		}
+	}
+}
