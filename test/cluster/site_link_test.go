@@ -67,27 +67,29 @@ func numberedKey(i int) string { return fmt.Sprintf("key:%06d", i) }
 
 const numberedKeySize = 10
 
+// The writes last as long as the interval between two reports of clocks, so the result does not depend on when the
+// reports fall.
 func TestASteadyWriteCrossesOnce(t *testing.T) {
 	inSites(t, func(t *testing.T, x *wan) {
-		const writes, valueSize, every = 600, 1000, 5 * time.Millisecond
+		const writes, valueSize, span = 4000, 1000, 5 * time.Second
 		eu := x.clientsIn("eu")
 		time.Sleep(3 * time.Second)
-		idle := -x.between("eu", "us")
-		time.Sleep(writes * every)
-		idle += x.between("eu", "us")
-
-		bytes, written := -x.between("eu", "us"), -x.crossed("eu", "us")
+		written, back, began := -x.crossed("eu", "us"), -x.crossed("us", "eu"), time.Now()
 		for i := range writes {
+			time.Sleep(time.Until(began.Add(time.Duration(i) * span / writes)))
 			do(t, eu[i%3], "SET", numberedKey(i), randomValue(valueSize))
-			time.Sleep(every)
 		}
 		x.awaitKeys(time.Second, writes)
-		bytes += x.between("eu", "us")
 		written += x.crossed("eu", "us")
-		overhead := (bytes-idle)/writes - numberedKeySize - valueSize
-		t.Logf("a write crosses as key + value + %d bytes; an idle link carries %d bytes a second", overhead, idle/3)
+		back += x.crossed("us", "eu")
+		overhead := written/writes - numberedKeySize - valueSize
+		t.Logf("a write crosses as key + value + %d bytes, and %d come back, with heartbeats and clocks",
+			overhead, back/writes)
 		if overhead > 150 {
 			t.Error("that is more than 150")
+		}
+		if back/writes > 40 {
+			t.Error("that is enough for a frame in answer to each")
 		}
 
 		var sent, received int64
