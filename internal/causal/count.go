@@ -66,18 +66,63 @@ func countExpiry(v *Version, versions []Version) int64 {
 	if allCancelled(versions) {
 		return longAgo
 	}
-	newest := ttl{at: v.Expiry, hlc: v.TTLSetAt()}
+	own, expiry := v.setting(), v.Expiry
 	for i := range versions {
-		if x := &versions[i]; x.Kind != KindTombstone && !x.Kind.Element() {
-			if setting := (ttl{at: x.Expiry, hlc: x.TTLSetAt()}); setting.over(newest) {
-				newest = setting
+		x := &versions[i]
+		if !x.isScalar() {
+			continue
+		}
+		missed := x.setting()
+		earlier := missed.at != 0 && (expiry == 0 || missed.at < expiry)
+		if earlier && missed.over(own) && int64(v.Began()>>16) < missed.at && !changedInTime(missed, versions) {
+			expiry = missed.at
+		}
+	}
+	return expiry
+}
+
+// isScalar reports whether v is a string or a count.
+func (v *Version) isScalar() bool { return v.Kind != KindTombstone && !v.Kind.Element() }
+
+func (v *Version) setting() ttl { return ttl{at: v.Expiry, hlc: v.TTLSetAt()} }
+
+// changedInTime reports whether a TTL was replaced before its deadline.
+func changedInTime(old ttl, versions []Version) bool {
+	return slices.ContainsFunc(versions, func(v Version) bool {
+		return v.isScalar() && v.setting().over(old) && int64(v.TTLSetAt()>>16) < old.at
+	})
+}
+
+// LapsedAt returns the latest deadline, up to now, at which the row's strings and counts had all either expired or not
+// begun, or 0. The counts that had expired by then add nothing to a later value. Its writer may have collected them,
+// and then looks as if it had not seen them.
+func (c *Row) LapsedAt(now int64) (at int64) {
+	for i := range c.Versions {
+		if v := &c.Versions[i]; v.isScalar() {
+			if end := c.ExpiryOf(v); end > at && end <= now && !c.outlasts(end) {
+				at = end
 			}
 		}
 	}
-	if newest.at != 0 && (v.Expiry == 0 || newest.at < v.Expiry) && int64(v.Began()>>16) < newest.at {
-		return newest.at
+	return at
+}
+
+// outlasts reports whether a string or a count began before a deadline, and ends after it.
+func (c *Row) outlasts(deadline int64) bool {
+	for i := range c.Versions {
+		v := &c.Versions[i]
+		if !v.isScalar() {
+			continue
+		}
+		began := v.HLC
+		if v.Kind == KindCount {
+			began = v.Began()
+		}
+		if end := c.ExpiryOf(v); int64(began>>16) < deadline && (end == 0 || end > deadline) {
+			return true
+		}
 	}
-	return v.Expiry
+	return false
 }
 
 // longAgo is the expiry of a count that adds nothing.

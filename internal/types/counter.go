@@ -125,7 +125,7 @@ func incrementFloat(c *Call) {
 
 // add writes an increment of the value v. If v is nil, the counter restarts and earlier increments are discarded.
 func (c *Call) add(by tally.Amount, v *causal.Version) {
-	t, expiry := c.counts(c.Row.Versions), int64(0)
+	t, expiry := c.rowCounts(), int64(0)
 	expiry, t.Until = c.newestExpiry()
 	if v == nil {
 		t.End()
@@ -196,20 +196,34 @@ func isString(v *causal.Version) bool {
 	return v.Kind == causal.KindString || v.Kind == causal.KindOverCounts
 }
 
-// counts merges the counter state of the versions. The result is valid until the next call.
-func (c *Call) counts(versions []causal.Version) *tally.Tally {
-	t := &c.tally
+// rowCounts merges the counter state of the row, with the increments from before the key last expired cancelled. The
+// result is valid until the next use of c.tally.
+func (c *Call) rowCounts() *tally.Tally {
+	t, row := &c.tally, &c.Row
 	t.Reset()
+	if len(row.Versions) > 1 {
+		lapsed := row.LapsedAt(c.Now)
+		for i := range row.Versions {
+			if v := &row.Versions[i]; v.Kind == causal.KindCount && !row.Live(v, lapsed) {
+				t.Join(v.Payload, uint64(v.Dot.Actor))
+			}
+		}
+		t.End()
+	}
+	joinCounts(t, row.Versions)
+	return t
+}
+
+func joinCounts(t *tally.Tally, versions []causal.Version) {
 	for i := range versions {
 		if v := &versions[i]; v.Counts() {
 			t.Join(v.Payload, uint64(v.Dot.Actor))
 		}
 	}
-	return t
 }
 
 // current returns the key's value as plain commands see it, or nil if there is none. A counter appears as a string. A
-// key exists while any of its versions is live, and then all increments count, including those in expired versions.
+// key exists while any of its versions is live. Expired increments count too, if the key has existed ever since.
 func (c *Call) current() *causal.Version {
 	v := c.Row.Visible(c.Now)
 	switch {
@@ -250,7 +264,7 @@ func (c *Call) counted(v *causal.Version) *causal.Version {
 	if !adds {
 		return v
 	}
-	sum := c.counts(c.Row.Versions).Total()
+	sum := c.rowCounts().Total()
 	if text != nil {
 		base, ok := tally.OfText(v.Payload)
 		if !ok { // a non-numeric string written concurrently with the increments
@@ -267,7 +281,9 @@ func (c *Call) over(v *causal.Version, gone []causal.Version) {
 	if !slices.ContainsFunc(gone, func(x causal.Version) bool { return x.Counts() }) {
 		return
 	}
-	t := c.counts(gone)
+	t := &c.tally
+	t.Reset()
+	joinCounts(t, gone)
 	t.End()
 	t.Until = 0
 	v.Payload = c.draft.prefixed(t.Encode(), v.Payload)

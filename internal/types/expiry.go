@@ -163,7 +163,7 @@ func (c *Call) renew(expiry int64) {
 		}
 	}
 	if counted {
-		v, t := c.version(causal.KindCount), c.counts(c.Row.Versions)
+		v, t := c.version(causal.KindCount), c.rowCounts()
 		t.Until = v.HLC
 		v.Payload, v.Expiry = t.Append(c.payloadRoom(t.UsualSize())), expiry
 		if c.Rules.hasTTLRegisters() {
