@@ -113,6 +113,9 @@ func (m *Syncer) onSynced(now int64, from ring.NodeID, msg *wire.Message) {
 	if len(msg.Entries) > 0 || !msg.Has(wire.FlagComplete) {
 		e.idle, e.gainedAt = 0, now
 	}
+	if rep.Learner != causal.NoLearner && m.ring.Position(msg.Partition, m.cfg.Self) >= 0 {
+		e.idle = 0 // its promotion may wait for the peer's
+	}
 	e.due = now + m.cfg.Every<<e.idle
 	if e.far {
 		e.due = now + m.every(e)
