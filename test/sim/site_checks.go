@@ -16,6 +16,7 @@ type siteHistory struct {
 	// then served by another site.
 	interrupted [4]int64
 	home        ring.SiteID
+	unfilled    map[*ring.Map][4]bool // see unfilledIn
 }
 
 // noteSites records what the maps of the nodes say about sites. was is a map that a node has just replaced, or nil.
@@ -37,12 +38,29 @@ func (w *World) noteUnfilled(m *ring.Map) {
 	if m == nil {
 		return
 	}
-	for i, name := range siteNames {
-		site, known := m.Sites().ByName(name)
-		if !known || site.Replicas == 0 || m.Unfilled(site.ID) > 0 || m.Cluster != w.newest().Cluster {
+	isOld := m.Cluster != w.newest().Cluster
+	for i, unfilled := range w.sites.unfilledIn(m) {
+		if unfilled || isOld {
 			w.sites.interrupted[i] = w.now
 		}
 	}
+}
+
+// unfilledIn reports, by site, whether a map gives it no owner of some partition.
+func (h *siteHistory) unfilledIn(m *ring.Map) [4]bool {
+	unfilled, cached := h.unfilled[m]
+	if cached {
+		return unfilled
+	}
+	for i, name := range siteNames {
+		site, known := m.Sites().ByName(name)
+		unfilled[i] = !known || site.Replicas == 0 || m.Unfilled(site.ID) > 0
+	}
+	if h.unfilled == nil {
+		h.unfilled = map[*ring.Map][4]bool{}
+	}
+	h.unfilled[m] = unfilled
+	return unfilled
 }
 
 // coordinatedIn returns the site whose owners acknowledge a fact.

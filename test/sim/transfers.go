@@ -221,6 +221,9 @@ func (t *transfers) audit(c *client) []*operation {
 	if t.w.cfg.prefers > 0 { // a handover waits for locks for only two deadlines
 		repeats = min(repeats, 5)
 	}
+	if t.w.cfg.sites > 0 { // each takes a round trip, and a request waits for locks for only ten deadlines
+		repeats = min(repeats, 5)
+	}
 	return t.locked(c, &tx, func(token uint64, unlock func()) {
 		if bug(AuditIgnoresLocks) {
 			unlock()
