@@ -36,6 +36,7 @@ type siteStatus struct {
 	Members   []string    `json:"members"`   // except lost ones
 	Reachable int         `json:"reachable"` // of those, how many have answered
 	Filled    int         `json:"filled"`    // partitions of which it has an owner
+	Leaving   bool        `json:"leaving"`   // all its members are being removed
 	Lags      []lagStatus `json:"lags"`      // behind the other sites with replicas; none if no member answers
 }
 
@@ -97,7 +98,7 @@ func (s *survey) sitesStatus() *sitesStatus {
 func (s *survey) site(sites ring.Sites, site ring.Site) siteStatus {
 	x := siteStatus{
 		Name: site.Name, Home: site.ID == sites.Home, Replicas: site.Replicas, Members: []string{},
-		Reachable: len(s.answeringIn(site.ID)), Lags: []lagStatus{},
+		Reachable: len(s.answeringIn(site.ID)), Lags: []lagStatus{}, Leaving: len(stayingIn(s.ring, site.ID)) == 0,
 	}
 	for _, m := range s.membersIn(site.ID) {
 		x.Members = append(x.Members, m.Name)
@@ -182,7 +183,11 @@ func (st *sitesStatus) text() string {
 		fmt.Fprintf(&b, "rule: %q in %s: %s\n", r.Prefix, r.scope(), r.Place)
 	}
 	for _, x := range st.Sites {
-		if x.Replicas == 0 && x.Filled == 0 {
+		switch {
+		case x.Leaving:
+			fmt.Fprintf(&b, "site %s is being removed, and stays listed until its nodes have left: see RING STATUS\n",
+				x.Name)
+		case x.Replicas == 0 && x.Filled == 0:
 			fmt.Fprintf(&b, "site %s has no replicas, and only votes on ring changes: SITE ADD %[1]s gives it data\n",
 				x.Name)
 		}

@@ -143,6 +143,7 @@ func TestASiteIsRemovedUnderLoad(t *testing.T) {
 		load := startSiteLoad(t, x.all...)
 		time.Sleep(2 * time.Second)
 		want(t, x.all[3].client(), "OK", "SITE", "REMOVE", "us")
+		wantText(t, x.all[3].client(), "site us is being removed", "SITE", "STATUS")
 		w.awaitSettled(x.all[0])
 		if st := x.all[0].status(); st.Members != 3 || st.N != 3 {
 			t.Errorf("%d members remain, with N=%d", st.Members, st.N)

@@ -71,7 +71,7 @@ const numberedKeySize = 10
 // reports fall.
 func TestASteadyWriteCrossesOnce(t *testing.T) {
 	inSites(t, func(t *testing.T, x *wan) {
-		const writes, valueSize, span = 4000, 1000, 5 * time.Second
+		const writes, valueSize, span = 8000, 1000, 10 * time.Second
 		eu := x.clientsIn("eu")
 		time.Sleep(3 * time.Second)
 		written, back, began := -x.crossed("eu", "us"), -x.crossed("us", "eu"), time.Now()
