@@ -106,10 +106,18 @@ func builtOn(row causal.Row, first, last causal.Dot) bool {
 
 // mayPrecede reports whether a row has a write that an actor's write, with the vector seen, had not seen, and that may
 // have been acknowledged in this site before. The writes of other sites are simply concurrent, and cause no retry.
+// Neither does a tombstone, which any owner may write when it merges one of those.
 func (l *local) mayPrecede(p ring.Partition, row causal.Row, actor causal.Actor, seen causal.Vector) bool {
-	return l.sites.others == nil || l.cfg.IsFar == nil || slices.ContainsFunc(row.Vector, func(d causal.Dot) bool {
-		return d.Actor != actor && !seen.Covers(d) && !l.cfg.IsFar(p, d.Actor)
-	})
+	if l.sites.others == nil || l.cfg.IsFar == nil {
+		return true
+	}
+	missed := func(d causal.Dot) bool {
+		isTombstone := func(v causal.Version) bool { return v.Dot == d && v.Kind == causal.KindTombstone }
+		return d.Actor != actor && !seen.Covers(d) && !l.cfg.IsFar(p, d.Actor) &&
+			!slices.ContainsFunc(row.Versions, isTombstone)
+	}
+	return slices.ContainsFunc(row.Vector, missed) ||
+		slices.ContainsFunc(row.Versions, func(v causal.Version) bool { return missed(v.Dot) })
 }
 
 // hasSiblings reports whether a row has several live values, not counting the elements of a collection.
