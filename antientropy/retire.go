@@ -1,6 +1,7 @@
 package antientropy
 
 import (
+	"cmp"
 	"slices"
 
 	"shoal/internal/causal"
@@ -186,6 +187,8 @@ func (m *Retirer) search(now int64) {
 		if m.survey != nil || !m.allReachable() || !m.peers.Known(p) {
 			continue
 		}
+		// The longest-waiting ones go first. Between sites a survey may outlast After, and the same would be due again.
+		slices.SortStableFunc(m.suspects[p], func(a, b suspect) int { return cmp.Compare(a.since, b.since) })
 		var due []causal.Actor
 		for i := range m.suspects[p] {
 			if s := &m.suspects[p][i]; now >= s.since+m.cfg.After*int64(at+1) && len(due) < m.cfg.Actors {
