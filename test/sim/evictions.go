@@ -175,6 +175,11 @@ func (o *oracle) evicted(f *fact) bool {
 	return slices.ContainsFunc(o.evictions[f.key], func(g *fact) bool { return evicts(g, f) })
 }
 
+// evictedForGood reports whether an eviction that drops a fact has been garbage-collected, so that no row shows either.
+func (o *oracle) evictedForGood(f *fact) bool {
+	return slices.ContainsFunc(o.evictions[f.key], func(g *fact) bool { return g.collected && evicts(g, f) })
+}
+
 // checkWhole checks that a row which reflects an eviction holds nothing that was added to the evicted value.
 func (o *oracle) checkWhole(d *disk, f *fact, row causal.Row) {
 	for _, g := range o.evictions[f.key] {

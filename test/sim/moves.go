@@ -300,7 +300,7 @@ func (w *World) members() (out []*node) {
 func (o *oracle) checkDropping(d *disk, p ring.Partition) {
 	for _, f := range o.facts {
 		if f.op.partition != p || f.at > d.hosted[p] || f.collected || f.forgotten || f.void || !f.acked && f.op.done ||
-			!o.holds(d.live[p].rows[f.key], f) || o.removedWithoutTrace(f) {
+			!o.holds(d.live[p].rows[f.key], f) || o.removedWithoutTrace(f) || o.evictedForGood(f) {
 			continue
 		}
 		copies := 0
