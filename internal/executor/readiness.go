@@ -27,8 +27,24 @@ func (x *Executor) Backlog(uptime int64) string {
 	defer x.mu.Unlock()
 	m := x.member
 	syncing := describeBacklog(m.Backlog(x.clock.Now()), x.opts.NameOf, m.Roster.CheckMajority(m.Map()))
-	return cmp.Or(syncing, x.missingQuorum(),
+	return cmp.Or(syncing, x.missingQuorum(), x.missingLink(uptime),
 		describeStrongBacklog(m.Map(), x.self.ID, m.Strong.Statuses(), uptime))
+}
+
+// linkPatience is for how many ms after its start a node is not ready while it reaches a member of its site only
+// through another. It outlasts the 30 s for which the DNS of Kubernetes gives the old address of a pod.
+const linkPatience = 45_000
+
+// missingLink names such a member; "" if there is none. If the node between them were stopped next, neither might have
+// a quorum. The lock is held.
+func (x *Executor) missingLink(uptime int64) string {
+	m := x.member.Map()
+	for _, peer := range m.MembersOf(m.SiteOf(x.self.ID)) {
+		if uptime < linkPatience && peer.ID != x.self.ID && x.relay.behindBrokenLink(peer.ID) {
+			return fmt.Sprintf("%s is up, but not connected to this node yet: see the log for the cause", peer.Name)
+		}
+	}
+	return ""
 }
 
 // describeBacklog says what the replicas wait for; "" if nothing. noMajority is from member.CheckMajority.

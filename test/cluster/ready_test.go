@@ -179,3 +179,29 @@ func TestARestartedNodeReadsTheWritesThatItHasMissed(t *testing.T) {
 		}
 	})
 }
+
+// After a pod's restart, DNS may give its old address to one peer. A rollout must not stop the other one meanwhile.
+func TestANodeWaitsForAPeerThatItReachesOnlyThroughAnother(t *testing.T) {
+	for _, heals := range []bool{true, false} {
+		inBubble(t, func(t *testing.T, w *world) {
+			n1, n2, _ := w.three()
+			n2.stop()
+			w.net.CutBoth(n1.ip, n2.ip)
+			n2.up()
+			for range 300 {
+				if n2.life.node.NotReady() == "" {
+					t.Fatal("n2 is ready without a connection to n1")
+				}
+				time.Sleep(100 * time.Millisecond)
+			}
+			if why := n2.life.node.NotReady(); !strings.HasPrefix(why, "n1 is up, but not connected") {
+				t.Errorf("n2 says: %s", why)
+			}
+			if heals {
+				w.net.HealAll()
+				n2.awaitReadyz(5 * time.Second)
+			}
+			n2.awaitReadyz(20 * time.Second)
+		})
+	}
+}
