@@ -66,14 +66,16 @@ func newDevCluster(f devFlags, certificates *secure.Certificates, stdout, stderr
 	}
 	for i := range count {
 		o := node.Options{
-			Name:      devName(i),
-			Listen:    address(f.port + i),
-			Dir:       filepath.Join(f.dir, devName(i)),
-			Join:      join,
-			Expect:    count,
-			Timeout:   f.deadline,
-			ReadLease: node.DefaultReadLease,
-			OnFatal:   die,
+			Name:    devName(i),
+			Listen:  address(f.port + i),
+			Dir:     filepath.Join(f.dir, devName(i)),
+			Join:    join,
+			Expect:  count,
+			Timeout: f.deadline,
+
+			SelfContained: true,
+			ReadLease:     node.DefaultReadLease,
+			OnFatal:       die,
 
 			Standalone: f.standalone,
 		}

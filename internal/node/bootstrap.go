@@ -22,7 +22,8 @@ import (
 const (
 	roundEvery   = 100 * time.Millisecond
 	roundTimeout = 3 * time.Second // five round trips to a distant seed; the transport gives up sooner on a near one
-	listenFirst  = time.Second     // before a lone node bootstraps; members probe for a missing one twice a second
+	listenFirst  = time.Second     // before a node bootstraps; members probe for a missing one twice a second
+	listenFar    = 3 * time.Second // the same with --site, because a probe from another site takes five round trips
 	initTimeout  = 8 * time.Second // more than two rounds, even if an address is silent
 	repeatLog    = 5 * time.Second // between two identical log lines
 )
@@ -38,6 +39,8 @@ type bootstrapper struct {
 	ask       requester
 	joinUsers func(users []byte, replaces bool) error
 	waitsFor  atomic.Pointer[string] // what clients are told meanwhile
+
+	listensUntil int64 // see listenFor; only run uses it
 
 	mu       sync.Mutex
 	protocol *ring.Bootstrap
@@ -58,11 +61,12 @@ func newBootstrapper(
 
 // run returns a ring map that lists this node, once that map is on disk. It returns nil, nil if the node is closed.
 func (b *bootstrapper) run() (*ring.Map, error) {
-	logged, loggedAt := "", time.Time{}
+	logged, loggedAt, began := "", time.Time{}, b.clock.Now()
 	if len(b.id.Seeds) == 0 && b.opts.Expect == 0 {
-		b.setWaiting("checking whether an existing cluster expects this node, before bootstrapping a new one")
-		b.tasks.Sleep(listenFirst)
+		b.setWaiting(listening)
+		b.tasks.Sleep(b.listenFor())
 	}
+	b.listensUntil = began + b.listenFor().Milliseconds()
 	for ; !b.tasks.Stopping(); b.tasks.Sleep(roundEvery) {
 		m, why, err := b.round()
 		if m != nil {
@@ -83,6 +87,20 @@ func (b *bootstrapper) run() (*ring.Map, error) {
 		}
 	}
 	return nil, nil
+}
+
+const listening = "checking whether an existing cluster expects this node, before bootstrapping a new one"
+
+// listenFor returns the time that the members of an existing cluster get to find this node. They need not be among its
+// seeds, and all of those may have lost their data together.
+func (b *bootstrapper) listenFor() time.Duration {
+	switch {
+	case b.opts.SelfContained:
+		return 0
+	case b.opts.Site != "":
+		return listenFar
+	}
+	return listenFirst
 }
 
 func (b *bootstrapper) setWaiting(why string) { b.waitsFor.Store(&why) }
@@ -143,6 +161,9 @@ func (b *bootstrapper) round() (*ring.Map, string, error) {
 	if seekers := b.seekerAddresses(); len(seekers) > 0 {
 		return nil, "an existing cluster has a member of this name: waiting to be admitted by its member at " +
 			strings.Join(seekers, ", "), nil
+	}
+	if b.clock.Now() < b.listensUntil {
+		return nil, listening, nil
 	}
 	b.mu.Lock()
 	founders, why := b.protocol.EndRound()

@@ -63,6 +63,9 @@ type Options struct {
 	// HideCluster makes the node present itself as a single Redis, as the nodes of a standalone cluster always do.
 	HideCluster bool
 
+	// SelfContained says that all nodes of the cluster are in this process, so no other can be looking for this one.
+	SelfContained bool
+
 	Site   string // that the node asks to be in when it joins; "": the cluster's only one
 	Home   string // of the largest sites of a new cluster, the one that becomes home; "": the first by name
 	Zone   string

@@ -118,7 +118,7 @@ func TestWipedSeedNodeRejoinsItsCluster(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		n1 := w.machine("n1").up()
 		n2, n3 := w.machine("n2", joining("n1")).up(), w.machine("n3", joining("n1")).up()
-		// n3 may find n2 awaiting promotion, and asks again only after an idle sync interval.
+		// n3 may find n2 awaiting promotion, and asks again only after a sync interval.
 		w.together(10*time.Second, n1, n2, n3)
 		do(t, n1.client(), "SET", "k", "v")
 
@@ -366,5 +366,29 @@ func TestDirectoryWithUnrelatedFilesIsNotModified(t *testing.T) {
 			t.Fatal(err)
 		}
 		n1.up()
+	})
+}
+
+// The other site is among nobody's seeds, so the wiped nodes know of it only if they listen first.
+func TestAWipedSiteDoesNotBootstrapASecondCluster(t *testing.T) {
+	inTwoSites(t, func(t *testing.T, x *wan) {
+		home := x.sites["eu"]
+		for _, m := range home {
+			m.kill()
+		}
+		time.Sleep(5 * time.Second)
+		x.cutOff("eu")
+		time.AfterFunc(time.Second, x.net.HealAll) // the first probe comes late
+		for _, m := range home {
+			m.wipe()
+			bootstrapping("n1", "n2", "n3")(&m.opts)
+			if err := m.start(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		time.Sleep(10 * time.Second)
+		for _, c := range x.clientsIn("eu") {
+			wantError(t, c, "LOADING", "SET", "lock", 1, "NX")
+		}
 	})
 }
