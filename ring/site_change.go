@@ -14,7 +14,7 @@ var (
 	ErrUnknownSite  = errors.New("ring: no site has this name")
 	ErrKnownSite    = errors.New("ring: another site has this name")
 	ErrBadSite      = errors.New("ring: bad site")
-	ErrSiteRequired = errors.New("ring: the cluster has several sites, so one must be named")
+	ErrSiteRequired = errors.New("ring: the cluster has named sites, so one must be given")
 	ErrSiteChanged  = errors.New("ring: a replacement must be in the site of the member that it replaces")
 	ErrHomeEmpty    = errors.New("ring: the home site must keep a replica")
 	ErrHomeMoving   = errors.New("ring: the home site is being moved")
@@ -84,12 +84,13 @@ func foundingOrder(founders []Member) (names []string, size map[string]int) {
 	return names, size
 }
 
-// enter returns a new member as a successor lists it, in the site that it names. A new site has no replicas.
+// enter returns a new member as a successor lists it, in the site that it names. A new site has no replicas. Once a
+// site has a name, a member must name one: it may be a machine of a site that was removed.
 func (m *Map) enter(add Member) (Member, error) {
 	sites := m.Sites()
 	site, known := sites.ByName(add.Site)
 	switch {
-	case add.Site == "" && len(sites.List) > 1:
+	case add.Site == "" && (len(sites.List) > 1 || sites.List[0].Name != DefaultSite):
 		return add, ErrSiteRequired
 	case add.Site == "":
 		site = sites.List[0]

@@ -13,6 +13,10 @@ func (st *sitesStatus) problems() (list problemList) {
 	}
 	for _, x := range st.Sites {
 		switch {
+		case x.Home && x.lacksMajority():
+			list.add(severityError, "", fmt.Sprintf("Only %d of %d nodes of the home site %s answer, so commands that "+
+				"need one order may fail in all sites: start the others or, to let another site take over, stop the "+
+				"rest and run shoal config set site-takeover yes", x.Reachable, len(x.Members), x.Name))
 		case !x.isSilent():
 		case x.Home && st.Takeovers == nil:
 			list.add(severityError, "", fmt.Sprintf("No node of the home site %s answers, so commands that need one "+
@@ -24,7 +28,8 @@ func (st *sitesStatus) problems() (list problemList) {
 	}
 	if move := st.HomeMove; move != nil {
 		list.add(severityWarning, "", fmt.Sprintf("The home site is moving from %s to %s, and awaits %s: until then "+
-			"no site runs the commands that need one order, and shoal site home %[1]s cancels the move",
+			"no site runs the commands that need one order, and shoal site home %[1]s cancels the move if a "+
+			"majority of all nodes answers",
 			st.Home, move.To, strings.Join(move.Awaits, ", ")))
 	}
 	for _, t := range st.Takeovers {
@@ -37,6 +42,11 @@ func (st *sitesStatus) problems() (list problemList) {
 		list.add(severityWarning, "", text)
 	}
 	return list
+}
+
+// lacksMajority reports whether some members answer, but too few for the usual quorums.
+func (x siteStatus) lacksMajority() bool {
+	return x.Reachable > 0 && 2*x.Reachable <= min(x.Replicas, len(x.Members))
 }
 
 func (x siteStatus) isSilent() bool { return x.Reachable == 0 && len(x.Members) > 0 }

@@ -75,6 +75,7 @@ func TestANodeJoinsOnlyASiteThatItCanBeIn(t *testing.T) {
 			t.Errorf("after the renaming: %q", list)
 		}
 		wantText(t, n3.client(), "eu", "CONFIG", "GET", "site")
+		w.machine("n8", joining("n1")).refused("the cluster has the sites eu: start this node with --site")
 
 		w.machine("n5", joining("n1"), inSiteNamed("u s")).refused(`site "u s": want`)
 		n6 := w.machine("n6", joining("n1"), inSiteNamed("us")).up()
@@ -189,6 +190,15 @@ func TestACutIsOneProblemAndRulesDecideWhatStillRuns(t *testing.T) {
 		if why := x.all[3].life.node.NotServing(); !strings.Contains(why, "only 1 of 3 members of site us") {
 			t.Errorf("the last node of a site says %q", why)
 		}
+	})
+}
+
+func TestTheStatusReportsAHomeSiteWithoutAMajority(t *testing.T) {
+	inTwoSites(t, func(t *testing.T, x *wan) {
+		x.all[1].kill()
+		x.all[2].kill()
+		time.Sleep(5 * time.Second)
+		wantText(t, x.all[3].client(), "error: only 1 of 3 nodes of the home site eu answer", "SITE", "STATUS")
 	})
 }
 

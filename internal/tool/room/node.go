@@ -22,6 +22,7 @@ type node struct {
 	id                string
 	limit, data       int64 // bytes; a limit of 0 is none
 	policy            string
+	site              string // "": the cluster has no sites
 	evicted           int64
 	uptime            int64 // seconds
 	members, replicas int64 // of the cluster, and of each key
@@ -34,7 +35,7 @@ func ask(ctx context.Context, o remote.Options) (node, error) {
 	options.DialerRetries = 1
 	client := redis.NewClient(options)
 	defer client.Close()
-	text, err := client.Info(ctx, "server", "memory", "stats", "ring").Result()
+	text, err := client.Info(ctx, "server", "memory", "stats", "ring", "sites").Result()
 	switch {
 	case redis.HasErrorPrefix(err, "NOPERM"):
 		return node{}, errors.New("the user may not run INFO (allow it with +info)")
@@ -50,7 +51,7 @@ func parseInfo(o remote.Options, text string) (node, error) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), ":")
 		fields[name] = value
 	}
-	n := node{Options: o, id: fields["run_id"], policy: fields["maxmemory_policy"]}
+	n := node{Options: o, id: fields["run_id"], policy: fields["maxmemory_policy"], site: fields["sites_own"]}
 	numbers := []struct {
 		name string
 		into *int64

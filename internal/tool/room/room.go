@@ -63,6 +63,9 @@ func (r *Reading) addOthers(ctx context.Context, at remote.Options) error {
 		r.nodes = slices.DeleteFunc(r.nodes, func(known node) bool { return known.id == n.id })
 		r.nodes = append(r.nodes, n)
 	}
+	if site := r.nodes[0].site; site != "" {
+		return cmp.Or(err, fmt.Errorf("only the nodes of the site %s were asked", site))
+	}
 	if members := r.nodes[0].members; int64(len(r.nodes)) < members {
 		return cmp.Or(err, fmt.Errorf("only %d of %d nodes are up", len(r.nodes), members))
 	}
