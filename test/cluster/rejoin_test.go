@@ -374,13 +374,12 @@ func TestAWipedSiteDoesNotBootstrapASecondCluster(t *testing.T) {
 	inTwoSites(t, func(t *testing.T, x *wan) {
 		home := x.sites["eu"]
 		for _, m := range home {
-			m.kill()
+			m.wipe()
 		}
 		time.Sleep(5 * time.Second)
 		x.cutOff("eu")
 		time.AfterFunc(time.Second, x.net.HealAll) // the first probe comes late
 		for _, m := range home {
-			m.wipe()
 			bootstrapping("n1", "n2", "n3")(&m.opts)
 			if err := m.start(); err != nil {
 				t.Fatal(err)
