@@ -153,3 +153,24 @@ func TestAFreezeByHandNamesTheReplicas(t *testing.T) {
 	}
 	requireText(t, finish.Output(), "the replica at "+replica.Addr+" is not frozen")
 }
+
+func TestTheFreezeReachesThePrimaryOfAChainOfReplicas(t *testing.T) {
+	t.Parallel()
+	primary := startRedis(t, redis74)
+	middle := startReplicaOf(t, primary)
+	last := startReplicaOf(t, middle)
+	l := startLiveImport(t, "redis://"+last.Addr, startCluster(t, 1))
+	l.catchUp(primary.client(0), 0)
+
+	middle.do(0, "CONFIG", "SET", "masterauth", "wrong")
+	primary.do(0, "CLIENT", "KILL", "TYPE", "replica")
+	primary.do(0, "SET", "late", 1)
+	requireText(t, runShoal(t, 1, "import", "--finish", "--freeze", "--state", l.state), "has no link to its primary")
+
+	middle.do(0, "CONFIG", "SET", "masterauth", "")
+	awaitLink(t, middle)
+	l.finishRepairing("--freeze")
+	for _, server := range []*instance{primary, middle, last} {
+		requireMinReplicas(t, server, "99")
+	}
+}

@@ -76,6 +76,9 @@ func (s *source) replicas(ctx context.Context) (replicaSet, error) {
 			return r, err
 		}
 		r.addConnected(primary)
+		if host, port, _ := net.SplitHostPort(shard.Addr); addr != shard.Addr { // it may be a replica's replica
+			r.add(host, port)
+		}
 	}
 	if first := s.list()[0]; first.Slots != nil {
 		r.addClustered(s.client(first.Addr).ClusterNodes(ctx).Val())
