@@ -121,6 +121,9 @@ func (f *Files) Check(ctx context.Context, o Options) (*Report, error) {
 		return nil, fmt.Errorf("%s has nothing to import: check that it is the right source, or add --allow-empty%s",
 			f.source, strings.TrimRight("\n"+details.String(), "\n"))
 	}
+	if err == nil {
+		report.warnOfUnusedMappings(o.Databases)
+	}
 	return report, err
 }
 

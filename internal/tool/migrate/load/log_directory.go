@@ -78,6 +78,10 @@ func refuseIncomplete(path string, m aof.Manifest) error {
 		return fmt.Errorf("%s does not list %s, so it seems to be incomplete: add the line \"file %[2]s seq %d type "+
 			"%s\", or move that file away, in which case its data is not imported", path, name, part.number, kind)
 	}
+	if len(m.Files) == len(m.Incremental) && m.Incremental[0] > 1 {
+		return fmt.Errorf("%s lists no base file, and its log begins at seq %d, so earlier writes are missing: restore "+
+			"the base and its line, or name the incr file and add --partial", path, m.Incremental[0])
+	}
 	if seq, found := m.Gap(); found {
 		return fmt.Errorf("%s lists no incr file with seq %d, but earlier and later ones, so writes are missing: "+
 			"restore that file and its line, or renumber the later lines to import without those writes", path, seq)
@@ -87,7 +91,11 @@ func refuseIncomplete(path string, m aof.Manifest) error {
 
 // accountsFor reports whether a manifest lists a file, or that file is left from before a rewrite or from a failed one.
 func accountsFor(m aof.Manifest, name string, part logPart) bool {
-	if slices.Contains(m.Files, name) {
+	isSame := func(listed string) bool { // one of the two may be a compressed copy
+		other, ok := logPartOf(listed)
+		return ok && other == part
+	}
+	if slices.ContainsFunc(m.Files, isSame) {
 		return true
 	}
 	if part.incremental {

@@ -61,6 +61,16 @@ func (r *Report) include(db int) { r.Keys[db] += 0 }
 // Targets returns the databases that the import writes to, in order.
 func (r *Report) Targets() []int { return slices.Sorted(maps.Keys(r.Keys)) }
 
+// warnOfUnusedMappings notices a mapping that is written the wrong way round.
+func (r *Report) warnOfUnusedMappings(d Databases) {
+	for _, source := range slices.Sorted(maps.Keys(d)) {
+		if _, used := r.Keys[d[source]]; !used && source != unlisted && d[source] != source {
+			r.Warnings = append(r.Warnings, fmt.Sprintf("--db %d=%d has no effect, because no key comes from the "+
+				"source's database %[1]d", source, d[source]))
+		}
+	}
+}
+
 func (r *Report) refuse(class Class, text string) {
 	if r.Refused[class] == nil {
 		r.Refused[class] = &Refusals{}
