@@ -59,6 +59,7 @@ func withSnapshots(run Handler) Handler {
 
 func runSnapshotInfo(s *Server, c *Conn, _ [][]byte, w *Writer) {
 	info, t := snapshot.Info{Cluster: s.opts.Saver.Cluster.Describe()}, s.topology(c.tls)
+	info.Importing = t.ring.Imports().List()
 	for _, x := range t.members {
 		if host, _ := hostPort(x.Client); t.live[x.ID] && t.port(x) != 0 {
 			info.Addresses = append(info.Addresses, net.JoinHostPort(host, strconv.FormatInt(t.port(x), 10)))

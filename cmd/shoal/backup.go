@@ -86,6 +86,11 @@ func (r *backupRun) run(c *cobra.Command, args []string) error {
 	if err = cluster.RecordBackup(ctx, b); err != nil {
 		err = fmt.Errorf("the backup is complete, but the cluster has not recorded it: %w", err)
 	}
+	if len(cluster.Importing) > 0 {
+		fmt.Fprintf(out, "Warning: an import into database %d has not finished, so the backup has only a part of it. "+
+			"No older backup was removed.\n", cluster.Importing[0])
+		return err
+	}
 	return errors.Join(err, r.prune(ctx, out, b))
 }
 

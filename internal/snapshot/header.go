@@ -4,6 +4,7 @@ package snapshot
 type Info struct {
 	Cluster
 	Addresses []string `json:"addresses,omitempty"` // of the live nodes, for clients like the one that asks
+	Importing []int    `json:"importing,omitempty"` // the databases in import mode
 }
 
 // Cluster describes a cluster. Its JSON is a wire format, and part of a backup.

@@ -104,3 +104,15 @@ func TestKeysThatAKilledImportHasSetAside(t *testing.T) {
 	requireKeys("[log log old]")
 	requireReply(t, c.instance, 0, "3", "DBSIZE")
 }
+
+func TestABackupDuringAnImportRemovesNoOlderOne(t *testing.T) {
+	t.Parallel()
+	c, dir := startCluster(t, 1), t.TempDir()
+	runShoal(t, 0, "backup", dir, "--at", c.Addr)
+	c.do(0, "IMPORT", "BEGIN", 2)
+	out := runShoal(t, 0, "backup", dir, "--keep", "1", "--at", c.Addr)
+	requireText(t, out, "an import into database 2 has not finished")
+	if list := runShoal(t, 0, "backup", "list", dir); strings.Count(list, "complete") != 2 {
+		t.Errorf("the backups are:\n%s", list)
+	}
+}

@@ -28,6 +28,8 @@ const (
 // for concurrent use.
 type Cluster struct {
 	snapshot.Cluster
+	Importing []int // the databases that were in import mode when it was contacted
+
 	patience time.Duration
 	addrs    []string // of all nodes, beginning with the one that the user named
 
@@ -50,6 +52,7 @@ func Connect(ctx context.Context, node remote.Options, patience time.Duration) (
 		return nil, err
 	}
 	c := &Cluster{Cluster: info.Cluster, patience: patience, addrs: []string{node.Addr}, node: node}
+	c.Importing = info.Importing
 	c.clients = map[clientKey]*redis.Client{}
 	for _, addr := range info.Addresses {
 		if !slices.Contains(c.addrs, addr) {
