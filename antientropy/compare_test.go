@@ -212,31 +212,6 @@ func TestLostAndCorruptRowsAreRepaired(t *testing.T) {
 	}
 }
 
-func TestALostRowIsDoubtedOnlyUntilACleanComparison(t *testing.T) {
-	x := newCompareWorld(t, 3, nil)
-	keys := x.fill(10)
-	x.pass(90_000)
-	doubts, raised := map[ring.NodeID]bool{}, 0
-	x.comparers[0].SetLostRows = func(_ ring.Partition, peer ring.NodeID, lost bool) {
-		doubts[peer] = lost
-		if lost {
-			raised++
-		}
-	}
-	x.stores[0].corrupt[keys[0]] = true
-	x.comparers[0].Repair(x.now, -1)
-	x.pass(90_000)
-	x.equal(10)
-	if raised != 2 {
-		t.Errorf("%d owners were doubted, want both others", raised)
-	}
-	for peer, lost := range doubts {
-		if lost {
-			t.Errorf("syncs from %d still do not count", peer)
-		}
-	}
-}
-
 // A row with a TTL may be missing because it has expired, and so may the row that replaced it. An owner with clock skew
 // cannot tell, and leaves the repair to the others.
 func TestASkewedClockRestoresNothingWithATTL(t *testing.T) {

@@ -15,7 +15,7 @@ func TestACounterDoesNotExpireWithASiblingCollection(t *testing.T) {
 	}
 }
 
-// Owners collect an expired counter at different times. One that has done so writes as if it had never seen the counter.
+// Owners collect an expired counter at different times. One that has done so writes as if it had never seen it.
 func TestAnExpiredCounterAddsNothingToALaterValue(t *testing.T) {
 	for _, x := range []struct{ later, want, incremented string }{
 		{"set k 100", `"100"`, "101"},

@@ -380,6 +380,7 @@ func TestAWipedSiteDoesNotBootstrapASecondCluster(t *testing.T) {
 		x.cutOff("eu")
 		time.AfterFunc(time.Second, x.net.HealAll) // the first probe comes late
 		for _, m := range home {
+			m.opts.Join = nil
 			bootstrapping("n1", "n2", "n3")(&m.opts)
 			if err := m.start(); err != nil {
 				t.Fatal(err)

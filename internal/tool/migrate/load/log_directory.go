@@ -79,8 +79,8 @@ func refuseIncomplete(path string, m aof.Manifest) error {
 			"%s\", or move that file away, in which case its data is not imported", path, name, part.number, kind)
 	}
 	if len(m.Files) == len(m.Incremental) && m.Incremental[0] > 1 {
-		return fmt.Errorf("%s lists no base file, and its log begins at seq %d, so earlier writes are missing: restore "+
-			"the base and its line, or name the incr file and add --partial", path, m.Incremental[0])
+		return fmt.Errorf("%s lists no base file, and its log begins at seq %d, so earlier writes are missing: "+
+			"restore the base and its line, or name the incr file and add --partial", path, m.Incremental[0])
 	}
 	if seq, found := m.Gap(); found {
 		return fmt.Errorf("%s lists no incr file with seq %d, but earlier and later ones, so writes are missing: "+
