@@ -28,7 +28,7 @@ func compareCommand() *cobra.Command {
 	r := &compareRun{client: addClientFlags(c)}
 	addSelectionFlags(c.Flags(), &r.options.Options)
 	r.source.add(c.Flags())
-	c.RunE = func(c *cobra.Command, args []string) error { return withCertificateHint(r.run(c, args[0])) }
+	c.RunE = func(c *cobra.Command, args []string) error { return r.source.withCertificateHint(r.run(c, args[0])) }
 	return c
 }
 

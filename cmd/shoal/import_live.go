@@ -56,7 +56,7 @@ func runImport(c *cobra.Command, i *importFlags, args []string) error {
 		return wrong(errors.New("import needs one source, such as dump.rdb or redis://host:6379"))
 	}
 	if len(args) == 0 || strings.Contains(args[0], "://") && !strings.HasPrefix(args[0], s3Scheme) {
-		return withCertificateHint(importLive(c, i, args))
+		return i.live.source.withCertificateHint(importLive(c, i, args))
 	}
 	var err error
 	l.flags.VisitAll(func(f *pflag.Flag) {

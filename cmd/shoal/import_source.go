@@ -11,6 +11,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"github.com/spf13/pflag"
 
@@ -38,6 +39,9 @@ type redisFlags struct {
 	passwordFile, serverName string
 	tls                      secure.Files
 	anyName, insecure        bool
+
+	// lacksCert is set when the source asks for a client certificate and none was given. It is nil without TLS.
+	lacksCert *atomic.Bool
 }
 
 func (s *redisFlags) add(f *pflag.FlagSet) {
@@ -112,6 +116,13 @@ func (s *redisFlags) tlsConfig() (*tls.Config, error) {
 		return nil, err
 	}
 	config.ServerName, config.InsecureSkipVerify = s.serverName, s.anyName || s.insecure
+	s.lacksCert = new(atomic.Bool)
+	if len(config.Certificates) == 0 {
+		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+			s.lacksCert.Store(true)
+			return new(tls.Certificate), nil
+		}
+	}
 	if s.anyName && !s.insecure {
 		config.VerifyConnection = func(c tls.ConnectionState) error { return verifyChain(c, config.RootCAs) }
 	}
@@ -129,13 +140,15 @@ func verifyChain(c tls.ConnectionState, roots *x509.CertPool) error {
 }
 
 // withCertificateHint adds the remedy to an error about a missing certificate, or about the names in one.
-func withCertificateHint(err error) error {
-	if err != nil && strings.Contains(err.Error(), "tls: certificate required") { // the alert has no exported type
-		return fmt.Errorf("%w\nIf the source asks for that client certificate, add --source-cert and --source-key", err)
-	}
+// A server that misses a certificate sends an alert and closes the connection, and the client may notice either first.
+func (s *redisFlags) withCertificateHint(err error) error {
 	if errors.As(err, new(x509.HostnameError)) {
 		return fmt.Errorf("%w\nIf that is the source's certificate, give one of its alternative names with "+
 			"--source-sni, or add --source-any-name", err)
+	}
+	if s.lacksCert != nil && s.lacksCert.Load() && errors.As(err, new(*net.OpError)) {
+		return fmt.Errorf("%w\nThe source asked for a client certificate. If it requires one, add --source-cert and "+
+			"--source-key", err)
 	}
 	return err
 }
