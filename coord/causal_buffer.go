@@ -27,9 +27,9 @@ type CausalBuffer struct {
 	out  *sender
 	ops  *opTable
 
-	rows   []*buffered            // in order of arrival or of the last check
-	deltas map[string]*deltaQueue // by key; no queue is empty
-	bytes  [dependencyCount]int   // the sizes of all messages; each is at most about maxBufferBytes
+	rows   []*buffered             // in order of arrival or of the last check
+	deltas map[queueID]*deltaQueue // no queue is empty
+	bytes  [dependencyCount]int    // the sizes of all messages; each is at most about maxBufferBytes
 
 	refused refusals                  // see mayFollow
 	large   map[ring.NodeID]largeSync // the last one that each peer announced
@@ -79,14 +79,13 @@ type deltaSink interface {
 func newCausalBuffer(l *local, view *View, out *sender, ops *opTable) CausalBuffer {
 	return CausalBuffer{
 		local: l, view: view, out: out, ops: ops,
-		deltas: map[string]*deltaQueue{}, refused: refusals{}, large: map[ring.NodeID]largeSync{},
+		deltas: map[queueID]*deltaQueue{}, refused: refusals{}, large: map[ring.NodeID]largeSync{},
 	}
 }
 
 // mayHold reports whether the buffer might keep a copy of a flat row, or has deltas that would follow it.
 func (x *CausalBuffer) mayHold(p ring.Partition, key []byte) bool {
-	return len(x.refused) > 0 && len(x.refused[p]) > 0 || len(x.deltas) > 0 && x.deltas[string(key)] != nil ||
-		x.readsAloneAfterAbsence(p)
+	return len(x.refused) > 0 && len(x.refused[p]) > 0 || x.hasDeltas(key) || x.readsAloneAfterAbsence(p)
 }
 
 // hasSpace reports whether a message fits into the buffer.
@@ -119,9 +118,9 @@ func (x *CausalBuffer) discard(which func(*buffered) bool) {
 		return true
 	}
 	x.rows = slices.DeleteFunc(x.rows, gone)
-	for key, q := range x.deltas { // order-free: it only removes
+	for id, q := range x.deltas { // order-free: it only removes
 		if q.list = slices.DeleteFunc(q.list, gone); len(q.list) == 0 {
-			delete(x.deltas, key)
+			delete(x.deltas, id)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package coord
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"shoal/internal/causal"
 	"shoal/internal/wire"
@@ -17,7 +18,24 @@ import (
 // A patch of a large string is such a delta too. If a concurrent write has replaced its base here, no predecessor can
 // help, and the owner asks for the full row at once.
 
-// deltaQueue is the buffered deltas of one key, in order of arrival. Times are in ms.
+// queueID names a deltaQueue. Copies from other sites have their own, because their predecessors may be a long backlog
+// away, and a client of this site waits for the others.
+type queueID struct {
+	key     string
+	crossed bool
+}
+
+func (x *CausalBuffer) queueOf(from ring.NodeID, it *wire.Message) queueID {
+	return queueID{string(it.Key), it.Has(wire.FlagPassedOn) || it.ID == 0 && x.sites.isFar(from)}
+}
+
+// hasDeltas reports whether any delta of a key is buffered.
+func (x *CausalBuffer) hasDeltas(key []byte) bool {
+	return len(x.deltas) > 0 &&
+		(x.deltas[queueID{string(key), false}] != nil || x.deltas[queueID{string(key), true}] != nil)
+}
+
+// deltaQueue is buffered deltas of one key, in order of arrival. Times are in ms.
 type deltaQueue struct {
 	list      []*buffered
 	askedFull int64 // when the full row was last requested
@@ -31,9 +49,9 @@ const (
 )
 
 // mustWait reports whether a message is a delta of a single key that cannot be applied to row yet.
-func (x *CausalBuffer) mustWait(it *wire.Message, row causal.Row) bool {
+func (x *CausalBuffer) mustWait(from ring.NodeID, it *wire.Message, row causal.Row) bool {
 	return it.Row.Delta != nil && !it.Row.IsSummary() &&
-		(x.deltas[string(it.Key)] != nil || x.store.Replica(it.Partition).Lacks(row, it.Row))
+		(len(x.deltas) > 0 && x.deltas[x.queueOf(from, it)] != nil || x.store.Replica(it.Partition).Lacks(row, it.Row))
 }
 
 // holdDelta keeps a delta for which mustWait is true, and reports false if the buffer is full.
@@ -43,10 +61,11 @@ func (x *CausalBuffer) holdDelta(
 	if !x.hasSpace(onKey, it) {
 		return false
 	}
-	q := x.deltas[string(it.Key)]
+	id := x.queueOf(from, it)
+	q := x.deltas[id]
 	if q == nil {
 		q = &deltaQueue{askedFull: x.now - askFullEvery}
-		x.deltas[string(it.Key)] = q
+		x.deltas[id] = q
 		if x.Fetch != nil && !x.store.Full() && !row.Vector.CoversAll(it.Row.Delta.From) {
 			x.Fetch(x.now, it.Partition, from)
 			q.synced, q.syncUntil = x.now, x.now+x.cfg.syncWait()
@@ -58,7 +77,7 @@ func (x *CausalBuffer) holdDelta(
 	b := x.take(onKey, from, it.Partition, it)
 	b.waiter = waiter
 	q.list = append(q.list, b)
-	x.releaseDeltas(sink, it.Key)
+	x.releaseQueue(sink, id)
 	if q.syncUntil == 0 {
 		x.askForFullRow(q)
 	}
@@ -84,9 +103,9 @@ func (x *CausalBuffer) retryDeltas(sink deltaSink) {
 	if len(x.deltas) == 0 {
 		return
 	}
-	for _, key := range slices.Sorted(maps.Keys(x.deltas)) {
-		q := x.deltas[key]
-		x.releaseDeltas(sink, []byte(key))
+	for _, id := range slices.SortedFunc(maps.Keys(x.deltas), compareQueues) {
+		q := x.deltas[id]
+		x.releaseQueue(sink, id)
 		switch {
 		case q == nil || q.syncUntil == 0 || len(q.list) == 0:
 		case x.now >= q.syncUntil:
@@ -99,9 +118,26 @@ func (x *CausalBuffer) retryDeltas(sink deltaSink) {
 	}
 }
 
-// releaseDeltas delivers a key's deltas, up to the first that still lacks a predecessor.
+// compareQueues orders queues by key, and puts copies from other sites first: this site's writes may follow them.
+func compareQueues(a, b queueID) int {
+	switch {
+	case a.key != b.key || a.crossed == b.crossed:
+		return strings.Compare(a.key, b.key)
+	case a.crossed:
+		return -1
+	}
+	return 1
+}
+
+// releaseDeltas delivers the deltas of a key that has been written.
 func (x *CausalBuffer) releaseDeltas(sink deltaSink, key []byte) {
-	q := x.deltas[string(key)]
+	x.releaseQueue(sink, queueID{string(key), true})
+	x.releaseQueue(sink, queueID{string(key), false})
+}
+
+// releaseQueue delivers a queue's deltas, up to the first that still lacks a predecessor.
+func (x *CausalBuffer) releaseQueue(sink deltaSink, id queueID) {
+	q := x.deltas[id]
 	if q == nil {
 		return
 	}
@@ -117,13 +153,13 @@ func (x *CausalBuffer) releaseDeltas(sink deltaSink, key []byte) {
 		x.bytes[onKey] -= b.size
 		q.list[0], q.list = nil, q.list[1:]
 	}
-	delete(x.deltas, string(key))
+	delete(x.deltas, id)
 }
 
 // clientAwaits reports whether a message writes a single key for which a write forwarded from here waits with a
 // buffered delta. The delta's predecessors may then be stored even on a full disk; see useReserve.
 func (x *CausalBuffer) clientAwaits(it *wire.Message) bool {
-	q := x.deltas[string(it.Key)]
+	q := x.deltas[queueID{key: string(it.Key)}]
 	return it.Kind == wire.MsgWrite && q != nil &&
 		slices.ContainsFunc(q.list, func(b *buffered) bool { return b.waiter != 0 })
 }

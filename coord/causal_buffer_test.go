@@ -272,13 +272,33 @@ func TestBufferedDeltasAreDiscarded(t *testing.T) {
 	}
 }
 
+func TestAnEarlyDeltaFromAnotherSiteDelaysNoLocalOne(t *testing.T) {
+	x := newCluster(t)
+	crossed := orphanDelta(1, []byte("\x01fv"))
+	crossed.ID, crossed.Flags = 0, wire.FlagPassedOn
+	x.machines[b].Step(x.now, x.ids[c], []wire.Message{crossed})
+
+	dot := causal.Dot{Actor: 77, Seq: 1}
+	row := causal.Row{}.Add(causal.Version{Dot: dot, Kind: causal.KindHash, Payload: []byte("\x01gv")})
+	row.Delta = &causal.Delta{Kind: causal.KindHash}
+	local := wire.Message{Kind: wire.MsgWrite, ID: 5, ActorID: dot.Actor, Key: []byte("h"), Row: row}
+	x.machines[b].Step(x.now, x.ids[a], []wire.Message{local})
+
+	if !x.machines[b].Buffer.hasDeltas([]byte("h")) {
+		t.Error("the early delta is not buffered")
+	}
+	if !x.stores[b].Replica(0).Clock.Contains(dot) {
+		t.Error("the local delta is not stored")
+	}
+}
+
 func TestABacklogOfDeltasIsBoundedAndTearsNoTransaction(t *testing.T) {
 	x, _ := onlyAtA(t)
 	m, payload := x.machines[b], make([]byte, 1<<20)
 	for id := range uint64(20) {
 		m.Step(x.now, x.ids[c], []wire.Message{orphanDelta(id+1, payload)})
 	}
-	if n := len(m.Buffer.deltas["h"].list); n != 15 || m.Buffer.bytes[onKey] > maxBufferBytes {
+	if n := len(m.Buffer.deltas[queueID{key: "h"}].list); n != 15 || m.Buffer.bytes[onKey] > maxBufferBytes {
 		t.Fatalf("%d deltas of %d bytes are buffered", n, m.Buffer.bytes[onKey])
 	}
 	m.Reset()

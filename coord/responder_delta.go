@@ -16,7 +16,7 @@ type deltaWaiters interface {
 // bufferDelta takes over a delta that cannot be applied to row yet, and reports whether it did. waiter is the ID for
 // deltaWaiters, or 0.
 func (r *responder) bufferDelta(from ring.NodeID, it *wire.Message, row causal.Row, waiter uint64) bool {
-	if !r.buffer.mustWait(it, row) {
+	if !r.buffer.mustWait(from, it, row) {
 		return false
 	}
 	if !r.buffer.holdDelta(r, from, it, row, waiter) {
