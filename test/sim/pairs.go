@@ -111,6 +111,9 @@ func (q *pairs) ended(op *operation) {
 		q.sight[op.client.index] = map[string][]byte{pairA: a.Value, pairB: b.Value}
 		return
 	}
+	if op.token == "" && !op.code.Write() && q.w.mayLackPart(op) {
+		return
+	}
 	if q.w.cfg.appends {
 		q.follows(op, a, pairA, b, pairB)
 		q.follows(op, b, pairB, a, pairA)
