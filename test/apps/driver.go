@@ -32,7 +32,7 @@ var errBroken = errors.New("the connection broke")
 
 func callOf(reported drivers.Call) call {
 	c := call{op: op(reported.Op), node: reported.Node, job: reported.Job, number: reported.Number}
-	c.from, c.to = time.UnixMilli(reported.From), time.UnixMilli(reported.To)
+	c.from, c.to = time.UnixMilli(reported.From), time.UnixMilli(reported.To+1) // both were rounded down
 	if reported.Op == drivers.Incr {
 		c.value, _ = strconv.ParseInt(reported.Number, 10, 64) // a failed call has none
 	}

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"shoal/test/apps/drivers"
 )
 
 var failures = map[string]error{
@@ -151,5 +153,20 @@ func TestLongestGapLeavesOutStoppedNodes(t *testing.T) {
 	fault.Out = []int{0}
 	if got := longestGap(calls, []Fault{fault}); got != 2*time.Second {
 		t.Errorf("at a stopped node: got %v, want 2s", got)
+	}
+}
+
+func TestADriversTimesAreRoundedOutwards(t *testing.T) {
+	reported := callOf(drivers.Call{Op: drivers.Incr, From: 1000, To: 1000, Number: "2"})
+	for began, want := range map[int64]int{1000_500: 0, 1001_500: 1} {
+		from := time.UnixMicro(began)
+		v := judgeCounter([]call{
+			reported,
+			{op: opIncr, from: from, to: from.Add(time.Millisecond), value: 1},
+			{op: opGet, from: time.Unix(2, 0), to: time.Unix(3, 0), value: 2},
+		})
+		if len(v.findings) != want {
+			t.Errorf("a smaller number for a call from %d µs gives %v, want %d findings", began, v.findings, want)
+		}
 	}
 }

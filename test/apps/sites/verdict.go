@@ -39,10 +39,13 @@ func (f Faults) atKilledNode(c call) bool {
 	})
 }
 
+// noticeKill is how long a node may go on sending to a peer that has died, before it reads the end of the connection.
+const noticeKill = 100 * time.Millisecond
+
 // uncertainAtKill reports whether a call has an unknown outcome, and a node of its site died while it was in flight.
 func (f Faults) uncertainAtKill(c call, nodes []Node) bool {
 	return strings.HasPrefix(c.err, "UNCERTAIN") && slices.ContainsFunc(f.Kills, func(k Kill) bool {
-		return nodes[k.Node].Site == nodes[c.Node].Site && k.Dying.overlaps(c.from, c.to)
+		return nodes[k.Node].Site == nodes[c.Node].Site && k.Dying.overlaps(c.from.Add(-noticeKill), c.to)
 	})
 }
 

@@ -27,7 +27,7 @@ func TestOnlyAKillExcusesAnError(t *testing.T) {
 		"broken at another node":        {1, 9, 10, "", 1},
 		"uncertain at the kill":         {1, 9, 10, "UNCERTAIN", 0},
 		"refused at the kill":           {1, 9, 10, "NOREPLICAS", 1},
-		"uncertain after the kill":      {1, 9, 15, "UNCERTAIN", 1},
+		"uncertain after the kill":      {1, 9, 12, "UNCERTAIN", 1},
 		"uncertain in a different site": {2, 9, 10, "UNCERTAIN", 1},
 	} {
 		made := call{
