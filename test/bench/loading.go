@@ -50,6 +50,9 @@ func measureLoading(ctx context.Context, b *bench) (findings, error) {
 	}
 	rates, ratios, costs := make([][]float64, len(ways)), make([][]float64, len(ways)), make([][]float64, len(ways))
 	for round := range b.rounds {
+		if err := os.RemoveAll(backups); err != nil { // a restore does not choose among several clusters' backups
+			return findings{}, err
+		}
 		for i, way := range ways {
 			fmt.Fprintf(b.progress, "round %d: %s\n", round+1, way.name)
 			rate, cpu, err := way.measure(ctx, b, keys)
