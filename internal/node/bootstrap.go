@@ -89,7 +89,7 @@ func (b *bootstrapper) run() (*ring.Map, error) {
 	return nil, nil
 }
 
-const listening = "checking whether an existing cluster expects this node, before bootstrapping a new one"
+const listening = "waiting to see whether an existing cluster expects this node, before bootstrapping a new one"
 
 // listenFor returns the time that the members of an existing cluster get to find this node. They need not be among its
 // seeds, and all of those may have lost their data together.
