@@ -165,7 +165,8 @@ func TestTheFreezeReachesThePrimaryOfAChainOfReplicas(t *testing.T) {
 	middle.do(0, "CONFIG", "SET", "masterauth", "wrong")
 	primary.do(0, "CLIENT", "KILL", "TYPE", "replica")
 	primary.do(0, "SET", "late", 1)
-	requireText(t, runShoal(t, 1, "import", "--finish", "--freeze", "--state", l.state), "has no link to its primary")
+	requireText(t, runShoal(t, 1, "import", "--finish", "--freeze", "--state", l.state),
+		"the replica at "+middle.Addr+" has no link to its primary")
 
 	middle.do(0, "CONFIG", "SET", "masterauth", "")
 	awaitLink(t, middle)

@@ -1,6 +1,7 @@
 package follow
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -61,25 +62,25 @@ func (s *source) awaitReplicas(ctx context.Context) (unknown error) {
 }
 
 func (s *source) awaitReplica(ctx context.Context, addr string) error {
-	primaryAddr, followed, err := s.primary(ctx, addr)
+	primaryAddr, unlinked, err := s.primary(ctx, addr)
 	if err != nil || primaryAddr == addr {
 		return err
 	}
 	primary, askErr := s.info(ctx, primaryAddr, "replication")
 	for began := time.Now(); ; {
+		followed, err := s.info(ctx, addr, "replication")
 		switch {
-		case followed["master_link_status"] != "up":
+		case err != nil:
+			return err
+		case unlinked != "" || followed["master_link_status"] != "up":
 			return fmt.Errorf("the replica at %s has no link to its primary, and may lack writes: restore the link, "+
-				"or run REPLICAOF NO ONE there if the primary is gone", addr)
+				"or run REPLICAOF NO ONE there if the primary is gone", cmp.Or(unlinked, addr))
 		case askErr != nil:
 			return fmt.Errorf("the replica at %s may be behind: %w (%w)", addr, errPrimaryUnknown, askErr)
 		case followed.number("master_repl_offset") >= primary.number("master_repl_offset"):
 			return nil
 		case time.Since(began) > replicaPatience || !sleep.For(ctx, pollInterval):
 			return fmt.Errorf("the replica at %s does not catch up with its primary", addr)
-		}
-		if followed, err = s.info(ctx, addr, "replication"); err != nil {
-			return err
 		}
 	}
 }

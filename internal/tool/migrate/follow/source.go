@@ -184,21 +184,20 @@ func (s *source) refresh(ctx context.Context) error {
 // maxChain bounds the replicas between a followed server and its primary, because replicas can form a circle.
 const maxChain = 16
 
-// primary returns the address of the server that takes the writes of the one at addr, and the latter's state. Its
-// link counts as down if any on the way is. A server on the way that cannot be asked is taken for the primary, which
-// callers then cannot ask either.
-func (s *source) primary(ctx context.Context, addr string) (string, info, error) {
-	followed, err := s.info(ctx, addr, "replication")
-	at := followed
+// primary returns the address of the server that takes the writes of the one at addr, and that of the first
+// replica on the way whose link is down, or "". A server on the way that cannot be asked is taken for the primary,
+// which callers then cannot ask either.
+func (s *source) primary(ctx context.Context, addr string) (primary, unlinked string, err error) {
+	at, err := s.info(ctx, addr, "replication")
 	for hops := 0; at["role"] == "slave"; hops++ {
 		if hops == maxChain {
-			return addr, followed, fmt.Errorf("the replica at %s leads to no primary: correct REPLICAOF there", addr)
+			return addr, unlinked, fmt.Errorf("the replica at %s leads to no primary: correct REPLICAOF there", addr)
 		}
-		if at["master_link_status"] != "up" {
-			followed["master_link_status"] = "down"
+		if unlinked == "" && at["master_link_status"] != "up" {
+			unlinked = addr
 		}
 		addr = net.JoinHostPort(at["master_host"], at["master_port"])
 		at, _ = s.info(ctx, addr, "replication") // after a failure it has no role
 	}
-	return addr, followed, err
+	return addr, unlinked, err
 }
