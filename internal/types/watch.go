@@ -1,7 +1,9 @@
 package types
 
 import (
+	"cmp"
 	"encoding/binary"
+	"slices"
 
 	"shoal/internal/causal"
 	"shoal/ring"
@@ -26,7 +28,13 @@ type Mark struct {
 	Flags  MarkFlags
 	State  uint64        // a hash of what the key shows, or of its ticket
 	Vector causal.Vector // of the row; nil for a stream
+	// Past is dots that the replica had processed. A vector also rises without a write: an owner that had not yet
+	// removed the flushed or deleted row when the key was created again keeps its dots, and reads spread them.
+	Past causal.Vector
 }
+
+// maxPastActors bounds Mark.Past. A clock gains actors with each restart.
+const maxPastActors = 32
 
 // MarkFlags describe the key of a Mark.
 type MarkFlags uint8
@@ -63,6 +71,22 @@ func markOf(c *Call, stored []byte) Mark {
 	}
 	state := combine(c.Row.LiveDigest(c.Now), uint64(expiredFields(c.Row, c.Now)))
 	return Mark{Flags: flags, State: state, Vector: c.Row.Vector}
+}
+
+// pastOf returns the Past of a mark, for the actors that have written most.
+func pastOf(clock *causal.Clock) causal.Vector {
+	var past causal.Vector
+	for _, e := range clock.Entries() {
+		if e.Base > 0 {
+			past = append(past, causal.Dot{Actor: e.Actor, Seq: e.Base})
+		}
+	}
+	if len(past) > maxPastActors {
+		slices.SortStableFunc(past, func(a, b causal.Dot) int { return cmp.Compare(b.Seq, a.Seq) })
+		past = past[:maxPastActors]
+		slices.SortFunc(past, causal.Dot.Compare)
+	}
+	return past
 }
 
 // mayExpire reports whether a key or one of its fields has a TTL.
@@ -103,17 +127,28 @@ func streamState(c *Call) uint64 {
 	return combine(dots, uint64(s.length()))
 }
 
-// Append appends the encoded mark.
+// Append appends the encoded mark. A zero dot separates Past from Vector.
 func (m Mark) Append(b []byte) []byte {
 	b = binary.BigEndian.AppendUint64(append(b, byte(m.Flags|markEncoded)), m.State)
-	for _, d := range m.Vector {
+	b = appendDots(b, m.Vector...)
+	if len(m.Past) > 0 {
+		b = appendDots(b, causal.Dot{})
+		b = appendDots(b, m.Past...)
+	}
+	return b
+}
+
+func appendDots(b []byte, dots ...causal.Dot) []byte {
+	for _, d := range dots {
 		b = binary.BigEndian.AppendUint64(b, uint64(d.Actor))
 		b = binary.BigEndian.AppendUint64(b, d.Seq)
 	}
 	return b
 }
 
-func (m Mark) encode() []byte { return m.Append(make([]byte, 0, markHead+markDot*len(m.Vector))) }
+func (m Mark) encode() []byte {
+	return m.Append(make([]byte, 0, markHead+markDot*(len(m.Vector)+1+len(m.Past))))
+}
 
 // DecodeMark reads a reply of Watch. ok is false for anything else, such as the reply of a release before 0.4.0.
 func DecodeMark(b []byte) (m Mark, ok bool) {
@@ -121,9 +156,14 @@ func DecodeMark(b []byte) (m Mark, ok bool) {
 		return Mark{}, false
 	}
 	m = Mark{Flags: MarkFlags(b[0]) &^ markEncoded, State: binary.BigEndian.Uint64(b[1:])}
+	vector := &m.Vector
 	for b = b[markHead:]; len(b) > 0; b = b[markDot:] {
-		actor, seq := binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:])
-		m.Vector = m.Vector.With(causal.Dot{Actor: causal.Actor(actor), Seq: seq})
+		d := causal.Dot{Actor: causal.Actor(binary.BigEndian.Uint64(b)), Seq: binary.BigEndian.Uint64(b[8:])}
+		if d == (causal.Dot{}) {
+			vector = &m.Past
+			continue
+		}
+		*vector = vector.With(d)
 	}
 	return m, true
 }
@@ -131,7 +171,12 @@ func DecodeMark(b []byte) (m Mark, ok bool) {
 // stillIs reports whether nothing has happened to a key between the mark and a later one. Garbage collection may have
 // removed the row of a missing key, and its vector with it.
 func (m Mark) stillIs(later Mark) bool {
-	return m.Flags == later.Flags && m.State == later.State && m.Vector.CoversAll(later.Vector)
+	return m.Flags == later.Flags && m.State == later.State && m.follows(later.Vector)
+}
+
+// follows reports whether all writes that a vector covers came before the mark.
+func (m Mark) follows(v causal.Vector) bool {
+	return !slices.ContainsFunc(v, func(d causal.Dot) bool { return !m.Vector.Covers(d) && !m.Past.Covers(d) })
 }
 
 // MarksAbsence reports whether an encoded mark is that of a missing key.
@@ -145,7 +190,7 @@ func StillAbsent(mark, later, elsewhere []byte) bool {
 	was, wasMark := DecodeMark(mark)
 	here, isMark := DecodeMark(later)
 	there, _ := DecodeMark(elsewhere)
-	return wasMark && isMark && was.stillIs(here) && MarksAbsence(elsewhere) && was.Vector.CoversAll(there.Vector)
+	return wasMark && isMark && was.stillIs(here) && MarksAbsence(elsewhere) && was.follows(there.Vector)
 }
 
 // CheckedMark returns the mark for a transaction that compares its watched keys in one operation and writes in a later
@@ -160,7 +205,13 @@ func CheckedMark(mark []byte, level ring.Level) (checked []byte, ok bool) {
 }
 
 // watch is Watch of a key that is stored under the given name.
-func (c *Call) watch(stored []byte) { c.bulk(markOf(c, stored).encode()) }
+func (c *Call) watch(stored []byte) {
+	m := markOf(c, stored)
+	if m.Flags&markStream == 0 {
+		m.Past = pastOf(c.Clock)
+	}
+	c.bulk(m.encode())
+}
 
 func hashDot(d causal.Dot) uint64 { return combine(combine(0, uint64(d.Actor)), d.Seq) }
 

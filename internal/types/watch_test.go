@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"shoal/internal/causal"
 	"shoal/ring"
 )
 
@@ -120,7 +121,7 @@ func TestWatchNoticesEveryWriteAndNothingElse(t *testing.T) {
 				s.happen(x.before)
 				mark := s.mark()
 				s.happen(x.between)
-				if got := s.unless(mark); got != x.unchanged || len(mark) > markHead+markDot {
+				if got := s.unless(mark); got != x.unchanged || len(mark) > markHead+3*markDot {
 					t.Errorf("%+v, %d elements, large %v: unchanged is %v by the mark %x", x, size, large, got, mark)
 				}
 			}
@@ -135,6 +136,35 @@ func TestWatchNoticesASibling(t *testing.T) {
 	s.vset("", "w")
 	if s.unless(mark) {
 		t.Error("the key counts as unchanged")
+	}
+}
+
+// An owner that had not yet removed a flushed or deleted row keeps its dots in the vector of the new one.
+func TestWatchIgnoresEarlierDotsThatReachTheVectorLater(t *testing.T) {
+	const other = causal.Actor(0xb)
+	for seq, unchanged := range map[uint64]bool{6: true, 7: true, 8: false} {
+		s := newStore(t)
+		s.r.Clock.AddRange(other, causal.Range{From: 1, To: 7})
+		s.do("hset", "k", "f", "v")
+		mark := s.mark()
+		row := s.rows["k"]
+		row.Vector = row.Vector.With(causal.Dot{Actor: other, Seq: seq})
+		s.rows["k"] = row
+		if got := s.unless(mark); got != unchanged {
+			t.Errorf("the vector gains dot %d after a clock with 7, and unchanged is %v", seq, got)
+		}
+	}
+}
+
+func TestAMarkIsBoundedHoweverManyActorsHaveWritten(t *testing.T) {
+	s := newStore(t)
+	for i := range uint64(1000) {
+		s.r.Clock.AddRange(causal.Actor(100+i), causal.Range{From: 1, To: 1 + i*7%1000})
+	}
+	m, _ := DecodeMark(s.mark())
+	busiest := causal.Dot{Actor: 100 + 857, Seq: 1000}
+	if len(m.Past) != maxPastActors || !m.Past.Covers(busiest) {
+		t.Errorf("the mark has %v", m.Past)
 	}
 }
 
