@@ -200,11 +200,13 @@ func (n *Node) configureServer() error {
 		return err
 	}
 	wanted := n.settings.MaxClients.Load()
-	if fit := n.world.fitClients(wanted); fit < wanted { // the log line is Redis's
+	aside := n.limitSentinelClients(wanted)
+	fitClients := n.world.fitClientsBeside(aside)
+	if fit := fitClients(wanted); fit < wanted { // the log line is Redis's
 		n.log.Warn(fmt.Sprintf("Current maximum open files is %d. maxclients has been reduced to %d to compensate "+
-			"for low ulimit. If you need higher maxclients increase 'ulimit -n'.", n.world.openFiles(wanted), fit))
+			"for low ulimit. If you need higher maxclients increase 'ulimit -n'.", n.world.openFiles(wanted+aside), fit))
 		n.settings.MaxClients.Store(fit)
 	}
-	n.settings.FitClients, n.settings.MemoryChanged = n.world.fitClients, n.primary().MemoryChanged
+	n.settings.FitClients, n.settings.MemoryChanged = fitClients, n.primary().MemoryChanged
 	return nil
 }

@@ -35,6 +35,18 @@ func (w *World) fitClients(clients int64) int64 {
 	return min(clients, open-kept)
 }
 
+// sentinelFiles returns how many of the open files are set aside for the Sentinel port: those that the other clients
+// leave, and at least a quarter. Each process of an application keeps a connection to that port.
+func (w *World) sentinelFiles(clients int64) int64 {
+	room := w.fitClients(clients + maxSentinelClients)
+	return min(max(room-clients, room/4), maxSentinelClients)
+}
+
+// fitClientsBeside returns fitClients for a node that has set some files aside.
+func (w *World) fitClientsBeside(aside int64) func(clients int64) int64 {
+	return func(clients int64) int64 { return w.fitClients(clients+aside) - aside }
+}
+
 // checkFiles refuses to start if no client would fit. The text is Redis's.
 func (w *World) checkFiles() error {
 	if open := w.openFiles(1); open <= minReserved {

@@ -17,3 +17,20 @@ func TestFilesAreShared(t *testing.T) {
 		}
 	}
 }
+
+func TestTheSentinelPortHasAShareOfTheFiles(t *testing.T) {
+	for _, c := range []struct{ open, clients, sentinel int64 }{
+		{129, 1, 0},
+		{1024, 396, 132},
+		{11320, 7500, 2500},
+		{20000, 10000, 8680},
+		{1 << 20, 10000, 10000},
+	} {
+		w := World{OpenFiles: func(int64) int64 { return c.open }}
+		sentinel := w.sentinelFiles(10000)
+		if clients := w.fitClientsBeside(sentinel)(10000); clients != c.clients || sentinel != c.sentinel {
+			t.Errorf("of %d files clients get %d and the Sentinel port %d, want %d and %d",
+				c.open, clients, sentinel, c.clients, c.sentinel)
+		}
+	}
+}

@@ -69,14 +69,23 @@ func newSentinel(e env, b *backend, data *resp.Server, cluster resp.SentinelClus
 	})
 }
 
-// serveSentinel opens the Sentinel port, if there is one. Its clients get the open files that maxclients leaves.
+// limitSentinelClients gives the Sentinel port its share of the open files beside some other clients, and returns it.
+func (n *Node) limitSentinelClients(clients int64) (files int64) {
+	s := n.watcher.sentinel
+	if s == nil {
+		return 0
+	}
+	files = n.world.sentinelFiles(clients)
+	s.Settings().MaxClients.Store(max(files, minSentinelClients))
+	return files
+}
+
+// serveSentinel opens the Sentinel port, if there is one.
 func (n *Node) serveSentinel() error {
 	s := n.watcher.sentinel
 	if s == nil {
 		return nil
 	}
-	clients := n.settings.MaxClients.Load()
-	s.Settings().MaxClients.Store(max(n.world.fitClients(clients+maxSentinelClients)-clients, minSentinelClients))
 	host, _, _ := net.SplitHostPort(n.opts.Listen)
 	addr := net.JoinHostPort(host, strconv.Itoa(n.opts.Sentinel.Port))
 	ln, err := n.world.listenClients(addr, false)

@@ -324,3 +324,18 @@ func TestASentinelPortWithTLSNamesTheTLSPort(t *testing.T) {
 		}
 	})
 }
+
+// Each process of an application keeps a connection to the Sentinel port, also where open files are scarce.
+func TestTheSentinelPortServesManyClients(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1 := w.machine("n1", withSentinel)
+		n1.files = 1024
+		n1.up()
+		for range 132 {
+			n1.sentinelLine().want("SENTINEL GET-MASTER-ADDR-BY-NAME mymaster", `*[$"`+n1.ip)
+		}
+		n1.sentinelLine().expect(time.Second, "-ERR max number of clients reached")
+		want(t, n1.client(), "map[maxclients:396]", "CONFIG", "GET", "maxclients")
+		n1.line().want("CONFIG SET maxclients 397", "-ERR CONFIG SET failed")
+	})
+}
