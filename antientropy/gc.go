@@ -345,6 +345,9 @@ func (m *Collector) examine(s *visit, ref wire.Ref, row causal.Row) (waitsFor ca
 	}
 	reportAt := m.report(s, ref, row)
 	waitsFor, until, f.over = m.waits(s.now, ref, t, s.rep, row, s.stable, s.expired)
+	if waitsFor == (causal.Dot{}) && until == 0 {
+		until = m.endCounter(ref, row, s.expired)
+	}
 	reclaimAt := m.reclaim(s.now, ref, row, s.expired)
 	if waitsFor == (causal.Dot{}) && until == 0 {
 		f.gone = row.Uncollectable(s.expired).Empty()

@@ -142,3 +142,38 @@ func allCancelled(versions []Version) bool {
 	}
 	return t.AllCancelled()
 }
+
+// MissedTTL is the TTL of a string, which ends a count whose writer had not seen it.
+type MissedTTL struct {
+	At    int64  // Unix ms
+	SetAt uint64 // the string's timestamp
+}
+
+// CountEndedByString returns the TTL of a plain string if a count had expired by then (Unix ms) only because of it.
+// Such a string is collected without regard to counts in flight, so another replica may hold that count alone.
+func (c *Row) CountEndedByString(then int64) (missed MissedTTL, ended bool) {
+	for i := range c.Versions {
+		v := &c.Versions[i]
+		if v.Kind != KindCount || !v.Live(then) || c.Live(v, then) {
+			continue
+		}
+		at := c.ExpiryOf(v)
+		for j := range c.Versions {
+			if x := &c.Versions[j]; x.Kind == KindString && x.Expiry == at {
+				return MissedTTL{At: at, SetAt: x.HLC}, true
+			}
+		}
+	}
+	return missed, false
+}
+
+// EndsWith reports whether the row has a count that outlives then (Unix ms) by its own TTL, although beside a string
+// with the missed TTL all its values would have expired by then.
+func (c Row) EndsWith(missed MissedTTL, then int64) bool {
+	if !slices.ContainsFunc(c.Versions, func(v Version) bool { return v.Kind == KindCount && v.Live(then) }) {
+		return false
+	}
+	c.Versions = append(slices.Clone(c.Versions), Version{Kind: KindString, HLC: missed.SetAt, Expiry: missed.At})
+	at := c.ExpiresAt()
+	return at != 0 && at <= then
+}

@@ -115,6 +115,8 @@ func (c *Call) run() {
 		reclaim(c, stored)
 	case c.Code == ClearEviction && len(c.Args) == 1:
 		clearEviction(c, stored)
+	case c.Code == EndCounter && len(c.Args) == 1:
+		endCounter(c, stored)
 	case c.Code == Drop:
 		c.drop()
 	case c.Code&^Writes == chainCode:

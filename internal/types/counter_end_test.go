@@ -1,6 +1,10 @@
 package types
 
-import "testing"
+import (
+	"testing"
+
+	"shoal/internal/causal"
+)
 
 func TestACounterDoesNotExpireWithASiblingCollection(t *testing.T) {
 	a, b := sides(t)
@@ -54,5 +58,34 @@ func TestAnExpiredCountStillAddsToACounterThatOutlastsIt(t *testing.T) {
 	a.now += 12_000
 	if got := a.say("get k"); got != `"8"` {
 		t.Errorf("the value is %s", got)
+	}
+}
+
+func TestEndCounterRemovesOnlyACounterThatTheMissedTTLEnds(t *testing.T) {
+	for _, x := range []struct{ before, after, want string }{
+		{"incr k", "", "(nil)"},
+		{"incr k", "incr k", "(nil)"},
+		{"incr k; expire k 100", "", "(nil)"},
+		{"", "incr k", `"1"`},
+		{"incr k", "del k; incr k", `"1"`},
+		{"incr k", "set k 7", `"7"`},
+		{"incr k", "expire k 100", `"1"`},
+	} {
+		s := newStore(t)
+		if x.before != "" {
+			s.say(x.before)
+		}
+		missed := causal.MissedTTL{At: s.now + 1000, SetAt: uint64(s.now+1) << 16}
+		s.now += 3000
+		if x.after != "" {
+			s.say(x.after)
+		}
+		c := s.try("get", "k")
+		c.Code, c.Args = EndCounter, EndCounterArgs(missed, s.now-1000)
+		c.Run()
+		s.keep(c)
+		if got := s.say("get k"); got != x.want {
+			t.Errorf("%q before the deadline and %q after it leave %s, want %s", x.before, x.after, got, x.want)
+		}
 	}
 }

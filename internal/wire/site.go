@@ -36,7 +36,8 @@ func JoinPlaces(a, b ring.Place) ring.Place {
 // Class returns where an operation runs under the rules. No rule keeps a site from evicting or flushing its keys.
 func (op *Op) Class(rules ring.SiteRules) types.Class {
 	switch {
-	case !op.Code.Keyed(), op.Code == types.Evict, op.Code == types.ClearEviction, op.Code == types.Drop:
+	case !op.Code.Keyed(), op.Code == types.Evict, op.Code == types.ClearEviction, op.Code == types.Drop,
+		op.Code == types.EndCounter:
 		return types.Local
 	case op.AtHome:
 		return types.OnlyHome

@@ -475,3 +475,34 @@ func flushWithAGap(t testing.TB) {
 		h.t.Fatal("the flush dropped a write that it had not seen")
 	}
 }
+
+// A count expires with a concurrent string, which two owners have collected before the count reaches them. The owner
+// that has both must end it everywhere, whether or not it is the coordinator.
+func TestACountEndsWithAStringThatOthersHaveCollected(t *testing.T) {
+	for position := range 2 {
+		h := newGCHistory(t, func(c *Config) { c.keys, c.counts, c.expiry, c.hedge = 1, true, true, 20 })
+		both, other := h.owner(position), h.owner(1-position)
+		h.losing(func(from, _ int, k wire.Kind) bool {
+			return from == both && (k == wire.MsgWrite || k == wire.MsgRow || k == wire.MsgSynced)
+		}, func() {
+			h.part(both, other, 600)
+			add := h.newOp(opIncrement, h.keys[0])
+			add.by, add.value = 5, ""
+			h.start(both, add)
+			set := h.newOp(opSet, h.keys[0])
+			set.ttl = 1500
+			h.finish(other, set)
+			for range 20 {
+				h.syncAll()
+				h.advance(h.now + 200)
+			}
+			if row := h.nodes[both].disk.live[0].rows[h.keys[0]]; h.rows() != 1 || len(row.Versions) != 2 {
+				t.Fatalf("%d rows are left, and the owner of the count has %v", h.rows(), row)
+			}
+		})
+		h.settles()
+		if h.rows() != 0 {
+			t.Errorf("%d rows are left", h.rows())
+		}
+	}
+}
