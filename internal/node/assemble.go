@@ -204,7 +204,8 @@ func (n *Node) configureServer() error {
 	fitClients := n.world.fitClientsBeside(aside)
 	if fit := fitClients(wanted); fit < wanted { // the log line is Redis's
 		n.log.Warn(fmt.Sprintf("Current maximum open files is %d. maxclients has been reduced to %d to compensate "+
-			"for low ulimit. If you need higher maxclients increase 'ulimit -n'.", n.world.openFiles(wanted+aside), fit))
+			"for low ulimit. If you need higher maxclients increase 'ulimit -n'.",
+			n.world.openFiles(wanted+aside), fit))
 		n.settings.MaxClients.Store(fit)
 	}
 	n.settings.FitClients, n.settings.MemoryChanged = fitClients, n.primary().MemoryChanged
