@@ -445,11 +445,12 @@ func (m *Collector) waits(
 		dot, until = m.clearEviction(now, ref, rep, row, stable, expired)
 		return dot, until, nil
 	}
-	if dot == (causal.Dot{}) && affectsUnseen(row, expired) {
+	// A TTL version that a deletion has closed still decides the deadline of the concurrent elements.
+	if unseen := affectsUnseen(row, expired); dot == (causal.Dot{}) && (unseen || hasClosedTTL(row)) {
 		if until = countsUntil(row, expired); until != 0 {
 			return dot, until, nil
 		}
-		if dot = m.unreceived(p, rep); dot == (causal.Dot{}) {
+		if dot = m.unreceived(p, rep); dot == (causal.Dot{}) && unseen {
 			dot = m.hinted(now, p, t, rep, row)
 		}
 		if rep.Clock.Base(dot.Actor) < dot.Seq {
@@ -489,6 +490,11 @@ func affectsUnseen(row causal.Row, expired int64) bool {
 		ended := v.IsTTL() && v.Reach() == causal.ReachOpen && v.Expiry != causal.Never && v.Expiry <= expired
 		return ended || v.Counts() && !row.Live(&v, expired)
 	})
+}
+
+func hasClosedTTL(row causal.Row) bool {
+	closed := func(v causal.Version) bool { return v.IsTTL() && v.Reach() == causal.ReachClosed }
+	return slices.ContainsFunc(row.Versions, closed)
 }
 
 // A dead version that records the increments it had seen is needed while a live key contains a count: that count may

@@ -190,6 +190,7 @@ func (p path) hop() ring.NodeID {
 
 // needsCoordinator reports whether only the partition's coordinator may evaluate a request. Any owner can read a key,
 // by asking a quorum. But only the coordinator has the locks, sees every use of a key, and can count keys by itself.
+// It alone is sure to have a write that a mark of WATCH covers, unless read quorums overlap: see Machine.Exec.
 func needsCoordinator(op *wire.Op) bool {
-	return op.Code.Write() || op.Lock != 0 || !op.Code.Keyed() || op.Code.ReadsUse()
+	return op.Code.Write() || op.Lock != 0 || op.Watching || !op.Code.Keyed() || op.Code.ReadsUse()
 }

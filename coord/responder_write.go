@@ -12,6 +12,9 @@ import (
 func (r *responder) onWrite(from ring.NodeID, it *wire.Message) {
 	rep, vote := r.replicaOf(it.Partition), it.Has(wire.FlagConditional)
 	if rep == nil || r.store.Full() && !(r.buffer.clientAwaits(it) && r.useReserve(it.Row.Size())) {
+		if rep != nil && r.crossing.hasCrossed(from, it.ID) { // its sender does not know of the full disk yet
+			r.crossing.passOn(it, wire.FlagMayDepend)
+		}
 		r.acknowledge(from, it, wire.FlagRefused)
 		return
 	}
@@ -77,7 +80,7 @@ func (r *responder) settle(from ring.NodeID, it *wire.Message, result copyResult
 	r.commit()
 	r.grants.endCopy()
 	if result.refusal == 0 && r.crossing.hasCrossed(from, it.ID) {
-		r.crossing.passOn(it)
+		r.crossing.passOn(it, wire.FlagPassedOn)
 	}
 	switch {
 	case result.refusal&wire.FlagLacks != 0:
@@ -116,7 +119,7 @@ func (r *responder) onFlush(from ring.NodeID, it *wire.Message) {
 	Drop(r.store, rep, it.Partition, it.Dot, it.Clock)
 	r.grants.endCopy()
 	if r.crossing.hasCrossed(from, it.ID) {
-		r.crossing.passOn(it)
+		r.crossing.passOn(it, wire.FlagPassedOn)
 	}
 	r.acknowledge(from, it, 0)
 }

@@ -26,6 +26,7 @@ type confirmation struct {
 	dots        []causal.Dot
 	asked, have []ring.NodeID
 	until       int64
+	own         int         // 1 if this node's copy counts
 	home        ring.NodeID // the only owner that a flush asks
 }
 
@@ -37,12 +38,18 @@ func (c *confirmer) start(p *operation) step {
 	if rep == nil || p.op.Place(c.sites.all.Rules) == ring.AlwaysHome { // the reads go there too
 		return c.expire(p)
 	}
-	x, keys := &confirmation{until: c.now + c.cfg.Timeout/2}, keysOf(p.op)
+	x, keys := &confirmation{until: c.now + c.cfg.Timeout/2, own: 1}, keysOf(p.op)
 	for _, key := range keys.list {
 		row, _ := c.store.Look(keys.slot.WithKey(key)) // a corrupt row has no vector
 		x.dots = append(x.dots, row.Vector...)
 	}
 	x.dots = slices.DeleteFunc(x.dots, func(d causal.Dot) bool { return !rep.Clock.Contains(d) })
+	if w := p.far.awaited; w != nil && len(w.keys) > 0 && c.store.Full() { // it has only passed the copies on
+		x.own = 0
+		for _, k := range w.keys {
+			x.dots = append(x.dots, k.Vector...)
+		}
+	}
 	p.far.confirming = x
 	return c.progress(p)
 }
@@ -75,7 +82,7 @@ func (c *confirmer) progress(p *operation) step {
 		return c.progressFlush(p)
 	}
 	x, part := p.far.confirming, p.op.Partition
-	if len(x.dots) == 0 || 1+len(x.have) >= quorum(c.cfg.W, p.owners) || c.now >= x.until {
+	if len(x.dots) == 0 || x.own+len(x.have) >= quorum(c.cfg.W, p.owners) || c.now >= x.until {
 		return c.expire(p)
 	}
 	for _, owner := range p.owners {

@@ -66,14 +66,15 @@ func (x *crossing) hasCrossed(from ring.NodeID, id uint64) bool {
 	return id == 0 && x.sites.isFar(from)
 }
 
-// passOn sends a message from another site, which this node has stored, to the other owners in this one.
-func (x *crossing) passOn(it *wire.Message) {
+// passOn sends a message from another site to the other owners in this one. f is wire.FlagPassedOn if this node has
+// stored it.
+func (x *crossing) passOn(it *wire.Message, f wire.Flags) {
 	for _, owner := range x.ring.OwnersOf(it.Partition) {
 		if !x.view.acceptsCopy(owner, it.Partition) {
 			continue
 		}
 		msg := x.out.send(owner, it.Kind, 0)
-		msg.Flags, msg.Partition, msg.Slot, msg.Key = wire.FlagPassedOn, it.Partition, it.Slot, it.Key
+		msg.Flags, msg.Partition, msg.Slot, msg.Key = f, it.Partition, it.Slot, it.Key
 		msg.ActorID, msg.Dot, msg.Clock = it.ActorID, it.Dot, it.Clock
 		x.out.attach(msg, rowsIn(it))
 	}

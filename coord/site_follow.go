@@ -106,7 +106,7 @@ func (f *follower) onFollows(from ring.NodeID, it *wire.Message) {
 func (f *follower) arrived(w *awaitedWrites) bool {
 	rep := f.replicaOf(w.slot.Partition)
 	w.keys = slices.DeleteFunc(w.keys, func(k wire.KeyVector) bool {
-		if rep == nil || f.store.Full() {
+		if rep == nil {
 			return true
 		}
 		row, err := f.store.Look(w.slot.WithKey(k.Key))
@@ -152,7 +152,7 @@ func (f *follower) start(p *operation) step {
 
 func (f *follower) progress(p *operation) step {
 	w := p.far.awaited
-	if f.now >= w.until || f.arrived(w) {
+	if f.now >= w.until || f.arrived(w) || f.store.Full() { // the confirmer asks the other owners for the rest
 		return f.expire(p)
 	}
 	if w.large && f.buffer.Fetch != nil {

@@ -27,6 +27,7 @@ func (m *Machine) Exec(now int64, token uint64, ops []wire.Op) {
 		if op.Code.Keyed() || op.Code == wire.OpCountSlot || op.Code == wire.OpCountDatabase {
 			op.Partition = m.ring.PartitionOfSlot(op.Slot)
 		}
+		op.Watching = op.Watching && !m.View.readQuorumsOverlap(op)
 	}
 	for first := 0; first < len(ops); first += prefetchWindow {
 		m.execWindow(token, first, ops[first:min(first+prefetchWindow, len(ops))])

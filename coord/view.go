@@ -177,6 +177,15 @@ func (v *View) readsLocally(op *wire.Op) bool {
 	return v.inSync(op.Partition) && (op.ReadOne || quorum(v.cfg.R, v.ring.OwnersOf(op.Partition)) == 1)
 }
 
+// readQuorumsOverlap reports whether a read sees all that an earlier one has returned, wherever it runs.
+func (v *View) readQuorumsOverlap(op *wire.Op) bool {
+	if !op.Code.Keyed() {
+		return true
+	}
+	owners := v.ring.OwnersOf(op.Partition)
+	return !op.ReadOne && 2*quorum(v.cfg.R, owners) > len(owners)
+}
+
 // unfitToRead reports whether this owner should not evaluate a read. Its clock, which decides what has expired, is
 // skewed; or its disk is full, so its row may stay stale for long, and the read would ask no other owner.
 func (v *View) unfitToRead(op *wire.Op) bool {

@@ -198,6 +198,11 @@ func (c *Conn) send(ops []wire.Op, res []wire.Result) {
 			ops[i].NoTouch = !ops[i].Code.Write() && ops[i].Code != touchCode
 		}
 	}
+	if len(c.tx.watched) > 0 {
+		for i := range ops {
+			ops[i].Watching = true
+		}
+	}
 	if c.importer.on.Load() {
 		for i := range ops {
 			ops[i].Importer = true

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -141,6 +142,15 @@ func (l *ledger) multi(g types.Group) *operation {
 	return op
 }
 
+// hasIsolatedOwner reports whether no other owner in a site is connected to one of them, as lost frames can bring about
+// beside the broken link. The manual then allows a part of that owner's transaction to be seen.
+func (l *ledger) hasIsolatedOwner(site int) bool {
+	owners := l.w.ownersInSite(receipt, site)
+	return len(owners) > 1 && slices.ContainsFunc(owners, func(o *node) bool {
+		return !slices.ContainsFunc(owners, func(other *node) bool { return other.up && other.session[o.index] != 0 })
+	})
+}
+
 func (l *ledger) ended(op *operation) {
 	r, sum := &op.result, op.result.Int
 	switch {
@@ -155,7 +165,7 @@ func (l *ledger) ended(op *operation) {
 	default:
 		l.w.stats.scripts++
 	}
-	if sum != 0 {
+	if sum != 0 && !l.hasIsolatedOwner(l.w.nodes[op.node].site()) {
 		l.w.fail("part of a transfer: op %d on node %d sums the accounts to %d", op.id, op.node, sum)
 	}
 }

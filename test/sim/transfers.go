@@ -79,7 +79,7 @@ func (t *transfers) batch(token uint64, ops []wire.Op, then func([]wire.Result, 
 	b := &clientBatch{left: len(ops), then: then}
 	for _, x := range ops {
 		op := t.w.newOp(x.Code, string(x.Key))
-		op.any, op.args, op.lock, op.unlock = true, x.Args, token, x.Unlock
+		op.any, op.args, op.lock, op.unlock, op.watching = true, x.Args, token, x.Unlock, x.Watching
 		b.ops, t.batches[op] = append(b.ops, op), b
 	}
 	return b.ops
@@ -151,7 +151,11 @@ func (t *transfers) transfer(c *client, keys ...string) []*operation {
 		if !ok {
 			return
 		}
-		t.send(c, t.batch(0, opsOn(opGet, keys...), func(values []wire.Result, ok bool) {
+		reads := opsOn(opGet, keys...)
+		for i := range reads {
+			reads[i].Watching = true
+		}
+		t.send(c, t.batch(0, reads, func(values []wire.Result, ok bool) {
 			if ok {
 				t.exec(c, keys, marks, values)
 			}
