@@ -5,15 +5,19 @@ import (
 	"testing"
 
 	"shoal/internal/causal"
+	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
 
 // twoSites is a history with three owners in the home site, and three in another.
-func twoSites(t testing.TB, place ring.Place) (h *history, home, away []int) {
+func twoSites(t testing.TB, place ring.Place, changes ...func(*Config)) (h *history, home, away []int) {
 	h = newHistory(t, func(c *Config) {
 		c.members, c.start, c.contexts, c.latest, c.every = 6, 6, false, true, 100
 		c.sites, c.distance, c.place, c.syncs, c.ranges = 2, 40, place, 300, 10
+		for _, change := range changes {
+			change(c)
+		}
 	})
 	h.advance(h.now + 1000)
 	for i := range 3 {
@@ -113,5 +117,72 @@ func homeMovedBeforeItsLock(t testing.TB) {
 	h.until("the home site has moved", func() bool { return !h.homeMoving() })
 	if op := h.finish(away[0], h.lock()); op.status != wire.OK || op.won() {
 		t.Fatalf("in the new home site: status %d, won %v", op.status, op.won())
+	}
+}
+
+// command returns an operation on the history's key.
+func (h *history) command(name string, args ...string) *operation {
+	op := h.newOp(types.Named(name), h.keys[0])
+	op.any = true
+	for _, a := range args {
+		op.args = append(op.args, []byte(a))
+	}
+	return op
+}
+
+// The disk of the owner that has sent a command home fills before the command's copy returns.
+func TestAHomeCommandIsSeenAlthoughItsRelayRunsOutOfDisk(t *testing.T) {
+	h, _, away := twoSites(t, ring.ByCommand)
+	h.finish(away[1], h.command("rpush", "job"))
+	h.advance(h.now + 500)
+	h.losing(func(_, _ int, k wire.Kind) bool { return k == wire.MsgSynced }, func() {
+		pop := h.command("lpop")
+		h.start(away[1], pop)
+		h.advance(h.now + 35)
+		h.setFull(h.nodes[away[0]], true)
+		h.until("the pop is answered", func() bool { return pop.done })
+		if left := h.finish(away[1], h.command("llen")); string(pop.result.Value) != "job" || left.result.Int != 0 {
+			t.Fatalf("LPOP returned %q, and the list then has %d elements", pop.result.Value, left.result.Int)
+		}
+	})
+}
+
+// One site deletes a collection with a TTL while the other adds to it. The deletion must outlast those elements' trip,
+// because it decides their deadline.
+func TestAClosedTTLWaitsForTheElementsOfAnotherSite(t *testing.T) {
+	h, home, away := twoSites(t, ring.ByCommand, func(c *Config) { c.gcEvery = 50 })
+	h.finish(home[0], h.command("hset", "old", "v"))
+	h.finish(home[0], h.command("expire", "1000"))
+	h.advance(h.now + 500)
+	hasRows := func(msg wire.Message) bool { return msg.Kind == wire.MsgWrite || len(msg.Rows) > 0 }
+	h.lose = func(from, to int, frame []byte) bool {
+		_, msgs, _ := wire.DecodeFrame(frame)
+		return slices.Contains(away, from) && slices.Contains(home, to) &&
+			slices.ContainsFunc(withoutBlocks(msgs), hasRows)
+	}
+	h.start(away[0], h.command("hset", "new", "v"))
+	h.finish(home[0], h.command("del"))
+	for range 50 {
+		h.syncAll()
+		h.advance(h.now + 200)
+	}
+	if h.rows() != 6 {
+		t.Fatalf("%d owners have collected the deletion", 6-h.rows())
+	}
+}
+
+// With R=1, an owner that lacks a write in flight would answer with less than WATCH has seen.
+func TestAWatchingClientReadsAtTheCoordinator(t *testing.T) {
+	h := newHistory(t, func(c *Config) { c.r, c.w = 1, 3 })
+	a, b := h.owner(0), h.owner(1)
+	h.do(a, opSet)
+	h.advance(h.now + 100)
+	h.lost(b, wire.MsgWrite, wire.MsgSynced)
+	set := h.begin(a, opSet)
+	h.advance(h.now + 5)
+	read := h.command("get")
+	read.watching = true
+	if got := h.finish(b, read).result.Value; string(got) != set.value {
+		t.Fatalf("the read returns %q, and not %q", got, set.value)
 	}
 }
