@@ -314,8 +314,9 @@ func (m *FullSyncer) onComing(now int64, from ring.NodeID, msg *wire.Message) {
 func (m *FullSyncer) Tick(now int64) {
 	full := m.store.Full()
 	for _, x := range m.syncer.TakeLags() {
-		// The next incremental sync finds the rest again. Until then they keep serving.
-		if len(m.syncs) < m.cfg.MaxSyncs && !full {
+		// The next incremental sync finds the rest again. Until then they keep serving. A learner serves nothing, and
+		// must not wait: the full syncs ahead of it may wait for another node's, which in turn wait for this one.
+		if (len(m.syncs) < m.cfg.MaxSyncs || m.ring.IsLearner(x.Partition, m.cfg.Self)) && !full {
 			m.Behind(now, x.Partition, x.Peer)
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"shoal/internal/node"
 )
 
 // siteLoad writes through some nodes, which also race for one lock after another.
@@ -178,4 +180,35 @@ func TestAStalledMoveOfTheHomeSiteIsShownAndCancelled(t *testing.T) {
 		want(t, c, 1, "SETNX", "lock", 1)
 		wantError(t, c, "ERR the move needs every node of both sites", "SITE", "HOME", "us")
 	})
+}
+
+// The retired replicas become learners that are behind. Each node's full syncs must not wait for another's in a circle.
+func TestASiteGetsItsReplicasBack(t *testing.T) {
+	inTwoSites(t, func(t *testing.T, x *wan) {
+		c := x.all[0].client(patient)
+		stop := x.fillAllPartitions()
+		want(t, c, "OK", "RING", "REPLICAS", 0, "SITE", "us")
+		time.Sleep(25 * time.Second)
+		want(t, c, "OK", "SITE", "ADD", "us")
+		time.Sleep(10 * time.Second)
+		stop()
+		x.awaitSettled(x.all[0])
+	}, func(o *node.Options) { o.Partitions = 128 })
+}
+
+// fillAllPartitions keeps writing keys of all partitions in the home site.
+func (x *wan) fillAllPartitions() (stop func()) {
+	ctx, cancel := context.WithCancel(background)
+	var running sync.WaitGroup
+	c := x.all[0].client()
+	running.Go(func() {
+		for i := 0; ctx.Err() == nil; i++ {
+			c.Set(background, numberedKey(i), i, 0)
+			time.Sleep(5 * time.Millisecond)
+		}
+	})
+	return func() {
+		cancel()
+		running.Wait()
+	}
 }
