@@ -82,18 +82,18 @@ func (r *remoteCaller) refusal(op *wire.Op) wire.Result {
 		return res
 	}
 	res.Err = fmt.Sprintf("this command runs in the home site %s, which cannot be reached. To run it in each site, "+
-		"with one winner per site: shoal site rule %q local", home, PrefixOf(r.keyForRule(op)))
+		"with one winner per site: %s", home, r.remedy(op))
 	return res
 }
 
-// keyForRule returns the first key of an operation that no rule keeps local.
-func (r *remoteCaller) keyForRule(op *wire.Op) []byte {
-	for _, key := range keysOf(op).list {
+// remedy names the rule that a refused operation lacks. The key may be in another slot of its command.
+func (r *remoteCaller) remedy(op *wire.Op) string {
+	for _, key := range append(keysOf(op).list, op.Key) {
 		if r.sites.all.Rules.PlaceOf(key) != ring.AlwaysHere {
-			return key
+			return fmt.Sprintf("shoal site rule %q local", PrefixOf(key))
 		}
 	}
-	return op.Key
+	return "give its other keys a local rule too"
 }
 
 // PrefixOf returns the part of a stored key for which an operator would make a rule: up to its first colon.
@@ -219,7 +219,7 @@ func (m *Machine) sentHome(op *wire.Op, o origin) bool {
 		p := m.begin(op, o)
 		m.out.prolong(p)
 		m.advance(p, stepPark)
-	case class == types.PrefersHome && !m.cfg.Strict:
+	case class == types.PrefersHome && (!m.cfg.Strict || op.Code == types.Drop):
 		return false
 	default:
 		m.deliver(o, m.Remote.refusal(op))

@@ -135,7 +135,7 @@ func (s *survey) takeoverBy(site string) takeoverStatus {
 		case h == nil:
 		case h.Takeover == site:
 			t.On = append(t.On, x.Name)
-		default:
+		case s.ring.SiteOf(x.ID) != s.ring.Sites().Home: // a member of the home site takes no part
 			t.Without = append(t.Without, x.Name)
 		}
 	}

@@ -33,9 +33,12 @@ func JoinPlaces(a, b ring.Place) ring.Place {
 	return ring.ByCommand
 }
 
-// Class returns where an operation runs under the rules. No rule keeps a site from evicting or flushing its keys.
+// Class returns where an operation runs under the rules. No rule keeps a site that is cut off from evicting or flushing
+// its keys.
 func (op *Op) Class(rules ring.SiteRules) types.Class {
 	switch {
+	case op.Code == types.Drop && op.Place(rules) == ring.AlwaysHome: // the next read of the key goes there
+		return types.PrefersHome
 	case !op.Code.Keyed(), op.Code == types.Evict, op.Code == types.ClearEviction, op.Code == types.Drop,
 		op.Code == types.EndCounter:
 		return types.Local

@@ -227,5 +227,18 @@ func TestAReadAtHomeDoesNotOvertakeAFlush(t *testing.T) {
 		})
 		want(t, us[0], "OK", "FLUSHDB")
 		want(t, us[0], 0, exists...)
+
+		other := x.sites["us"][0].client(func(o *redis.Options) { o.DB = 2 })
+		for _, key := range exists[1:] {
+			do(t, other, "SET", key, 1)
+			want(t, other, "OK", "FLUSHDB")
+			want(t, other, 0, "EXISTS", key)
+		}
+		do(t, other, "SET", "kept", 1)
+		time.Sleep(time.Second)
+		x.cutOff("us")
+		x.awaitCut()
+		want(t, other, "OK", "FLUSHDB")
+		want(t, other, 0, "DBSIZE")
 	})
 }

@@ -45,6 +45,10 @@ func TestRulesDecideWhereATransactionRuns(t *testing.T) {
 		}
 		wantError(t, us[0], "NOREPLICAS", "MSETNX", "local:i", 1, "j", 1)
 		wantError(t, us[0], "NOREPLICAS", "RENAME", "plain", "home:k")
+		err := us[0].Rename(background, "local:e", "home:k").Err()
+		if text := fmt.Sprint(err); !strings.HasPrefix(text, "NOREPLICAS") || strings.Contains(text, `"local:"`) {
+			t.Errorf("the error should not suggest a rule that exists: %v", err)
+		}
 		x.locally(us[0], "OK", "FLUSHDB")
 	})
 }
