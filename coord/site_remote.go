@@ -129,6 +129,9 @@ func (p *operation) callRemote(target ring.NodeID) step {
 func (r *remoteCaller) start(p *operation) step {
 	p.timer.hedged = true
 	r.out.prolong(p) // it may have waited for a route
+	if p.origin.resent > 0 {
+		r.out.extend(p, r.cfg.Travel.Weight(p.op)) // a large request travels once more
+	}
 	if p.op.Code.Write() {
 		r.follower.announce(p.forward.target, p.id, keysOf(p.op), 0)
 	}
