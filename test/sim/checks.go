@@ -360,7 +360,7 @@ func (o *oracle) equal() bool {
 				return false
 			}
 		}
-		if o.w.cfg.compares > 0 && !o.sameVectors(key) {
+		if o.w.cfg.compares > 0 && !o.sameVectors(key) || o.w.cfg.counts && !o.sameCounts(key) {
 			return false
 		}
 	}

@@ -61,6 +61,18 @@ func counted(row causal.Row) (string, bool) {
 	return string(c.Reply.Value), c.Reply.Form != types.Null
 }
 
+// sameCounts reports whether all owners read the same value. A deletion lowers a count without being a live version.
+func (o *oracle) sameCounts(key string) bool {
+	values := map[string]bool{}
+	for _, n := range o.w.ownersOf(key) {
+		if r := n.disk.live[o.w.partition(key)]; r != nil {
+			value, _ := counted(r.View(r.rows[key]))
+			values[value] = true
+		}
+	}
+	return len(values) <= 1
+}
+
 // checkCounts checks that every key has the value that its history implies, once replicas are equal.
 func (o *oracle) checkCounts() {
 	for _, key := range o.w.keys {

@@ -110,7 +110,7 @@ func (t *fieldTTLs) ended(op *operation) {
 	switch cmd.Name {
 	case "hkeys":
 		for _, name := range valuesIn(&op.result) {
-			if f := t.byName[name]; f.inValue && epochMs+op.begun > f.deadline+causal.SkewBound {
+			if f := t.byName[name]; f.inValue && epochMs+op.begun > f.deadline+t.w.mostBehind() {
 				t.w.fail("expired field returned: op %d reads %s", op.id, name)
 			}
 		}
@@ -129,6 +129,15 @@ func (t *fieldTTLs) ended(op *operation) {
 		}
 		f.taker = op
 	}
+}
+
+// mostBehind returns by how many ms a clock may be behind. Some worlds have one beyond the bound.
+func (w *World) mostBehind() int64 {
+	most := int64(causal.SkewBound)
+	for _, n := range w.nodes {
+		most = max(most, -n.offset)
+	}
+	return most
 }
 
 // reclaimBound is how many ms after the last deadline a healed cluster may still store an expired field.
