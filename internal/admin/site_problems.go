@@ -14,8 +14,8 @@ func (st *sitesStatus) problems() (list problemList) {
 	for _, x := range st.Sites {
 		switch {
 		case x.Home && x.lacksMajority() && st.Takeovers != nil:
-			list.add(severityError, "", fmt.Sprintf("Only %d of %d nodes of the home site %s answer: start the others, "+
-				"which ends the takeover", x.Reachable, len(x.Members), x.Name))
+			list.add(severityError, "", fmt.Sprintf("Only %d of %d nodes of the home site %s answer: start the "+
+				"others, which ends the takeover", x.Reachable, len(x.Members), x.Name))
 		case x.Home && x.lacksMajority():
 			list.add(severityError, "", fmt.Sprintf("Only %d of %d nodes of the home site %s answer, so commands that "+
 				"need one order may fail in all sites: start the others or, to let another site take over, stop the "+
