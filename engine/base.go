@@ -6,21 +6,8 @@ import (
 	"shoal/ring"
 )
 
-func (s *base) fatal(err error) {
-	if s.failed.CompareAndSwap(nil, &err) {
-		s.opt.OnFatal(err)
-	}
-}
-
-func (s *base) failure() error {
-	if err := s.failed.Load(); err != nil {
-		return *err
-	}
-	return nil
-}
-
 func (s *base) writable() error {
-	if s.sorted.Closed() {
+	if s.closed {
 		return sorted.ErrClosed
 	}
 	return s.failure()
@@ -30,6 +17,7 @@ func (s *base) writable() error {
 func (s *base) place(p ring.Partition, r *replica) {
 	r.rows = s.rows.Part(p)
 	s.replicas.set(p, r)
+	s.sorted.Claim(p)
 }
 
 // Partitions returns the partitions that have a local replica, in order.
@@ -53,6 +41,7 @@ func (s *base) Replica(p ring.Partition) *causal.Replica {
 }
 
 func (s *base) measure() {
-	s.stats.diskBytes.Store(s.sorted.DiskBytes() + s.stats.timeline.DiskBytes())
+	s.disk.tables.Store(s.sorted.DiskBytes())
+	s.stats.countBytes.Store(s.stats.timeline.DiskBytes())
 	s.stats.memory.Store(s.rows.Used())
 }

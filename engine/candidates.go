@@ -203,7 +203,7 @@ func (s *writer) noteDeleted(r *replica, name []byte, dot causal.Dot) {
 
 // deadShare returns the budget for the candidates of one partition, in bytes.
 func (s *writer) deadShare() int {
-	return max(deadLeast, int(s.opt.MemoryBytes/16)/max(1, len(s.replicas)))
+	return max(deadLeast, int(s.opt.MemoryBytes/16)/max(1, len(s.replicas), s.others.partitions))
 }
 
 // candidateBytes returns the memory that the candidates of all partitions take.

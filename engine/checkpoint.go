@@ -317,12 +317,10 @@ func (s *checkpoints) waitWhile(needed func() bool) {
 	}
 }
 
-const markName = "spilled"
-
-// markRow encodes how far Pebble has advanced: the last segment, its last sequence, and the sequence up to which the
-// log is needed for omitted rows and log entries.
-func markRow(m wal.Mark) pair {
-	name := format.AppendMeta(nil, markName)
+// markRow encodes how far Pebble has advanced in a log: the last segment, its last sequence, and the sequence up to
+// which the log is needed for omitted rows and log entries.
+func markRow(id storeID, m wal.Mark) pair {
+	name := id.markName()
 	b := make([]byte, format.SealSize, format.SealSize+20)
 	b = binary.BigEndian.AppendUint32(b, m.Through)
 	b = binary.BigEndian.AppendUint64(b, m.Seq)
@@ -332,8 +330,8 @@ func markRow(m wal.Mark) pair {
 }
 
 // readMark reads what markRow wrote. Stores in an older format do not record the needed sequence.
-func readMark(store *sorted.Store) (m wal.Mark, err error) {
-	v, err := store.Header(format.AppendMeta(nil, markName))
+func readMark(store *sorted.Store, id storeID) (m wal.Mark, err error) {
+	v, err := store.Header(id.markName())
 	if err != nil || v == nil {
 		return wal.Mark{Exact: true}, err
 	}

@@ -8,10 +8,10 @@ import (
 	"shoal/engine/wal"
 )
 
-// The functions in this file work on a store that is not open. If Open fails because of corruption, the caller can use
-// them to start over, provided that it knows that other nodes hold copies of everything.
+// The functions in this file work on a directory that is not open, with any number of stores. If Open fails because of
+// corruption, the caller can use them to start over, provided that it knows that other nodes hold copies of everything.
 
-// Peek reads a metadata value (see Meta) from a store that is not open. It returns nil if there is none.
+// Peek reads a metadata value (see Meta) from a directory that is not open. It returns nil if there is none.
 func Peek(o Options, key string) ([]byte, error) {
 	o.defaults()
 	m, err := openMeta(o.FS, o.FS.PathJoin(o.Dir, "meta"))
@@ -24,8 +24,8 @@ func Peek(o Options, key string) ([]byte, error) {
 	return m.values[key], m.corrupt[key]
 }
 
-// SetAside renames the rows and the log of a store that Open found unreadable, replacing what an earlier call set
-// aside. The metadata stays, so the next Open creates an empty store with it, whose replicas need a full sync. The
+// SetAside renames the rows and the logs of a directory that Open found unreadable, replacing what an earlier call
+// set aside. The metadata stays, so the next Open creates empty stores with it, whose replicas need a full sync. The
 // change is durable on return.
 func SetAside(o Options) error {
 	o.defaults()
@@ -42,8 +42,8 @@ func SetAside(o Options) error {
 	return files.SyncDir(o.FS, o.Dir)
 }
 
-// Erase removes a store that is not open. The metadata is removed last, so after an interruption the caller still finds
-// it and erases again.
+// Erase empties a directory that is not open. The metadata is removed last, so after an interruption the caller still
+// finds it and erases again.
 func Erase(o Options) error {
 	o.defaults()
 	for _, name := range []string{

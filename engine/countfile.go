@@ -39,8 +39,8 @@ const (
 	oldCountsFile = "counts"
 )
 
-// scanAtMost is the number of rows up to which Open scans, and the counts are not saved. The scan loads a small store
-// into memory at once, and the store then knows every row that exists.
+// scanAtMost is the number of rows in a directory up to which Open scans. A store with at most its share of them saves
+// no counts. The scan loads a small store into memory at once, and the store then knows every row that exists.
 const scanAtMost = 500_000
 
 // Between checkpoints, the counts are saved after saveWork rows and dots, which limits the rows that Open looks up.
@@ -61,7 +61,7 @@ type countSaving struct {
 // newTimeline returns the timeline of an opening store.
 func (s *base) newTimeline() *expiries.Timeline {
 	return expiries.New(expiries.Config{
-		FS: s.fs, Dir: s.fs.PathJoin(s.opt.Dir, countsDir), HeapChanges: s.opt.heapChanges,
+		FS: s.fs, Dir: s.id.countsPath(s.fs, s.opt.Dir), HeapChanges: s.opt.heapChanges,
 		Accounts: s.stats.accountsInUse, Room: s.wal.CheckSpace, Prepare: s.wal.Sync, Lost: s.lostExpiries,
 		Failed: func(err error) {
 			if _, due := s.stats.failureLog.Due(failureLogEvery); due {
@@ -105,7 +105,7 @@ func (s *checkpoints) stageCounts() {
 	if !s.stats.anyExpires() { // the timeline has only void entries, and those that cancel each other
 		timeline.Clear()
 	}
-	if s.stats.rows.Load() <= s.opt.scanAtMost || s.tick.Len() > 0 {
+	if s.stats.rows.Load()*int64(s.id.count) <= s.opt.scanAtMost || s.tick.Len() > 0 {
 		timeline.Stage(nil)
 		return
 	}
@@ -230,15 +230,18 @@ func (c *counts) read(r *binread.Reader) {
 	}
 }
 
-// forgetForeignCounts removes the saved counts if another release has run since, which has not kept them valid.
-func (s *opening) forgetForeignCounts() error {
-	if s.last.counted {
-		return nil
-	}
-	if err := s.fs.Remove(s.fs.PathJoin(s.opt.Dir, oldCountsFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+// forgetCounts removes the saved counts of all stores, after a run that may not have kept them valid.
+func (s *shared) forgetCounts(dir string, logs []storeID) error {
+	if err := s.fs.Remove(s.fs.PathJoin(dir, oldCountsFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return s.stats.timeline.Forget()
+	for _, id := range append(slices.Clone(logs), soleStore) {
+		err := expiries.New(expiries.Config{FS: s.fs, Dir: id.countsPath(s.fs, dir)}).Forget()
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
 }
 
 // loadCounts reads the saved counts, if they are usable with a mark.

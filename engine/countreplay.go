@@ -82,10 +82,10 @@ func (s *opening) countFlush(p ring.Partition, r *replica, before *causal.Clock)
 	}
 }
 
-// countRows scans the partitions that have no exact counts. A small store is scanned as a whole.
-func (s *opening) countRows() error {
+// countRows scans the partitions that have no exact counts. In a small directory it scans all of them.
+func (s *opening) countRows(small bool) error {
 	defer s.sorted.LimitCache()()
-	all := !s.counting || s.opt.scanAtMost >= 0 && s.rowsOnDisk() <= s.opt.scanAtMost
+	all := !s.counting || small
 	if all {
 		s.sweeps = nil
 		s.stats.timeline.Clear()
@@ -113,7 +113,7 @@ func (s *opening) rowsOnDisk() int64 {
 	for _, r := range s.replicas.all() {
 		n -= int64(r.rows.Present())
 	}
-	return n
+	return max(n, 0)
 }
 
 func (s *opening) scanPartition(p ring.Partition, r *replica) error {
@@ -124,7 +124,7 @@ func (s *opening) scanPartition(p ring.Partition, r *replica) error {
 	}
 	s.rows.SetComplete(false)
 	s.log.Error("data blocks are corrupt, and their keys are not counted", "partition", p, "error", err)
-	if s.run.format >= ring.Level4 { // otherwise the blocks stay
+	if s.run.get().format >= ring.Level4 { // otherwise the blocks stay
 		r.counts.stale, r.counts.wrong = true, true
 	}
 	return nil

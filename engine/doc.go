@@ -5,6 +5,13 @@
 // When EndTick returns, the operating system has the bytes, so kill -9 loses nothing. The Durability setting decides
 // when they are fsynced. A power failure can lose only the most recent ticks, never one in the middle.
 //
+// # Directories and stores
+//
+// A Directory (directory.go) has one Store per thread. Each has its own partitions, log, memory, page cache, row files,
+// counts and loader (storeid.go). They share the sorted store, the run file, the metadata and the disk (shared.go,
+// runkeeper.go, disk.go), and divide the budgets by need (shares.go). No store waits for another to read or write rows
+// in memory, or to append to its log. The number of stores may change at a start (threads.go, logdirs.go).
+//
 // # Tiers
 //
 //   - The write-ahead log (engine/wal) is a sequence of segments; a tick is one record and one write. It doubles as the
@@ -31,9 +38,9 @@
 //	sweeper      removes flushed rows                     flush.go, clear.go
 //	hints        stores hints for unreachable owners      hints.go
 //	checkpoints  ends ticks and writes checkpoints        endtick.go, checkpoint.go, spiller.go, logcap.go
-//	lifecycle    creates, renews and drops replicas       lifecycle.go, learner.go, run.go
-//	Store        the public type; Close                   store.go, meta.go, recount.go
-//	opening      Open and crash recovery                  open.go, load.go, recover.go, replayrow.go, lost.go,
+//	lifecycle    creates, renews and drops replicas       lifecycle.go, learner.go
+//	Store        the public type; Close                   store.go, shares.go, recount.go
+//	opening      crash recovery, led by startup.go        open.go, load.go, recover.go, replayrow.go, lost.go,
 //	                                                      countreplay.go
 //
 // A Snapshot (snapshot.go) freezes one replica for a backup, and is read on another goroutine.
@@ -45,7 +52,7 @@
 //
 // # Recovery
 //
-// Pebble changes in atomic steps. After each, it holds the state as of one tick, its mark. A row that was rewritten
+// Pebble changes in atomic steps. After each, it holds each store as of one tick, its mark. A row that was rewritten
 // after the mark may be older in Pebble, but the log after the mark has it. A large collection may be newer, and
 // replaying the log onto it changes nothing. A step is taken only after the log is fsynced up to the last write that
 // the step saw, so Pebble never holds what the log could still lose, and never depends on a record that could be lost.
@@ -67,18 +74,19 @@
 // never data. Log records and entries have their own checksums. A corrupt block of the sorted store is removed in the
 // background, and the names that it may have held stay unreadable until they are restored (holes.go).
 //
-// Space reports a full disk while a reserve is still free, within which deletions free space (space.go, reclaimer.go).
+// Space reports a full disk while a reserve is still free, within which deletions free space (disk.go, reclaimer.go).
 // Full reports that the log cannot grow, while the current segment still holds the writes in progress. Reads continue,
 // nothing is lost, and both states clear when space is freed. Small files can be written even without free space
-// (engine/files). A failed fsync, or any other failed write, stops the store.
+// (engine/files). A failed fsync, or any other failed write, stops all stores.
 //
 // # Concurrency
 //
-// A Store and the replicas that it returns are not safe for concurrent use. The exceptions are Sync, Stats, Meta,
-// SetMeta and Prewrite, which may run concurrently with anything but Close; Sync and Stats may also run during and
-// after Close. The store has two lasting goroutines, one that prepares the next segment and one that writes to Pebble.
-// Close ends both. EndTick waits for the second only when the log is at its size limit. No method sleeps, and no mutex
-// is held across a wait.
+// Different stores may be used at the same time. One Store and the replicas that it returns are not safe for concurrent
+// use. The exceptions are Sync, Stats, Prewrite and the methods that it shares with the Directory (Meta, SetMeta,
+// RaiseFormat, SetDurability, Incarnation), which may run concurrently with anything but Close; Sync and Stats may also
+// run during and after Close. Each store has two lasting goroutines, one that prepares the next segment and one that
+// writes to Pebble. Close ends both. EndTick waits for the second only when the log is at its size limit. No method
+// sleeps, and no mutex is held across a wait.
 //
 // Saving the counts, sorting their deadlines and a recount take goroutines that end with their task, or with Close.
 //

@@ -31,7 +31,8 @@ func ParseDurability(name string) (Durability, error) {
 
 // syncsNow reports whether the tick must be fsynced before it ends.
 func (s *journal) syncsNow() bool {
-	return s.tick.durably || s.opt.Durability == Always || s.opt.Durability == One && s.tick.own
+	d := Durability(s.durability.Load())
+	return s.tick.durably || d == Always || d == One && s.tick.own
 }
 
 // noteOwn records whether this node issued one of the dots. If so, it coordinates the write, and with durability One
@@ -42,26 +43,25 @@ func (s *journal) noteOwn(r *replica, dots []causal.Dot) {
 	}
 }
 
-// SetDurability changes the durability of a running store, starting with the current tick. After an error the old
-// setting stays in force. The run file must record that fsyncs are deferred whenever an acknowledged write may not be
-// on disk; otherwise a power failure would lose that write undetected.
-func (s *Store) SetDurability(d Durability) error {
-	if err := s.writable(); err != nil || d == s.opt.Durability {
+// SetDurability changes the durability of all stores of the directory, starting with their current ticks. After an
+// error the old setting stays in force. It is safe for concurrent use.
+//
+// The run file must record that fsyncs are deferred whenever an acknowledged write may not be on disk; otherwise a
+// power failure would lose that write undetected.
+func (s *shared) SetDurability(d Durability) error {
+	if err := s.failure(); err != nil || d == Durability(s.durability.Load()) {
 		return err
 	}
 	if d == Always || d == One {
-		if err := s.Sync(); err != nil {
+		if err := s.syncLogs(); err != nil {
 			return err
 		}
 	}
-	if d != Always && !s.run.deferred {
-		next := s.run
-		next.deferred = true
-		if err := writeRun(s.fs, s.opt.Dir, next); err != nil {
+	if d != Always {
+		if err := s.run.update(func(r *runState) { r.deferred = true }); err != nil {
 			return err
 		}
-		s.run = next
 	}
-	s.opt.Durability = d
+	s.durability.Store(uint32(d))
 	return nil
 }

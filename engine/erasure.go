@@ -45,7 +45,7 @@ func (s *checkpoints) beginErasure() {
 
 // run erases atomically, unless it has done so before, and returns the ranges that had any names. Afterwards Pebble
 // depends on the log up to the clears: without them, the clocks would claim rows that are gone.
-func (e *erasure) run(store *sorted.Store, paged *pages.Store) (erased sorted.Spans, _ error) {
+func (e *erasure) run(store *sorted.Store, paged *pages.Store, id storeID) (erased sorted.Spans, _ error) {
 	if e.done {
 		return nil, nil
 	}
@@ -53,7 +53,7 @@ func (e *erasure) run(store *sorted.Store, paged *pages.Store) (erased sorted.Sp
 	if len(erased) == 0 { // write nothing: Open runs this even on a full disk
 		return nil, nil
 	}
-	mark, err := readMark(store)
+	mark, err := readMark(store, id)
 	if err != nil {
 		return nil, err
 	}
@@ -66,7 +66,7 @@ func (e *erasure) run(store *sorted.Store, paged *pages.Store) (erased sorted.Sp
 		t.Set(boundName(p), nil)
 	}
 	mark.Needs = max(mark.Needs, e.needs)
-	row := markRow(mark)
+	row := markRow(id, mark)
 	t.Set(row.name, row.value)
 	for _, span := range erased {
 		t.Erase(span.From, span.To)
@@ -97,7 +97,7 @@ func (e *erasure) spans(store *sorted.Store) (spans sorted.Spans) {
 // eraseCleared finishes the clears that were replayed, before anything else is written to their ranges.
 func (s *opening) eraseCleared() error {
 	e := s.takeErasure()
-	_, err := e.run(s.sorted, s.rows.Pages)
+	_, err := e.run(s.sorted, s.rows.Pages, s.id)
 	s.endErasure(&e)
 	return err
 }

@@ -95,6 +95,58 @@ func TestStoresOfAllVersionsAreRead(t *testing.T) {
 	}
 }
 
+// goldenThreads is goldenStore for a directory of four stores.
+var goldenThreads = flag.String("golden-threads", "", "write a folder of four stores to testdata/threads/`NAME`.zip")
+
+// fillGoldenThreads gives each of four stores rows, pages and hints in Pebble and in its log, a row file and counts.
+func fillGoldenThreads(t *testing.T, disk vfs.FS) *threaded {
+	x := newThreaded(t, disk)
+	x.opt.scanAtMost = -1
+	x.create(2)
+	write := func(first ring.Partition) {
+		for p := first; p < threadedPartitions; p += 4 {
+			x.set(p, "key", "value")
+			x.hint(p, "key", "hint")
+			x.newHash(p, "value")
+		}
+	}
+	write(0)
+	x.close()
+	x.open(4)
+	write(1)
+	x.close()
+	return x
+}
+
+func TestDirectoriesOfSeveralThreadsAreRead(t *testing.T) {
+	disk := vfs.NewMem()
+	x := fillGoldenThreads(t, disk)
+	if *goldenThreads != "" {
+		pack(t, disk, filepath.Join("testdata", "threads", *goldenThreads+".zip"))
+	}
+	files, err := filepath.Glob("testdata/threads/*.zip")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("%d directories, %v", len(files), err)
+	}
+	for _, file := range files {
+		for _, threads := range []int{4, 1, 8} {
+			disk := vfs.NewMem()
+			unpack(t, disk, file)
+			y := x.on(disk).open(threads)
+			for p, m := range y.parts { // the actors need not be today's
+				clock := &y.storeOf(ring.Partition(p)).Replica(ring.Partition(p)).Clock
+				if clock.Len() != m.clock.Len() {
+					t.Errorf("%s: partition %d has %d dots, want %d", file, p, clock.Len(), m.clock.Len())
+				}
+				m.clock = clock.Clone()
+			}
+			y.check()
+			y.wantLayout()
+			y.close()
+		}
+	}
+}
+
 func pack(t *testing.T, fs vfs.FS, file string) {
 	var b bytes.Buffer
 	z := zip.NewWriter(&b)

@@ -175,7 +175,7 @@ func (x *hints) Hints(
 	p ring.Partition, first bool, after wire.Ref, limit int, fn func(slot ring.Slot, key []byte, row causal.Row),
 ) (done bool) {
 	ph := x.of(p)
-	if ph == nil || x.j.sorted.Closed() {
+	if ph == nil || x.j.closed {
 		return true
 	}
 	i := 0
@@ -266,7 +266,7 @@ func (x *hints) hintsSpilled(spilled []spilledHint, through uint32) {
 	}
 }
 
-// loadHints reads the names of the hints in Pebble. It logs and skips unreadable ones.
+// loadHints reads the names of the store's hints in Pebble. It logs and skips unreadable ones.
 func (x *hints) loadHints() error {
 	for from := []byte{format.SpaceHint}; ; {
 		p, ok, err := x.nextHints(from)
@@ -279,6 +279,10 @@ func (x *hints) loadHints() error {
 			return err
 		}
 		end := format.After(format.AppendSpace(nil, format.SpaceHint, p))
+		from = end
+		if !x.j.owns(p) {
+			continue
+		}
 		if err := x.j.sorted.Scan(format.AppendSlot(nil, format.SpaceHint, p, 0), end,
 			func(name, value []byte, err error) bool {
 				if err != nil {
@@ -290,7 +294,6 @@ func (x *hints) loadHints() error {
 			}); err != nil {
 			x.j.log.Error("hints (writes kept for other nodes) are corrupt", "partition", p, "error", err)
 		}
-		from = end
 	}
 }
 

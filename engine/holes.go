@@ -18,7 +18,7 @@ import (
 //	pages            they are missing, which makes their rows unreadable
 //	hints            they are deleted; the coordinator of each has a copy too
 //
-// Its methods may be called only by the store's caller.
+// Each store does so for its own partitions. Its methods may be called only by the store's caller.
 type Holes struct {
 	s          *checkpoints
 	generation uint64           // of the holes that it has begun to make up for
@@ -88,7 +88,17 @@ func (h *Holes) keep(spans sorted.Spans, generation uint64) error {
 		return err
 	}
 	h.s.saving.wanted = true
-	return h.s.sorted.Holes.Keep(spans, generation)
+	return h.s.sorted.Holes.Keep(spans, h.ownNames(), generation)
+}
+
+// ownNames returns the rows and log entries of the store's partitions that have a hole in them.
+func (h *Holes) ownNames() (own []sorted.Span) {
+	for _, space := range []byte{format.SpaceLog, format.SpaceData} {
+		for _, p := range h.partitionsIn(h.s.sorted.Holes.Spans(), space) {
+			own = append(own, namesOf(space, p))
+		}
+	}
+	return own
 }
 
 // tend examines up to limit rows, and reports whether more remain.

@@ -1,10 +1,6 @@
 package engine
 
 import (
-	"log/slog"
-	"sync/atomic"
-
-	"shoal/engine/files"
 	"shoal/engine/format"
 	"shoal/engine/rowfiles"
 	"shoal/engine/rows"
@@ -17,18 +13,18 @@ import (
 // The store is built in layers. Each is a type that embeds the previous one, so it can use the layers below it and
 // cannot refer to those above. They are declared from the bottom up.
 
-// base holds what every layer uses: the file system, the tiers, the replicas and the counters.
+// base holds what every layer uses: the shared parts of the directory, the tiers, the replicas and the counters.
 type base struct {
-	opt       Options
-	fs        *files.FS
-	log       *slog.Logger
-	wal       *wal.Log
-	rowFiles  *rowfiles.Set
-	workspace *files.Workspace
-	sorted    *sorted.Store
-	rows      *rows.Memory
-	loader    *Loader               // nil: all reads are synchronous
-	failed    atomic.Pointer[error] // set once; nothing is written afterwards
+	*shared
+	id       storeID
+	opt      Options
+	wal      *wal.Log
+	rowFiles *rowfiles.Set
+	sorted   *sorted.Store
+	rows     *rows.Memory
+	loader   *Loader // nil: all reads are synchronous
+	others   figures // of the other stores, as of a recent Maintain
+	closed   bool
 
 	replicas replicas
 	stats    counters
@@ -41,10 +37,9 @@ type journal struct {
 	base
 	tick           tick
 	logged         loggedDots
-	indexed        int        // dots in the indexes of all replicas
-	candidateBytes int64      // of all replicas, as of a recent Maintain
-	spiller        *spiller   // writes checkpoints, which free log segments
-	reclaimer      *reclaimer // frees disk space while it is tight
+	indexed        int      // dots in the indexes of all replicas
+	candidateBytes int64    // of all replicas, as of a recent Maintain
+	spiller        *spiller // writes checkpoints, which free log segments
 }
 
 // dotLog is the replication log: the dots that a replica has processed, above its GC watermark.
@@ -98,26 +93,26 @@ type checkpoints struct {
 // lifecycle creates, renews and drops replicas.
 type lifecycle struct {
 	checkpoints
-	run          run
-	issuedActors []causal.Actor // actors issued in this run, so that none is issued twice
+	tailLost  bool // see TailMayBeLost
+	stateLost bool // see StateLost
 }
 
-// Store keeps rows in one directory. The package comment says which methods may be called concurrently.
+// Store keeps the rows of some partitions. The package comment says which methods may be called concurrently.
 type Store struct {
 	lifecycle
 	rows.Usage // access statistics of rows
 	Prewriter
 	Holes Holes
-	meta  *metaFiles
 
 	recounter  recounter
+	demand     demand
 	maintained uint // calls of Maintain
 }
 
 // opening is a store during Open, while it recovers the state of the previous run.
 type opening struct {
 	*Store
-	last      run              // as the previous run left it
+	recovery  *wal.Recovery    // what replayLog found
 	afterStop bool             // the last run stopped cleanly
 	lacking   map[string]error // rows that cannot be rebuilt from what was read so far, and why
 	saved     *savedCounts     // until the replay reaches their record; nil: none

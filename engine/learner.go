@@ -19,7 +19,7 @@ func (s *lifecycle) SetLearner(g causal.Learner, ps ...ring.Partition) error {
 		r := s.replicas.of(p)
 		fresh := r == nil || r.gone
 		if actorID == 0 && (fresh || g == causal.NoLearner) {
-			actorID = s.newActor(s.knownActor)
+			actorID = s.actors.issue(s.knownActor)
 		}
 		if fresh {
 			var err error
@@ -139,13 +139,13 @@ func (s *lifecycle) eraseDropped() error {
 		}
 	}
 	if t.Any() { // otherwise write nothing: every Open runs this, even on a full disk
-		m, err := readMark(s.sorted)
+		m, err := readMark(s.sorted, s.id)
 		if err != nil {
 			t.End()
 			return err
 		}
 		m.Needs = s.wal.Seq()
-		row := markRow(m)
+		row := markRow(s.id, m)
 		t.Set(row.name, row.value)
 	}
 	if err := t.Ingest(); err != nil {
@@ -157,7 +157,7 @@ func (s *lifecycle) eraseDropped() error {
 			erased = append(erased, namesOf(format.SpaceLog, p), namesOf(format.SpaceData, p))
 		}
 	}
-	if err := s.sorted.Holes.Erased(erased); err != nil {
+	if err := s.sorted.CloseErased(erased); err != nil {
 		return err
 	}
 	for _, r := range s.replicas.all() {

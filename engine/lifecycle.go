@@ -28,7 +28,7 @@ func (s *lifecycle) create(ps []ring.Partition, syncing bool) error {
 			return fmt.Errorf("engine: this node already has a replica of partition %d", p)
 		}
 	}
-	actorID := s.newActor(s.knownActor)
+	actorID := s.actors.issue(s.knownActor)
 	for _, p := range ps {
 		r, err := s.addReplica(p, causal.Replica{ActorID: actorID, Syncing: syncing})
 		if err != nil {
@@ -46,7 +46,7 @@ func (s *lifecycle) Renew(p ring.Partition) error {
 	if r == nil {
 		return fmt.Errorf("engine: this node has no replica of partition %d", p)
 	}
-	r.ActorID, r.Seq = s.newActor(s.knownActor), 0
+	r.ActorID, r.Seq = s.actors.issue(s.knownActor), 0
 	s.logReplica(p, r)
 	return s.EndDurably()
 }
@@ -67,15 +67,13 @@ func (s *lifecycle) FullSync(p ring.Partition, on bool) error {
 
 // markTailLost durably sets TailMayBeLost.
 func (s *lifecycle) markTailLost() error {
-	if s.run.tailLost {
+	if s.tailLost {
 		return nil
 	}
-	doubted := s.run
-	doubted.tailLost = true
-	if err := writeRun(s.fs, s.opt.Dir, doubted); err != nil {
+	if err := s.run.update(func(r *runState) { r.tailLostIn |= s.id.bit() }); err != nil {
 		return err
 	}
-	s.run.tailLost = true
+	s.tailLost = true
 	return nil
 }
 
@@ -83,17 +81,6 @@ func (s *lifecycle) markTailLost() error {
 func (s *lifecycle) logReplica(p ring.Partition, r *replica) {
 	s.tick.b = format.AppendBlocked(s.tick.b, format.EntryReplica, p, nil, appendReplica(nil, r, nil))
 	s.noteLogged(r, 0)
-}
-
-// newActor returns a random actor ID that was not issued in this run and is not taken.
-func (s *lifecycle) newActor(taken func(causal.Actor) bool) causal.Actor {
-	for {
-		a := causal.NewActor(s.opt.Now(), s.opt.Random())
-		if !slices.Contains(s.issuedActors, a) && !taken(a) {
-			s.issuedActors = append(s.issuedActors, a)
-			return a
-		}
-	}
 }
 
 func (s *lifecycle) knownActor(a causal.Actor) bool {
@@ -105,22 +92,36 @@ func (s *lifecycle) knownActor(a causal.Actor) bool {
 	return false
 }
 
-// Incarnation returns the actor ID of this run. No earlier run of this data directory, or of a copy of it, has used it.
-func (s *lifecycle) Incarnation() causal.Actor { return s.run.incarnation }
-
 // TailMayBeLost reports whether acknowledged writes may be missing: an earlier run deferred its fsyncs and did not stop
 // cleanly, and the machine may have rebooted since. It stays true across restarts until TailRestored is called.
-func (s *lifecycle) TailMayBeLost() bool { return s.run.tailLost }
+func (s *lifecycle) TailMayBeLost() bool { return s.tailLost }
 
-// TailRestored records that every local replica has fetched from its peers what it may have lost. It is durable on
-// return.
+// TailRestored records that every local replica has fetched from its peers what it may have lost. Once all stores
+// have done so, that is durable.
 func (s *lifecycle) TailRestored() error {
-	if !s.run.tailLost {
+	if !s.tailLost {
 		return nil
 	}
 	if err := s.Sync(); err != nil { // the fetched data must be durable before the flag is cleared
 		return err
 	}
-	s.run.tailLost = false
-	return writeRun(s.fs, s.opt.Dir, s.run)
+	s.tailLost = false
+	return s.run.update(func(r *runState) { r.tailLostIn &^= s.id.bit() })
+}
+
+// StateLost reports whether the store may lack writes that it had fsynced, because the directory was restored from a
+// copy or a log was corrupt. Unlike TailMayBeLost, it is not set by a power failure. It stays true across restarts.
+func (s *lifecycle) StateLost() bool { return s.stateLost }
+
+// ForgetStateLost clears StateLost, after it has fsynced what the caller wrote in response. Once all stores have done
+// so, that is durable.
+func (s *lifecycle) ForgetStateLost() error {
+	if err := s.EndDurably(); err != nil {
+		return err
+	}
+	if err := s.run.update(func(r *runState) { r.stateLostIn &^= s.id.bit() }); err != nil {
+		return err
+	}
+	s.stateLost = false
+	return nil
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// loadReplicas reads the replica snapshots from Pebble.
+// loadReplicas reads the snapshots of the store's replicas from Pebble.
 func (s *opening) loadReplicas() error {
 	it, err := s.sorted.Iter([]byte{format.SpaceReplica}, []byte{format.SpaceReplica + 1})
 	if err != nil {
@@ -42,6 +42,9 @@ func (s *opening) loadReplica(it *pebble.Iterator) error {
 	name := it.Key()
 	if len(name) != 3 {
 		return fmt.Errorf("engine: %w: snapshot %x", ErrUnreadable, name)
+	}
+	if p := format.PartitionOf(name); !s.owns(p) {
+		return s.checkAssigned(p)
 	}
 	payload, err := format.Unseal(name, value)
 	var r *replica

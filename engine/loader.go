@@ -2,7 +2,6 @@ package engine
 
 import (
 	"bytes"
-	"sync/atomic"
 
 	"shoal/engine/rows"
 	"shoal/engine/sorted"
@@ -32,8 +31,7 @@ type Loader struct {
 	rows       *rows.Memory
 	sorted     *sorted.Store
 	replicas   *replicas
-	rowCount   *atomic.Int64
-	cacheBytes int64
+	filtersFit func() bool
 	indexDots  func()
 
 	pool     *readPool
@@ -51,10 +49,15 @@ const maxPendingReads = 1 << 18
 // notify is called from another goroutine when the store's caller should call Finish.
 func (s *Store) StartLoader(notify func()) *Loader {
 	s.loader = &Loader{
-		rows: s.rows, sorted: s.sorted, replicas: &s.replicas, rowCount: &s.stats.rows, cacheBytes: s.opt.CacheBytes,
-		indexDots: s.indexDots, pool: newReadPool(notify), byName: map[string]*diskRead{},
+		rows: s.rows, sorted: s.sorted, replicas: &s.replicas, filtersFit: s.filtersFit,
+		indexDots: s.indexDots, pool: newReadPool(readersOf(s.id.count), notify), byName: map[string]*diskRead{},
 	}
 	return s.loader
+}
+
+// filtersFit is sorted.FiltersFit for the rows of all stores, which share the block cache.
+func (s *base) filtersFit() bool {
+	return sorted.FiltersFit(s.stats.rows.Load()+s.others.rows, s.opt.CacheBytes)
 }
 
 // Ready reports whether Finish has work. It is safe for concurrent use.

@@ -12,7 +12,7 @@ import (
 // their clocks, until a quarter of the budget is free. An owner that was unreachable for that long then needs a full
 // sync.
 type logCap struct {
-	most  int64 // bytes
+	most  int64 // bytes; the limit that was last applied
 	bytes int64 // of rows that checkpoints wrote
 	dots  int64 // number of those rows
 }
@@ -23,15 +23,28 @@ const (
 	diskShareKeep = 10 // of the disk, percent
 )
 
-func (s *checkpoints) settleLogCap() {
-	s.cap.most = s.opt.LogKeepBytes
-	if s.cap.most <= 0 {
-		s.cap.most = leastLogKeep
-		if usage, err := s.fs.GetDiskUsage(s.opt.Dir); err == nil {
-			s.cap.most = max(s.cap.most, int64(usage.TotalBytes/100)*diskShareKeep)
-		}
+// logKeepBytesOf returns the limit of a directory that exists.
+func logKeepBytesOf(o *Options) int64 {
+	if o.LogKeepBytes > 0 {
+		return o.LogKeepBytes
 	}
-	s.stats.logMost.Store(s.cap.most)
+	usage, err := o.FS.GetDiskUsage(o.Dir)
+	if err != nil {
+		return leastLogKeep
+	}
+	return max(leastLogKeep, int64(usage.TotalBytes/100)*diskShareKeep)
+}
+
+// logKeepShare returns the store's limit: what the other stores leave, but at least an equal share.
+func (s *checkpoints) logKeepShare() int64 {
+	return max(s.logKeepBytes-s.others.logKept, s.logKeepBytes/int64(s.id.count))
+}
+
+// tendLogCap trims the replication log if other stores have taken back the room that it uses.
+func (s *checkpoints) tendLogCap() {
+	if most := s.logKeepShare(); most < s.cap.most && most < s.stats.logKeptBytes() && len(s.forgetting) == 0 {
+		s.capLog()
+	}
 }
 
 // dotRow returns the mean size of a dot's row.
@@ -67,6 +80,7 @@ func (s *checkpoints) capLog() {
 		kept int
 	}
 	s.indexDots()
+	s.cap.most = s.logKeepShare()
 	var parts []part
 	total, row := int64(0), s.cap.dotRow()
 	for p, r := range s.replicas.all() {
@@ -93,6 +107,7 @@ func (s *checkpoints) capLog() {
 		total -= int64(x.kept) * row
 		trimmed, entries = trimmed+1, entries+before-r.logged.n
 	}
+	s.stats.logKept.Store(total)
 	s.stats.logTrimmed.Add(int64(entries))
 	s.log.Warn("the replication log reached its size limit and was trimmed; a replica "+
 		"that lacks the trimmed entries will need a full sync",

@@ -15,8 +15,8 @@ import (
 // This file handles, during Open, the loss of data that had been fsynced.
 //
 // If the log is corrupt, the store starts from the records before the corruption, which form a consistent earlier
-// state. It sets TailMayBeLost and keeps the corrupt segments aside. Other replicas have the lost writes, or detect
-// that this one is behind.
+// state. It sets TailMayBeLost in all stores, and keeps the corrupt segments aside. Other replicas have the lost
+// writes, or detect that this one is behind.
 //
 // A checkpoint omits rows that were rewritten in a newer segment, and log entries that were trimmed before it could
 // preserve them. For those, Pebble depends on the log up to the sequence in the mark's Needs. If the log ends earlier,
@@ -28,24 +28,17 @@ import (
 // ErrWouldLose is wrapped by the error of an Open with Options.OnlyCopy that would succeed without it.
 var ErrWouldLose = errors.New("it would start without some of its data")
 
-// refuseLoss fails if the only copy of the data has lost durable writes. The next Open then finds the same.
-func (s *opening) refuseLoss(r *wal.Recovery) error {
-	what := ""
+// loss names the corrupt part through which the store has lost durable writes, or returns "".
+func (s *opening) loss() (what string) {
 	for p, rep := range s.replicas.all() {
 		if rep.lost {
 			what = fmt.Sprint("the metadata of partition ", p)
 		}
 	}
-	if r.Corrupt || r.Unsound() {
+	if s.recovery.Corrupt || s.recovery.Unsound() {
 		what = "the write-ahead log"
 	}
-	if !s.opt.OnlyCopy || what == "" {
-		return nil
-	}
-	if err := writeRun(s.fs, s.opt.Dir, s.last); err != nil {
-		return err
-	}
-	return fmt.Errorf("%s is corrupt, so %w", what, ErrWouldLose)
+	return what
 }
 
 // setAside preserves the segments that hold data after the corruption. It first records the loss durably.
@@ -54,8 +47,7 @@ func (s *opening) setAside(r *wal.Recovery) error {
 		"and keeps the corrupt segments for inspection",
 		"last", r.Next-1, "needed", r.Needs, "segments", r.Aside)
 	s.sorted.Corruption.Count()
-	s.run.tailLost, s.run.stateLost = true, true
-	if err := writeRun(s.fs, s.opt.Dir, s.run); err != nil {
+	if err := s.run.update(func(r *runState) { r.tailLostIn, r.stateLostIn = allStores, allStores }); err != nil {
 		return err
 	}
 	return s.wal.SetAside(r)
@@ -120,7 +112,7 @@ func (s *opening) dropUnprocessed(proven bool) error {
 		d, wellFormed := format.ParseDot(it.Key())
 		p := format.PartitionOf(it.Key())
 		switch r := s.replicas.of(p); {
-		case r != nil && r.drops: // all its entries are erased anyway, which needs no space
+		case !s.owns(p) || r != nil && r.drops: // the entries of a dropped replica are erased, which needs no space
 			ok = it.SeekGE(namesOf(format.SpaceLog, p).To)
 		case r == nil || !wellFormed || !r.Clock.Contains(d):
 			t.Set(slices.Clone(it.Key()), nil)

@@ -88,22 +88,21 @@ func (m *metaFiles) write(key string, value []byte) error {
 	return nil
 }
 
-// Meta returns a metadata value (identity, cluster map, acceptor state), or nil if there is none. It may run
-// concurrently with the store's caller. The value must not be modified.
-func (s *Store) Meta(key string) ([]byte, error) {
+// Meta returns a metadata value (identity, cluster map, acceptor state), or nil if there is none. It is safe for
+// concurrent use. The value must not be modified.
+func (s *shared) Meta(key string) ([]byte, error) {
 	s.meta.mu.Lock()
 	v, err := s.meta.values[key], s.meta.corrupt[key]
 	s.meta.mu.Unlock()
 	if err != nil {
-		s.sorted.Corruption.Count()
+		s.database.Corruption.Count()
 		return nil, fmt.Errorf("meta %q: %w", key, err)
 	}
 	return v, nil
 }
 
-// SetMeta stores a metadata value and fsyncs it, regardless of the durability setting. It may run concurrently with the
-// store's caller.
-func (s *Store) SetMeta(key string, value []byte) error {
+// SetMeta stores a metadata value and fsyncs it, regardless of the durability setting. It is safe for concurrent use.
+func (s *shared) SetMeta(key string, value []byte) error {
 	if err := s.failure(); err != nil {
 		return err
 	}

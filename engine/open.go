@@ -1,91 +1,34 @@
 package engine
 
 import (
-	"shoal/engine/files"
 	"shoal/engine/format"
 	"shoal/engine/sorted"
-	"shoal/internal/causal"
 	"shoal/ring"
 )
 
-func (s *opening) open() error {
-	in := func(name string) string { return s.fs.PathJoin(s.opt.Dir, name) }
-	if err := files.MakeDirs(s.fs, s.opt.Dir, in("rows"), in("log"), in("meta"), in("spill"),
-		in("ballast"), in(countsDir)); err != nil {
+// read restores the store's state from Pebble and its log. It changes neither.
+func (s *opening) read() error {
+	if err := s.rows.Pages.Open(s.pageCounter, s.id.counterName()); err != nil {
 		return err
 	}
-	if err := s.sorted.Lock(s.opt.Dir); err != nil {
-		return err
-	}
-	s.workspace = files.NewWorkspace(s.opt.FS, in("workspace"), s.opt.ReserveBytes/2)
-	if err := s.beginRun(); err != nil {
-		return err
-	}
-	var err error
-	if s.meta, err = openMeta(s.fs, in("meta")); err != nil {
-		return err
-	}
-	if err := s.sorted.Open(s.opt.CacheBytes, s.opt.OpenTables); err != nil {
-		return err
-	}
-	if err := s.rows.Pages.Open(); err != nil {
-		return err
-	}
-	s.run.allowForms(s.rows.Pages, s.rowFiles, s.sorted)
-	return s.recover()
-}
-
-// beginRun reads the previous run's state and records the start of this run.
-func (s *opening) beginRun() error {
-	last, found, err := readRun(s.fs, s.opt.Dir)
-	if err != nil {
-		return err
-	}
-	if !found {
-		last = run{clean: true}
-		if begun, err := s.wal.Begun(); err != nil {
-			return err
-		} else if begun { // data without a run file: assume an unclean stop
-			last = run{deferred: true, tailLost: true}
-		}
-	}
-	s.last, s.afterStop = last, found && last.clean
-	if err := s.forgetForeignCounts(); err != nil {
-		return err
-	}
-	s.run = last.next(s.opt.MachineBoot, s.opt.Durability != Always)
-	s.run.tailLost = s.run.tailLost || s.opt.Restored || s.opt.Behind
-	s.run.stateLost = s.run.stateLost || s.opt.Restored
-	s.run.incarnation = s.newActor(func(a causal.Actor) bool { return a == last.incarnation })
-	return writeRun(s.fs, s.opt.Dir, s.run)
-}
-
-func (s *opening) recover() error {
 	if err := s.loadReplicas(); err != nil {
 		return err
 	}
 	if err := s.loadHints(); err != nil {
 		return err
 	}
-	s.lacking = map[string]error{}
-	r, err := s.recoverLog()
-	if err != nil {
-		return err
-	}
-	s.scratch.entry = format.Entry{} // it points into the last segment's bytes
-	if err := s.refuseLoss(r); err != nil {
-		return err
-	}
+	return s.replayLog()
+}
+
+// settle makes what read has found durable, and the log ready for this run.
+func (s *opening) settle() error {
+	r := s.recovery
 	if err := s.endReplayCounting(r.Next - 1); err != nil {
 		return err
 	}
 	if r.Cut && !r.Corrupt {
-		s.log.Warn("discarded an incomplete record at the end of the write-ahead log", "last", r.Next-1)
-		if err := s.wal.EndTail(r); err != nil { // or an Open after a clean stop would see corruption
+		if err := s.cutTail(); err != nil {
 			return err
-		}
-		if s.run.deferred { // the record may have been acknowledged, even without a reboot
-			s.run.tailLost = true
 		}
 	}
 	if r.Corrupt || !s.afterStop {
@@ -123,28 +66,30 @@ func (s *opening) recover() error {
 	if err := s.spoilLacking(); err != nil {
 		return err
 	}
-	if err := s.settleRun(); err != nil {
-		return err
-	}
 	s.countHints()
-	s.settleLogCap()
 	s.settleDurable()
-	if err := s.settleWatermarks(); err != nil {
-		return err
-	}
-	return s.countRows()
+	return s.settleWatermarks()
 }
 
-// settleRun updates the run file, once everything from the previous run is durable and all clocks are known.
-func (s *opening) settleRun() error {
-	s.run.deferred = s.opt.Durability != Always
-	if s.knownActor(s.run.incarnation) {
-		s.run.incarnation = s.newActor(s.knownActor)
+// cutTail discards a torn record, which an Open after a clean stop would take for corruption. If fsyncs were deferred,
+// it may have been acknowledged, even without a reboot.
+func (s *opening) cutTail() error {
+	s.log.Warn("discarded an incomplete record at the end of the write-ahead log", "last", s.recovery.Next-1)
+	if s.run.get().deferred {
+		if err := s.run.update(func(r *runState) { r.tailLostIn = allStores }); err != nil {
+			return err
+		}
 	}
+	return s.wal.EndTail(s.recovery)
+}
+
+// joinRun gives the store the run's actor ID and doubts, once all stores have settled.
+func (s *opening) joinRun() {
+	state := s.run.get()
+	s.tailLost, s.stateLost = state.tailLostIn != 0, state.stateLostIn != 0
 	for _, r := range s.replicas.all() {
-		r.ActorID, r.Seq = s.run.incarnation, 0
+		r.ActorID, r.Seq = s.incarnation, 0
 	}
-	return writeRun(s.fs, s.opt.Dir, s.run)
 }
 
 // settleDurable records that everything recovered is on disk.

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	crand "crypto/rand"
 	"encoding/binary"
 	"log/slog"
@@ -13,6 +14,7 @@ import (
 
 func (o *Options) defaults() {
 	o.lowerThresholds()
+	o.Threads = cmp.Or(o.Threads, 1)
 	if o.FS == nil {
 		o.FS = vfs.Default
 	}

@@ -36,7 +36,7 @@ func (l *Loader) prefetch(w *Wait, r *replica, name []byte) bool {
 		err   error
 	}
 	own, since, drops := bytes.Clone(name), l.rows.Segment(), l.drops
-	allFilters := sorted.FiltersFit(l.rowCount.Load(), l.cacheBytes)
+	allFilters := l.filtersFit()
 	read := &diskRead{
 		run: func() int {
 			l.sorted.Steady()
@@ -62,7 +62,7 @@ func (l *Loader) readNow(r *replica, name []byte) {
 	}
 	own := bytes.Clone(name)
 	l.sorted.Steady()
-	value, err := l.sorted.LookupNow(own, sorted.FiltersFit(l.rowCount.Load(), l.cacheBytes))
+	value, err := l.sorted.LookupNow(own, l.filtersFit())
 	l.sorted.Unsteady()
 	if err == nil {
 		l.rowsRead++

@@ -18,9 +18,10 @@ type readQueue struct{ reads []*diskRead }
 // readPool runs reads in a bounded number of goroutines. Queues take turns, so that a request for thousands of rows
 // does not hold up a request for one.
 type readPool struct {
-	notify func()      // called in the pool when finished stops being empty
-	ready  atomic.Bool // finished is not empty
-	exited sync.WaitGroup
+	readers int         // goroutines, at most
+	notify  func()      // called in the pool when finished stops being empty
+	ready   atomic.Bool // finished is not empty
+	exited  sync.WaitGroup
 
 	mu       sync.Mutex
 	work     sync.Cond    // an idle goroutine may be able to continue
@@ -37,8 +38,11 @@ const (
 	maxFinishedBytes = 16 << 20 // no read starts while this much waits for the store's caller
 )
 
-func newReadPool(notify func()) *readPool {
-	p := &readPool{notify: notify}
+// readersOf returns the number of goroutines for each of that many stores.
+func readersOf(stores int) int { return min(max(2*maxReaders/stores, maxReaders/4), maxReaders) }
+
+func newReadPool(readers int, notify func()) *readPool {
+	p := &readPool{readers: readers, notify: notify}
 	p.work.L = &p.mu
 	return p
 }
@@ -54,7 +58,7 @@ func (p *readPool) add(q *readQueue, r *diskRead) {
 	case p.idle > 0:
 		p.idle--
 		p.work.Signal()
-	case p.started < maxReaders && !p.closed:
+	case p.started < p.readers && !p.closed:
 		p.started++
 		p.exited.Go(p.serve)
 	}

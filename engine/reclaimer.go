@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"runtime"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -15,21 +16,25 @@ import (
 	"shoal/internal/loglimit"
 )
 
-// reclaimer frees disk space while it is tight, on the spiller's goroutine and between checkpoints: it releases the
-// workspace, and rewrites the sorted store when that has enough garbage. It frees erased ranges on any disk.
+// reclaimer frees disk space while it is tight, on any spiller's goroutine and between checkpoints: it releases the
+// workspace, and rewrites the sorted store when that has enough garbage. It frees erased ranges on any disk. All stores
+// of a directory share one.
 type reclaimer struct {
 	opt       *Options
 	sorted    *sorted.Store
 	workspace *files.Workspace
 	log       *slog.Logger
 
-	// The store's caller sets the first three, and reads the others.
+	// The stores' callers set the first three, and read the others.
 	tight, low atomic.Bool
 	garbage    atomic.Int64 // estimated bytes that have died in the sorted store since the last pass began
 	busy       atomic.Bool  // a pass is due or in progress
 	tables     atomic.Int64 // bytes of the sorted store
 	wake       chan struct{}
 
+	// The rest belongs to whoever is alone inside the gate, or is inside it and holds mu.
+	gate     gate
+	mu       sync.Mutex
 	erased   *sorted.Rewrite
 	cutting  bool        // erased has not reached the end of the erased ranges
 	purging  atomic.Bool // erased has work
@@ -45,12 +50,15 @@ const (
 	maxBackoff   = 16 * time.Second
 )
 
-func newReclaimer(o *Options, store *sorted.Store, paged *pages.Store, workspace *files.Workspace) *reclaimer {
+func newReclaimer(o *Options, store *sorted.Store, paged []*pages.Store, workspace *files.Workspace) *reclaimer {
 	r := &reclaimer{opt: o, sorted: store, workspace: workspace, log: o.Log, wake: make(chan struct{}, 1)}
+	r.gate = newGate(len(paged))
 	frozen := func() (spans []sorted.Span) {
-		for _, set := range paged.Frozen() {
-			prefix := set.AppendPrefix(nil)
-			spans = append(spans, sorted.Span{From: prefix, To: format.After(prefix)})
+		for _, one := range paged {
+			for _, set := range one.Frozen() {
+				prefix := set.AppendPrefix(nil)
+				spans = append(spans, sorted.Span{From: prefix, To: format.After(prefix)})
+			}
 		}
 		return spans
 	}
@@ -59,6 +67,11 @@ func newReclaimer(o *Options, store *sorted.Store, paged *pages.Store, workspace
 	r.garbage.Store(r.tables.Load()) // what earlier runs left is unknown
 	return r
 }
+
+// beside runs f, which writes to the sorted store, while no space is being freed: a checkpoint announces the pages that
+// it leaves to old trees only after it has taken their snapshot. While space is tight, f also runs alone, so that the
+// room that it finds stays free. Only f may call room and purge.
+func (r *reclaimer) beside(f func()) { r.gate.pass(r.tight.Load(), f) }
 
 // available returns the free bytes of the disk, including the workspace. It is safe for concurrent use.
 func (r *reclaimer) available() (n int64, known bool) {
@@ -95,6 +108,8 @@ func (r *reclaimer) noteCheckpoint() {
 // its compactions are paused.
 func (r *reclaimer) purge(erased sorted.Spans) {
 	if len(erased) > 0 {
+		r.mu.Lock()
+		defer r.mu.Unlock()
 		r.erased.Add(erased)
 		r.cutting = true
 		r.purging.Store(true)
@@ -117,6 +132,11 @@ func (r *reclaimer) purgeSome() {
 
 // work does one step, and reports whether more are due.
 func (r *reclaimer) work() (more bool) {
+	r.gate.pass(true, func() { more = r.workAlone() })
+	return more
+}
+
+func (r *reclaimer) workAlone() (more bool) {
 	if r.erased.Busy() {
 		r.purgeSome()
 		return true
@@ -172,6 +192,8 @@ func (r *reclaimer) step(pass *sorted.Rewrite) {
 // room fails unless a checkpoint may write that many bytes. While a pass can free space, it has a quarter of the
 // reserve to itself.
 func (r *reclaimer) room(bytes int64) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	avail, known := r.available()
 	keep := int64(leastFree)
 	if r.due() {

@@ -8,20 +8,23 @@ import (
 	"shoal/internal/causal"
 )
 
-// recoverLog replays the log into memory. It changes nothing on disk.
-func (s *opening) recoverLog() (*wal.Recovery, error) {
-	m, err := readMark(s.sorted)
+// replayLog replays the log into memory. It changes nothing on disk.
+func (s *opening) replayLog() error {
+	m, err := readMark(s.sorted, s.id)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	s.loadCounts(m)
-	return s.wal.Recover(m, s.afterStop, func(segment uint32, rec *wal.Record) error {
+	s.lacking = map[string]error{}
+	s.recovery, err = s.wal.Recover(m, s.afterStop, func(segment uint32, rec *wal.Record) error {
 		if segment != s.rows.Segment() {
 			s.rows.BeginSegment(segment)
 		}
 		s.countFrom(rec.Seq - 1)
 		return s.replay(segment, rec, rec.Seq > m.Seq)
 	})
+	s.scratch.entry = format.Entry{} // it points into the last segment's bytes
+	return err
 }
 
 // replay indexes the dots of a record. If apply is set, because Pebble lacks the record, it also applies its rows and
@@ -33,6 +36,9 @@ func (s *opening) replay(segment uint32, rec *wal.Record, apply bool) error {
 		var err error
 		if body, err = e.Decode(body, true); err != nil {
 			return fmt.Errorf("%w: %w", ErrUnreadable, err)
+		}
+		if err := s.checkOwned(e); err != nil {
+			return err
 		}
 		if e.Kind == format.EntryReplica && apply {
 			if err := s.replayReplica(e); err != nil {
@@ -67,6 +73,19 @@ func (s *opening) replay(segment uint32, rec *wal.Record, apply bool) error {
 		}
 	}
 	return nil
+}
+
+// checkOwned fails if an entry is of another store's partition. That is a wrong Options.ThreadOf, not corruption.
+func (s *opening) checkOwned(e *format.Entry) error {
+	p := e.Partition
+	if e.Kind == format.EntryHint {
+		p = format.PartitionOf(e.Name)
+	}
+	if s.owns(p) {
+		return nil
+	}
+	return fmt.Errorf("partition %d is in the log of store %d of %d, but is assigned to another",
+		p, s.id.index, s.id.count)
 }
 
 func (s *opening) replayReplica(e *format.Entry) error {

@@ -9,17 +9,14 @@ import (
 	"io/fs"
 
 	"shoal/engine/files"
-	"shoal/engine/pages"
-	"shoal/engine/rowfiles"
-	"shoal/engine/sorted"
 	"shoal/internal/causal"
 	"shoal/ring"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// run is the state that one run of the store leaves for the next. It has its own file because it must be known before
-// the sorted store is opened.
+// run is the state that one run leaves for the next, for all stores. It has its own file because it must be known
+// before the sorted store is opened.
 type run struct {
 	format      ring.Level // of the whole data directory; see RaiseFormat
 	incarnation causal.Actor
@@ -120,50 +117,4 @@ func readRun(fsys vfs.FS, dir string) (r run, found bool, err error) {
 // writeRun replaces the file and fsyncs it.
 func writeRun(fsys vfs.FS, dir string, r run) error {
 	return files.Replace(fsys, dir, runFile, r.append(nil))
-}
-
-// allowForms enables pages, row files, holes and clears if the format keeps out the releases that cannot read them.
-func (r run) allowForms(paged *pages.Store, filed *rowfiles.Set, tables *sorted.Store) {
-	if r.format >= ring.Level4 {
-		tables.EnableRepair()
-		tables.Hidden.Enable()
-	}
-	if r.format >= ring.Level3 {
-		paged.Enable()
-		filed.Enable()
-	}
-}
-
-// RaiseFormat durably marks the data directory as one that may hold the stored forms of a feature level. Releases below
-// that level then refuse to open it. The format is never lowered.
-func (s *Store) RaiseFormat(level ring.Level) error {
-	if level <= max(s.run.format, runFormat) {
-		return nil
-	}
-	raised := s.run
-	raised.format = level
-	if err := writeRun(s.fs, s.opt.Dir, raised); err != nil {
-		return err
-	}
-	s.run = raised
-	s.run.allowForms(s.rows.Pages, s.rowFiles, s.sorted)
-	return nil
-}
-
-// StateLost reports whether the store may lack writes that it had fsynced, because the directory was restored from a
-// copy or the log was corrupt. Unlike TailMayBeLost, it is not set by a power failure. It stays true across restarts.
-func (s *Store) StateLost() bool { return s.run.stateLost }
-
-// ForgetStateLost durably clears StateLost, after it has fsynced what the caller wrote in response.
-func (s *Store) ForgetStateLost() error {
-	if err := s.EndDurably(); err != nil {
-		return err
-	}
-	next := s.run
-	next.stateLost = false
-	if err := writeRun(s.fs, s.opt.Dir, next); err != nil {
-		return err
-	}
-	s.run = next
-	return nil
 }

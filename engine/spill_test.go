@@ -381,8 +381,8 @@ func closeSpilled(s *Store) error {
 	w := s.newSpiller()
 	w.hurry.Store(true)
 	err = errors.Join(err, w.spill(r), s.failure())
-	s.wal.Close()
-	return errors.Join(err, s.releaseRun(err == nil))
+	s.closeFiles()
+	return errors.Join(err, s.leave(err == nil))
 }
 
 // A flush counts the remaining rows even while the log refuses writes.

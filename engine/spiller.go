@@ -19,8 +19,10 @@ import (
 )
 
 // spiller writes checkpoints in its own goroutine, as sorted tables that Pebble ingests atomically. Every step is
-// idempotent, and a failed checkpoint is retried until it succeeds. Between checkpoints it repairs the sorted store.
+// idempotent, and a failed checkpoint is retried until it succeeds. Between checkpoints it repairs the sorted
+// store and frees disk space, in turns with the spillers of the other stores.
 type spiller struct {
+	id     storeID
 	sorted *sorted.Store
 	pages  *pages.Store
 	wal    *wal.Log
@@ -46,7 +48,7 @@ const retryEvery = time.Second
 
 func (s *journal) newSpiller() *spiller {
 	return &spiller{
-		sorted: s.sorted, pages: s.rows.Pages, wal: s.wal, space: s.reclaimer, log: s.log,
+		id: s.id, sorted: s.sorted, pages: s.rows.Pages, wal: s.wal, space: s.reclaimer, log: s.log,
 		saveCounts: s.stats.timeline.WriteStaged,
 		in:         make(chan *checkpoint, 1), done: make(chan struct{}, 1), failing: make(chan struct{}, 1),
 		stop: make(chan struct{}), stopped: make(chan struct{}),
@@ -83,7 +85,7 @@ func (w *spiller) run() {
 				return
 			}
 			if !r.needsSalvage && !r.lacksSpace {
-				w.compact(r)
+				w.space.beside(func() { w.compact(r) })
 				w.space.noteCheckpoint()
 			}
 			w.done <- struct{}{}
@@ -102,7 +104,8 @@ func (w *spiller) reclaim() {
 
 // repair removes the corrupt blocks that were met in the sorted store.
 func (w *spiller) repair() {
-	err := w.sorted.Repair(w.space.room, w.stop)
+	var err error
+	w.space.beside(func() { err = w.sorted.Repair(w.space.room, w.stop) })
 	if err == nil {
 		return
 	}
@@ -120,10 +123,7 @@ func (w *spiller) close() {
 // closing.
 func (w *spiller) persist(r *checkpoint) bool {
 	for {
-		var err error
-		if fault := causal.Try(func() { err = w.spill(r) }); fault != nil {
-			err = fault
-		}
+		err := w.attempt(r)
 		if err == nil {
 			w.failed.Store(nil)
 			return true
@@ -141,6 +141,16 @@ func (w *spiller) persist(r *checkpoint) bool {
 			return true
 		}
 	}
+}
+
+// attempt is spill, with a page fault as an error.
+func (w *spiller) attempt(r *checkpoint) (err error) {
+	w.space.beside(func() {
+		if fault := causal.Try(func() { err = w.spill(r) }); fault != nil {
+			err = fault
+		}
+	})
+	return err
 }
 
 // awaitRetry frees disk space until that is finished or the next attempt is due. It returns false if the store is
@@ -171,7 +181,7 @@ func (w *spiller) spill(r *checkpoint) error {
 		return err
 	}
 	_ = w.saveCounts() // without them, Open refuses the older ones
-	erased, err := r.erasure.run(w.sorted, w.pages)
+	erased, err := r.erasure.run(w.sorted, w.pages, w.id)
 	w.space.purge(erased)
 	if err != nil || r.onlyErases {
 		return err
@@ -193,7 +203,7 @@ func (w *spiller) spill(r *checkpoint) error {
 	if r.needsSalvage {
 		return nil
 	}
-	states := append(slices.Clone(r.states), markRow(wal.Mark{Through: r.through, Seq: r.mark, Needs: r.needs}))
+	states := append(slices.Clone(r.states), markRow(w.id, wal.Mark{Through: r.through, Seq: r.mark, Needs: r.needs}))
 	t := w.sorted.NewTables(w.space.room, w.stop)
 	counter, err := w.spillPages(r, t)
 	if err != nil {
@@ -299,14 +309,14 @@ func (w *spiller) spillDots(r *checkpoint, seg *fullSegment) error {
 	return t.Ingest()
 }
 
-// pause yields the processor and, unless hurry is set, sleeps for as long as the spiller has worked.
+// pause yields the processor and, unless it is in a hurry or holds others up, sleeps for as long as it has worked.
 func (w *spiller) pause() {
 	runtime.Gosched()
 	worked := time.Since(w.slice)
 	if worked < 2*time.Millisecond {
 		return
 	}
-	if !w.hurry.Load() {
+	if !w.hurry.Load() && !w.space.gate.contended() {
 		select {
 		case <-time.After(min(worked, 20*time.Millisecond)):
 		case <-w.stop:

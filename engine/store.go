@@ -5,107 +5,75 @@ import (
 	"errors"
 	"slices"
 
-	"shoal/engine/files"
 	"shoal/engine/format"
 	"shoal/engine/pages"
 	"shoal/engine/rowfiles"
 	"shoal/engine/rows"
 	"shoal/engine/sorted"
 	"shoal/engine/wal"
-	"shoal/internal/causal"
 	"shoal/internal/wire"
 )
 
-// checkpointsPerLog is about how many checkpoints of new rows amount to Options.LogBytes.
-const checkpointsPerLog = 4
-
-// Open opens the store in o.Dir, creating it if necessary, and gives every replica a new actor ID. On return, that ID
-// and everything that the previous run left are fsynced.
-//
-// Open fails if another process has the directory open, or if the sorted store's position in the log is unknown.
-// Unreadable rows are only counted, because other replicas can repair them. If the log is corrupt, the store starts
-// from the records before the corruption and sets TailMayBeLost. A replica without a clock starts empty, with Syncing
-// set.
-func Open(o Options) (*Store, error) {
-	o.defaults()
+// newStore returns a store that has not read anything yet.
+func newStore(o Options, id storeID, common *shared, tables *sorted.Store) *Store {
 	s := &Store{}
-	s.opt, s.log, s.hints.j = o, o.Log, &s.journal
-	s.fs = files.New(o.FS, o.FS.PathJoin(o.Dir, "ballast"), s.fatal)
-	s.wal = wal.New(s.fs, o.FS.PathJoin(o.Dir, "log"), o.LogBytes, o.ReserveBytes, s.fatal)
+	s.shared, s.id, s.opt, s.sorted, s.hints.j = common, id, o, tables, &s.journal
+	dir := id.logPath(o.FS, o.Dir)
+	s.wal = wal.New(s.fs, dir, o.LogBytes/int64(id.count), o.ReserveBytes, s.fatal)
 	s.rowFiles = rowfiles.New(rowfiles.Config{
-		FS: s.fs, Dir: o.FS.PathJoin(o.Dir, "log"), MinBytes: cmp.Or(o.filedLeast, rowfiles.MinBytes), Now: o.Now,
-		CheckSpace: s.wal.CheckSpace,
+		FS: s.fs, Dir: dir, MinBytes: cmp.Or(o.filedLeast, rowfiles.MinBytes), Now: o.Now, CheckSpace: s.wal.CheckSpace,
 	})
-	s.sorted = sorted.New(s.fs, o.FS.PathJoin(o.Dir, "rows"), o.FS.PathJoin(o.Dir, "spill"), o.Log, s.fatal)
-	s.sorted.ExpectCheckpoints(o.LogBytes/checkpointsPerLog, o.ReserveBytes/4)
 	s.rows = rows.New(s.sorted, o.Now, o.MemoryBytes, o.largeLeast, cmp.Or(o.pagedLeast, pages.MinPaged))
 	s.Usage = s.rows.Usage()
 	s.Prewriter = Prewriter{s.rowFiles, o.Log}
 	s.Holes.s = &s.checkpoints
 	s.tick.reset()
 	s.stats.now, s.stats.accounts, s.stats.timeline = o.Now, map[uint64]*counts{}, s.newTimeline()
-	var err error
-	if fault := causal.Try(func() { err = (&opening{Store: s}).open() }); fault != nil {
-		err = fault
-	}
-	if err != nil {
-		return nil, errors.Join(err, s.release())
-	}
-	s.fs.TakeBallast()
-	s.reclaimer = newReclaimer(&s.opt, s.sorted, s.rows.Pages, s.workspace)
+	s.space = space{opt: &s.opt, id: id, wal: s.wal, rows: s.rows, stats: &s.stats}
+	return s
+}
+
+// start begins the background work of a store that has been opened.
+func (s *Store) start() {
 	s.spiller = s.newSpiller()
-	s.measure()
-	s.space = space{opt: &s.opt, wal: s.wal, rows: s.rows, stats: &s.stats, reclaimer: s.reclaimer}
-	s.space.measure()
-	s.workspace.Hold(!s.space.tight)
 	go s.spiller.run()
 	if last, any := s.wal.LastFull(); any {
 		s.noteEnd(last)
 	}
 	s.beginCheckpoint()
-	return s, nil
 }
 
-// Close ends the tick, fsyncs and releases the directory. It writes no checkpoint, so it is fast: the next Open reads
-// the remaining rows from the log, at about the cost of reading them from the sorted store.
+// Close ends the tick and fsyncs. The last store of a directory to close releases it. Close writes no checkpoint, so it
+// is fast: the next Open reads the remaining rows from the log, at about the cost of reading them from the sorted
+// store.
 func (s *Store) Close() error {
-	if s.sorted.Closed() {
+	if s.closed {
 		return nil
 	}
 	s.loader.Close()
 	s.recounter.close()
 	err := s.EndTick()
 	s.spiller.close()
-	s.workspace.Hold(false)
 	err = errors.Join(err, s.Sync())
 	if err == nil {
 		err = s.failure()
 	}
-	clean := err == nil
-	if clean {
+	if err == nil {
 		if cerr := s.saveCounts(); cerr != nil {
 			s.log.Warn("cannot save the key counts", "error", cerr)
 		}
 	}
-	s.stats.timeline.Close()
-	s.wal.Close()
-	return errors.Join(err, s.releaseRun(clean))
+	s.closeFiles()
+	return errors.Join(err, s.leave(err == nil))
 }
 
-func (s *Store) releaseRun(clean bool) error {
-	err := s.sorted.Close()
-	if clean && err == nil && s.failed.Load() == nil {
-		s.run.clean = true
-		err = writeRun(s.fs, s.opt.Dir, s.run)
-	}
-	return errors.Join(err, s.release())
-}
-
-func (s *Store) release() error {
+// closeFiles ends the store's use of the disk.
+func (s *Store) closeFiles() {
+	s.closed = true
 	s.stats.timeline.Close()
 	s.rowFiles.Close()
 	s.wal.Close()
-	return errors.Join(s.sorted.Close(), s.sorted.Unlock())
+	s.disk.noteFull(s.id, false)
 }
 
 // lowSweepFactor speeds up the removal of flushed rows while writers wait for their space.
@@ -130,6 +98,7 @@ func (s *Store) Maintain(limit int) (more bool, err error) {
 	if err := s.writable(); err != nil {
 		return len(s.sweeps) > 0, err
 	}
+	s.tendShares()
 	if s.tick.Len() == 0 {
 		s.background(max(limit, 0))
 		// A checkpoint pins memory until it ends, so it must not be left half gathered when a load stops.
@@ -145,7 +114,7 @@ func (s *Store) Maintain(limit int) (more bool, err error) {
 	if s.tick.Len() == 0 && s.tendSpace() {
 		tidying = true
 	}
-	if s.space.level > wire.SpaceAmple {
+	if s.disk.space() > wire.SpaceAmple {
 		limit *= lowSweepFactor
 	}
 	relogging, err := s.Holes.tend(limit)
@@ -180,11 +149,10 @@ func (s *Store) Empty() bool {
 	if s.writable() != nil || s.tick.Len() > 0 || s.hints.count > 0 {
 		return false
 	}
-	it, err := s.sorted.Iter([]byte{format.SpaceData}, []byte{format.SpaceData + 1})
-	if err != nil {
-		return false
+	for p := range s.replicas.all() {
+		if names := namesOf(format.SpaceData, p); s.sorted.MayHave(names.From, names.To) {
+			return false
+		}
 	}
-	found := it.First()
-	err = errors.Join(it.Error(), it.Close())
-	return !found && err == nil
+	return true
 }

@@ -94,12 +94,19 @@ func (s *journal) Together(f func()) {
 // Full returns an error that wraps ErrFull while there is no space for more writes: the disk is full, or checkpoints
 // cannot free the log. Callers check it before starting a write, so that the write can be refused without effect; space
 // for a few large ticks is reserved beyond this check. Reads continue, and the condition clears when space is freed.
+// If one store of a directory is full, so are all, from its next Maintain on.
 func (s *journal) Full() error {
 	if err := s.writable(); err != nil {
 		return err
 	}
-	return s.wal.Refuses(s.tick.Len(), s.spiller.lastError())
+	if err := s.refuses(); err != nil {
+		return err
+	}
+	return s.disk.fullElsewhere(s.id)
 }
+
+// refuses is Full for the store's own log.
+func (s *journal) refuses() error { return s.wal.Refuses(s.tick.Len(), s.spiller.lastError()) }
 
 // Sync performs the deferred fsync. If it returns nil, every tick that ended before the call is on disk. It is safe for
 // concurrent use and does not block ticks.
@@ -130,6 +137,6 @@ func (s *journal) noteDots(r *replica, p ring.Partition, dots []causal.Dot, at i
 	}
 }
 
-// LogPosition is the sequence number of the last record written to the log. It never decreases over a restart, unless
-// the data directory has lost records.
+// LogPosition is the sequence number of the last record written to the log. The sum over all stores never decreases
+// over a restart, even with another number of stores, unless the data directory has lost records.
 func (s *journal) LogPosition() uint64 { return s.wal.Seq() }

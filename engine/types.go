@@ -32,9 +32,10 @@ var ErrUnreadable = format.ErrUnreadable
 // clear.
 var ErrFull = files.ErrFull
 
-// Options configure Open. Dir is required; the rest has defaults.
+// Options configure OpenDirectory and Open. Dir is required; the rest has defaults. All sizes are totals for the
+// directory, and the functions must be safe for concurrent use.
 type Options struct {
-	Dir         string        // one store per directory
+	Dir         string        // the data directory
 	FS          vfs.FS        // nil: the operating system's
 	Durability  Durability    // zero value: EverySec
 	Now         func() int64  // unix ms; nil: time.Now
@@ -52,6 +53,13 @@ type Options struct {
 	// disk for replication log entries in the sorted store, bytes; 0: a tenth of the disk, at least 64 MiB
 	LogKeepBytes int64
 	Log          *slog.Logger // nil: discarded
+
+	// Threads is the number of stores: 1, 2, 4, 8 or 16; 0: 1. It may differ from that of the previous run.
+	Threads int
+	// ThreadOf returns which of that many stores has a partition. It is called only while the directory is opened, also
+	// with the previous number, and must answer as it did when the partition was written. It may be nil if the
+	// directory has, and keeps, one store.
+	ThreadOf func(p ring.Partition, threads int) int
 
 	scanAtMost int64 // 0: the constant; below 0: none
 	largeLeast int   // 0: the constant
@@ -88,7 +96,8 @@ type Row struct {
 // LogEntry says that a replica processed a dot.
 type LogEntry = wire.LogEntry
 
-// Stats are counters of the whole store.
+// Stats are the counters of a store, or of a directory. Those of a store include what all stores share: the sorted
+// store's files in DiskBytes, corrupt blocks and metadata in Unreadable, and LogKeepBytes.
 type Stats struct {
 	Rows          int64 // rows kept, also those that hold only tombstones or only a vector
 	Tombstones    int64 // rows whose versions are all tombstones

@@ -12,7 +12,7 @@ import (
 type ReadFunc func(name []byte, use func(payload []byte)) error
 
 // PageSet identifies the pages of one row as one checkpoint left them. Sets, versions and pages take their numbers from
-// one counter per store, which never repeats.
+// one counter per data directory, which never repeats.
 type PageSet struct {
 	Partition ring.Partition
 	ID        uint64 // the same while the row shares pages with its predecessor

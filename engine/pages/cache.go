@@ -12,6 +12,7 @@ import (
 // cache holds decoded pages by ID, and evicts them in CLOCK order. It is safe for concurrent use.
 type cache struct {
 	bytes, limit atomic.Int64
+	evicted      atomic.Int64 // bytes
 
 	mu    sync.Mutex
 	pages map[uint64]*cached
@@ -111,6 +112,7 @@ func (c *cache) advance() {
 		x.used, c.hand = false, x.next
 	} else {
 		c.remove(x)
+		c.evicted.Add(x.bytes)
 	}
 }
 

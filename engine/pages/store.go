@@ -21,13 +21,27 @@ type Disk interface {
 	Freeze() format.ReadFunc
 }
 
-// Store holds the paged rows of one sorted store. Its methods are safe for concurrent use.
+// Store holds the paged rows of some partitions. Its methods are safe for concurrent use.
 type Store struct {
-	shelf   *shelf
-	disk    Disk
-	least   int           // bytes of leaves from which a row is paged
-	enabled atomic.Bool   // see Enable
-	last    atomic.Uint64 // the last number given to a set, version or page
+	shelf       *shelf
+	disk        Disk
+	least       int         // bytes of leaves from which a row is paged
+	enabled     atomic.Bool // see Enable
+	last        *Counter
+	counterName []byte // under which its checkpoints store the counter
+}
+
+// Counter is the last number given to a set, version or page. All Stores of a sorted store share one, so a partition
+// can move from one to another. Each records it under its own name, because their checkpoints end in any order.
+type Counter struct{ atomic.Uint64 }
+
+// Sealed returns the counter as a stored value, or nil if no row has ever been paged.
+func (c *Counter) Sealed(name []byte) []byte {
+	last := c.Load()
+	if last == 0 {
+		return nil
+	}
+	return sealed(name, binary.BigEndian.AppendUint64(make([]byte, format.SealSize), last))
 }
 
 // MinPaged is the size of its trees from which a row is paged. A smaller one would be a single page.
@@ -35,7 +49,7 @@ const MinPaged = 16 << 10
 
 // New returns a Store that pages rows of at least least bytes, and caches up to cacheBytes of pages.
 func New(disk Disk, least int, cacheBytes int64) *Store {
-	s := &Store{disk: disk, least: least, shelf: &shelf{
+	s := &Store{disk: disk, least: least, last: new(Counter), shelf: &shelf{
 		read: disk.Read, cache: cache{pages: map[uint64]*cached{}},
 		sources: map[format.PageSet]weak.Pointer[source]{}, corrupt: map[format.PageSet]error{},
 	}}
@@ -43,15 +57,14 @@ func New(disk Disk, least int, cacheBytes int64) *Store {
 	return s
 }
 
-// counterName is the name of the last number that a checkpoint has used.
-func counterName() []byte { return format.AppendMeta(nil, "pages") }
-
-// Open reads the counter, once the sorted store is open.
-func (s *Store) Open() error {
+// Open raises a counter to the value stored under name, and uses both from then on. The sorted store must be open, and
+// no Store of the counter may have begun an Update.
+func (s *Store) Open(counter *Counter, name []byte) error {
+	s.last, s.counterName = counter, name
 	size := 8
-	err := s.disk.Read(counterName(), func(b []byte) {
+	err := s.disk.Read(name, func(b []byte) {
 		if size = len(b); size == 8 {
-			s.last.Store(binary.BigEndian.Uint64(b))
+			counter.Store(max(counter.Load(), binary.BigEndian.Uint64(b)))
 		}
 	})
 	if err == nil && size != 8 {
@@ -103,6 +116,9 @@ func DecodeAt(read format.ReadFunc, payload []byte) (causal.Row, error) {
 
 // CachedBytes is the memory that cached pages take.
 func (s *Store) CachedBytes() int64 { return s.shelf.cache.bytes.Load() }
+
+// EvictedBytes is the memory of all pages that have been evicted from the cache.
+func (s *Store) EvictedBytes() int64 { return s.shelf.cache.evicted.Load() }
 
 // SetCacheBytes limits the memory that cached pages take.
 func (s *Store) SetCacheBytes(bytes int64) { s.shelf.cache.setLimit(bytes) }

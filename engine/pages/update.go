@@ -2,7 +2,6 @@ package pages
 
 import (
 	"cmp"
-	"encoding/binary"
 	"errors"
 	"slices"
 
@@ -177,8 +176,8 @@ func (u *Update) Write(t Tables, pause func()) (name, value []byte, err error) {
 			src.freeze(&snapshot)
 		}
 	}
-	name = counterName()
-	return name, sealed(name, binary.BigEndian.AppendUint64(make([]byte, format.SealSize), u.store.last.Load())), nil
+	name = u.store.counterName
+	return name, u.store.last.Sealed(name), nil
 }
 
 // writer writes the pages of rows.

@@ -35,6 +35,7 @@ type Memory struct {
 	activity  activity
 
 	evictedAtTend int64 // evicted, as of the last call of Tend
+	evictedBytes  int64
 
 	Pages   *pages.Store
 	Orders  Orders
@@ -101,6 +102,12 @@ func (m *Memory) SetComplete(yes bool) { m.complete = yes }
 
 // SetExternalBytes sets how many bytes of the budget others use.
 func (m *Memory) SetExternalBytes(bytes int64) { m.external = bytes }
+
+// SetBudget changes the budget. Rows above it leave memory in the following calls of Reclaim.
+func (m *Memory) SetBudget(bytes int64) { m.most = bytes }
+
+// EvictedBytes returns the memory of all rows and pages that have been evicted.
+func (m *Memory) EvictedBytes() int64 { return m.evictedBytes + m.Pages.EvictedBytes() }
 
 // Evicted returns the number of evicted rows. It is safe for concurrent use.
 func (m *Memory) Evicted() int64 { return m.evicted.Load() }

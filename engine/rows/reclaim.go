@@ -220,6 +220,7 @@ func (x reclaimer) move(v move, evicts bool) {
 		if !gone {
 			m.complete = false
 			m.evicted.Add(1)
+			m.evictedBytes += int64(len(rec)) + m.slabs.large.memoryOf(rec.Value())
 		}
 		m.barren = 0
 		m.slabs.large.drop(rec.Value())

@@ -13,7 +13,7 @@ type Chunk struct {
 	from, to []byte
 	rows     []chunkRow
 	size     int
-	ingests  int64 // before it was read
+	version  int64 // of the store, before it was read
 	consumed bool  // a scan has passed its last row
 	idle     int   // calls of Tend since it was last used
 }
@@ -27,6 +27,9 @@ const (
 	maxChunkIdle  = 100
 	chunkRowSize  = 48 // bytes, without the name and value
 )
+
+// version changes whenever the rows of this Store's partitions may have. The tables of other Stores do not affect it.
+func (x *Store) version() int64 { return x.ingests.Load() + x.excisions.Load() }
 
 // Size returns the chunk's memory in bytes.
 func (c *Chunk) Size() int { return c.size }
@@ -45,7 +48,7 @@ func (c *Chunk) Reaches(to []byte) bool { return bytes.Compare(c.to, to) >= 0 }
 // ReadChunk reads the first rows of [from, to): limit of them, or fewer if they reach maxBytes, and one more, which a
 // scan needs to see that it must stop. It ends before anything unreadable. Any goroutine may call it.
 func (x *Store) ReadChunk(from, to []byte, limit, maxBytes int) *Chunk {
-	c := &Chunk{from: from, to: from, ingests: x.ingests.Load()}
+	c := &Chunk{from: from, to: from, version: x.version()}
 	if x.Hidden.hasName(from) {
 		c.to = to
 		return c
@@ -80,7 +83,7 @@ func (x *Store) ReadChunk(from, to []byte, limit, maxBytes int) *Chunk {
 
 // Offer keeps a chunk for later reads. It returns false if the store has changed since the chunk was read.
 func (x *Store) Offer(c *Chunk) bool {
-	if c.ingests != x.ingests.Load() {
+	if c.version != x.version() {
 		return false
 	}
 	size := c.size
@@ -99,7 +102,7 @@ func (x *Store) Offer(c *Chunk) bool {
 func (x *Store) Tend() {
 	x.chunks = slices.DeleteFunc(x.chunks, func(c *Chunk) bool {
 		c.idle++
-		return c.consumed || c.idle > maxChunkIdle || c.ingests != x.ingests.Load()
+		return c.consumed || c.idle > maxChunkIdle || c.version != x.version()
 	})
 }
 
@@ -114,7 +117,7 @@ func (x *Store) BufferedTo(from []byte) []byte {
 // chunkAt returns the valid chunk that reaches furthest from a name, if any, and its rows from that name on.
 func (x *Store) chunkAt(name []byte) (best *Chunk, rows []chunkRow) {
 	for _, c := range x.chunks {
-		if bytes.Compare(c.from, name) <= 0 && bytes.Compare(name, c.to) < 0 && c.ingests == x.ingests.Load() &&
+		if bytes.Compare(c.from, name) <= 0 && bytes.Compare(name, c.to) < 0 && c.version == x.version() &&
 			(best == nil || bytes.Compare(c.to, best.to) > 0) {
 			best = c
 		}

@@ -7,6 +7,8 @@
 // leaves holes (holes.go). The rows of a partition can be hidden until they are erased (hidden.go).
 // Compactions use no CPU while there is nothing to do (compactions.go).
 //
+// Several Stores, each with its own caller and partitions, can share one database (divide.go).
+//
 // A Store is not safe for concurrent use, except for building tables, Repair and the counter of Corruption. It does
 // not interpret rows, or know which checkpoint it holds: the writer of the tables records that in one of their rows.
 package sorted

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
 	"sync/atomic"
 
 	"shoal/engine/files"
@@ -18,17 +19,45 @@ import (
 // unreadable, not absent, until the store's caller has restored the rows and closes the hole. A name that Pebble has is
 // valid: it was written after the lost block, or the block cannot have held it.
 //
-// The holes are stored in a file of their own, because a corrupt table can make an ingestion fail.
+// A hole can reach across the partitions of several Stores. Each therefore has its own set, which gets every new hole,
+// and from which it removes what it has made up for or has no part in. A name is in a hole while any set has it.
 type Holes struct {
-	fs      vfs.FS
-	dir     string
-	turn    chan struct{} // semaphore that serializes all changes of the store
-	current atomic.Pointer[holeSet]
+	file  *holeFile
+	index int
 }
 
+// holeFile stores the holes of all Stores. They have a file of their own, because a corrupt table can make an ingestion
+// fail.
+type holeFile struct {
+	fs        vfs.FS
+	dir       string
+	writing   chan struct{} // semaphore that serializes changes
+	repairing atomic.Bool   // the newest holes may not have been cut out yet
+	current   atomic.Pointer[holeSet]
+}
+
+// holeSet is immutable.
 type holeSet struct {
-	spans      Spans
+	of         []Spans // by Store
 	generation uint64
+}
+
+func (s *holeSet) union() (all Spans) {
+	for _, span := range slices.Concat(s.of...) {
+		all = all.With(span)
+	}
+	return all
+}
+
+// without returns a copy in which no Store has some names.
+func (s *holeSet) without(names []Span) holeSet {
+	out := holeSet{slices.Clone(s.of), s.generation}
+	for i := range out.of {
+		for _, span := range names {
+			out.of[i] = out.of[i].Without(span)
+		}
+	}
+	return out
 }
 
 const holesFile = "holes"
@@ -36,72 +65,80 @@ const holesFile = "holes"
 // errHole is the error of a read in a hole.
 var errHole = fmt.Errorf("engine: %w", causal.ErrHole)
 
-// ErrBusy means that the holes cannot be closed now, because the store is being changed or has new ones.
+// ErrBusy means that the holes cannot be closed now, because the store is being repaired or has new ones.
 var ErrBusy = errors.New("engine: the sorted store is being changed")
 
 // Spans returns the names that are in a hole. It is safe for concurrent use.
-func (h *Holes) Spans() Spans {
+func (h Holes) Spans() Spans {
 	spans, _ := h.Get()
 	return spans
 }
 
 // Get returns Spans, and a generation that grows whenever a hole opens. It is 0 if there has been none since Open.
-func (h *Holes) Get() (_ Spans, generation uint64) {
-	if set := h.current.Load(); set != nil {
-		return set.spans, set.generation
-	}
-	return nil, 0
+func (h Holes) Get() (_ Spans, generation uint64) {
+	set := h.file.current.Load()
+	return set.of[h.index], set.generation
 }
 
 // absent returns the error, if any, of a read that did not find a name.
-func (h *Holes) absent(name []byte) error {
+func (h Holes) absent(name []byte) error {
 	if h.Spans().Has(name) {
 		return errHole
 	}
 	return nil
 }
 
-// open durably adds holes. The caller has the turn.
-func (h *Holes) open(lost Spans) error {
-	spans, generation := h.Get()
-	for _, s := range lost {
-		spans = spans.With(s)
-	}
-	return h.store(holeSet{spans, generation + 1})
-}
-
-// Keep durably replaces the holes of a generation with a subset. The other names are absent from then on.
-func (h *Holes) Keep(spans Spans, generation uint64) error {
-	select {
-	case h.turn <- struct{}{}:
-		defer func() { <-h.turn }()
-	default:
+// Keep durably replaces this Store's holes of a generation with a subset. Its other names are absent from then on. own
+// are names that no other Store has a part in, so that their holes close without waiting for the others.
+func (h Holes) Keep(spans Spans, own []Span, generation uint64) error {
+	f := h.file
+	f.writing <- struct{}{}
+	defer func() { <-f.writing }()
+	current := f.current.Load()
+	if f.repairing.Load() || current.generation != generation {
 		return ErrBusy
 	}
-	if _, current := h.Get(); current != generation {
-		return ErrBusy
-	}
-	return h.store(holeSet{spans, generation})
+	next := current.without(own)
+	next.of[h.index] = spans
+	return f.store(next)
 }
 
-// Erased durably closes the holes in spans whose rows were all deleted. It waits for other changes of the store.
-func (h *Holes) Erased(erased []Span) error {
-	h.turn <- struct{}{}
-	defer func() { <-h.turn }()
-	spans, generation := h.Get()
-	changed := false
-	for _, s := range erased {
-		changed = changed || spans.Overlaps(s)
-		spans = spans.Without(s)
-	}
-	if !changed {
+// CloseErased durably closes the holes in spans whose rows were all deleted. It waits for a Repair in progress.
+func (x *Store) CloseErased(erased []Span) error {
+	x.turn <- struct{}{}
+	defer func() { <-x.turn }()
+	f := &x.holes
+	f.writing <- struct{}{}
+	defer func() { <-f.writing }()
+	current := f.current.Load()
+	if !slices.ContainsFunc(erased, current.union().Overlaps) {
 		return nil
 	}
-	return h.store(holeSet{spans, generation})
+	return f.store(current.without(erased))
 }
 
-func (h *Holes) store(set holeSet) error {
-	if err := files.Replace(h.fs, h.dir, holesFile, encodeHoles(set.spans)); err != nil {
+// open durably adds holes.
+func (h *holeFile) open(lost Spans) error {
+	h.writing <- struct{}{}
+	defer func() { <-h.writing }()
+	current := h.current.Load()
+	next := holeSet{slices.Clone(current.of), current.generation + 1}
+	for i := range next.of {
+		for _, span := range lost {
+			next.of[i] = next.of[i].With(span)
+		}
+	}
+	return h.store(next)
+}
+
+// divide gives all holes to each of n Stores.
+func (h *holeFile) divide(n int) {
+	current := h.current.Load()
+	h.current.Store(&holeSet{slices.Repeat([]Spans{current.union()}, n), current.generation})
+}
+
+func (h *holeFile) store(set holeSet) error {
+	if err := files.Replace(h.fs, h.dir, holesFile, encodeHoles(set.union())); err != nil {
 		return err
 	}
 	h.current.Store(&set)
@@ -109,7 +146,7 @@ func (h *Holes) store(set holeSet) error {
 }
 
 // load reads the holes that an earlier run has left.
-func (h *Holes) load() error {
+func (h *holeFile) load() error {
 	f, err := h.fs.Open(h.fs.PathJoin(h.dir, holesFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -126,7 +163,7 @@ func (h *Holes) load() error {
 		return fmt.Errorf("file %s: %w", h.fs.PathJoin(h.dir, holesFile), err)
 	}
 	if len(spans) > 0 {
-		h.current.Store(&holeSet{spans, 1})
+		h.current.Store(&holeSet{[]Spans{spans}, 1})
 	}
 	return nil
 }

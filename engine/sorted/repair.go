@@ -87,6 +87,8 @@ func (x *Store) Repaired() bool {
 func (x *Store) Repair(room func(int64) error, stop <-chan struct{}) (err error) {
 	x.turn <- struct{}{}
 	defer func() { <-x.turn }()
+	x.holes.repairing.Store(true)
+	defer x.holes.repairing.Store(false)
 	m := tableRepair{x: x, room: room, stop: stop, flaws: map[string][]flaw{}}
 	var failed []string
 	for _, path := range x.suspects.take() {
@@ -215,7 +217,7 @@ func (m *tableRepair) excise(all []table, span Span, path string) error {
 	lost = lost.Within(body)
 	kept.End()
 	if err = cmp.Or(err, kept.err); err == nil {
-		err = x.Holes.open(lost) // first, so that no reader and no later run takes a lost row for an absent one
+		err = x.holes.open(lost) // first, so that no reader and no later run takes a lost row for an absent one
 	}
 	if err == nil {
 		x.sharing.exclude(span)
@@ -236,7 +238,7 @@ func (x *Store) replaceSpan(span Span, paths []string) error {
 	names := pebble.KeyRange{Start: span.From, End: span.To}
 	_, err := x.DB.IngestAndExcise(context.Background(), paths, nil, nil, names)
 	x.sharing.changes.Add(1)
-	x.ingests.Add(1)
+	x.excisions.Add(1)
 	return err
 }
 

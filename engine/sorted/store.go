@@ -19,32 +19,42 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable"
 )
 
-// Store is the sorted store: rows by name, in Pebble.
+// Store is the sorted store as one caller sees it: rows by name, in Pebble.
 type Store struct {
-	fs         *files.FS
-	dir        string
-	spill      string // directory for tables being built
-	log        *slog.Logger
-	fatal      func(error)
+	*database
+	index      int // among the Stores of the database; see Divide
 	Corruption corruption
 	Holes      Holes
 	Hidden     Hidden
-	suspects   suspects
-	files      tableFiles
-	turn       chan struct{} // semaphore that serializes all changes
-	header     header
+
+	value    []byte       // scratch
+	blocking atomic.Int64 // see BlockingReads
+	quick    atomic.Int64 // lookups since the last slow one; see Quick
+	ingests  atomic.Int64 // counts its own changes, each before Ingest returns
+	chunks   []*Chunk     // oldest first
+}
+
+// database is what the Stores of one Pebble share.
+type database struct {
+	fs       *files.FS
+	dir      string
+	spill    string // directory for tables being built
+	log      *slog.Logger
+	fatal    func(error)
+	holes    holeFile
+	claims   claims
+	suspects suspects
+	files    tableFiles
+	turn     chan struct{} // semaphore that serializes all changes
+	header   header
 
 	lock       *pebble.Lock
 	DB         *pebble.DB // nil: closed
 	cache      *pebble.Cache
 	tables     sstable.WriterOptions
 	made       atomic.Int64 // tables, since it was opened
-	value      []byte       // scratch
+	excisions  atomic.Int64 // by Repair
 	corruptLog loglimit.Limit
-	blocking   atomic.Int64 // see BlockingReads
-	quick      atomic.Int64 // lookups since the last slow one; see Quick
-	ingests    atomic.Int64 // counts the changes, each before Ingest returns
-	chunks     []*Chunk     // oldest first
 	sharing    sharing
 
 	layout      layout // see ExpectCheckpoints
@@ -56,14 +66,14 @@ type Store struct {
 // New returns an unopened sorted store in dir, which builds its tables in spill. fatal is called with any error after
 // which nothing may be written.
 func New(fs *files.FS, dir, spill string, log *slog.Logger, fatal func(error)) *Store {
-	turn := make(chan struct{}, 1)
-	x := &Store{
-		fs: fs, dir: dir, spill: spill, log: log, fatal: fatal, turn: turn, Holes: Holes{fs: fs, dir: dir, turn: turn},
+	d := &database{
+		fs: fs, dir: dir, spill: spill, log: log, fatal: fatal, turn: make(chan struct{}, 1),
+		holes:    holeFile{fs: fs, dir: dir, writing: make(chan struct{}, 1)},
 		layout:   layout{minLayers, maxTableBytes},
 		suspects: suspects{signal: make(chan struct{}, 1), paths: map[string]bool{}},
 	}
-	x.Hidden.ingests = &x.ingests
-	return x
+	d.holes.current.Store(&holeSet{of: make([]Spans, 1)})
+	return d.newStore(0)
 }
 
 // ErrClosed is returned by calls on a closed store.
@@ -87,7 +97,7 @@ func (x *Store) Open(cacheBytes int64, openTables int) error {
 	if err := files.Empty(x.fs, x.spill); err != nil {
 		return err
 	}
-	if err := x.Holes.load(); err != nil {
+	if err := x.holes.load(); err != nil {
 		return err
 	}
 	if err := x.open(x.options(cacheBytes, openTables)); err != nil {

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 
+	"shoal/engine/format"
+
 	"github.com/cockroachdb/pebble/v2/objstorage/objstorageprovider"
 	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -32,6 +34,7 @@ type tables struct {
 	size  int
 	err   error
 
+	last   prefix // of the last name that was set
 	header []Pair // what it sets of headerNames
 }
 
@@ -46,6 +49,7 @@ func (t *tables) Any() bool { return t.open != nil }
 
 // Set adds a key. An empty value deletes it.
 func (t *tables) Set(name, value []byte) {
+	t.avoidOthers(name)
 	if t.err == nil && t.open == nil {
 		t.begin(len(value))
 	}
@@ -62,6 +66,18 @@ func (t *tables) Set(name, value []byte) {
 	}
 	t.size += len(name) + len(value)
 	if t.size >= t.x.tableBytes() {
+		t.End()
+	}
+}
+
+// avoidOthers ends the table if it would reach across the rows or pages of another Store on its way to a name.
+func (t *tables) avoidOthers(name []byte) {
+	if len(name) < len(t.last) || prefix(name) == t.last {
+		return
+	}
+	from := t.last
+	t.last = prefix(name)
+	if t.size > 0 && from[0] >= format.SpaceData && t.x.claims.separate(from, t.last, t.x.index) {
 		t.End()
 	}
 }

@@ -32,12 +32,13 @@ type segment struct {
 type Log struct {
 	fs      *files.FS
 	dir     string
-	size    int64 // size at which the log rotates, bytes
-	limit   int64 // all full segments together, bytes
+	size    int64        // size at which the log rotates, bytes
+	limit   atomic.Int64 // all full segments together, bytes
 	reserve uint64
 	fail    func(error)
 
 	last     uint64        // sequence of the last record
+	appended int64         // see Appended
 	padded   []byte        // scratch space for write
 	synced   atomic.Uint64 // highest sequence known to be on the disk
 	syncs    atomic.Int64
@@ -59,7 +60,7 @@ type Log struct {
 func New(fs *files.FS, dir string, most, reserve int64, fail func(error)) *Log {
 	l := &Log{fs: fs, dir: dir, fail: fail, reserve: uint64(reserve), syncing: make(chan struct{}, 1)}
 	l.size = max(most/sizesInLog, leastSegment)
-	l.limit = min(segmentsInLog*l.size, most)
+	l.limit.Store(min(segmentsInLog*l.size, most))
 	l.spares.init()
 	l.Fsync.born = time.Now()
 	return l
@@ -72,6 +73,21 @@ const (
 	sizesInLog    = 13
 	leastSegment  = 64 << 10
 )
+
+// Limit returns what the full segments may take together, in bytes.
+func (l *Log) Limit() int64 { return l.limit.Load() }
+
+// LeastLimit returns the limit at which one segment can be written while another is checkpointed.
+func (l *Log) LeastLimit() int64 { return min(2*l.size, l.Limit()) }
+
+// SetLimit changes the number of segments that the log may have, and removes the recycled files beyond it.
+func (l *Log) SetLimit(bytes int64) {
+	l.limit.Store(bytes)
+	keep := max(0, (bytes-l.Sealed())/l.size)
+	if l.spares.keep.Swap(keep) != keep {
+		l.spares.wake()
+	}
+}
 
 // SegmentSpace returns the disk space allocated for a segment's file.
 func (l *Log) SegmentSpace() int64 { return l.size + l.size/4 }
@@ -100,19 +116,29 @@ func (l *Log) weight(s *segment) int64 { return max(s.at+s.extra, l.size/8) }
 func (l *Log) Charge(share float64) {
 	if share > 0 {
 		l.mu.Lock()
-		l.current().extra += int64(share * float64(l.limit))
+		l.current().extra += int64(share * float64(l.Limit()))
 		l.mu.Unlock()
 	}
 }
 
 // ChargeFile makes the current segment count for a file of n bytes that is removed with it. One file counts for at most
 // a quarter of the log's limit, so that it does not hold back writers alone.
-func (l *Log) ChargeFile(n int64) { l.Charge(min(float64(n)/float64(l.limit), 0.25)) }
+func (l *Log) ChargeFile(n int64) {
+	l.appended += n
+	l.Charge(min(float64(n)/float64(l.Limit()), 0.25))
+}
 
 func (l *Log) current() *segment { return l.live[len(l.live)-1] }
 
 // Seq is the sequence of the last record.
 func (l *Log) Seq() uint64 { return l.last }
+
+// Position is Seq for any goroutine.
+func (l *Log) Position() uint64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.last
+}
 
 // Durable is the highest sequence that is known to be on the disk. Safe for concurrent use.
 func (l *Log) Durable() uint64 { return l.synced.Load() }
@@ -126,11 +152,8 @@ func (l *Log) Fsyncs() int64 { return l.syncs.Load() }
 // Bytes is what the records of all live segments take. Safe for concurrent use.
 func (l *Log) Bytes() int64 { return l.taken.Load() }
 
-// Begun reports whether any segment file exists.
-func (l *Log) Begun() (bool, error) {
-	nums, err := List(l.fs, l.dir)
-	return len(nums) > 0, err
-}
+// Appended returns the bytes of all records that this run has written, and of the files that it has charged.
+func (l *Log) Appended() int64 { return l.appended }
 
 // Segments returns the number of live segments, including the current one.
 func (l *Log) Segments() int { return len(l.live) }
@@ -170,6 +193,7 @@ func (l *Log) Append(b []byte) (at int64, err error) {
 	l.last++
 	l.mu.Unlock()
 	l.taken.Add(int64(len(b)))
+	l.appended += int64(len(b))
 	l.Fsync.pending.Add(int64(len(b)))
 	return at, nil
 }
@@ -226,10 +250,10 @@ func (l *Log) Rotate() bool {
 func (l *Log) Full() bool { return l.current().at+l.current().extra >= l.size }
 
 // Used reports whether the full segments take at least this many eighths of their limit.
-func (l *Log) Used(eighths int64) bool { return l.sealed() >= l.limit*eighths/8 }
+func (l *Log) Used(eighths int64) bool { return l.Sealed() >= l.Limit()*eighths/8 }
 
 // AtLimit reports whether one more full segment would exceed the limit.
-func (l *Log) AtLimit() bool { return l.sealed()+l.size > l.limit }
+func (l *Log) AtLimit() bool { return l.Sealed()+l.size > l.Limit() }
 
 // ExpectRecycle announces that segments are about to be recycled. Until then, no new one is created while the log is at
 // its limit.
@@ -328,7 +352,7 @@ func (l *Log) Close() {
 func (l *Log) Older() uint32 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	i, keep := len(l.live)-2, l.limit/4
+	i, keep := len(l.live)-2, l.Limit()/4
 	for ; i > 0 && keep > 0; i-- {
 		keep -= l.weight(l.live[i])
 	}

@@ -31,7 +31,7 @@ func (l *Log) SetAside(r *Recovery) error {
 		}
 		r.stray = slices.DeleteFunc(r.stray, func(n uint32) bool { return n == num })
 	}
-	return l.boundAside()
+	return BoundAside(l.fs, l.dir)
 }
 
 // copyAside copies a segment whose beginning is intact, and ends the original after that part.
@@ -70,15 +70,16 @@ func (l *Log) endSegment(seg *segment) error {
 	return errors.Join(err, out.Close())
 }
 
-func (l *Log) boundAside() error {
-	names, err := l.fs.List(l.dir)
+// BoundAside removes the oldest segments that were set aside in a directory, if there are too many.
+func BoundAside(disk vfs.FS, dir string) error {
+	names, err := disk.List(dir)
 	if err != nil {
 		return err
 	}
 	names = slices.DeleteFunc(names, func(name string) bool { return !strings.HasSuffix(name, CorruptSuffix) })
 	slices.Sort(names)
 	for ; len(names) > maxSetAside; names = names[1:] {
-		if err := l.fs.Remove(l.fs.PathJoin(l.dir, names[0])); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := disk.Remove(disk.PathJoin(dir, names[0])); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}

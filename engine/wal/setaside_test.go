@@ -24,7 +24,7 @@ func TestSetAsideSegmentsAreBounded(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := l.boundAside(); err != nil {
+	if err := BoundAside(l.fs, l.dir); err != nil {
 		t.Fatal(err)
 	}
 	names, err := disk.List("log")

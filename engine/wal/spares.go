@@ -3,6 +3,8 @@ package wal
 import (
 	"errors"
 	"fmt"
+	"math"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -26,6 +28,7 @@ type spares struct {
 	failed  atomic.Pointer[failure] // why no segment can be created
 	round   atomic.Uint64           // counts the beginnings and ends of checkpoints
 	tight   atomic.Bool             // see SetTight
+	keep    atomic.Int64            // files in the pool; see SetLimit
 
 	next uint32 // number of the next segment; used only by the goroutine
 
@@ -40,6 +43,7 @@ type failure struct {
 }
 
 func (p *spares) init() {
+	p.keep.Store(math.MaxInt64)
 	p.ready, p.freed = make(chan *segment), make(chan struct{}, 1)
 	p.stop, p.stopped, p.failing = make(chan struct{}), make(chan struct{}), make(chan struct{}, 1)
 }
@@ -122,10 +126,8 @@ func (l *Log) prepare(next uint32) {
 func (l *Log) offer(s *segment) bool {
 	p := &l.spares
 	for {
-		if p.tight.Load() {
-			for _, num := range p.takePool() {
-				_ = l.fs.Remove(l.Path(num)) // else removed at the next Open
-			}
+		for _, num := range p.takeSurplus() {
+			_ = l.fs.Remove(l.Path(num)) // else removed at the next Open
 		}
 		select {
 		case p.ready <- s:
@@ -144,12 +146,17 @@ func (l *Log) SetTight(tight bool) {
 	}
 }
 
-func (p *spares) takePool() []uint32 {
+// takeSurplus takes the files out of the pool that are not to be kept.
+func (p *spares) takeSurplus() []uint32 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	pool := p.pool
-	p.pool = nil
-	return pool
+	keep := min(p.keep.Load(), int64(len(p.pool)))
+	if p.tight.Load() {
+		keep = 0
+	}
+	surplus := slices.Clone(p.pool[keep:])
+	p.pool = p.pool[:keep]
+	return surplus
 }
 
 // makeSpare returns the next segment, or nil if it must wait for a checkpoint.
@@ -249,8 +256,8 @@ func (p *spares) nextRound() {
 	p.wake()
 }
 
-// sealed returns the total weight of the live segments other than the current one.
-func (l *Log) sealed() int64 {
+// Sealed returns the total weight of the live segments other than the current one.
+func (l *Log) Sealed() int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var n int64
