@@ -54,7 +54,7 @@ func TestTheBusyStoreGetsTheMemoryAndTheLog(t *testing.T) {
 		x := newThreaded(t, disk)
 		x.opt.MemoryBytes, x.opt.LogBytes = memory, log
 		x.create(8)
-		for _, p := range []ring.Partition{3, 12} {
+		for _, p := range []ring.Partition{3, 12}[:repeats(2, 1)] {
 			s, mostLog := x.storeOf(p), int64(0)
 			x.load(p, 2*memory, true, func() {
 				mostLog = max(mostLog, s.wal.Bytes())

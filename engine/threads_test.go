@@ -76,7 +76,7 @@ func (x *threaded) wantIntact(position uint64) {
 }
 
 func TestTheNumberOfThreadsCanChange(t *testing.T) {
-	for i, c := range [][2]int{{1, 4}, {4, 1}, {2, 8}, {8, 2}, {4, 4}, {16, 1}} {
+	for i, c := range [][2]int{{1, 4}, {4, 1}, {2, 8}, {8, 2}, {4, 4}, {16, 1}}[:repeats(6, 2)] {
 		t.Run(fmt.Sprint(c[0], "to", c[1]), func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
 				disk := vfs.NewCrashableMem()
@@ -144,7 +144,10 @@ func fingerprint(t *testing.T, disk *vfs.MemFS) string {
 }
 
 func TestACrashAtAnyStepOfAChangeLosesNothing(t *testing.T) {
-	for _, c := range [][3]int{{1, 2, 4}, {2, 1, 4}, {2, 4, 1}}[:repeats(3, 1)] {
+	if testing.Short() {
+		t.Skip("it opens hundreds of directories, one after the other")
+	}
+	for _, c := range [][3]int{{1, 2, 4}, {2, 1, 4}, {2, 4, 1}} {
 		t.Run(fmt.Sprint(c[0], "to", c[1]), func(t *testing.T) {
 			bubble.Test(t, func(t *testing.T) {
 				disk := vfs.NewCrashableMem()
