@@ -45,6 +45,17 @@ func TestFrozenIsRefusedWhileAClientWrites(t *testing.T) {
 	}
 }
 
+// Valkey reports a hash as present until it has removed the expired fields, which may take long.
+func TestAHashOfExpiredFieldsDoesNotDiffer(t *testing.T) {
+	source, target := startRedis(t, valkey), startCluster(t, 1)
+	l := startLiveImport(t, "redis://"+source.Addr, target)
+	source.do(0, "DEBUG", "SET-ACTIVE-EXPIRE", 0)
+	source.do(0, "HSETEX", "hash", "PX", 50, "FIELDS", 1, "f", 1)
+	l.catchUp(source.client(0), 0)
+	time.Sleep(100 * time.Millisecond)
+	l.finishRepairing("--frozen")
+}
+
 func TestASourceThatRestartsEmptyDoesNotEraseItsCopy(t *testing.T) {
 	for _, feed := range []string{"replication", "scan"} {
 		t.Run(feed, func(t *testing.T) {

@@ -58,6 +58,8 @@ func compareKey(p *pair) string {
 		return unlessSkipped(p, rewrite.Modules, "the target lacks it, and has no type "+kind)
 	case have == "none" && p.options.Skip.Has(load.Oversized) && mayBeOversized(p):
 		return ""
+	case have == "none" && kind == "hash" && hasOnlyExpiredFields(p):
+		return ""
 	case have == "none":
 		return "the target lacks it"
 	case kind != have:
@@ -89,6 +91,16 @@ func unlessSkipped(p *pair, class load.Class, reason string) string {
 		return ""
 	}
 	return reason
+}
+
+// hasOnlyExpiredFields reports whether a hash exists in the source only because its expired fields are not removed yet.
+func hasOnlyExpiredFields(p *pair) bool {
+	scan := p.fromSource(command{"HSCAN", p.name, 0, "COUNT", minPage})
+	if !p.wait() {
+		return false
+	}
+	reply := array(scan.Val())
+	return len(reply) == 2 && text(reply[0]) == "0" && len(array(reply[1])) == 0
 }
 
 // mayBeOversized estimates whether an import has left a key out for its size. The limits apply to the stored form.
