@@ -1,6 +1,7 @@
 package antientropy
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -184,6 +185,7 @@ func (m *Comparer) ClockOff(off bool) { m.clockOff = off }
 
 // Install switches to the ring map r.
 func (m *Comparer) Install(now int64, r *ring.Map) {
+	m.nextID = max(m.nextID, wire.FirstID(r.Span()))
 	old := m.pairs
 	first := int64(never)
 	if m.cfg.Every > 0 {
@@ -295,6 +297,31 @@ type Divergence struct {
 	Partitions int   // shared partitions that have been compared
 	Differed   int   // keys that differed in the latest comparison of each
 	Age        int64 // ms since the oldest of those; -1 if a partition was never compared
+}
+
+// JoinDivergences returns the divergences of two sets of partitions together, in the order of the peers' IDs.
+func JoinDivergences(a, b []Divergence) []Divergence {
+	for _, d := range b {
+		i, found := slices.BinarySearchFunc(a, d.Peer, func(x Divergence, id ring.NodeID) int {
+			return cmp.Compare(x.Peer, id)
+		})
+		if !found {
+			a = slices.Insert(a, i, d)
+			continue
+		}
+		a[i].Partitions += d.Partitions
+		a[i].Differed += d.Differed
+		a[i].Age = OlderAge(a[i].Age, d.Age)
+	}
+	return a
+}
+
+// OlderAge returns the higher of two ages of comparisons, where -1 stands for never.
+func OlderAge(a, b int64) int64 {
+	if a < 0 || b < 0 {
+		return -1
+	}
+	return max(a, b)
 }
 
 // Divergences returns an entry for every peer that shares a partition, in ring order.

@@ -11,6 +11,7 @@ import (
 // job is a peer's request that requires a scan.
 type job struct {
 	from ring.NodeID
+	span ring.Span // of its connection
 	id   uint64
 	*hashing
 }
@@ -49,7 +50,7 @@ func (m *Comparer) replicaOf(p ring.Partition) *causal.Replica {
 	return nil
 }
 
-// onHashRequest starts the scan that a request needs. A peer has one request open at a time.
+// onHashRequest starts the scan that a request needs. A peer has one request open on each connection.
 func (m *Comparer) onHashRequest(from ring.NodeID, msg *wire.Message) {
 	sum := msg.Kind == wire.MsgSums
 	rep := m.replicaOf(msg.Partition)
@@ -63,12 +64,12 @@ func (m *Comparer) onHashRequest(from ring.NodeID, msg *wire.Message) {
 		})
 		return
 	}
-	m.jobs = slices.DeleteFunc(m.jobs, func(j job) bool { return j.from == from })
+	m.jobs = slices.DeleteFunc(m.jobs, func(j job) bool { return j.from == from && j.span == msg.Span })
 	leaves := slices.Clone(msg.Compare.Leaves)
 	slices.SortFunc(leaves, compareLeaves)
 	h := m.hashing(from, msg.Partition, sum, false, leaves, msg.Compare.At, msg.Watermark.Join(rep.Watermark))
 	h.tombstones = msg.Has(wire.FlagTombstones)
-	m.jobs = append(m.jobs, job{from: from, id: msg.ID, hashing: h})
+	m.jobs = append(m.jobs, job{from: from, span: msg.Span, id: msg.ID, hashing: h})
 }
 
 func compareLeaves(a, b wire.Leaf) int {

@@ -116,6 +116,7 @@ func NewRetirer(
 
 // Install switches to the ring map r.
 func (m *Retirer) Install(r *ring.Map) {
+	m.nextID = max(m.nextID, wire.FirstID(r.Span()))
 	m.ring, m.suspects, m.next, m.survey, m.jobs = r, make([][]suspect, r.Q), 0, nil, nil
 }
 

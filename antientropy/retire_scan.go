@@ -11,6 +11,7 @@ import (
 // scanJob scans a partition for the highest sequence numbers of some actors in the rows' vectors.
 type scanJob struct {
 	from      ring.NodeID
+	span      ring.Span // of its connection
 	partition ring.Partition
 	ids       []uint64
 	high      []causal.Dot // one per surveyed actor, in the order of ids
@@ -38,20 +39,20 @@ func (m *Retirer) onActor(from ring.NodeID, msg *wire.Message) {
 		m.send(from, answer)
 		return
 	}
-	j := m.jobOf(from, msg.Partition)
+	j := m.jobOf(from, msg.Span, msg.Partition)
 	j.ids, j.high = append(j.ids, msg.ID), append(j.high, causal.Dot{Actor: msg.ActorID})
 }
 
 // jobOf returns the scan that a peer's request joins: one for the same partition that has not started. A peer runs one
-// survey at a time, so its other scans are dropped.
-func (m *Retirer) jobOf(from ring.NodeID, p ring.Partition) *scanJob {
+// survey at a time on each connection, so its other scans are dropped.
+func (m *Retirer) jobOf(from ring.NodeID, span ring.Span, p ring.Partition) *scanJob {
 	for _, j := range m.jobs {
 		if j.from == from && j.partition == p && j.walk == nil && len(j.ids) < m.cfg.Actors {
 			return j
 		}
 	}
-	m.jobs = slices.DeleteFunc(m.jobs, func(j *scanJob) bool { return j.from == from })
-	j := &scanJob{from: from, partition: p}
+	m.jobs = slices.DeleteFunc(m.jobs, func(j *scanJob) bool { return j.from == from && j.span == span })
+	j := &scanJob{from: from, span: span, partition: p}
 	m.jobs = append(m.jobs, j)
 	return j
 }

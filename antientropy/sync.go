@@ -204,6 +204,7 @@ func (m *Syncer) InSyncCount() (inSync, all int) {
 // acknowledged before the restart, or under the previous map. A replica in a full sync is never trusted. Partitions
 // whose assignment is unchanged keep their state.
 func (m *Syncer) Install(now int64, r *ring.Map, trusted func(ring.Partition) bool) {
+	m.nextID = max(m.nextID, wire.FirstID(r.Span()))
 	lostNothing := make([]bool, r.Q)
 	for i := range lostNothing {
 		lostNothing[i] = trusted(ring.Partition(i)) // trusted may call back into m

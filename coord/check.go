@@ -122,7 +122,7 @@ func (c *checker) open(peer ring.NodeID) *check {
 			return nil
 		}
 	}
-	if !c.Levels.Supports(peer, ring.Level4) {
+	if !c.Levels.Supports(peer, ring.Level4) || c.Spans.Divided(peer) {
 		return nil
 	}
 	k := c.newCheck()

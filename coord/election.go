@@ -35,7 +35,7 @@ type Election struct {
 	votes    wire.Ballot // this node's
 	version  uint64      // of votes
 	encoded  []byte      // votes, as they are sent
-	voters   []voter     // the connected peers that take part, in ascending order of ID
+	voters   []voter     // the connected peers that take part, in ascending order of ID and span
 	draining bool        // some seat is draining
 	resigned bool
 	reviewAt int64 // when tick next reviews all seats
@@ -51,9 +51,10 @@ type seat struct {
 	drainBy int64 // when this candidate withdraws even with unfinished work; 0: it is not about to withdraw
 }
 
-// voter is a peer's part in the election, on its current connection.
+// voter is a peer's part in the election, on one of its current connections.
 type voter struct {
 	id      ring.NodeID
+	span    ring.Span // of the connection
 	votes   wire.Ballot
 	version uint64 // of votes
 	seen    uint64 // the newest version of this node's ballot that the peer has confirmed
@@ -95,8 +96,8 @@ func (e *Election) review() {
 	changed := e.encoded == nil
 	var unfinished map[ring.Partition]bool
 	e.draining, e.reviewAt = false, e.now+reviewEvery
-	for i := range e.seats {
-		p, s := ring.Partition(i), &e.seats[i]
+	for p, end := e.ring.Span().Partitions(e.ring.Q); p < end; p++ {
+		s := &e.seats[p]
 		s.fit = e.fit(p)
 		c := e.contestOf(p)
 		vote := c.choose(e.votes[p], s.fit)
@@ -133,7 +134,9 @@ func (e *Election) review() {
 
 // contestOf collects what this node knows about the election of a partition.
 func (e *Election) contestOf(p ring.Partition) contest {
-	c := contest{self: e.cfg.Self, partition: p, owners: e.ring.OwnersOf(p), voters: e.voters, far: e.sites.far}
+	c := contest{
+		self: e.cfg.Self, partition: p, q: e.ring.Q, owners: e.ring.OwnersOf(p), voters: e.voters, far: e.sites.far,
+	}
 	c.reconnecting = e.view.reconnecting(c.owners)
 	for _, o := range c.owners {
 		if c.voter(o) == nil && e.view.up[o] {
@@ -153,7 +156,7 @@ func (e *Election) sendBallots() {
 			continue
 		}
 		it := e.out.send(v.id, wire.MsgBallot, e.version)
-		it.Digest, it.Blob = v.version, e.encoded
+		it.Span, it.Digest, it.Blob = v.span, v.version, e.encoded
 		if repeat {
 			it.Flags = wire.FlagRepeated
 		}
@@ -163,11 +166,11 @@ func (e *Election) sendBallots() {
 
 // onBallot processes a peer's ballot.
 func (e *Election) onBallot(from ring.NodeID, it *wire.Message) {
-	i, found := findVoter(e.voters, from)
+	i, found := firstVoter(e.voters, from)
 	if !found {
 		return
 	}
-	v := &e.voters[i]
+	v := &e.voters[i+e.Spans.Position(from, it.Span)]
 	if it.ID > v.version {
 		votes, ok := wire.DecodeBallot(it.Blob)
 		if !ok {
@@ -179,18 +182,28 @@ func (e *Election) onBallot(from ring.NodeID, it *wire.Message) {
 	e.review()
 }
 
-func findVoter(voters []voter, id ring.NodeID) (i int, found bool) {
+func firstVoter(voters []voter, id ring.NodeID) (i int, found bool) {
 	return slices.BinarySearchFunc(voters, id, func(v voter, id ring.NodeID) int { return cmp.Compare(v.id, id) })
+}
+
+// voterFor returns a peer's voter for one of q partitions, or nil if the peer takes no part.
+func voterFor(voters []voter, id ring.NodeID, p ring.Partition, q int) *voter {
+	for i, _ := firstVoter(voters, id); i < len(voters) && voters[i].id == id; i++ {
+		if voters[i].span.Has(p, q) {
+			return &voters[i]
+		}
+	}
+	return nil
 }
 
 // connected records that a peer has connected or disconnected.
 func (e *Election) connected(peer ring.NodeID, up bool) {
-	i, found := findVoter(e.voters, peer)
-	if found {
-		e.voters = slices.Delete(e.voters, i, i+1)
-	}
+	e.voters = slices.DeleteFunc(e.voters, func(v voter) bool { return v.id == peer })
 	if up && !e.cfg.NoElection && e.Levels.Supports(peer, ring.Level3) {
-		e.voters = slices.Insert(e.voters, i, voter{id: peer})
+		first, _ := firstVoter(e.voters, peer)
+		for i, span := range e.Spans.Of(peer) {
+			e.voters = slices.Insert(e.voters, first+i, voter{id: peer, span: span})
+		}
 	}
 	e.review()
 }

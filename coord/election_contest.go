@@ -11,6 +11,7 @@ import (
 type contest struct {
 	self      ring.NodeID
 	partition ring.Partition
+	q         int // the number of partitions
 	owners    []ring.NodeID
 	voters    []voter
 	far       map[ring.NodeID]bool // the members of other sites, which hold elections of their own
@@ -21,12 +22,7 @@ type contest struct {
 }
 
 // voter returns a connected peer that takes part, or nil.
-func (c *contest) voter(id ring.NodeID) *voter {
-	if i, found := findVoter(c.voters, id); found {
-		return &c.voters[i]
-	}
-	return nil
-}
+func (c *contest) voter(id ring.NodeID) *voter { return voterFor(c.voters, id, c.partition, c.q) }
 
 // voteOf returns a peer's vote, or 0 if it abstains or is not connected.
 func (c *contest) voteOf(id ring.NodeID) ring.NodeID {

@@ -11,7 +11,7 @@ import (
 // transactions would go on without their locks.
 func TestANonOwnerWaitsForACandidacyThatIsOnItsWay(t *testing.T) {
 	routeWith := func(votes ...ring.NodeID) route {
-		c := contest{self: 4, owners: []ring.NodeID{1, 2, 3}}
+		c := contest{self: 4, owners: []ring.NodeID{1, 2, 3}, q: 1}
 		for i, vote := range votes {
 			c.voters = append(c.voters, voter{id: c.owners[i], votes: wire.Ballot{vote}})
 		}

@@ -39,6 +39,7 @@ type grant struct {
 	backoff int64        // no renewal before then
 	foreign causal.Actor // counts the foreign writes; see wire.MsgLeased
 	boot    causal.Actor // the peer's boot ID when it last connected
+	holders uint16       // a bit for each connection on which it was granted, and not given up
 }
 
 // quietPeriod is a time during which replies about a partition are withheld.
@@ -62,9 +63,12 @@ const backoffPeriods = 20
 
 // onLease answers a peer's request for a lease.
 func (g *Grants) onLease(from ring.NodeID, it *wire.Message) {
-	x := g.to[from]
+	x, holder := g.to[from], uint16(1)<<g.Spans.Position(from, it.Span)
 	if it.ID == 0 { // the peer gives its lease up
-		x.until = 0
+		x.holders &^= holder
+		if x.holders == 0 {
+			x.until = 0
+		}
 		g.to[from] = x
 		return
 	}
@@ -72,10 +76,10 @@ func (g *Grants) onLease(from ring.NodeID, it *wire.Message) {
 		g.Uptime < max(g.quietAll, x.backoff) || len(g.quiet)+len(g.joining) > 0 {
 		return
 	}
-	x.until = g.Uptime + g.cfg.Lease
+	x.until, x.holders = g.Uptime+g.cfg.Lease, x.holders|holder
 	g.to[from] = x
 	yes := g.out.send(from, wire.MsgLeased, it.ID)
-	yes.Digest, yes.ActorID = uint64(g.cfg.Lease), x.foreign
+	yes.Span, yes.Digest, yes.ActorID = it.Span, uint64(g.cfg.Lease), x.foreign
 }
 
 // beginCopy and endCopy enclose the storing of a copy. Another site's write is not foreign if the first owner has
@@ -132,7 +136,7 @@ func (g *Grants) noteActor(from ring.NodeID, p ring.Partition, actor causal.Acto
 // that can still arrive as a hint, so it counts as foreign.
 func (g *Grants) Connected(peer ring.NodeID, boot causal.Actor) {
 	if x := g.to[peer]; x.boot != boot {
-		x.boot = boot
+		x.boot, x.holders = boot, 0
 		g.to[peer] = x
 		g.forgetActors(peer)
 	}

@@ -1,6 +1,7 @@
 package coord
 
 import (
+	"cmp"
 	"slices"
 
 	"shoal/internal/causal"
@@ -46,11 +47,17 @@ type Others interface {
 
 // lease is another owner's grant to this node.
 type lease struct {
-	peer    ring.NodeID
-	up      bool
-	until   int64        // by Uptime
-	foreign causal.Actor // the grantor's count of foreign writes; see wire.MsgLeased
-	since   int64        // when that count was first seen, by now; 0: not on this connection with this ring map
+	peer  ring.NodeID
+	up    bool
+	parts []leasePart // one for each connection
+	until int64       // by Uptime: the earliest of the parts
+	since int64       // when a count was last new, by now; 0: not on this connection with this ring map
+}
+
+// leasePart is what one executor of an owner has granted.
+type leasePart struct {
+	until   int64        // by Uptime; 0: nothing
+	foreign causal.Actor // its count of foreign writes; see wire.MsgLeased
 }
 
 // of is the grants for a partition, or nil if this node needs no lease for it.
@@ -169,15 +176,20 @@ func (ls *Leases) drop() {
 func (ls *Leases) onLeased(from ring.NodeID, it *wire.Message) {
 	l, requested := ls.from[from], int64(it.ID)
 	until := requested + min(ls.cfg.Lease, int64(it.Digest))*4/5
-	if l == nil || !l.up || requested <= ls.droppedAt || until <= max(l.until, ls.Uptime) {
+	if l == nil || !l.up || requested <= ls.droppedAt {
 		return
 	}
-	if l.since == 0 || l.foreign != it.ActorID {
-		l.foreign, l.since = it.ActorID, ls.now
+	part := &l.parts[ls.Spans.Position(from, it.Span)]
+	if until <= max(part.until, ls.Uptime) {
+		return
+	}
+	if part.until == 0 || part.foreign != it.ActorID {
+		part.foreign, l.since = it.ActorID, ls.now
 	}
 	// Invariant: a lease ends before its grant. It counts from the request, which precedes the grant however long the
 	// messages took; counting from this reply would not be safe.
-	l.until = until
+	part.until = until
+	l.until = slices.MinFunc(l.parts, func(a, b leasePart) int { return cmp.Compare(a.until, b.until) }).until
 	ls.rows.renew(until)
 	if ls.rows.tags == nil {
 		ls.rows.tags = make([]uint64, ls.cfg.LeaseKeys)
@@ -185,7 +197,9 @@ func (ls *Leases) onLeased(from ring.NodeID, it *wire.Message) {
 }
 
 // connected records that a peer has connected or disconnected. Either way this node stops relying on its grant.
-func (ls *Leases) connected(peer ring.NodeID, up bool) { *ls.leaseOf(peer) = lease{peer: peer, up: up} }
+func (ls *Leases) connected(peer ring.NodeID, up bool) {
+	*ls.leaseOf(peer) = lease{peer: peer, up: up, parts: make([]leasePart, len(ls.Spans.Of(peer)))}
+}
 
 func (ls *Leases) leaseOf(peer ring.NodeID) *lease {
 	l := ls.from[peer]
@@ -203,8 +217,8 @@ func (ls *Leases) install() {
 	}
 	ls.drop()
 	ls.byPartition = make([][]*lease, ls.ring.Q)
-	for p := range ls.byPartition {
-		owners := ls.ring.OwnersOf(ring.Partition(p))
+	for p, end := ls.ring.Span().Partitions(ls.ring.Q); p < end; p++ {
+		owners := ls.ring.OwnersOf(p)
 		if owners[0] != ls.cfg.Self || quorum(ls.cfg.R, owners) == 1 { // with R = 1 reads are local anyway
 			continue
 		}

@@ -106,7 +106,7 @@ func NewLister(cfg ListConfig, store ListStore, inSync func(ring.Partition) bool
 
 // Install makes r the ring map. Pages in progress start over with its owners, under new IDs.
 func (m *Lister) Install(r *ring.Map) {
-	m.ring = r
+	m.ring, m.last = r, max(m.last, wire.FirstID(r.Span()))
 	for _, l := range m.open {
 		m.last++
 		l.id, l.need, l.asked, l.tried, l.answers = m.last, m.needed(l), nil, nil, nil

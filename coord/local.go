@@ -15,6 +15,7 @@ type local struct {
 	Uptime int64
 	Stats  Stats
 	Levels PeerLevels
+	Spans  wire.PeerSpans // the caller sets a peer's before Up, and forgets it after Down
 
 	cfg     Config
 	store   Store

@@ -32,8 +32,9 @@ type lockAcquirer struct {
 	sessions map[uint64]*lockSession // by token
 	earlier  map[ring.NodeID]bool    // peers that do not know the protocol, on their current connection
 	issued   uint64                  // tokens so far
+	attempts uint64                  // requests so far; an answer counts only for its own request
 	stalled  []uint64                // tokens of the sessions that start again on the next tick
-	sweepAt  int64                   // when tick next looks at the sessions
+	sweptAt  int64                   // when tick last looked at the sessions
 }
 
 // lockSession is one transaction, from OpLock to OpUnlock.
@@ -45,11 +46,13 @@ type lockSession struct {
 	atHome   bool         // the targets are in another site, which is home, and all operations go there
 	targets  []lockTarget // in ascending order of node ID; nil while the session is stalled
 	giveUp   int64        // when it stops starting again; 0: it has not done so yet
-	attempts uint64       // requests so far; an answer counts only for its own request
+	isPart   bool         // see wire.LockPart
+	waits    bool         // likewise
 	acquired bool         // the client has the token
 	lacking  bool         // some locks were never granted, or have ended
 	renewAt  int64
 	usedAt   int64 // when an operation with the token was last seen
+	keptAt   int64 // when another part of the transaction was last in use
 }
 
 // lockTarget is the locks that a transaction needs from one node.
@@ -75,9 +78,6 @@ const (
 // open reports whether the node may have the request in its table.
 func (t *lockTarget) open() bool { return t.state != targetIdle && t.state != targetSkipped }
 
-// tokenSpread keeps the tokens of different nodes far apart, whatever their IDs.
-const tokenSpread = 0x9e3779b97f4a7c15
-
 // lock executes an OpLock.
 func (a *lockAcquirer) lock(op *wire.Op, o origin) {
 	locks, ok := wire.DecodeLocks(op.Args[0])
@@ -85,10 +85,18 @@ func (a *lockAcquirer) lock(op *wire.Op, o origin) {
 		a.reply(o, wire.Result{Status: wire.Failed, Err: "ERR the list of locks cannot be decoded"})
 		return
 	}
-	a.issued++
-	s := &lockSession{token: uint64(a.cfg.Self)*tokenSpread + a.issued, client: o, locks: locks}
-	s.class = wire.ClassOfLocks(op)
-	a.Stats.LockedTransactions++
+	part := wire.PartOfLocks(op)
+	s := &lockSession{
+		token: part.Token, isPart: part.Token != 0, waits: part.Waits, client: o, locks: locks,
+		class: wire.ClassOfLocks(op),
+	}
+	if !s.isPart {
+		a.issued++
+		s.token = wire.LockToken(a.cfg.Self, a.issued, 0)
+	}
+	if part.Begins {
+		a.Stats.LockedTransactions++
+	}
 	a.sessions[s.token] = s
 	a.start(s)
 }
@@ -184,8 +192,8 @@ func (a *lockAcquirer) ask(s *lockSession, t *lockTarget) {
 		t.state, s.lacking = targetSkipped, true
 		return
 	}
-	s.attempts++
-	t.state, t.attempt, t.heard = targetAsked, s.attempts, a.now
+	a.attempts++
+	t.state, t.attempt, t.heard = targetAsked, a.attempts, a.now
 	a.mail.send(t.path, wire.Message{Kind: wire.MsgLock, ID: s.token, Digest: t.attempt, Blob: t.locks.Encode()})
 }
 
@@ -230,6 +238,9 @@ func (a *lockAcquirer) onLocked(from path, it *wire.Message) {
 		t.state, t.heard = targetGranted, a.now
 		a.progress(s)
 	case t.state == targetGranted && state != wire.LockUnknown: // overtaken by the grant
+	case state == wire.LockQueued && !s.waits && !s.acquired:
+		a.end(s)
+		a.reply(s.client, wire.Result{Form: types.Int})
 	case state == wire.LockQueued:
 		t.state, t.heard = targetQueued, a.now
 		a.progress(s)
@@ -311,25 +322,53 @@ func (a *lockAcquirer) tick() {
 	for _, token := range stalled {
 		a.start(a.sessions[token])
 	}
-	if len(a.sessions) == 0 || a.now < a.sweepAt {
+	if len(a.sessions) == 0 || a.now < a.sweptAt+a.cfg.Timeout/16 {
 		return
 	}
-	a.sweepAt = a.now + a.cfg.Timeout/16
 	for p := a.ops.first(); p != nil; p = p.newer {
 		// An operation without its lock may be waiting for a transaction that waits for this one.
 		if s := a.sessions[p.op.Lock]; s != nil && !s.lacking {
 			s.usedAt = a.now
 		}
 	}
+	a.reportUse()
+	a.sweptAt = a.now
 	a.each(func(s *lockSession) {
 		switch {
-		case s.acquired && a.now >= s.usedAt+a.cfg.Timeout: // for example, the client does not read its replies
+		case s.acquired && a.now >= max(s.usedAt, s.keptAt)+a.cfg.Timeout: // such as a client that reads no replies
 			s.lacking = true
 			a.end(s)
 		case a.now >= s.renewAt:
 			a.renew(s)
 		}
 	})
+}
+
+// reportUse keeps all parts of a transaction alive while one of them waits or is used.
+func (a *lockAcquirer) reportUse() {
+	a.each(func(s *lockSession) {
+		if s.isPart && (!s.acquired || s.usedAt >= a.sweptAt) {
+			a.keep(s.token)
+			a.out.LocksInUse = append(a.out.LocksInUse, s.token)
+		}
+	})
+}
+
+// keep notes that a part of a transaction is in use.
+func (a *lockAcquirer) keep(token uint64) {
+	for i := range ring.MaxSpans {
+		if s := a.sessions[wire.IDAt(token, ring.SpanAt(i, ring.MaxSpans).First())]; s != nil {
+			s.keptAt = a.now
+		}
+	}
+}
+
+// KeepLocks takes the LocksInUse of the node's other executors.
+func (m *Machine) KeepLocks(now int64, tokens []uint64) {
+	m.View.at(now)
+	for _, token := range tokens {
+		m.acquirer.keep(token)
+	}
 }
 
 // renew keeps a transaction's requests alive, and gives up on nodes that have not answered for a Timeout.
@@ -351,6 +390,7 @@ func (a *lockAcquirer) renew(s *lockSession) {
 func (a *lockAcquirer) paused(ms int64) {
 	a.each(func(s *lockSession) {
 		s.usedAt += ms
+		s.keptAt += ms
 		for i := range s.targets {
 			s.targets[i].heard += ms
 		}

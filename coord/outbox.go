@@ -41,6 +41,8 @@ func (o *Outbox) add(kind wire.Kind, id uint64) *wire.Message {
 type Effects struct {
 	runner.Effects
 	Peers []Outbox
+	// LocksInUse are tokens for Machine.KeepLocks of the node's other executors.
+	LocksInUse []uint64
 }
 
 // awaitedBy reports whether this tick has a message for a peer that cannot be delayed.
@@ -82,6 +84,7 @@ func (s *sender) reset() {
 		s.Peers[i].empty()
 	}
 	s.Effects.Reset()
+	s.LocksInUse = nil
 	clear(s.results)
 	s.large, s.flattened = causal.Row{}, causal.Row{}
 	s.results = s.results[:0]

@@ -3,6 +3,7 @@ package coord
 import (
 	"slices"
 
+	"shoal/internal/wire"
 	"shoal/ring"
 )
 
@@ -23,6 +24,7 @@ func (m *Machine) Install(now int64, r *ring.Map) {
 		m.Eval.adoptions = make([]uint64, r.Q)
 	}
 	r = r.SeenFrom(m.cfg.Self)
+	m.ops.last = max(m.ops.last, wire.FirstID(r.Span()))
 	m.ring, m.View.fallbacks = r, nil
 	m.Leases.install()
 	m.Grants.install(was)

@@ -93,7 +93,7 @@ func (x *crossing) passOnEntry(c *shipping.Copy) {
 // reachable one, which differs from turn to turn, or 0.
 func (e *Election) coordinatorAmong(p ring.Partition, owners []ring.NodeID, turn int) (reachable ring.NodeID) {
 	for _, o := range owners {
-		if i, connected := findVoter(e.voters, o); connected && e.voters[i].votes.For(p) == o {
+		if v := voterFor(e.voters, o, p, e.ring.Q); v != nil && v.votes.For(p) == o {
 			return o
 		}
 	}

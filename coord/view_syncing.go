@@ -14,8 +14,11 @@ func (v *View) onSyncing(from ring.NodeID, it *wire.Message) {
 
 // PeersSyncing is how many replicas on connected peers are in a full sync.
 func (v *View) PeersSyncing() (n int) {
+	if v.ring == nil {
+		return 0
+	}
 	for _, s := range v.syncing { // order-free: a sum
-		n += s.Count()
+		n += s.Count(v.ring.Span().Partitions(v.ring.Q))
 	}
 	return n
 }

@@ -83,6 +83,7 @@ func NewWaiters(self ring.NodeID, row func(wire.Ref) (causal.Row, error), first 
 // Install makes r the ring map.
 func (m *Waiters) Install(r *ring.Map) {
 	m.ring, m.checked = r, 0
+	m.last = max(m.last, wire.FirstID(r.Span()))
 	for _, w := range m.waiters {
 		for i := range w.subs {
 			w.subs[i].Partition = r.PartitionOfSlot(w.subs[i].Slot)
@@ -199,9 +200,12 @@ func (m *Waiters) unsubscribe(w *waiter, p *subscription) {
 }
 
 func (m *Waiters) send(to ring.NodeID, kind wire.Kind, id uint64, p *subscription) *wire.Message {
-	m.out = append(m.out, wire.Out{
-		To: to, Msg: wire.Message{Kind: kind, ID: id, Partition: p.Partition, Slot: p.Slot, Key: p.Key},
-	})
+	msg := wire.Message{Kind: kind, ID: id, Partition: p.Partition, Slot: p.Slot, Key: p.Key}
+	if m.ring.IsStandalone() { // the database decides the executor, and database 0 has keys in all partitions
+		db, _ := ring.DatabaseOf(p.Key)
+		msg.Span = ring.SpanAt(db, ring.Databases)
+	}
+	m.out = append(m.out, wire.Out{To: to, Msg: msg})
 	return &m.out[len(m.out)-1].Msg
 }
 

@@ -159,6 +159,7 @@ func (m *FullSyncer) SetRate(share, of int) { m.rows = max(1, m.cfg.TickRows*sha
 
 // Install switches to the ring map r. The Syncer must already have r, and every replica that r requires must exist.
 func (m *FullSyncer) Install(now int64, r *ring.Map) {
+	m.nextID = max(m.nextID, wire.FirstID(r.Span()))
 	old := m.syncs
 	m.ring, m.syncs, m.change = r, nil, true
 	for i := range r.Q {

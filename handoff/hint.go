@@ -136,6 +136,7 @@ func (m *Keeper) SetRate(share, of int) { m.rows = max(1, m.cfg.TickRows*share/o
 
 // Install switches to the ring map r, and schedules all hints for delivery to the owners that r names.
 func (m *Keeper) Install(now int64, r *ring.Map) {
+	m.nextID = max(m.nextID, wire.FirstID(r.Span()))
 	m.ring, m.inFlight, m.passes, m.next = r, nil, 0, 0
 	m.parts = m.parts[:0]
 	for _, p := range m.store.HintParts() {

@@ -15,6 +15,7 @@ import (
 // owners durably hold what every member of the old one had at that moment. It is not safe for concurrent use.
 type HomeMover struct {
 	self   ring.NodeID
+	span   ring.Span
 	store  RoleStore
 	syncer *antientropy.Syncer
 	ring   *ring.Map
@@ -25,8 +26,8 @@ type HomeMover struct {
 }
 
 // NewHomeMover returns a HomeMover without a ring map.
-func NewHomeMover(self ring.NodeID, store RoleStore, syncer *antientropy.Syncer) *HomeMover {
-	return &HomeMover{self: self, store: store, syncer: syncer}
+func NewHomeMover(self ring.NodeID, span ring.Span, store RoleStore, syncer *antientropy.Syncer) *HomeMover {
+	return &HomeMover{self: self, span: span, store: store, syncer: syncer}
 }
 
 // Install switches to the ring map r.
@@ -37,20 +38,25 @@ func (m *HomeMover) Install(now int64, r *ring.Map) {
 	}
 }
 
-// Next returns the map in which this member has handed over, or nil if it has not or need not. stillDecides reports
+// Delivered returns the round of the move if this member has done its part of it, and otherwise 0. stillDecides reports
 // whether a write that began no later than a given time is still coordinated here.
-func (m *HomeMover) Next(stillDecides func(then int64) bool) *ring.Map {
-	if m.round == 0 {
-		return nil
-	}
-	turn := slices.Index(m.ring.HomeMoveAwaits(), m.self)
-	if turn < 0 {
-		return nil
+func (m *HomeMover) Delivered(stillDecides func(then int64) bool) (round uint64) {
+	if m.round == 0 || !slices.Contains(m.ring.HomeMoveAwaits(), m.self) {
+		return 0
 	}
 	if m.had == nil && !stillDecides(m.since) {
 		m.had = m.clocks()
 	}
-	if turn > 0 || m.had == nil || !m.delivered() { // all become ready at once, and their proposals would collide
+	if m.had == nil || !m.delivered() {
+		return 0
+	}
+	return m.round
+}
+
+// Next returns the map in which this member has handed over, or nil if it has not or need not. It waits for its turn,
+// because all become ready at once, and their proposals would collide.
+func (m *HomeMover) Next(stillDecides func(then int64) bool) *ring.Map {
+	if m.Delivered(stillDecides) == 0 || m.ring.HomeMoveAwaits()[0] != m.self {
 		return nil
 	}
 	return m.ring.WithHomeHandedOver(m.self)
@@ -59,7 +65,7 @@ func (m *HomeMover) Next(stillDecides func(then int64) bool) *ring.Map {
 // clocks returns those of this member's replicas, or nil while one may lack a write that it acknowledged.
 func (m *HomeMover) clocks() map[ring.Partition]causal.Clock {
 	had := map[ring.Partition]causal.Clock{}
-	for p := range ring.Partition(m.ring.Q) {
+	for p, end := m.span.Partitions(m.ring.Q); p < end; p++ {
 		rep := m.store.Replica(p)
 		switch {
 		case m.ring.Position(p, m.self) < 0:

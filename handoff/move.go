@@ -89,7 +89,8 @@ const (
 // Mover proposes the ring maps that transfer replica positions. It is not safe for concurrent use.
 type Mover struct {
 	self   ring.NodeID
-	grace  int64 // how long after startup to wait for all owners to connect
+	span   ring.Span // it speaks only for these partitions
+	grace  int64     // how long after startup to wait for all owners to connect
 	store  RoleStore
 	syncer *antientropy.Syncer
 	leaver *Leaver
@@ -101,9 +102,11 @@ type Mover struct {
 }
 
 // NewMover returns a Mover without a ring map. grace is in milliseconds.
-func NewMover(self ring.NodeID, grace int64, store RoleStore, syncer *antientropy.Syncer, leaver *Leaver) *Mover {
+func NewMover(
+	self ring.NodeID, span ring.Span, grace int64, store RoleStore, syncer *antientropy.Syncer, leaver *Leaver,
+) *Mover {
 	return &Mover{
-		self: self, grace: grace, store: store, syncer: syncer, leaver: leaver,
+		self: self, span: span, grace: grace, store: store, syncer: syncer, leaver: leaver,
 		shared: map[ring.Partition]causal.Clock{},
 	}
 }
@@ -115,8 +118,7 @@ func (m *Mover) Install(now int64, r *ring.Map) {
 	if before == nil {
 		m.since = now
 	}
-	for i := range r.Q {
-		p := ring.Partition(i)
+	for p, end := m.span.Partitions(r.Q); p < end; p++ {
 		if r.Position(p, m.self) < 0 || !r.Shrinks(p, m.self) {
 			delete(m.shared, p)
 		} else if before == nil || !before.Shrinks(p, m.self) || len(r.OwnersOf(p)) < len(before.OwnersOf(p)) {
@@ -139,7 +141,7 @@ func (m *Mover) Next(now int64, busy func() bool) (*ring.Map, Step) {
 		return nil, ""
 	}
 	if next := r.WithPositionsTaken(m.self, func(p ring.Partition, from ring.NodeID) bool {
-		return (m.connected(p) || now >= m.since+m.grace) && m.syncer.NearlyCaughtUp(p, from)
+		return m.span.Has(p, r.Q) && (m.connected(p) || now >= m.since+m.grace) && m.syncer.NearlyCaughtUp(p, from)
 	}); next != nil {
 		return next, TakePositions
 	}
@@ -187,6 +189,9 @@ func (m *Mover) speaksFor(p ring.Partition, lost ring.NodeID) bool {
 // that W of three owners acknowledged may be on only one of the two that remain, and would be unreachable if that one
 // left too.
 func (m *Mover) served(p ring.Partition) bool {
+	if !m.span.Has(p, m.ring.Q) {
+		return false
+	}
 	before, known := m.shared[p]
 	return m.syncer.InSync(p) && !slices.ContainsFunc(m.ring.OwnersOf(p), func(id ring.NodeID) bool {
 		if id == m.self || m.ring.Lost(id) {

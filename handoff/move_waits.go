@@ -34,8 +34,7 @@ func (m *Mover) Waits(fullSyncer *FullSyncer) (list []Wait) {
 	if m.ring == nil {
 		return nil
 	}
-	for i := range m.ring.Q {
-		p := ring.Partition(i)
+	for p, end := m.span.Partitions(m.ring.Q); p < end; p++ {
 		rep := m.store.Replica(p)
 		switch {
 		case m.ring.Assigned(p, m.self) && rep != nil && rep.Learner != causal.NoLearner:

@@ -24,7 +24,7 @@ func TestAPausedNodeDropsTheRequestsOfClientsThatHaveLeft(t *testing.T) {
 			return b.endRound()
 		})
 		t.Cleanup(b.loop.Close)
-		o.Loop, o.Backend = b.loop, b
+		o.Loops, o.Backend = []*loop.Loop{b.loop}, b
 	})
 	send := func(c *cmdClient, request string, leaves bool) {
 		t.Helper()
@@ -41,7 +41,7 @@ func TestAPausedNodeDropsTheRequestsOfClientsThatHaveLeft(t *testing.T) {
 	}
 
 	pause.Store(true)
-	s.opts.Loop.Kick()
+	s.opts.Loops[0].Kick()
 	<-paused
 	unaccepted := cmdDial(t, address)
 	send(idle, "INCRBY n 1", true)

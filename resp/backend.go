@@ -40,6 +40,9 @@ type Backend interface {
 	Self() ring.NodeID
 	Live(id ring.NodeID) bool // the failure detector's guess, for routing
 
+	// LockSpans returns into how many parts a transaction divides its locks: see plan.Locks.
+	LockSpans() int
+
 	// Repair starts hash-based anti-entropy for a partition, or for all if it is negative. It returns the number of
 	// comparisons started, which is 0 if this node does not own the partition.
 	Repair(partition int) int

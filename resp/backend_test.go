@@ -28,6 +28,7 @@ func (stubBackend) CountSlot(ring.Slot) (int64, wire.Result) { return 0, wire.Re
 func (stubBackend) Sample(int) (Page, wire.Result)           { return Page{}, wire.Result{} }
 func (stubBackend) Ring() *ring.Map                          { return nil }
 func (stubBackend) Self() ring.NodeID                        { return 1 }
+func (stubBackend) LockSpans() int                           { return 1 }
 func (stubBackend) Live(ring.NodeID) bool                    { return true }
 func (stubBackend) Repair(int) int                           { return 0 }
 func (stubBackend) RingCommand([]string) (string, error)     { return "", errStub }
@@ -61,5 +62,5 @@ func (stubBackend) AwaitFsync(durable.Writes, time.Duration) (<-chan durable.Pro
 type noTurns struct{}
 
 func (noTurns) Turns() <-chan wire.Turn { return nil }
-func (noTurns) Missed(bool)             {}
+func (noTurns) Missed(int, bool)        {}
 func (noTurns) Leave() bool             { return false }

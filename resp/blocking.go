@@ -20,8 +20,8 @@ type Waiter interface {
 type Waiting interface {
 	// Turns delivers the result of an operation that found something or failed, or a request to run the operation.
 	Turns() <-chan wire.Turn
-	// Missed reports that the client ran the operation, found nothing, and keeps waiting.
-	Missed(refused bool)
+	// Missed reports that the client ran the operation for a key, found nothing, and keeps waiting.
+	Missed(key int, refused bool)
 	// Leave ends the wait. If running is true, an operation is in flight and its result will arrive on Turns.
 	Leave() (running bool)
 }
@@ -95,15 +95,16 @@ func waitForKeys(s *Server, c *Conn, cmd *types.Command, name []byte, what types
 	if c.socket.closed.Load() { // closed before c.blocked was set
 		c.unblock(clientGone)
 	}
-	s.blocked.Add(1)
-	defer s.blocked.Add(-1)
 	stop := c.socket.watchDisconnect(func() { c.unblock(clientGone) })
 	defer stop()
-	turns := c.backend.Wait(stored, ops) // register inside the event loop, so that clients are served in order
+	var turns Waiting
+	c.atExecutor(func() { turns = c.backend.Wait(stored, ops) }) // at once, so that clients are served in order
 	if turns == nil {
 		*r = wire.Result{Status: wire.Failed, Err: "ERR too many clients are blocked on too many keys"}
 		return
 	}
+	s.blocked.Add(1)
+	defer s.blocked.Add(-1)
 	c.outsideLoop(func() {
 		retry := func(key int) wire.Result { return execMultiKey(c, cmd, again(key)) }
 		awaitTurn(s, c, turns, what.Timeout, end, retry, r)
@@ -133,7 +134,7 @@ func awaitTurn(
 			}
 			*r = again(turn.Key)
 			if r.Missed() || r.Refused() {
-				turns.Missed(r.Refused())
+				turns.Missed(turn.Key, r.Refused())
 				continue
 			}
 			turns.Leave()

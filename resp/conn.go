@@ -28,6 +28,8 @@ type Conn struct {
 	backend       Backend
 	settings      *Settings
 
+	manyExecutors bool // the Backend has several
+
 	socket *socket
 	w      Writer
 	memory memoryAccount
@@ -171,7 +173,7 @@ func (c *Conn) storedKey(key []byte) []byte { return ring.InDatabase(c.DB(), key
 // exec is Backend.Exec for a client, without blocking the event loop.
 func (c *Conn) exec(ops []wire.Op, res []wire.Result) {
 	c.noteWrites(ops)
-	if c.locks.token != 0 {
+	if c.locks.held() {
 		c.locks.mark(ops)
 	}
 	switch {
@@ -323,4 +325,14 @@ func (c *Conn) Info() ConnInfo {
 	defer c.names.Unlock()
 	i.Name, i.LibName, i.LibVer = c.names.client, c.names.libName, c.names.libVer
 	return i
+}
+
+// atExecutor calls f, which takes the lock of a key's executor. If that can be another than the event loop's own, a
+// slow command there must not stall the loop.
+func (c *Conn) atExecutor(f func()) {
+	if c.manyExecutors {
+		c.outsideLoop(f)
+	} else {
+		f()
+	}
 }

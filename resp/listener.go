@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"shoal/internal/loglimit"
+	"shoal/internal/transport/loop"
 	"shoal/internal/transport/secure"
 	"shoal/resp/proto"
 )
@@ -127,15 +128,24 @@ func (s *Server) admit(nc net.Conn) net.Conn {
 	}
 }
 
+// nextLoop returns the event loop for a new connection, or nil.
+func (s *Server) nextLoop() *loop.Loop {
+	if len(s.opts.Loops) == 0 {
+		return nil
+	}
+	return s.opts.Loops[s.adopted.Add(1)%uint64(len(s.opts.Loops))]
+}
+
 func (s *Server) newConn(nc net.Conn) *Conn {
 	c := &Conn{
 		id: s.nextClientID(), created: s.opts.Now(), remote: nc.RemoteAddr().String(), local: nc.LocalAddr().String(),
-		backend: s.opts.Backend, settings: s.opts.Settings,
+		backend: s.opts.Backend, settings: s.opts.Settings, manyExecutors: len(s.opts.Loops) > 1,
+		locks:  heldLocks{issued: &s.lockTokens},
 		memory: memoryAccount{budgets: &s.budgets}, reads: newReadWindow(&s.largestValue),
 	}
 	_, c.tls = nc.(*secure.Conn)
 	c.tx.memory = &c.memory
-	c.socket = newSocket(nc, s.opts.Loop, &s.sockets, c, &c.memory)
+	c.socket = newSocket(nc, s.nextLoop(), &s.sockets, c, &c.memory)
 	c.socket.mayRestore = func(request proto.RowRequest) bool { return s.mayRestore(c, request) }
 	c.w = proto.NewWriter(2, c.socket.send, func(text string) string {
 		text = c.tx.errorReply(text)

@@ -40,7 +40,7 @@ func inLoop(t testing.TB, opts *Options) {
 	b := &loopedBackend{Backend: opts.Backend}
 	b.loop = loop.New(b.endRound)
 	t.Cleanup(b.loop.Close)
-	opts.Loop, opts.Backend = b.loop, b
+	opts.Loops, opts.Backend = []*loop.Loop{b.loop}, b
 }
 
 // loopedBackend executes each batch in a goroutine of its own, as if all of them waited for peers.

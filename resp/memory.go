@@ -90,7 +90,9 @@ func addsTo(c *Conn, cmd *Command, args [][]byte, short func(storedKey []byte) b
 	}
 	if cmd.Has(FlagDenyOOM) && cmd.Data != nil {
 		for _, key := range cmd.Data.Keys.Of(args) {
-			if short(c.storedKey(key)) {
+			isShort := false
+			c.atExecutor(func() { isShort = short(c.storedKey(key)) })
+			if isShort {
 				return true
 			}
 		}

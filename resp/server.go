@@ -26,7 +26,9 @@ type Options struct {
 	Commands *Table
 	Settings *Settings    // nil: NewSettings()
 	Log      *slog.Logger // nil: discarded
-	Loop     *loop.Loop   // serves the sockets that it can; nil: each has a goroutine
+	// Loops has an entry for each of the Backend's executors; none stands for one. They take the sockets in turn, and
+	// serve those that they can. With a nil loop, each has a goroutine.
+	Loops []*loop.Loop
 
 	Scripts     *catalog.Scripts   // nil: this server has its own
 	Libraries   *catalog.Libraries // nil: this server has its own
@@ -138,6 +140,9 @@ type Server struct {
 	opts    Options
 	started time.Time
 	ids     clientIDs
+
+	adopted    atomic.Uint64 // sockets that were given to a loop
+	lockTokens atomic.Uint64 // issued so far; see Conn.lock
 
 	isSentinel bool
 

@@ -196,7 +196,9 @@ func (x *trackingTable) invalidateUnobserved(c *Conn) {
 	if len(t.read) == 0 {
 		return
 	}
-	if keys := x.relay.Uncacheable(t.read); len(keys) > 0 {
+	var keys [][]byte
+	c.atExecutor(func() { keys = x.relay.Uncacheable(t.read) })
+	if len(keys) > 0 {
 		x.mu.Lock()
 		x.send(c, keys)
 		x.mu.Unlock()

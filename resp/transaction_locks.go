@@ -1,6 +1,8 @@
 package resp
 
 import (
+	"sync/atomic"
+
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/resp/plan"
@@ -9,14 +11,28 @@ import (
 
 // heldLocks is the locks of a connection's running command.
 type heldLocks struct {
-	token    uint64 // see wire.OpLock; 0: none
-	borrowed bool   // a command uses the locks of its transaction, and must not release them
+	token    uint64      // see wire.OpLock; 0: none, or they are in parts
+	parts    *plan.Locks // nil unless they are
+	borrowed bool        // a command uses the locks of its transaction, and must not release them
+
+	issued *atomic.Uint64 // the server's count of tokens for parts
 }
+
+// firstPartsToken keeps those tokens apart from the ones that a coordinator issues.
+const firstPartsToken = 1 << 56
+
+func (h *heldLocks) held() bool { return h.token != 0 || h.parts != nil }
 
 // mark lets operations pass the locks.
 func (h *heldLocks) mark(ops []wire.Op) {
 	for i := range ops {
-		ops[i].Lock, ops[i].Unlock = h.token, ops[i].Unlock && !h.borrowed
+		op := &ops[i]
+		op.Lock, op.Unlock = h.token, op.Unlock && !h.borrowed
+		if h.parts != nil && op.Code.Keyed() {
+			op.Lock = h.parts.TokenAt(ring.SlotOf(op.Key))
+		} else if h.parts != nil {
+			op.Lock = h.parts.TokenAt(op.Slot)
+		}
 	}
 }
 
@@ -24,7 +40,7 @@ func (h *heldLocks) mark(ops []wire.Op) {
 // time, it returns the refusal instead. run must be safe without them: see coord.lockAcquirer. Within a transaction
 // that holds its locks already, it only calls run.
 func (c *Conn) withLocks(locks *wire.LockSet, class types.Class, run func() wire.Result) wire.Result {
-	if c.locks.token != 0 {
+	if c.locks.held() {
 		defer func(was bool) { c.locks.borrowed = was }(c.locks.borrowed)
 		c.locks.borrowed = true
 		return run()
@@ -40,6 +56,9 @@ func (c *Conn) withLocks(locks *wire.LockSet, class types.Class, run func() wire
 // lock waits for the locks, in the site that the class decides. Conn.exec adds their token to every operation until
 // unlock.
 func (c *Conn) lock(locks wire.LockSet, class types.Class) wire.Result {
+	if spans := c.backend.LockSpans(); spans > 1 {
+		return c.lockParts(locks, class, spans)
+	}
 	r := c.execOne(locks.OpOfClass(class))
 	if r.Status == wire.OK {
 		c.locks.token = uint64(r.Int)
@@ -47,8 +66,28 @@ func (c *Conn) lock(locks wire.LockSet, class types.Class) wire.Result {
 	return r
 }
 
+func (c *Conn) lockParts(locks wire.LockSet, class types.Class, spans int) wire.Result {
+	token := wire.LockToken(c.backend.Self(), firstPartsToken+c.locks.issued.Add(1), 0)
+	parts := plan.NewLocks(locks, class, token, spans)
+	for ops := parts.Next(); len(ops) > 0; ops = parts.Next() {
+		results := make([]wire.Result, len(ops))
+		c.send(ops, results)
+		parts.Took(results)
+	}
+	c.locks.parts = parts
+	if parts.Refusal().Status != wire.OK {
+		c.unlock()
+	}
+	return parts.Refusal()
+}
+
 // unlock releases the connection's locks, if it has any.
 func (c *Conn) unlock() {
+	if c.locks.parts != nil {
+		ops := c.locks.parts.Release()
+		c.send(ops, make([]wire.Result, len(ops)))
+		c.locks.parts = nil
+	}
 	if c.locks.token != 0 {
 		c.execOne(wire.Op{Code: wire.OpUnlock})
 		c.locks.token = 0

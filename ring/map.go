@@ -37,6 +37,8 @@ type Map struct {
 	Left     [][]NodeID // per partition, the nodes that gave up a position without a successor
 	Step     uint8      // reserved, 0
 	Sections []Section  // the feature level, imports, modes, the preference, sites, and later extensions; sorted by Tag
+
+	span Span // see Within
 }
 
 // Section is an optional part of a map. A version that does not know its tag preserves it byte for byte.
@@ -155,7 +157,12 @@ func (m *Map) Member(id NodeID) (Member, bool) {
 }
 
 // Position returns the node's replica position, its index among the partition's owners, or -1 if it is not an owner.
-func (m *Map) Position(p Partition, id NodeID) int { return slices.Index(m.Owners[p], id) }
+func (m *Map) Position(p Partition, id NodeID) int {
+	if m.hides(p) {
+		return -1
+	}
+	return slices.Index(m.Owners[p], id)
+}
 
 func (m *Map) search(id NodeID) (int, bool) { return searchMembers(m.Members, id) }
 

@@ -39,7 +39,7 @@ func (m *Map) FinalOwnersOf(p Partition) []NodeID {
 
 // IsLearner reports whether a node is a target owner of a partition but not yet an owner.
 func (m *Map) IsLearner(p Partition, id NodeID) bool {
-	return slices.Contains(m.NextOf(p), id) && m.Position(p, id) < 0
+	return slices.Contains(m.NextOf(p), id) && m.Position(p, id) < 0 && !m.hides(p)
 }
 
 // Assigned reports whether a node is a current or target owner of a partition.
@@ -62,7 +62,7 @@ func (m *Map) LeftBy(p Partition, id NodeID) bool { return slices.Contains(of(m.
 // WasOwner reports whether a non-owner is the predecessor of a current owner, or gave up a position without a
 // successor.
 func (m *Map) WasOwner(p Partition, id NodeID) bool {
-	return m.Position(p, id) < 0 && (slices.Contains(of(m.Prior, int(p)), id) || m.LeftBy(p, id))
+	return !m.hides(p) && m.Position(p, id) < 0 && (slices.Contains(of(m.Prior, int(p)), id) || m.LeftBy(p, id))
 }
 
 // Knows reports whether the map lists a node.

@@ -44,3 +44,29 @@ func (s Span) HasDatabase(db int) bool { return db*s.Of()/Databases == int(s.Ind
 func (s Span) Partitions(q int) (first, end Partition) {
 	return Partition(int(s.Index) * q / s.Of()), Partition((int(s.Index) + 1) * q / s.Of())
 }
+
+// Parts returns the spans into which a division of the ring by count cuts s, or nil if it does not cut it.
+func (s Span) Parts(count int) (parts []Span) {
+	each := count / s.Of()
+	for i := 0; each > 1 && i < each; i++ {
+		parts = append(parts, SpanAt(int(s.Index)*each+i, count))
+	}
+	return parts
+}
+
+// Within returns the map as the executor of a span sees it: nobody has a role in the partitions of other spans. The
+// result is no ring map: it must not be stored, sent or succeeded.
+func (m *Map) Within(s Span) *Map {
+	if s == (Span{}) {
+		return m
+	}
+	view := *m
+	view.span = s
+	return &view
+}
+
+// Span returns the span that Within was given.
+func (m *Map) Span() Span { return m.span }
+
+// hides reports whether a partition is outside the span of a view.
+func (m *Map) hides(p Partition) bool { return m.span.Count != 0 && !m.span.Has(p, m.Q) }

@@ -31,6 +31,7 @@ type devFlags struct {
 	dir, console     string
 	verbose, secured bool
 	standalone       bool
+	threads          int
 	deadline, delay  time.Duration
 	sites            []string
 }
@@ -79,6 +80,7 @@ func devCommand() *cobra.Command {
 		"`directory` to keep the data in (default: a temporary one, removed at exit)")
 	c.Flags().BoolVar(&f.standalone, "standalone", false,
 		"act as a single Redis: all databases are strongly consistent")
+	c.Flags().Var(threadsFlag{&f.threads}, "threads", "`number` of threads in each node: 1, 2, 4, 8, 16 or auto")
 	c.Flags().BoolVar(&f.verbose, "verbose", false, "show the nodes' logs")
 	c.Flags().DurationVar(&f.deadline, "deadline", node.DefaultTimeout, "`timeout` of an operation")
 	c.Flags().BoolVar(&f.secured, "tls", false,

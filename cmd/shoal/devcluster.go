@@ -72,6 +72,7 @@ func newDevCluster(f devFlags, certificates *secure.Certificates, stdout, stderr
 			Join:    join,
 			Expect:  count,
 			Timeout: f.deadline,
+			Threads: f.threads,
 
 			SelfContained: true,
 			ReadLease:     node.DefaultReadLease,

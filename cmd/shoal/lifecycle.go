@@ -65,7 +65,8 @@ func keepServing(ctx context.Context, s *settings, started func() bool) error {
 
 // restarts reports whether a node that ended for this cause is started again in the same process.
 func restarts(cause error) bool {
-	return errors.Is(cause, node.ErrReset) || errors.Is(cause, node.ErrForced) || errors.Is(cause, node.ErrRolledBack)
+	return errors.Is(cause, node.ErrReset) || errors.Is(cause, node.ErrForced) ||
+		errors.Is(cause, node.ErrRolledBack) || errors.Is(cause, node.ErrFewerThreads)
 }
 
 // runNode starts a node and closes it when it ends. The cause is why it ended, nil if an operator stopped it. The

@@ -83,6 +83,9 @@ func serve(c *cobra.Command, s *settings) error {
 	if names := s.ignored(); len(names) > 0 {
 		o.Log.Warn("ignoring Redis settings that do not apply to shoal", "names", strings.Join(names, " "))
 	}
+	if s.Changed("io-threads") && !s.Changed("threads") {
+		o.Log.Warn(`io-threads has no effect: set "threads" to use several cores`)
+	}
 	if names := unknownVariables(knownVariables(c.Root()), os.Environ()); len(names) > 0 {
 		o.Log.Warn("ignoring environment variables that are not shoal settings", "names", strings.Join(names, " "))
 	}

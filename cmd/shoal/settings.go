@@ -115,8 +115,10 @@ func newSettings() *settings {
 		"open a copy of a data directory as a cluster of its own that never contacts the original's members")
 	s.Uint8Var((*uint8)(&o.FeatureLevel), "feature-level", uint8(ring.LatestLevel), "highest feature `level` that "+
 		"the cluster may reach; after an upgrade, 3 keeps the way back to 0.3.0 open, and 2 to 0.2.0")
-	s.BoolVar(&o.NoLoop, "no-loop", false, "use a goroutine per connection instead of one event loop: "+
-		"more CPU per operation, but it can use several cores")
+	s.Var(threadsFlag{&o.Threads}, "threads",
+		"`number` of threads that execute commands: 1, 2, 4, 8, 16, or auto for at most one per processor")
+	s.BoolVar(&o.NoLoop, "no-loop", false, "use a goroutine per connection instead of an event loop per thread, "+
+		"which takes more CPU per operation")
 	s.DurationVar(&o.Timeout, "deadline", node.DefaultTimeout,
 		"`timeout` of an operation; --timeout with a unit, such as 500ms, sets it too")
 	s.DurationVar(&o.ReadLease, "read-lease", node.DefaultReadLease, "`duration` of the lease under which a key's "+

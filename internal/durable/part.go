@@ -14,13 +14,23 @@ type Part struct {
 
 	self     ring.NodeID
 	supports func(peer ring.NodeID) bool
+	spans    *wire.PeerSpans
+	partial  map[ring.NodeID]*partialReport
 	out      []wire.Out
+}
+
+// partialReport collects the answers of a divided peer's executors to one request.
+type partialReport struct {
+	id      uint64
+	answers int
+	report  wire.FsyncReport
 }
 
 // Config is what a Part needs from its node.
 type Config struct {
 	Self  ring.NodeID
 	Store Store
+	Spans *wire.PeerSpans // nil: all nodes have one executor
 	// LostAt is the time of this boot if a power failure may have cost the node acknowledged writes, and otherwise 0.
 	LostAt int64
 
@@ -33,8 +43,11 @@ type Config struct {
 
 // New returns a Part without waits.
 func New(cfg Config) *Part {
-	m := &Part{self: cfg.Self, supports: cfg.Supports}
-	m.Waits = Waits{cfg: cfg, nodes: map[ring.NodeID]*node{}, send: m.sendRequest}
+	if cfg.Spans == nil {
+		cfg.Spans = new(wire.PeerSpans)
+	}
+	m := &Part{self: cfg.Self, supports: cfg.Supports, spans: cfg.Spans, partial: map[ring.NodeID]*partialReport{}}
+	m.Waits = Waits{cfg: cfg, nodes: map[ring.NodeID]*node{}, send: m.sendRequest, lastID: wire.FirstID(cfg.Spans.Own)}
 	m.Responder = Responder{cfg: cfg, send: m.sendReport}
 	return m
 }
@@ -58,13 +71,17 @@ func (m *Part) sendReport(now int64, to ring.NodeID, id uint64, r wire.FsyncRepo
 // Up tells the peer of a loss at once, because this node forgets it at its next restart.
 func (m *Part) Up(now int64, peer ring.NodeID) {
 	if r := m.Responder.report(now, nil); r.Lost && m.supports(peer) {
-		m.sendReport(now, peer, 0, r)
+		for _, span := range m.spans.Of(peer) {
+			msg := wire.Message{Kind: wire.MsgFsynced, Span: span, Blob: r.Encode()}
+			m.out = append(m.out, wire.Out{To: peer, Msg: msg})
+		}
 	}
 }
 
 // Down forgets a peer's requests and reports.
 func (m *Part) Down(_ int64, peer ring.NodeID) {
 	m.out = slices.DeleteFunc(m.out, func(o wire.Out) bool { return o.To == peer })
+	delete(m.partial, peer)
 	m.Responder.forget(peer)
 	m.Waits.forget(peer)
 }
@@ -79,9 +96,31 @@ func (m *Part) Step(now int64, from ring.NodeID, msgs []wire.Message) {
 			}
 		case wire.MsgFsynced:
 			if r, err := wire.DecodeFsyncReport(msg.Blob); err == nil {
-				m.Waits.accept(now, from, msg.ID, r)
+				m.onReport(now, from, msg.ID, r)
 			}
 		}
+	}
+}
+
+// onReport passes a peer's report on, once all its executors have given their part.
+func (m *Part) onReport(now int64, from ring.NodeID, id uint64, r wire.FsyncReport) {
+	if id == 0 || !m.spans.Divided(from) {
+		m.Waits.accept(now, from, id, r)
+		return
+	}
+	x := m.partial[from]
+	switch {
+	case x == nil || x.id < id:
+		x = &partialReport{id: id, report: r}
+		m.partial[from] = x
+	case x.id == id:
+		x.report.Partitions = append(x.report.Partitions, r.Partitions...)
+	default:
+		return
+	}
+	x.answers++
+	if x.answers == len(m.spans.Of(from)) {
+		m.Waits.accept(now, from, id, x.report)
 	}
 }
 

@@ -31,21 +31,24 @@ type request struct {
 	partitions []ring.Partition
 }
 
-// accept queues a request. It replaces the node's earlier one, whose partitions it repeats if they still matter.
+// accept queues a request. It replaces the executor's earlier one, whose partitions it repeats if they still matter.
 func (r *Responder) accept(now int64, from ring.NodeID, id uint64, q wire.FsyncRequest) {
 	m := r.cfg.Ring()
 	unknown := func(p ring.Partition) bool { return int(p) >= m.Q }
 	if m == nil || slices.ContainsFunc(q.Partitions, unknown) || slices.ContainsFunc(q.Behind, unknown) {
 		return
 	}
-	for _, p := range q.Behind {
+	foreign := func(p ring.Partition) bool { return !r.cfg.Spans.Own.Has(p, m.Q) }
+	for _, p := range slices.DeleteFunc(q.Behind, foreign) {
 		for _, owner := range m.OwnersOf(p) {
 			if m.Near(owner, r.cfg.Self) || m.Near(owner, from) { // no third site is needed for the target
 				r.cfg.CatchUp(now, p, owner)
 			}
 		}
 	}
-	r.queued = append(without(r.queued, from), request{from, id, q.Partitions})
+	replaced := func(x request) bool { return x.from == from && wire.SlotOfID(x.id) == wire.SlotOfID(id) }
+	r.queued = slices.DeleteFunc(r.queued, replaced)
+	r.queued = append(r.queued, request{from, id, slices.DeleteFunc(q.Partitions, foreign)})
 }
 
 func without(list []request, from ring.NodeID) []request {

@@ -36,6 +36,14 @@ type Progress struct {
 	Lost     bool // power failures may have destroyed some, so they can never be confirmed
 }
 
+// Join returns the progress of two sets of writes together.
+func (p Progress) Join(q Progress) Progress {
+	return Progress{
+		Local: p.Local && q.Local, Replicas: min(p.Replicas, q.Replicas), Complete: p.Complete && q.Complete,
+		InSite: p.InSite && q.InSite, Lost: p.Lost || q.Lost,
+	}
+}
+
 // Wait is one client's question.
 type Wait struct {
 	writes   Writes

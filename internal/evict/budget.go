@@ -63,6 +63,8 @@ type Grant struct {
 type Budget struct {
 	// Compares must be set if all nodes answer quotas with surveys. Otherwise evictors shrink in proportion.
 	Compares bool
+	// Share must be set before Configure and Observe if the node has several executors. Their data is the node's.
+	Share Share
 
 	limit  int64 // 0: none
 	evicts bool  // the policy allows eviction
@@ -151,7 +153,8 @@ func (b *Budget) OnSurvey(now int64, from ring.NodeID, s wire.Survey) {
 func (b *Budget) State(now int64) State {
 	s := State{Evicts: b.evicts && b.divided.keys > 0}
 	if b.Over() {
-		s.Short = !s.Evicts || now-b.fineAt >= stuckAfter
+		othersEvict := b.evicts && b.Share.Others > 0
+		s.Short = !s.Evicts && !othersEvict || now-b.fineAt >= stuckAfter
 		s.Overfull = !s.Short && b.data > b.ceiling
 	}
 	return s
@@ -183,7 +186,7 @@ func (b *Budget) Divide(now int64, nodes []ring.NodeID, replicas []Replica) (gra
 	if b.evicts && b.Over() {
 		cuts = b.cut(now, holdersOf(replicas))
 	}
-	window := min(d.window, max(1, d.window/int64(len(nodes))))
+	window := min(d.window, max(1, d.window/int64(len(nodes)*max(1, b.Share.Executors))))
 	for _, id := range nodes {
 		q, cut := cuts[id]
 		if last := b.sent[id]; cut || window != last.bytes || window != 0 && now >= last.repeat {
@@ -205,8 +208,8 @@ func (b *Budget) noteSent(id ring.NodeID, w sentWindow) {
 // cut starts a round, and returns the quota of each evictor.
 func (b *Budget) cut(now int64, holders []holder) map[ring.NodeID]wire.Quota {
 	if b.limit <= minLimit {
-		return b.rounds.start(now, holders, b.data, false)
+		return b.rounds.start(now, holders, b.data, false, Share{})
 	}
 	excess := b.data - b.limit + min(b.limit/slackPart, maxSlack)
-	return b.rounds.start(now, holders, min(excess, b.data/stepPart), b.Compares)
+	return b.rounds.start(now, holders, min(excess, b.data/stepPart), b.Compares, b.Share)
 }

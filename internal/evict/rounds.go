@@ -31,6 +31,9 @@ type rounds struct {
 	floor      int64 // of the last round that had all surveys; a new evictor needs it for its own
 	progressed bool  // data was freed since, or the round asked only for surveys
 	evictors   map[ring.NodeID]*partner
+
+	own            Surveyed // see executors.go
+	othersSilentAt int64    // when the wait for the other executors' surveys ends; 0: there is none
 }
 
 // partner is what is known about one evictor.
@@ -69,7 +72,7 @@ func (r *rounds) onSurvey(now int64, from ring.NodeID, s wire.Survey) {
 
 // start returns the quotas that evict so many bytes from the holders. If it compares them and lacks a survey, the
 // quotas only ask for surveys.
-func (r *rounds) start(now int64, holders []holder, bytes int64, compares bool) map[ring.NodeID]wire.Quota {
+func (r *rounds) start(now int64, holders []holder, bytes int64, compares bool, s Share) map[ring.NodeID]wire.Quota {
 	r.number++
 	r.startedAt, r.progressed = now, false
 	if !compares {
@@ -79,8 +82,13 @@ func (r *rounds) start(now int64, holders []holder, bytes int64, compares bool) 
 	r.track(now, holders)
 	surveyed, complete := r.surveyed(now, holders)
 	shares := map[ring.NodeID]int64{}
-	if complete {
+	ready := complete
+	if complete && s.Executors > 1 {
+		surveyed, ready = r.withOthers(now, surveyed, s)
+	}
+	if ready {
 		shares, r.floor = leastNeeded(surveyed, bytes)
+		delete(shares, otherExecutors)
 	}
 	r.progressed = !complete
 	for id, share := range shares { // order-free: each evictor changes by itself

@@ -5,24 +5,27 @@ import (
 	"shoal/internal/wire"
 )
 
-// Run executes a client's batch and waits for its results. Until it returns, ops and their bytes belong to the
-// Executor.
-func (x *Executor) Run(ops []wire.Op, out []wire.Result) {
-	if len(ops) == 0 {
-		return
+// run is Set.Run for operations of this executor.
+func (x *Executor) run(ops []wire.Op, out []wire.Result) {
+	if len(ops) > 0 {
+		x.begin(ops, out).await()
 	}
+}
+
+// begin starts a batch of a client that has its own goroutine.
+func (x *Executor) begin(ops []wire.Op, out []wire.Result) *batch {
 	v := batchPool.Get().(*batch)
 	v.out, v.left = out, len(ops)
 	later := false
 	x.tick(func(now int64) { later = x.admit(now, v, ops) })
-	if later {
-		<-v.done
+	if !later {
+		v.done <- struct{}{}
 	}
-	v.release()
+	return v
 }
 
-// Start is Run for a client of the event loop. If it returns true, the loop resumes the task when out is complete.
-func (x *Executor) Start(ops []wire.Op, out []wire.Result, task *loop.Conn) (later bool) {
+// start is Set.Start for operations of this executor, and a client of its loop.
+func (x *Executor) start(ops []wire.Op, out []wire.Result, task *loop.Conn) (later bool) {
 	if len(ops) == 0 {
 		return false
 	}
@@ -39,7 +42,7 @@ func (x *Executor) Start(ops []wire.Op, out []wire.Result, task *loop.Conn) (lat
 // gate, waits for its rows, and then reaches the member. The lock is held.
 func (x *Executor) admit(now int64, v *batch, ops []wire.Op) (later bool) {
 	if x.service.closed {
-		v.abandon()
+		abandon(v.out)
 		return false
 	}
 	if x.service.refusal != "" {
@@ -48,6 +51,7 @@ func (x *Executor) admit(now int64, v *batch, ops []wire.Op) (later bool) {
 		}
 		return false
 	}
+	x.ticks.operations += uint64(len(ops))
 	token := x.batches.add(v)
 	if weight, passes := x.evictor.gate.Enter(now, token, ops); passes {
 		v.weight = weight

@@ -10,7 +10,7 @@ type alarm struct {
 
 // setAlarm follows the member's wish. The lock is held.
 func (x *Executor) setAlarm(now int64) {
-	a, at := &x.alarm, x.member.WakeAt()
+	a, at := &x.timers.alarm, x.member.WakeAt()
 	if at == a.at {
 		return
 	}

@@ -5,6 +5,7 @@ import (
 
 	"shoal/internal/transport/loop"
 	"shoal/internal/wire"
+	"shoal/ring"
 )
 
 // batch is a client's operations in progress.
@@ -13,6 +14,7 @@ type batch struct {
 	left    int
 	done    chan struct{}  // holds a token when left is 0
 	task    *loop.Conn     // if set, the event loop resumes this client instead
+	part    *part          // if set, the batch is this part, which goes back to its loop
 	blocked *blockedClient // if set, the batch is this client's turn
 	then    func()         // if set, the batch is the node's own, and this takes its results
 	weight  int64          // see evict.Gate
@@ -27,9 +29,15 @@ func (v *batch) put(index int, r *wire.Result) bool {
 	return v.left == 0
 }
 
-func (v *batch) abandon() {
-	for i := range v.out {
-		v.out[i] = wire.Result{
+// await waits for the results of a batch from begin, and releases it.
+func (v *batch) await() {
+	<-v.done
+	v.release()
+}
+
+func abandon(out []wire.Result) {
+	for i := range out {
+		out[i] = wire.Result{
 			Status: wire.Failed, Err: "UNCERTAIN the node is stopping; a write may or may not be applied",
 		}
 	}
@@ -45,7 +53,9 @@ type batches struct {
 	ended     []*batch         // finished batches whose tasks the event loop must resume
 	turnsDone []*blockedClient // blocked clients whose turns have finished
 	// These clients resume only after the tick's frames have left, because the frames point into their buffers.
-	woken []*batch
+	woken     []*batch
+	finished  [ring.MaxSpans][]*part // by the executor that has their client
+	returning int                    // their number
 
 	finishedWeight int64 // of the batches that have ended since the evictor last looked
 }
@@ -93,6 +103,12 @@ func (x *batches) end(v *batch) {
 		v.release()
 		return
 	}
+	if p := v.part; p != nil {
+		x.finished[p.home] = append(x.finished[p.home], p)
+		x.returning++
+		v.release()
+		return
+	}
 	if v.task != nil {
 		x.ended = append(x.ended, v)
 		return
@@ -113,14 +129,14 @@ func (x *batches) wake() {
 func (x *batches) abandon() {
 	for i := range x.list {
 		if v := x.list[i].batch; v != nil && v.then == nil {
-			v.abandon()
+			abandon(v.out)
 			x.end(v)
 		}
 	}
-	*x = batches{ended: x.ended, turnsDone: x.turnsDone, woken: x.woken}
+	x.list, x.free, x.finishedWeight = nil, nil, 0
 }
 
 func (v *batch) release() {
-	v.out, v.task, v.blocked, v.weight = nil, nil, nil, 0
+	v.out, v.task, v.part, v.blocked, v.weight = nil, nil, nil, nil, 0
 	batchPool.Put(v)
 }

@@ -13,8 +13,9 @@ import (
 // blockedClient is a client in a blocking command such as BLPOP: see coord.Waiters. Its operation runs in the tick in
 // which its turn comes, in the order of the turns.
 type blockedClient struct {
-	id      uint64 // at the waiters
-	ops     []wire.Op
+	id      uint64         // at the waiters
+	indexes []int          // of the keys that it waits for here, among all its keys
+	ops     []wire.Op      // for each key; nil: it has keys in other executors, and runs the operations itself
 	out     [1]wire.Result // of the operation that is running
 	running bool
 	leaving bool
@@ -59,8 +60,8 @@ func (b *blockedClients) runTurns(now int64) bool {
 		if c == nil { // it has left
 			continue
 		}
-		if c.ops[t.Key].Code == 0 {
-			c.turns <- wire.Turn{Key: t.Key, ClientRuns: true}
+		if c.ops == nil || c.ops[t.Key].Code == 0 {
+			c.turns <- wire.Turn{Key: c.indexes[t.Key], ClientRuns: true}
 			continue
 		}
 		v := batchPool.Get().(*batch)
@@ -108,44 +109,27 @@ func (b *blockedClients) wake() {
 	b.served = b.served[:0]
 }
 
-// Waiting is a blocked client's registration. Its methods are those of resp.Waiting.
-type Waiting struct {
-	exec   *Executor
-	client blockedClient
-}
-
-// Wait blocks a client on some keys, with one operation for each. It returns nil if the client cannot wait.
-func (x *Executor) Wait(what types.Wait, ops []wire.Op) *Waiting {
-	h := &Waiting{x, blockedClient{ops: ops, turns: make(chan wire.Turn, 1)}}
-	c, all := &h.client, &x.blocked
+// wait registers a client, and reports whether it can wait.
+func (x *Executor) wait(what types.Wait, c *blockedClient) bool {
 	x.tick(func(now int64) {
 		if !x.service.closed {
-			c.id = all.waiters.Wait(now, what)
+			c.id = x.blocked.waiters.Wait(now, what)
 		}
 		if c.id != 0 {
-			all.byID[c.id] = c
+			x.blocked.byID[c.id] = c
 		}
 	})
-	if c.id == 0 {
-		return nil
-	}
-	return h
+	return c.id != 0
 }
 
-func (h *Waiting) Turns() <-chan wire.Turn { return h.client.turns }
-
-func (h *Waiting) Missed(refused bool) {
-	h.exec.tick(func(now int64) { h.exec.blocked.waiters.Missed(now, h.client.id, refused) })
-}
-
-func (h *Waiting) Leave() (running bool) {
-	c := &h.client
-	h.exec.tick(func(now int64) {
+// leave ends a client's wait, and reports whether the result of an operation is yet to be taken from its turns.
+func (x *Executor) leave(c *blockedClient) (running bool) {
+	x.tick(func(now int64) {
 		c.leaving = true
 		if !c.running {
-			h.exec.blocked.remove(now, c)
+			x.blocked.remove(now, c)
 		}
-		running = c.running || len(c.turns) > 0
+		running = c.running || c.ops != nil && len(c.turns) > 0
 	})
 	return running
 }

@@ -15,16 +15,17 @@ import (
 	"shoal/ring"
 )
 
-// Config holds an Executor's settings, and what it shares with the rest of its node.
+// Config holds the settings of a Set, and what it shares with the rest of its node.
 type Config struct {
-	Self  ring.Member
-	Store *engine.Store
-	Maps  MapStore
-	Tasks *process.Tasks
-	Clock *process.Clock
-	Log   *slog.Logger
+	Self   ring.Member
+	Stores []*engine.Store     // one for each span, in order
+	Stats  func() engine.Stats // of all of them
+	Maps   MapStore
+	Tasks  *process.Tasks
+	Clock  *process.Clock
+	Log    *slog.Logger
 
-	Dir         string        // of the Store, for messages
+	Dir         string        // of the stores, for messages
 	Timeout     time.Duration // deadline of an operation
 	Postpone    time.Duration // delay of a replica write that no client waits for, with 3 nodes
 	SiblingWarn int           // a warning is logged when a key has more live values
@@ -36,14 +37,15 @@ type Config struct {
 	DiskFailed func(error)              // the node must stop, because writes may not be stored
 }
 
-// MapStore keeps a member's part in the agreement on ring maps; see member.Store.
+// MapStore keeps a member's part in the agreement on ring maps; see member.Store. It must be safe for concurrent
+// use: every executor asks it to keep each map, and a slow one may bring a map that is no longer the newest.
 type MapStore interface {
 	KeepMap(r *ring.Map) bool
 	KeepAcceptor(s *ring.AcceptorState) bool
 }
 
-// Clients is the server whose clients an Executor serves. Unless noted, its methods are called with the Executor's lock
-// held, so they must not block or call the Executor.
+// Clients is the server whose clients the executors serve. They call it concurrently. Unless noted, they hold their
+// lock, so its methods must not block or call the Set.
 type Clients interface {
 	// Commands counts the commands that clients have sent.
 	Commands() int64
@@ -53,7 +55,7 @@ type Clients interface {
 	// KeepsExpired reports whether expired keys must stay until a client touches them.
 	KeepsExpired() bool
 	// SetMemoryShort and SetDiskShort say whether any node lacks room, so that writes must be checked: see
-	// Executor.OutOfMemory and Executor.OutOfDisk.
+	// Set.OutOfMemory and Set.OutOfDisk.
 	SetMemoryShort(short bool)
 	SetDiskShort(short bool)
 	// Follow is given the ring map, which may be nil, and whether the node is about to leave.
@@ -69,20 +71,20 @@ type Clients interface {
 	DeliverDirect(d pubsub.Direct)
 
 	// NewEvaluator returns the interpreter for the scripts that run in a tick.
-	NewEvaluator(topics *pubsub.Relay, shortage func(ring.Slot) script.Shortage) *script.Evaluator
+	NewEvaluator(topics *Topics, shortage func(ring.Slot) script.Shortage) *script.Evaluator
 	// RunLongScript calls run, without the lock, as a script that clients can kill. It reports whether that was
 	// stopped.
 	RunLongScript(e *script.Evaluator, cancel func(now time.Time) error,
 		run func(scripts types.Scripts, check func() error)) (stopped bool)
 }
 
-// Observer is told of the events that concern a whole node. Its methods are called with the Executor's lock held, and
-// must not call the Executor.
+// Observer is told of the events that concern a whole node. Its methods are called concurrently, with an executor's
+// lock held, and must not call the Set.
 type Observer interface {
-	// Installed is given each ring map that the member has installed.
+	// Adopted is given each ring map that an executor has installed, before that sends anything under it.
+	Adopted(m *ring.Map)
+	// Installed is given the ring maps in order, once all executors have reached them.
 	Installed(m *ring.Map)
-	// Stored is given the position of the write-ahead log after each tick, before the tick's frames leave.
-	Stored(position uint64)
 	// TimersFired is given the number of rows that full syncs have received so far.
 	TimersFired(syncedRows int64)
 	// Conflicts is given the new conflicts of a stored key, which it must not keep. leads says that this node reports

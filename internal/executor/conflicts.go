@@ -80,11 +80,11 @@ func (w *conflictWatch) onWrite(p ring.Partition, stored []byte, before, after c
 
 // announce publishes the new conflicts. Most are found just as a network partition heals, when some members have yet to
 // reconnect and send their subscriptions, so it holds them for these members. The lock is held.
-func (w *conflictWatch) announce(topics *pubsub.Relay, publish func(pubsub.Message)) {
+func (w *conflictWatch) announce(topics *Topics, publish func(pubsub.Message)) {
 	if len(w.unannounced) == 0 {
 		return
 	}
-	awaited := func(x ring.Member) bool { return x.State != ring.Lost && !topics.HasSubscriptionsOf(x.ID) }
+	awaited := func(x ring.Member) bool { return x.State != ring.Lost && !topics.hasSubscriptionsOf(x.ID) }
 	if len(w.unannounced) < maxHeld && w.clock.Now() < w.holdUntil &&
 		slices.ContainsFunc(w.member.Map().Members, awaited) {
 		return
@@ -108,11 +108,18 @@ func (w *conflictWatch) fillStatus(st *stats.Status, s *engine.Store) {
 }
 
 // PolicyRoles returns this node's role in resolving the conflicts of each partition. The node must have a ring map.
-func (x *Executor) PolicyRoles() []policy.Role {
-	roles := make([]policy.Role, x.Map().Q)
+func (s *Set) PolicyRoles() []policy.Role {
+	roles := make([]policy.Role, s.layout.Load().partitions)
+	for _, x := range s.all {
+		x.fillPolicyRoles(roles)
+	}
+	return roles
+}
+
+func (x *Executor) fillPolicyRoles(roles []policy.Role) {
 	x.locked(func() {
 		syncer := x.member.Syncer
-		for p := range ring.Partition(len(roles)) {
+		for p, end := x.span.Partitions(len(roles)); p < end; p++ {
 			switch {
 			case x.service.closed || !x.relay.conflicts.leads(p):
 			case syncer.InSync(p) && syncer.Current(p) && syncer.PeerClocks().AllConnected(p):
@@ -124,5 +131,4 @@ func (x *Executor) PolicyRoles() []policy.Role {
 			}
 		}
 	})
-	return roles
 }

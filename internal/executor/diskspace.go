@@ -15,21 +15,21 @@ func (x *Executor) checkDiskSpace(now int64) {
 	changed := x.member.CheckDiskSpace(now, x.store.Space())
 	if short := disks.AnyShort(); short != x.ticks.diskShort {
 		x.ticks.diskShort = short
-		x.clients.SetDiskShort(short)
+		x.board.setIn(&x.board.diskShort, x.span, short, x.clients.SetDiskShort)
 	}
 	switch {
 	case !changed:
 	case disks.Own() == wire.SpaceAmple:
-		x.log.Info("the disk has free space again; accepting writes", "dir", x.opts.Dir)
+		x.nodeLog.Info("the disk has free space again; accepting writes", "dir", x.opts.Dir)
 	case disks.Own() == wire.SpaceExhausted:
-		x.log.Error("the disk is full, and has no room even for deletions: free space on it; reads continue",
+		x.nodeLog.Error("the disk is full, and has no room even for deletions: free space on it; reads continue",
 			"dir", x.opts.Dir, "err", x.store.Store.Full())
 	case x.member.Full():
-		x.log.Error("the disk is full; other owners take the writes until space is freed, and reads continue",
+		x.nodeLog.Error("the disk is full; other owners take the writes until space is freed, and reads continue",
 			"dir", x.opts.Dir)
 	default:
-		x.log.Error("the disk is full; reads and deletions continue, and other writes need enough owners with space",
-			"dir", x.opts.Dir)
+		x.nodeLog.Error("the disk is full; reads and deletions continue, and other writes need enough owners with "+
+			"space", "dir", x.opts.Dir)
 	}
 }
 
@@ -47,7 +47,8 @@ func (x *evictor) scriptShortage(slot ring.Slot) script.Shortage {
 }
 
 // OutOfDisk reports whether too few owners of a stored key have room for more data.
-func (x *Executor) OutOfDisk(key []byte) (short bool) {
+func (s *Set) OutOfDisk(key []byte) (short bool) {
+	x := s.ForKey(key)
 	x.locked(func() { short = x.member.DiskShortage(x.member.HomeSlot(key)) > wire.SpaceAmple })
 	return short
 }

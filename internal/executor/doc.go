@@ -1,5 +1,6 @@
 // Package executor runs one member.Member on one store. It supplies the lock, the ticks, the timers and the waits for
-// the disk, and holds what clients have in progress there: batches, blocked commands, listings and long runs.
+// the disk, and holds what clients have in progress there: batches, blocked commands, listings and long runs. A node
+// has a Set with one Executor for each of its threads.
 //
 // All work on data happens in ticks. Whatever is ready at the same time (client batches, peer frames, timers) runs
 // under the Executor's lock. The engine then ends the tick with one write, and only after that do frames and results
@@ -7,6 +8,8 @@
 //
 // The Executor knows neither the RESP server nor the node. It reaches them through Clients and Observer.
 //
+//	set*.go                       the executors as one: dividing calls, and joining answers
+//	board.go, mailbox.go          all that they share
 //	tick.go, loop.go, timers.go   ticks, and what begins and ends them
 //	admission.go                  the way of a client's batch: the evictor's gate, the disk wait, the member
 //	peers.go, ringmap.go          frames and connections of peers; installing and proposing ring maps

@@ -30,8 +30,11 @@ type evictor struct {
 	peers    map[ring.NodeID]evict.State // as their frames report; a zero State is omitted
 	anyShort bool                        // this node or a peer is out of memory
 	ordered  bool                        // this node has given itself a quota since its last deletions
+	stirAt   int64                       // when the other executors may next be told that the node is over its limit
 	rolesAt  int64                       // when the victims are next told which partitions this node coordinates
 	evicted  uint64                      // keys
+
+	otherSurveys func() []evict.Surveyed
 }
 
 func newEvictor(e env, m *member.Member, s *store, b *batches, clients Clients) evictor {
@@ -40,10 +43,41 @@ func newEvictor(e env, m *member.Member, s *store, b *batches, clients Clients) 
 	return evictor{
 		env: e, member: m, store: s, batches: b, clients: clients, peers: map[ring.NodeID]evict.State{},
 		view: view, victims: evict.NewEvictor(view, uint64(s.Incarnation())),
+		otherSurveys: func() []evict.Surveyed { return e.board.surveysBeside(e.span) },
 	}
 }
 
+// data returns this executor's part of the data.
 func (x *evictor) data() int64 { return dataBytes(x.member, x.store) }
+
+// measure returns the node's data, and tells the budget this executor's share. Without a limit, no other executor is
+// asked.
+func (x *evictor) measure() int64 {
+	own := x.data()
+	if x.board.alone() {
+		return own
+	}
+	x.entry.data.Store(own)
+	if limit, _, _ := x.clients.MaxMemory(); limit == 0 {
+		return own
+	}
+	others, evictable := x.board.dataBeside(x.span)
+	x.budget.Share = evict.Share{Executors: x.span.Of(), Others: evictable, Surveys: x.otherSurveys}
+	return own + others
+}
+
+// stirEvery is the interval, in ms, at which an executor that sees the node above its limit wakes the idle ones.
+const stirEvery = 5
+
+func (x *evictor) stirOthers(now int64) {
+	if now < x.stirAt {
+		return
+	}
+	x.stirAt = now + stirEvery
+	for e := range x.board.others(x.span) {
+		e.mail.stir()
+	}
+}
 
 // install takes a new ring map.
 func (x *evictor) install(m *ring.Map) {
@@ -56,7 +90,7 @@ func (x *evictor) install(m *ring.Map) {
 // configure applies maxmemory and its policy.
 func (x *evictor) configure(now int64) {
 	limit, policy, _ := x.clients.MaxMemory()
-	x.budget.Configure(now, limit, policy.By != evict.Refuse, x.data())
+	x.budget.Configure(now, limit, policy.By != evict.Refuse, x.measure())
 	x.victims.SetOrder(policy.By)
 	x.victims.SetScale(scales[policy.By])
 	x.trackUses(limit, policy)
@@ -89,17 +123,24 @@ func (x *evictor) start(now int64, d evict.Deletions) {
 // which the peers must then be told.
 func (x *evictor) checkLimit(now int64) (changed bool) {
 	x.noteRoles(now)
-	x.budget.Observe(now, x.data())
+	data := x.measure()
+	x.budget.Observe(now, data)
+	if x.budget.Over() {
+		x.stirOthers(now)
+	}
 	x.divide(now)
 	was := x.state
 	if x.state = x.budget.State(now); x.state == was {
 		return false
 	}
 	x.applyStates(now)
-	if x.state.Short && !was.Short {
+	nodeWasShort := x.board.anyShort()
+	x.entry.evicts.Store(x.state.Evicts)
+	x.entry.short.Store(x.state.Short)
+	if x.state.Short && !nodeWasShort {
 		limit, _, _ := x.clients.MaxMemory()
 		x.log.Warn("this node holds more data than maxmemory and can evict nothing; refusing writes that may add data",
-			"data", x.data(), "maxmemory", limit)
+			"data", data, "maxmemory", limit)
 	}
 	return true
 }
@@ -127,30 +168,58 @@ func (x *evictor) divide(now int64) {
 	if !x.budget.Due(now) || x.member.Map() == nil {
 		return
 	}
-	nodes := []ring.NodeID{x.self.ID}
+	ids := []ring.NodeID{x.self.ID}
 	for _, peer := range x.member.Map().Members {
-		if peer.ID != x.self.ID && x.member.Connected(peer.ID) && x.mayEvictHere(peer.ID) {
-			nodes = append(nodes, peer.ID)
+		if peer.ID == x.self.ID || !x.member.Connected(peer.ID) || !x.mayEvictHere(peer.ID) {
+			continue
+		}
+		for _, span := range x.member.Coord.Spans.Of(peer.ID) {
+			ids = append(ids, partnerID(peer.ID, span))
 		}
 	}
 	var replicas []evict.Replica
 	for _, r := range x.member.Replicas(x.store.Partitions()) {
-		p, by := r.Shard, x.member.Coordinator(r.Shard)
+		p, node := r.Shard, x.member.Coordinator(r.Shard)
+		by := partnerID(node, x.member.Coord.Spans.At(node, x.member.SlotOfShard(p)))
 		switch {
-		case by == x.self.ID, x.peers[by].Evicts && slices.Contains(nodes, by):
-		case x.budget.Compares && !slices.Contains(nodes, by) && x.view.isStrong(p):
+		case by == x.self.ID, x.peers[node].Evicts && slices.Contains(ids, by):
+		case x.budget.Compares && !slices.Contains(ids, by) && x.view.isStrong(p):
 			by = 0 // it has no leader, and a follower does not know which keys are read
 		default:
 			by = x.self.ID
 		}
 		replicas = append(replicas, evict.Replica{Partition: p, Evictor: by, Holding: x.view.Holding(p)})
 	}
-	for _, g := range x.budget.Divide(now, nodes, replicas) {
+	grants := x.budget.Divide(now, ids, replicas)
+	if !x.board.alone() {
+		x.entry.surveyed.Store(new(x.budget.Surveyed()))
+	}
+	for _, g := range grants {
 		if g.To == x.self.ID {
 			x.setQuota(now, g.To, g.Quota)
 			x.ordered = len(g.Partitions) > 0
 		} else {
-			x.member.Send(g.To, wire.Message{Kind: wire.MsgQuota, Blob: g.Encode()})
+			x.sendTo(g.To, wire.MsgQuota, g.Encode())
+		}
+	}
+}
+
+// partnerID returns the ID by which package evict knows the executor at the other end of a connection. That of an
+// undivided peer is the node's.
+func partnerID(peer ring.NodeID, span ring.Span) ring.NodeID {
+	return peer ^ ring.NodeID(span.Count)<<48 ^ ring.NodeID(span.Index)<<40
+}
+
+// sendTo sends a message to the executor that has a partnerID.
+func (x *evictor) sendTo(partner ring.NodeID, kind wire.Kind, blob []byte) {
+	if x.member.Map() == nil {
+		return
+	}
+	for _, peer := range x.member.Map().Members {
+		for _, span := range x.member.Coord.Spans.Of(peer.ID) {
+			if partnerID(peer.ID, span) == partner {
+				x.member.Send(peer.ID, wire.Message{Kind: kind, Span: span, Blob: blob})
+			}
 		}
 	}
 }
@@ -170,7 +239,7 @@ func (x *evictor) answer(now int64) {
 			x.budget.OnSurvey(now, a.To, a.Survey)
 			x.divide(now)
 		} else {
-			x.member.Send(a.To, wire.Message{Kind: wire.MsgSurvey, Blob: a.Encode()})
+			x.sendTo(a.To, wire.MsgSurvey, a.Encode())
 		}
 	}
 }
@@ -191,11 +260,11 @@ func (x *evictor) onFrame(now int64, peer ring.NodeID, h wire.Header, msgs []wir
 		switch msgs[i].Kind {
 		case wire.MsgQuota:
 			if q, ok := wire.DecodeQuota(msgs[i].Blob); ok {
-				x.setQuota(now, peer, q)
+				x.setQuota(now, partnerID(peer, msgs[i].Span), q)
 			}
 		case wire.MsgSurvey:
 			if s, ok := wire.DecodeSurvey(msgs[i].Blob); ok {
-				x.budget.OnSurvey(now, peer, s)
+				x.budget.OnSurvey(now, partnerID(peer, msgs[i].Span), s)
 			}
 		}
 	}
@@ -203,13 +272,16 @@ func (x *evictor) onFrame(now int64, peer ring.NodeID, h wire.Header, msgs []wir
 
 func (x *evictor) peerDown(now int64, peer ring.NodeID) {
 	x.setPeerState(now, peer, evict.State{})
-	x.setQuota(now, peer, wire.Quota{})
-	x.budget.Forget(peer)
+	for _, span := range x.member.Coord.Spans.Of(peer) {
+		x.setQuota(now, partnerID(peer, span), wire.Quota{})
+		x.budget.Forget(partnerID(peer, span))
+	}
 }
 
-// busy reports whether the timers must fire often, because keys remain to be evicted or writes are held back.
+// busy reports whether the timers must fire often, because keys remain to be evicted or writes are held back. The
+// same holds while another executor could end a shortage.
 func (x *evictor) busy() bool {
-	return x.victims.Busy() || x.state.Evicts && x.budget.Over() || x.gate.Waiting()
+	return x.victims.Busy() || x.budget.Over() && (x.state.Evicts || !x.board.alone()) || x.gate.Waiting()
 }
 
 // trackUses has the store record what the eviction policy needs: the last use of each key, its frequency, or nothing.

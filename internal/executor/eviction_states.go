@@ -38,7 +38,7 @@ func (x *evictor) applyStates(now int64) {
 		x.gate.Close(now, nil)
 	}
 	x.anyShort = short
-	x.clients.SetMemoryShort(short)
+	x.board.setIn(&x.board.memoryShort, x.span, short, x.clients.SetMemoryShort)
 }
 
 // stateBits returns this node's state for the header of its frames.
@@ -78,7 +78,16 @@ func (x *evictor) refusesScriptWrite(slot ring.Slot) bool {
 }
 
 // OutOfMemory reports whether an owner of a stored key is out of memory.
-func (x *Executor) OutOfMemory(key []byte) (short bool) {
+func (s *Set) OutOfMemory(key []byte) (short bool) {
+	x := s.ForKey(key)
+	if !s.board.alone() { // another executor may have filled or freed the node since this one's last tick
+		x.locked(func() {
+			if !x.service.closed && x.evictor.checkLimit(x.clock.Now()) {
+				x.sendHeader()
+				x.entry.mail.wake()
+			}
+		})
+	}
 	x.locked(func() { short = x.evictor.ownerIsShort(x.member.HomeSlot(key)) })
 	return short
 }

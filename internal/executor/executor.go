@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"cmp"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -8,15 +9,14 @@ import (
 	"shoal/engine"
 	"shoal/internal/member"
 	"shoal/internal/process"
-	"shoal/internal/pubsub"
 	"shoal/internal/transport/loop"
-	"shoal/internal/wire"
 	"shoal/ring"
 )
 
-// Executor runs a member's state machines on a store, in ticks. Its methods are safe for concurrent use.
+// Executor runs a member's state machines on a store, in ticks, for one span of the ring.
+// Its methods are safe for concurrent use.
 type Executor struct {
-	// These fields do not change after Attach, and are safe to use without the lock.
+	// These fields do not change after attach, and are safe to use without the lock.
 	env
 	loop     *loop.Loop // nil: every connection has its own goroutine
 	clients  Clients
@@ -24,6 +24,7 @@ type Executor struct {
 	stall    stallWatch
 	long     longRuns
 	fsyncs   memberFsyncs
+	exchange exchange
 
 	// mu guards the fields below. Its holder never waits for anything but the disk.
 	mu      sync.Mutex
@@ -37,7 +38,6 @@ type Executor struct {
 	ticks     tickState
 	timers    timers
 	postponed postponed
-	alarm     alarm
 	demand    demand
 
 	scans   scans
@@ -50,11 +50,17 @@ type Executor struct {
 
 // env is what all parts of an Executor share. It does not change.
 type env struct {
-	opts  *Config
-	log   *slog.Logger
-	tasks *process.Tasks
-	clock *process.Clock
-	self  ring.Member
+	opts *Config
+	log  *slog.Logger
+	// nodeLog is for what every executor notices. Only that of the first writes anything.
+	nodeLog *slog.Logger
+	tasks   *process.Tasks
+	clock   *process.Clock
+	self    ring.Member
+
+	span  ring.Span
+	board *board
+	entry *entry // its own
 }
 
 // service says whether the node takes operations.
@@ -68,27 +74,25 @@ type service struct {
 	takeover atomic.Pointer[string]
 }
 
-// New returns an Executor whose Loop the RESP server and the transport can be built on. It cannot run until Attach.
-func New(cfg Config) *Executor {
-	x := &Executor{env: env{opts: &cfg, log: cfg.Log, tasks: cfg.Tasks, clock: cfg.Clock, self: cfg.Self}}
-	x.store = &store{Store: cfg.Store, MapStore: cfg.Maps, log: cfg.Log}
-	x.stall.store, x.stall.clock, x.stall.log = cfg.Store, cfg.Clock, cfg.Log
+func newExecutor(e env, s *engine.Store) *Executor {
+	x := &Executor{env: e}
+	x.store = &store{Store: s, MapStore: e.opts.Maps, log: e.log}
+	x.stall.store, x.stall.clock, x.stall.log = s, e.clock, e.log
 	x.timers.hurry = make(chan struct{}, 1)
-	if !cfg.NoLoop {
+	if !e.opts.NoLoop {
 		x.loop = loop.New(x.endCycle)
 	}
+	x.entry.mail.loop = x.loop
+	e.entry.position.Store(s.LogPosition())
 	return x
 }
 
-// Loop returns the event loop that ends the Executor's ticks, or nil. The caller closes it after Close.
-func (x *Executor) Loop() *loop.Loop { return x.loop }
-
-// Attach creates the state machines, and connects them to their outputs. cfg has their settings, and the Executor adds
-// what concerns itself. send transmits a frame to a peer, and must not block.
-func (x *Executor) Attach(cfg member.Config, clients Clients, observer Observer, send func(ring.NodeID, []byte)) {
+// attach is Set.Attach for one executor, which adds what concerns itself to cfg.
+func (x *Executor) attach(
+	cfg member.Config, clients Clients, observer Observer, send func(ring.NodeID, ring.Span, []byte),
+) {
 	x.clients, x.observer = clients, observer
-	topics := pubsub.NewRelay(x.self.ID, uint64(x.store.Incarnation()))
-	x.long.evaluator = clients.NewEvaluator(topics, x.evictor.scriptShortage)
+	x.long.evaluator = clients.NewEvaluator(x.board.topics, x.evictor.scriptShortage)
 	m := x.newMember(cfg, send)
 	x.member = m
 	m.Coord.Remote.OnHome = x.ticks.prefixes.count
@@ -97,14 +101,17 @@ func (x *Executor) Attach(cfg member.Config, clients Clients, observer Observer,
 	x.scans = newScans(&cfg, x.store, m.Syncer.InSync)
 	x.relay = relay{
 		env: x.env, member: m, store: x.store, clients: clients,
-		topics: topics, barriers: map[uint64]chan struct{}{}, conflicts: newConflictWatch(x.env, m, x.store, observer),
+		part: topicsPart{topics: x.board.topics}, conflicts: newConflictWatch(x.env, m, x.store, observer),
 	}
 	x.blocked = newBlockedClients(x.env, m, x.store, &x.batches)
 	x.repairs = newRepairLog(x.env, m, x.store, observer)
 	x.jobs = jobRunner{env: x.env, member: m, tick: x.tick, running: &x.long.running}
-	for _, part := range []wire.Part{x.scans.lister, x.relay.topics, x.blocked.waiters, x.blocked.fsyncs} {
-		m.AddPart(part)
+	m.AddPart(x.scans.lister)
+	if x.span.IsFirst() {
+		m.AddPart(&x.relay.part)
 	}
+	m.AddPart(x.blocked.waiters)
+	m.AddPart(x.blocked.fsyncs)
 	x.store.written, x.store.ringMap = x.blocked.waiters.Changed, m.Map
 	x.store.changes.tracked, x.store.changes.writer = clients.Tracks, m.Writer
 	x.evictor.configure(x.clock.Now())
@@ -113,15 +120,17 @@ func (x *Executor) Attach(cfg member.Config, clients Clients, observer Observer,
 	m.Drift(x.clock.Now(), x.clock.Wall()-x.clock.Now())
 }
 
-func (x *Executor) newMember(cfg member.Config, send func(ring.NodeID, []byte)) *member.Member {
+func (x *Executor) newMember(cfg member.Config, send func(ring.NodeID, ring.Span, []byte)) *member.Member {
+	cfg.Span, cfg.Siblings = x.span, x.board.standings
+	cfg.PassProposal = func(next *ring.Map) { x.board.entries[0].mail.post(func(m *mail) { m.proposal = next }) }
 	cfg.Installed, cfg.Removed = x.onInstalled, x.onRemoved
-	cfg.Coord.Scripts, cfg.Coord.Keys, cfg.Coord.LongRuns = x.long.evaluator, x.store, maxLongRuns()
+	cfg.Coord.Scripts, cfg.Coord.Keys, cfg.Coord.LongRuns = x.long.evaluator, x.store, maxLongRuns(x.span.Of())
 	cfg.Coord.Prewrite, cfg.Coord.Miscounts = x.store.Prewrite, x.store.Holes.Miscounts
 	cfg.Coord.Entries = x.store
 	cfg.StrongStore = strongStore{x.store}
-	cfg.Frames.Emit = func(to ring.NodeID, frame []byte) {
+	cfg.Frames.Emit = func(to ring.NodeID, span ring.Span, frame []byte) {
 		x.ticks.framesSent++
-		send(to, frame)
+		send(to, cmp.Or(span, x.span), frame)
 	}
 	return member.New(cfg, x.store)
 }

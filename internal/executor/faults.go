@@ -27,7 +27,13 @@ func (x *Executor) CorruptRow(key []byte) (err error) {
 }
 
 // ForgetLog trims the log of every replica up to the first gap in its clock, as if the log had reached its size limit.
-func (x *Executor) ForgetLog() {
+func (s *Set) ForgetLog() {
+	for _, x := range s.all {
+		x.forgetLog()
+	}
+}
+
+func (x *Executor) forgetLog() {
 	x.tick(func(int64) {
 		for _, p := range x.member.MergingPartitions(x.store.Partitions()) {
 			var to causal.Vector

@@ -13,7 +13,7 @@ import (
 // newDurability returns the state machine behind WAITAOF.
 func newDurability(e env, m *member.Member, s *store) *durable.Part {
 	cfg := durable.Config{
-		Self: e.self.ID, Store: s, Ring: m.Map, InSync: m.Syncer.InSync,
+		Self: e.self.ID, Spans: &m.Coord.Spans, Store: s, Ring: m.Map, InSync: m.Syncer.InSync,
 		W:        m.WriteQuorum,
 		Supports: func(peer ring.NodeID) bool { return m.Coord.Levels.Supports(peer, ring.Level3) },
 		CatchUp:  func(now int64, p ring.Partition, from ring.NodeID) { m.Syncer.Fetch(now, p, from) },
@@ -100,19 +100,13 @@ func (x *Executor) fsyncThen(done func(now int64)) {
 	})
 }
 
-// AwaitFsync reports which replicas have fsynced a client's writes of the given age, until stop is called.
-func (x *Executor) AwaitFsync(writes durable.Writes, age time.Duration) (_ <-chan durable.Progress, stop func()) {
-	latest, waits := make(chan durable.Progress, 1), &x.blocked.fsyncs.Waits
+// awaitFsync is Set.AwaitFsync for this executor's partitions. notify is called under the lock.
+func (x *Executor) awaitFsync(writes durable.Writes, age time.Duration, notify func(durable.Progress)) (stop func()) {
+	waits := &x.blocked.fsyncs.Waits
 	var wait *durable.Wait
 	x.tick(func(now int64) {
 		writes.Since = now - age.Milliseconds()
-		wait = waits.Add(now, writes, func(p durable.Progress) {
-			select {
-			case <-latest:
-			default:
-			}
-			latest <- p
-		})
+		wait = waits.Add(now, writes, notify)
 	})
-	return latest, func() { x.locked(func() { waits.Remove(wait) }) }
+	return func() { x.locked(func() { waits.Remove(wait) }) }
 }

@@ -8,7 +8,6 @@ import (
 	"shoal/internal/member"
 	"shoal/internal/transport/tcp"
 	"shoal/internal/wire"
-	"shoal/ring"
 )
 
 // jobRunner runs the member's jobs outside the lock. Its methods are called with the lock held.
@@ -37,7 +36,7 @@ func (x *jobRunner) start() {
 }
 
 // deferHeavy leaves a frame with a heavy collection to a job, and reports whether it did.
-func (x *jobRunner) deferHeavy(now int64, from ring.NodeID, boot causal.Actor, frame []byte) bool {
+func (x *jobRunner) deferHeavy(now int64, source tcp.Source, frame []byte) bool {
 	h, heavy := x.member.Arrivals.Heavy(frame)
 	if !heavy {
 		return false
@@ -45,7 +44,8 @@ func (x *jobRunner) deferHeavy(now int64, from ring.NodeID, boot causal.Actor, f
 	if len(frame) <= tcp.FragmentSize { // only a larger frame is ours to keep
 		frame = slices.Clone(frame)
 	}
-	x.member.OnHeader(now, from, h, false)
+	from, boot := source.Node, causal.Actor(source.Incarnation)
+	x.member.OnHeader(now, from, x.member.FromConnection(from, source.Span, h, nil), false)
 	epoch := h.Epoch
 	x.member.Arrivals.Receive(from, frame, func(now int64, msgs []wire.Message, err error) {
 		if err != nil {

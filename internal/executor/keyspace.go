@@ -9,37 +9,42 @@ import (
 // HeldKeyspace counts the keys of the node's replicas by database. countable holds the databases that a
 // wire.OpCountDatabase would count without waiting for an election. ok is false if the node has no ring map, or is
 // stopping.
-func (x *Executor) HeldKeyspace() (held [ring.Databases]stats.DatabaseStatus, countable ring.DatabaseSet, ok bool) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	m := x.member.Map()
-	if m == nil || x.service.closed {
-		return held, 0, false
+func (s *Set) HeldKeyspace() (held [ring.Databases]stats.DatabaseStatus, countable ring.DatabaseSet, ok bool) {
+	ok = true
+	for _, x := range s.all {
+		x.locked(func() {
+			if ok = ok && x.member.Map() != nil && !x.service.closed; ok {
+				countable |= x.addHeldKeyspace(&held)
+			}
+		})
+	}
+	return held, countable, ok
+}
+
+// addHeldKeyspace is HeldKeyspace for one executor. The lock is held.
+func (x *Executor) addHeldKeyspace(held *[ring.Databases]stats.DatabaseStatus) (countable ring.DatabaseSet) {
+	m, now := x.member.Map(), x.clock.Wall()
+	strong := online.KeptStrong(m)
+	if !strong.Has(0) {
+		held[0] = held[0].Plus(countSharded(x.store, x.member.MergingPartitions(x.store.Partitions()), now))
 	}
 	for db, d := range m.Modes() {
+		if !x.span.HasDatabase(db) {
+			continue
+		}
 		led := d.Mode == ring.Strong && x.member.Strong.Leader(db) != 0
 		if led || d.Mode == ring.Merging && db > 0 {
 			countable |= ring.OneDatabase(db)
 		}
-	}
-	return x.heldKeyspace(m), countable, true
-}
-
-// heldKeyspace counts the keys of the node's replicas by database. The lock is held.
-func (x *Executor) heldKeyspace(m *ring.Map) (held [ring.Databases]stats.DatabaseStatus) {
-	now, strong := x.clock.Wall(), online.KeptStrong(m)
-	for db := range held {
 		if strong.Has(db) {
 			if rows, live := x.member.Strong.Rows(db); live {
 				held[db] = countDatabase(x.store, rows, db, now)
 			}
 		} else if db > 0 {
 			held[db] = countDatabase(x.store, m.Home(db), db, now)
-		} else {
-			held[0] = countSharded(x.store, x.member.MergingPartitions(x.store.Partitions()), now)
 		}
 	}
-	return held
+	return countable
 }
 
 // countDatabase counts the keys that a database has in an engine partition.

@@ -14,9 +14,10 @@ import (
 	"shoal/ring"
 )
 
-// maxLongRuns returns how many long-running scripts may run at once. They get half of the CPUs, because each one delays
-// a runnable goroutine by up to 10 ms. With only one, an endless script would hold up those of all other slots.
-func maxLongRuns() int { return max(2, runtime.GOMAXPROCS(0)/2) }
+// maxLongRuns returns how many long-running scripts each executor may run at once. They get half of the CPUs, because
+// each one delays a runnable goroutine by up to 10 ms. With only one, an endless script would hold up those of all
+// other slots.
+func maxLongRuns(executors int) int { return max(2, runtime.GOMAXPROCS(0)/2/executors) }
 
 // voidCheckEvery is how often a long-running script takes the lock to see whether its result is still wanted.
 const voidCheckEvery = 10 * time.Millisecond

@@ -6,8 +6,13 @@ import "time"
 // or another tick. What they start then is a new tick, which ends after a cycle that does not wait. It returns how long
 // the loop may sleep.
 func (x *Executor) endCycle() (rest time.Duration) {
+	x.handOver()
 	x.mu.Lock()
 	x.ticks.inCycle = true
+	if x.entry.mail.hasWork.Load() {
+		x.guard(func() { x.readMail(x.beginPart()) })
+		x.ticks.open = true
+	}
 	if due := x.timersDue(); !due.IsZero() && time.Until(due) <= 0 {
 		x.guard(func() { x.fireTimers(x.beginPart()) })
 		x.ticks.open = true
@@ -24,8 +29,8 @@ func (x *Executor) endCycle() (rest time.Duration) {
 		x.ticks.open = true
 		x.postponed.release(&x.member.Frames, x.opts.Postpone)
 	}
-	if x.alarm.at != 0 && x.clock.Now() >= x.alarm.at {
-		x.alarm.at, x.ticks.open = 0, true
+	if x.timers.alarm.at != 0 && x.clock.Now() >= x.timers.alarm.at {
+		x.timers.alarm.at, x.ticks.open = 0, true
 	}
 	if x.ticks.open {
 		x.guard(x.endTick)
@@ -42,6 +47,8 @@ func (x *Executor) endCycle() (rest time.Duration) {
 		task.Resume()
 	}
 	x.ticks.resumed = ended
+	x.resumeSplits()
+	x.handOver()
 	return x.loopTimeout()
 }
 
@@ -53,8 +60,8 @@ func (x *Executor) loopTimeout() time.Duration {
 	if x.postponed.waiting && (by.IsZero() || x.postponed.until.Before(by)) {
 		by = x.postponed.until
 	}
-	if x.alarm.at != 0 {
-		if at := time.Now().Add(x.alarm.left(x.clock.Now())); by.IsZero() || at.Before(by) {
+	if x.timers.alarm.at != 0 {
+		if at := time.Now().Add(x.timers.alarm.left(x.clock.Now())); by.IsZero() || at.Before(by) {
 			by = at
 		}
 	}

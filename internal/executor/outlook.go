@@ -9,7 +9,15 @@ import (
 )
 
 // Outlook returns what this node sees of its cluster, without the candidates' boots.
-func (x *Executor) Outlook() sentinel.Outlook {
+func (s *Set) Outlook() sentinel.Outlook {
+	o := s.first().outlook()
+	for i := 1; o.Standalone && i < len(s.all); i++ {
+		o.Unserved |= s.all[i].outlook().Unserved
+	}
+	return o
+}
+
+func (x *Executor) outlook() sentinel.Outlook {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	m := x.member.Map()
@@ -25,7 +33,7 @@ func (x *Executor) Outlook() sentinel.Outlook {
 	}
 	o.Leader = x.member.Strong.Leader(0)
 	for db := range ring.Databases {
-		if !x.member.Strong.Served(db) {
+		if x.span.HasDatabase(db) && !x.member.Strong.Served(db) {
 			o.Unserved |= ring.OneDatabase(db)
 		}
 	}
@@ -38,7 +46,7 @@ func (x *Executor) candidates(m *ring.Map) (list []sentinel.Candidate) {
 	voters := strong.Voters(m, 0)
 	for _, peer := range m.Members {
 		self := peer.ID == x.self.ID
-		if !self && x.relay.topics.Via(peer.ID) == 0 || m.IsStandalone() && !slices.Contains(voters, peer.ID) {
+		if !self && x.board.topics.Via(peer.ID) == 0 || m.IsStandalone() && !slices.Contains(voters, peer.ID) {
 			continue
 		}
 		if !m.IsStandalone() && !m.Near(peer.ID, x.self.ID) {
@@ -54,7 +62,8 @@ func (x *Executor) candidates(m *ring.Map) (list []sentinel.Candidate) {
 }
 
 // MissingQuorum says why a node with a ring map cannot reach a write quorum; "" if it can.
-func (x *Executor) MissingQuorum() (why string) {
+func (s *Set) MissingQuorum() (why string) {
+	x := s.first()
 	x.locked(func() { why = x.missingQuorum() })
 	return why
 }

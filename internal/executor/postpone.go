@@ -44,14 +44,13 @@ func (x *Executor) schedulePostponed() {
 			x.loop.Kick()
 		}
 	case p.timer == nil:
-		p.timer = time.AfterFunc(delay, x.SendPostponed)
+		p.timer = time.AfterFunc(delay, x.sendPostponed)
 	default:
 		p.timer.Reset(delay)
 	}
 }
 
-// SendPostponed sends the postponed writes now.
-func (x *Executor) SendPostponed() {
+func (x *Executor) sendPostponed() {
 	x.tick(func(int64) { x.postponed.release(&x.member.Frames, x.opts.Postpone) })
 }
 

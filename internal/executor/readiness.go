@@ -11,7 +11,8 @@ import (
 )
 
 // Refusal says why the node refuses operations or is about to; "" if it does not.
-func (x *Executor) Refusal() string {
+func (s *Set) Refusal() string {
+	x := s.first()
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.service.closed || x.member.Coord.Election.Resigned() {
@@ -22,13 +23,24 @@ func (x *Executor) Refusal() string {
 
 // Backlog says what a node with a ring map waits for before it is ready for the first time; "" if nothing. uptime is in
 // ms.
-func (x *Executor) Backlog(uptime int64) string {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	m := x.member
-	syncing := describeBacklog(m.Backlog(x.clock.Now()), x.opts.NameOf, m.Roster.CheckMajority(m.Map()))
-	return cmp.Or(syncing, x.missingQuorum(), x.missingLink(uptime),
-		describeStrongBacklog(m.Map(), x.self.ID, m.Strong.Statuses(), uptime))
+func (s *Set) Backlog(uptime int64) (why string) {
+	var all member.Backlog
+	for _, x := range s.all {
+		x.locked(func() {
+			b := x.member.Backlog(x.clock.Now())
+			all.Replicas += b.Replicas
+			all.Behind += b.Behind
+			all.Awaited = max(all.Awaited, b.Awaited)
+		})
+	}
+	x, statuses := s.first(), s.StrongStatuses()
+	x.locked(func() {
+		m := x.member.Map()
+		syncing := describeBacklog(all, x.opts.NameOf, x.member.Roster.CheckMajority(m))
+		why = cmp.Or(syncing, x.missingQuorum(), x.missingLink(uptime),
+			describeStrongBacklog(m, x.self.ID, statuses, uptime))
+	})
+	return why
 }
 
 // linkPatience is for how many ms after its start a node is not ready while it reaches a member of its site only
@@ -40,7 +52,7 @@ const linkPatience = 45_000
 func (x *Executor) missingLink(uptime int64) string {
 	m := x.member.Map()
 	for _, peer := range m.MembersOf(m.SiteOf(x.self.ID)) {
-		if uptime < linkPatience && peer.ID != x.self.ID && x.relay.behindBrokenLink(peer.ID) {
+		if uptime < linkPatience && peer.ID != x.self.ID && x.board.topics.behindBrokenLink(peer.ID) {
 			return fmt.Sprintf("%s is up, but not connected to this node yet: see the log for the cause", peer.Name)
 		}
 	}

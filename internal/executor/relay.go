@@ -24,16 +24,14 @@ type relay struct {
 
 	conflicts *conflictWatch
 
-	topics *pubsub.Relay
-	// A barrier is closed once all peers know this node's subscriptions.
-	barriers    map[uint64]chan struct{}
-	lastBarrier uint64
-	covered     []bool // by partition, the last result of SeesAllWrites; nil while no client tracks keys
+	part    topicsPart // used only in the first executor
+	covered []bool     // by partition, the last result of SeesAllWrites; nil while no client tracks keys
 }
 
 // publishEvents publishes the keyspace events and conflicts of this tick, and the messages of its scripts.
 func (r *relay) publishEvents(events []types.KeyEvent) {
-	wanted := r.topics.Setting().Events
+	topics := r.board.topics
+	wanted := topics.Events()
 	for _, ref := range r.member.Collector.ExpiredKeys() {
 		// Every owner sees the key expire, but only one publishes the event.
 		if wanted&types.ExpiredEvents != 0 && r.announces(ref.Partition) {
@@ -43,11 +41,13 @@ func (r *relay) publishEvents(events []types.KeyEvent) {
 		}
 	}
 	send := func(m pubsub.Message) {
-		r.topics.Publish(m)
+		if _, relayed := topics.publish(m); relayed && !r.span.IsFirst() {
+			topics.wake()
+		}
 		r.clients.Deliver(m)
 	}
-	r.conflicts.announce(r.topics, send)
-	if len(events) == 0 || r.topics.NoSubscribers() {
+	r.conflicts.announce(topics, send)
+	if len(events) == 0 || topics.noSubscribers() {
 		return
 	}
 	publish := func(channel string, body []byte) { send(pubsub.Message{Channel: []byte(channel), Body: body}) }
@@ -73,26 +73,4 @@ func (r *relay) publishEvents(events []types.KeyEvent) {
 // not each other, still publish each once.
 func (r *relay) announces(p ring.Partition) bool {
 	return r.member.Coord.Election.Announces(p) && firstSiteOf(r.member, r.self.ID, p)
-}
-
-// behindBrokenLink reports whether a node is reached only through another one.
-func (r *relay) behindBrokenLink(id ring.NodeID) bool {
-	via := r.topics.Via(id)
-	return via != 0 && via != id
-}
-
-// releaseConfirmed closes the barriers that all peers have confirmed.
-func (r *relay) releaseConfirmed() {
-	for _, token := range r.topics.Confirmed() {
-		close(r.barriers[token])
-		delete(r.barriers, token)
-	}
-}
-
-// releaseAll closes every barrier, at shutdown.
-func (r *relay) releaseAll() {
-	for _, barrier := range r.barriers {
-		close(barrier)
-	}
-	clear(r.barriers)
 }

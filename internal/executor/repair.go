@@ -1,6 +1,8 @@
 package executor
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"shoal/antientropy"
@@ -9,18 +11,22 @@ import (
 )
 
 // Divergences returns what hash-based anti-entropy has found with each peer.
-func (x *Executor) Divergences() (list []antientropy.Divergence) {
-	x.locked(func() { list = x.member.Comparer.Divergences(x.clock.Now()) })
+func (s *Set) Divergences() (list []antientropy.Divergence) {
+	for _, x := range s.all {
+		x.locked(func() { list = antientropy.JoinDivergences(list, x.member.Comparer.Divergences(x.clock.Now())) })
+	}
 	return list
 }
 
 // Repair compares a partition with its other owners now, and gives up the corrupt blocks that none of them can restore;
 // see antientropy.Comparer.Repair.
-func (x *Executor) Repair(partition int) (started int) {
-	x.tick(func(now int64) {
-		x.member.Comparer.Refills.GiveUp(partition, x.repairs.hasOnlyCopy)
-		started = x.member.Comparer.Repair(now, partition)
-	})
+func (s *Set) Repair(partition int) (started int) {
+	for _, x := range s.all {
+		x.tick(func(now int64) {
+			x.member.Comparer.Refills.GiveUp(partition, x.repairs.hasOnlyCopy)
+			started += x.member.Comparer.Repair(now, partition)
+		})
+	}
 	return started
 }
 
@@ -33,7 +39,15 @@ type Digest struct {
 
 // Digests hashes this node's replicas, the given number of rows at a time so that clients do not wait long for the
 // lock.
-func (x *Executor) Digests(rows int) []Digest {
+func (s *Set) Digests(rows int) (list []Digest) {
+	for _, x := range s.all {
+		list = append(list, x.digests(rows)...)
+	}
+	slices.SortFunc(list, func(a, b Digest) int { return cmp.Compare(a.Shard, b.Shard) })
+	return list
+}
+
+func (x *Executor) digests(rows int) []Digest {
 	var replicas []member.Replica
 	x.locked(func() {
 		if !x.service.closed {

@@ -7,7 +7,7 @@ import (
 	"shoal/ring"
 )
 
-// dataBytes returns the size of the node's keys and values, which maxmemory limits.
+// dataBytes returns the size of an executor's keys and values. maxmemory limits their sum.
 func dataBytes(m *member.Member, s *store) int64 { return s.Data() - m.Overhead(s.bytes) }
 
 // strongStatus returns the status of a database, which is zero if it is merging.
@@ -21,15 +21,15 @@ func strongStatus(m *member.Member, db int) strong.Status {
 }
 
 // readIndexes executes wire.OpReadIndex on some databases that are strong or switching.
-func (x *Executor) readIndexes(dbs []int) []wire.Result {
-	ops, out, modes := make([]wire.Op, len(dbs)), make([]wire.Result, len(dbs)), x.Map().Modes()
+func (s *Set) readIndexes(dbs []int) []wire.Result {
+	ops, out, modes := make([]wire.Op, len(dbs)), make([]wire.Result, len(dbs)), s.Map().Modes()
 	for i, db := range dbs {
 		ops[i] = wire.Op{Code: wire.OpReadIndex, Slot: ring.SlotOfDatabase(db)}
 		if modes[db].Mode.Switching() {
 			ops[i].Side = wire.StrongSide
 		}
 	}
-	x.Run(ops, out)
+	s.Run(ops, out)
 	return out
 }
 

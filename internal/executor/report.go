@@ -1,6 +1,8 @@
 package executor
 
 import (
+	"slices"
+
 	"shoal/internal/admin"
 	"shoal/internal/causal"
 	"shoal/internal/snapshot/online"
@@ -9,17 +11,42 @@ import (
 )
 
 // FillReport adds the state of the replicas to a report. It returns false if the node has no ring map.
-func (x *Executor) FillReport(h *admin.Report, ready bool) bool {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	m, now := x.member.Map(), x.clock.Wall()
+func (s *Set) FillReport(h *admin.Report, ready bool) bool {
+	m := s.Map()
 	if m == nil {
 		return false
 	}
-	disk := x.store.Stats().DiskBytes
-	h.DiskBytes, h.Bytes, h.Held = &disk, dataBytes(x.member, x.store), heldKeys(x.member, x.store, now)
-	h.Keys, h.Waits = make([]int64, m.Q), x.member.Mover.Waits(x.member.FullSyncer)
-	for p := range ring.Partition(m.Q) {
+	h.DiskBytes, h.Epoch, h.Keys = new(s.first().opts.Stats().DiskBytes), m.Epoch, make([]int64, m.Q)
+	h.StrongKeys, h.Conflicts, h.Takeover = map[int]int64{}, map[int]int64{}, s.Takeover()
+	for _, x := range s.all {
+		x.locked(func() {
+			x.reportReplicas(h)
+			x.reportSites(h)
+			x.reportDatabases(h)
+		})
+	}
+	x := s.first()
+	x.locked(func() {
+		h.Undecided = x.member.ProposalOverdue()
+		if !ready && x.service.refusal == "" { // the cluster is not "settled" before every node is ready
+			h.Lacking = max(h.Lacking, 1)
+		}
+	})
+	for _, peer := range m.Members {
+		if s.board.topics.behindBrokenLink(peer.ID) {
+			h.BrokenLinks = append(h.BrokenLinks, peer.ID)
+		}
+	}
+	return true
+}
+
+// reportReplicas adds the executor's replicas to a report. The lock is held.
+func (x *Executor) reportReplicas(h *admin.Report) {
+	m, now := x.member.Map(), x.clock.Wall()
+	h.Bytes += dataBytes(x.member, x.store)
+	h.Held += heldKeys(x.member, x.store, now)
+	h.Waits = append(h.Waits, x.member.Mover.Waits(x.member.FullSyncer)...)
+	for p, end := x.span.Partitions(m.Q); p < end; p++ {
 		h.Keys[p] = -1
 		if r := x.store.Replica(p); r != nil && !r.Partial() && !r.Syncing && r.Learner != causal.LearnerReady {
 			h.Keys[p] = x.store.Count(p, now)
@@ -27,45 +54,43 @@ func (x *Executor) FillReport(h *admin.Report, ready bool) bool {
 	}
 	for _, db := range online.KeptStrong(m).List() { // it counts toward its home, in place of what a switch has there
 		home := m.Home(db)
-		if rows, live := x.member.Strong.Rows(db); h.Keys[home] >= 0 && live {
+		if rows, live := x.member.Strong.Rows(db); live && h.Keys[home] >= 0 {
 			h.Keys[home] += x.store.Count(rows, now) - countDatabase(x.store, home, db, now).Keys
 		}
 	}
 	inSync, all := x.member.Syncer.InSyncCount()
-	h.Lacking, h.Epoch = all-inSync, m.Epoch
-	h.Undecided = x.member.ProposalOverdue()
-	h.Takeover = x.member.Coord.Takeover()
+	h.Lacking += all - inSync
+	h.DiskFull = h.DiskFull || x.member.Disks.Own() > wire.SpaceAmple
+	h.Syncing += x.member.FullSyncer.Progress().Syncing
+	x.member.FullSyncer.Taken(func(_ ring.Partition, rows int64) { h.Taken += rows })
+}
+
+// reportSites raises the lags of a report to this executor's. The lock is held.
+func (x *Executor) reportSites(h *admin.Report) {
 	for _, lag := range x.member.SiteLags(x.clock.Now()) {
-		h.Lags = append(h.Lags, admin.Lag{Site: lag.Site.ID, Ms: lag.Ms, Connected: lag.Connected})
-	}
-	h.DiskFull = x.member.Disks.Own() > wire.SpaceAmple
-	if !ready && x.service.refusal == "" { // the cluster is not "settled" before every node is ready
-		h.Lacking = max(h.Lacking, 1)
-	}
-	for _, peer := range m.Members {
-		if x.relay.behindBrokenLink(peer.ID) {
-			h.BrokenLinks = append(h.BrokenLinks, peer.ID)
+		if i := slices.IndexFunc(h.Lags, func(l admin.Lag) bool { return l.Site == lag.Site.ID }); i >= 0 {
+			h.Lags[i].Ms = max(h.Lags[i].Ms, lag.Ms)
+		} else {
+			h.Lags = append(h.Lags, admin.Lag{Site: lag.Site.ID, Ms: lag.Ms, Connected: lag.Connected})
 		}
 	}
-	h.Syncing = x.member.FullSyncer.Progress().Syncing
-	x.member.FullSyncer.Taken(func(_ ring.Partition, rows int64) { h.Taken += rows })
-	x.reportDatabases(h)
-	return true
 }
 
 // reportDatabases adds what the STRONG commands need to a report. The lock is held.
 func (x *Executor) reportDatabases(h *admin.Report) {
-	h.StrongKeys, h.Conflicts = map[int]int64{}, map[int]int64{}
 	if x.service.closed {
 		return
 	}
-	h.Strong = x.member.Strong.Statuses()
-	for _, st := range h.Strong {
+	for _, st := range x.member.Strong.Statuses() {
+		h.Strong = append(h.Strong, st)
 		if st.Generation != 0 && x.store.Replica(st.Rows) != nil {
 			h.StrongKeys[st.DB], _, _ = x.store.CountDatabase(st.Rows, st.DB, x.clock.Wall())
 		}
 	}
 	for db := 1; db < ring.Databases; db++ {
+		if !x.span.HasDatabase(db) {
+			continue
+		}
 		if n := x.store.CountConflicts(x.member.Map().Home(db), db); n > 0 {
 			h.Conflicts[db] = n
 		}
@@ -73,7 +98,4 @@ func (x *Executor) reportDatabases(h *admin.Report) {
 }
 
 // IsShortOfMemory reports whether this node holds more than its limit, and can evict nothing.
-func (x *Executor) IsShortOfMemory() (short bool) {
-	x.locked(func() { short = x.evictor.state.Short })
-	return short
-}
+func (s *Set) IsShortOfMemory() bool { return s.board.anyShort() }

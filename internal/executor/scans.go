@@ -55,9 +55,11 @@ func (s *scans) deliver() {
 	}
 }
 
-// ListPages returns one page from each of consecutive partitions, starting at a cursor, or a single page with an
-// error.
+// ListPages returns one page from each of some consecutive partitions, starting at a cursor, or a single page with an
+// error. It stops at the end of the executor's span.
 func (x *Executor) ListPages(from ring.Cursor, m *ring.Map, partitions, limit int, flags wire.Flags) []coord.Page {
+	_, end := x.span.Partitions(m.Q)
+	partitions = min(partitions, int(end-m.PartitionOfSlot(from.Slot())))
 	x.prefetchPages(from, m, partitions, limit, flags)
 	return x.awaitPages(partitions, func(now int64, token uint64) {
 		first := m.PartitionOfSlot(from.Slot())

@@ -10,22 +10,21 @@ import (
 
 // configureMember passes the settings that clients can change on to the member. The lock is held.
 func (x *Executor) configureMember(now int64) {
+	x.ticks.events = x.board.topics.Events()
 	x.member.Configure(now, member.Settings{
-		Events: x.relay.topics.Setting().Events, Uses: x.evictor.uses,
+		Events: x.ticks.events, Uses: x.evictor.uses,
 		KeepExpired: x.clients.KeepsExpired(), Caching: x.clients.Tracks(),
 	})
 }
 
-// MemoryChanged applies a new result of Clients.MaxMemory.
-func (x *Executor) MemoryChanged() {
+func (x *Executor) memoryChanged() {
 	x.tick(func(now int64) {
 		x.evictor.configure(now)
 		x.configureMember(now)
 	})
 }
 
-// SetQuorums changes R and W.
-func (x *Executor) SetQuorums(r, w ring.Quorum) {
+func (x *Executor) setQuorums(r, w ring.Quorum) {
 	x.tick(func(int64) {
 		x.member.SetQuorums(r, w)
 		x.followReadQuorum()
@@ -37,8 +36,7 @@ func (x *Executor) followReadQuorum() {
 	x.scans.lister.SetReadQuorum(r)
 }
 
-// SetDurability changes when the store fsyncs.
-func (x *Executor) SetDurability(d engine.Durability) error {
+func (x *Executor) setDurability(d engine.Durability) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.service.closed {

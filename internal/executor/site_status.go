@@ -4,7 +4,6 @@ import (
 	"cmp"
 
 	"shoal/coord"
-	"shoal/engine"
 	"shoal/internal/stats"
 	"shoal/ring"
 )
@@ -21,7 +20,7 @@ func (h *homePrefixes) count(key []byte, refused bool) {
 }
 
 // sitesStatus describes the sites, without the bytes that cross. The lock is held.
-func (x *Executor) sitesStatus(current *ring.Map, es *engine.Stats) stats.SitesStatus {
+func (x *Executor) sitesStatus(current *ring.Map) stats.SitesStatus {
 	if !current.HasSites() {
 		return stats.SitesStatus{}
 	}
@@ -29,7 +28,6 @@ func (x *Executor) sitesStatus(current *ring.Map, es *engine.Stats) stats.SitesS
 	s := stats.SitesStatus{
 		Own: current.SiteName(x.self.ID), Home: cmp.Or(x.member.Coord.Takeover(), sites.ByID(sites.Home).Name),
 		SentHome: x.ticks.prefixes.sent.Top(), RefusedHome: x.ticks.prefixes.refused.Top(),
-		LogKeptBytes: es.LogKeptBytes, LogMaxBytes: es.LogKeepBytes,
 	}
 	for _, lag := range x.member.SiteLags(x.clock.Now()) {
 		s.Others = append(s.Others, stats.SiteStatus{

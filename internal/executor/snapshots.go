@@ -14,15 +14,15 @@ import (
 )
 
 // Snapshots implements online.Node.
-type Snapshots struct{ exec *Executor }
+type Snapshots struct{ set *Set }
 
 // Snapshots returns the access to the replicas for backups and TOPKEYS.
-func (x *Executor) Snapshots() Snapshots { return Snapshots{x} }
+func (s *Set) Snapshots() Snapshots { return Snapshots{s} }
 
-func (s Snapshots) Now() int64 { return s.exec.clock.Now() }
+func (s Snapshots) Now() int64 { return s.set.first().clock.Now() }
 
 func (s Snapshots) WithReplica(p ring.Partition, f func(online.Replica)) error {
-	x, err := s.exec, errors.New("it is starting or stopping")
+	x, err := s.set.ForPartition(p), errors.New("it is starting or stopping")
 	x.tick(func(now int64) {
 		switch m := x.member.Map(); {
 		case m == nil || x.service.closed:
@@ -44,11 +44,11 @@ func (s Snapshots) AwaitStrong(ctx context.Context, dbs ring.DatabaseSet) error 
 	list := dbs.List()
 	ctx, cancel := context.WithTimeout(ctx, applyTimeout)
 	defer cancel()
-	for i, index := range s.exec.readIndexes(list) {
+	for i, index := range s.set.readIndexes(list) {
 		if index.Status != wire.OK {
 			return fmt.Errorf("it cannot reach a majority of the replicas of strong database %d", list[i])
 		}
-		if err := s.awaitApplied(ctx, list[i], uint64(index.Int)); err != nil {
+		if err := s.set.forDatabase(list[i]).awaitApplied(ctx, list[i], uint64(index.Int)); err != nil {
 			return err
 		}
 	}
@@ -61,12 +61,12 @@ const (
 	applyPoll    = time.Millisecond
 )
 
-func (s Snapshots) awaitApplied(ctx context.Context, db int, index uint64) error {
+func (x *Executor) awaitApplied(ctx context.Context, db int, index uint64) error {
 	for {
 		applied, live := uint64(0), false
-		s.exec.locked(func() {
-			_, live = s.exec.member.Strong.Rows(db)
-			applied = strongStatus(s.exec.member, db).Applied
+		x.locked(func() {
+			_, live = x.member.Strong.Rows(db)
+			applied = strongStatus(x.member, db).Applied
 		})
 		switch {
 		case !live:
@@ -76,7 +76,7 @@ func (s Snapshots) awaitApplied(ctx context.Context, db int, index uint64) error
 		case ctx.Err() != nil:
 			return fmt.Errorf("its replica of strong database %d has not caught up", db)
 		}
-		s.exec.tasks.Sleep(applyPoll)
+		x.tasks.Sleep(applyPoll)
 	}
 }
 
@@ -87,9 +87,9 @@ func errNoStrongReplica(db int) error {
 // Rest gives a snapshot the share of time that repair has, but at most a quarter while clients are active.
 func (s Snapshots) Rest(worked time.Duration) time.Duration {
 	const longest = time.Second
-	percent := 100
-	s.exec.locked(func() {
-		if m := s.exec.member; m.Throttled(s.Now()) {
+	x, percent := s.set.first(), 100
+	x.locked(func() {
+		if m := x.member; m.Throttled(s.Now()) {
 			percent = min(max(m.RatePercent(), 10), 25)
 		}
 	})

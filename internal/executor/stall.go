@@ -48,6 +48,3 @@ func (w *stallWatch) stuck() bool {
 	}
 	return stuck
 }
-
-// Stuck reports whether the ticks wait for a stalled disk. It does not wait for the lock.
-func (x *Executor) Stuck() bool { return x.stall.stuck() }

@@ -11,9 +11,32 @@ import (
 	"shoal/ring"
 )
 
-// FillStatus adds the Executor's state to a status. current is the ring map with the members' current addresses,
-// or nil.
-func (x *Executor) FillStatus(st *stats.Status, current *ring.Map) {
+// FillStatus adds the executors' state to a status. current is the ring map with the members' current addresses, or
+// nil.
+func (s *Set) FillStatus(st *stats.Status, current *ring.Map) {
+	s.first().fillStatus(st, current)
+	for _, x := range s.all[1:] {
+		part := &stats.Status{LastSave: st.LastSave}
+		x.fillStatus(part, current)
+		st.AddExecutor(part)
+	}
+	st.Threads = len(s.all)
+	s.board.topics.with(func(r *pubsub.Relay) {
+		st.Relay, st.Channels = r.Stats, r.Count(pubsub.Channel)
+		st.Patterns, st.ShardChannels = r.Count(pubsub.Pattern), r.Count(pubsub.Shard)
+	})
+	es := s.first().opts.Stats()
+	st.RowBytes, st.LogBytes, st.DiskBytes, st.StoredBytes = es.MemoryBytes, es.LogBytes, es.DiskBytes, es.Bytes
+	st.Rows, st.Tombstones, st.SiblingsKeys, st.SiblingsMax = es.Rows, es.Tombstones, es.SiblingsKeys, es.SiblingsMax
+	st.Hints, st.HintBytes, st.LogEntries, st.LogTrimmed = int(es.Hints), es.HintBytes, es.LogEntries, es.LogTrimmed
+	st.BlockingReads, st.PageReads, st.Unreadable = es.BlockingReads, es.PageReads, es.Unreadable
+	if st.HasSites() {
+		st.Sites.LogKeptBytes, st.Sites.LogMaxBytes = es.LogKeptBytes, es.LogKeepBytes
+	}
+}
+
+// fillStatus adds what stats.Status.AddExecutor joins, and what all executors know alike.
+func (x *Executor) fillStatus(st *stats.Status, current *ring.Map) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	m, now := x.member, x.clock.Now()
@@ -27,18 +50,9 @@ func (x *Executor) FillStatus(st *stats.Status, current *ring.Map) {
 	st.CompareAgeMs, st.CompareDue = m.Comparer.Age(now), m.Comparer.Due(now)
 	st.BlockingKeys, st.BlockingGroupKeys = x.blocked.waiters.Keys()
 
-	topics := x.relay.topics
-	st.Relay, st.Channels = topics.Stats, topics.Count(pubsub.Channel)
-	st.Patterns, st.ShardChannels = topics.Count(pubsub.Pattern), topics.Count(pubsub.Shard)
-
-	es := x.store.Stats()
-	st.RowBytes, st.LogBytes, st.DiskBytes = es.MemoryBytes, es.LogBytes, es.DiskBytes
-	st.DataBytes, st.StoredBytes = dataBytes(m, x.store), es.Bytes
-	st.Rows, st.Tombstones, st.SiblingsKeys, st.SiblingsMax = es.Rows, es.Tombstones, es.SiblingsKeys, es.SiblingsMax
-	st.Hints, st.HintBytes, st.LogEntries, st.LogTrimmed = int(es.Hints), es.HintBytes, es.LogEntries, es.LogTrimmed
-	st.BlockingReads, st.PageReads = es.BlockingReads, es.PageReads
+	st.DataBytes, st.Evicted = dataBytes(m, x.store), x.evictor.evicted
 	st.ReadsPending, st.BackgroundReads = x.disk.loader.Reads()
-	st.Unreadable, st.Evicted = es.Unreadable, x.evictor.evicted
+	st.ThreadLoads = []stats.ThreadLoad{{Operations: x.ticks.operations, DataBytes: st.DataBytes}}
 	st.UnsavedWrites = x.store.writes.since(st.LastSave)
 
 	syncs := m.FullSyncer.Progress()
@@ -49,7 +63,7 @@ func (x *Executor) FillStatus(st *stats.Status, current *ring.Map) {
 		x.fillKeyCounts(st, current)
 		x.fillRingStatus(st, current)
 		x.fillStrongStatus(st, current)
-		st.Sites = x.sitesStatus(current, &es)
+		st.Sites = x.sitesStatus(current)
 		x.relay.conflicts.fillStatus(st, x.store.Store)
 	}
 }
@@ -77,7 +91,7 @@ func (x *Executor) fillRingStatus(st *stats.Status, current *ring.Map) {
 		st.Peers = append(st.Peers, stats.PeerStatus{
 			Name: peer.Name, ID: peer.ID.Hex(), Client: peer.Client, Peer: peer.Peer, Zone: peer.Zone,
 			Up: m.Connected(peer.ID), ClockOffsetMs: m.Clock.Offset(peer.ID),
-			LinkBroken: x.relay.behindBrokenLink(peer.ID),
+			LinkBroken: x.board.topics.behindBrokenLink(peer.ID),
 		})
 	}
 }
@@ -96,6 +110,9 @@ func (x *Executor) fillKeyCounts(st *stats.Status, current *ring.Map) {
 	st.Expired, st.Databases[0] = x.ticks.expired, countSharded(x.store, led, now)
 	st.ExpiredFields = x.ticks.reclaimer.fields
 	for db := 1; db < ring.Databases; db++ {
+		if !x.span.HasDatabase(db) {
+			continue
+		}
 		p := current.PartitionOfSlot(ring.SlotOfDatabase(db))
 		serving := x.servingOwners(current, p)
 		if rank := slices.Index(serving, x.self.ID); rank >= 0 {
@@ -119,7 +136,7 @@ func (x *Executor) fillStrongStatus(st *stats.Status, current *ring.Map) {
 		}
 		st.Databases[d.DB] = stats.DatabaseStatus{}
 		serving := slices.DeleteFunc(slices.Sorted(slices.Values(d.Voters)), func(id ring.NodeID) bool {
-			return id != x.self.ID && (x.relay.topics.Via(id) == 0 || !current.Near(id, x.self.ID))
+			return id != x.self.ID && (x.board.topics.Via(id) == 0 || !current.Near(id, x.self.ID))
 		})
 		if rows, live := x.member.Strong.Rows(d.DB); live && slices.Contains(serving, x.self.ID) {
 			whole := countDatabase(x.store, rows, d.DB, x.clock.Wall())
@@ -135,6 +152,6 @@ func (x *Executor) servingOwners(current *ring.Map, p ring.Partition) []ring.Nod
 			r := x.store.Replica(p)
 			return r == nil || r.Syncing
 		}
-		return x.relay.topics.Via(id) == 0 || x.member.Coord.View.PeerIsSyncing(id, p)
+		return x.board.topics.Via(id) == 0 || x.member.Coord.View.PeerIsSyncing(id, p)
 	})
 }

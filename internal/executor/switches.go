@@ -10,15 +10,20 @@ import (
 )
 
 // switchRows implements admin.RowStore.
-type switchRows struct{ exec *Executor }
+type switchRows struct{ set *Set }
 
 // SwitchRows returns the access to the replicas for switching a database between the modes.
-func (x *Executor) SwitchRows() admin.RowStore { return switchRows{x} }
+func (s *Set) SwitchRows() admin.RowStore { return switchRows{s} }
 
 var errStopping = errors.New("the node is stopping")
 
+// Exec takes operations on one database.
 func (s switchRows) Exec(ops []wire.Op) []wire.Result {
-	x, v := s.exec, &batch{out: make([]wire.Result, len(ops)), left: len(ops), done: make(chan struct{}, 1)}
+	if len(ops) == 0 {
+		return nil
+	}
+	x := s.set.all[s.set.layout.Load().ofOperation(&ops[0])]
+	v := &batch{out: make([]wire.Result, len(ops)), left: len(ops), done: make(chan struct{}, 1)}
 	later := false
 	x.tick(func(now int64) {
 		if later = !x.service.closed; later {
@@ -28,33 +33,34 @@ func (s switchRows) Exec(ops []wire.Op) []wire.Result {
 	if later {
 		<-v.done
 	} else {
-		v.abandon()
+		abandon(v.out)
 	}
 	return v.out
 }
 
 func (s switchRows) Merging(db int) (admin.Snapshot, error) {
-	return s.snapshot(db, func() (ring.Partition, error) {
-		p := s.exec.member.Map().Home(db)
-		if r := s.exec.store.Replica(p); r == nil || r.Syncing || !s.exec.member.Syncer.InSync(p) {
-			return 0, errors.New(s.exec.self.Name + " has no replica that is in sync")
+	x := s.set.forDatabase(db)
+	return x.snapshotOf(db, func() (ring.Partition, error) {
+		p := x.member.Map().Home(db)
+		if r := x.store.Replica(p); r == nil || r.Syncing || !x.member.Syncer.InSync(p) {
+			return 0, errors.New(x.self.Name + " has no replica that is in sync")
 		}
 		return p, nil
 	})
 }
 
 func (s switchRows) Strong(db int, index uint64) (admin.Snapshot, error) {
-	return s.snapshot(db, func() (ring.Partition, error) {
-		if p, ok := s.exec.member.Strong.Rows(db); ok && strongStatus(s.exec.member, db).Applied >= index {
+	x := s.set.forDatabase(db)
+	return x.snapshotOf(db, func() (ring.Partition, error) {
+		if p, ok := x.member.Strong.Rows(db); ok && strongStatus(x.member, db).Applied >= index {
 			return p, nil
 		}
-		return 0, errors.New(s.exec.self.Name + " has not caught up with the leader")
+		return 0, errors.New(x.self.Name + " has not caught up with the leader")
 	})
 }
 
-// snapshot takes a snapshot of the partition that choose returns. choose runs under the lock.
-func (s switchRows) snapshot(db int, choose func() (ring.Partition, error)) (rows admin.Snapshot, err error) {
-	x := s.exec
+// snapshotOf takes a snapshot of the partition that choose returns. choose runs under the lock.
+func (x *Executor) snapshotOf(db int, choose func() (ring.Partition, error)) (rows admin.Snapshot, err error) {
 	x.tick(func(int64) {
 		var p ring.Partition
 		switch {
@@ -75,7 +81,9 @@ func (s switchRows) snapshot(db int, choose func() (ring.Partition, error)) (row
 }
 
 // Recover starts a new generation of a strong database from this node's replica.
-func (x *Executor) Recover(q admin.RecoverRequest) (err error) {
+func (s *Set) Recover(q admin.RecoverRequest) (err error) {
+	s.Map() // so that no executor lags
+	x := s.forDatabase(min(max(q.DB, 0), ring.Databases-1))
 	x.tick(func(now int64) {
 		switch modes := x.member.Map().Modes(); {
 		case x.service.closed:
@@ -90,7 +98,9 @@ func (x *Executor) Recover(q admin.RecoverRequest) (err error) {
 }
 
 // StrongStatuses describes the databases that are strong or switching.
-func (x *Executor) StrongStatuses() (list []strong.Status) {
-	x.locked(func() { list = x.member.Strong.Statuses() })
+func (s *Set) StrongStatuses() (list []strong.Status) {
+	for _, x := range s.all {
+		x.locked(func() { list = append(list, x.member.Strong.Statuses()...) })
+	}
 	return list
 }

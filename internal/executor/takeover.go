@@ -7,16 +7,15 @@ import (
 	"shoal/ring"
 )
 
-// Takeover returns the name of the site that acts as home in place of the ring map's, or "". It takes no lock.
-func (x *Executor) Takeover() string {
+// takeover is Set.Takeover for one executor.
+func (x *Executor) takeover() string {
 	if site := x.service.takeover.Load(); site != nil {
 		return *site
 	}
 	return ""
 }
 
-// SetTakeover is coord.Machine.SetTakeover. It also refuses while the home site is reached through a third node.
-func (x *Executor) SetTakeover(site string) (err error) {
+func (x *Executor) setTakeover(site string) (err error) {
 	x.tick(func(now int64) {
 		switch m := x.member.Map(); {
 		case m == nil:
@@ -36,7 +35,7 @@ func (x *Executor) SetTakeover(site string) (err error) {
 // alone there. The lock is held.
 func (x *Executor) reachesHome(m *ring.Map) bool {
 	return slices.ContainsFunc(m.MembersOf(m.Sites().Home), func(peer ring.Member) bool {
-		return peer.ID == x.self.ID || x.relay.topics.Via(peer.ID) != 0 && !x.member.IsAloneAtHome(peer.ID)
+		return peer.ID == x.self.ID || x.board.topics.Via(peer.ID) != 0 && !x.member.IsAloneAtHome(peer.ID)
 	})
 }
 
@@ -59,7 +58,7 @@ func (x *Executor) followTakeover(now int64) {
 
 // noteTakeover publishes and logs the beginning or end of a takeover. The lock is held.
 func (x *Executor) noteTakeover() {
-	was := x.Takeover()
+	was := x.takeover()
 	if x.member.Coord.Takeover() == was {
 		return
 	}
@@ -67,9 +66,9 @@ func (x *Executor) noteTakeover() {
 	x.service.takeover.Store(&site)
 	home := sites.ByID(sites.Home).Name
 	if site == "" {
-		x.log.Warn("the takeover has ended", "site", was, "home", home)
+		x.nodeLog.Warn("the takeover has ended", "site", was, "home", home)
 		return
 	}
-	x.log.Warn("a takeover begins: another site acts as home until the home site can be reached. If that is only cut "+
-		"off, a lock can have a holder on each side", "site", site, "home", home)
+	x.nodeLog.Warn("a takeover begins: another site acts as home until the home site can be reached. If that is only "+
+		"cut off, a lock can have a holder on each side", "site", site, "home", home)
 }

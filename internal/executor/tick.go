@@ -6,6 +6,7 @@ import (
 
 	"shoal/engine"
 	"shoal/internal/runner"
+	"shoal/internal/types"
 	"shoal/internal/wire"
 )
 
@@ -13,14 +14,16 @@ import (
 type tickState struct {
 	prefixes homePrefixes
 
-	ending    bool // a goroutine has yielded and will end the tick
-	inCycle   bool // the event loop is ending its cycle
-	open      bool // a step has run since the last tick ended
-	diskShort bool // as the clients were last told
+	ending    bool         // a goroutine has yielded and will end the tick
+	inCycle   bool         // the event loop is ending its cycle
+	open      bool         // a step has run since the last tick ended
+	diskShort bool         // as the clients were last told
+	events    types.Events // as the member was last told
 	group     groupCommit
 	resumed   []*batch // a spare list that only the event loop uses, without the lock
 
 	framesSent uint64 // by all ticks
+	operations uint64 // of this node's clients
 	expired    int64  // keys that expired while this node coordinated them
 	reclaimer  reclaimer
 }
@@ -56,21 +59,13 @@ func (x *Executor) step(f func(now int64)) {
 	x.ticks.open = true
 }
 
-// soon runs f as part of a tick that the event loop ends, if there is a loop. Unlike tick, it may be called by a task
-// of the loop.
-func (x *Executor) soon(f func(now int64)) {
-	if !x.loop.Running() {
-		x.tick(f)
-		return
-	}
-	x.step(f)
-	x.loop.Kick()
-}
-
 // beginPart reads the clocks and the disk's state for one part of a tick, and returns the time.
 func (x *Executor) beginPart() int64 {
 	now := x.readClocks()
 	x.checkDiskSpace(now)
+	if x.board.topics.Events() != x.ticks.events {
+		x.configureMember(now)
+	}
 	x.store.SetUseTime(now + x.member.Clock.Ahead())
 	return now
 }
@@ -133,7 +128,7 @@ func (x *Executor) commit() {
 		}
 		return // nothing is acknowledged; a full store keeps the changes, and the next tick tries again
 	}
-	x.observer.Stored(x.store.LogPosition())
+	x.entry.position.Store(x.store.LogPosition())
 	effects := x.member.Effects()
 	x.relay.sendInvalidations(effects.Unsettled != 0)
 	x.relay.publishEvents(effects.Events)
@@ -150,10 +145,11 @@ func (x *Executor) commit() {
 	x.startWaitFsync()
 	x.schedulePostponed()
 	x.blocked.wake()
+	x.returnParts()
+	x.keepLocks()
 	x.timers.stirred = x.timers.stirred || x.evictor.busy() || x.blocked.fsyncs.Waits.Busy() || x.awaitsExpiry(now)
 	x.endIdle()
 	x.scans.deliver()
-	x.relay.releaseConfirmed()
 	x.inbox.release(x.member.Coord.Retains())
 	x.store.Recycle()
 	x.member.Reset()
@@ -168,6 +164,15 @@ func (x *Executor) deliverResults(effects *runner.Effects) {
 	if effects.Unsettled != 0 {
 		x.blocked.waiters.Recheck()
 		x.timers.stirred = true
+	}
+}
+
+// keepLocks tells the other executors which transactions are using their locks here.
+func (x *Executor) keepLocks() {
+	if tokens := x.member.Coord.Effects().LocksInUse; tokens != nil {
+		for e := range x.board.others(x.span) {
+			e.mail.postLocks(tokens)
+		}
 	}
 }
 

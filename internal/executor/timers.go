@@ -20,16 +20,18 @@ const (
 // timers says when the state machines are next told that time has passed. The event loop, if there is one, does that at
 // the end of a cycle: a goroutine would wake a second thread 250 times a second under load, only to wait for the lock.
 type timers struct {
+	alarm     alarm
 	due       time.Time     // zero: the node has not started yet
 	lastBusy  int64         // when there last was work
 	idle      bool          // the timers fire rarely
 	stirred   bool          // an event needs follow-up work, so the timers must fire often for a while
-	hurry     chan struct{} // holds a token when RunTimers has work before due
+	hurry     chan struct{} // holds a token when runTimers has work before due
 	suspended int64         // ms by which Config.Uptime is ahead of the monotonic clock
 }
 
-// RunTimers starts the timers, and fires them while no event loop does. It returns when the node stops.
-func (x *Executor) RunTimers() {
+// runTimers starts the timers. While there is no event loop, it fires them and reads the mailbox. It returns when the
+// node stops.
+func (x *Executor) runTimers() {
 	x.mu.Lock()
 	x.timers.due, x.timers.lastBusy, x.timers.idle = time.Now().Add(tickEvery), x.clock.Now(), false
 	x.mu.Unlock()
@@ -41,6 +43,9 @@ func (x *Executor) RunTimers() {
 			return
 		case <-t.C:
 		case <-x.timers.hurry:
+		case <-x.entry.mail.wanted:
+			x.tick(x.readMail)
+			continue
 		}
 		if x.loop.Running() {
 			x.loop.Kick()
@@ -94,7 +99,10 @@ func (x *Executor) fireTimers(now int64) (next time.Duration) {
 	x.repairs.report(now)
 	x.followTakeover(now)
 	x.proposeMove(now)
-	x.observer.TimersFired(int64(m.FullSyncer.Stats.Rows))
+	x.entry.syncedRows.Store(int64(m.FullSyncer.Stats.Rows))
+	if x.span.IsFirst() {
+		x.observer.TimersFired(x.board.syncedRows())
+	}
 	t.idle, t.due = next > tickEvery, time.Now().Add(next)
 	return next
 }

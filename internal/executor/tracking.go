@@ -85,8 +85,9 @@ func (r *relay) checkCoverage() {
 	if len(r.covered) != m.Q {
 		r.covered = make([]bool, m.Q)
 	}
-	for p, was := range r.covered {
-		r.covered[p] = r.member.SeesAllWrites(ring.Partition(p))
+	for p, end := r.span.Partitions(m.Q); p < end; p++ {
+		was := r.covered[p]
+		r.covered[p] = r.member.SeesAllWrites(p)
 		if was && !r.covered[p] {
 			r.store.changes.all = true
 		}

@@ -16,7 +16,8 @@ type FramesConfig struct {
 	// are finer than a member's milliseconds: see Frames.Waiting.
 	Postpone bool
 
-	Emit   func(to ring.NodeID, frame []byte)                        // see wire.AppendFrames
+	// Emit sends a frame: see wire.AppendFrames. span names the connection if the peer is divided.
+	Emit   func(to ring.NodeID, span ring.Span, frame []byte)
 	Filter func(to ring.NodeID, items []wire.Message) []wire.Message // sees messages before encoding; may be nil
 }
 
@@ -62,13 +63,13 @@ func (f *Frames) Release() { f.released = true }
 func (m *Member) Transmit(h wire.Header) {
 	f := &m.Frames
 	for _, o := range m.out.ahead {
-		f.emit(h, o.To, wire.Encoded{}, f.filter(o.To, []wire.Message{o.Msg}))
-	}
-	for _, box := range m.boxes() {
-		items, waiting := f.withoutHeavy(box.To, f.filter(box.To, box.Items)), f.of(box.To)
-		if f.released || !f.cfg.Postpone || !waiting.add(items, min(postponedBytes, f.cfg.Bytes/2)) {
-			f.emit(h, box.To, waiting.take(), items)
+		for _, span := range m.Coord.Spans.Of(o.To) {
+			f.emit(h, address{o.To, span}, wire.Encoded{}, f.filter(o.To, []wire.Message{o.Msg}))
 		}
+	}
+	send := func(to address, items []wire.Message) { f.send(h, to, items) }
+	for _, box := range m.boxes() {
+		m.eachConnection(box.To, f.filter(box.To, box.Items), send)
 	}
 	f.emitEncoded(h)
 	if f.released {
@@ -82,6 +83,15 @@ func (m *Member) Transmit(h wire.Header) {
 	}
 }
 
+// send emits messages, or postpones them.
+func (f *Frames) send(h wire.Header, to address, items []wire.Message) {
+	items = f.withoutHeavy(to, items)
+	waiting := f.of(to)
+	if f.released || !f.cfg.Postpone || !waiting.add(items, min(postponedBytes, f.cfg.Bytes/2)) {
+		f.emit(h, to, waiting.take(), items)
+	}
+}
+
 func (f *Frames) filter(to ring.NodeID, items []wire.Message) []wire.Message {
 	if f.cfg.Filter == nil {
 		return items
@@ -89,14 +99,14 @@ func (f *Frames) filter(to ring.NodeID, items []wire.Message) []wire.Message {
 	return f.cfg.Filter(to, items)
 }
 
-func (f *Frames) emit(h wire.Header, to ring.NodeID, first wire.Encoded, items []wire.Message) {
+func (f *Frames) emit(h wire.Header, to address, first wire.Encoded, items []wire.Message) {
 	f.scratch = wire.AppendFrames(f.scratch, h, first, items, f.cfg.Bytes, f.cfg.Headroom, func(frame []byte) {
-		f.cfg.Emit(to, frame)
+		f.cfg.Emit(to.node, to.span, frame)
 	})
 }
 
-// of returns the postponed messages for a peer.
-func (f *Frames) of(to ring.NodeID) *postponed {
+// of returns the postponed messages for a connection.
+func (f *Frames) of(to address) *postponed {
 	i := slices.IndexFunc(f.postponed, func(p postponed) bool { return p.to == to })
 	if i < 0 {
 		i = len(f.postponed)
@@ -107,13 +117,13 @@ func (f *Frames) of(to ring.NodeID) *postponed {
 
 // forget drops the postponed messages for a peer that disconnected.
 func (f *Frames) forget(peer ring.NodeID) {
-	f.postponed = slices.DeleteFunc(f.postponed, func(p postponed) bool { return p.to == peer })
-	f.encoded = slices.DeleteFunc(f.encoded, func(e encodedFrame) bool { return e.to == peer })
+	f.postponed = slices.DeleteFunc(f.postponed, func(p postponed) bool { return p.to.node == peer })
+	f.encoded = slices.DeleteFunc(f.encoded, func(e encodedFrame) bool { return e.to.node == peer })
 }
 
-// postponed holds the messages that wait for the next frame to one peer.
+// postponed holds the messages that wait for the next frame on one connection.
 type postponed struct {
-	to    ring.NodeID
+	to    address
 	items []byte // encoded
 	n     int
 

@@ -6,12 +6,11 @@ import (
 
 	"shoal/internal/causal"
 	"shoal/internal/wire"
-	"shoal/ring"
 )
 
 // encodedFrame is a frame that a job has encoded, and that the next Transmit emits.
 type encodedFrame struct {
-	to           ring.NodeID
+	to           address
 	frame        []byte         // nil: the job is not done, and the announcement is a reminder
 	announcement []wire.Message // precedes it, if it is an awaited answer
 }
@@ -19,7 +18,7 @@ type encodedFrame struct {
 // withoutHeavy leaves the messages with large rows to jobs that flatten and encode them, and returns the others. Such a
 // message is overtaken by later ones, as any large frame is. If it is an awaited answer, its announcement takes its
 // place.
-func (f *Frames) withoutHeavy(to ring.NodeID, items []wire.Message) []wire.Message {
+func (f *Frames) withoutHeavy(to address, items []wire.Message) []wire.Message {
 	first := 0
 	for first < len(items) && !items[first].HasLargeRow() {
 		first++
@@ -40,7 +39,7 @@ func (f *Frames) withoutHeavy(to ring.NodeID, items []wire.Message) []wire.Messa
 			if announcement, ok := msg.Announcement(msg.RowSize()); ok {
 				rest = append(rest, announcement)
 			}
-			if name := repeatable(&msg); name == "" || !f.jobs.Has(to, name) {
+			if name := repeatable(&msg); name == "" || !f.jobs.Has(to.node, name) {
 				f.encodeLater(to, name, msg.Kept())
 			}
 		}
@@ -80,13 +79,13 @@ func (rows flatRows) of(row causal.Row) causal.Row {
 	return rows[id]
 }
 
-func (f *Frames) encodeLater(to ring.NodeID, name string, msg wire.Message) {
+func (f *Frames) encodeLater(to address, name string, msg wire.Message) {
 	if f.flattened == nil {
 		f.flattened = flatRows{}
 	}
 	out, room, flattened := encodedFrame{to: to}, f.cfg.Headroom, f.flattened
 	job := wire.Job{
-		Peer: to, Name: name,
+		Peer: to.node, Name: name,
 		Run: func() {
 			for row := range msg.EachRow {
 				*row = flattened.of(*row)
@@ -100,7 +99,7 @@ func (f *Frames) encodeLater(to ring.NodeID, name string, msg wire.Message) {
 			if err == nil { // otherwise the message is lost, and the store reports the row as unreadable from now on
 				f.encoded = append(f.encoded, out)
 				if msg.Kind == wire.MsgWrite || msg.Kind == wire.MsgWriteAll { // its transfer begins only now
-					f.prolong(now, to, wire.AnnounceLarge(wire.MsgAck, msg.ID, len(out.frame)))
+					f.prolong(now, to.node, wire.AnnounceLarge(wire.MsgAck, msg.ID, len(out.frame)))
 				}
 			}
 			return false
@@ -110,13 +109,13 @@ func (f *Frames) encodeLater(to ring.NodeID, name string, msg wire.Message) {
 }
 
 // reminder keeps the receiver waiting for an answer, or this node's coordinator for the acknowledgement of a copy.
-func (f *Frames) reminder(to ring.NodeID, msg *wire.Message) func(now int64) {
+func (f *Frames) reminder(to address, msg *wire.Message) func(now int64) {
 	delay, awaited := msg.Delay(msg.RowSize())
 	switch {
 	case !awaited:
 		return nil
 	case delay.AwaitsAck():
-		return func(now int64) { f.prolong(now, to, delay) }
+		return func(now int64) { f.prolong(now, to.node, delay) }
 	}
 	return func(int64) {
 		f.encoded = append(f.encoded, encodedFrame{to: to, announcement: []wire.Message{delay}})
@@ -129,7 +128,7 @@ func (f *Frames) emitEncoded(h wire.Header) {
 		f.emit(h, e.to, f.of(e.to).take(), e.announcement)
 		if e.frame != nil {
 			h.Stamp(e.frame, f.cfg.Headroom)
-			f.cfg.Emit(e.to, e.frame)
+			f.cfg.Emit(e.to.node, e.to.span, e.frame)
 		}
 	}
 	f.encoded, f.flattened = nil, nil

@@ -29,7 +29,7 @@ func CheckLevel(m *ring.Map, announced ring.Level) error {
 // requires a connection to every member that is not declared lost, on which it has announced that level.
 func (m *Member) NextLevel(now int64) *ring.Map {
 	r := m.maps.ring
-	if r == nil || m.Proposing() || m.Full() || !m.allSupport(r, r.Level()+1) {
+	if r == nil || !m.cfg.Span.IsFirst() || m.Proposing() || m.Full() || !m.allSupport(r, r.Level()+1) {
 		m.maps.raiseAt = 0
 		return nil
 	}

@@ -109,7 +109,9 @@ func (m *Member) Overhead(sizeOf func(ring.Partition) int64) (bytes int64) {
 		return 0
 	}
 	for i := range strong.Partitions {
-		bytes += sizeOf(ring.Partition(m.Map().Q + i))
+		if p := ring.Partition(m.Map().Q + i); m.cfg.Span.HasDatabase(strong.DatabaseOf(m.Map().Q, p)) {
+			bytes += sizeOf(p)
+		}
 	}
 	for db := range ring.Databases {
 		if rows, live := m.Strong.Rows(db); live {
@@ -125,6 +127,15 @@ func (m *Member) ShardOf(key []byte) ring.Partition {
 		return ring.Partition(m.Map().Q + db)
 	}
 	return m.Map().PartitionOfSlot(ring.SlotOf(key))
+}
+
+// SlotOfShard returns a slot in the span of a shard. The member must have a ring map.
+func (m *Member) SlotOfShard(shard ring.Partition) ring.Slot {
+	if db := int(shard) - m.Map().Q; db >= 0 {
+		return wire.DatabaseSlot(db)
+	}
+	first, _ := m.Map().SlotRange(shard)
+	return first
 }
 
 // SeesAllWrites reports whether this member stores every write to a shard, at the latest shortly after the write is

@@ -14,6 +14,7 @@ import (
 type maps struct {
 	ring     *ring.Map // nil: none yet
 	site     *ring.Map // ring as this member's site sees it
+	own      *ring.Map // ring within this member's span
 	encoded  []byte    // the encoding of ring
 	agree    *ring.Agreement
 	acceptor ring.AcceptorState // as stored on disk
@@ -36,6 +37,9 @@ func (m *Member) Map() *ring.Map { return m.maps.ring }
 
 // SiteMap returns the ring map as this member's site sees it, or nil before there is one: see ring.Map.SeenFrom.
 func (m *Member) SiteMap() *ring.Map { return m.maps.site }
+
+// SpanMap returns the ring map within this member's span, or nil before there is one: see ring.Map.Within.
+func (m *Member) SpanMap() *ring.Map { return m.maps.own }
 
 // Origin describes how a member came to have its first ring map.
 type Origin struct {
@@ -107,18 +111,21 @@ func (m *Member) install(now int64, r *ring.Map) error {
 			}
 		}
 	}
-	if err := handoff.AssignRoles(r, self, m.store, inSync); err != nil {
+	own := r.Within(m.cfg.Span)
+	if err := handoff.AssignRoles(own, self, m.store, inSync); err != nil {
 		return err
 	}
 	// An initial member starts in sync. But if it is one of several, and has the map on disk without its replicas, it
 	// has lost them.
 	bootstrapped := was == nil && r.Epoch == 1 && (!m.origin.WasMember || len(r.Members) == 1)
-	made, err := m.createReplicas(r, bootstrapped)
+	made, err := m.createReplicas(own, bootstrapped)
 	if err != nil {
 		return err
 	}
 	trusted := func(p ring.Partition) bool {
 		switch {
+		case !m.cfg.Span.Has(p, r.Q):
+			return false
 		case was != nil && was.Position(p, self) >= 0:
 			return m.Syncer.InSync(p)
 		case made[p]:
@@ -127,18 +134,18 @@ func (m *Member) install(now int64, r *ring.Map) error {
 		return !m.store.TailMayBeLost()
 	}
 	m.followQuorums(was, r)
-	m.maps.ring, m.maps.site, m.maps.encoded = r, r.SeenFrom(self), r.Append(nil)
-	m.Coord.Install(now, r)
+	m.maps.ring, m.maps.site, m.maps.own, m.maps.encoded = r, r.SeenFrom(self), own, r.Append(nil)
+	m.Coord.Install(now, own)
 	if bootstrapped {
 		m.Coord.Grants.Bootstrapped()
 	}
-	m.Comparer.Install(now, r)
-	m.Keeper.Install(now, m.maps.site)
-	m.Syncer.Install(now, r, trusted)
-	m.FullSyncer.Install(now, r)
-	m.Collector.Install(now, r)
-	m.Retirer.Install(r)
-	m.Leaver.Install(now, r)
+	m.Comparer.Install(now, own)
+	m.Keeper.Install(now, m.maps.site.Within(m.cfg.Span))
+	m.Syncer.Install(now, own, trusted)
+	m.FullSyncer.Install(now, own)
+	m.Collector.Install(now, own)
+	m.Retirer.Install(own)
+	m.Leaver.Install(now, own)
 	m.Mover.Install(now, r)
 	m.HomeMover.Install(now, r)
 	m.lags.install(r, self)
@@ -146,15 +153,17 @@ func (m *Member) install(now int64, r *ring.Map) error {
 		m.back = homeReturn{returning: true, peers: map[ring.NodeID]uint32{}}
 	}
 	m.followReturn(now)
-	own, _ := r.Member(self)
-	m.Moves.install(now, own.State)
+	entry, _ := r.Member(self)
+	m.Moves.install(now, entry.State)
 	if m.Strong != nil {
 		m.Strong.Install(now, r)
 	}
 	m.Roster.install(now, was, r)
 	m.checkClock(now)
 	m.cfg.Installed(was, r)
-	m.perform(now, m.maps.agree.Install(r))
+	if m.cfg.Span.IsFirst() {
+		m.perform(now, m.maps.agree.Install(r))
+	}
 	return nil
 }
 
@@ -202,6 +211,10 @@ func (m *Member) perform(now int64, e ring.AgreeEffects) {
 func (m *Member) Propose(now int64, next *ring.Map) error {
 	if now < m.maps.quietUntil {
 		return ring.ErrBusy
+	}
+	if !m.cfg.Span.IsFirst() {
+		m.cfg.PassProposal(next)
+		return nil
 	}
 	e, err := m.maps.agree.Propose(now, next)
 	if err == nil {

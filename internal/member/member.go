@@ -40,6 +40,12 @@ type Config struct {
 	Level  ring.Level  // the highest feature level that the member proposes
 	Travel wire.Travel
 
+	// Span is the part of the ring that the member serves. Unless it is all of it, the next two are required: see
+	// Standing.
+	Span         ring.Span
+	Siblings     func() []Standing    // the latest of the node's other members
+	PassProposal func(next *ring.Map) // the first member should propose a map; it may be dropped
+
 	Coord    coord.Config
 	Sync     antientropy.Config
 	Compare  antientropy.CompareConfig
@@ -113,6 +119,7 @@ type Member struct {
 	lags        siteLags
 	back        homeReturn
 	maps        maps
+	states      map[ring.NodeID][]uint32 // of the last header on each connection to a divided peer
 	out         outbox
 }
 
@@ -125,6 +132,7 @@ func New(cfg Config, store Store) *Member {
 		Roster: newRoster(cfg.Self, cfg.AwayAfter),
 		Moves:  Moves{cfg: cfg.Moves, random: cfg.Random},
 		cfg:    cfg,
+		states: map[ring.NodeID][]uint32{},
 		ops:    operations{parts: map[uint64]*batchPart{}},
 	}
 	m.Disks = Disks{
@@ -159,8 +167,8 @@ func New(cfg Config, store Store) *Member {
 	m.Syncer.Leads = func(p ring.Partition) bool { return m.Coord.Election.Leads(p) }
 	m.Retirer = antientropy.NewRetirer(cfg.Retire, store, m.Syncer.PeerClocks(), m.Collector.Blocking, m.Keeper.Held)
 	m.Leaver = handoff.NewLeaver(cfg.Leave, store, m.Syncer.PeerClocks(), m.Comparer.Compared)
-	m.Mover = handoff.NewMover(cfg.Self, cfg.Settle, store, m.Syncer, m.Leaver)
-	m.HomeMover = handoff.NewHomeMover(cfg.Self, store, m.Syncer)
+	m.Mover = handoff.NewMover(cfg.Self, cfg.Span, cfg.Settle, store, m.Syncer, m.Leaver)
+	m.HomeMover = handoff.NewHomeMover(cfg.Self, cfg.Span, store, m.Syncer)
 	if cfg.StrongStore != nil {
 		m.Strong = newStrong(&cfg, m)
 	}
@@ -206,6 +214,7 @@ func (m *Member) NewCoordinator(cfg coord.Config, inSync func(ring.Partition) bo
 // SetCoordinator makes c the coordinator, which the store then notifies of writes.
 func (m *Member) SetCoordinator(c *coord.Machine) {
 	m.Coord, m.store.writes, m.Arrivals.subject = c, c, c.Buffer.Subject
+	c.Spans.Own = m.cfg.Span
 }
 
 // distribute copies the shared settings to each state machine's configuration.
@@ -255,6 +264,8 @@ func (m *Member) Down(now int64, peer ring.NodeID) {
 	}
 	m.Roster.down(now, peer)
 	m.Coord.Levels.Forget(peer)
+	m.Coord.Spans.Forget(peer)
+	delete(m.states, peer)
 	m.out.forget(peer)
 	m.Frames.forget(peer)
 	m.Jobs.Drop(peer)

@@ -23,7 +23,7 @@ func newFixture(t *testing.T) *fixture {
 	b.Member = New(Config{
 		Clock: ClockConfig{Changed: func(bool, int, int) {}}, AwayAfter: 5000,
 		Self: self, R: 2, W: 2, Random: func() uint64 { return 1 },
-		Frames: FramesConfig{Bytes: 1 << 20, Postpone: true, Emit: func(to ring.NodeID, frame []byte) {
+		Frames: FramesConfig{Bytes: 1 << 20, Postpone: true, Emit: func(to ring.NodeID, _ ring.Span, frame []byte) {
 			_, items, err := wire.DecodeFrame(bytes.Clone(frame))
 			if err != nil {
 				t.Fatal(err)

@@ -113,14 +113,15 @@ func (m *Member) NextMove(now int64, busy func() bool) (*ring.Map, handoff.Step)
 	if m.maps.ring == nil || m.Proposing() || m.Full() {
 		return nil, ""
 	}
-	if next := m.HomeMover.Next(m.Coord.StillDecides); next != nil {
+	handedOver := func(s Standing) bool { return s.HandedOver == m.maps.ring.HomeMoveRound() }
+	if next := m.HomeMover.Next(m.Coord.StillDecides); next != nil && m.speaksForNode(handedOver) {
 		return next, handoff.HandOverHome
 	}
 	return m.Moves.next(now, m.Mover, moveConditions{
 		syncingUnderLoad: !m.rate.idle(now) && m.FullSyncer.Progress().Asking > 0,
 		peerRestarting:   m.Roster.anyRestarting(now, m.maps.ring),
 		operations:       m.Coord.Pending() > 0,
-	}, func() bool { return busy() || m.Strong != nil && m.Strong.HoldsReplicas() })
+	}, func() bool { return m.holdsMore(busy) || !m.speaksForNode(func(s Standing) bool { return s.Empty }) })
 }
 
 // MayExit reports whether a majority of the remaining members has the map that removed this member. Until then it

@@ -14,6 +14,8 @@ type outbox struct {
 	own   []wire.Out
 	boxes []coord.Outbox // background messages by peer; their memory is reused
 	all   []coord.Outbox
+
+	division division
 }
 
 // keepItems bounds the capacity that a box keeps between ticks.

@@ -15,7 +15,7 @@ type Backlog struct {
 // quorum rule. The second condition is waived for a member that kept its data and only doubts the tail of its log, as
 // after a power cut: otherwise one machine that stays down would keep all the others from ever becoming ready.
 func (m *Member) Backlog(now int64) (b Backlog) {
-	r := m.maps.site
+	r := m.maps.site.Within(m.cfg.Span)
 	keptData := m.origin.WasMember && m.FullSyncer.Stats.Finished == 0
 	for i := range r.Q {
 		p := ring.Partition(i)

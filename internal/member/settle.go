@@ -49,7 +49,7 @@ const maxSettleFetches = 256
 // AwaitSyncs is satisfied when each replica that may hold keys of some databases has everything that the other owners
 // had by then. It requests what is missing.
 func (m *Member) AwaitSyncs(dbs ring.DatabaseSet, now, then int64) (first Obstacle) {
-	r, fetches := m.Map(), 0
+	r, fetches := m.SpanMap(), 0
 	for p := range ring.Partition(r.Q) {
 		if r.Position(p, m.cfg.Self) < 0 || r.DatabasesIn(p)&dbs == 0 {
 			continue

@@ -9,7 +9,7 @@ import (
 // newStrong returns the state machine of strong databases, with the coordinator's limits.
 func newStrong(cfg *Config, m *Member) *strong.Machine {
 	c, from := cfg.Strong, &cfg.Coord
-	c.Self, c.Travel, c.Random = cfg.Self, cfg.Travel, cfg.Random
+	c.Self, c.Span, c.Travel, c.Random = cfg.Self, cfg.Span, cfg.Travel, cfg.Random
 	c.Config, c.MaxPending = from.Config, from.MaxPending
 	return strong.New(c, cfg.StrongStore, &m.Jobs)
 }

@@ -2,11 +2,13 @@ package node
 
 import (
 	"fmt"
+	"log/slog"
 	"net"
 
 	"shoal/internal/admin"
 	"shoal/internal/catalog"
 	"shoal/internal/discovery"
+	"shoal/internal/member"
 	"shoal/internal/snapshot/online"
 	"shoal/internal/transport/tcp"
 	"shoal/internal/wire"
@@ -39,24 +41,25 @@ func (n *Node) assemble() (requester, error) {
 	}
 
 	n.executors = newExecutors(n.env, n.store, n.book)
+	n.progress.position = n.executors.LogPosition
 	n.transport = tcp.New(n.transportConfig(handler))
 	n.book.transport = n.transport
 	ask := requester{n.transport, n.world.Resolve}
-	post := courier{ask: ask, ring: n.book.current.Load, via: n.primary().Via}
+	post := courier{ask: ask, ring: n.book.current.Load, via: n.executors.Via}
 	n.config = newConfiguration(n.env, n.executors, n.book, post, n.settings)
-	n.settings.OutOfMemory, n.settings.OutOfDisk = n.outOfMemory, n.outOfDisk
+	n.settings.OutOfMemory, n.settings.OutOfDisk = n.executors.OutOfMemory, n.executors.OutOfDisk
 	n.settings.NodeParameters = n.config.tunables.parameters()
 	n.conflicts = loadConflictLog(n.env, n.store)
 	search := conflictSearch{back, peers, n.conflicts}
-	snapshots, saver := newSnapshots(n.env, n.primary().Snapshots(), post)
+	snapshots, saver := newSnapshots(n.env, n.executors.Snapshots(), post)
 	options := n.serverOptions(back, search, commands, saver)
-	topKeys, ranked := newTopKeys(n.env, n.primary().Snapshots(), post, n.catalog.Users)
+	topKeys, ranked := newTopKeys(n.env, n.executors.Snapshots(), post, n.catalog.Users)
 	options.TopKeys, options.Nodes = ranked, nodeControl{n.env, &n.config.peers}
 	options.Timelines = timelines{n.env, post, n.timeline}
 	n.server = resp.NewServer(options)
 	n.config.peers.server = n.server
 	n.resolver = newResolver(n.env, back, search, n.catalog)
-	events := n.attachExecutor()
+	events := n.attachExecutors()
 
 	members := &membership{env: n.env, executors: n.executors, book: n.book, ask: ask, users: n.catalog.Users}
 	restart := &restarter{env: n.env, executors: n.executors, store: n.store, progress: n.progress}
@@ -73,7 +76,7 @@ func (n *Node) assemble() (requester, error) {
 		watcher: n.watcher,
 	}
 	*peers = cluster{env: n.env, courier: post, book: n.book, own: n.reporter.holdings}
-	peers.recoverOwn = n.primary().Recover
+	peers.recoverOwn = n.executors.Recover
 	settle := &settler{env: n.env, executors: n.executors, store: n.store, peers: peers, server: n.server}
 	*handler = peerHandler{
 		env: n.env, executors: n.executors, book: n.book, members: members, bootstrapper: n.bootstrapper,
@@ -94,26 +97,31 @@ func (n *Node) assemble() (requester, error) {
 	n.watcher.sentinel = newSentinel(n.env, back, n.server, &sentinelCluster{
 		env: n.env, book: n.book, peers: &n.config.peers, operator: back.operator, watcher: n.watcher,
 	})
-	n.reporter.switcher = newSwitcher(n.env, n.primary().SwitchRows(), back.operator)
+	n.reporter.switcher = newSwitcher(n.env, n.executors.SwitchRows(), back.operator)
 	n.book.installed = n.reporter.switcher.Install
 	return ask, nil
 }
 
-// attachExecutor connects the executor to the server, to the transport and to the parts that observe it.
-func (n *Node) attachExecutor() *observer {
+// attachExecutors connects the executors to the server, to the transport and to the parts that observe them.
+func (n *Node) attachExecutors() *observer {
 	events := &observer{
-		quorums: &n.config.tunables.quorums,
-		env:     n.env, transport: n.transport, book: n.book, progress: n.progress, conflicts: n.conflicts,
+		quorums: &n.config.tunables.quorums, threads: len(n.store.Stores()),
+		env: n.env, transport: n.transport, book: n.book, conflicts: n.conflicts,
 		resolver: n.resolver, meter: &meter{server: n.server, clock: n.clock}, losses: readLosses(n.store, n.log),
 	}
-	cfg := memberConfig(n.env, n.store.Incarnation(), n.book.nameOf)
-	cfg.Acceptor, cfg.Coord.Panicked = n.id.acceptor, panicLogger(n.log, n.server.Stats())
-	cfg.Coord.Congested, cfg.Sync.Room = n.transport.Congested, n.transport.Room
+	configure := func(span ring.Span, own, once *slog.Logger) member.Config {
+		cfg := memberConfig(n.env, span, n.store.Incarnation(), n.book.nameOf)
+		cfg.Acceptor, cfg.Clock.Changed = n.id.acceptor, clockLogger(once)
+		cfg.Coord.Panicked = panicLogger(own, n.server.Stats())
+		cfg.Coord.Congested = func(peer ring.NodeID) bool { return n.transport.Congested(peer, span) }
+		cfg.Sync.Room = func(peer ring.NodeID) int { return n.transport.Room(peer, span) }
+		return cfg
+	}
 	// Send drops a frame if its connection is gone, which onDown reports, or leaves a large row to a later sync.
-	send := func(to ring.NodeID, frame []byte) { n.transport.Send(to, frame) }
-	n.primary().Attach(cfg, clients{n.env, n.server, n.settings, n.catalog.ScriptCache}, events, send)
+	send := func(to ring.NodeID, span ring.Span, frame []byte) { n.transport.Send(to, span, frame) }
+	n.executors.Attach(configure, clients{n.env, n.server, n.settings, n.catalog.ScriptCache}, events, send)
 	n.progress.stop = func(err error) {
-		n.primary().Refuse(err.Error())
+		n.executors.Refuse(err.Error())
 		n.tasks.Fail(err)
 	}
 	return events
@@ -145,12 +153,12 @@ func (n *Node) transportConfig(h *peerHandler) tcp.Config {
 		IsLoopback: n.world.IsLoopback,
 		Log:        n.log,
 		Name:       n.book.nameOf,
-		Loop:       n.primary().Loop(),
+		Loops:      n.executors.Loops(),
 		MaxFrame:   wire.MaxFrame,
 		FrameSize:  wire.FirstMessageEnd,
 		Progress:   n.progress,
-		Stuck:      n.primary().Stuck,
-		OnFrame:    n.primary().OnFrame,
+		Stuck:      n.executors.Stuck,
+		OnFrame:    n.executors.OnFrame,
 		OnUp:       h.onUp,
 		OnDown:     h.onDown,
 		OnRequest:  h.onRequest,
@@ -163,7 +171,7 @@ func (n *Node) serverOptions(
 ) resp.Options {
 	return resp.Options{
 		Backend:     b,
-		Relay:       n.primary().PubSub(),
+		Relay:       n.executors.PubSub(),
 		Scripts:     n.catalog.ScriptCache,
 		Libraries:   n.catalog.Functions,
 		Users:       n.catalog.Users,
@@ -174,7 +182,7 @@ func (n *Node) serverOptions(
 		Commands:    commands,
 		Settings:    n.settings,
 		Log:         n.log,
-		Loop:        n.primary().Loop(),
+		Loops:       n.executors.Loops(),
 		Shutdown:    func() { n.tasks.Fail(resp.ErrShutdown) },
 		Saver:       saver,
 		Conflicts:   conflicts,
@@ -200,7 +208,7 @@ func (n *Node) configureServer() error {
 		return err
 	}
 	wanted := n.settings.MaxClients.Load()
-	aside := n.limitSentinelClients(wanted)
+	aside := n.limitSentinelClients(wanted) + n.world.filesOfThreads(len(n.executors.Loops()), wanted)
 	fitClients := n.world.fitClientsBeside(aside)
 	if fit := fitClients(wanted); fit < wanted { // the log line is Redis's
 		n.log.Warn(fmt.Sprintf("Current maximum open files is %d. maxclients has been reduced to %d to compensate "+
@@ -208,6 +216,6 @@ func (n *Node) configureServer() error {
 			n.world.openFiles(wanted+aside), fit))
 		n.settings.MaxClients.Store(fit)
 	}
-	n.settings.FitClients, n.settings.MemoryChanged = fitClients, n.primary().MemoryChanged
+	n.settings.FitClients, n.settings.MemoryChanged = fitClients, n.executors.MemoryChanged
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"shoal/internal/admin"
 	"shoal/internal/conflict/policy"
 	"shoal/internal/durable"
+	"shoal/internal/executor"
 	"shoal/internal/stats"
 	"shoal/internal/transport/loop"
 	"shoal/internal/transport/tcp"
@@ -21,7 +22,7 @@ import (
 // backend is the RESP server's access to the node.
 type backend struct {
 	env
-	executors
+	executors *executor.Set
 	book      *addressBook
 	transport *tcp.Transport
 	config    *configuration
@@ -31,10 +32,10 @@ type backend struct {
 
 var _ resp.Backend = (*backend)(nil)
 
-func (b *backend) Exec(ops []wire.Op, out []wire.Result) { b.executorOf(ops).Run(ops, out) }
+func (b *backend) Exec(ops []wire.Op, out []wire.Result) { b.executors.Run(ops, out) }
 
 func (b *backend) Start(ops []wire.Op, out []wire.Result, task *loop.Conn) (later bool) {
-	return b.executorOf(ops).Start(ops, out, task)
+	return b.executors.Start(ops, out, task)
 }
 
 func (b *backend) Ready() string     { return b.reporter.loading() }
@@ -42,8 +43,10 @@ func (b *backend) Serving() string   { return b.reporter.notServing() }
 func (b *backend) Ring() *ring.Map   { return b.book.current.Load() }
 func (b *backend) Self() ring.NodeID { return b.self.ID }
 
+func (b *backend) LockSpans() int { return b.transport.MostExecutors() }
+
 // Live counts a member behind a broken link as live, so that all nodes show cluster clients the same slot owners.
-func (b *backend) Live(id ring.NodeID) bool { return id == b.self.ID || b.primary().Via(id) != 0 }
+func (b *backend) Live(id ring.NodeID) bool { return id == b.self.ID || b.executors.Via(id) != 0 }
 
 func (b *backend) RingCommand(args []string) (string, error) {
 	return b.operator.Run(b.tasks.Ctx, b.Ring(), args)
@@ -140,7 +143,7 @@ func (b *backend) Links() []resp.Link {
 }
 
 func (b *backend) Divergence() (out []resp.PeerDivergence) {
-	for _, d := range b.primary().Divergences() {
+	for _, d := range b.executors.Divergences() {
 		out = append(out, resp.PeerDivergence{
 			Peer: d.Peer, Partitions: d.Partitions, Differed: d.Differed, AgeMs: d.Age,
 		})
@@ -148,25 +151,25 @@ func (b *backend) Divergence() (out []resp.PeerDivergence) {
 	return out
 }
 
-func (b *backend) Repair(partition int) (started int) { return b.primary().Repair(partition) }
+func (b *backend) Repair(partition int) (started int) { return b.executors.Repair(partition) }
 
 func (b *backend) Digests() (out []resp.PartitionDigest) {
-	for _, d := range b.primary().Digests(compareRows) {
+	for _, d := range b.executors.Digests(compareRows) {
 		out = append(out, resp.PartitionDigest{Partition: d.Shard, Keys: d.Keys, Hash: d.Hash})
 	}
 	return out
 }
 
 func (b *backend) Wait(what types.Wait, ops []wire.Op) resp.Waiting {
-	if w := b.executorOf(ops).Wait(what, ops); w != nil {
+	if w := b.executors.Wait(what, ops); w != nil {
 		return w
 	}
 	return nil
 }
 
 func (b *backend) AwaitFsync(writes durable.Writes, age time.Duration) (progress <-chan durable.Progress, stop func()) {
-	return b.primary().AwaitFsync(writes, age)
+	return b.executors.AwaitFsync(writes, age)
 }
 
 // PolicyRoles implements conflictSource.
-func (b *backend) PolicyRoles() []policy.Role { return b.primary().PolicyRoles() }
+func (b *backend) PolicyRoles() []policy.Role { return b.executors.PolicyRoles() }

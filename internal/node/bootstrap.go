@@ -316,7 +316,7 @@ func Bootstrap(ctx context.Context, addr string, secret []byte, tls TLS, world W
 				Node: ring.NodeID(world.Random() | 1), Oldest: wire.OldestVersion, Version: wire.ProtocolVersion,
 			}
 		},
-		OnFrame: func(ring.NodeID, uint64, []byte, bool) {},
+		OnFrame: func(tcp.Source, []byte, bool) {},
 	})
 	defer t.Close()
 	r, err := requester{transport: t}.send(ctx, addr, request{Init: true})

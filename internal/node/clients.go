@@ -6,7 +6,7 @@ import (
 
 	"shoal/internal/catalog"
 	"shoal/internal/evict"
-	"shoal/internal/pubsub"
+	"shoal/internal/executor"
 	"shoal/internal/script"
 	"shoal/internal/timeline"
 	"shoal/resp"
@@ -48,7 +48,7 @@ func (c clients) SetMemoryShort(short bool) { c.settings.MemoryShort.Store(short
 
 func (c clients) SetDiskShort(short bool) { c.settings.DiskShort.Store(short) }
 
-func (c clients) NewEvaluator(topics *pubsub.Relay, shortage func(ring.Slot) script.Shortage) *script.Evaluator {
+func (c clients) NewEvaluator(topics *executor.Topics, shortage func(ring.Slot) script.Shortage) *script.Evaluator {
 	var watch resp.Stopwatch // of the running operation
 	stop := func() error {
 		if watch.Ran(time.Now()) > scriptTime {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"shoal/internal/executor"
 	"shoal/internal/stats"
 	"shoal/resp"
 	"shoal/ring"
@@ -24,7 +25,9 @@ type configuration struct {
 }
 
 // newConfiguration connects the settings to the parts that use them. The caller sets peers.server.
-func newConfiguration(e env, x executors, book *addressBook, post courier, settings *resp.Settings) *configuration {
+func newConfiguration(
+	e env, x *executor.Set, book *addressBook, post courier, settings *resp.Settings,
+) *configuration {
 	c := &configuration{settings: settings}
 	t := &c.tunables
 	t.durability.Store(uint32(e.opts.Durability))
@@ -36,9 +39,9 @@ func newConfiguration(e env, x executors, book *addressBook, post courier, setti
 	q.r.Store(int64(e.opts.R))
 	q.w.Store(int64(e.opts.W))
 	q.ring, q.initialN, q.log, q.copies = book.current.Load, e.opts.initialN(), e.log, &settings.Copies
-	q.self, q.apply = e.self.ID, x.primary().SetQuorums
-	t.takeover = x.primary()
-	t.setDurability = x.primary().SetDurability
+	q.self, q.apply = e.self.ID, x.SetQuorums
+	t.takeover = x
+	t.setDurability = x.SetDurability
 
 	p := &c.peers
 	p.self, p.log, p.ring, p.courier = e.self.ID, e.log, book.current.Load, post

@@ -49,7 +49,7 @@ func (b *backend) DBSize(db int) (int64, wire.Result) {
 func (b *backend) FewestVoters(dbs ring.DatabaseSet) (n int) {
 	m := b.Ring()
 	n = m.N
-	for _, s := range b.primary().StrongStatuses() {
+	for _, s := range b.executors.StrongStatuses() {
 		if dbs.Has(s.DB) {
 			n = min(n, cmp.Or(len(s.Voters), len(strong.Voters(m, s.DB))))
 		}

@@ -1,9 +1,9 @@
-// Package node runs one member of a cluster. It opens the data directory, finds the cluster, and connects an executor,
-// which does all work on data, to the transport, gossip and the RESP server.
+// Package node runs one member of a cluster. It opens the data directory, finds the cluster, and connects the
+// executors, which do all work on data, to the transport, gossip and the RESP server.
 //
 // Node only constructs, starts and stops the parts. No part points back to it.
 //
-//	executors     routes the other parts' calls to the executor; clients and observer take the executor's calls
+//	executors     an executor.Set, one for each thread; clients and observer take its calls
 //	backend       the RESP server's access to the node
 //	peerHandler   the transport's callbacks, and the requests of other nodes
 //	bootstrapper  bootstraps or joins a cluster while the node has no ring map

@@ -1,44 +1,54 @@
 package node
 
 import (
+	"errors"
+	"fmt"
+
 	"shoal/internal/executor"
-	"shoal/internal/wire"
+	"shoal/internal/strong"
 	"shoal/ring"
 )
 
-// executors holds a node's executors, each with an equal range of slots. A node has one. The other parts reach it only
-// through executorFor.
-type executors struct{ all []*executor.Executor }
+// ErrFewerThreads is why a node ends that is to be started again at once: it has entered a cluster that cannot use its
+// threads, and the next boot takes fewer.
+var ErrFewerThreads = errors.New("the node restarts with fewer threads, as its cluster requires")
 
-// executorFor returns the executor that has the keys of a slot.
-func (e executors) executorFor(slot ring.Slot) *executor.Executor {
-	return e.all[int(slot)*len(e.all)/ring.Slots]
-}
-
-// executorOf returns the executor that takes a batch: that of its first operation.
-func (e executors) executorOf(ops []wire.Op) *executor.Executor {
-	if len(ops) == 0 {
-		return e.primary()
+// checkThreads validates Options.Threads.
+func (o *Options) checkThreads() error {
+	if !ring.ValidSpanCount(o.Threads) {
+		return fmt.Errorf("--threads %d: want 1, 2, 4, 8, 16 or auto", o.Threads)
 	}
-	return e.executorFor(ops[0].Slot)
+	return nil
 }
 
-// primary returns the executor for what concerns no single key: peers, the ring map, pub/sub, status and settings.
-func (e executors) primary() *executor.Executor { return e.executorFor(0) }
+// usableThreads returns how many of the configured threads a node can run under a ring map, which may be nil. Earlier
+// releases expect one connection from each peer.
+func (o *Options) usableThreads(m *ring.Map) int {
+	level, partitions := o.FeatureLevel, o.partitions()
+	if m != nil {
+		level, partitions = m.Level(), m.Q
+	}
+	if level < ring.Level4 {
+		return 1
+	}
+	return min(o.Threads, partitions)
+}
 
-func newExecutors(e env, s *store, book *addressBook) executors {
-	return executors{[]*executor.Executor{executor.New(executor.Config{
-		Self: e.self, Store: s.Store, Maps: s, Tasks: e.tasks, Clock: e.clock, Log: e.log,
+// threadOf returns engine.Options.ThreadOf for a cluster with q partitions.
+func threadOf(q int) func(p ring.Partition, threads int) int {
+	return func(p ring.Partition, threads int) int {
+		if int(p) >= q {
+			return strong.DatabaseOf(q, p) * threads / ring.Databases
+		}
+		return int(p) * threads / q
+	}
+}
+
+func newExecutors(e env, s *store, book *addressBook) *executor.Set {
+	return executor.NewSet(executor.Config{
+		Self: e.self, Stores: s.Stores(), Stats: s.Stats, Maps: s, Tasks: e.tasks, Clock: e.clock, Log: e.log,
 		Dir: e.opts.Dir, Timeout: e.opts.Timeout, Postpone: e.opts.Postpone, NoLoop: e.opts.NoLoop,
 		SiblingWarn: e.opts.SiblingWarn, SiblingMax: e.opts.SiblingMax,
 		Uptime: e.world.Uptime, NameOf: book.nameOf, DiskFailed: s.fatal,
-	})}}
+	})
 }
-
-// outOfMemory reports whether an owner of a stored key is out of memory.
-func (e executors) outOfMemory(key []byte) bool {
-	return e.executorFor(ring.SlotOf(key)).OutOfMemory(key)
-}
-
-// outOfDisk reports whether too few owners of a stored key have room for more data.
-func (e executors) outOfDisk(key []byte) bool { return e.executorFor(ring.SlotOf(key)).OutOfDisk(key) }

@@ -10,6 +10,7 @@ const (
 	maxTables   = 1000 // open tables of the sorted store; with fewer, reads sometimes reopen one
 	minTables   = 74   // the store's minimum
 	otherFiles  = 320  // the log, peers, listeners and handshakes on the peer port
+	threadFiles = 64   // the log and the peers' connections of each further thread
 	minReserved = 128  // enough while no unauthenticated client connects to the peer port
 )
 
@@ -45,6 +46,12 @@ func (w *World) sentinelFiles(clients int64) int64 {
 // fitClientsBeside returns fitClients for a node that has set some files aside.
 func (w *World) fitClientsBeside(aside int64) func(clients int64) int64 {
 	return func(clients int64) int64 { return w.fitClients(clients+aside) - aside }
+}
+
+// filesOfThreads returns how many of the open files are set aside for a node's threads: at most half of the clients'.
+func (w *World) filesOfThreads(threads int, clients int64) int64 {
+	files := int64(threads-1) * threadFiles
+	return min(files, w.fitClients(clients+2*files)/2)
 }
 
 // checkFiles refuses to start if no client would fit. The text is Redis's.

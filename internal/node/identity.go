@@ -36,7 +36,7 @@ func wrongName(dir, owner, name string) error {
 
 // loadIdentity reads the node's identity and ring map, or creates an identity in an empty data directory. The map is
 // nil for a node that has not bootstrapped or joined a cluster yet. It may reset o.Expect.
-func loadIdentity(s *engine.Store, o *Options, random func() uint64) (*identity, *ring.Map, error) {
+func loadIdentity(s *engine.Directory, o *Options, random func() uint64) (*identity, *ring.Map, error) {
 	id := new(identity)
 	raw, err := s.Meta(metaAcceptor)
 	if err == nil && raw != nil {
@@ -53,7 +53,7 @@ func loadIdentity(s *engine.Store, o *Options, random func() uint64) (*identity,
 	if err == nil && raw != nil {
 		err = json.Unmarshal(raw, id)
 	}
-	hasData := m != nil || len(s.Partitions()) > 0
+	hasData := m != nil || hasReplicas(s)
 	switch {
 	case err != nil:
 		return nil, nil, o.unusable("the identity is corrupt: %w", err)

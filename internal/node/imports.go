@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"shoal/internal/admin"
+	"shoal/internal/executor"
 	"shoal/internal/member"
 	"shoal/internal/wire"
 	"shoal/resp"
@@ -46,10 +47,10 @@ func (k importerKeyspace) List(from, to ring.Cursor, count int) (resp.Page, wire
 // settler takes the steps of IMPORT SETTLE on this node, and asks the other members to take them.
 type settler struct {
 	env
-	executors
-	store  *store
-	peers  *cluster
-	server *resp.Server
+	executors *executor.Set
+	store     *store
+	peers     *cluster
+	server    *resp.Server
 }
 
 // settlePollEvery is how often a step checks whether it is complete.
@@ -82,12 +83,12 @@ func (s *settler) take(q admin.SettleRequest) (x member.Obstacle) {
 		}
 		drained = s.server.DrainImporters(q.Fence.Name, q.Fence.Client)
 	case admin.SettleWrites:
-		if !s.primary().FollowsImportedWrites() {
+		if !s.executors.FollowsImportedWrites() {
 			return member.Obstacle{Why: member.NoLeader}
 		}
 	}
 	for {
-		x = s.primary().ObstacleToSettle(q, began)
+		x = s.executors.ObstacleToSettle(q, began)
 		if x.Why == member.NoObstacle && !drained() {
 			x.Why = member.ClientsBusy
 		}

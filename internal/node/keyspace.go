@@ -11,7 +11,7 @@ import (
 // wholeKeyspace returns the size of every database, for INFO on a node that presents itself as a single Redis. It asks
 // the coordinators and leaders. For a database that does not answer, it returns what this node holds.
 func wholeKeyspace(b *backend) [ring.Databases]stats.DatabaseStatus {
-	all, countable, ok := b.primary().HeldKeyspace()
+	all, countable, ok := b.executors.HeldKeyspace()
 	if !ok {
 		return all
 	}

@@ -60,7 +60,7 @@ const (
 )
 
 // memberConfig returns the settings of the state machines, without the callbacks that need the executor.
-func memberConfig(e env, incarnation causal.Actor, nameOf func(ring.NodeID) string) member.Config {
+func memberConfig(e env, span ring.Span, incarnation causal.Actor, nameOf func(ring.NodeID) string) member.Config {
 	o := e.opts
 	timeout, compareEvery := o.Timeout.Milliseconds(), max(0, o.CompareEvery.Milliseconds())
 	return withLoweredThresholds(member.Config{
@@ -84,11 +84,11 @@ func memberConfig(e env, incarnation causal.Actor, nameOf func(ring.NodeID) stri
 		},
 		Handoff: handoff.HintConfig{
 			Every: hintEvery, Retry: hintRetry, Timeout: hintTimeout, Window: hintWindow,
-			TickRows: hintTickRows, MaxPasses: hintPassesAtOnce, MaxBytes: o.hintLimit(e.world.FS),
+			TickRows: hintTickRows, MaxPasses: hintPassesAtOnce, MaxBytes: o.hintLimit(e.world.FS) / int64(span.Of()),
 		},
 		FullSync: handoff.FullSyncConfig{
-			Retry: fullSyncRetry, Repeat: fullSyncRepeat, MaxSyncs: fullSyncsAtOnce, MaxRows: fullSyncRows,
-			MaxBytes: fullSyncBytes, TickRows: fullSyncTickRows,
+			Retry: fullSyncRetry, Repeat: fullSyncRepeat, MaxSyncs: max(1, fullSyncsAtOnce/span.Of()),
+			MaxRows: fullSyncRows, MaxBytes: fullSyncBytes, TickRows: fullSyncTickRows,
 		},
 		GC: antientropy.GCConfig{Every: gcEvery, Partitions: gcPartitions, Rows: gcRows},
 		Retire: antientropy.RetireConfig{
@@ -101,7 +101,6 @@ func memberConfig(e env, incarnation causal.Actor, nameOf func(ring.NodeID) stri
 		},
 		Frames:     member.FramesConfig{Bytes: frameBytes, Headroom: tcp.HeaderSize, Postpone: o.Postpone > 0},
 		Leave:      handoff.LeaveConfig{Every: leaveEvery, Grace: timeout, TickRows: leaveRows},
-		Clock:      member.ClockConfig{Changed: clockLogger(e.log)},
 		Moves:      member.MovesConfig{Every: moveEvery, Drain: drainFor, Notice: leaveNotice, Announce: announceLeave},
 		SpaceAfter: diskSpaceAfter, AwayAfter: awayAfter, Random: e.world.Random,
 		Malformed: func(from ring.NodeID, err error) {

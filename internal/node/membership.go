@@ -8,6 +8,7 @@ import (
 
 	"shoal/internal/admin"
 	"shoal/internal/catalog"
+	"shoal/internal/executor"
 	"shoal/internal/member"
 	"shoal/internal/transport/tcp"
 	"shoal/ring"
@@ -19,33 +20,33 @@ const joinTimeout = 3 * time.Second
 // membership reads the ring map, proposes changes to it and admits new members. member.Roster makes the decisions.
 type membership struct {
 	env
-	executors
-	book  *addressBook
-	ask   requester
-	users *catalog.Users
+	executors *executor.Set
+	book      *addressBook
+	ask       requester
+	users     *catalog.Users
 }
 
 var _ admin.Membership = (*membership)(nil)
 
-func (s *membership) Map() *ring.Map           { return s.primary().Map() }
-func (s *membership) Live(id ring.NodeID) bool { return s.primary().Live(id) }
-func (s *membership) Away(id ring.NodeID) bool { return s.primary().Away(id) }
+func (s *membership) Map() *ring.Map           { return s.executors.Map() }
+func (s *membership) Live(id ring.NodeID) bool { return s.executors.Live(id) }
+func (s *membership) Away(id ring.NodeID) bool { return s.executors.Away(id) }
 
 func (s *membership) Propose(m *ring.Map, plan admin.Planner) error {
-	return s.primary().Propose(m, plan)
+	return s.executors.Propose(m, plan)
 }
 
-func (s *membership) Withdraw(next *ring.Map) bool { return s.primary().Withdraw(next) }
+func (s *membership) Withdraw(next *ring.Map) bool { return s.executors.Withdraw(next) }
 
 func (s *membership) Gone(x ring.Member) error {
 	found := s.checkAddress(x)
 	found.Alive = found.Alive || errors.Is(found.Err, errBehindBrokenLink)
-	return s.primary().CheckGone(x, found)
+	return s.executors.CheckGone(x, found)
 }
 
 // welcome returns what a node without a ring map needs to start as a member of m.
 func (s *membership) welcome(m *ring.Map, id ring.NodeID) reply {
-	return reply{Map: m.Append(nil), Users: s.users.All(), Replaces: s.primary().Replaces(id)}
+	return reply{Map: m.Append(nil), Users: s.users.All(), Replaces: s.executors.Replaces(id)}
 }
 
 // admit checks the join request of a node at a feature level, proposes the next map and waits for agreement on it.
@@ -66,7 +67,7 @@ func (s *membership) admit(req member.JoinRequest, level ring.Level) reply {
 	if replaces {
 		found = s.checkAddress(old)
 	}
-	if err := s.primary().ProposeJoin(m, req, found); err != nil {
+	if err := s.executors.ProposeJoin(m, req, found); err != nil {
 		return declined(err)
 	}
 	if replaces {
@@ -98,7 +99,7 @@ func (s *membership) checkAddress(old ring.Member) member.Probe {
 			addr = x.Peer
 		}
 	}
-	if via := s.primary().Via(old.ID); via != 0 && via != old.ID {
+	if via := s.executors.Via(old.ID); via != 0 && via != old.ID {
 		return member.Probe{Addr: addr, Err: errBehindBrokenLink}
 	}
 	ctx, cancel := context.WithTimeout(s.tasks.Ctx, probeTimeout)

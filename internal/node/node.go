@@ -9,6 +9,7 @@ import (
 	"shoal/engine"
 	"shoal/internal/admin"
 	"shoal/internal/catalog"
+	"shoal/internal/executor"
 	"shoal/internal/member"
 	"shoal/internal/process"
 	"shoal/internal/stats"
@@ -30,7 +31,7 @@ type Node struct {
 	progress *progressKeeper
 	book     *addressBook
 
-	executors
+	executors *executor.Set
 	transport *tcp.Transport
 	server    *resp.Server
 	catalog   *catalog.Catalog
@@ -104,7 +105,7 @@ func (n *Node) start() error {
 	} else if err := n.begin(from.ring, true); err != nil {
 		return err
 	}
-	n.tasks.Spawn(n.primary().RunTimers)
+	n.executors.StartTimers()
 	n.tasks.Spawn(n.book.keepDialing)
 	n.tasks.Spawn(func() { n.store.syncPeriodically(n.tasks.Ctx, n.config.tunables.fsync) })
 	n.tasks.Spawn(n.catalog.Run)
@@ -129,7 +130,7 @@ func (n *Node) openDataDir() (from origin, err error) {
 		n.opts.Join, n.opts.Expect = nil, 0
 	}
 	var m *ring.Map
-	if n.id, m, err = loadIdentity(n.store.Store, n.opts, n.world.Random); err != nil {
+	if n.id, m, err = loadIdentity(n.store.Directory, n.opts, n.world.Random); err != nil {
 		return from, err
 	}
 	if err := n.opts.checkStandalone(m); err != nil {
@@ -152,7 +153,7 @@ func (n *Node) openDataDir() (from origin, err error) {
 			`wait for the other nodes or, if there are none, for "shoal strong recover --all"`)
 	}
 	n.progress = &progressKeeper{store: n.store, log: n.log, nameOf: n.book.nameOf}
-	return from, n.progress.begin(n.store.Store)
+	return from, n.progress.begin(n.store.Directory)
 }
 
 // enterCluster bootstraps or joins a cluster, however long that takes.
@@ -169,8 +170,14 @@ func (n *Node) enterCluster() {
 // begin starts the node's work as a member of a map that is already on disk. wasMember says that it was a member before
 // this boot.
 func (n *Node) begin(m *ring.Map, wasMember bool) error {
+	if n.opts.usableThreads(m) < len(n.store.Stores()) {
+		return ErrFewerThreads
+	}
+	if err := n.store.RaiseFormat(m.Level()); err != nil {
+		return err
+	}
 	from := member.Origin{WasMember: wasMember, Replaces: n.id.Replaces, RestoredAlone: n.copied.Epoch == m.Epoch}
-	if err := n.primary().Install(m, from); err != nil {
+	if err := n.executors.Install(m, from); err != nil {
 		return err
 	}
 	n.book.redial()
@@ -231,7 +238,7 @@ func (n *Node) Refusal() string {
 	if why := n.reporter.loading(); why != "" {
 		return why
 	}
-	return n.primary().Refusal()
+	return n.executors.Refusal()
 }
 
 // NotServing explains why clients should use another node. It is empty when this one can complete their writes.
@@ -265,13 +272,13 @@ func (n *Node) ClientAddr() net.Addr {
 func (n *Node) Close(ctx context.Context) error {
 	var errs []error
 	if n.server != nil {
-		n.primary().Resign(ctx) // first, because a slow client may use up ctx
+		n.executors.Resign(ctx) // first, because a slow client may use up ctx
 		if s := n.watcher.sentinel; s != nil {
 			n.watcher.observe() // which announces the successor
 			errs = append(errs, s.Close(ctx))
 		}
 		errs = append(errs, n.server.Close(ctx))
-		n.primary().SendPostponed()
+		n.executors.SendPostponed()
 	}
 	n.tasks.Cancel()
 	if n.http != nil {
@@ -280,9 +287,9 @@ func (n *Node) Close(ctx context.Context) error {
 	if n.server != nil {
 		errs = append(errs, n.gossiper.close())
 		n.transport.Close()
-		n.primary().Close()
+		n.executors.Close()
 		n.tasks.Wait()
-		n.primary().Loop().Close()
+		n.executors.CloseLoops()
 		n.progress.save(n.book.current.Load())
 	}
 	if n.store != nil {

@@ -1,31 +1,38 @@
 package node
 
 import (
+	"sync"
+
 	"shoal/internal/conflict"
 	"shoal/internal/transport/tcp"
 	"shoal/ring"
 )
 
-// observer passes an executor's events to the parts that keep them for the whole node. It implements executor.Observer.
+// observer passes the executors' events to the parts that keep them for the whole node. It implements
+// executor.Observer.
 type observer struct {
 	env
 	transport *tcp.Transport
 	book      *addressBook
-	progress  *progressKeeper
 	meter     *meter
 	conflicts *conflictLog
 	resolver  *resolver
 	losses    *losses
 	quorums   *quorums
+
+	threads     int // that the node runs
+	threadsHint sync.Once
 }
 
+func (o *observer) Adopted(m *ring.Map) { o.transport.RequireLevel(m.Level()) }
+
 func (o *observer) Installed(m *ring.Map) {
-	o.transport.RequireLevel(m.Level())
+	if usable := o.opts.usableThreads(m); usable > o.threads && o.book.current.Load() != nil {
+		o.threadsHint.Do(func() { o.log.Info("the cluster now allows --threads: restart this node to use them") })
+	}
 	o.book.install(m)
 	o.quorums.publish()
 }
-
-func (o *observer) Stored(position uint64) { o.progress.position.Store(position) }
 
 func (o *observer) TimersFired(syncedRows int64) { o.meter.record(syncedRows) }
 

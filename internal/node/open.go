@@ -5,7 +5,9 @@ import (
 	"fmt"
 
 	"shoal/engine"
+	"shoal/internal/causal"
 	"shoal/internal/strong"
+	"shoal/internal/wire"
 	"shoal/resp"
 	"shoal/ring"
 )
@@ -35,12 +37,21 @@ func openStore(e env) (*store, error) {
 	if err := ClaimDataDir(o.FS, o.Dir); err != nil {
 		return nil, err
 	}
+	m := storedMap(o)
+	o.Threads, o.ThreadOf = e.opts.usableThreads(m), threadOf(e.opts.partitions())
+	if m != nil {
+		o.ThreadOf = threadOf(m.Q)
+	}
+	if o.Threads < e.opts.Threads {
+		e.log.Warn("running fewer threads than --threads asks for: more than one needs feature level 4 in the cluster",
+			"threads", o.Threads)
+	}
 	forced, _ := engine.Peek(o, metaForced) // Open reports a read error again
 	// The replicas cannot be trusted under a forced map: quorums of the old map may not have included this node.
 	o.Behind = len(forced) > 0
 	o.OnlyCopy = !o.Restored && hasOnlyCopy(o)
 	e.log.Info("opening the data directory", "dir", o.Dir)
-	s, err := engine.Open(o)
+	s, err := engine.OpenDirectory(o)
 	if err == nil && o.OnlyCopy {
 		err = checkStrongState(s)
 	}
@@ -57,7 +68,7 @@ func openStore(e env) (*store, error) {
 				e.opts.Join, e.opts.Expect = append(e.opts.Join, string(at)), 0
 			}
 			if err = errors.Join(s.Close(), engine.Erase(o)); err == nil {
-				s, err = engine.Open(o)
+				s, err = engine.OpenDirectory(o)
 			}
 		}
 	}
@@ -67,7 +78,7 @@ func openStore(e env) (*store, error) {
 		if err := engine.SetAside(o); err != nil {
 			return nil, err
 		}
-		s, err = engine.Open(o)
+		s, err = engine.OpenDirectory(o)
 	}
 	if errors.Is(err, engine.ErrUnreadable) {
 		return nil, e.opts.unusable("%w", err)
@@ -75,10 +86,12 @@ func openStore(e env) (*store, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, p := range s.Partitions() {
-		s.Expired(p, e.clock.Wall()) // discards the count of keys that expired before this boot
+	for _, rows := range s.Stores() {
+		for _, p := range rows.Partitions() {
+			rows.Expired(p, e.clock.Wall()) // discards the count of keys that expired before this boot
+		}
 	}
-	return &store{Store: s, log: e.log, tasks: e.tasks, onFatal: e.opts.OnFatal}, nil
+	return &store{Directory: s, log: e.log, tasks: e.tasks, onFatal: e.opts.OnFatal}, nil
 }
 
 // storedMap returns the ring map of a data directory that is not open, or nil.
@@ -92,10 +105,17 @@ func storedMap(o engine.Options) *ring.Map {
 func hasOnlyCopy(o engine.Options) bool { return storedMap(o) != nil && !replicatedElsewhere(o) }
 
 // checkStrongState closes the store and fails if a strong database would be deleted because its state is corrupt.
-func checkStrongState(s *engine.Store) error {
+func checkStrongState(s *engine.Directory) error {
 	raw, _ := s.Meta(metaMap) // hasOnlyCopy has read it
 	m, err := ring.DecodeMap(raw)
-	if err != nil || strong.CheckHeaders(s.Look, m.Q) == nil {
+	if err != nil {
+		return nil
+	}
+	stores := s.Stores()
+	look := func(ref wire.Ref) (causal.Row, error) {
+		return stores[threadOf(m.Q)(ref.Partition, len(stores))].Look(ref)
+	}
+	if strong.CheckHeaders(look, m.Q) == nil {
 		return nil
 	}
 	_ = s.Close() // the corruption matters more
@@ -103,7 +123,7 @@ func checkStrongState(s *engine.Store) error {
 }
 
 // applyForced makes a forced map the node's ring map.
-func applyForced(s *engine.Store, raw []byte) error {
+func applyForced(s *engine.Directory, raw []byte) error {
 	if err := s.SetMeta(metaMap, raw); err != nil {
 		return err
 	}

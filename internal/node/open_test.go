@@ -21,7 +21,7 @@ func TestAForcedMapSurvivesAFullDisk(t *testing.T) {
 		}
 		return nil
 	}))
-	s, err := engine.Open(engine.Options{
+	s, err := engine.OpenDirectory(engine.Options{
 		Dir: "data", FS: disk, Now: func() int64 { return 1_700_000_000_000 }, Random: rand.Uint32,
 	})
 	if err != nil {

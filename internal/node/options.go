@@ -95,7 +95,8 @@ type Options struct {
 	TLS      TLS
 	Sentinel Sentinel
 
-	NoLoop bool // every connection has a goroutine, as where there is no loop: see internal/transport/loop
+	Threads int  // executors: a power of two up to ring.MaxSpans; default 1
+	NoLoop  bool // every connection has a goroutine, as where there is no loop: see internal/transport/loop
 
 	Password string // of clients; "" none
 	// PasswordAt is when the file that Password came from was modified, unix ms; 0: unknown.
@@ -197,6 +198,10 @@ func (o *Options) applyDefaults() error {
 	orElse(&o.SiblingMax, 100)
 	o.ReadLease = min(o.ReadLease, o.Timeout/4)
 	orElse(&o.Weight, 1)
+	orElse(&o.Threads, 1)
+	if err := o.checkThreads(); err != nil {
+		return err
+	}
 	orElse(&o.FeatureLevel, ring.LatestLevel)
 	orElse(&o.MemoryPolicy, "noeviction")
 	if resp.PolicyNamed(o.MemoryPolicy) == nil {

@@ -6,6 +6,7 @@ import (
 
 	"shoal/internal/catalog"
 	"shoal/internal/causal"
+	"shoal/internal/executor"
 	"shoal/internal/member"
 	"shoal/internal/process"
 	"shoal/internal/snapshot/online"
@@ -20,7 +21,7 @@ import (
 // peerHandler passes the transport's events and other nodes' requests to the parts that handle them.
 type peerHandler struct {
 	env
-	executors
+	executors    *executor.Set
 	book         *addressBook
 	members      *membership
 	bootstrapper *bootstrapper
@@ -55,7 +56,7 @@ func (h *peerHandler) identity() tcp.Identity {
 func (h *peerHandler) onUp(id tcp.Identity) {
 	peer := id.Node
 	h.log.Info("peer up", "peer", h.book.nameOf(peer))
-	h.primary().PeerUp(id)
+	h.executors.PeerUp(id)
 	h.prober.reconnected(peer)
 	if !h.tasks.Stopping() {
 		h.tasks.Spawn(func() { h.catalog.Compare(peer) })
@@ -66,7 +67,7 @@ func (h *peerHandler) onDown(peer ring.NodeID, _ uint64, cause error) {
 	if !h.tasks.Stopping() {
 		h.log.Info("peer down", "peer", h.book.nameOf(peer), "cause", cause)
 	}
-	h.primary().PeerDown(peer)
+	h.executors.PeerDown(peer)
 	process.Wake(h.book.recheck)
 }
 
@@ -122,7 +123,7 @@ func (h *peerHandler) answer(from tcp.Identity, q request) reply {
 	case q.TopKeys != nil:
 		return reply{TopKeys: new(h.topKeys.Answer(h.tasks.Ctx, *q.TopKeys))}
 	case q.Recover != nil:
-		if err := h.primary().Recover(*q.Recover); err != nil {
+		if err := h.executors.Recover(*q.Recover); err != nil {
 			return reply{Refused: err.Error()}
 		}
 		return reply{Node: h.self.ID}

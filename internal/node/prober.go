@@ -91,7 +91,7 @@ func (p *prober) send(out discovery.Outgoing) discovery.Findings {
 	}
 	current := p.members.Map()
 	local.Alone, local.Epoch = len(current.Members) == 1, current.Epoch
-	local.Left, local.Connected = p.members.primary().HasLeft(), len(p.ask.transport.Links()) > 0
+	local.Left, local.Connected = p.members.executors.HasLeft(), len(p.ask.transport.Links()) > 0
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.state.Finish(p.clock.Now(), out.Probe, replies, local)
@@ -103,10 +103,10 @@ func (p *prober) act(sought ring.NodeID, f discovery.Findings) (err error) {
 		p.book.merge(learned)
 	}
 	for _, m := range f.Maps {
-		p.members.primary().Adopt(m)
+		p.members.executors.Adopt(m)
 	}
 	if f.KnowsLeft {
-		p.members.primary().ConfirmLeft(sought)
+		p.members.executors.ConfirmLeft(sought)
 	}
 	switch {
 	case f.Refusal != "":

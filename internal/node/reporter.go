@@ -8,6 +8,7 @@ import (
 
 	"shoal/internal/admin"
 	"shoal/internal/catalog"
+	"shoal/internal/executor"
 	"shoal/internal/member"
 	"shoal/internal/stats"
 	"shoal/resp"
@@ -17,17 +18,17 @@ import (
 // reporter takes snapshots of the node for INFO, the HTTP port and RING commands.
 type reporter struct {
 	env
-	executors
-	book     *addressBook
-	store    *store
-	server   *resp.Server
-	meter    *meter
-	losses   *losses
-	config   *configuration
-	resolver *resolver
-	watcher  *watcher
-	switcher *admin.Switcher
-	waitsFor func() string // why the node has no ring map yet
+	executors *executor.Set
+	book      *addressBook
+	store     *store
+	server    *resp.Server
+	meter     *meter
+	losses    *losses
+	config    *configuration
+	resolver  *resolver
+	watcher   *watcher
+	switcher  *admin.Switcher
+	waitsFor  func() string // why the node has no ring map yet
 
 	wasReady atomic.Bool                    // see behind
 	baseline atomic.Pointer[stats.Baseline] // of the last CONFIG RESETSTAT
@@ -73,10 +74,10 @@ func (r *reporter) filling() string {
 func (r *reporter) behind() string {
 	why, wasReady := r.loading(), r.wasReady.Load()
 	if why == "" {
-		why = r.primary().Refusal()
+		why = r.executors.Refusal()
 	}
 	if why == "" && !wasReady {
-		why = r.primary().Backlog(r.uptime())
+		why = r.executors.Backlog(r.uptime())
 	}
 	if why != "" || wasReady {
 		return why
@@ -121,7 +122,7 @@ func (r *reporter) status() stats.Status {
 	if current != nil {
 		st.NodeFeatureLevel = int(member.Level(r.opts.FeatureLevel, current))
 	}
-	r.primary().FillStatus(&st, current)
+	r.executors.FillStatus(&st, current)
 	for i := range st.Sites.Others {
 		r.addTraffic(&st.Sites.Others[i], current)
 	}
@@ -149,7 +150,7 @@ func (r *reporter) holdings(withVitals bool) *admin.Report {
 		Settings: r.config.peers.own(), Ignored: r.config.ignoredSettings(),
 		Quorums: r.config.tunables.quorums.configured(),
 	}
-	if !r.primary().FillReport(h, r.behind() == "") {
+	if !r.executors.FillReport(h, r.behind() == "") {
 		return &admin.Report{}
 	}
 	h.Lost = r.losses.recent(r.clock.Wall())

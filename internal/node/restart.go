@@ -7,6 +7,7 @@ import (
 
 	"shoal/internal/admin"
 	"shoal/internal/discovery"
+	"shoal/internal/executor"
 	"shoal/ring"
 )
 
@@ -22,16 +23,16 @@ var (
 // record at the next start.
 type restarter struct {
 	env
-	executors
-	store    metaStore
-	progress *progressKeeper
+	executors *executor.Set
+	store     metaStore
+	progress  *progressKeeper
 }
 
 var _ admin.Restarter = (*restarter)(nil)
 
 // resolve carries out what package discovery decides about a conflict. The error, if any, must stop the node.
 func (r *restarter) resolve(c discovery.Conflict) (held discovery.Contents, err error) {
-	outcome := r.primary().Resolve(c, map[discovery.Action]string{
+	outcome := r.executors.Resolve(c, map[discovery.Action]string{
 		discovery.Erase: "this node is restarting with a new identity: " + c.Reason,
 		discovery.RefuseOperations: c.Reason + ". It holds keys: to copy them out, start it with another --listen; " +
 			"then start it with an empty data directory",
@@ -67,7 +68,7 @@ func (r *restarter) ResetAndJoin(addr string) error {
 }
 
 func (r *restarter) FollowForced(next *ring.Map) error {
-	m := r.primary().Map()
+	m := r.executors.Map()
 	if m != nil && m.Cluster == next.Cluster { // it has already restarted with this map
 		return nil
 	}
@@ -86,7 +87,7 @@ func (r *restarter) FollowForced(next *ring.Map) error {
 // catchUp restarts a node that its cluster has outgrown with the cluster's map, unless its own has changed from the
 // given epoch. The next probe decides in that case.
 func (r *restarter) catchUp(next *ring.Map, epoch uint64) error {
-	if !r.primary().RefuseAt(epoch, ErrRolledBack.Error()) {
+	if !r.executors.RefuseAt(epoch, ErrRolledBack.Error()) {
 		return nil
 	}
 	r.log.Warn("the data directory went back in time, to before the cluster grew. The node restarts, and syncs with "+

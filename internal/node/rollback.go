@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"maps"
 	"sync"
-	"sync/atomic"
 
 	"shoal/engine"
 	"shoal/internal/member"
@@ -24,8 +23,8 @@ type progressKeeper struct {
 	store    metaStore
 	log      *slog.Logger
 	nameOf   func(ring.NodeID) string
-	stop     func(error) // the node must take no more operations, and end with this error; called once
-	position atomic.Uint64
+	stop     func(error)   // the node must take no more operations, and end with this error; called once
+	position func() uint64 // see executor.Set.LogPosition
 
 	mu      sync.Mutex
 	history member.History
@@ -42,10 +41,9 @@ func wasRolledBack(o engine.Options) bool {
 }
 
 // begin adds this boot to the history, durably. Records that cannot be read are begun anew: see wasRolledBack.
-func (k *progressKeeper) begin(s *engine.Store) error {
+func (k *progressKeeper) begin(s *engine.Directory) error {
 	boot := wire.Progress{Boot: uint64(s.Incarnation()), Position: s.LogPosition()}
-	trusted := !s.TailMayBeLost() && len(s.Partitions()) > 0
-	k.position.Store(boot.Position)
+	trusted := !s.TailMayBeLost() && hasReplicas(s)
 	if k.peers = map[ring.NodeID]wire.Progress{}; readJSON(k.store, metaPeerProgress, &k.peers) != nil {
 		clear(k.peers)
 	}
@@ -54,7 +52,7 @@ func (k *progressKeeper) begin(s *engine.Store) error {
 	return writeJSON(k.store, metaHistory, &k.history)
 }
 
-func (k *progressKeeper) Position() uint64 { return k.position.Load() }
+func (k *progressKeeper) Position() uint64 { return k.position() }
 
 func (k *progressKeeper) Record(peer ring.NodeID, p wire.Progress) {
 	k.mu.Lock()

@@ -38,14 +38,14 @@ func (b *backend) list(from, to ring.Cursor, count int, flags wire.Flags) (resp.
 	by := b.clock.Now() + b.opts.Timeout.Milliseconds()
 	last := int(m.PartitionOfSlot((to - 1).Slot()))
 	size, skipped, minRows, widest := 0, 0, 0, listWidth
-	if !b.executorFor(from.Slot()).InMemory() {
+	if !b.executors.ForPartition(m.PartitionOfSlot(from.Slot())).InMemory() {
 		widest = coldWidth
 	}
 	full := func() bool { return len(out.Keys) >= count || size >= listMaxBytes || skipped >= listMaxSkips }
 	for width := 1; !full() && out.Next < to; width = max(1, min(2*width, widest)) {
 		first := m.PartitionOfSlot(out.Next.Slot())
 		limit := min(max(count-len(out.Keys), minRows), executor.ListRows)
-		pages := b.executorFor(out.Next.Slot()).ListPages(out.Next, m, min(width, last-int(first)+1), limit, flags)
+		pages := b.executors.ForPartition(first).ListPages(out.Next, m, min(width, last-int(first)+1), limit, flags)
 		for i, page := range pages {
 			if page.Status != wire.OK {
 				if out.Next > from { // return what was found; the next call reports the error
@@ -172,7 +172,7 @@ func (b *backend) randomKey(db int, draw func() ring.Cursor) (out resp.Page) {
 	for try := 0; m != nil && try < sampleTries && len(out.Keys) == 0; try++ {
 		from := draw()
 		p := m.PartitionOfSlot(from.Slot())
-		page := b.executorFor(from.Slot()).RandomPage(p, from, db, sampleKeys)
+		page := b.executors.ForPartition(p).RandomPage(p, from, db, sampleKeys)
 		if page.Status != wire.OK {
 			break
 		}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
+	"sync"
 	"time"
 
 	"shoal/engine"
@@ -12,12 +14,20 @@ import (
 	"shoal/ring"
 )
 
-// store is the node's open data directory. The executor works on its rows.
+// store is the node's open data directory. The executors work on its rows.
 type store struct {
-	*engine.Store
+	*engine.Directory
 	log     *slog.Logger
 	tasks   *process.Tasks
 	onFatal func(error) // Options.OnFatal
+
+	mapMu     sync.Mutex
+	keptEpoch uint64 // of the last KeepMap
+}
+
+// hasReplicas reports whether a directory holds any partition.
+func hasReplicas(d *engine.Directory) bool {
+	return slices.ContainsFunc(d.Stores(), func(s *engine.Store) bool { return len(s.Partitions()) > 0 })
 }
 
 // fatal stops the node after a disk failure. Continuing could acknowledge writes that are not stored.
@@ -52,9 +62,15 @@ func (s *store) syncPeriodically(ctx context.Context, appendfsync func() engine.
 	}
 }
 
-// KeepMap stores a ring map durably. The format comes first, so that no older release opens what the map allows.
+// KeepMap stores a ring map durably, unless an executor has stored it or a newer one. The format comes first, so that
+// no older release opens what the map allows.
 func (s *store) KeepMap(r *ring.Map) bool {
-	return s.kept(s.RaiseFormat(r.Level())) && s.kept(s.SetMeta(metaMap, r.Append(nil)))
+	s.mapMu.Lock()
+	defer s.mapMu.Unlock()
+	if r.Epoch > s.keptEpoch && s.kept(s.RaiseFormat(r.Level())) && s.kept(s.SetMeta(metaMap, r.Append(nil))) {
+		s.keptEpoch = r.Epoch
+	}
+	return r.Epoch <= s.keptEpoch
 }
 
 // KeepAcceptor durably stores what the node has promised and accepted in the agreement on ring maps.

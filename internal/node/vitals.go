@@ -23,7 +23,7 @@ func (r *reporter) vitals() *admin.Vitals {
 		DiskStalled: st.DiskStalled, OtherSites: st.Sites.Others,
 	}
 	v.DiskFreeBytes, v.DiskTotalBytes = r.diskSpace()
-	v.OutOfMemory = r.primary().IsShortOfMemory()
+	v.OutOfMemory = r.executors.IsShortOfMemory()
 	for _, keys := range st.ConflictKeys {
 		v.Conflicts += keys
 	}

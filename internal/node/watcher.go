@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"shoal/internal/executor"
 	"shoal/internal/sentinel"
 	"shoal/internal/transport/tcp"
 	"shoal/resp"
@@ -20,7 +21,7 @@ const (
 // and disconnects the clients that this node has been unable to serve for a while.
 type watcher struct {
 	env
-	executors
+	executors *executor.Set
 	book      *addressBook
 	transport *tcp.Transport
 	server    *resp.Server
@@ -44,7 +45,7 @@ func (w *watcher) run() {
 
 // outlook returns what this node sees now.
 func (w *watcher) outlook() sentinel.Outlook {
-	o := w.primary().Outlook()
+	o := w.executors.Outlook()
 	known := w.book.all()
 	for i := range o.Candidates {
 		c := &o.Candidates[i]
@@ -101,12 +102,12 @@ func (w *watcher) disconnect(stranded ring.DatabaseSet) {
 // notServing explains why clients should use another node; /servingz answers 503 with it. It is empty if this node can
 // complete a write to database 0. The node must have a ring map.
 func (w *watcher) notServing() string {
-	if why := w.primary().Refusal(); why != "" {
+	if why := w.executors.Refusal(); why != "" {
 		return why
 	}
 	switch {
 	case !w.book.current.Load().IsStandalone():
-		return w.primary().MissingQuorum()
+		return w.executors.MissingQuorum()
 	case w.settled().Down:
 		return `this node reaches no leader of database 0: see "shoal strong status"`
 	}

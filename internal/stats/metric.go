@@ -16,7 +16,8 @@ import (
 type metric struct {
 	section string // of INFO and /status.json
 	// name is the INFO field and the JSON key. A dot separates an INFO line from a part of it, as in
-	// db0:keys=3,expires=1. A star stands for the name of a peer or a site, or the number of a database.
+	// db0:keys=3,expires=1. A star stands for the name of a peer or a site, or the number of a database or
+	// a thread.
 	name string
 	kind kind
 	help string
@@ -31,7 +32,8 @@ var metricNames = map[string]string{
 	"instantaneous_ops_per_sec": "instantaneous_commands_per_second",
 }
 
-// label returns the Prometheus label of a metric with one value per peer, site or database; otherwise "".
+// label returns the Prometheus label of a metric with one value per peer, site, database or thread;
+// otherwise "".
 func (x *metric) label() string {
 	switch {
 	case !strings.Contains(x.name, "*"):
@@ -40,6 +42,8 @@ func (x *metric) label() string {
 		return "database"
 	case x.section == SitesSection:
 		return "site"
+	case strings.HasPrefix(x.name, "thread_"):
+		return "thread"
 	}
 	return "peer"
 }

@@ -21,6 +21,9 @@ type Status struct {
 	FeatureLevel, NodeFeatureLevel int
 	Imports                        []int // the databases under import
 
+	Threads     int
+	ThreadLoads []ThreadLoad // one for each
+
 	N, R, W    int
 	Partitions int
 	Members    int

@@ -7,7 +7,7 @@ import (
 
 // table declares every metric of a node. Names that Redis also has keep Redis's meaning. Package resp adds the INFO
 // fields that are not numbers, or that count events that cannot happen here.
-var table = slices.Concat(generalMetrics, strongMetrics, siteMetrics)
+var table = slices.Concat(generalMetrics, threadMetrics, strongMetrics, siteMetrics)
 
 var generalMetrics = []metric{
 	{"clients", "connected_clients", gauge, "Open client connections.",

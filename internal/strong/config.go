@@ -10,7 +10,8 @@ import (
 type Config struct {
 	runner.Config
 	Self    ring.NodeID
-	Timeout int64 // from a request's arrival to its deadline; Travel adds time for large values
+	Span    ring.Span // the Machine has only its databases
+	Timeout int64     // from a request's arrival to its deadline; Travel adds time for large values
 	Travel  wire.Travel
 	Random  func() uint64 // for replica IDs and election delays
 	Limits  Limits        // zero: DefaultLimits

@@ -83,7 +83,8 @@ func (e *env) advertOf(id ring.NodeID, db int) *advert {
 
 func (e *env) send(to ring.NodeID, message []byte) {
 	if _, connected := e.findPeer(to); connected {
-		e.out = append(e.out, wire.Out{To: to, Msg: wire.Message{Kind: wire.MsgStrong, Blob: message}})
+		msg := wire.Message{Kind: wire.MsgStrong, Slot: slotOf(message), Blob: message}
+		e.out = append(e.out, wire.Out{To: to, Msg: msg})
 	}
 }
 

@@ -62,7 +62,7 @@ func (m *Machine) Install(now int64, r *ring.Map) {
 		m.stateLost = e.store.StateLost()
 	}
 	for db, g := range m.groups {
-		if g == nil && (first || e.modes[db].Mode != ring.Merging) {
+		if g == nil && e.cfg.Span.HasDatabase(db) && (first || e.modes[db].Mode != ring.Merging) {
 			m.groups[db] = loadGroup(e, db, first && m.stateLost)
 			m.active |= ring.OneDatabase(db)
 		}
@@ -221,16 +221,20 @@ func (m *Machine) Step(now int64, from ring.NodeID, msgs []wire.Message) {
 		body := binread.New(msgs[i].Blob)
 		k, db, generation := kind(body.Uvarint()), body.Uvarint(), body.Uvarint()
 		if at, connected := m.env.findPeer(from); connected && !body.Failed() && db < ring.Databases {
-			m.step(m.env.peers[at], k, int(db), generation, body)
+			m.step(m.env.peers[at], msgs[i].Span, k, int(db), generation, body)
 		}
 	}
 }
 
-func (m *Machine) step(from *peer, k kind, db int, generation uint64, body *binread.Reader) {
+func (m *Machine) step(from *peer, connection ring.Span, k kind, db int, generation uint64, body *binread.Reader) {
 	switch k {
 	case msgAdverts:
 		if adverts := readAdverts(body); !body.Failed() {
-			from.adverts = adverts
+			for db := range adverts {
+				if connection.HasDatabase(db) && m.env.cfg.Span.HasDatabase(db) {
+					from.adverts[db] = adverts[db]
+				}
+			}
 			m.env.touched |= m.active
 		}
 	case msgRequest:

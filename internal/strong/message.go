@@ -2,6 +2,7 @@ package strong
 
 import (
 	"shoal/internal/binread"
+	"shoal/internal/wire"
 	"shoal/ring"
 )
 
@@ -26,6 +27,14 @@ const (
 func newMessage(k kind, db int, generation uint64, bodyBytes int) []byte {
 	const headerBytes = 48 // with a few numbers of the body
 	return appendNumbers(make([]byte, 0, headerBytes+bodyBytes), uint64(k), uint64(db), generation)
+}
+
+// slotOf returns the slot by which a message finds its connection. Its kind and its database take one byte each.
+func slotOf(message []byte) ring.Slot {
+	if kind(message[0]) == msgAdverts {
+		return wire.EverySlot
+	}
+	return wire.DatabaseSlot(int(message[1]))
 }
 
 // peer is a connected node.

@@ -59,5 +59,8 @@ func logPartition(q, db int) ring.Partition { return ring.Partition(q + partitio
 // Partitions is how many partitions of the Store, from Q up, belong to strong databases.
 const Partitions = partitionsPerDatabase * ring.Databases
 
+// DatabaseOf returns the database of one of those partitions. q is as for logPartition.
+func DatabaseOf(q int, p ring.Partition) int { return (int(p) - q) / partitionsPerDatabase }
+
 // IsLog reports whether a partition of the Store holds a Raft log. q is as for logPartition.
 func IsLog(q int, p ring.Partition) bool { return int(p) >= q && (int(p)-q)%partitionsPerDatabase == 0 }

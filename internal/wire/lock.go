@@ -14,7 +14,8 @@ import (
 
 // The operations that take and release a transaction's locks. The client's own node executes them.
 const (
-	// OpLock takes the locks in Args[0]; see LockSet.Op. Result.Int is the token for Op.Lock and OpUnlock.
+	// OpLock takes the locks in Args[0]; see LockSet.Op. Result.Int is the token for Op.Lock and OpUnlock, or 0 if a
+	// LockPart has not waited.
 	OpLock types.Code = 5
 	// OpUnlock releases all locks of the token in Op.Lock. It does not wait for other nodes.
 	OpUnlock types.Code = 6
@@ -80,6 +81,43 @@ func (s LockSet) OpOfClass(class types.Class) Op {
 		op.Args = append(op.Args, []byte{byte(class)})
 	}
 	return op
+}
+
+// LockPart describes the locks of a transaction in one span. Where a node has several executors, a transaction takes
+// its locks part by part: see plan.Locks.
+type LockPart struct {
+	Token  uint64 // names the span; the parts of a transaction differ in nothing else. See IDAt
+	Waits  bool   // otherwise it takes nothing if another transaction is in its way
+	Begins bool   // it is the transaction's first request
+}
+
+// OpOfPart is OpOfClass for a part.
+func (s LockSet) OpOfPart(class types.Class, part LockPart) Op {
+	args := [][]byte{s.Encode(), {byte(class)}, {flag(part.Waits), flag(part.Begins)}}
+	return Op{Code: OpLock, Slot: SlotOfID(part.Token), Lock: part.Token, Args: args}
+}
+
+func flag(set bool) byte {
+	if set {
+		return 1
+	}
+	return 0
+}
+
+// PartOfLocks returns the part that OpOfPart was given. The locks of a whole transaction have no token yet.
+func PartOfLocks(op *Op) LockPart {
+	if len(op.Args) < 3 || len(op.Args[2]) != 2 {
+		return LockPart{Waits: true, Begins: true}
+	}
+	return LockPart{Token: op.Lock, Waits: op.Args[2][0] != 0, Begins: op.Args[2][1] != 0}
+}
+
+// tokenSpread keeps the tokens of different nodes far apart, whatever their IDs.
+const tokenSpread = 0x9e3779b97f4a7c15
+
+// LockToken returns a node's token with a number, for locks that begin at a slot.
+func LockToken(node ring.NodeID, number uint64, slot ring.Slot) uint64 {
+	return IDAt(uint64(node)*tokenSpread+number, slot)
 }
 
 // ClassOfLocks returns the class that OpOfClass was given.

@@ -112,7 +112,7 @@ const (
 	MsgFsync // asks the receiver to fsync and to report its clocks: ID, Blob (FsyncRequest.Encode)
 	// MsgFsynced answers it: ID, Blob (FsyncReport.Encode). With ID 0 it only tells of a power failure.
 	MsgFsynced
-	MsgStrong // a message of package strong, which encodes it: Blob
+	MsgStrong // a message of package strong, which encodes it: Blob. Slot only routes it
 	MsgSurvey // answers a MsgQuota that has a round, at feature level 4: Blob (Survey.Encode)
 	// MsgUsed tells the coordinator of a read that the sender has answered alone, at feature level 4: Partition, Slot,
 	// Key, Digest (the sender's frequency counter of the key, or 0).
@@ -300,6 +300,9 @@ type Message struct {
 	Flags     Flags
 	Partition ring.Partition
 	Slot      ring.Slot
+	// Span is that of the connection on which the message came from a divided peer, or must go to one; see PeerSpans.
+	// It is not encoded.
+	Span      ring.Span
 	ID        uint64 // of the request; answers repeat it
 	Deadline  int64  // MsgOp: Unix ms after which it must not start; sent in the frame's header
 	ActorID   causal.Actor

@@ -1,15 +1,17 @@
 package wire
 
 import (
-	"math/bits"
 	"slices"
 
 	"shoal/ring"
 )
 
-// Syncing is the set of partitions in a peer's latest MsgSyncing or MsgRetired on a connection. The zero value is
-// empty.
-type Syncing struct {
+// Syncing is the set of partitions in a peer's latest MsgSyncing or MsgRetired on each of its connections. The zero
+// value is empty.
+type Syncing struct{ lists []syncingList }
+
+type syncingList struct {
+	span   ring.Span // of the connection
 	number uint64
 	bits   []byte
 }
@@ -26,24 +28,36 @@ func SyncingMessage(number uint64, partitions []ring.Partition) Message {
 	return Message{Kind: MsgSyncing, ID: number, Blob: b}
 }
 
-// Take applies an announcement if it is newer, and reports whether it was.
+// Apply takes an announcement if it is newer, and reports whether it was.
 func (f *Syncing) Apply(msg *Message) bool {
-	if msg.ID <= f.number {
+	i := slices.IndexFunc(f.lists, func(l syncingList) bool { return l.span == msg.Span })
+	if i < 0 {
+		i, f.lists = len(f.lists), append(f.lists, syncingList{span: msg.Span})
+	}
+	l := &f.lists[i]
+	if msg.ID <= l.number {
 		return false
 	}
-	f.number, f.bits = msg.ID, slices.Clone(msg.Blob)
+	l.number, l.bits = msg.ID, slices.Clone(msg.Blob)
 	return true
 }
 
 // Has reports whether the set contains a partition.
 func (f *Syncing) Has(p ring.Partition) bool {
-	return int(p)/8 < len(f.bits) && f.bits[p/8]&(1<<(p%8)) != 0
+	for i := range f.lists {
+		if b := f.lists[i].bits; int(p)/8 < len(b) && b[p/8]&(1<<(p%8)) != 0 {
+			return true
+		}
+	}
+	return false
 }
 
-// Count returns the number of partitions in the set.
-func (f *Syncing) Count() (n int) {
-	for _, b := range f.bits {
-		n += bits.OnesCount8(b)
+// Count returns the number of partitions in the set, from first up to but not including end.
+func (f *Syncing) Count(first, end ring.Partition) (n int) {
+	for p := first; p < end && len(f.lists) > 0; p++ {
+		if f.Has(p) {
+			n++
+		}
 	}
 	return n
 }

@@ -11,7 +11,7 @@ func TestSyncingFollowsThePeersNewestReport(t *testing.T) {
 	list := []ring.Partition{0, 9, 300}
 	var f Syncing
 	first, second := SyncingMessage(1, list), SyncingMessage(2, nil)
-	if !f.Apply(&first) || f.Count() != len(list) {
+	if !f.Apply(&first) || f.Count(0, ring.Slots) != len(list) {
 		t.Fatal("not taken")
 	}
 	for p := range ring.Partition(ring.Slots) {

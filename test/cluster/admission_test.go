@@ -64,7 +64,7 @@ func TestOnlyLocalPeersAreAcceptedWithoutSecret(t *testing.T) {
 // Clients get the file descriptors that storage and peers leave over, and the limit is logged.
 func TestClientLimitReservesFileDescriptors(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
-		n1 := w.machine("n1")
+		n1 := w.machine("n1", oneThread)
 		n1.files = 256
 		n1.up()
 		c := n1.client()

@@ -252,10 +252,8 @@ func TestTheOnlyCopyDoesNotStartWithACorruptLog(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		want(t, n1.client(), "OK", "SET", "later", opaque(1))
 		n1.stop()
-		names, err := n1.disk.List("/data/log")
-		check(t, err)
-		for _, name := range names {
-			n1.flipInFile("/data/log/"+name, opaque(1))
+		for _, name := range n1.filesIn("/data/log") {
+			n1.flipInFile(name, opaque(1))
 		}
 		for range 2 {
 			if err := n1.start(); err == nil || !strings.Contains(err.Error(), "--restored to accept the loss") {
@@ -266,6 +264,22 @@ func TestTheOnlyCopyDoesNotStartWithACorruptLog(t *testing.T) {
 		check(t, n1.start())
 		w.awaitLog(time.Second, n1, "the write-ahead log is corrupt")
 	})
+}
+
+// filesIn returns the paths of the files in a directory and below it.
+func (m *machine) filesIn(dir string) (paths []string) {
+	names, err := m.disk.List(dir)
+	check(m.w.t, err)
+	for _, name := range names {
+		info, err := m.disk.Stat(dir + "/" + name)
+		check(m.w.t, err)
+		if info.IsDir() {
+			paths = append(paths, m.filesIn(dir+"/"+name)...)
+		} else {
+			paths = append(paths, dir+"/"+name)
+		}
+	}
+	return paths
 }
 
 // flipInFile flips a bit where a file has some bytes.

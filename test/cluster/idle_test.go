@@ -44,7 +44,7 @@ func TestIdleNodesAreQuiet(t *testing.T) {
 		lock.Lock()
 		defer lock.Unlock()
 		t.Logf("a node says %d things a second, at %d moments", said/forS, len(moments)/forS)
-		if said > 8*(nodes-1)*forS || len(moments) > 10*forS {
+		if said > 8*(nodes-1)*forS*w.mostThreads() || len(moments) > 10*forS {
 			t.Errorf("%d things in %d s, at %d moments", said, forS, len(moments))
 		}
 	})

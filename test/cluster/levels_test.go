@@ -60,7 +60,7 @@ func TestANewClusterHasTheLatestLevelEvenWhileMembersAreDown(t *testing.T) {
 
 func TestTheLevelIsRaisedWhenAllMembersAreUpgradedAndConnected(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
-		n1, n2, n3 := w.three(func(o *node.Options) {
+		n1, n2, n3 := w.three(oneThread, func(o *node.Options) {
 			if o.Name == "n3" {
 				atLevel2(o)
 			}
@@ -79,7 +79,7 @@ func TestTheLevelIsRaisedWhenAllMembersAreUpgradedAndConnected(t *testing.T) {
 
 func TestOneMemberHoldsTheClusterAtLevel3(t *testing.T) {
 	inBothModes(t, func(t *testing.T, w *world, mode func(*node.Options)) {
-		n1, n2, n3 := w.three(mode, func(o *node.Options) {
+		n1, n2, n3 := w.three(mode, oneThread, func(o *node.Options) {
 			if o.Name == "n3" {
 				atLevel3(o)
 			}

@@ -39,6 +39,10 @@ func (w *world) pageOut(machines ...*machine) {
 		time.Sleep(50 * time.Millisecond)
 	}
 	for _, m := range machines {
+		if threads := m.opts.Threads; threads > 1 { // the filler reaches only one log, and a change checkpoints all
+			m.restartWithThreads(1)
+			m.opts.Threads = threads
+		}
 		m.stop()
 		m.up()
 		w.together(10*time.Second, machines...)

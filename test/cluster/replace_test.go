@@ -55,7 +55,7 @@ func TestNodeWithLostDiskIsReplacedAndSynced(t *testing.T) {
 		w.filled(20*time.Second, n1, n2, n3)
 		time.Sleep(6 * time.Second)
 		for _, line := range []string{"full sync started", "full sync finished"} {
-			if n := strings.Count(w.logs.String(), line); n != 1 {
+			if n := strings.Count(w.logs.String(), line); n != n2.opts.Threads {
 				t.Errorf("%d lines say: %s", n, line)
 			}
 		}

@@ -28,7 +28,8 @@ func (w *world) outgrow(changes ...change) (copied *vfs.MemFS, n1, n2, n3 *machi
 	n1.stop()
 	copied = n1.snapshot()
 	n1.up()
-	n2, n3 = w.machine("n2", joining("n1")).up(), w.machine("n3", joining("n1")).up()
+	threads := withThreads(n1.opts.Threads)
+	n2, n3 = w.machine("n2", joining("n1"), threads).up(), w.machine("n3", joining("n1"), threads).up()
 	w.together(30*time.Second, n1, n2, n3)
 	w.wantOwnersToVote(n1)
 	set("new")
@@ -90,7 +91,7 @@ func TestARestoredOneNodeCopyRejoinsTheClusterThatHasOutgrownIt(t *testing.T) {
 // The operator recovers the copy against the advice, in more steps than the cluster has taken.
 func TestARecoveredOneNodeCopyYieldsToTheClusterThatHasOutgrownIt(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
-		copied, n1, n2, n3 := w.outgrow(standalone)
+		copied, n1, n2, n3 := w.outgrow(standalone, oneThread)
 		w.cutOff(n1, n2, n3)
 		n1.disk, n1.opts.Restored = copied, true
 		c := n1.up().client(database(1))

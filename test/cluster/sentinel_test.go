@@ -328,7 +328,7 @@ func TestASentinelPortWithTLSNamesTheTLSPort(t *testing.T) {
 // Each process of an application keeps a connection to the Sentinel port, also where open files are scarce.
 func TestTheSentinelPortServesManyClients(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
-		n1 := w.machine("n1", withSentinel)
+		n1 := w.machine("n1", withSentinel, oneThread)
 		n1.files = 1024
 		n1.up()
 		for range 132 {

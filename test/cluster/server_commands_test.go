@@ -12,7 +12,7 @@ import (
 
 func TestTheReportedVersionFollowsTheFeatureLevel(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
-		n1, _, n3 := w.three(func(o *node.Options) {
+		n1, _, n3 := w.three(oneThread, func(o *node.Options) {
 			if o.Name == "n3" {
 				atLevel2(o)
 			}

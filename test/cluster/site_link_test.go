@@ -120,8 +120,8 @@ func TestABacklogCrossesOnce(t *testing.T) {
 		bytes += total()
 		times := float64(bytes) / (writes * (numberedKeySize + valueSize))
 		t.Logf("the backlog crosses %.2f times, in %v", times, time.Since(began))
-		if times > 1.5 {
-			t.Error("that is more than 1.5")
+		if most := 1.5 + 0.05*float64(x.mostThreads()-1); times > most { // each connection has its heartbeats
+			t.Errorf("that is more than %.2f", most)
 		}
 	})
 }
@@ -176,7 +176,7 @@ func TestTheLagIsWithinASecondOfTheTruth(t *testing.T) {
 func TestASlowLinkDelaysCopiesAndNotHomeCommands(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		const bandwidth, valueSize, writes = 200 << 10, 16 << 10, 1000
-		x := w.threePerSite(80*time.Millisecond, twoSites)
+		x := w.threePerSite(80*time.Millisecond, twoSites, oneThread) // the bandwidth is that of each connection
 		w.net.SetBandwidth(func(from, to string) int {
 			a, isNode := x.siteOf.Load(from)
 			b, isPeer := x.siteOf.Load(to)

@@ -110,6 +110,7 @@ func TestASwitchContinuesAfterAPowerFailureAtEachStep(t *testing.T) {
 							m.up()
 						}
 						w.awaitMode(1, x[1], all...)
+						w.inSync(10*time.Second, all...) // GETDEL needs a vote
 						c := all[2].client(database(1))
 						want(t, c, keys, "DBSIZE")
 						keys--

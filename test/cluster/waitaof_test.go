@@ -145,7 +145,7 @@ func TestWaitAOFCountsOnlyOwnersThatConfirm(t *testing.T) {
 
 func TestWaitAOFDoesNotCountEarlierReleases(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
-		n1, _, _ := w.three(func(o *node.Options) {
+		n1, _, _ := w.three(oneThread, func(o *node.Options) {
 			if o.Name == "n3" {
 				o.FeatureLevel = ring.Level2
 			}

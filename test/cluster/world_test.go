@@ -134,7 +134,7 @@ func peerAddr(name string) string   { return ipOf(name) + ":16379" }
 func (w *world) machine(name string, changes ...change) *machine {
 	m := &machine{w: w, name: name, ip: ipOf(name), disk: vfs.NewCrashableMem(), boot: 1}
 	m.opts = node.Options{
-		Name: name, Listen: clientAddr(name), Dir: "/data", Partitions: 16,
+		Name: name, Listen: clientAddr(name), Dir: "/data", Partitions: 16, Threads: threadsOf(len(w.all)),
 		ReadLease: node.DefaultReadLease,
 		Secret:    []byte("the cluster's secret"), CacheBytes: 4 << 20,
 	}

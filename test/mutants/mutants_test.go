@@ -138,8 +138,8 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./engine", "TestCountersOfWhatTheLogLost",
 	},
 	{
-		"counts are trusted after an earlier release", "engine/countfile.go",
-		"if s.last.counted {", "if true {",
+		"counts are trusted after an earlier release", "engine/startup.go",
+		"if !last.counted {", "if false {",
 		"./engine", "TestCountersThatCannotBeUsedCostAScan",
 	},
 	{
@@ -421,7 +421,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{
 		"WATCH compares only the live versions", "internal/types/watch.go",
-		" && m.Vector.CoversAll(later.Vector)", "",
+		" && m.follows(later.Vector)", "",
 		"./test/cluster", "TestWorkersThatWatchALargeQueueClaimEachJobOnce",
 	},
 	{

@@ -60,7 +60,7 @@ func TestALargeRetiredReplicaIsDeletedWithoutAScan(t *testing.T) {
 	cfg.Self = x.id
 	x.Leaver = handoff.NewLeaver(cfg, x.disk, x.Syncer.PeerClocks(),
 		func(ring.Partition, ring.NodeID) bool { return true })
-	x.Mover = handoff.NewMover(x.id, x.settings().Settle, x.disk, x.Syncer, x.Leaver)
+	x.Mover = handoff.NewMover(x.id, ring.Span{}, x.settings().Settle, x.disk, x.Syncer, x.Leaver)
 	x.ListParts()
 	for _, n := range h.nodes {
 		if n != x {

@@ -133,7 +133,7 @@ func (n *node) boot(lost bool) {
 		cfg.Self = n.id
 		n.Leaver = handoff.NewLeaver(cfg, d, n.Syncer.PeerClocks(),
 			func(ring.Partition, ring.NodeID) bool { return true })
-		n.Mover = handoff.NewMover(n.id, n.settings().Settle, d, n.Syncer, n.Leaver)
+		n.Mover = handoff.NewMover(n.id, ring.Span{}, n.settings().Settle, d, n.Syncer, n.Leaver)
 		n.ListParts()
 	}
 	if bug(PartialGroupMerged) || w.cfg.taken {
@@ -494,7 +494,7 @@ func (n *node) send() {
 	n.startJob()
 	for _, o := range n.lateMaps {
 		wire.AppendFrames(nil, h, wire.Encoded{}, []wire.Message{o.Msg}, n.w.cfg.frameBytes(), 0, func(frame []byte) {
-			n.emit(o.To, frame)
+			n.emit(o.To, ring.Span{}, frame)
 		})
 	}
 	n.lateMaps = nil
@@ -534,7 +534,7 @@ func (n *node) connected(id ring.NodeID) (peer int, ok bool) {
 	return peer, peer >= 0 && n.session[peer] != 0
 }
 
-func (n *node) emit(to ring.NodeID, frame []byte) {
+func (n *node) emit(to ring.NodeID, _ ring.Span, frame []byte) {
 	if peer, ok := n.connected(to); ok {
 		n.w.transmit(n, peer, n.w.sent.clone(frame))
 	}

@@ -113,7 +113,7 @@ func (w *world) cut(l *link, duration int64, receivers ...int) {
 const largeFrame = 200
 
 // send transmits a frame that the member has emitted.
-func (n *node) send(receiver ring.NodeID, frame []byte) {
+func (n *node) send(receiver ring.NodeID, _ ring.Span, frame []byte) {
 	w, to, boot := n.w, n.w.node(receiver), n.boot
 	l := w.linkOf(n, to)
 	side, connection := l.side(to), l.connection

@@ -178,7 +178,7 @@ var plantedBugs = []plantedBug{
 		{"../member/member.go", "m.Strong != nil && m.Strong.Active()", "!BUG && RIGHT"},
 	}},
 	{"leave the cluster with a strong replica", []edit{
-		{"../member/moves.go", "m.Strong != nil && m.Strong.HoldsReplicas()", "!BUG && RIGHT"},
+		{"../member/siblings.go", "m.Strong != nil && m.Strong.HoldsReplicas()", "!BUG && RIGHT"},
 	}},
 	{"acknowledge a merging write on one node", []edit{
 		{"../member/member.go", "heavy := c.Coord.HeavyFrom", "RIGHT; if BUG { c.Coord.W = 1 }"},

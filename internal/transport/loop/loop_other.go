@@ -36,6 +36,7 @@ type Wrapped interface {
 
 func (c *Conn) Go(func())                    { panic("loop: none") }
 func (c *Conn) Within() bool                 { return false }
+func (c *Conn) Loop() *Loop                  { return nil }
 func (c *Conn) Closed() bool                 { return false }
 func (c *Conn) Park()                        {}
 func (c *Conn) Resume()                      {}

@@ -60,6 +60,9 @@ func (c *Conn) park(w waiting) {
 // task, or code that it runs with Outside, may call it.
 func (c *Conn) Within() bool { return c != nil && c.within }
 
+// Loop returns the loop that runs the task.
+func (c *Conn) Loop() *Loop { return c.loop }
+
 // Park suspends the task until Resume.
 func (c *Conn) Park() { c.park(forResume) }
 

@@ -103,6 +103,10 @@ func (t *Transport) receivePeer(conn net.Conn) {
 	if err == nil {
 		err = conn.SetDeadline(time.Time{})
 	}
+	var l *link
+	if err == nil {
+		l, err = t.gather(p, conn, remote)
+	}
 	if errors.Is(err, ErrCluster) && t.cfg.Self().Cluster == (ring.ClusterID{}) { // still joining
 		t.drop(conn)
 		return
@@ -113,7 +117,9 @@ func (t *Transport) receivePeer(conn net.Conn) {
 		t.drop(conn)
 		return
 	}
-	t.serve(p, newLink(t.adopt(conn), remote, t.cfg.MaxQueued))
+	if l != nil {
+		t.serve(p, l)
+	}
 }
 
 // judgePeer returns the verdict on a member that has dialled this node.

@@ -50,10 +50,12 @@ func (t *Transport) ping() {
 	for _, p := range *t.table.Load() {
 		if l := p.link.Load(); l != nil {
 			err := t.reportPosition(l)
-			if err == nil && p.far {
-				err = l.box.control(l.flow.receipt())
-			} else if err == nil {
-				err = l.box.ping(t.cfg.PingEvery / 8)
+			for _, c := range l.channels {
+				if err == nil && p.far {
+					err = c.box.control(c.flow.receipt())
+				} else if err == nil {
+					err = c.box.ping(t.cfg.PingEvery / 8)
+				}
 			}
 			if err != nil {
 				l.close(err)

@@ -34,9 +34,9 @@ func BenchmarkPingPong(b *testing.B) {
 	for _, c := range []struct{ frames, size int }{{1, 200}, {16, 200}, {1, 16 << 10}} {
 		b.Run(fmt.Sprintf("%dx%d", c.frames, c.size), func(b *testing.B) {
 			back := make(chan struct{}, 1)
-			count := func(all func()) func(ring.NodeID, uint64, []byte, bool) {
+			count := func(all func()) func(Source, []byte, bool) {
 				n := 0
-				return func(ring.NodeID, uint64, []byte, bool) {
+				return func(Source, []byte, bool) {
 					n++
 					if n == c.frames {
 						n = 0
@@ -47,7 +47,7 @@ func BenchmarkPingPong(b *testing.B) {
 			var y *testNode
 			send := func(from *testNode, to ring.NodeID, unit []byte) {
 				for range c.frames {
-					if !from.Send(to, unit) {
+					if !from.Send(to, whole, unit) {
 						b.Error("not sent")
 					}
 				}
@@ -77,7 +77,7 @@ func BenchmarkStream(b *testing.B) {
 			got := 0
 			x := realNode(b, 1)
 			y := realNode(b, 2, func(cfg *Config) {
-				cfg.OnFrame = func(ring.NodeID, uint64, []byte, bool) {
+				cfg.OnFrame = func(Source, []byte, bool) {
 					got++
 					if got%credit == 0 {
 						credits <- struct{}{}
@@ -99,7 +99,7 @@ func BenchmarkStream(b *testing.B) {
 						}
 					}
 					sent++
-					if !x.Send(2, unit) {
+					if !x.Send(2, whole, unit) {
 						b.Fatal("not sent")
 					}
 				}

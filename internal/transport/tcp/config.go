@@ -41,7 +41,7 @@ type Identity struct {
 	Cluster      ring.ClusterID // zero while the node belongs to none
 	Oldest       uint16         // with Version, the supported protocol versions; the ranges must overlap
 	Version      uint16
-	Capabilities uint64 // optional features: CapProgress and CapLevel
+	Capabilities uint64 // optional features: CapProgress, CapLevel, and those of a group of connections
 
 	Recorded wire.Progress // what the sender has recorded about the receiver; only with CapProgress
 }
@@ -53,12 +53,18 @@ type Peer struct {
 	Far  bool   // it is in another site
 }
 
+// Source is the connection on which a frame has arrived.
+type Source struct {
+	Node        ring.NodeID
+	Incarnation uint64
+	Span        ring.Span
+}
+
 // Config configures a Transport. Listen, Dial, Self and OnFrame are required.
 //
-// The callbacks for one peer never run concurrently, and come in this order: OnUp, OnFrame for each frame, OnDown, and
-// only then the next OnUp. They run on the goroutine that reads the connection, so a slow one delays that peer's frames
-// (but not heartbeats). With a Loop, OnFrame runs on the loop and delays all its connections. No callback may call
-// Close.
+// The callbacks for one peer come in this order: OnUp, OnFrame for each frame, OnDown, and only then the next OnUp.
+// Only calls of OnFrame for different spans run concurrently. A slow callback delays that peer's frames (but not
+// heartbeats). With a loop, OnFrame runs on the loop and delays all its connections. No callback may call Close.
 type Config struct {
 	Listen func() (net.Listener, error)
 	Dial   func(ctx context.Context, addr string) (net.Conn, error)
@@ -91,7 +97,9 @@ type Config struct {
 	DownAfter time.Duration            // silence after which a peer is down; 0: DefaultDownAfter
 	Log       *slog.Logger             // nil: discarded
 	Name      func(ring.NodeID) string // names a node in log lines; nil: its ID
-	Loop      *loop.Loop               // reads the connections that it can adopt; nil: one goroutine each
+	// Loops has an entry for each of the node's executors; none stands for one. A loop reads the connections of its
+	// span that it can adopt. With a nil loop, each has a goroutine.
+	Loops []*loop.Loop
 
 	Progress ProgressKeeper // nil: log positions are not exchanged
 	// Stuck reports whether the node cannot handle frames. Meanwhile it sends no heartbeats and accepts no peer, so the
@@ -101,7 +109,7 @@ type Config struct {
 	// OnFrame receives a frame. The slice is valid only during the call, unless it is larger than FragmentSize; then
 	// the callee may keep it. more guarantees that the next call of OnFrame or OnDown, or the end of the loop's cycle,
 	// comes without waiting for the network. Without more, the next call may still be immediate.
-	OnFrame func(from ring.NodeID, incarnation uint64, frame []byte, more bool)
+	OnFrame func(from Source, frame []byte, more bool)
 	OnUp    func(peer Identity)
 	OnDown  func(peer ring.NodeID, incarnation uint64, cause error)
 

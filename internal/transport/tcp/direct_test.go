@@ -77,7 +77,7 @@ func TestSendDoesNotWaitForAPeerThatDoesNotRead(t *testing.T) {
 			a := realNode(t, 1, c.change)
 			var b *testNode
 			b = realNode(t, 2, c.change, func(c *Config) {
-				c.OnFrame = func(_ ring.NodeID, _ uint64, f []byte, _ bool) {
+				c.OnFrame = func(_ Source, f []byte, _ bool) {
 					<-read
 					got.take(f)
 					b.stir()
@@ -97,7 +97,7 @@ func TestSendDoesNotWaitForAPeerThatDoesNotRead(t *testing.T) {
 					seq = i / 100
 				}
 				unit = append(unit[:0], unitOf(numbered(sender, seq, n))...)
-				if !a.Send(2, unit) {
+				if !a.Send(2, whole, unit) {
 					t.Fatal("not sent")
 				}
 				if sender == 1 { // it is not ours any more
@@ -106,7 +106,7 @@ func TestSendDoesNotWaitForAPeerThatDoesNotRead(t *testing.T) {
 				clear(unit)
 				count, size = count+1, size+int64(n)
 			}
-			box := linkTo(a, 2).box
+			box := linkTo(a, 2).channels[0].box
 			box.mu.Lock()
 			queued := box.queued
 			box.mu.Unlock()
@@ -131,14 +131,14 @@ func TestManySendersAtOnce(t *testing.T) {
 			a := realNode(t, 1, change)
 			var b *testNode
 			b = realNode(t, 2, change, func(c *Config) {
-				c.OnFrame = func(_ ring.NodeID, _ uint64, f []byte, _ bool) {
+				c.OnFrame = func(_ Source, f []byte, _ bool) {
 					got.take(f)
 					b.stir()
 				}
 			})
 			introduce(a, b)
 			eventually(t, "up", a, b, func() bool { return a.Up(2) && b.Up(1) })
-			box := linkTo(a, 2).box
+			box := linkTo(a, 2).channels[0].box
 			box.mu.Lock()
 			box.gather = 0 // both ways are to be taken
 			box.mu.Unlock()
@@ -146,7 +146,7 @@ func TestManySendersAtOnce(t *testing.T) {
 			for s := range uint32(senders) {
 				wg.Go(func() {
 					for i := range uint32(each) {
-						if !a.Send(2, unitOf(numbered(s, i, 12+int(i*(s+7)%3000)))) {
+						if !a.Send(2, whole, unitOf(numbered(s, i, 12+int(i*(s+7)%3000)))) {
 							t.Error("not sent")
 							return
 						}
@@ -164,19 +164,19 @@ func TestFailedWriteIsTheCauseOfDown(t *testing.T) {
 	stuck, free := make(chan struct{}, 1), make(chan struct{})
 	a := realNode(t, 1)
 	b := realNode(t, 2, func(c *Config) {
-		c.OnFrame = func(ring.NodeID, uint64, []byte, bool) { stuck <- struct{}{}; <-free }
+		c.OnFrame = func(Source, []byte, bool) { stuck <- struct{}{}; <-free }
 	})
 	introduce(a, b)
 	eventually(t, "up", a, b, func() bool { return a.Up(2) && b.Up(1) })
 	defer close(free)
 	l := linkTo(a, 2)
 	// It is written at once: behind a writer that is still busy, the next would be queued.
-	a.Send(2, unitOf(make([]byte, gatherBelow)))
+	a.Send(2, whole, unitOf(make([]byte, gatherBelow)))
 	<-stuck // the other end sees no EOF, so it does not close in response
-	if err := l.conn.(interface{ CloseWrite() error }).CloseWrite(); err != nil {
+	if err := l.channels[0].conn.(interface{ CloseWrite() error }).CloseWrite(); err != nil {
 		t.Fatal(err)
 	}
-	sent := a.Send(2, unitOf(make([]byte, gatherBelow)))
+	sent := a.Send(2, whole, unitOf(make([]byte, gatherBelow)))
 	eventually(t, "down", a, b, func() bool { return len(a.history()) >= 2 })
 	want(t, "sent", sent, false)
 	want(t, "events", a.history()[:2], []string{"up 2/8", "down 2/8"})

@@ -1,5 +1,5 @@
-// Package tcp is the transport between nodes. It maintains one TCP connection per pair of members, carries opaque
-// frames over it in both directions, and reports which peers are up.
+// Package tcp is the transport between nodes. It maintains one TCP connection per pair of members, or one for each
+// executor (group.go), carries opaque frames in both directions, and reports which peers are up.
 //
 // One listener accepts three types of connection, distinguished by their first byte: a peer (a member of the ring map,
 // with which frames are exchanged), a one-shot request (from a node that need not be a member), and a gossip stream

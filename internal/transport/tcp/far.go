@@ -67,33 +67,37 @@ func (f *flow) receipt() []byte {
 	return appendUnit(nil, typeReceipt, 0, false, binary.BigEndian.AppendUint64(nil, f.read.Load()))
 }
 
-// flowTo returns nil unless a peer is in another site and connected.
-func (t *Transport) flowTo(id ring.NodeID) *flow {
+// farChannels returns an executor's connections to a peer in another site, or none for any other peer.
+func (t *Transport) farChannels(id ring.NodeID, span ring.Span) []*channel {
 	p := (*t.table.Load())[id]
-	if p == nil {
+	if p == nil || !p.far {
 		return nil
 	}
 	if l := p.link.Load(); l != nil {
-		return l.flow
+		return l.within(span)
 	}
 	return nil
 }
 
-// Congested reports whether more than half a second of traffic is on its way to a peer in another site. A link counts
-// as fast until it has been full. Congested takes no lock.
-func (t *Transport) Congested(id ring.NodeID) bool {
-	f := t.flowTo(id)
-	return f != nil && f.sent.Load() >= f.allowed.Load()
+// Congested reports whether more than half a second of traffic is on its way from the executor of a span to a peer in
+// another site. A connection counts as fast until it has been full. Congested takes no lock.
+func (t *Transport) Congested(id ring.NodeID, span ring.Span) bool {
+	for _, c := range t.farChannels(id, span) {
+		if c.flow.sent.Load() >= c.flow.allowed.Load() {
+			return true
+		}
+	}
+	return false
 }
 
-// Room returns how many bytes that can wait may be sent to a peer now. Unlike Congested, it counts only on the speed
-// that the link has shown. Within a site there is no limit.
-func (t *Transport) Room(id ring.NodeID) int {
-	f := t.flowTo(id)
-	if f == nil {
-		return math.MaxInt
+// Room returns how many bytes that can wait the executor of a span may send to a peer now. Unlike Congested, it counts
+// only on the speed that the connections have shown. Within a site there is no limit.
+func (t *Transport) Room(id ring.NodeID, span ring.Span) int {
+	room := math.MaxInt
+	for _, c := range t.farChannels(id, span) {
+		room = min(room, int(int64(c.flow.safe.Load()-c.flow.sent.Load())))
 	}
-	return int(int64(f.safe.Load() - f.sent.Load()))
+	return room
 }
 
 // Traffic returns the bytes of the frames that were sent to a peer in another site, and received from it.

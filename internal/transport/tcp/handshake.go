@@ -23,6 +23,9 @@ import (
 // newHello returns this node's hello, with a fresh nonce, for a connection of the given kind.
 func (t *Transport) newHello(kind byte, to ring.NodeID) hello {
 	h := hello{Identity: t.cfg.Self()}
+	if kind == preamblePeer {
+		h.Capabilities |= uint64(t.executors-1) << executorsShift
+	}
 	if kind == preamblePeer && t.cfg.Progress != nil {
 		h.Capabilities |= CapProgress
 		h.Recorded = t.cfg.Progress.Recorded(to)
@@ -32,12 +35,13 @@ func (t *Transport) newHello(kind byte, to ring.NodeID) hello {
 }
 
 // greet performs the dialler's side of the handshake. want is the node that must answer, or 0 for any.
-func (t *Transport) greet(conn net.Conn, kind byte, want ring.NodeID) (Identity, error) {
+func (t *Transport) greet(conn net.Conn, kind byte, want ring.NodeID, at place) (Identity, error) {
 	bound, err := binding(conn)
 	if err != nil {
 		return Identity{}, err
 	}
 	self := t.newHello(kind, want)
+	self.Capabilities |= at.capabilities()
 	mine := self.encode()
 	if _, err := conn.Write(append([]byte{kind}, mine...)); err != nil {
 		return Identity{}, err

@@ -162,7 +162,7 @@ func member(t *testing.T, network *simnet.Network, to *testNode) net.Conn {
 	n := testNode{id: 1}
 	tr := New(n.config())
 	c := raw(t, network, to)
-	if _, err := tr.greet(c, preamblePeer, 2); err != nil {
+	if _, err := tr.greet(c, preamblePeer, 2, place{}); err != nil {
 		t.Fatal(err)
 	}
 	return c
@@ -234,7 +234,7 @@ func TestOlderIncarnationIsRefusedWhileANewerIsUp(t *testing.T) {
 		cfg := old.config()
 		cfg.Self = func() Identity { return Identity{Node: 1, Incarnation: 6, Cluster: testCluster, Version: 1} }
 		c := raw(t, network, b)
-		_, err := New(cfg).greet(c, preamblePeer, ring.NodeID(2))
+		_, err := New(cfg).greet(c, preamblePeer, ring.NodeID(2), place{})
 		want(t, "verdict", kindOf(err), ErrStale.Error())
 		want(t, "events", b.history(), []string{"up 1/7"})
 		_ = c.Close()

@@ -18,7 +18,9 @@ func (id Identity) Level() ring.Level { return max(ring.Level2, ring.Level(id.Ca
 // RequireLevel closes and from then on refuses the connections of peers that announce a lower feature level. When it
 // returns, no further frame is sent to such a peer.
 func (t *Transport) RequireLevel(level ring.Level) {
-	t.minLevel.Store(uint32(level))
+	t.mu.Lock()
+	t.minLevel.Store(max(t.minLevel.Load(), uint32(level)))
+	t.mu.Unlock()
 	for _, p := range *t.table.Load() {
 		for _, l := range []*link{p.latest.Load(), p.link.Load()} {
 			if l == nil {

@@ -6,7 +6,7 @@ import (
 	"shoal/ring"
 )
 
-// Link describes a peer connection, for CLUSTER LINKS.
+// Link describes the connections to a peer, for CLUSTER LINKS.
 type Link struct {
 	Peer    ring.NodeID
 	Dialled bool // by this node
@@ -22,10 +22,14 @@ func (t *Transport) Links() (all []Link) {
 		if l == nil {
 			continue
 		}
-		l.box.mu.Lock()
-		waiting, held := l.box.queued+l.box.bulk, cap(l.box.small)+l.box.bulk
-		l.box.mu.Unlock()
-		all = append(all, Link{Peer: id, Dialled: l.dialled, Since: l.box.born, Waiting: waiting, Held: held})
+		x := Link{Peer: id, Dialled: l.dialled, Since: l.channels[0].box.born}
+		for _, c := range l.channels {
+			c.box.mu.Lock()
+			x.Waiting += c.box.queued + c.box.bulk
+			x.Held += cap(c.box.small) + c.box.bulk
+			c.box.mu.Unlock()
+		}
+		all = append(all, x)
 	}
 	return all
 }

@@ -3,6 +3,7 @@ package tcp
 import (
 	"context"
 	"net"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -25,6 +26,10 @@ type peer struct {
 	heard  chan struct{}        // holds a token if the peer has sent a request while it was not connected
 
 	traffic traffic // counted only if far
+	groups  uint32  // that this node has begun to dial; only keepDialling uses it
+
+	mu         sync.Mutex
+	gatherings map[*gathering]struct{}
 }
 
 // remove stops dialling the peer and closes its connection.
@@ -35,13 +40,11 @@ func (p *peer) remove(cause error) {
 	}
 }
 
-// link is one connection whose handshake is done.
+// link is the group of connections to a peer, after their handshakes.
 type link struct {
-	conn    net.Conn
-	remote  Identity
-	dialled bool // by this node
-	box     *outbox
-	flow    *flow // nil: the peer is in this site
+	channels []*channel // in the order of their spans
+	remote   Identity
+	dialled  bool // by this node
 
 	spare    atomic.Pointer[spare]
 	reported atomic.Uint64 // the log position last sent to the peer, plus 1
@@ -51,27 +54,47 @@ type link struct {
 	done  chan struct{}
 }
 
-func newLink(conn net.Conn, remote Identity, maxQueued int) *link {
-	l := &link{conn: conn, remote: remote, box: newOutbox(maxQueued, newDirect(conn)), done: make(chan struct{})}
-	if _, looped := conn.(*loop.Conn); looped {
-		l.box.gather = 0
-	}
-	return l
+// channel is one connection of a link.
+type channel struct {
+	conn net.Conn
+	span ring.Span
+	box  *outbox
+	flow *flow // nil: the peer is in this site
 }
 
-// close ends the connection. Only the first cause is reported.
+func newChannel(conn net.Conn, span ring.Span, maxQueued int) *channel {
+	c := &channel{conn: conn, span: span, box: newOutbox(maxQueued, newDirect(conn))}
+	if _, looped := conn.(*loop.Conn); looped {
+		c.box.gather = 0
+	}
+	return c
+}
+
+// within returns the channels of an executor's span.
+func (l *link) within(span ring.Span) []*channel {
+	first, end := span.Partitions(len(l.channels))
+	return l.channels[first:end]
+}
+
+// close ends the connections. Only the first cause is reported.
 func (l *link) close(cause error) {
 	if l.ended.CompareAndSwap(false, true) {
 		l.cause = cause
 		close(l.done)
-		_ = l.conn.Close()
+		for _, c := range l.channels {
+			_ = c.conn.Close()
+		}
 	}
 }
 
-// serve runs a connection after its handshake, on the caller's goroutine, until it ends. A newer connection from the
-// same process replaces an older one, because the peer would not have dialled if it still had the old one.
+// serve runs a link after its handshakes, on the caller's goroutine, until it ends. A newer link from the same
+// process replaces an older one, because the peer would not have dialled if it still had the old one.
 func (t *Transport) serve(p *peer, l *link) {
-	defer t.untrack(l.conn)
+	defer func() {
+		for _, c := range l.channels {
+			t.untrack(c.conn)
+		}
+	}()
 	if t.tracksProgress(l) {
 		if err := t.cfg.Progress.Admit(p.id, l.remote.Recorded); err != nil {
 			l.close(err)
@@ -102,46 +125,51 @@ func (t *Transport) serve(p *peer, l *link) {
 	}
 }
 
-// exchange runs a connection from OnUp to OnDown.
+// exchange runs a link from OnUp to OnDown.
 func (t *Transport) exchange(p *peer, l *link) {
-	if p.far {
-		l.flow = newFlow(&p.traffic)
-	}
-	writerDone := make(chan struct{})
-	go func() {
-		defer close(writerDone)
-		w := writer{conn: l.conn, box: l.box, stall: stallFactor * t.silenceOf(p)}
-		if err := w.run(l.done); err != nil {
-			l.close(err)
+	var writers, readers sync.WaitGroup
+	for _, c := range l.channels {
+		if p.far {
+			c.flow = newFlow(&p.traffic)
 		}
-	}()
+		writers.Go(func() {
+			w := writer{conn: c.conn, box: c.box, stall: stallFactor * t.silenceOf(p)}
+			if err := w.run(l.done); err != nil {
+				l.close(err)
+			}
+		})
+	}
 	if err := t.reportPosition(l); err != nil {
 		l.close(err)
 	}
 	p.link.Store(l)
 	t.cfg.OnUp(l.remote)
-	l.close(t.runReader(p, l))
+	for _, c := range l.channels[1:] {
+		readers.Go(func() { l.close(t.runReader(p, l, c)) })
+	}
+	l.close(t.runReader(p, l, l.channels[0]))
+	readers.Wait()
 	p.link.Store(nil)
 	t.dropSpare(l)
-	<-writerDone
+	writers.Wait()
 	t.cfg.OnDown(p.id, l.remote.Incarnation, l.cause)
 }
 
 // runReader calls read, on the loop if the loop has adopted the connection.
-func (t *Transport) runReader(p *peer, l *link) error {
-	task, ok := l.conn.(*loop.Conn)
+func (t *Transport) runReader(p *peer, l *link, c *channel) error {
+	task, ok := c.conn.(*loop.Conn)
 	if !ok {
-		return t.read(p, l)
+		return t.read(p, l, c)
 	}
 	cause := make(chan error, 1)
-	task.Go(func() { cause <- t.read(p, l) })
+	task.Go(func() { cause <- t.read(p, l, c) })
 	return <-cause
 }
 
-// read delivers frames until the connection ends, and returns the cause.
-func (t *Transport) read(p *peer, l *link) error {
-	rd := newReader(l.conn, t.cfg.MaxFrame, t.silenceOf(p))
-	rd.flow = l.flow
+// read delivers frames until a connection ends, and returns the cause.
+func (t *Transport) read(p *peer, l *link, c *channel) error {
+	rd := newReader(c.conn, t.cfg.MaxFrame, t.silenceOf(p))
+	rd.flow = c.flow
 	rd.parts.sizeOf = t.cfg.FrameSize
 	rd.onPing = t.beats.heard
 	if t.tracksProgress(l) {
@@ -149,13 +177,14 @@ func (t *Transport) read(p *peer, l *link) error {
 			t.cfg.Progress.Record(p.id, wire.Progress{Boot: l.remote.Incarnation, Position: position})
 		}
 	}
-	_, looped := l.conn.(*loop.Conn)
+	_, looped := c.conn.(*loop.Conn)
+	from := Source{p.id, l.remote.Incarnation, c.span}
 	for {
 		frame, err := rd.next()
 		if err != nil {
 			return err
 		}
-		t.cfg.OnFrame(p.id, l.remote.Incarnation, frame, looped || rd.more())
+		t.cfg.OnFrame(from, frame, looped || rd.more())
 	}
 }
 
@@ -201,28 +230,9 @@ func (t *Transport) dialPeer(p *peer) (l *link, err error) {
 	defer cancel()
 	err = ErrNoAddress
 	for _, addr := range t.cfg.Resolve(ctx, *p.addr.Load()) {
-		if l, err = t.dialAt(p, addr); err == nil || p.ctx.Err() != nil {
+		if l, err = t.dialGroup(p, addr); err == nil || p.ctx.Err() != nil {
 			break
 		}
 	}
 	return l, err
-}
-
-func (t *Transport) dialAt(p *peer, addr string) (*link, error) {
-	conn, limit, err := t.dial(p.ctx, addr)
-	if err != nil {
-		return nil, err
-	}
-	_ = conn.SetDeadline(time.Now().Add(limit))
-	remote, err := t.greet(conn, preamblePeer, p.id)
-	if err == nil {
-		err = conn.SetDeadline(time.Time{})
-	}
-	if err != nil {
-		t.drop(conn)
-		return nil, err
-	}
-	l := newLink(t.adopt(conn), remote, t.cfg.MaxQueued)
-	l.dialled = true
-	return l, nil
 }

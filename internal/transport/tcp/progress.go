@@ -40,5 +40,6 @@ func (t *Transport) reportPosition(l *link) error {
 	if l.reported.Swap(position+1) == position+1 {
 		return nil
 	}
-	return l.box.control(appendUnit(nil, typePosition, 0, false, binary.BigEndian.AppendUint64(nil, position)))
+	unit := appendUnit(nil, typePosition, 0, false, binary.BigEndian.AppendUint64(nil, position))
+	return l.channels[0].box.control(unit)
 }

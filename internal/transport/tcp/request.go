@@ -99,7 +99,7 @@ func (t *Transport) dialRequest(ctx context.Context, addr string) (net.Conn, Ide
 	}
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	_ = conn.SetDeadline(time.Now().Add(limit))
-	remote, err := t.greet(conn, preambleRequest, 0)
+	remote, err := t.greet(conn, preambleRequest, 0, place{})
 	if err != nil {
 		t.drop(conn)
 		return nil, remote, err

@@ -59,7 +59,7 @@ func TestNodesMeetUnlessOneWantsTLSAndTheOtherHasNone(t *testing.T) {
 				}
 				introduce(a, b)
 				eventually(t, "up", a, b, func() bool { return a.Up(2) && b.Up(1) })
-				a.Send(2, unitOf([]byte("frame")))
+				a.Send(2, whole, unitOf([]byte("frame")))
 				eventually(t, "a frame arrives", a, b, func() bool { return len(b.received()) == 1 })
 			})
 		}

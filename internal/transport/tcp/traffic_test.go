@@ -29,27 +29,28 @@ func TestSmallFramesPassALargeOne(t *testing.T) {
 	held, free := make(chan struct{}), make(chan struct{})
 	a, b := realNode(t, 1), realNode(t, 2, func(c *Config) {
 		note := c.OnFrame
-		c.OnFrame = func(from ring.NodeID, incarnation uint64, f []byte, more bool) {
+		c.OnFrame = func(from Source, f []byte, more bool) {
 			if string(f) == "hold" {
 				close(held)
 				<-free
 				return
 			}
-			note(from, incarnation, f, more)
+			note(from, f, more)
 		}
 	})
 	introduce(a, b)
 	eventually(t, "up", a, b, func() bool { return a.Up(2) && b.Up(1) })
 	large := pattern(20<<20, 1)
-	want(t, "sent", a.Send(2, unitOf([]byte("hold"))), true)
+	want(t, "sent", a.Send(2, whole, unitOf([]byte("hold"))), true)
 	<-held
-	queued := a.Send(2, unitOf(large))
-	for box, taken := linkTo(a, 2).box, false; !taken; runtime.Gosched() { // until the writer has begun with it
+	queued := a.Send(2, whole, unitOf(large))
+	box := linkTo(a, 2).channels[0].box
+	for taken := false; !taken; runtime.Gosched() { // until the writer has begun with it
 		box.mu.Lock()
 		taken = len(box.large) == 0
 		box.mu.Unlock()
 	}
-	a.Send(2, unitOf([]byte{0}))
+	a.Send(2, whole, unitOf([]byte{0}))
 	close(free)
 	if !queued {
 		t.Fatal("not queued")
@@ -57,7 +58,7 @@ func TestSmallFramesPassALargeOne(t *testing.T) {
 	sent := 1
 	eventually(t, "all arrived", a, b, func() bool {
 		if sent < 50 {
-			a.Send(2, unitOf([]byte{byte(sent)}))
+			a.Send(2, whole, unitOf([]byte{byte(sent)}))
 			sent++
 		}
 		return len(b.received()) == 51
@@ -89,7 +90,7 @@ func TestFramesOfEverySizeAroundTheFragment(t *testing.T) {
 		} {
 			frame := pattern(n, uint64(n))
 			seen := len(b.received())
-			if !a.Send(2, unitOf(frame)) {
+			if !a.Send(2, whole, unitOf(frame)) {
 				t.Fatal("not queued")
 			}
 			synctest.Wait()
@@ -110,7 +111,7 @@ func TestLargeFramesAtOnceAllArrive(t *testing.T) {
 		introduce(a, b)
 		settle()
 		for i := range 3 * maxStreams {
-			if !a.Send(2, unitOf(pattern((i+2)*FragmentSize+i, uint64(i)))) {
+			if !a.Send(2, whole, unitOf(pattern((i+2)*FragmentSize+i, uint64(i)))) {
 				t.Fatal("not queued")
 			}
 		}
@@ -136,7 +137,7 @@ func TestFullQueueDropsTheConnection(t *testing.T) {
 		settle()
 		net.Cut(host(1), host(2))
 		frame, queued := make([]byte, 100<<10), 0
-		for a.Send(2, unitOf(frame)) {
+		for a.Send(2, whole, unitOf(frame)) {
 			queued += len(frame)
 		}
 		if queued < 3<<20 || queued > 5<<20 {
@@ -163,11 +164,11 @@ func TestQueueIsCountedRight(t *testing.T) {
 		introduce(a, b)
 		settle()
 		for i := range 200 {
-			a.Send(2, unitOf(make([]byte, i*4000)))
+			a.Send(2, whole, unitOf(make([]byte, i*4000)))
 		}
 		time.Sleep(time.Second + DefaultPingEvery/2) // not when a ping is on its way into the queue
 		synctest.Wait()
-		box := (*a.table.Load())[2].link.Load().box
+		box := (*a.table.Load())[2].link.Load().channels[0].box
 		box.mu.Lock()
 		queued := box.queued
 		box.mu.Unlock()
@@ -185,10 +186,10 @@ func TestFrameAboveTheLimitIsNotSent(t *testing.T) {
 		b := simNode(t, net, 2, func(c *Config) { c.MaxFrame = 1 << 19 })
 		introduce(a, b)
 		settle()
-		want(t, "sent", a.Send(2, unitOf(make([]byte, 1<<20+1))), false)
+		want(t, "sent", a.Send(2, whole, unitOf(make([]byte, 1<<20+1))), false)
 		want(t, "up", a.Up(2), true)
 		// The other end's own limit holds whatever this one allows.
-		want(t, "sent", a.Send(2, unitOf(make([]byte, 1<<20))), true)
+		want(t, "sent", a.Send(2, whole, unitOf(make([]byte, 1<<20))), true)
 		synctest.Wait()
 		want(t, "events", b.history(), []string{"up 1/7", "down 1/7"})
 		if !errors.Is(b.lastCause(), ErrFrameSize) {
@@ -206,11 +207,11 @@ func TestSlowHandlerIsNotDown(t *testing.T) {
 		net := simnet.New()
 		a := simNode(t, net, 1)
 		b := simNode(t, net, 2, func(c *Config) {
-			c.OnFrame = func(ring.NodeID, uint64, []byte, bool) { time.Sleep(10 * time.Second) }
+			c.OnFrame = func(Source, []byte, bool) { time.Sleep(10 * time.Second) }
 		})
 		introduce(a, b)
 		settle()
-		a.Send(2, unitOf([]byte("x")))
+		a.Send(2, whole, unitOf([]byte("x")))
 		time.Sleep(15 * time.Second)
 		want(t, "events", append(a.history(), b.history()...), []string{"up 2/8", "up 1/7"})
 		a.Close()

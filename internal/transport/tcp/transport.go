@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"shoal/internal/transport/loop"
 	"shoal/ring"
 )
 
@@ -18,6 +19,8 @@ type Transport struct {
 	cfg  Config
 	keys [][]byte // for handshake proofs: this node dials with the first and accepts any
 	log  *limitedLog
+
+	executors int // of this node
 
 	beats beats
 
@@ -42,6 +45,7 @@ func New(cfg Config) *Transport {
 	cfg = cfg.withDefaults()
 	t := &Transport{
 		cfg:        cfg,
+		executors:  max(1, len(cfg.Loops)),
 		keys:       [][]byte{handshakeKey(cfg.Secret)},
 		log:        newLimitedLog(cfg.Log),
 		handshakes: make(chan struct{}, maxHandshakes),
@@ -126,6 +130,7 @@ func (t *Transport) newPeer(want Peer, self ring.NodeID) *peer {
 		t.turns[want.ID] = turn
 	}
 	p := &peer{id: want.ID, far: want.Far, turn: turn, heard: make(chan struct{}, 1)}
+	p.gatherings = map[*gathering]struct{}{}
 	p.addr.Store(&want.Addr)
 	p.ctx, p.cancel = context.WithCancel(t.ctx)
 	if self < want.ID {
@@ -135,39 +140,40 @@ func (t *Transport) newPeer(want Peer, self ring.NodeID) *peer {
 	return p
 }
 
-// Send sends a frame to a peer without waiting for the network. unit consists of HeaderSize bytes, in which Send writes
-// the header, followed by the frame; a shorter unit panics. The caller may reuse the buffer when Send returns, because
-// unwritten bytes are copied. The exception is a frame larger than FragmentSize, which is sent in fragments from the
-// caller's buffer and must not be modified.
+// Send sends a frame on the connection of a span, without waiting for the network. unit consists of HeaderSize bytes,
+// in which Send writes the header, followed by the frame; a shorter unit panics. The caller may reuse the buffer when
+// Send returns, because unwritten bytes are copied. The exception is a frame larger than FragmentSize, which is sent in
+// fragments from the caller's buffer and must not be modified.
 //
 // True means only that the frame was written to the socket or queued. Send returns false if:
 //
-//   - the peer is not connected, or the frame is larger than MaxFrame;
+//   - the peer has no such connection, or the frame is larger than MaxFrame;
 //   - the frame is larger than FragmentSize, and about MaxQueued bytes of such frames are queued;
 //   - the queue of small frames would exceed MaxQueued bytes, which closes the connection with ErrQueueFull;
 //   - the write failed, which closes the connection with that error.
-func (t *Transport) Send(to ring.NodeID, unit []byte) bool {
+func (t *Transport) Send(to ring.NodeID, span ring.Span, unit []byte) bool {
 	p := (*t.table.Load())[to]
 	if p == nil {
 		return false
 	}
 	l := p.link.Load()
-	if l == nil {
+	if l == nil || len(l.channels) != span.Of() {
 		return false
 	}
+	c := l.channels[span.Index]
 	if n := len(unit) - HeaderSize; n > t.cfg.MaxFrame {
 		t.log.warn("frame too large", "message to peer dropped: too large",
 			"peer", t.cfg.Name(to), "bytes", n, "limit", t.cfg.MaxFrame)
 		return false
 	}
-	if err := l.box.push(unit); err != nil {
+	if err := c.box.push(unit); err != nil {
 		if err != ErrNoRoom {
 			l.close(err)
 		}
 		return false
 	}
 	if p.far {
-		l.flow.onSent(len(unit) - HeaderSize)
+		c.flow.onSent(len(unit) - HeaderSize)
 	}
 	return true
 }
@@ -227,9 +233,9 @@ func (t *Transport) track(c net.Conn) bool {
 	return true
 }
 
-// adopt hands a connection to the loop after its handshake, if possible, and returns the connection to use.
-func (t *Transport) adopt(conn net.Conn) net.Conn {
-	looped := t.cfg.Loop.Adopt(conn)
+// adopt hands a connection to a loop after its handshake, if possible, and returns the connection to use.
+func (t *Transport) adopt(conn net.Conn, to *loop.Loop) net.Conn {
+	looped := to.Adopt(conn)
 	if looped == nil {
 		return conn
 	}

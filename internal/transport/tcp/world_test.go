@@ -62,7 +62,7 @@ func (n *testNode) config() Config {
 		},
 		Secret: []byte("a secret of the cluster"),
 		Log:    slog.New(n),
-		OnFrame: func(_ ring.NodeID, _ uint64, f []byte, _ bool) {
+		OnFrame: func(_ Source, f []byte, _ bool) {
 			n.mu.Lock()
 			n.frames = append(n.frames, append([]byte(nil), f...))
 			n.mu.Unlock()
@@ -170,8 +170,8 @@ func realNode(t testing.TB, id ring.NodeID, change ...func(*Config)) *testNode {
 	var d net.Dialer
 	cfg.Dial = func(ctx context.Context, addr string) (net.Conn, error) { return d.DialContext(ctx, "tcp", addr) }
 	if looping {
-		cfg.Loop = loop.New(func() time.Duration { return -1 })
-		t.Cleanup(cfg.Loop.Close)
+		cfg.Loops = []*loop.Loop{loop.New(func() time.Duration { return -1 })}
+		t.Cleanup(cfg.Loops[0].Close)
 	}
 	for _, f := range change {
 		f(&cfg)
@@ -224,3 +224,6 @@ func eventually(t testing.TB, what string, a, b *testNode, holds func() bool) {
 		}
 	}
 }
+
+// whole is the span of the only connection between nodes with one executor.
+var whole ring.Span
