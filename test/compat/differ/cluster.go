@@ -156,6 +156,7 @@ type cluster struct {
 	flags     []string
 	nodes     [2 * maxNodes]*node // those of the other site are in the second half; nil where there is no member
 	founders  []int               // indexes into nodes
+	threads   []string            // see scenario
 	hasSites  bool
 	changedAt time.Time // when it last settled after a change
 	prefers   bool      // a node may be preferred
@@ -164,6 +165,7 @@ type cluster struct {
 
 func startCluster(ctx context.Context, at station, program string, s *scenario) (c *cluster, err error) {
 	c = &cluster{station: at, ctx: ctx, program: program, flags: s.nodeFlags(), hasSites: s.hasSites()}
+	c.threads = s.threads
 	for i := range s.nodes {
 		c.founders = append(c.founders, i)
 	}
@@ -205,6 +207,9 @@ func (c *cluster) addNode(far bool, flags ...string) (*node, error) {
 	if c.hasSites {
 		name = site + strconv.Itoa(c.created)
 		flags = append(flags, "--site", site)
+	}
+	if c.threads != nil {
+		flags = append(flags, "--threads", c.threads[(c.created-1)%len(c.threads)])
 	}
 	n := &node{ctx: c.ctx, far: far, disk: filepath.Join(c.dir, name)}
 	if err := os.Mkdir(n.disk, 0o755); err != nil {
@@ -266,7 +271,8 @@ func inSite(nodes []*node, far bool) []*node {
 // suits reports whether a scenario can run on the cluster as it is.
 func (c *cluster) suits(s *scenario) bool {
 	near, far := inSite(c.members(), false), inSite(c.members(), true)
-	return len(near) == s.nodes && len(far) == s.otherNodes && slices.Equal(c.flags, s.nodeFlags())
+	return len(near) == s.nodes && len(far) == s.otherNodes && slices.Equal(c.flags, s.nodeFlags()) &&
+		slices.Equal(c.threads, s.threads)
 }
 
 func (c *cluster) askEach(args ...string) error {

@@ -34,6 +34,11 @@ var dimensions = []dimension{
 		{"spread", 3, func(*scenario) {}},
 		{"preferred", 1, func(s *scenario) { s.prefers = true }},
 	}},
+	{name: "threads", options: []option{
+		{"1", 6, func(*scenario) {}},
+		{"4", 1, func(s *scenario) { s.threads = []string{"4"} }},
+		{"mixed", 1, func(s *scenario) { s.threads = []string{"4", "1", "2", "8"} }},
+	}},
 	{name: "state", options: []option{
 		{"healthy", 8, func(*scenario) {}},
 		{"down", 3, func(s *scenario) { s.state = nodeDown }},

@@ -30,6 +30,7 @@ type scenario struct {
 	// The cluster
 	nodes      int      // in the site of the clients
 	flags      []string // of shoal serve
+	threads    []string // that the nodes take in turn; nil: the default
 	smallDisks bool     // the state fills disks
 	prefers    bool     // see withPreferences
 	state      state    // nil: healthy
