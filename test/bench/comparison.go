@@ -23,6 +23,7 @@ type comparison struct {
 var comparisons = []comparison{
 	{"valkey", measureCommands, true}, {"cliffs", measureCliffs, true}, {"import", measureLoading, false},
 	{"strong", measureStrong, true}, {"cache", measureCache, true}, {"sites", measureSites, false},
+	{"threads", measureThreads, true},
 }
 
 var (

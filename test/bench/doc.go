@@ -9,6 +9,7 @@
 //	go run ./test/bench -suite cache        hit ratios under maxmemory, beside Valkey
 //	go run ./test/bench -suite import       shoal import and shoal restore beside pipelined SETs
 //	go run ./test/bench -suite sites        latency in two sites 80 ms apart, and the bytes that cross
+//	go run ./test/bench -suite threads      the rate at each --threads, beside Valkey with I/O threads
 //	go run ./test/bench -suite rate,stop -rounds 5 -out /tmp/results
 //
 // In each round, every system starts on empty data directories, is loaded and measured, and stops before the next one

@@ -91,7 +91,8 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	commandList := f.String("commands", "", "for the suite valkey, comma-separated: set, get, hset, incr, limiter, "+
 		"hset-large, xadd (default: those of each set-up)")
 	pipelineList := f.String("pipelines", "", "for the suite valkey: 16 or 1 (default both)")
-	f.StringVar(&o.valkey, "valkey", "valkey-server", "the `program` for the suites valkey, cliffs, strong and cache")
+	f.StringVar(&o.valkey, "valkey", "valkey-server", "the `program` for the suites valkey, cliffs, strong, cache "+
+		"and threads")
 	if err := f.Parse(args); err != nil {
 		return o, err
 	}

@@ -48,6 +48,7 @@ type sample struct {
 	CPUFirst     float64 `json:"cpu_us_per_op_first"`     // of the node that plain clients talk to
 	CPUAfter     float64 `json:"cpu_us_per_op_after"`     // of that, after the run
 	GeneratorCPU float64 `json:"generator_cpu_us_per_op"` // of the load generator
+	Runnable     float64 `json:"runnable_threads"`        // of all servers, on average
 	// what the servers take when nobody asks: CPU seconds per second
 	IdleCPU float64 `json:"idle_cpu"`
 	PeakRSS int64   `json:"peak_rss_bytes"`        // of all servers, since the run's start
@@ -210,6 +211,7 @@ func (m *meter) measure(ctx context.Context, x cell, seed uint64) (sample, error
 		CPUAfter: perOp(more), GeneratorCPU: perOp(after.generator - before.generator),
 		IdleCPU: m.idle, PeakRSS: peak, Foreign: foreign(before, after), Alone: tally.alone, Late: tally.late,
 		Counts: counts.since(counted, tally.ops), CPUFirst: perOp(after.first - before.first),
+		Runnable: float64(after.runnable-before.runnable) / float64(after.at.Sub(before.at)),
 	}, nil
 }
 

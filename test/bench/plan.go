@@ -72,6 +72,7 @@ const openClients = 256
 var shapes = map[string]shape{
 	"a":    {clients: 50, pipeline: 1},
 	"b":    {clients: 50, pipeline: 16},
+	"deep": {clients: 64, pipeline: 64},
 	"a150": {clients: 150, pipeline: 1},
 	"a450": {clients: 450, pipeline: 1},
 	"r150": {clients: 150, pipeline: 1, stock: true},

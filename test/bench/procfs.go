@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strconv"
 	"time"
 
@@ -33,6 +34,18 @@ func processCPU(pid int) (time.Duration, error) {
 	}
 	children, err := parseChildrenTime(b)
 	return time.Duration(ts.Nano()) + children, err
+}
+
+// runnableTime is how long the present threads of a process have run, or have waited for a core.
+func runnableTime(pid int) (sum time.Duration) {
+	paths, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid)) // the pattern is valid
+	for _, path := range paths {
+		var ran, waited time.Duration
+		b, _ := os.ReadFile(path) // a thread that has ended counts for nothing
+		_, _ = fmt.Sscan(string(b), &ran, &waited)
+		sum += ran + waited
+	}
+	return sum
 }
 
 // parseChildrenTime finds cutime and cstime, fields 16 and 17 of /proc/PID/stat.

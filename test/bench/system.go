@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -131,7 +132,7 @@ func (c *cluster) addRedis(ctx context.Context, l *launcher, s system, more ...s
 	if s.name == valkeyReplicas {
 		program = l.valkey
 	}
-	args := append([]string{"--appendonly", "yes", "--appendfsync", s.fsync}, more...)
+	args := append([]string{"--appendonly", "yes", "--appendfsync", s.fsync}, slices.Concat(s.more, more)...)
 	_, err := c.StartRedis(ctx, launch.Place{}, program, args...)
 	return err
 }

@@ -13,6 +13,7 @@ type usage struct {
 	at                 time.Time
 	servers, generator time.Duration // CPU
 	first              time.Duration // CPU of the first server
+	runnable           time.Duration // that the servers' threads have run or waited for a core
 	busy, stolen       time.Duration // CPU of the whole machine
 }
 
@@ -22,6 +23,9 @@ func (c *cluster) usage() (u usage, err error) {
 	}
 	if u.first, err = processCPU(c.Processes[0].PID()); err != nil {
 		return u, err
+	}
+	for _, p := range c.Processes {
+		u.runnable += runnableTime(p.PID())
 	}
 	if u.generator, err = selfCPU(); err != nil {
 		return u, err
