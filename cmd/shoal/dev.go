@@ -31,7 +31,7 @@ type devFlags struct {
 	dir, console     string
 	verbose, secured bool
 	standalone       bool
-	threads          int
+	threads          []int
 	deadline, delay  time.Duration
 	sites            []string
 }
@@ -80,7 +80,8 @@ func devCommand() *cobra.Command {
 		"`directory` to keep the data in (default: a temporary one, removed at exit)")
 	c.Flags().BoolVar(&f.standalone, "standalone", false,
 		"act as a single Redis: all databases are strongly consistent")
-	c.Flags().Var(threadsFlag{&f.threads}, "threads", "`number` of threads in each node: 1, 2, 4, 8, 16 or auto")
+	f.threads = []int{1}
+	c.Flags().Var(threadListFlag{&f.threads}, "threads", threadListUsage)
 	c.Flags().BoolVar(&f.verbose, "verbose", false, "show the nodes' logs")
 	c.Flags().DurationVar(&f.deadline, "deadline", node.DefaultTimeout, "`timeout` of an operation")
 	c.Flags().BoolVar(&f.secured, "tls", false,

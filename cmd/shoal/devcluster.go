@@ -72,13 +72,15 @@ func newDevCluster(f devFlags, certificates *secure.Certificates, stdout, stderr
 			Join:    join,
 			Expect:  count,
 			Timeout: f.deadline,
-			Threads: f.threads,
 
 			SelfContained: true,
 			ReadLease:     node.DefaultReadLease,
 			OnFatal:       die,
 
 			Standalone: f.standalone,
+		}
+		if len(f.threads) > 0 {
+			o.Threads = f.threads[i%len(f.threads)]
 		}
 		if f.sites != nil {
 			o.Site, o.Home = c.network.siteOf(i), f.sites[0]

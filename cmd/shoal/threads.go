@@ -30,6 +30,33 @@ func (f threadsFlag) Set(text string) error {
 	return nil
 }
 
+// threadListFlag is the value of --threads for a whole cluster. The nodes take the numbers in turn.
+type threadListFlag struct{ at *[]int }
+
+const threadListUsage = "`numbers` of threads, which the nodes take in turn: 1, 2, 4, 8, 16, auto, or a list like 4,1"
+
+func (f threadListFlag) Type() string { return "threads" }
+
+func (f threadListFlag) String() string {
+	var numbers []string
+	for _, n := range *f.at {
+		numbers = append(numbers, strconv.Itoa(n))
+	}
+	return strings.Join(numbers, ",")
+}
+
+func (f threadListFlag) Set(text string) error {
+	numbers := strings.Split(text, ",")
+	list := make([]int, len(numbers))
+	for i, number := range numbers {
+		if err := (threadsFlag{&list[i]}).Set(number); err != nil {
+			return err
+		}
+	}
+	*f.at = list
+	return nil
+}
+
 // autoThreads returns the largest valid number that does not exceed that of the processors.
 func autoThreads(processors int) int {
 	return min(1<<(bits.Len(uint(processors))-1), ring.MaxSpans)

@@ -1,6 +1,10 @@
 package main
 
-import "testing"
+import (
+	"io"
+	"slices"
+	"testing"
+)
 
 func TestAutoGivesEachThreadAProcessor(t *testing.T) {
 	for processors, want := range map[int]int{1: 1, 2: 2, 3: 2, 8: 8, 12: 8, 96: 16} {
@@ -15,5 +19,19 @@ func TestThreadsArePowersOfTwo(t *testing.T) {
 		if err := (threadsFlag{new(int)}).Set(text); (err == nil) != valid {
 			t.Errorf("--threads %s: %v", text, err)
 		}
+	}
+}
+
+func TestDevNodesTakeTheNumbersOfThreadsInTurn(t *testing.T) {
+	f := devFlags{nodes: 3, port: 7001}
+	if err := (threadListFlag{&f.threads}).Set("4,1"); err != nil {
+		t.Fatal(err)
+	}
+	var got []int
+	for _, n := range newDevCluster(f, nil, io.Discard, io.Discard).nodes {
+		got = append(got, n.options.Threads)
+	}
+	if !slices.Equal(got, []int{4, 1, 4}) {
+		t.Errorf("the nodes have %v threads", got)
 	}
 }

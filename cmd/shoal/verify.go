@@ -24,7 +24,7 @@ const maxVerifyDuration = time.Hour
 const sentinelVerifyDuration = 3 * time.Minute
 
 func verifyCommand() *cobra.Command {
-	var o verify.Options
+	o := verify.Options{Threads: []int{1}}
 	c := checked(&cobra.Command{
 		Use: "verify", Short: "Check the guarantees on a temporary cluster, under faults",
 		Long: "Start a temporary cluster of six processes on free loopback ports. Clients write keys, increment " +
@@ -50,6 +50,7 @@ func verifyCommand() *cobra.Command {
 		"like --standalone, with three nodes and Sentinel clients; --against then uses Redis with three Sentinels")
 	c.Flags().BoolVar(&o.Sites, "sites", false,
 		"check two sites of three nodes: cut the link between them, kill each, and lose one")
+	c.Flags().Var(threadListFlag{&o.Threads}, "threads", threadListUsage)
 	c.RunE = func(c *cobra.Command, _ []string) (err error) {
 		if err := fromEnvironment(c.Flags()); err != nil {
 			return wrong(err)

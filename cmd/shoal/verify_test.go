@@ -10,6 +10,7 @@ import (
 func TestVerifyRefusesBadFlagsBeforeItStartsAnything(t *testing.T) {
 	for flag, want := range map[string]string{
 		"--duration=0s": "want more than 0s", "--duration=2h": "at most 1h", "--seed=-1": "--seed",
+		"--threads=4,3": "want 1, 2, 4, 8, 16 or auto", "--threads=4,": "want 1, 2, 4, 8, 16 or auto",
 		"--against=": "path of a redis-server", "--against=" + t.TempDir(): "path of a redis-server",
 	} {
 		root := shoal()

@@ -113,7 +113,9 @@ func (p Place) settled(ctx context.Context, members int) error {
 
 // StartDev starts shoal dev, a cluster in one process, and waits until all its nodes take commands on keys. They listen
 // on consecutive ports, from that of the process on. Their deadline is long, because the machine may be busy.
-func (g *Group) StartDev(ctx context.Context, program string, nodes int, standalone bool) (*Process, error) {
+func (g *Group) StartDev(
+	ctx context.Context, program string, nodes int, standalone bool, flags ...string,
+) (*Process, error) {
 	port, err := g.Ports(nodes)
 	if err != nil {
 		return nil, err
@@ -122,7 +124,7 @@ func (g *Group) StartDev(ctx context.Context, program string, nodes int, standal
 	at := Place{Addr: Address(port), Data: filepath.Join(g.Dir, name)}
 	p := g.Add(name, program, "dev", "--dir", at.Data, "--nodes", strconv.Itoa(nodes), "--port", strconv.Itoa(port),
 		"--deadline", "30s")
-	p.Place = at
+	p.Place, p.Args = at, append(p.Args, flags...)
 	if standalone {
 		p.Args = append(p.Args, "--standalone")
 	}

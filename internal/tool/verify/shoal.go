@@ -30,6 +30,9 @@ func newShoalCluster(o Options, dir string, ports *portBlock) (*shoalCluster, er
 		c.nodes[i].Args = []string{"serve", "--name", nodeName(i), "--dir", c.dataDir(i), "--listen", addrs[i],
 			"--peer", peers[i], "--announce-peer", fronts[i],
 			"--join", strings.Join(fronts, ","), "--expect", strconv.Itoa(n)}
+		if len(o.Threads) > 0 {
+			c.nodes[i].Args = append(c.nodes[i].Args, "--threads", strconv.Itoa(o.Threads[i%len(o.Threads)]))
+		}
 		if o.Standalone {
 			c.nodes[i].Args = append(c.nodes[i].Args, "--standalone")
 		}

@@ -25,6 +25,7 @@ type Options struct {
 	Env      []string // the environment of the nodes
 	Duration time.Duration
 	Seed     uint64
+	Threads  []int // which the nodes take in turn; none: the default
 
 	// Standalone makes the databases strong. The faults are then aimed at the leader, and no anomaly is permitted.
 	Standalone bool

@@ -19,6 +19,7 @@ import (
 
 type options struct {
 	page, shoal, logs   string
+	threads             string
 	redis, standalone   bool
 	port, attempts      int
 	replyTime, testTime time.Duration
@@ -30,6 +31,7 @@ func main() {
 	flag.StringVar(&o.shoal, "shoal", "", "a built shoal (default: build ./cmd/shoal)")
 	flag.BoolVar(&o.redis, "redis", false, "test the suite's own server instead, to check the runner and the totals")
 	flag.BoolVar(&o.standalone, "standalone", false, "test a cluster that was started with --standalone")
+	flag.StringVar(&o.threads, "threads", "1", "--threads of shoal dev, such as 4 or 4,1,2")
 	flag.StringVar(&o.logs, "logs", "", "directory in which to keep the output of each unit")
 	flag.IntVar(&o.port, "port", 7951, "the first of 140 ports for the suite and the servers that it starts itself")
 	flag.IntVar(&o.attempts, "attempts", 1, "runs of a unit that is worse than expected; some tests depend on timing")
@@ -103,7 +105,7 @@ func (o options) newRunner(ctx context.Context, sources, dir string) (*runner, e
 		}
 	}
 	r.start = func(ctx context.Context, g *launch.Group) error {
-		return startCluster(ctx, g, o.shoal, o.standalone)
+		return startCluster(ctx, g, o)
 	}
 	return r, s.useShoal(o.shoal)
 }

@@ -119,8 +119,8 @@ func (r *runner) runTests(ctx context.Context, name string, args []string) (res 
 }
 
 // startCluster starts three nodes, and allows DEBUG as the suite's own configuration does.
-func startCluster(ctx context.Context, g *launch.Group, shoal string, standalone bool) error {
-	dev, err := g.StartDev(ctx, shoal, 3, standalone)
+func startCluster(ctx context.Context, g *launch.Group, o options) error {
+	dev, err := g.StartDev(ctx, o.shoal, 3, o.standalone, "--threads", o.threads)
 	if err != nil {
 		return err
 	}
