@@ -260,6 +260,25 @@ func TestATakeoverLastsUntilTheHomeSiteReturns(t *testing.T) {
 	})
 }
 
+// One node of the home site does not end a takeover, and must not be told to join it.
+func TestATakeoverAdvisesToStartTheRestOfTheHomeSite(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		x := w.threePerSite(oceanTrip, twoSites)
+		for _, m := range x.sites["eu"] {
+			m.stop()
+		}
+		time.Sleep(6 * time.Second)
+		us := x.clientsIn("us")[0]
+		want(t, us, "OK", "RING", "CONFIG", "SET", "site-takeover", "yes")
+		if err := x.sites["eu"][0].start(); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(10 * time.Second)
+		wantText(t, us, "eu answer: start the others, which ends the takeover\n", "SITE", "STATUS")
+		wantText(t, us, "us has taken over from the home site eu on n4, n5, n6\n", "SITE", "STATUS")
+	})
+}
+
 func TestNoTakeoverWhileATieBreakerReachesTheHomeSite(t *testing.T) {
 	inBubble(t, func(t *testing.T, w *world) {
 		x := w.threePerSite(oceanTrip, twoSites)

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"shoal/internal/causal"
@@ -145,6 +146,23 @@ func TestAHomeCommandIsSeenAlthoughItsRelayRunsOutOfDisk(t *testing.T) {
 			t.Fatalf("LPOP returned %q, and the list then has %d elements", pop.result.Value, left.result.Int)
 		}
 	})
+}
+
+// The owner in the home site refuses a large command, because its disk has filled during the command's trip.
+func TestALargeHomeCommandHasTimeForASecondTrip(t *testing.T) {
+	for skipped := range 10 { // the trips take a random time
+		h, home, away := twoSites(t, ring.ByCommand, func(c *Config) { c.bulk, c.timeout = true, 300 })
+		for range skipped {
+			h.rand.between(0, 1000)
+		}
+		op := h.command("hsetnx", "field", strings.Repeat("v", bulkValue))
+		h.start(away[0], op)
+		h.setFull(h.nodes[home[0]], true)
+		h.until("the command is answered", func() bool { return op.done })
+		if op.result.Status != wire.OK || op.result.Int != 1 {
+			t.Fatalf("HSETNX returned %+v", op.result)
+		}
+	}
 }
 
 // One site deletes a collection with a TTL while the other adds to it. The deletion must outlast those elements' trip,
