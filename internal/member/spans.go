@@ -21,7 +21,7 @@ type address struct {
 func (m *Member) SetExecutors(peer ring.NodeID, n int) { m.Coord.Spans.Set(peer, n) }
 
 // FromConnection notes on which connection a frame has come, before OnHeader and Admit. It returns the header that
-// stands for the peer: a state holds if any of its executors reports it.
+// stands for the peer: a state holds if any of its executors reports it. One that has not been heard may be returning.
 func (m *Member) FromConnection(from ring.NodeID, span ring.Span, h wire.Header, msgs []wire.Message) wire.Header {
 	if !m.Coord.Spans.Divided(from) {
 		return h
@@ -30,7 +30,7 @@ func (m *Member) FromConnection(from ring.NodeID, span ring.Span, h wire.Header,
 		msgs[i].Span = span
 	}
 	if m.states[from] == nil {
-		m.states[from] = make([]uint32, len(m.Coord.Spans.Of(from)))
+		m.states[from] = slices.Repeat([]uint32{wire.StateReturning}, len(m.Coord.Spans.Of(from)))
 	}
 	m.states[from][m.Coord.Spans.Position(from, span)] = h.State
 	for _, state := range m.states[from] {
