@@ -21,7 +21,6 @@ type pipe struct {
 	segments []segment
 	size     int       // bytes in segments
 	last     time.Time // when the last segment arrives
-	busy     time.Time // when a limited link has taken the last segment
 	ended    bool      // the writing end was closed
 	reset    bool      // the writing end died
 	unread   bool      // the reading end is gone
@@ -173,7 +172,7 @@ func (p *pipe) put(b []byte, due time.Time, rate int, seen bool) (int, <-chan st
 	}
 	if rate > 0 {
 		n = min(n, limitedSegment)
-		due = p.occupy(n, rate, due)
+		due = p.net.occupy(direction{p.from, p.to}, n, rate, due)
 	}
 	if due.Before(p.last) {
 		due = p.last
@@ -187,16 +186,6 @@ func (p *pipe) put(b []byte, due time.Time, rate int, seen bool) (int, <-chan st
 
 // limitedSegment bounds a segment on a link with a bandwidth, so that its bytes arrive steadily.
 const limitedSegment = 8 << 10
-
-// occupy has a limited link take n bytes, and returns when they arrive instead of at due.
-func (p *pipe) occupy(n, rate int, due time.Time) time.Time {
-	now := time.Now()
-	if p.busy.Before(now) {
-		p.busy = now
-	}
-	p.busy = p.busy.Add(time.Duration(n) * time.Second / time.Duration(rate))
-	return p.busy.Add(max(0, due.Sub(now)))
-}
 
 // Close ends the connection; what was written is still delivered.
 func (c *conn) Close() error {

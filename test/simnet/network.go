@@ -17,6 +17,7 @@ type Network struct {
 	latency   func(from, to string) time.Duration
 	bandwidth func(from, to string) int
 	written   map[direction]int64
+	busy      map[direction]time.Time // when a limited link has taken the last segment
 }
 
 type direction struct{ from, to string }
@@ -28,6 +29,7 @@ func New() *Network {
 		cut:      make(map[direction]bool),
 		isolated: make(map[string]bool),
 		written:  make(map[direction]int64),
+		busy:     make(map[direction]time.Time),
 	}
 }
 
@@ -65,8 +67,8 @@ func (n *Network) HealAll() { n.set(func() { clear(n.cut); clear(n.isolated) }) 
 // SetLatency sets how long what is sent from now on takes; nil: no time. Order on one connection is kept.
 func (n *Network) SetLatency(f func(from, to string) time.Duration) { n.set(func() { n.latency = f }) }
 
-// SetBandwidth limits each direction of a connection to the bytes per second that f returns. With 0 or a nil f, there
-// is no limit.
+// SetBandwidth limits each direction of a link to the bytes per second that f returns. Its connections share one
+// queue. With 0 or a nil f, there is no limit.
 func (n *Network) SetBandwidth(f func(from, to string) int) { n.set(func() { n.bandwidth = f }) }
 
 // Written returns how many bytes one host has written to its connections with another.
@@ -82,7 +84,7 @@ func (n *Network) count(from, to string, bytes int) {
 	n.written[direction{from, to}] += int64(bytes)
 }
 
-// rate returns the bytes per second of a connection; 0: there is no limit.
+// rate returns the bytes per second of a link; 0: there is no limit.
 func (n *Network) rate(from, to string) int {
 	n.mu.Lock()
 	f := n.bandwidth
@@ -91,6 +93,16 @@ func (n *Network) rate(from, to string) int {
 		return 0
 	}
 	return f(from, to)
+}
+
+// occupy has a limited link take some bytes, and returns when they arrive instead of at due.
+func (n *Network) occupy(link direction, bytes, rate int, due time.Time) time.Time {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	now := time.Now()
+	wait := max(0, n.busy[link].Sub(now))
+	n.busy[link] = now.Add(wait + time.Duration(bytes)*time.Second/time.Duration(rate))
+	return n.busy[link].Add(max(0, due.Sub(now)))
 }
 
 func (n *Network) set(change func()) {

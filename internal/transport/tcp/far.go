@@ -38,10 +38,10 @@ type flow struct {
 // traffic counts the bytes of the frames that were exchanged with a peer, on all connections.
 type traffic struct{ sent, received atomic.Uint64 }
 
-func newFlow(t *traffic) *flow {
-	f := &flow{traffic: t, born: time.Now(), window: window{size: firstWindow}}
-	f.allowed.Store(firstWindow)
-	f.safe.Store(minWindow)
+func newFlow(t *traffic, connections int) *flow {
+	f := &flow{traffic: t, born: time.Now(), window: newWindow(connections)}
+	f.allowed.Store(f.window.size)
+	f.safe.Store(f.window.least)
 	return f
 }
 
@@ -59,7 +59,7 @@ func (f *flow) onReceipt(payload []byte) {
 	received := binary.BigEndian.Uint64(payload)
 	sent := max(f.sent.Load(), received) // a frame is counted after it is sent
 	f.window.onReceipt(time.Since(f.born), sent, received)
-	f.safe.Store(received + max(f.window.proven, minWindow))
+	f.safe.Store(received + max(f.window.proven, f.window.least))
 	f.allowed.Store(received + f.window.size)
 }
 

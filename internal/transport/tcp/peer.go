@@ -130,7 +130,7 @@ func (t *Transport) exchange(p *peer, l *link) {
 	var writers, readers sync.WaitGroup
 	for _, c := range l.channels {
 		if p.far {
-			c.flow = newFlow(&p.traffic)
+			c.flow = newFlow(&p.traffic, len(l.channels))
 		}
 		writers.Go(func() {
 			w := writer{conn: c.conn, box: c.box, stall: stallFactor * t.silenceOf(p)}

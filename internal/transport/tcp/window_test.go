@@ -24,14 +24,24 @@ func fillLink(w *window, offered, capacity uint64) (longest time.Duration, refus
 
 func TestAWindowKeepsTheWaitOnAFullLinkShort(t *testing.T) {
 	for _, offered := range []uint64{220_000, 400_000, 50_000_000} {
-		if longest, _ := fillLink(&window{size: firstWindow}, offered, 200_000); longest > 750*time.Millisecond {
+		if longest, _ := fillLink(new(newWindow(1)), offered, 200_000); longest > 750*time.Millisecond {
 			t.Errorf("at %d bytes a second, a frame waits for %v", offered, longest)
 		}
 	}
 }
 
+func TestConnectionsThatShareAFullLinkKeepTheWaitShort(t *testing.T) {
+	const connections = 16
+	longest, _ := fillLink(new(newWindow(connections)), 400_000/connections, 100_000/connections)
+	if longest > 750*time.Millisecond {
+		t.Errorf("a frame waits for %v", longest)
+	}
+}
+
 func TestAWindowGrowsToAFastLink(t *testing.T) {
-	if _, refused := fillLink(&window{size: minWindow}, 50_000_000, 100_000_000); refused > 0 {
+	w := newWindow(16)
+	w.size = w.least
+	if _, refused := fillLink(&w, 50_000_000, 100_000_000); refused > 0 {
 		t.Errorf("%d bytes were refused", refused)
 	}
 }
