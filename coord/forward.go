@@ -26,9 +26,9 @@ func (f *forwarder) start(p *operation) step {
 	}
 	it := f.out.sendOp(p.id, p.op, p.origin.deadline, p.forward.target)
 	if p.forward.handOver {
-		it.Flags = wire.FlagHandedOver
+		it.Flags |= wire.FlagHandedOver
 	} else {
-		it.Flags = f.flagsOf(p.op)
+		it.Flags |= f.flagsOf(p.op)
 	}
 	return stepWait
 }

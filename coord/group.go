@@ -131,7 +131,7 @@ func (d *decider) decideGroup(p *operation) step {
 	}
 	if p.op.Code.Write() {
 		canVote := d.view.canVote(p.op.Partition, p.owners)
-		if (s.Conditional || s.Compares) && !d.sites.decides(p.op, g) {
+		if (s.Conditional || s.Compares) && !d.sites.decides(p.op, &p.origin, g) {
 			canVote = false
 			if next := d.remote.withoutVote(p, s.Compares || s.NeedsMajority()); next != stepDecide {
 				return next

@@ -46,8 +46,10 @@ type lockSession struct {
 	atHome   bool         // the targets are in another site, which is home, and all operations go there
 	targets  []lockTarget // in ascending order of node ID; nil while the session is stalled
 	giveUp   int64        // when it stops starting again; 0: it has not done so yet
+	ordered  bool         // see wire.FlagAtHome
 	isPart   bool         // see wire.LockPart
 	waits    bool         // likewise
+	holds    bool         // likewise
 	acquired bool         // the client has the token
 	lacking  bool         // some locks were never granted, or have ended
 	renewAt  int64
@@ -87,7 +89,7 @@ func (a *lockAcquirer) lock(op *wire.Op, o origin) {
 	}
 	part := wire.PartOfLocks(op)
 	s := &lockSession{
-		token: part.Token, isPart: part.Token != 0, waits: part.Waits, client: o, locks: locks,
+		token: part.Token, isPart: part.Token != 0, waits: part.Waits, holds: part.Holds, client: o, locks: locks,
 		class: wire.ClassOfLocks(op),
 	}
 	if !s.isPart {
@@ -105,6 +107,11 @@ func (a *lockAcquirer) lock(op *wire.Op, o origin) {
 func (a *lockAcquirer) start(s *lockSession) {
 	s.renewAt, s.lacking = a.now+a.cfg.Timeout/4, false
 	s.atHome = a.goesHome(s)
+	s.ordered = s.class != types.Local && (s.atHome || !a.sites.away)
+	if s.atHome && a.sites.awaitsMove(a.now, a.cfg.Timeout) {
+		a.awaitMove(s)
+		return
+	}
 	var target *lockTarget
 	current := -1
 	for _, l := range s.locks {
@@ -135,6 +142,21 @@ func (a *lockAcquirer) goesHome(s *lockSession) bool {
 	}
 	return s.class == types.OnlyHome || a.cfg.Strict ||
 		a.remote.homeRoute(a.ring.PartitionOfSlot(s.locks[0].Slot), 0).kind != routeNone
+}
+
+// awaitMove keeps a session until the home site has moved. The move waits for the locks that the old home site has
+// granted, so a transaction must hold none meanwhile.
+func (a *lockAcquirer) awaitMove(s *lockSession) {
+	switch {
+	case !s.waits:
+		a.end(s)
+		a.reply(s.client, wire.Result{Form: types.Int})
+	case s.holds:
+		a.end(s)
+		a.reply(s.client, wire.Result{Form: types.Null})
+	default:
+		s.giveUp, a.stalled = 0, append(a.stalled, s.token)
+	}
 }
 
 // stall releases a session's locks so that it starts again on the next tick, and reports whether it did.
@@ -194,7 +216,11 @@ func (a *lockAcquirer) ask(s *lockSession, t *lockTarget) {
 	}
 	a.attempts++
 	t.state, t.attempt, t.heard = targetAsked, a.attempts, a.now
-	a.mail.send(t.path, wire.Message{Kind: wire.MsgLock, ID: s.token, Digest: t.attempt, Blob: t.locks.Encode()})
+	request := wire.Message{Kind: wire.MsgLock, ID: s.token, Digest: t.attempt, Blob: t.locks.Encode()}
+	if s.ordered {
+		request.Flags = wire.FlagAtHome
+	}
+	a.mail.send(t.path, request)
 }
 
 func (a *lockAcquirer) withdraw(s *lockSession, t *lockTarget, next targetState) {

@@ -27,6 +27,7 @@ type lockHolder struct {
 	ticket  *ticket
 	from    path
 	attempt uint64
+	ordered bool // see wire.FlagAtHome
 	size    int
 	expires int64 // unless it is renewed
 	giveUp  int64 // unless it is granted
@@ -47,6 +48,22 @@ func (k *lockKeeper) claimOf(token uint64, slot ring.Slot) *slotClaim {
 		return h.ticket.claimOn(slot)
 	}
 	return nil
+}
+
+// isOrdered reports whether a token holds locks that only the home site may grant.
+func (k *lockKeeper) isOrdered(token uint64) bool {
+	h := k.holders[token]
+	return h != nil && h.ordered && h.ticket.granted
+}
+
+// anyOrdered reports whether a transaction holds or awaits such locks.
+func (k *lockKeeper) anyOrdered() bool {
+	for _, h := range k.holders { // order-free: a disjunction
+		if h.ordered {
+			return true
+		}
+	}
+	return false
 }
 
 // onLock answers a request for locks, or its renewal.
@@ -71,8 +88,9 @@ func (h *lockHolder) state() wire.LockState {
 
 func (k *lockKeeper) enqueue(from path, it *wire.Message) wire.LockState {
 	locks, ok := wire.DecodeLocks(it.Blob)
+	ordered := it.Has(wire.FlagAtHome)
 	switch {
-	case !ok || k.ring == nil || !k.coordinates(locks):
+	case !ok || k.ring == nil || !k.coordinates(locks), ordered && !k.sites.locksForAll():
 		return wire.LockUnknown
 	case len(k.holders) >= k.cfg.MaxPending || k.size+len(locks) > maxLocks:
 		return wire.LockBusy
@@ -80,7 +98,7 @@ func (k *lockKeeper) enqueue(from path, it *wire.Message) wire.LockState {
 	t := newTicket(locking, locks)
 	t.id, t.remote = it.ID, true
 	h := &lockHolder{
-		ticket: t, from: from, attempt: it.Digest, size: len(locks),
+		ticket: t, from: from, attempt: it.Digest, ordered: ordered, size: len(locks),
 		expires: k.now + k.cfg.Timeout, giveUp: k.patience(t),
 	}
 	k.holders[it.ID], k.size = h, k.size+h.size

@@ -35,7 +35,9 @@ func (l *lockMail) open(peer ring.NodeID, it *wire.Message) (sender path, forSel
 	case !it.Has(wire.FlagRelayTo):
 		return path{node: peer}, true
 	case l.out.Levels.Supports(other, ring.Level3):
-		l.relay(peer, other, wire.Message{Kind: it.Kind, ID: it.ID, Digest: it.Digest, Blob: bytes.Clone(it.Blob)})
+		l.relay(peer, other, wire.Message{
+			Kind: it.Kind, Flags: it.Flags & wire.FlagAtHome, ID: it.ID, Digest: it.Digest, Blob: bytes.Clone(it.Blob),
+		})
 	case it.Kind == wire.MsgLock:
 		answer := wire.LockAnswer(it.ID, it.Digest, wire.LockUnknown)
 		if l.view.up[other] { // it runs an earlier release

@@ -170,6 +170,9 @@ func (s *sender) refuse(o origin) {
 func (s *sender) sendOp(id uint64, op *wire.Op, deadline int64, target ring.NodeID) *wire.Message {
 	it := s.send(target, wire.MsgOp, id)
 	it.Op, it.Deadline = op, deadline-deadline%max(1, s.cfg.Timeout/16)+s.drift
+	if op.Watching && !op.Code.Write() {
+		it.Flags = wire.FlagWatching
+	}
 	return it
 }
 

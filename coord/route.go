@@ -52,6 +52,7 @@ func (m *Machine) onOp(from ring.NodeID, it *wire.Message) {
 		from: from, reply: it.ID, partition: it.Op.Partition, deadline: it.Deadline - m.View.offsets[from].ms,
 		handedOver: it.Has(wire.FlagHandedOver), takesCopy: it.Has(wire.FlagShared), arrived: m.now,
 	}
+	it.Op.Watching = it.Has(wire.FlagWatching)
 	var awaited *awaitedWrites
 	if m.sites.isFar(from) && it.Op.Code.Write() && it.Op.Code.Keyed() {
 		o.keys, awaited = keysOf(it.Op), m.follower.take(from, it.ID, 0)
@@ -81,6 +82,7 @@ func (m *Machine) coordinate(op *wire.Op, o origin) {
 		m.deliver(o, wire.Result{Status: wire.Loading, Err: why})
 		return
 	}
+	o.finishing = op.Lock != 0 && m.sites.handsOver() && m.keeper.isOrdered(op.Lock)
 	var r route
 	if needsCoordinator(op) {
 		r = m.Election.routeOf(op.Partition)
@@ -106,11 +108,11 @@ func (m *Machine) coordinate(op *wire.Op, o origin) {
 			Err:    "ERR the coordinating node runs a version of shoal that does not support this operation",
 		})
 	case m.locks.active() && o.claim == nil && m.gate.meet(op, o):
-	case m.sites.away && m.sentHome(op, o):
+	case m.sites.away && !o.finishing && m.sentHome(op, o):
 	case op.Code.Write():
 		m.startGuarded(op, o, func() { m.coordinateWrite(op, o, r.kind != routeNone) })
 	default:
-		m.startGuarded(op, o, func() { m.coordinateRead(op, o) })
+		m.startGuarded(op, o, func() { m.coordinateRead(op, o, r.kind != routeNone) })
 	}
 }
 
@@ -135,14 +137,15 @@ func (m *Machine) follow(op *wire.Op, o origin, r route) {
 	}
 }
 
-// coordinateRead starts a read, or hands it over if this node's clock or full disk would distort the result.
-func (m *Machine) coordinateRead(op *wire.Op, o origin) {
+// coordinateRead starts a read, or hands it over if this node's clock or full disk would distort the result. A
+// node that was not elected also hands over the read of a watching client.
+func (m *Machine) coordinateRead(op *wire.Op, o origin, elected bool) {
 	if m.Eval.runner.Uses != nil && runner.IsNoUse(op) {
 		m.Eval.runner.Uses.Overlook(true)
 		defer m.Eval.runner.Uses.Overlook(false)
 	}
 	switch preferred, _ := m.View.Preferred(op.Partition); {
-	case preferred != m.cfg.Self && !o.handedOver && m.View.unfitToRead(op):
+	case preferred != m.cfg.Self && !o.handedOver && (m.View.unfitToRead(op) || op.Watching && !elected):
 		m.reroute(op, o, stepHandOver, preferred)
 	case m.Eval.runsAsGroup(op):
 		m.startGroup(op, o)

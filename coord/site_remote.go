@@ -34,13 +34,26 @@ const (
 // homeRoute says what becomes of an operation on a partition that needs the home site. routeNone means that there is
 // none to wait for.
 func (r *remoteCaller) homeRoute(p ring.Partition, turn int) route {
-	s := &r.sites
-	if s.moving() {
-		if r.now < s.moveSeen+movePatience*r.cfg.Timeout {
-			return route{kind: routeWait}
-		}
+	switch {
+	case r.sites.awaitsMove(r.now, r.cfg.Timeout):
+		return route{kind: routeWait}
+	case r.sites.moving():
 		return route{}
 	}
+	return r.routeToHomeOwners(p, turn)
+}
+
+// routeOf is homeRoute for a request. One that has locks in the home site goes there during a move too, until it has
+// been refused.
+func (r *remoteCaller) routeOf(op *wire.Op, o *origin) route {
+	if op.AtHome && op.Lock != 0 && o.resent == 0 && r.sites.home != r.sites.own {
+		return r.routeToHomeOwners(op.Partition, 0)
+	}
+	return r.homeRoute(op.Partition, int(o.resent))
+}
+
+func (r *remoteCaller) routeToHomeOwners(p ring.Partition, turn int) route {
+	s := &r.sites
 	owners := s.homeOwners(p)
 	to := r.election.coordinatorAmong(p, owners, turn)
 	if s.home == s.own {
@@ -81,8 +94,8 @@ func (r *remoteCaller) refusal(op *wire.Op) wire.Result {
 			"nodes or for the writes of the other sites: see SITE STATUS", home)
 		return res
 	}
-	res.Err = fmt.Sprintf("this command runs in the home site %s, which cannot be reached. To run it in each site, "+
-		"with one winner per site: %s", home, r.remedy(op))
+	res.Err = fmt.Sprintf("this command runs in the home site %s, which cannot be reached: see SITE STATUS. To "+
+		"run it in each site next time, with one winner per site: %s", home, r.remedy(op))
 	return res
 }
 
@@ -206,7 +219,7 @@ func (m *Machine) sentHome(op *wire.Op, o origin) bool {
 	if class == types.Local {
 		return false
 	}
-	switch r := m.Remote.homeRoute(op.Partition, int(o.resent)); {
+	switch r := m.Remote.routeOf(op, &o); {
 	case o.orphan:
 	case r.kind == routeThere:
 		m.Stats.SentHome++

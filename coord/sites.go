@@ -86,6 +86,21 @@ func (s *sites) findHome() {
 // moving reports whether no site acts as home, because the home site is being moved.
 func (s *sites) moving() bool { return s.moveSeen != 0 && s.takeover == "" }
 
+// awaitsMove reports whether what needs the home site still waits for the end of a move.
+func (s *sites) awaitsMove(now, timeout int64) bool {
+	return s.moving() && now < s.moveSeen+movePatience*timeout
+}
+
+// locksForAll reports whether this site grants locks to transactions that need one order.
+func (s *sites) locksForAll() bool { return s.home == s.own && !s.moving() }
+
+// handsOver reports whether this site would act as home but for a move. It then finishes the transactions that hold its
+// locks, because the new home site knows nothing of those.
+func (s *sites) handsOver() bool {
+	_, returning := s.returning[s.self]
+	return s.home == s.own && s.moving() && !returning
+}
+
 // isFar reports whether a peer is in another site.
 func (s *sites) isFar(peer ring.NodeID) bool { return s.far != nil && s.far[peer] }
 
@@ -114,8 +129,8 @@ func (s *sites) readsAtHome() bool {
 
 // decides reports whether the owners in this site may vote on an operation, which has touched the keys of g, if that
 // is not nil.
-func (s *sites) decides(op *wire.Op, g *group) bool {
-	if !s.away {
+func (s *sites) decides(op *wire.Op, o *origin, g *group) bool {
+	if !s.away || o.finishing {
 		return true
 	}
 	isLocal := op.Place(s.all.Rules) == ring.AlwaysHere
@@ -164,12 +179,13 @@ func (m *Machine) Takeover() string { return m.sites.takeover }
 // Away reports whether the commands that need one order run outside this node's site.
 func (m *Machine) Away() bool { return m.sites.away }
 
-// StillDecides reports whether this node still evaluates or replicates a write that began no later than the given time.
+// StillDecides reports whether this node still evaluates or replicates a write that began no later than the given time,
+// or has a transaction to finish: see sites.handsOver.
 func (m *Machine) StillDecides(then int64) bool {
 	for p := range m.ops.all {
-		if p.timer.begun <= then && p.op.Code.Write() && p.coordinatedHere() {
+		if (p.timer.begun <= then || p.origin.finishing) && p.op.Code.Write() && p.coordinatedHere() {
 			return true
 		}
 	}
-	return false
+	return m.keeper.anyOrdered()
 }

@@ -57,7 +57,7 @@ func (m *Machine) startWrite(op *wire.Op, o origin, owners []ring.NodeID) {
 	}
 	c := m.Eval.run(m.wall(), op, row)
 	// A mixed write could not be evaluated again after a lost vote.
-	if replicated && c.Mixed || c.Conditional && !m.sites.decides(op, nil) {
+	if replicated && c.Mixed || c.Conditional && !m.sites.decides(op, &o, nil) {
 		m.readFirst(op, o, row, c)
 		return
 	}

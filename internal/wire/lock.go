@@ -15,7 +15,7 @@ import (
 // The operations that take and release a transaction's locks. The client's own node executes them.
 const (
 	// OpLock takes the locks in Args[0]; see LockSet.Op. Result.Int is the token for Op.Lock and OpUnlock, or 0 if a
-	// LockPart has not waited.
+	// LockPart has not waited. A Null result asks the transaction to release its earlier parts, and to begin again.
 	OpLock types.Code = 5
 	// OpUnlock releases all locks of the token in Op.Lock. It does not wait for other nodes.
 	OpUnlock types.Code = 6
@@ -89,11 +89,12 @@ type LockPart struct {
 	Token  uint64 // names the span; the parts of a transaction differ in nothing else. See IDAt
 	Waits  bool   // otherwise it takes nothing if another transaction is in its way
 	Begins bool   // it is the transaction's first request
+	Holds  bool   // the transaction holds earlier parts
 }
 
 // OpOfPart is OpOfClass for a part.
 func (s LockSet) OpOfPart(class types.Class, part LockPart) Op {
-	args := [][]byte{s.Encode(), {byte(class)}, {flag(part.Waits), flag(part.Begins)}}
+	args := [][]byte{s.Encode(), {byte(class)}, {flag(part.Waits), flag(part.Begins), flag(part.Holds)}}
 	return Op{Code: OpLock, Slot: SlotOfID(part.Token), Lock: part.Token, Args: args}
 }
 
@@ -106,10 +107,11 @@ func flag(set bool) byte {
 
 // PartOfLocks returns the part that OpOfPart was given. The locks of a whole transaction have no token yet.
 func PartOfLocks(op *Op) LockPart {
-	if len(op.Args) < 3 || len(op.Args[2]) != 2 {
+	if len(op.Args) < 3 || len(op.Args[2]) != 3 {
 		return LockPart{Waits: true, Begins: true}
 	}
-	return LockPart{Token: op.Lock, Waits: op.Args[2][0] != 0, Begins: op.Args[2][1] != 0}
+	flags := op.Args[2]
+	return LockPart{Token: op.Lock, Waits: flags[0] != 0, Begins: flags[1] != 0, Holds: flags[2] != 0}
 }
 
 // tokenSpread keeps the tokens of different nodes far apart, whatever their IDs.

@@ -206,6 +206,12 @@ const FlagAwaited = FlagSame
 // that the sender has stored it.
 const FlagPassedOn = FlagInSync
 
+// FlagAtHome on MsgLock means that the transaction needs one order, so only the home site may grant its locks.
+const FlagAtHome = FlagComplete
+
+// FlagWatching on MsgOp stands for Op.Watching. Releases before 0.4.0 ignore it.
+const FlagWatching = FlagSame
+
 // FlagOfResult on MsgFollows means that it precedes a result.
 const FlagOfResult = FlagSame
 

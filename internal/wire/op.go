@@ -26,7 +26,7 @@ type Op struct {
 	NoTouch   bool // a read does not count as a use of its key, for eviction (CLIENT NO-TOUCH)
 	Importer  bool // the client has sent CLIENT IMPORT-SOURCE ON
 	AtHome    bool // it runs in the home site, whatever its class and the rules for its keys
-	Watching  bool // the client watches keys, so a read must not be older than their marks; not encoded
+	Watching  bool // the client watches keys, so a read must not be older than their marks; see FlagWatching
 	Side      Side
 	Partition ring.Partition
 	Slot      ring.Slot

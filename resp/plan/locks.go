@@ -13,7 +13,8 @@ import (
 //
 // All nodes divide the ring alike, by the most executors that any has. A transaction asks for all parts at once without
 // waiting. If one is refused, it releases the later ones, waits for that one, and asks for the rest again. It thus
-// never waits for a part while it holds a later one, which excludes deadlock.
+// never waits for a part while it holds a later one, which excludes deadlock. Nor does it wait with any part for a move
+// of the home site, because that waits for its locks.
 //
 // The caller executes the operations of Next, and passes their results to Took, until Next returns none.
 type Locks struct {
@@ -24,6 +25,7 @@ type Locks struct {
 
 	begun   bool
 	waiting bool  // the first part that is not held has been refused
+	yields  bool  // all parts are to be released
 	asked   []int // for each operation of the last Next, the index of the part that it takes, or -1
 	refusal wire.Result
 }
@@ -61,6 +63,9 @@ func (l *Locks) Next() (ops []wire.Op) {
 	if first < 0 || l.refusal.Status != wire.OK {
 		return nil
 	}
+	if l.yields {
+		first = 0
+	}
 	ops, l.asked = l.release(first), l.asked[:0]
 	for range ops {
 		l.asked = append(l.asked, -1)
@@ -70,7 +75,7 @@ func (l *Locks) Next() (ops []wire.Op) {
 		end = first + 1
 	}
 	for i := first; i < end; i++ {
-		part := wire.LockPart{Token: l.parts[i].token, Waits: end == first+1, Begins: !l.begun}
+		part := wire.LockPart{Token: l.parts[i].token, Waits: end == first+1, Begins: !l.begun, Holds: first > 0}
 		ops, l.asked, l.begun = append(ops, l.parts[i].locks.OpOfPart(l.class, part)), append(l.asked, i), true
 	}
 	return ops
@@ -78,12 +83,14 @@ func (l *Locks) Next() (ops []wire.Op) {
 
 // Took takes the results of the last Next.
 func (l *Locks) Took(results []wire.Result) {
-	l.waiting = false
+	l.waiting, l.yields = false, false
 	for i, r := range results {
 		switch part := l.asked[i]; {
 		case part < 0:
 		case r.Status != wire.OK:
 			l.refusal = r
+		case r.Form == types.Null:
+			l.waiting, l.yields = true, true
 		case r.Int == 0:
 			l.waiting = true
 		default:

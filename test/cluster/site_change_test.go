@@ -6,8 +6,11 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/redis/go-redis/v9"
 
 	"shoal/internal/node"
 )
@@ -166,6 +169,43 @@ func TestTheHomeSiteMovesUnderLoad(t *testing.T) {
 		}
 		load.end(eu, us)
 	})
+}
+
+func TestMovesBetweenSlotsKeepTheirLocksWhileTheHomeSiteMoves(t *testing.T) {
+	for _, threads := range []int{1, 4} {
+		t.Run(fmt.Sprint(threads), func(t *testing.T) {
+			inBubble(t, func(t *testing.T, w *world) {
+				x := w.threePerSite(80*time.Millisecond, twoSites, withThreads(threads))
+				keys := keyOfEachThread("list")
+				from, to, c := keys[0], keys[len(keys)-1], x.all[0].client(patient)
+				want(t, c, 6, "RPUSH", from, 1, 2, 3, 4, 5, 6)
+				var stop atomic.Bool
+				var running sync.WaitGroup
+				for i, m := range x.all {
+					own, ends := m.client(patient), []string{from, to}
+					running.Go(func() {
+						for ; !stop.Load(); time.Sleep(300 * time.Millisecond) {
+							err := own.LMove(background, ends[i%2], ends[1-i%2], "LEFT", "RIGHT").Err()
+							if err != nil && err != redis.Nil {
+								t.Errorf("at %s: %v", m.name, err)
+							}
+						}
+					})
+				}
+				for _, home := range []string{"us", "eu", "us"} {
+					time.Sleep(2 * time.Second)
+					want(t, c, "OK", "SITE", "HOME", home)
+					x.awaitSettled(x.all[0])
+				}
+				stop.Store(true)
+				running.Wait()
+				time.Sleep(time.Second)
+				if n := c.LLen(background, from).Val() + c.LLen(background, to).Val(); n != 6 {
+					t.Errorf("the lists have %d elements, want 6", n)
+				}
+			})
+		})
+	}
 }
 
 func TestAStalledMoveOfTheHomeSiteIsShownAndCancelled(t *testing.T) {

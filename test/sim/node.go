@@ -512,6 +512,8 @@ func (n *node) outgoing(to ring.NodeID, msgs []wire.Message) []wire.Message {
 			n.w.oracle.noteRetired(msg)
 		case msg.Kind == wire.MsgOp && msg.Op.Code.Keyed():
 			n.w.forwarded[forward{n.actor, msg.ID}] = n.opOf(msg.Op.Key)
+		case msg.Kind == wire.MsgLock && bug(HomeMovesUnderLocks):
+			msg.Flags &^= wire.FlagAtHome
 		case msg.Kind != wire.MsgMap || len(msg.Blob) == 0 || len(msgs) > 1:
 		case bug(NewerEpochAccepted):
 			n.lateMaps = append(n.lateMaps, wire.Out{To: to, Msg: *msg})

@@ -167,6 +167,7 @@ const (
 	FullSyncsAtOnce         // all owners in a site take a full sync at the same time
 	SitesShareLane          // the first owners of all sites generate the same stream IDs
 	HomeMovesUnsynced       // the home site moves before the new one has its writes
+	HomeMovesUnderLocks     // the home site moves while transactions of other nodes hold its locks
 	bugs
 )
 
@@ -324,6 +325,7 @@ var bugNames = [bugs]string{
 	"full syncs in a site do not take turns",
 	"two sites generate the same stream IDs",
 	"home site moves without a sync",
+	"home site moves under the locks of transactions",
 }
 
 func (b Bug) String() string { return bugNames[b] }

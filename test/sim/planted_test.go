@@ -113,6 +113,7 @@ var foundBy = map[Bug]string{
 	EvictionClearedEarly:   "evictions",
 	CheckNeverRefused:      "transfers",
 	ScriptFallsBack:        "scriptlock",
+	HomeMovesUnderLocks:    "transfers",
 }
 
 // searchAbove shortens the longest searches by starting them just below a seed that finds the bug. If a change to the
@@ -131,6 +132,8 @@ var searchAbove = map[Bug]uint64{
 	VotedOutsideHome: siteSeeds,
 	ScriptFallsBack:  siteSeeds,
 	GCIgnoresSite:    siteSeeds,
+
+	HomeMovesUnderLocks: siteSeeds,
 }
 
 // manyBootstraps searches for the planted bugs of bootstrap.

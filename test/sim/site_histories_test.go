@@ -204,3 +204,20 @@ func TestAWatchingClientReadsAtTheCoordinator(t *testing.T) {
 		t.Fatalf("the read returns %q, and not %q", got, set.value)
 	}
 }
+
+// The same holds if the coordinator answers late, and the read is hedged.
+func TestAHedgedReadOfAWatchingClientGoesToTheCoordinator(t *testing.T) {
+	h := newHistory(t, func(c *Config) { c.r, c.w, c.hedge = 1, 3, 20 })
+	a, b, c := h.owner(0), h.owner(1), h.owner(2)
+	h.do(a, opSet)
+	h.advance(h.now + 100)
+	h.slow(a, b, 200)
+	h.slow(a, c, 200)
+	set := h.begin(a, opSet)
+	h.advance(h.now + 5)
+	read := h.command("get")
+	read.watching = true
+	if got := h.finish(b, read).result.Value; string(got) != set.value {
+		t.Fatalf("the read returns %q, and not %q", got, set.value)
+	}
+}

@@ -67,6 +67,8 @@ func (c *Config) shapeSites(r *random, workload string) {
 		c.focusOnSiteCuts(r)
 	case c.place != ring.AlwaysHere && c.faults && r.percent(40):
 		c.siteMoves = r.between(300, 4000)
+	case workload == "transfers" && c.place == ring.AlwaysHome && !c.faults && c.moves == 0 && r.percent(50):
+		c.siteMoves, c.load = r.between(2000, 4000), 6000 // a planned move is no fault, so the checks stay exact
 	}
 	c.entries = max(c.entries, c.distance/8) // a sync must outrun the writes
 }
