@@ -181,11 +181,21 @@ func (w *World) checkPair(n *node) {
 	if r == nil || r.Syncing || w.ending || w.cfg.appends {
 		return
 	}
-	// A row that a command has fetched from another site comes alone. Readers notice that it is ahead of the clock.
+	a, b := valuesOf(r, pairA), valuesOf(r, pairB)
+	// A row that a command has fetched from another site comes alone. Readers notice that it is ahead of the clock. But
+	// if no owner has the rest, the command overwrites its values under the first key only.
 	if w.cfg.sites > 0 && !r.Clock.CoversVector(r.rows[pairA].Vector) {
+		for _, value := range a {
+			if !slices.Contains(b, value) && !slices.Contains(w.sites.cameAlone, value) {
+				w.sites.cameAlone = append(w.sites.cameAlone, value)
+			}
+		}
 		return
 	}
-	if a, b := valuesOf(r, pairA), valuesOf(r, pairB); !slices.Equal(a, b) {
+	b = slices.DeleteFunc(b, func(value string) bool {
+		return slices.Contains(w.sites.cameAlone, value) && !slices.Contains(a, value)
+	})
+	if !slices.Equal(a, b) {
 		w.fail("half of a write: node %d has %q and %q", n.index, a, b)
 	}
 }

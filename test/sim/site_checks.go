@@ -17,6 +17,7 @@ type siteHistory struct {
 	interrupted [4]int64
 	home        ring.SiteID
 	unfilled    map[*ring.Map][4]bool // see unfilledIn
+	cameAlone   []string              // see checkPair
 }
 
 // noteSites records what the maps of the nodes say about sites. was is a map that a node has just replaced, or nil.

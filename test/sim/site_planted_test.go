@@ -23,6 +23,7 @@ func TestPlantedBugsAreFoundWithSites(t *testing.T) {
 		{GapsIgnored, "part of a transfer", 10},
 		{BarrierSkipsClocks, "lost update", 0},
 		{WaitersOrderedByArrival, "served out of order", 70},
+		{ReadIgnoresLock, "half a transfer", 0},
 		{DeadRowNotRevisited, "held back", 0},
 		{CountMissesTTL, "TTL LOST", 30},
 		{CountForgottenBySet, "revived by a TTL change", 0},

@@ -9,6 +9,7 @@ import (
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/resp/plan"
+	"shoal/ring"
 )
 
 // transfers is the workload of transactions over several slots. Clients move amounts between accounts as EXEC does
@@ -301,7 +302,11 @@ func (t *transfers) follow(c *client, key string) []*operation {
 }
 
 // mayBypass reports whether a node's plain reads of a key may be answered without the coordinator that has its locks.
+// Without a rule, that is in the home site, and the reads of other sites are local.
 func (t *transfers) mayBypass(n *node, key string) bool {
+	if t.w.cfg.place == ring.ByCommand && n.site() != 0 {
+		return true
+	}
 	return t.w.ownersOf(key)[0] != n && (t.w.cfg.r == 1 || n.Coord.Stats.Hedges > 0)
 }
 
