@@ -44,7 +44,7 @@ func (x *startup) open() error {
 	}
 	if count != x.opt.Threads {
 		if err := x.changeCount(); err != nil {
-			return fmt.Errorf("engine: change the number of threads from %d to %d: %w", count, x.opt.Threads, err)
+			return &ThreadChangeError{From: count, To: x.opt.Threads, Cause: err}
 		}
 	}
 	if err := x.settleRun(); err != nil {

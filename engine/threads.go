@@ -2,6 +2,7 @@ package engine
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -17,6 +18,19 @@ import (
 //  1. The old stores are recovered, and checkpoint their whole logs. A crash leaves an ordinary directory.
 //  2. One ingestion replaces their marks with those of the new stores.
 //  3. The old logs are removed and the new ones created (arrangeLogs), as at every start.
+
+// ThreadChangeError is the failure to give a directory another number of stores. If the cause is ErrFull, the directory
+// can be opened with the old number, which needs no checkpoint.
+type ThreadChangeError struct {
+	From, To int
+	Cause    error
+}
+
+func (e *ThreadChangeError) Error() string {
+	return fmt.Sprintf("engine: change the number of threads from %d to %d: %v", e.From, e.To, e.Cause)
+}
+
+func (e *ThreadChangeError) Unwrap() error { return e.Cause }
 
 // storedCount returns the number of stores that a directory has. Without any mark, as when Pebble is lost, the logs
 // decide, and recovery then finds what they lack.

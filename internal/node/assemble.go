@@ -105,8 +105,8 @@ func (n *Node) assemble() (requester, error) {
 // attachExecutors connects the executors to the server, to the transport and to the parts that observe them.
 func (n *Node) attachExecutors() *observer {
 	events := &observer{
-		quorums: &n.config.tunables.quorums, threads: len(n.store.Stores()),
-		env: n.env, transport: n.transport, book: n.book, conflicts: n.conflicts,
+		quorums: &n.config.tunables.quorums,
+		env:     n.env, transport: n.transport, book: n.book, conflicts: n.conflicts,
 		resolver: n.resolver, meter: &meter{server: n.server, clock: n.clock}, losses: readLosses(n.store, n.log),
 	}
 	configure := func(span ring.Span, own, once *slog.Logger) member.Config {

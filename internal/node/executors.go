@@ -21,9 +21,11 @@ func (o *Options) checkThreads() error {
 	return nil
 }
 
-// usableThreads returns how many of the configured threads a node can run under a ring map, which may be nil. Earlier
-// releases expect one connection from each peer.
-func (o *Options) usableThreads(m *ring.Map) int {
+// usableThreads returns how many of the configured threads a node can run under a ring map, which may be nil.
+func (o *Options) usableThreads(m *ring.Map) int { return min(o.Threads, o.allowedThreads(m)) }
+
+// allowedThreads returns the most that any node can run under it. Earlier releases expect one connection from a peer.
+func (o *Options) allowedThreads(m *ring.Map) int {
 	level, partitions := o.FeatureLevel, o.partitions()
 	if m != nil {
 		level, partitions = m.Level(), m.Q
@@ -31,7 +33,7 @@ func (o *Options) usableThreads(m *ring.Map) int {
 	if level < ring.Level4 {
 		return 1
 	}
-	return min(o.Threads, partitions)
+	return partitions
 }
 
 // threadOf returns engine.Options.ThreadOf for a cluster with q partitions.

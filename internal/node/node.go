@@ -170,7 +170,7 @@ func (n *Node) enterCluster() {
 // begin starts the node's work as a member of a map that is already on disk. wasMember says that it was a member before
 // this boot.
 func (n *Node) begin(m *ring.Map, wasMember bool) error {
-	if n.opts.usableThreads(m) < len(n.store.Stores()) {
+	if n.opts.allowedThreads(m) < len(n.store.Stores()) {
 		return ErrFewerThreads
 	}
 	if err := n.store.RaiseFormat(m.Level()); err != nil {
@@ -277,7 +277,9 @@ func (n *Node) Close(ctx context.Context) error {
 			n.watcher.observe() // which announces the successor
 			errs = append(errs, s.Close(ctx))
 		}
-		errs = append(errs, n.server.Close(ctx))
+		if n.server.Close(ctx) != nil {
+			n.log.Warn("closed connections whose commands had not finished in time")
+		}
 		n.executors.SendPostponed()
 	}
 	n.tasks.Cancel()

@@ -1,8 +1,6 @@
 package node
 
 import (
-	"sync"
-
 	"shoal/internal/conflict"
 	"shoal/internal/transport/tcp"
 	"shoal/ring"
@@ -19,16 +17,13 @@ type observer struct {
 	resolver  *resolver
 	losses    *losses
 	quorums   *quorums
-
-	threads     int // that the node runs
-	threadsHint sync.Once
 }
 
 func (o *observer) Adopted(m *ring.Map) { o.transport.RequireLevel(m.Level()) }
 
 func (o *observer) Installed(m *ring.Map) {
-	if usable := o.opts.usableThreads(m); usable > o.threads && o.book.current.Load() != nil {
-		o.threadsHint.Do(func() { o.log.Info("the cluster now allows --threads: restart this node to use them") })
+	if was, usable := o.book.current.Load(), o.opts.usableThreads(m); was != nil && usable > o.opts.usableThreads(was) {
+		o.log.Info("the cluster now allows --threads: restart this node to use them")
 	}
 	o.book.install(m)
 	o.quorums.publish()

@@ -52,6 +52,13 @@ func openStore(e env) (*store, error) {
 	o.OnlyCopy = !o.Restored && hasOnlyCopy(o)
 	e.log.Info("opening the data directory", "dir", o.Dir)
 	s, err := engine.OpenDirectory(o)
+	change, failed := errors.AsType[*engine.ThreadChangeError](err)
+	if failed && errors.Is(err, engine.ErrFull) && change.From <= e.opts.allowedThreads(m) {
+		e.log.Warn("the disk is too full to change the number of threads: free space, and restart this node",
+			"threads", change.From, "err", err)
+		o.Threads = change.From
+		s, err = engine.OpenDirectory(o)
+	}
 	if err == nil && o.OnlyCopy {
 		err = checkStrongState(s)
 	}

@@ -9,8 +9,11 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"shoal/internal/node"
 	"shoal/ring"
+	"shoal/test/quotafs"
 )
 
 // keyOfEachThread returns a key in each of the spans of the most threads.
@@ -141,6 +144,32 @@ func TestTheNumberOfThreadsChangesAtARestart(t *testing.T) {
 			if got := n1.up().status().Threads; int(got) != threads {
 				t.Fatalf("%d threads run, want %d", got, threads)
 			}
+		}
+	})
+}
+
+func TestANodeKeepsItsThreadsIfTheDiskHasNoRoomForAChange(t *testing.T) {
+	inBubble(t, func(t *testing.T, w *world) {
+		n1 := w.machine("n1", withThreads(4))
+		disk := quotafs.New(n1.disk, 1<<30)
+		n1.wrapDisk = func(vfs.FS) vfs.FS { return disk }
+		keys := keyOfEachThread("k")
+		n1.up()
+		for _, key := range keys {
+			want(t, n1.client(), "OK", "SET", key, randomValue(200<<10))
+		}
+		n1.stop()
+		disk.LeaveFree(1 << 20)
+		n1.opts.Threads = 1
+		if got := n1.up().status().Threads; got != 4 {
+			t.Errorf("%d threads run, want 4", got)
+		}
+		w.wantLogged("too full to change the number of threads")
+		want(t, n1.client(), len(keys), "DBSIZE")
+		disk.LeaveFree(1 << 30)
+		n1.restartWithThreads(1)
+		if got := n1.status().Threads; got != 1 {
+			t.Errorf("with free space %d threads run, want 1", got)
 		}
 	})
 }
