@@ -68,7 +68,7 @@ func (r *backupRun) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	cluster, err := r.cluster.connect(ctx)
+	cluster, err := r.cluster.connect(ctx, c.ErrOrStderr())
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"time"
 
 	"github.com/dustin/go-humanize"
@@ -40,7 +41,7 @@ func addRetryingClient(c *cobra.Command) *retryingClient {
 	return &retryingClient{node: addClientFlags(c), retryFor: addRetryFlag(c)}
 }
 
-func (f *retryingClient) connect(ctx context.Context) (*backup.Cluster, error) {
+func (f *retryingClient) connect(ctx context.Context, notes io.Writer) (*backup.Cluster, error) {
 	if *f.retryFor < 0 {
 		return nil, errNegativeRetry
 	}
@@ -49,7 +50,12 @@ func (f *retryingClient) connect(ctx context.Context) (*backup.Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	return backup.Connect(ctx, node, *f.retryFor)
+	cluster, err := backup.Connect(ctx, node, *f.retryFor)
+	if err != nil {
+		return nil, err
+	}
+	cluster.OnRetry = func(cause error) { fmt.Fprintf(notes, "Retrying for up to %v: %v\n", *f.retryFor, cause) }
+	return cluster, nil
 }
 
 // storeFlags says how to reach the place of the backups.

@@ -102,7 +102,7 @@ func (r *exportRun) export(c *cobra.Command, path string) (backup.Exported, erro
 		}
 		return b.Export(c.Context(), path, r.options)
 	}
-	cluster, err := r.cluster.connect(c.Context())
+	cluster, err := r.cluster.connect(c.Context(), c.ErrOrStderr())
 	if err != nil {
 		return backup.Exported{}, err
 	}

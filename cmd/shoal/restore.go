@@ -68,7 +68,7 @@ func (r *restoreRun) run(c *cobra.Command, args []string) (err error) {
 	if err != nil {
 		return err
 	}
-	cluster, err := r.cluster.connect(c.Context())
+	cluster, err := r.cluster.connect(c.Context(), c.ErrOrStderr())
 	if err != nil {
 		return err
 	}

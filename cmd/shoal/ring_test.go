@@ -147,9 +147,16 @@ func TestAWaitNamesTheCommandThatItNeeds(t *testing.T) {
 		"keys:5\nsilent:1\nsilent_leaving:1":                  "--switched-off",
 		"leaving:1\ncancelled:4":                              "shoal ring commit",
 	} {
-		if got := new(ringWaiter).line(fieldsOf(progress), false); !strings.Contains(got, want) {
+		w := ringWaiter{silent: progressQuiet}
+		if got := w.line(fieldsOf(progress), false); !strings.Contains(got, want) {
 			t.Errorf("%q is shown as %q", progress, got)
 		}
+	}
+}
+
+func TestANodeThatHasJustLeftIsNotReportedAsSilent(t *testing.T) {
+	if got := new(ringWaiter).line(fieldsOf("leaving:1\nsilent_leaving:1"), false); strings.Contains(got, "forget") {
+		t.Error(got)
 	}
 }
 

@@ -28,6 +28,7 @@ type ringWaiter struct {
 	members int      // as of the last refresh
 	most    int64    // the highest number of keys to copy so far
 	last    string   // what last blocked the wait
+	silent  int      // polls in a row at which a leaving node did not answer
 }
 
 const (
@@ -35,6 +36,7 @@ const (
 	progressLines = 5 // polls between lines when there is no terminal
 	progressEarly = 2 // initial polls, whose rate partly reflects the time before the command
 	progressTries = 30
+	progressQuiet = 5 // polls for which a node may be silent because it has just left, and the others do not know yet
 	progressWidth = 30
 )
 
@@ -182,10 +184,14 @@ func (w *ringWaiter) show(due bool, line string) {
 func (w *ringWaiter) line(now map[string]int64, early bool) string {
 	keys := now["keys"]
 	w.most = max(w.most, keys)
+	w.silent++
+	if now["silent_leaving"] == 0 {
+		w.silent = 0
+	}
 	switch {
 	case w.members < w.want:
 		return fmt.Sprintf("the ring has %d of %d nodes", w.members, w.want)
-	case now["silent_leaving"] > 0:
+	case w.silent > progressQuiet:
 		return "a leaving node does not answer: start it or, if its machine is off for good, run shoal ring forget " +
 			"NODE --switched-off"
 	case now["cancelled"] > 0:

@@ -29,6 +29,10 @@ const (
 type Cluster struct {
 	snapshot.Cluster
 	Importing []int // the databases that were in import mode when it was contacted
+	// OnRetry, if set before the first step, is told why a step is retried for the first time.
+	OnRetry func(cause error)
+
+	retried sync.Once
 
 	patience time.Duration
 	addrs    []string // of all nodes, beginning with the one that the user named
@@ -123,6 +127,9 @@ func (c *Cluster) retry(ctx context.Context, try func(node remote.Options) error
 			return err
 		case attempt >= minAttempts && time.Since(firstFailure) >= c.patience:
 			return fmt.Errorf("%w (tried %d times in %s)", err, attempt, time.Since(firstFailure).Round(time.Second))
+		}
+		if c.OnRetry != nil {
+			c.retried.Do(func() { c.OnRetry(err) })
 		}
 		c.leave(ctx, node)
 		select {

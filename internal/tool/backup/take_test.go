@@ -32,8 +32,13 @@ func TestABrokenSnapshotIsTakenAgain(t *testing.T) {
 	_, err := want.Export(t.Context(), fromBackup, ExportOptions{Progress: io.Discard})
 	must(t, err)
 	f.plan(faults())
-	x, err := f.connect().Export(t.Context(), fromCluster, ExportOptions{Progress: io.Discard})
+	cluster, told := f.connect(), 0
+	cluster.OnRetry = func(error) { told++ }
+	x, err := cluster.Export(t.Context(), fromCluster, ExportOptions{Progress: io.Discard})
 	must(t, err)
+	if told != 1 {
+		t.Errorf("the user was told of retries %d times, want once", told)
+	}
 	if x.Keys != 4 || !bytes.Equal(readFile(t, fromBackup), readFile(t, fromCluster)) {
 		t.Errorf("after retries the export has %d keys: %q", x.Keys, readFile(t, fromCluster))
 	}
