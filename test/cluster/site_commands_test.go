@@ -68,8 +68,9 @@ func TestOnlyHomeCommandsWaitForAnotherSite(t *testing.T) {
 			checkLocal(i)
 			time.Sleep(50 * time.Millisecond)
 		}
-		wantError(t, us[0], `NOREPLICAS this command runs in the home site eu, which cannot be reached. To run it in `+
-			`each site, with one winner per site: shoal site rule "lock:" local`, "SET", "lock:a", 1, "NX")
+		wantError(t, us[0], `NOREPLICAS this command runs in the home site eu, which cannot be reached: see SITE `+
+			`STATUS. To run it in each site next time, `+
+			`with one winner per site: shoal site rule "lock:" local`, "SET", "lock:a", 1, "NX")
 		want(t, eu[0], "OK", "SET", "lock:a", 1, "NX")
 		do(t, us[0], "RPUSH", "queue", "job")
 		want(t, us[1], "job", "LPOP", "queue")

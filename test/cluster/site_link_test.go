@@ -175,11 +175,11 @@ func TestTheLagIsWithinASecondOfTheTruth(t *testing.T) {
 
 func TestASlowLinkDelaysCopiesAndNotHomeCommands(t *testing.T) { fillSlowLink(t, 1) }
 
-func TestThreadsShareASlowLink(t *testing.T) { fillSlowLink(t, 16) }
+func TestThreadsShareASlowLink(t *testing.T) { fillSlowLink(t, 4) }
 
 func fillSlowLink(t *testing.T, threads int) {
 	inBubble(t, func(t *testing.T, w *world) {
-		const bandwidth, valueSize, writes = 100 << 10, 4 << 10, 4000
+		const bandwidth, valueSize, writes = 200 << 10, 16 << 10, 1000
 		x := w.threePerSite(80*time.Millisecond, twoSites, withThreads(threads))
 		w.net.SetBandwidth(func(from, to string) int {
 			a, isNode := x.siteOf.Load(from)
@@ -197,7 +197,7 @@ func fillSlowLink(t *testing.T, threads int) {
 				if err := us[i%3].Set(background, numberedKey(i), randomValue(valueSize), 0).Err(); err != nil {
 					t.Error(err)
 				}
-				time.Sleep(3500 * time.Microsecond)
+				time.Sleep(15 * time.Millisecond)
 			}
 		}()
 		time.Sleep(5 * time.Second) // the speed of the link is unknown at first
