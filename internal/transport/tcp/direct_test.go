@@ -108,7 +108,7 @@ func TestSendDoesNotWaitForAPeerThatDoesNotRead(t *testing.T) {
 			}
 			box := linkTo(a, 2).channels[0].box
 			box.mu.Lock()
-			queued := box.queued
+			queued := box.queued.bytes()
 			box.mu.Unlock()
 			if queued == 0 {
 				t.Fatal("the connection took everything")
@@ -229,7 +229,7 @@ func TestDirectAfterThePassedDeadlineOfTheWriter(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	box := newOutbox(1<<20, write)
+	box := newOutbox(newBacklog(1<<20), write)
 	w := writer{conn: x, box: box, stall: time.Hour}
 	if err := box.push(unitOf(make([]byte, gatherBelow))); err != nil {
 		t.Fatal(err)
@@ -238,7 +238,7 @@ func TestDirectAfterThePassedDeadlineOfTheWriter(t *testing.T) {
 	if f, err := newReader(y, 1<<20, 0).next(); err != nil || len(f) != gatherBelow {
 		t.Fatal(len(f), err)
 	}
-	want(t, "queued", box.queued, 0)
+	want(t, "queued", box.queued.bytes(), 0)
 }
 
 func TestDirectAfterClose(t *testing.T) {

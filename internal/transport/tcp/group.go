@@ -59,10 +59,10 @@ func (t *Transport) loopOf(span ring.Span) *loop.Loop {
 
 // newGroup returns the link of connections whose handshakes are done.
 func (t *Transport) newGroup(conns []net.Conn, remote Identity) *link {
-	l := &link{remote: remote, done: make(chan struct{})}
+	l := &link{remote: remote, queued: newBacklog(t.cfg.MaxQueued), done: make(chan struct{})}
 	for i, conn := range conns {
 		span := ring.SpanAt(i, len(conns))
-		l.channels = append(l.channels, newChannel(t.adopt(conn, t.loopOf(span)), span, t.cfg.MaxQueued))
+		l.channels = append(l.channels, newChannel(t.adopt(conn, t.loopOf(span)), span, l.queued))
 	}
 	return l
 }

@@ -23,10 +23,10 @@ func (t *Transport) Links() (all []Link) {
 			continue
 		}
 		x := Link{Peer: id, Dialled: l.dialled, Since: l.channels[0].box.born}
+		x.Waiting, x.Held = l.queued.bytes(), int(l.queued.large.Load())
 		for _, c := range l.channels {
 			c.box.mu.Lock()
-			x.Waiting += c.box.queued + c.box.bulk
-			x.Held += cap(c.box.small) + c.box.bulk
+			x.Held += cap(c.box.small)
 			c.box.mu.Unlock()
 		}
 		all = append(all, x)

@@ -19,7 +19,7 @@ const (
 // possible without blocking. Everything else is queued for the writer: small frames encoded and concatenated, large
 // ones as they are. The lock is held only for copying and for non-blocking writes.
 type outbox struct {
-	limit  int
+	queued *backlog
 	wake   chan struct{} // signals that something may be queued
 	born   time.Time
 	gather time.Duration // see the constant
@@ -29,14 +29,12 @@ type outbox struct {
 	busy      bool                      // the writer is writing, so new frames must be queued
 	small     []byte                    // direct may already have written the start of the first frame
 	large     [][]byte
-	queued    int           // bytes of small frames that are queued or being written
-	bulk      int           // the same for large frames
 	lastWrite time.Duration // when bytes were last written, since born
 }
 
-// newOutbox returns an outbox that queues at most limit bytes. For direct, see outbox.
-func newOutbox(limit int, direct func([]byte) (int, error)) *outbox {
-	return &outbox{limit: limit, direct: direct, wake: make(chan struct{}, 1), born: time.Now(), gather: gather}
+// newOutbox returns an outbox that queues what the backlog allows. For direct, see outbox.
+func newOutbox(queued *backlog, direct func([]byte) (int, error)) *outbox {
+	return &outbox{queued: queued, direct: direct, wake: make(chan struct{}, 1), born: time.Now(), gather: gather}
 }
 
 // push sends a unit: HeaderSize reserved bytes followed by the frame. The caller may reuse the unit afterwards, unless
@@ -52,26 +50,30 @@ func (o *outbox) push(unit []byte) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	switch {
-	case whole != nil && o.bulk > 0 && o.bulk+len(whole) > o.limit:
+	case whole != nil && !o.queued.admitLarge(len(whole)):
 		return ErrNoRoom
-	case whole == nil && o.queued+len(unit) > o.limit:
+	case whole == nil && !o.queued.fitsSmall(len(unit)):
 		return ErrQueueFull
 	}
 	idle := len(o.small) == 0 && len(o.large) == 0
 	switch {
 	case whole != nil:
 		o.large = append(o.large, whole)
-		o.bulk += len(whole)
 	case idle && !o.busy && (len(unit) >= gatherBelow || time.Since(o.born)-o.lastWrite >= o.gather):
 		return o.send(unit)
 	default:
-		o.small = append(o.small, unit...)
-		o.queued += len(unit)
+		o.enqueue(unit)
 	}
 	if idle {
 		o.wakeWriter()
 	}
 	return nil
+}
+
+// enqueue appends bytes to the queue of small frames.
+func (o *outbox) enqueue(b []byte) {
+	o.small = append(o.small, b...)
+	o.queued.small.Add(int64(len(b)))
 }
 
 // wakeWriter wakes the writer.
@@ -88,9 +90,8 @@ func (o *outbox) wakeWriter() {
 func (o *outbox) take(buf []byte, underWay, written, bulk int) (small, large []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.queued -= written
-	o.bulk -= bulk
 	if written+bulk > 0 {
+		o.queued.release(written, bulk)
 		o.lastWrite = time.Since(o.born)
 	}
 	small = o.small
@@ -122,11 +123,10 @@ func (o *outbox) ping(quiet time.Duration) error {
 func (o *outbox) control(unit []byte) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.queued+len(unit) > o.limit {
+	if !o.queued.fitsSmall(len(unit)) {
 		return ErrQueueFull
 	}
-	o.small = append(o.small, unit...)
-	o.queued += len(unit)
+	o.enqueue(unit)
 	o.wakeWriter()
 	return nil
 }
@@ -145,8 +145,7 @@ func (o *outbox) send(unit []byte) error {
 			return nil
 		}
 	}
-	o.small = append(o.small, unit...)
-	o.queued += len(unit)
+	o.enqueue(unit)
 	o.wakeWriter()
 	return nil
 }

@@ -42,7 +42,7 @@ func (s *socket) takeNow(b []byte) (int, error) {
 
 // newSending returns an outbox and a writer on the connection; frames of a burst are written at once too.
 func newSending(s *socket) (*outbox, *writer) {
-	box := newOutbox(1<<30, s.takeNow)
+	box := newOutbox(newBacklog(1<<30), s.takeNow)
 	box.gather = 0
 	return box, &writer{conn: s, box: box, stall: time.Hour}
 }
@@ -102,9 +102,9 @@ func TestRestOfAPartialWriteIsSentLater(t *testing.T) {
 			clear(unit) // the caller's again
 		}
 		want(t, "written at once", len(s.written), room)
-		want(t, "queued", box.queued, total-room)
+		want(t, "queued", box.queued.bytes(), total-room)
 		w.drain(t)
-		want(t, "queued", box.queued, 0)
+		want(t, "queued", box.queued.bytes(), 0)
 		s.room = 1 << 20
 		if err := box.push(unitOf(frames[0])); err != nil {
 			t.Fatal(err)
@@ -262,7 +262,7 @@ func TestLargeFramesBelongToTheReceiver(t *testing.T) {
 func TestTooManyLargeFramesAreRefused(t *testing.T) {
 	s := &socket{}
 	box, w := newSending(s)
-	box.limit = 3 * FragmentSize
+	box.queued.limit = 3 * FragmentSize
 	push := func(n int) error { return box.push(unitOf(make([]byte, n))) }
 	want(t, "larger than the limit, alone", push(4*FragmentSize), nil)
 	want(t, "one more", push(2*FragmentSize), ErrNoRoom)
@@ -270,6 +270,6 @@ func TestTooManyLargeFramesAreRefused(t *testing.T) {
 	w.drain(t)
 	want(t, "afterwards", push(2*FragmentSize), nil)
 	w.drain(t)
-	want(t, "waiting", box.bulk+box.queued, 0)
+	want(t, "waiting", box.queued.bytes(), 0)
 	want(t, "frames", len(framesIn(t, s.written)), 3)
 }

@@ -43,6 +43,7 @@ func (p *peer) remove(cause error) {
 // link is the group of connections to a peer, after their handshakes.
 type link struct {
 	channels []*channel // in the order of their spans
+	queued   *backlog   // of all channels
 	remote   Identity
 	dialled  bool // by this node
 
@@ -62,8 +63,8 @@ type channel struct {
 	flow *flow // nil: the peer is in this site
 }
 
-func newChannel(conn net.Conn, span ring.Span, maxQueued int) *channel {
-	c := &channel{conn: conn, span: span, box: newOutbox(maxQueued, newDirect(conn))}
+func newChannel(conn net.Conn, span ring.Span, queued *backlog) *channel {
+	c := &channel{conn: conn, span: span, box: newOutbox(queued, newDirect(conn))}
 	if _, looped := conn.(*loop.Conn); looped {
 		c.box.gather = 0
 	}

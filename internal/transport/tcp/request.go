@@ -181,7 +181,7 @@ func (t *Transport) reply(conn net.Conn, remote Identity, request []byte) error 
 // writeFrame writes one frame, in consecutive fragments if it is large.
 func writeFrame(conn net.Conn, frame []byte) error {
 	unit := append(make([]byte, HeaderSize, HeaderSize+len(frame)), frame...)
-	box := newOutbox(len(unit), nil)
+	box := newOutbox(newBacklog(len(unit)), nil)
 	if err := box.push(unit); err != nil {
 		return err
 	}

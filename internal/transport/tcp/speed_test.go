@@ -7,7 +7,7 @@ import (
 )
 
 func TestSmallFramesDoNotAllocate(t *testing.T) {
-	box := newOutbox(1<<20, nil)
+	box := newOutbox(newBacklog(1<<20), nil)
 	w := writer{conn: discard{}, box: box, stall: 1 << 40}
 	frame := make([]byte, 200)
 	unit := unitOf(frame)

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"shoal/internal/transport/loop"
 	"shoal/ring"
 	"shoal/test/bubble"
 	"shoal/test/simnet"
@@ -156,6 +157,30 @@ func TestFullQueueDropsTheConnection(t *testing.T) {
 	})
 }
 
+// The limit is that of a peer, however many connections it has.
+func TestConnectionsOfAPeerShareItsLimit(t *testing.T) {
+	const limit, executors = 8 << 20, 8
+	for _, size := range []int{FragmentSize / 2, 2 * FragmentSize} {
+		bubble.Test(t, func(t *testing.T) {
+			net := simnet.New()
+			a := simNode(t, net, 1, func(c *Config) { c.MaxQueued, c.Loops = limit, make([]*loop.Loop, executors) })
+			b := simNode(t, net, 2)
+			introduce(a, b)
+			settle()
+			net.Cut(host(1), host(2))
+			frames := 0
+			for a.Send(2, ring.SpanAt(frames%executors, executors), unitOf(make([]byte, size))) {
+				frames++
+			}
+			if queued := frames * size; queued < limit*3/4 || queued > limit*3/2 {
+				t.Errorf("%d bytes were queued in frames of %d", queued, size)
+			}
+			a.Close()
+			b.Close()
+		})
+	}
+}
+
 // After any amount of traffic, the count of queued bytes returns to zero.
 func TestQueueIsCountedRight(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
@@ -168,11 +193,7 @@ func TestQueueIsCountedRight(t *testing.T) {
 		}
 		time.Sleep(time.Second + DefaultPingEvery/2) // not when a ping is on its way into the queue
 		synctest.Wait()
-		box := (*a.table.Load())[2].link.Load().channels[0].box
-		box.mu.Lock()
-		queued := box.queued
-		box.mu.Unlock()
-		want(t, "queued", queued, 0)
+		want(t, "queued", a.Links()[0].Waiting, 0)
 		want(t, "arrived", len(b.received()), 200)
 		a.Close()
 		b.Close()
