@@ -136,19 +136,8 @@ func (s *Set) SetQuorums(r, w ring.Quorum) {
 	}
 }
 
-// SetDurability changes when the stores fsync.
-func (s *Set) SetDurability(d engine.Durability) error {
-	return s.eachUntilError(func(x *Executor) error { return x.setDurability(d) })
-}
-
-func (s *Set) eachUntilError(f func(*Executor) error) error {
-	for _, x := range s.all {
-		if err := f(x); err != nil {
-			return err
-		}
-	}
-	return nil
-}
+// SetDurability changes when the stores fsync. They share the setting, so one executor changes it for all.
+func (s *Set) SetDurability(d engine.Durability) error { return s.first().setDurability(d) }
 
 // Takeover returns the name of the site that acts as home in place of the ring map's, or "". It takes no lock.
 func (s *Set) Takeover() (site string) {
@@ -161,7 +150,12 @@ func (s *Set) Takeover() (site string) {
 // SetTakeover is coord.Machine.SetTakeover. It also refuses while the home site is reached through a third node. If
 // that begins meanwhile, the executors that have taken over notice it too.
 func (s *Set) SetTakeover(site string) error {
-	return s.eachUntilError(func(x *Executor) error { return x.setTakeover(site) })
+	for _, x := range s.all {
+		if err := x.setTakeover(site); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Resign hands this node's partitions to other coordinators. It then briefly keeps answering what peers have already

@@ -20,7 +20,6 @@ func (s *Set) FillStatus(st *stats.Status, current *ring.Map) {
 		x.fillStatus(part, current)
 		st.AddExecutor(part)
 	}
-	st.Threads = len(s.all)
 	s.board.topics.with(func(r *pubsub.Relay) {
 		st.Relay, st.Channels = r.Stats, r.Count(pubsub.Channel)
 		st.Patterns, st.ShardChannels = r.Count(pubsub.Pattern), r.Count(pubsub.Shard)

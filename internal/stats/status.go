@@ -21,8 +21,7 @@ type Status struct {
 	FeatureLevel, NodeFeatureLevel int
 	Imports                        []int // the databases under import
 
-	Threads     int
-	ThreadLoads []ThreadLoad // one for each
+	ThreadLoads []ThreadLoad // one for each thread
 
 	N, R, W    int
 	Partitions int

@@ -141,7 +141,7 @@ func TestTheNumberOfThreadsChangesAtARestart(t *testing.T) {
 			}
 			n1.kill()
 			n1.opts.Threads = threads
-			if got := n1.up().status().Threads; int(got) != threads {
+			if got := len(n1.up().status().ThreadLoads); got != threads {
 				t.Fatalf("%d threads run, want %d", got, threads)
 			}
 		}
@@ -161,14 +161,14 @@ func TestANodeKeepsItsThreadsIfTheDiskHasNoRoomForAChange(t *testing.T) {
 		n1.stop()
 		disk.LeaveFree(1 << 20)
 		n1.opts.Threads = 1
-		if got := n1.up().status().Threads; got != 4 {
+		if got := len(n1.up().status().ThreadLoads); got != 4 {
 			t.Errorf("%d threads run, want 4", got)
 		}
 		w.wantLogged("too full to change the number of threads")
 		want(t, n1.client(), len(keys), "DBSIZE")
 		disk.LeaveFree(1 << 30)
 		n1.restartWithThreads(1)
-		if got := n1.status().Threads; got != 1 {
+		if got := len(n1.status().ThreadLoads); got != 1 {
 			t.Errorf("with free space %d threads run, want 1", got)
 		}
 	})
@@ -196,8 +196,8 @@ func TestThreadsWaitForFeatureLevel4(t *testing.T) {
 		n1, _, _ := w.three(oneThread, atLevel3)
 		want(t, n1.client(), "OK", "SET", "k", "v")
 		n1.restartWithThreads(4)
-		if n1.status().Threads != 1 || !strings.Contains(w.logs.String(), "needs feature level 4") {
-			t.Errorf("%d threads run", n1.status().Threads)
+		if len(n1.status().ThreadLoads) != 1 || !strings.Contains(w.logs.String(), "needs feature level 4") {
+			t.Errorf("%d threads run", len(n1.status().ThreadLoads))
 		}
 		want(t, n1.client(), "v", "GET", "k")
 	})
