@@ -50,12 +50,12 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"a read that an owner answers alone is not reported", "coord/uses.go",
 		"use != before {", "use != before && false {",
-		"./test/cluster", "TestAReadThatAnyOwnerAnswersCountsAsAUse",
+		"./test/cluster/storage", "TestAReadThatAnyOwnerAnswersCountsAsAUse",
 	},
 	{
 		"the time of a use is kept in whole seconds", "engine/rows/uses.go",
 		"uses(ms<<8/1000)", "uses(ms/1000<<8)",
-		"./test/cluster", "TestEvictionComparesKeysAcrossDatabasesAndNodes",
+		"./test/cluster/storage", "TestEvictionComparesKeysAcrossDatabasesAndNodes",
 	},
 	{
 		"expired keys are collected during an import", "antientropy/gc_import.go",
@@ -80,7 +80,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"keys expire for the importer", "coord/eval.go",
 		"return s.ForImporter()", "s = s.ForImporter()\ns.Now = now - 1\nreturn s",
-		"./test/cluster", "TestALateImporterGetsTheResultsOfTheSource",
+		"./test/cluster/commands", "TestALateImporterGetsTheResultsOfTheSource",
 	},
 	{
 		"a sole owner drops a corrupt row before all former owners have answered", "antientropy/compare_exchange.go",
@@ -100,7 +100,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"a snapshot is taken without syncing from the other owners", "antientropy/sync_catchup.go",
 		"m.Complete(p, o) > since", "m.Complete(p, o) > 0",
-		"./test/cluster", "TestASnapshotHasEveryAcknowledgedWrite",
+		"./test/cluster/storage", "TestASnapshotHasEveryAcknowledgedWrite",
 	},
 	{
 		"a snapshot may hold rows that are ahead of its clock", "internal/snapshot/online/owner.go",
@@ -120,7 +120,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"an idle node stays out of memory after its keys expire", "internal/executor/tick.go",
 		"return x.evictor.state.Short &&", "return false &&",
-		"./test/cluster", "TestExpiredKeysMakeRoomAtOnce",
+		"./test/cluster/storage", "TestExpiredKeysMakeRoomAtOnce",
 	},
 	{
 		"counts from before a checkpoint are used", "engine/countfile.go",
@@ -337,7 +337,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"the home site grants locks before it has those of a takeover", "internal/member/site_return.go",
 		"x.returning = !m.hasReturned(now)", "x.returning = !m.hasReturned(now) && x.joinedAt == 0",
-		"./test/cluster", "TestLocksOfATakeoverSurviveTheReturnOfTheHomeSite",
+		"./test/cluster/sites", "TestLocksOfATakeoverSurviveTheReturnOfTheHomeSite",
 	},
 	{
 		"a sole owner's full sync ignores former owners", "handoff/fullsync_choice.go",
@@ -387,7 +387,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"a node does not tell its peers that it has clients", "internal/executor/tick.go",
 		"if x.demand.busy {", "if false {",
-		"./test/cluster", "TestRepairIsThrottledWhilePeerHasClients",
+		"./test/cluster/storage", "TestRepairIsThrottledWhilePeerHasClients",
 	},
 	{
 		"a conditional write keeps the store's memory", "coord/conditional.go",
@@ -412,7 +412,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"a write to a strong database leaves the ticket of a missing key", "internal/strong/evaluate.go",
 		"e.absences.Written(changes[i].Key)", "_ = i",
-		"./test/cluster", "TestWatchNoticesAKeyThatCameAndWent",
+		"./test/cluster/commands", "TestWatchNoticesAKeyThatCameAndWent",
 	},
 	{
 		"WATCH of a missing key trusts other coordinators", "internal/types/absences.go",
@@ -422,7 +422,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"WATCH compares only the live versions", "internal/types/watch.go",
 		" && m.follows(later.Vector)", "",
-		"./test/cluster", "TestWorkersThatWatchALargeQueueClaimEachJobOnce",
+		"./test/cluster/commands", "TestWorkersThatWatchALargeQueueClaimEachJobOnce",
 	},
 	{
 		"a SET that was incremented is written again", "coord/retry.go",
@@ -503,7 +503,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"a checked read is no use of its key", "coord/check.go",
 		"c.out.sendUse(x.check.peer, op.Ref())", "",
-		"./test/cluster", "TestEvictionComparesKeysAcrossDatabasesAndNodes",
+		"./test/cluster/storage", "TestEvictionComparesKeysAcrossDatabasesAndNodes",
 	},
 	{
 		"the engine appends an entry over another row", "engine/shipping.go",

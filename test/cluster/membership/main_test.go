@@ -1,0 +1,9 @@
+package membership
+
+import (
+	"testing"
+
+	"shoal/test/cluster"
+)
+
+func TestMain(m *testing.M) { cluster.Main(m) }

@@ -1,0 +1,2 @@
+// Package sites tests clusters in several sites, with a delay between them.
+package sites

@@ -1,0 +1,9 @@
+package storage
+
+import (
+	"testing"
+
+	"shoal/test/cluster"
+)
+
+func TestMain(m *testing.M) { cluster.Main(m) }

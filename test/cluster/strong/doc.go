@@ -1,0 +1,2 @@
+// Package strong tests strong databases, standalone clusters and the Sentinel protocol.
+package strong
