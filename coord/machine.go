@@ -74,6 +74,8 @@ type Config struct {
 	IsFar func(p ring.Partition, a causal.Actor) bool
 	// Congested, if set, reports whether so much waits to be sent to a peer in another site that copies are left out.
 	Congested func(peer ring.NodeID) bool
+	// Heard, if set, reports whether bytes still arrive from a peer in another site, if only heartbeats or fragments.
+	Heard func(peer ring.NodeID) bool
 	// Prewrite, if set, is told of a heavy collection that will probably be stored, so that Store.Put has less to do.
 	// It is called outside the tick, and changes no outcome.
 	Prewrite func(ref wire.Ref, row causal.Row)

@@ -178,7 +178,8 @@ func (p *operation) refused() *ownerSet {
 	return &p.read.refused
 }
 
-// stuck reports whether the operation can only proceed if an owner reconnects or takes over a replica position.
+// stuck reports whether the operation needs a look in every tick, as when it can only proceed if an owner reconnects or
+// takes over a replica position.
 func (p *operation) stuck() bool {
 	switch p.phase {
 	case phaseBarrier: // the missing writes may arrive by any route
@@ -187,7 +188,7 @@ func (p *operation) stuck() bool {
 		return p.read.asked == 0 && !p.read.awaitsHints()
 	case phaseWrite, phaseWriteBack:
 		return (p.write.held() | p.write.open()).count() < p.write.need
-	case phaseParked, phaseLocked, phaseLong, phaseFollow, phaseConfirm:
+	case phaseParked, phaseLocked, phaseLong, phaseRemote, phaseFollow, phaseConfirm:
 		return true
 	}
 	return false

@@ -7,7 +7,10 @@ import (
 	"shoal/ring"
 )
 
-const errOverloaded = "too many operations in flight"
+const (
+	errOverloaded = "too many operations in flight"
+	errLate       = "the request reached the key's owner after its deadline"
+)
 
 // route sends a local client's request to the node that evaluates it.
 func (m *Machine) route(op *wire.Op, o origin) {
@@ -62,7 +65,7 @@ func (m *Machine) onOp(from ring.NodeID, it *wire.Message) {
 		m.deliver(o, status(wire.Loading))
 	case m.now > o.deadline:
 		m.Stats.Late++
-		m.deliver(o, wire.Result{Status: wire.TryAgain, Err: "the request reached the key's owner after its deadline"})
+		m.deliver(o, wire.Result{Status: wire.TryAgain, Err: errLate})
 	case !m.owns(it.Op.Partition), o.keys != nil && m.View.cannotFollow(it.Op.Partition):
 		m.out.refuse(o)
 	case m.Pending() >= m.cfg.MaxPending:

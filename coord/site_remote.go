@@ -27,6 +27,8 @@ type remoteCaller struct {
 const (
 	// In Timeouts: how long an operation waits while the home site moves or returns, and for a first connection to it.
 	movePatience, connectPatience = 10, 3
+	// In Timeouts: how long it waits for its result on a link that is slow, but not silent.
+	linkPatience = 5
 
 	maxShownPrefix = 32 // bytes of a key in an error
 )
@@ -158,6 +160,8 @@ func (r *remoteCaller) onReply(p *operation, from ring.NodeID, it *wire.Message)
 		return stepWait
 	case it.Has(wire.FlagRefused): // its site is changing its coordinator, or is no longer home
 		return r.again(p)
+	case it.Result.Status == wire.TryAgain && it.Result.Err == errLate:
+		return r.again(p)
 	}
 	if !p.op.Code.Write() || it.Result.Refused() {
 		return p.finish(*it.Result)
@@ -195,7 +199,14 @@ func (r *remoteCaller) onDown(p *operation, peer ring.NodeID) step {
 	return r.again(p)
 }
 
-func (r *remoteCaller) progress(*operation) step { return stepWait }
+// progress keeps waiting while the link works. A request or its result may be behind megabytes of other writes in the
+// network's buffers, and giving up would lose what a pop has removed.
+func (r *remoteCaller) progress(p *operation) step {
+	if r.cfg.Heard != nil && r.now < p.timer.begun+linkPatience*r.cfg.Timeout && r.cfg.Heard(p.forward.target) {
+		r.out.prolong(p)
+	}
+	return stepWait
+}
 
 func (r *remoteCaller) hedge(*operation) {}
 

@@ -114,6 +114,7 @@ func (n *Node) attachExecutors() *observer {
 		cfg.Acceptor, cfg.Clock.Changed = n.id.acceptor, clockLogger(once)
 		cfg.Coord.Panicked = panicLogger(own, n.server.Stats())
 		cfg.Coord.Congested = func(peer ring.NodeID) bool { return n.transport.Congested(peer, span) }
+		cfg.Coord.Heard = func(peer ring.NodeID) bool { return n.transport.Heard(peer, span) }
 		cfg.Sync.Room = func(peer ring.NodeID) int { return n.transport.Room(peer, span) }
 		return cfg
 	}

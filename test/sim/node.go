@@ -216,7 +216,7 @@ func (n *node) coordinator() coord.Config {
 	cfg := coord.Config{
 		Self: n.id, R: read, W: write, Strict: n.w.cfg.strict, Timeout: n.w.cfg.timeout, Hedge: n.w.cfg.hedge,
 		SiblingMax: 20, MaxPending: 1000, Travel: n.w.cfg.travel(), Lease: n.w.cfg.lease, LeaseFrom: 1, LeaseKeys: 8,
-		Silence: 700, Proposed: n.proposed, NoElection: n.w.cfg.noElection,
+		Silence: 700, Heard: n.hears, Proposed: n.proposed, NoElection: n.w.cfg.noElection,
 		Config: runner.Config{HeavyFrom: causal.HeavyFrom(n.w.cfg.heavy), PatchFrom: n.w.cfg.patchFrom()},
 	}
 	if n.w.workload != nil {

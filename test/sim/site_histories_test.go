@@ -165,6 +165,26 @@ func TestALargeHomeCommandHasTimeForASecondTrip(t *testing.T) {
 	}
 }
 
+// A request or its result waits in the network for longer than the deadline, as it does behind a large write.
+func TestAPopReturnsItsElementOverASlowLink(t *testing.T) {
+	for _, towardHome := range []bool{true, false} {
+		h, home, away := twoSites(t, ring.ByCommand, func(c *Config) { c.waits = true })
+		h.finish(away[1], h.command("rpush", "job"))
+		h.advance(h.now + 500)
+		from, to := home[0], away[0]
+		if towardHome {
+			from, to = to, from
+		}
+		h.slow(from, to, 2*h.cfg.timeout)
+		pop := h.command("lpop")
+		h.start(away[1], pop)
+		h.until("the pop is answered", func() bool { return pop.done })
+		if string(pop.result.Value) != "job" {
+			t.Errorf("toward home %v: LPOP returned %+v", towardHome, pop.result)
+		}
+	}
+}
+
 // One site deletes a collection with a TTL while the other adds to it. The deletion must outlast those elements' trip,
 // because it decides their deadline.
 func TestAClosedTTLWaitsForTheElementsOfAnotherSite(t *testing.T) {

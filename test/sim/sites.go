@@ -106,6 +106,17 @@ func (c *Config) siteOf(node int) int {
 
 func (n *node) site() int { return n.w.cfg.siteOf(n.index) }
 
+// hears reports whether heartbeats would arrive from a peer. Frames that are held back or lost do not stop them.
+func (n *node) hears(id ring.NodeID) bool {
+	peer, connected := n.connected(id)
+	if !connected {
+		return false
+	}
+	other := n.w.nodes[peer]
+	l, dir := n.w.link(peer, n.index)
+	return other.up && n.w.now >= max(other.frozen, l.cut[dir]) && !l.broken[dir]
+}
+
 // between returns how much longer a frame takes between two nodes.
 func (c *Config) between(a, b int) int64 {
 	if c.siteOf(a) == c.siteOf(b) {

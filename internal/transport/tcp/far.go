@@ -3,6 +3,7 @@ package tcp
 import (
 	"encoding/binary"
 	"math"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -30,6 +31,7 @@ type flow struct {
 	read    atomic.Uint64
 	allowed atomic.Uint64 // the connection is congested while sent exceeds it
 	safe    atomic.Uint64 // it has Room until sent reaches this
+	heard   atomic.Int64  // when the last unit arrived, since born
 
 	born   time.Time
 	window window // only the reader uses it
@@ -49,6 +51,10 @@ func (f *flow) onSent(payload int) {
 	f.sent.Add(uint64(payload))
 	f.traffic.sent.Add(uint64(HeaderSize + payload))
 }
+
+func (f *flow) onUnit() { f.heard.Store(int64(time.Since(f.born))) }
+
+func (f *flow) silence() time.Duration { return time.Since(f.born) - time.Duration(f.heard.Load()) }
 
 func (f *flow) onRead(payload int) {
 	f.read.Add(uint64(payload))
@@ -88,6 +94,14 @@ func (t *Transport) Congested(id ring.NodeID, span ring.Span) bool {
 		}
 	}
 	return false
+}
+
+// Heard reports whether anything has arrived within the last two heartbeats, on each connection of the executor of a
+// span to a peer in another site. It takes no lock.
+func (t *Transport) Heard(id ring.NodeID, span ring.Span) bool {
+	channels := t.farChannels(id, span)
+	silent := func(c *channel) bool { return c.flow.silence() > 2*t.cfg.PingEvery }
+	return len(channels) > 0 && !slices.ContainsFunc(channels, silent)
 }
 
 // Room returns how many bytes that can wait the executor of a span may send to a peer now. Unlike Congested, it counts

@@ -44,6 +44,9 @@ func (rd *reader) next() ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
+		if rd.flow != nil {
+			rd.flow.onUnit()
+		}
 		if h.kind == typePing {
 			if rd.onPing != nil {
 				rd.onPing()

@@ -240,3 +240,32 @@ func TestInfoNamesThePrefixesThatNeedTheHomeSite(t *testing.T) {
 		}
 	})
 }
+
+// The request waits for longer than its deadline, as it does behind a large write, while heartbeats still come back.
+func TestAPopOutlastsAQueueInTheNetwork(t *testing.T) {
+	InTwoSites(t, func(t *testing.T, x *WAN) {
+		us := x.ClientsIn("us")
+		Do(t, us[0], "RPUSH", "jobs", "one", "two")
+		time.Sleep(time.Second)
+		drained := time.Now().Add(1500 * time.Millisecond)
+		x.Net.SetLatency(func(from, to string) time.Duration {
+			a, isNode := x.SiteOf.Load(from)
+			b, isPeer := x.SiteOf.Load(to)
+			switch {
+			case !isNode || !isPeer || a == b:
+				return 100 * time.Microsecond
+			case a == "us":
+				return x.RoundTrip/2 + max(0, time.Until(drained))
+			}
+			return x.RoundTrip / 2
+		})
+		Want(t, us[1], "one", "LPOP", "jobs")
+
+		x.CutOff("us")
+		began := time.Now()
+		WantError(t, us[1], "UNCERTAIN", "LPOP", "jobs")
+		if d := time.Since(began); d > 2*time.Second {
+			t.Errorf("on a silent link, LPOP fails after %v", d)
+		}
+	})
+}
