@@ -102,10 +102,19 @@ func (g *group) join(b []byte) {
 	}
 	last := readStreamID(b[8:])
 	read, size := binary.Varint(b[8+streamIDBytes:])
-	if order := last.compare(g.last); order > 0 || order == 0 && read > g.read {
-		g.last, g.read = last, read
+	var given marks
+	given.join(b[8+streamIDBytes+size:])
+	switch order := last.compare(g.last); {
+	case !given.reaches(g.given) && !g.given.reaches(given): // each has counted entries that the other has not
+		g.read = readUnknown
+	case order > 0, order == 0 && read > g.read && given.reaches(g.given):
+		g.read = read
 	}
-	g.given.join(b[8+streamIDBytes+size:])
+	g.last = g.last.max(last)
+	for _, m := range g.given {
+		given.raise(m)
+	}
+	g.given = given
 }
 
 // begin resets the group to an ID: entries up to it count as delivered.

@@ -84,6 +84,9 @@ func (g *group) appendProgress(b []byte, e *extent) []byte {
 	b = appendBulk(appendBulk(b, "last-delivered-id"), g.last.text())
 	b = appendKnown(appendBulk(b, "entries-read"), g.read, g.read != readUnknown)
 	lag, known := e.lag(g.read, g.last)
+	if g.read == readUnknown && lag == 0 && len(g.fresh(1)) > 0 { // entries below the last delivered ID are left
+		known = false
+	}
 	return appendKnown(appendBulk(b, "lag"), lag, known)
 }
 

@@ -86,6 +86,11 @@ func (l *marks) raise(m mark) {
 	old.id, old.n = old.id.max(m.id), max(old.n, m.n)
 }
 
+// reaches reports whether no ID in other is beyond this list's mark of the same actor.
+func (l marks) reaches(other marks) bool {
+	return !slices.ContainsFunc(other, func(m mark) bool { return m.id.compare(l.of(m.actorID).id) > 0 })
+}
+
 func (l marks) append(b []byte) []byte {
 	for _, m := range l {
 		b = binary.AppendUvarint(m.id.append(binary.BigEndian.AppendUint64(b, m.actorID)), m.n)
