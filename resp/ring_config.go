@@ -103,14 +103,14 @@ func withPeers(c *Conn, own ConfigResult, args []string) []ConfigResult {
 // SiteTakeover is the parameter that lets another site act as home.
 const SiteTakeover = "site-takeover"
 
-// excuseHomeSite leaves out the home site's members if only SiteTakeover is set, which is for when they are away.
+// excuseHomeSite leaves out the failures of the home site if only SiteTakeover is set, which is for when they are away.
 func excuseHomeSite(m *ring.Map, pairs []string, results []ConfigResult) []ConfigResult {
 	if len(pairs) != 2 || !strings.EqualFold(pairs[0], SiteTakeover) {
 		return results
 	}
 	home := m.MembersOf(m.Sites().Home)
 	return slices.DeleteFunc(results, func(r ConfigResult) bool {
-		return slices.ContainsFunc(home, func(x ring.Member) bool { return x.Name == r.Node })
+		return r.Err != nil && slices.ContainsFunc(home, func(x ring.Member) bool { return x.Name == r.Node })
 	})
 }
 

@@ -212,9 +212,12 @@ func (o *Operator) parseHome(m *ring.Map, name string, options []string) (change
 		plan: func(m *ring.Map, _ func(ring.NodeID) bool) (*ring.Map, error) {
 			next, err := m.WithHome(name)
 			switch {
+			case errors.Is(err, ring.ErrHomeEmpty) && site.Replicas == 0:
+				return nil, fmt.Errorf("the site %s has no replicas: run SITE ADD %[1]s, and wait until it is filled",
+					name)
 			case errors.Is(err, ring.ErrHomeEmpty):
-				return nil, fmt.Errorf("the site %s does not have all partitions: run SITE ADD %[1]s, and wait until "+
-					"it is filled", name)
+				return nil, fmt.Errorf("the site %s does not have all partitions yet: wait until SITE STATUS shows "+
+					"that it is filled", name)
 			case errors.Is(err, ring.ErrStillMoving):
 				return nil, errors.New("partitions are still moving: wait until RING STATUS has settled")
 			}

@@ -16,12 +16,15 @@ func (st *sitesStatus) problems() (list problemList) {
 		case x.Home && x.lacksMajority() && st.Takeovers != nil:
 			list.add(severityError, "", fmt.Sprintf("Only %d of %d nodes of the home site %s answer: start the "+
 				"others, which ends the takeover", x.Reachable, len(x.Members), x.Name))
+		case x.Home && x.lacksMajority() && !st.hasStandby():
+			list.add(severityError, "", fmt.Sprintf("Only %d of %d nodes of the home site %s answer: start the others",
+				x.Reachable, len(x.Members), x.Name))
 		case x.Home && x.lacksMajority():
 			list.add(severityError, "", fmt.Sprintf("Only %d of %d nodes of the home site %s answer, so commands that "+
 				"need one order may fail in all sites: start the others or, to let another site take over, stop the "+
 				"rest and run shoal config set site-takeover yes", x.Reachable, len(x.Members), x.Name))
 		case !x.isSilent():
-		case x.Home && st.Takeovers == nil:
+		case x.Home && st.Takeovers == nil && st.hasStandby():
 			list.add(severityError, "", fmt.Sprintf("No node of the home site %s answers, so commands that need one "+
 				"order are refused elsewhere: if it is down and not only cut off, run shoal config set site-takeover "+
 				"yes", x.Name))
@@ -45,6 +48,11 @@ func (st *sitesStatus) problems() (list problemList) {
 		list.add(severityWarning, "", text)
 	}
 	return list
+}
+
+// hasStandby reports whether a site could take over from the home site.
+func (st *sitesStatus) hasStandby() bool {
+	return slices.ContainsFunc(st.Sites, func(x siteStatus) bool { return !x.Home && x.Replicas > 0 })
 }
 
 // lacksMajority reports whether some members answer, but too few for the usual quorums.

@@ -190,6 +190,9 @@ func (st *sitesStatus) text() string {
 		case x.Replicas == 0 && x.Filled == 0:
 			fmt.Fprintf(&b, "site %s has no replicas, and only votes on ring changes: SITE ADD %[1]s gives it data\n",
 				x.Name)
+		case x.Replicas == 0:
+			fmt.Fprintf(&b, "site %s is to have no replicas, but still holds partitions: RING STATUS shows whether "+
+				"they are moving, and SITE ADD %[1]s keeps them\n", x.Name)
 		}
 	}
 	b.WriteString(st.problems().text())

@@ -114,7 +114,7 @@ func TestSiteCommandsRefuseWithTheRemedy(t *testing.T) {
 			"SITE RULE a there":           `the place "there" is not`,
 			"SITE RULE a local DB 16":     `the database "16" is not`,
 			"SITE RULE a none":            `there is no rule for the prefix "a" in all databases`,
-			"SITE HOME sa":                "the site sa does not have all partitions",
+			"SITE HOME sa":                "the site sa has no replicas: run SITE ADD sa",
 			"RING REPLICAS 5":             "each of the sites eu, us, sa has its own number",
 			"RING REPLICAS 0 SITE eu":     "eu is the home site",
 			"RING REPLACE n1 n7":          "n1 is in the site eu, and n7 in sa",
