@@ -212,10 +212,13 @@ func (g *lockGate) expire(p *operation) step {
 // prolong keeps an operation from timing out, here and at the node that forwarded it, for as long as it is called on
 // every tick.
 func (s *sender) prolong(p *operation) {
-	if p.origin.deadline-p.origin.untold-s.now < s.cfg.Timeout*3/4 {
+	if s.runsShort(&p.origin) {
 		s.extend(p, s.slowBytes())
 	}
 }
+
+// runsShort reports whether a request has used up a quarter of a Timeout, as far as the node that forwarded it knows.
+func (s *sender) runsShort(o *origin) bool { return o.deadline-o.untold-s.now < s.cfg.Timeout*3/4 }
 
 // slowBytes is the smallest size for which extend restarts a deadline. Every release understands that announcement.
 func (s *sender) slowBytes() int { return max(s.cfg.Travel.Free+1, s.cfg.Travel.PerMs) }

@@ -133,19 +133,26 @@ func (s *sender) announce(to ring.NodeID, reply wire.Kind, id uint64, bytes int)
 // that forwarded the request, so that its deadline never comes before this one. The operation is not hedged meanwhile,
 // which would only slow the transfer.
 func (s *sender) extend(p *operation, bytes int) bool {
-	more, o := s.cfg.Travel.Time(bytes), &p.origin
-	if more == 0 {
+	if s.cfg.Travel.Time(bytes) == 0 {
 		return false
 	}
-	if until := s.now + s.cfg.Timeout + more; until > o.deadline-o.untold {
-		o.deadline = max(o.deadline, until)
-		o.untold = o.deadline - until
-		if o.from != 0 && !o.orphan {
-			s.announce(o.from, wire.MsgResult, o.reply, bytes)
-		}
-	}
-	p.timer.hedged, p.timer.hedgeAt = true, o.deadline
+	s.restartDeadline(&p.origin, bytes)
+	p.timer.hedged, p.timer.hedgeAt = true, p.origin.deadline
 	return true
+}
+
+// restartDeadline is extend for a request that need not have an operation yet.
+func (s *sender) restartDeadline(o *origin, bytes int) {
+	more := s.cfg.Travel.Time(bytes)
+	until := s.now + s.cfg.Timeout + more
+	if more == 0 || until <= o.deadline-o.untold {
+		return
+	}
+	o.deadline = max(o.deadline, until)
+	o.untold = o.deadline - until
+	if o.from != 0 && !o.orphan {
+		s.announce(o.from, wire.MsgResult, o.reply, bytes)
+	}
 }
 
 // dropBox discards this tick's messages for a peer.

@@ -60,6 +60,9 @@ func (m *Machine) onOp(from ring.NodeID, it *wire.Message) {
 	if m.sites.isFar(from) && it.Op.Code.Write() && it.Op.Code.Keyed() {
 		o.keys, awaited = keysOf(it.Op), m.follower.take(from, it.ID, 0)
 	}
+	if m.sites.isFar(from) && m.now <= o.deadline && m.out.runsShort(&o) { // the link has held it up
+		m.out.restartDeadline(&o, m.out.slowBytes())
+	}
 	switch {
 	case m.ring == nil:
 		m.deliver(o, status(wire.Loading))

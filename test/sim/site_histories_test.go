@@ -185,6 +185,23 @@ func TestAPopReturnsItsElementOverASlowLink(t *testing.T) {
 	}
 }
 
+// A request arrives just before its deadline, and the other owners in the home site need longer than the rest of it.
+func TestTheWayHomeDoesNotUseUpTheDeadline(t *testing.T) {
+	h, home, away := twoSites(t, ring.ByCommand, func(c *Config) { c.waits = true })
+	h.finish(away[1], h.command("rpush", "job"))
+	h.advance(h.now + 500)
+	pop := h.command("lpop")
+	h.slow(away[0], home[0], h.cfg.timeout*3/4)
+	h.start(away[1], pop)
+	h.advance(h.now + h.cfg.timeout*3/4)
+	h.slow(home[0], home[1], h.cfg.timeout/2)
+	h.slow(home[0], home[2], h.cfg.timeout/2)
+	h.until("the pop is answered", func() bool { return pop.done })
+	if string(pop.result.Value) != "job" {
+		t.Errorf("LPOP returned %+v", pop.result)
+	}
+}
+
 // One site deletes a collection with a TTL while the other adds to it. The deletion must outlast those elements' trip,
 // because it decides their deadline.
 func TestAClosedTTLWaitsForTheElementsOfAnotherSite(t *testing.T) {
