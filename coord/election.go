@@ -87,16 +87,22 @@ func (e *Election) fit(p ring.Partition) bool {
 
 // review brings all seats up to date, and sends the ballot to the peers that need it.
 func (e *Election) review() {
-	if e.ring == nil {
-		return
+	if e.ring != nil {
+		e.reviewSpan(e.ring.Span())
 	}
+}
+
+// reviewSpan is review for the seats of a part of this node's span.
+func (e *Election) reviewSpan(span ring.Span) {
 	if len(e.seats) != e.ring.Q {
 		e.seats, e.votes = make([]seat, e.ring.Q), make(wire.Ballot, e.ring.Q)
 	}
 	changed := e.encoded == nil
 	var unfinished map[ring.Partition]bool
-	e.draining, e.reviewAt = false, e.now+reviewEvery
-	for p, end := e.ring.Span().Partitions(e.ring.Q); p < end; p++ {
+	if span == e.ring.Span() {
+		e.draining, e.reviewAt = false, e.now+reviewEvery
+	}
+	for p, end := span.Partitions(e.ring.Q); p < end; p++ {
 		s := &e.seats[p]
 		s.fit = e.fit(p)
 		c := e.contestOf(p)
@@ -164,7 +170,7 @@ func (e *Election) sendBallots() {
 	}
 }
 
-// onBallot processes a peer's ballot.
+// onBallot processes a peer's ballot, which concerns only the partitions of its connection.
 func (e *Election) onBallot(from ring.NodeID, it *wire.Message) {
 	i, found := firstVoter(e.voters, from)
 	if !found {
@@ -179,7 +185,9 @@ func (e *Election) onBallot(from ring.NodeID, it *wire.Message) {
 		v.votes, v.version, v.owed = votes, it.ID, true
 	}
 	v.seen, v.owed = max(v.seen, it.Digest), v.owed || it.Has(wire.FlagRepeated)
-	e.review()
+	if e.ring != nil {
+		e.reviewSpan(cmp.Or(v.span, e.ring.Span()))
+	}
 }
 
 func firstVoter(voters []voter, id ring.NodeID) (i int, found bool) {
@@ -188,12 +196,17 @@ func firstVoter(voters []voter, id ring.NodeID) (i int, found bool) {
 
 // voterFor returns a peer's voter for one of q partitions, or nil if the peer takes no part.
 func voterFor(voters []voter, id ring.NodeID, p ring.Partition, q int) *voter {
-	for i, _ := firstVoter(voters, id); i < len(voters) && voters[i].id == id; i++ {
-		if voters[i].span.Has(p, q) {
-			return &voters[i]
-		}
+	i, found := firstVoter(voters, id)
+	if !found {
+		return nil
 	}
-	return nil
+	if first := voters[i].span; first.Of() > 1 { // a peer's spans are equal and consecutive
+		i += int(p)*first.Of()/q - int(first.Index)
+	}
+	if i < 0 || i >= len(voters) || voters[i].id != id || !voters[i].span.Has(p, q) {
+		return nil
+	}
+	return &voters[i]
 }
 
 // connected records that a peer has connected or disconnected.
