@@ -132,18 +132,23 @@ func foreign(a, b *node) bool {
 }
 
 // forfeit withdraws the guarantee for writes that are only on these nodes. It does the same for writes on a learner
-// whose move was cancelled, because no other node knows that it has data.
+// whose move was cancelled, because no other node knows that it has data. A site that keeps no copy of a write must
+// get it back, but may answer reads before that.
 func (o *oracle) forfeit(lost []*node) {
 	left := slices.DeleteFunc(slices.Clone(o.w.nodes), func(n *node) bool { return slices.Contains(lost, n) })
 	m := o.w.newest()
 	for _, f := range o.facts {
-		if !slices.ContainsFunc(left, func(n *node) bool {
+		keeps := func(n *node) bool {
 			p := f.op.partition
 			known := m.Assigned(p, n.id) || m.WasOwner(p, n.id)
 			return known && o.reflects(n.disk.live, f) ||
 				f.collected && n.disk.live[p] != nil && m.Position(p, n.id) >= 0
-		}) {
+		}
+		if !slices.ContainsFunc(left, keeps) {
 			f.acked, f.shown = false, false
+		}
+		for site := range o.w.cfg.sites {
+			f.goneFrom[site] = !slices.ContainsFunc(left, func(n *node) bool { return n.site() == site && keeps(n) })
 		}
 	}
 }

@@ -81,6 +81,7 @@ type fact struct {
 	withdrawn bool          // by the operation itself, so it was never acknowledged
 	lost      int           // crashes that destroyed a copy of it
 	lostIn    [4]int        // the same by site
+	goneFrom  [4]bool       // by site: the loss of a majority has left it no copy
 	broken    set           // nodes that had it durably, may have reported that, and lost or restored their disk
 	dropped   *causal.Clock // by a flush
 	dead      bool          // the final check has found it gone

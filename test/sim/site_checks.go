@@ -76,7 +76,7 @@ func (w *World) promisedTo(site int, f *fact) (acked, shown bool) {
 	case w.cfg.place == ring.AlwaysHome:
 		kept := !w.outage.struck
 		return kept, kept
-	case w.cfg.moves > 0 && w.sites.interrupted[site] >= f.at:
+	case w.cfg.moves > 0 && w.sites.interrupted[site] >= f.at, f.goneFrom[site]:
 		return false, false
 	}
 	calm := !w.cfg.faults && !w.cfg.fulls && w.cfg.moves == 0

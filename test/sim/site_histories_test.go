@@ -258,3 +258,28 @@ func TestAHedgedReadOfAWatchingClientGoesToTheCoordinator(t *testing.T) {
 		t.Fatalf("the read returns %q, and not %q", got, set.value)
 	}
 }
+
+// A site that keeps one copy of a write after the loss of a majority must show it at once.
+func TestASiteShowsTheWritesThatItKeepsAfterAForcedMap(t *testing.T) { forcedWithOneCopyInTheSite(t) }
+
+func forcedWithOneCopyInTheSite(t testing.TB) {
+	h, home, away := twoSites(t, ring.ByCommand, func(c *Config) { c.moves = 1 << 40 })
+	a, b, c := home[0], home[1], home[2]
+	h.do(a, opSet)
+	h.advance(h.now + 500)
+	h.losing(func(_, to int, k wire.Kind) bool {
+		return to == c && (k == wire.MsgWrite || k == wire.MsgEntries || k == wire.MsgSynced)
+	}, func() {
+		h.do(a, opSet)
+		h.takeDisks([]*node{h.nodes[a], h.nodes[away[0]], h.nodes[away[1]], h.nodes[away[2]]})
+		h.force()
+	})
+	h.losing(func(_, to int, k wire.Kind) bool { return to == c && k == wire.MsgSynced }, func() {
+		for h.restartSurvivor() {
+		}
+		h.nodes[b].lostTail, h.nodes[c].lostTail = false, false // so that they answer without a sync
+		h.until("the survivors are connected", func() bool { return h.nodes[b].up && h.nodes[c].session[b] != 0 })
+		h.advance(h.now + 100)
+		h.do(c, opVGet)
+	})
+}

@@ -46,3 +46,12 @@ func TestPlantedBugsAreFoundWithSites(t *testing.T) {
 		}
 	}
 }
+
+// The loss of a majority excuses only a site that has kept no copy of a write.
+func TestAStaleReadIsFoundAfterAForcedMapWithSites(t *testing.T) {
+	defer func() { Planted = NoBug }()
+	Planted = ReadNotMerged
+	if said := witnessed(t, forcedWithOneCopyInTheSite); !strings.Contains(said, "stale read") {
+		t.Errorf("the history says %q", said)
+	}
+}
