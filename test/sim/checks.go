@@ -367,6 +367,31 @@ func (o *oracle) equal() bool {
 	return true
 }
 
+// partlyReplaced reports whether only some owners still hold a version that an acknowledged write has seen. equal
+// overlooks those that are not live, such as the record of a TTL change on a value that has expired.
+func (o *oracle) partlyReplaced() bool {
+	for _, key := range o.w.keys {
+		owners, holders := o.w.ownersOf(key), map[*fact]int{}
+		for _, n := range owners {
+			if r := n.disk.live[o.w.partition(key)]; r != nil {
+				for _, v := range r.View(r.rows[key]).Versions {
+					holders[o.byDot[v.Dot]]++
+				}
+			}
+		}
+		for x, count := range holders {
+			if x != nil && count < len(owners) && !x.gone() && !o.over(x) && o.seenByAcknowledged(x) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (o *oracle) seenByAcknowledged(x *fact) bool {
+	return slices.ContainsFunc(o.facts, func(f *fact) bool { return f.acked && f.key == x.key && f.seen.has(x.n) })
+}
+
 // liveVersion is a version with its expiry. For an element, a TTL version may set that.
 type liveVersion struct {
 	dot  causal.Dot

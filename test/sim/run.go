@@ -163,7 +163,7 @@ func (w *World) whyNotConverged() string {
 	switch {
 	case w.cfg.corruptions > 0 && slices.ContainsFunc(w.keys, w.corrupted):
 		return "a row is corrupt"
-	case !w.oracle.equal():
+	case !w.oracle.equal() || w.oracle.partlyReplaced():
 		return "replicas differ"
 	case w.hintsLeft() > 0:
 		return "hints are left"

@@ -28,3 +28,12 @@ func TestSeedsWithSites(t *testing.T) {
 		}
 	}
 }
+
+func TestRareWorldsWithSites(t *testing.T) {
+	for what, seed := range map[string]uint64{
+		"a forced map leaves a write in another site only":                siteSeeds + 8406743,
+		"the sites differ only in a TTL change of a value that has ended": siteSeeds + 8512175,
+	} {
+		t.Run(what, func(t *testing.T) { report(t, seed, 60) })
+	}
+}
