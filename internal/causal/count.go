@@ -63,7 +63,7 @@ func countExpiry(v *Version, versions []Version) int64 {
 	if v.Flags&countFollows == 0 {
 		return v.Expiry
 	}
-	if allCancelled(versions) {
+	if cancelled(v, versions) {
 		return longAgo
 	}
 	own, expiry := v.setting(), v.Expiry
@@ -74,7 +74,10 @@ func countExpiry(v *Version, versions []Version) int64 {
 		}
 		missed := x.setting()
 		earlier := missed.at != 0 && (expiry == 0 || missed.at < expiry)
-		if earlier && missed.over(own) && int64(v.Began()>>16) < missed.at && !changedInTime(missed, versions) {
+		if !earlier || !missed.over(own) || int64(v.Began()>>16) >= missed.at {
+			continue
+		}
+		if !cancelled(x, versions) && !changedInTime(missed, versions) {
 			expiry = missed.at
 		}
 	}
@@ -89,7 +92,7 @@ func (v *Version) setting() ttl { return ttl{at: v.Expiry, hlc: v.TTLSetAt()} }
 // changedInTime reports whether a TTL was replaced before its deadline.
 func changedInTime(old ttl, versions []Version) bool {
 	return slices.ContainsFunc(versions, func(v Version) bool {
-		return v.isScalar() && v.setting().over(old) && int64(v.TTLSetAt()>>16) < old.at
+		return v.isScalar() && v.setting().over(old) && int64(v.TTLSetAt()>>16) < old.at && !cancelled(&v, versions)
 	})
 }
 
@@ -128,16 +131,20 @@ func (c *Row) outlasts(deadline int64) bool {
 // longAgo is the expiry of a count that adds nothing.
 const longAgo = 1
 
-// allCancelled reports whether deletions and strings have cancelled every increment in the versions. A TTL change
-// rewrites a count without adding to it, and that count must not keep the key alive after a concurrent removal.
-func allCancelled(versions []Version) bool {
-	if !slices.ContainsFunc(versions, func(v Version) bool { return v.Kind != KindCount && v.Counts() }) {
+// cancelled reports whether v is a count, and deletions and strings have cancelled every increment of its counter. A
+// TTL change rewrites a count without adding to it, and that count must not keep the key alive after a concurrent
+// removal. A counter that began later has no say: v may have been collected where it began, so it brings back neither v
+// nor its TTL.
+func cancelled(v *Version, versions []Version) bool {
+	removes := func(x Version) bool { return x.Kind != KindCount && x.Counts() }
+	if v.Kind != KindCount || v.Flags&countFollows == 0 || !slices.ContainsFunc(versions, removes) {
 		return false
 	}
 	var t tally.Tally
+	began := v.Began()
 	for i := range versions {
-		if v := &versions[i]; v.Counts() {
-			t.Join(v.Payload, 0)
+		if x := &versions[i]; x.Counts() && (x.Kind != KindCount || x.Began() <= began) {
+			t.Join(x.Payload, 0)
 		}
 	}
 	return t.AllCancelled()

@@ -286,6 +286,21 @@ func TestACollectionEmptiedByAMergeKeepsNoTTL(t *testing.T) {
 	}
 }
 
+// A deletion has beaten a concurrent EXPIRE. One owner collects both, and then creates the key again.
+func TestOwnersAgreeOnAKeyCreatedAfterOneCollection(t *testing.T) {
+	for _, race := range []string{"a pexpire k 500; b del k", "b del k; a pexpire k 500"} {
+		forEachType(t, func(newOwners func() *owners) {
+			o := newOwners()
+			o.play("a write; meet; " + race + "; meet")
+			o.stores[2].collect()
+			o.play("c write; meet")
+			if got := o.deadline(); got != neverExpires && o.write == "incr k" {
+				o.t.Fatalf("%s: the new counter ends at %d", race, got)
+			}
+		})
+	}
+}
+
 // Owners write, exchange rows and deltas, and collect garbage at different times. In the end they must agree.
 func TestTTLsConvergeWithGarbageCollection(t *testing.T) {
 	steps := []string{"write", "write", "write", "pexpire k 20", "pexpire k 200", "persist k", "del k"}
