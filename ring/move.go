@@ -292,14 +292,34 @@ func (m *Map) PlanState(id NodeID, away func(NodeID) bool, to MemberState) (*Map
 }
 
 // Cancelled returns the next map with all moves cancelled. It also cancels one member's departure; a map may change
-// only one member (see checkNext).
+// only one member (see checkNext). A partition without an owner in the home site, which only a forced map has, keeps
+// moving: no home command on it can run until then.
 func (m *Map) Cancelled() *Map {
 	next := m.successor()
-	clear(next.Next)
+	for p := range next.Next {
+		if m.ownedAtHome(Partition(p)) {
+			next.Next[p] = nil
+		}
+	}
 	if i := slices.IndexFunc(next.Members, func(x Member) bool { return x.State == Leaving }); i >= 0 {
 		next.Members[i].State = Staying
 	}
 	return next.tidy()
+}
+
+// Cancellable reports whether Cancelled would cancel a move or a departure.
+func (m *Map) Cancellable() bool {
+	for p, want := range m.Next {
+		if want != nil && m.ownedAtHome(Partition(p)) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(m.Members, func(x Member) bool { return x.State == Leaving })
+}
+
+// ownedAtHome reports whether a partition has an owner in the home site, or there are no sites.
+func (m *Map) ownedAtHome(p Partition) bool {
+	return !m.HasSites() || len(m.InSite(m.Sites().Home, m.Owners[p])) > 0
 }
 
 // WithPositionsTaken returns the next map, in which by takes a position in each partition where it is a target owner

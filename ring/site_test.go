@@ -144,6 +144,23 @@ func TestAForcedMapWithoutTheHomeSiteHasAnother(t *testing.T) {
 	}
 }
 
+func TestACancellationLeavesTheHomeSiteWithAnOwnerOfEachPartition(t *testing.T) {
+	m := foundedIn(t, "eu", "eu", "eu", "eu", "eu", "us", "us", "us")
+	home := m.Sites().Home
+	forced, err := m.Forced([]NodeID{2, 3, 4, 5})
+	if err != nil || forced.Unfilled(home) == 0 {
+		t.Fatalf("the home site lacks no partition: %v", err)
+	}
+	cancelled := forced.Cancelled()
+	follows(t, forced, cancelled)
+	if cancelled.Cancellable() {
+		t.Error("the cancellation never ends")
+	}
+	if n := proceed(t, cancelled).Unfilled(home); n > 0 {
+		t.Errorf("the home site has no owner of %d partitions", n)
+	}
+}
+
 func TestTheMostSpecificRuleApplies(t *testing.T) {
 	m := foundedIn(t, "eu", "us")
 	step := stepper(t, &m)

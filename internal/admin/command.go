@@ -77,10 +77,7 @@ func (o *Operator) parseChange(m *ring.Map, args []string) (s change, err error)
 	case "cancel":
 		return change{
 			plan: func(m *ring.Map, _ func(ring.NodeID) bool) (*ring.Map, error) { return m.Cancelled(), nil },
-			done: func(m *ring.Map) bool { // each new map cancels one leave
-				leaves := func(x ring.Member) bool { return x.State == ring.Leaving }
-				return m.Next == nil && !slices.ContainsFunc(m.Members, leaves)
-			},
+			done: func(m *ring.Map) bool { return !m.Cancellable() }, // each new map cancels one leave
 		}, nil
 	case "commit":
 		return change{
