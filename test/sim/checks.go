@@ -101,11 +101,15 @@ func (o *oracle) flushed(f *fact) bool {
 	return f.killed && slices.ContainsFunc(o.facts, func(x *fact) bool { return x.flush && x.seen.has(f.n) })
 }
 
-// checkDiscarded proves that VSET and VDEL remove only what the client's context had seen.
+// checkDiscarded proves that VSET and VDEL remove only what the client's context had seen, or a TTL change of a value
+// that the context had seen removed.
 func (o *oracle) checkDiscarded(d *disk, f *fact, before, after causal.Row) {
 	for i := range before.Versions {
 		x := o.byDot[before.Versions[i].Dot]
-		if x != nil && after.Find(x.dot) == nil && !f.seen.has(x.n) && !x.collected && !x.forgotten {
+		if x == nil || after.Find(x.dot) != nil || x.collected || x.forgotten {
+			continue
+		}
+		if !f.seen.has(x.n) && !o.followsOverruling(f, x) {
 			o.w.fail("unseen sibling removed: op %d on node %d removed %s (%s), which its context had not seen",
 				f.op.id, d.node, o.name(x.dot), x.value)
 		}

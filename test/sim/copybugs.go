@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"shoal/internal/causal"
+	"shoal/internal/wire"
 )
 
 // mangleCopies plants the bugs of the rule for copies in a row that a replica is about to store.
@@ -24,4 +25,17 @@ func mangleCopies(r *causal.Replica, row causal.Row, dots []causal.Dot) (causal.
 		}
 	}
 	return row, dots
+}
+
+// mangleContext plants ContextCoversCopies in a row that a coordinator is about to store.
+func (d *disk) mangleContext(ref wire.Ref, row causal.Row, dots []causal.Dot) causal.Row {
+	if !bug(ContextCoversCopies) || len(dots) != 1 || dots[0].Actor != d.live[ref.Partition].ActorID {
+		return row
+	}
+	if op := d.w.nodes[d.node].opOf(ref.Key); op == nil || op.code != opVSet && op.code != opVDel {
+		return row
+	}
+	unseenCopy := func(v causal.Version) bool { return v.Origin != nil && v.Kind != causal.KindTombstone }
+	row.Versions = slices.DeleteFunc(slices.Clone(row.Versions), unseenCopy)
+	return row
 }

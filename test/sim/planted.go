@@ -168,6 +168,7 @@ const (
 	SitesShareLane          // the first owners of all sites generate the same stream IDs
 	HomeMovesUnsynced       // the home site moves before the new one has its writes
 	HomeMovesUnderLocks     // the home site moves while transactions of other nodes hold its locks
+	ContextCoversCopies     // VSET and VDEL remove a value that their context has not seen, if its TTL was changed
 	bugs
 )
 
@@ -326,6 +327,7 @@ var bugNames = [bugs]string{
 	"two sites generate the same stream IDs",
 	"home site moves without a sync",
 	"home site moves under the locks of transactions",
+	"a context covers every TTL change",
 }
 
 func (b Bug) String() string { return bugNames[b] }

@@ -31,8 +31,11 @@ func TestSeedsWithSites(t *testing.T) {
 
 func TestRareWorldsWithSites(t *testing.T) {
 	for what, seed := range map[string]uint64{
-		"a forced map leaves a write in another site only":                siteSeeds + 8406743,
-		"the sites differ only in a TTL change of a value that has ended": siteSeeds + 8512175,
+		"a forced map leaves a write in another site only":                  siteSeeds + 8406743,
+		"the sites differ only in a TTL change of a value that has ended":   siteSeeds + 8512175,
+		"a context has seen the removal of a value, but not its TTL change": siteSeeds + 8523148,
+		"a counter starts again between two owners' collections":            siteSeeds + 8520112,
+		"the moves after a forced map are cancelled":                        siteSeeds + 8518857,
 	} {
 		t.Run(what, func(t *testing.T) { report(t, seed, 60) })
 	}

@@ -337,6 +337,7 @@ func (d *disk) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	}
 	row, dots = mangleCopies(&r.Replica, row, dots)
 	row = mangleEvictions(&r.Replica, row, dots)
+	row = d.mangleContext(ref, row, dots)
 	before := r.View(r.rows[string(ref.Key)])
 	wrote, differs := row.DeltaTo(r.rows[string(ref.Key)].ToLarge(1))
 	if !differs {
