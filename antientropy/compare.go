@@ -220,7 +220,13 @@ func (m *Comparer) Install(now int64, r *ring.Map) {
 
 // resume carries the work in progress over to a new ring map, and drops what no longer applies.
 func (m *Comparer) resume() {
-	m.jobs = slices.DeleteFunc(m.jobs, func(j job) bool { return m.replicaOf(j.partition) == nil })
+	withoutReplica := func(j job) bool { return m.replicaOf(j.partition) == nil }
+	for _, j := range m.jobs {
+		if withoutReplica(j) {
+			m.refuseScan(j.from, j.id, j.partition)
+		}
+	}
+	m.jobs = slices.DeleteFunc(m.jobs, withoutReplica)
 	m.suspicions = slices.DeleteFunc(m.suspicions, func(h suspicion) bool { return m.replicaOf(h.partition) == nil })
 	x := m.active
 	if x == nil || x.of == nil {

@@ -58,10 +58,7 @@ func (m *Comparer) onHashRequest(from ring.NodeID, msg *wire.Message) {
 		return
 	}
 	if rep == nil {
-		m.send(from, wire.Message{
-			Kind: wire.MsgHashed, ID: msg.ID, Partition: msg.Partition, Flags: wire.FlagRefused,
-			Compare: &wire.Compare{},
-		})
+		m.refuseScan(from, msg.ID, msg.Partition)
 		return
 	}
 	m.jobs = slices.DeleteFunc(m.jobs, func(j job) bool { return j.from == from && j.span == msg.Span })
@@ -70,6 +67,14 @@ func (m *Comparer) onHashRequest(from ring.NodeID, msg *wire.Message) {
 	h := m.hashing(from, msg.Partition, sum, false, leaves, msg.Compare.At, msg.Watermark.Join(rep.Watermark))
 	h.tombstones = msg.Has(wire.FlagTombstones)
 	m.jobs = append(m.jobs, job{from: from, span: msg.Span, id: msg.ID, hashing: h})
+}
+
+// refuseScan answers a request for a replica that is not here, or no longer. No request may go unanswered: the peer
+// runs one exchange at a time, and would compare nothing until its timeout.
+func (m *Comparer) refuseScan(to ring.NodeID, id uint64, p ring.Partition) {
+	m.send(to, wire.Message{
+		Kind: wire.MsgHashed, ID: id, Partition: p, Flags: wire.FlagRefused, Compare: &wire.Compare{},
+	})
 }
 
 func compareLeaves(a, b wire.Leaf) int {
@@ -97,13 +102,17 @@ func (m *Comparer) answer(j *job) {
 }
 
 // onFetch answers with as many of the requested rows as fit, and with the clock from before they were read. An
-// unreadable row ends the answer; if it is the first, the request is refused.
+// unreadable row ends the answer; if it is the first, the request is refused. Without a replica, the answer has no rows.
 func (m *Comparer) onFetch(now int64, from ring.NodeID, msg *wire.Message) {
+	if m.ring == nil || int(msg.Partition) >= m.ring.Q {
+		return
+	}
 	rep := m.replicaOf(msg.Partition)
-	if rep == nil && msg.Has(wire.FlagLearner) && m.ring != nil && int(msg.Partition) < m.ring.Q {
+	if rep == nil && msg.Has(wire.FlagLearner) {
 		rep = m.store.Replica(msg.Partition)
 	}
-	if rep == nil {
+	if rep == nil { // an owner may ask a retired replica that has just been deleted
+		m.send(from, wire.Message{Kind: wire.MsgFetched, ID: msg.ID, Partition: msg.Partition, Clock: &causal.Clock{}})
 		return
 	}
 	clock := rep.Clock.Clone() // before the first row is read

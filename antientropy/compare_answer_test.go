@@ -25,3 +25,32 @@ func TestALongScanForOnePeerDoesNotHoldUpAnother(t *testing.T) {
 		t.Errorf("want the short answer and then the long one, got %+v", out)
 	}
 }
+
+// An owner fetches the keys that a retired replica has named, and that replica may have been deleted by then.
+func TestAFetchFromAReplicaThatIsGoneEndsAtOnce(t *testing.T) {
+	x := newCompareWorld(t, 3, func(c *CompareConfig) { c.Every = 0 })
+	x.pass(20)
+	c, named := x.comparers[0], []wire.KeyDigest{{Slot: 7, Key: []byte("k"), Digest: 1}}
+	c.Step(x.now, x.ids[1], []wire.Message{
+		{Kind: wire.MsgFetch, Flags: wire.FlagShared, Compare: &wire.Compare{Digests: named}},
+	})
+	if !c.Busy(x.now) {
+		t.Fatal("the owner does not want the key")
+	}
+	x.stores[1].replica.Syncing = true // it takes no part in comparisons either
+	x.pass(100)
+	if c.Busy(x.now) {
+		t.Error("the owner still waits, and compares nothing else")
+	}
+}
+
+func TestAScanOfAReplicaThatIsGoneIsRefused(t *testing.T) {
+	x := newCompareWorld(t, 3, func(c *CompareConfig) { c.Every = 0 })
+	c := x.comparers[0]
+	c.Step(x.now, x.ids[1], []wire.Message{{Kind: wire.MsgSums, ID: 5, Compare: &wire.Compare{Leaves: []wire.Leaf{{}}}}})
+	x.stores[0].replica.Syncing = true
+	c.Install(x.now, c.ring)
+	if out := c.Outs(); len(out) != 1 || out[0].Msg.ID != 5 || !out[0].Msg.Has(wire.FlagRefused) {
+		t.Errorf("want a refusal, got %+v", out)
+	}
+}
