@@ -133,17 +133,16 @@ const longAgo = 1
 
 // cancelled reports whether v is a count, and deletions and strings have cancelled every increment of its counter. A
 // TTL change rewrites a count without adding to it, and that count must not keep the key alive after a concurrent
-// removal. A counter that began later has no say: v may have been collected where it began, so it brings back neither v
-// nor its TTL.
+// removal. A counter that began after v was written has no say: v may have been collected where it began, so it brings
+// back neither v nor its TTL.
 func cancelled(v *Version, versions []Version) bool {
 	removes := func(x Version) bool { return x.Kind != KindCount && x.Counts() }
 	if v.Kind != KindCount || v.Flags&countFollows == 0 || !slices.ContainsFunc(versions, removes) {
 		return false
 	}
 	var t tally.Tally
-	began := v.Began()
 	for i := range versions {
-		if x := &versions[i]; x.Counts() && (x.Kind != KindCount || x.Began() <= began) {
+		if x := &versions[i]; x.Counts() && (x.Kind != KindCount || x.Began() <= v.HLC) {
 			t.Join(x.Payload, 0)
 		}
 	}

@@ -117,7 +117,8 @@ type oracle struct {
 	hiding map[string][]causal.Vector // by key: the vectors of the rows in beside
 	maps   map[uint64][]byte
 
-	numbers map[string]bool // keys with increments, of which a plain read returns no single version
+	numbers      map[string]bool   // keys with increments, of which a plain read returns no single version
+	counterBegan map[string]uint64 // by key: the HLC of the newest increment that found no value
 }
 
 func newOracle(w *World) *oracle {
@@ -125,7 +126,7 @@ func newOracle(w *World) *oracle {
 		w: w, byDot: map[causal.Dot]*fact{}, endings: map[string]*fact{}, byValue: map[string][]*fact{},
 		beside: map[string]set{}, hiding: map[string][]causal.Vector{},
 		expires: map[string][]*fact{}, ttlCleared: map[string]uint64{}, evictions: map[string][]*fact{},
-		maps: map[uint64][]byte{}, numbers: map[string]bool{},
+		maps: map[uint64][]byte{}, numbers: map[string]bool{}, counterBegan: map[string]uint64{},
 	}
 }
 

@@ -36,6 +36,7 @@ func TestRareWorldsWithSites(t *testing.T) {
 		"a context has seen the removal of a value, but not its TTL change": siteSeeds + 8523148,
 		"a counter starts again between two owners' collections":            siteSeeds + 8520112,
 		"the moves after a forced map are cancelled":                        siteSeeds + 8518857,
+		"two sites begin one counter, and a deletion misses an increment":   siteSeeds + 8602498,
 	} {
 		t.Run(what, func(t *testing.T) { report(t, seed, 60) })
 	}

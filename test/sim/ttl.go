@@ -27,6 +27,9 @@ func (o *oracle) noteTTL(f *fact, before, after causal.Row) {
 	if deleted || f.op.code == opSet || f.op.code == opPersist || overTTL || overSet {
 		o.ttlCleared[f.key] = max(o.ttlCleared[f.key], f.hlc)
 	}
+	if created && f.op.code == opIncrement {
+		o.counterBegan[f.key] = max(o.counterBegan[f.key], f.hlc)
+	}
 	if f.op.code == opExpire && (f.kind == causal.KindCount || f.isTTL) {
 		o.expires[f.key] = append(o.expires[f.key], f)
 	}
@@ -55,7 +58,13 @@ func (o *oracle) checkTTL(d *disk, key string, row causal.Row) {
 				key, d.node, o.name(v.Dot), o.names(row))
 		}
 	}
+	removed := slices.ContainsFunc(row.Versions, func(v causal.Version) bool {
+		return v.Kind != causal.KindCount && v.Counts()
+	})
 	for _, f := range o.expires[key] {
+		if removed && f.hlc < o.counterBegan[key] { // an EXPIRE that a removal has beaten spares a later counter
+			continue
+		}
 		if f.hlc > o.ttlCleared[key] && o.holds(row, f) && outlivesTTL(row) {
 			o.w.fail("TTL LOST: key %s never expires on node %d, although nothing cleared the TTL of op %d: %s",
 				key, d.node, f.op.id, o.names(row))
