@@ -164,6 +164,18 @@ func TestTheLagIsWithinASecondOfTheTruth(t *testing.T) {
 	})
 }
 
+// limitLink sets the bytes per second between each two nodes in different sites.
+func limitLink(x *WAN, bandwidth int) {
+	x.Net.SetBandwidth(func(from, to string) int {
+		a, isNode := x.SiteOf.Load(from)
+		b, isPeer := x.SiteOf.Load(to)
+		if isNode && isPeer && a != b {
+			return bandwidth
+		}
+		return 0
+	})
+}
+
 func TestASlowLinkDelaysCopiesAndNotHomeCommands(t *testing.T) { fillSlowLink(t, 1) }
 
 func TestThreadsShareASlowLink(t *testing.T) { fillSlowLink(t, 4) }
@@ -172,14 +184,7 @@ func fillSlowLink(t *testing.T, threads int) {
 	InBubble(t, func(t *testing.T, w *World) {
 		const bandwidth, valueSize, writes = 200 << 10, 16 << 10, 1000
 		x := w.ThreePerSite(80*time.Millisecond, TwoSites, WithThreads(threads))
-		w.Net.SetBandwidth(func(from, to string) int {
-			a, isNode := x.SiteOf.Load(from)
-			b, isPeer := x.SiteOf.Load(to)
-			if isNode && isPeer && a != b {
-				return bandwidth
-			}
-			return 0
-		})
+		limitLink(x, bandwidth)
 		us := x.ClientsIn("us")
 		done := make(chan struct{})
 		go func() {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -184,4 +185,41 @@ func TestAStandaloneClusterOutlivesTheLossOfAnyOfThreeSites(t *testing.T) {
 		wantVoters(x, 0, "eu", "eu eu sa sa us")
 		Want(t, us, 3, "INCR", "n")
 	})
+}
+
+// The value occupies the link for about three seconds, twice the silence after which a leader is replaced.
+func TestAStrongDatabaseOutlastsALargeWriteOnTheLink(t *testing.T) {
+	for name, db := range map[string]int{"in a merging database": 0, "in that database": 1} {
+		t.Run(name, func(t *testing.T) {
+			InTwoSites(t, func(t *testing.T, x *WAN) {
+				const bandwidth, valueSize = 1 << 20, 3 << 20
+				x.MakeStrong(1, x.All[0])
+				leader := wantVoters(x, 1, "eu", "eu eu eu us us")
+				term := strongSeenBy(leader, 1).Term
+				limitLink(x, bandwidth)
+				var clients sync.WaitGroup
+				for _, m := range x.Sites["us"] {
+					patient := func(o *redis.Options) { o.ReadTimeout = time.Minute }
+					c, writer := m.Client(Database(1), patient), m.Client(Database(db), patient)
+					clients.Go(func() {
+						if err := writer.Set(Background, m.Name, RandomValue(valueSize), 0).Err(); err != nil {
+							t.Errorf("the large write at %s: %v", m.Name, err)
+						}
+					})
+					clients.Go(func() {
+						for want := int64(1); want <= 30; want++ {
+							if got, err := c.Incr(Background, "count:"+m.Name).Result(); got != want {
+								t.Errorf("INCR %d at %s: %d, %v", want, m.Name, got, err)
+								return
+							}
+						}
+					})
+				}
+				clients.Wait()
+				if now := strongSeenBy(leader, 1); now.Term != term || !now.Serving {
+					t.Errorf("in term %d, %s led; now it has %+v", term, leader.Name, now)
+				}
+			})
+		})
+	}
 }
