@@ -178,6 +178,9 @@ func (q *pairs) follows(op *operation, one types.Reply, key string, other types.
 // checkPair checks that a node has the same values under both keys after a tick.
 func (w *World) checkPair(n *node) {
 	r := n.disk.live[w.partition(pairA)]
+	if r != nil && w.cfg.sites > 0 {
+		w.notePartAtHome(n, r)
+	}
 	if r == nil || r.Syncing || w.ending || w.cfg.appends {
 		return
 	}

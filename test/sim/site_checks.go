@@ -18,6 +18,7 @@ type siteHistory struct {
 	home        ring.SiteID
 	unfilled    map[*ring.Map][4]bool // see unfilledIn
 	cameAlone   []string              // see checkPair
+	partAtHome  bool                  // see notePartAtHome
 }
 
 // noteSites records what the maps of the nodes say about sites. was is a map that a node has just replaced, or nil.
@@ -110,7 +111,17 @@ func (w *World) checkLocal(op *operation) {
 // A read does not wait for another site to bring the rest.
 func (w *World) mayLackPart(read *operation) bool {
 	runsAtHome := w.cfg.siteMoves == 0 && w.cfg.siteOf(read.node) == 0
-	return w.cfg.sites > 0 && w.cfg.faults && w.cfg.place == ring.ByCommand && !runsAtHome
+	return w.cfg.sites > 0 && w.cfg.faults && w.cfg.place == ring.ByCommand && (!runsAtHome || w.sites.partAtHome)
+}
+
+// notePartAtHome records if a node of the home site holds a row of another site's transaction without the rest. A home
+// command fetches the row that it follows, and only that one.
+func (w *World) notePartAtHome(n *node, r *replica) {
+	for _, d := range r.rows[pairA].Vector.Join(r.rows[pairB].Vector) {
+		if n.site() == 0 && r.Clock.Base(d.Actor) < d.Seq && w.cfg.siteOf(w.actors[d.Actor].node) != 0 {
+			w.sites.partAtHome = true
+		}
+	}
 }
 
 // ownersInSite returns the owners of a key in a site.

@@ -37,6 +37,7 @@ func TestRareWorldsWithSites(t *testing.T) {
 		"a counter starts again between two owners' collections":            siteSeeds + 8520112,
 		"the moves after a forced map are cancelled":                        siteSeeds + 8518857,
 		"two sites begin one counter, and a deletion misses an increment":   siteSeeds + 8602498,
+		"a home command fetches one row of a transaction that was missed":   siteSeeds + 8703262,
 	} {
 		t.Run(what, func(t *testing.T) { report(t, seed, 60) })
 	}
