@@ -509,10 +509,17 @@ func countsUntil(row causal.Row, expired int64) int64 {
 	if !slices.ContainsFunc(row.Versions, records) {
 		return 0
 	}
-	if left := row.Uncollectable(expired); slices.ContainsFunc(row.Versions, counts) && !left.Empty() {
-		return left.GarbageAt()
+	left := row.Uncollectable(expired)
+	if !slices.ContainsFunc(row.Versions, counts) || left.Empty() {
+		return 0
 	}
-	return 0
+	until := left.GarbageAt()
+	for i := range left.Versions { // the dead versions may end a count before its own expiry
+		if v := &left.Versions[i]; v.Kind == causal.KindCount {
+			until = earliest(until, row.ExpiryOf(v))
+		}
+	}
+	return until
 }
 
 // hinted returns the next dot of an unused actor in the row's vector, or the zero Dot if all such actors are retired.
