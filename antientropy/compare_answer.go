@@ -102,7 +102,7 @@ func (m *Comparer) answer(j *job) {
 }
 
 // onFetch answers with as many of the requested rows as fit, and with the clock from before they were read. An
-// unreadable row ends the answer; if it is the first, the request is refused. Without a replica, the answer has no rows.
+// unreadable row ends the answer; if it is the first, the request is refused. Without a replica, no row is sent.
 func (m *Comparer) onFetch(now int64, from ring.NodeID, msg *wire.Message) {
 	if m.ring == nil || int(msg.Partition) >= m.ring.Q {
 		return

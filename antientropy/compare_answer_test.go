@@ -47,7 +47,8 @@ func TestAFetchFromAReplicaThatIsGoneEndsAtOnce(t *testing.T) {
 func TestAScanOfAReplicaThatIsGoneIsRefused(t *testing.T) {
 	x := newCompareWorld(t, 3, func(c *CompareConfig) { c.Every = 0 })
 	c := x.comparers[0]
-	c.Step(x.now, x.ids[1], []wire.Message{{Kind: wire.MsgSums, ID: 5, Compare: &wire.Compare{Leaves: []wire.Leaf{{}}}}})
+	scan := wire.Message{Kind: wire.MsgSums, ID: 5, Compare: &wire.Compare{Leaves: []wire.Leaf{{}}}}
+	c.Step(x.now, x.ids[1], []wire.Message{scan})
 	x.stores[0].replica.Syncing = true
 	c.Install(x.now, c.ring)
 	if out := c.Outs(); len(out) != 1 || out[0].Msg.ID != 5 || !out[0].Msg.Has(wire.FlagRefused) {

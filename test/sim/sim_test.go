@@ -23,7 +23,7 @@ var (
 	watch    = flag.Bool("watch", false, "a trace shows all items that nodes take in, and all changes of replicas")
 	most     = flag.Int("failures", 1, "end after so many seeds that fail")
 	digest   = flag.Bool("digest", false, "print one hash of all events, frames and client replies of the seeds")
-	with     = flag.String("with", "", "of these seeds only those whose worlds have: corruption, counts, fulls or heavy")
+	with     = flag.String("with", "", "only the seeds whose worlds have: corruption, counts, fulls or heavy")
 )
 
 // worldsWith are the values of -with.

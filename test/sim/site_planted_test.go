@@ -5,6 +5,9 @@ package sim
 import (
 	"strings"
 	"testing"
+
+	"shoal/internal/wire"
+	"shoal/ring"
 )
 
 // Some checks promise less in a world with sites. Each must still find, in such a world, a bug that has nothing to do
@@ -52,6 +55,35 @@ func TestAStaleReadIsFoundAfterAForcedMapWithSites(t *testing.T) {
 	defer func() { Planted = NoBug }()
 	Planted = ReadNotMerged
 	if said := witnessed(t, forcedWithOneCopyInTheSite); !strings.Contains(said, "stale read") {
+		t.Errorf("the history says %q", said)
+	}
+}
+
+// The home site may lack a part of another site's transaction, but not of its own.
+func TestHalfOfAWriteIsFoundInTheHomeSite(t *testing.T) {
+	defer func() { Planted = NoBug }()
+	Planted = PartialGroupMerged
+	said := witnessed(t, func(t testing.TB) {
+		h, home, _ := twoSites(t, ring.ByCommand, func(c *Config) {
+			c.keys, c.clients, c.pairs, c.appends = 2, 1, true, true
+		})
+		h.losing(func(from, _ int, k wire.Kind) bool {
+			return from == home[0] && (k == wire.MsgWriteAll || k == wire.MsgEntries || k == wire.MsgSynced)
+		}, func() {
+			h.start(home[0], h.both(opSet))
+			h.advance(h.now + 1100)
+			h.finish(home[0], h.newOp(opGet, pairA))
+			h.crash(home[0], false)
+		})
+		h.advance(h.now + 1000)
+		read := h.finish(home[1], h.both(opGet))
+		read.client, h.cfg.faults = &client{}, true
+		h.pairs.ended(read)
+		if h.broken != nil {
+			t.Fatal(h.broken.Check)
+		}
+	})
+	if !strings.Contains(said, "half of a write: op") {
 		t.Errorf("the history says %q", said)
 	}
 }
