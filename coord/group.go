@@ -114,6 +114,9 @@ func (d *decider) startGroup(p *operation) step {
 func (d *decider) decideGroup(p *operation) step {
 	g, s := p.group, &d.eval.runner.Space
 	read := len(g.keys)
+	if !g.current {
+		d.eval.noteMissedWrites(p)
+	}
 	if next := d.evaluateGroup(p); next != stepDecide {
 		return next
 	}

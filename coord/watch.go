@@ -57,3 +57,16 @@ func (p *operation) unchangedIn(rows []wire.KeyRow) bool {
 	}
 	return true
 }
+
+// noteMissedWrites ends the tickets of a partition's missing keys if a read round has shown writes that the replica
+// lacks. One of them may have created a watched key whose row is gone again, so that no row of the round shows it.
+func (e *Evaluator) noteMissedWrites(p *operation) {
+	partition := p.op.Partition
+	own := &e.store.Replica(partition).Clock
+	for _, c := range p.read.clocks {
+		if p.read.answered.has(c.at) && !e.proposals.covers(partition, own, c.clock) {
+			e.adoptions[partition]++
+			return
+		}
+	}
+}

@@ -61,7 +61,7 @@ func (s *Space) ShareTickets(exclusive func(f func())) {
 }
 
 // absenceOf returns the state of a missing key, for its Mark. The ticket covers the writes whose keys the coordinator
-// has learned. Those that it knows only from an adopted clock may have been to any key of the partition.
+// has learned. Those that it knows only from another owner's clock may have been to any key of the partition.
 func absenceOf(s *Snapshot, stored []byte) uint64 {
 	state := combine(uint64(s.Last.Actor), s.Adoptions)
 	if s.Ticket != nil {

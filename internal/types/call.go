@@ -21,7 +21,7 @@ type Snapshot struct {
 	Used  Use           // access statistics, for commands that need them; see Code.ReadsUse
 
 	Ticket func(key []byte) uint64 // Absences.Ticket of the coordinator; only Watch and Group.Unless need it
-	// Adoptions counts the times that dots have entered Clock without their keys; it too is only for those.
+	// Adoptions counts the times that the replica has learned of dots without their keys; it too is only for those.
 	Adoptions uint64
 
 	ExpiryReported int64 // unix ms; the garbage collector has reported the partition's keys that expired by then

@@ -39,6 +39,7 @@ func TestRareWorldsWithSites(t *testing.T) {
 		"two sites begin one counter, and a deletion misses an increment":   siteSeeds + 8602498,
 		"a home command fetches one row of a transaction that was missed":   siteSeeds + 8703262,
 		"a cancelled count is examined before the clock has been checked":   siteSeeds + 8729376,
+		"a coordinator with a full disk misses a key that comes and goes":   siteSeeds + seedBase("absences") + 8807046,
 	} {
 		t.Run(what, func(t *testing.T) { report(t, seed, 60) })
 	}
