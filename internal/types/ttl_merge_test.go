@@ -301,6 +301,29 @@ func TestOwnersAgreeOnAKeyCreatedAfterOneCollection(t *testing.T) {
 	}
 }
 
+// An EXPIRE is concurrent with a DEL of a counter, and perhaps with the INCR that creates it again.
+func TestWhenANewCounterGetsAConcurrentTTL(t *testing.T) {
+	const expire = "b pexpireat k 1700000000100"
+	for steps, want := range map[string]int64{
+		"a del k; " + expire + "; a write":           100,
+		"a del k; a write; " + expire:                100,
+		expire + "; a del k; a write":                neverExpires,
+		"a del k; " + expire + "; wait 200; a write": neverExpires,
+		"a del k; " + expire + "; meet; a write":     neverExpires,
+	} {
+		forEachType(t, func(newOwners func() *owners) {
+			o := newOwners()
+			if o.write != "incr k" {
+				return
+			}
+			o.play("a write; meet; " + steps + "; meet")
+			if got := o.deadline(); got != want {
+				o.t.Errorf("%s: the new counter ends at %d, want %d", steps, got, want)
+			}
+		})
+	}
+}
+
 // Owners write, exchange rows and deltas, and collect garbage at different times. In the end they must agree.
 func TestTTLsConvergeWithGarbageCollection(t *testing.T) {
 	steps := []string{"write", "write", "write", "pexpire k 20", "pexpire k 200", "persist k", "del k"}
