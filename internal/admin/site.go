@@ -216,8 +216,7 @@ func (o *Operator) parseHome(m *ring.Map, name string, options []string) (change
 				return nil, fmt.Errorf("the site %s has no replicas: run SITE ADD %[1]s, and wait until it is filled",
 					name)
 			case errors.Is(err, ring.ErrHomeEmpty):
-				return nil, fmt.Errorf("the site %s does not have all partitions yet: wait until SITE STATUS shows "+
-					"that it is filled", name)
+				return nil, fmt.Errorf("the site %s does not have all partitions yet: %s", name, seeMoves)
 			case errors.Is(err, ring.ErrStillMoving):
 				return nil, errors.New("partitions are still moving: wait until RING STATUS has settled")
 			}

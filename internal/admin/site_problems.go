@@ -6,6 +6,9 @@ import (
 	"strings"
 )
 
+// seeMoves is the advice for a site that lacks replicas. Waiting helps only if their moves have not been cancelled.
+const seeMoves = "RING STATUS shows whether they are moving, or need RING COMMIT"
+
 // problems returns one line for each fault that concerns whole sites. st may be nil.
 func (st *sitesStatus) problems() (list problemList) {
 	if st == nil {
@@ -30,6 +33,10 @@ func (st *sitesStatus) problems() (list problemList) {
 				"yes", x.Name))
 		default:
 			list.add(severityError, "", fmt.Sprintf("No node of the site %s answers: it is down or cut off", x.Name))
+		}
+		if x.NoQuorum > 0 && !x.Leaving {
+			list.add(severityError, "", fmt.Sprintf("In the site %s, lost nodes hold at least half the replicas of "+
+				"%s, so commands there may fail: %s", x.Name, plural(x.NoQuorum, "partition"), seeMoves))
 		}
 	}
 	if move := st.HomeMove; move != nil {

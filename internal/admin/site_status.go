@@ -35,7 +35,8 @@ type siteStatus struct {
 	Replicas  int         `json:"replicas"`
 	Members   []string    `json:"members"`   // except lost ones
 	Reachable int         `json:"reachable"` // of those, how many have answered
-	Filled    int         `json:"filled"`    // partitions of which it has an owner
+	Filled    int         `json:"filled"`    // partitions of which it has an owner that is not lost
+	NoQuorum  int         `json:"no_quorum"` // partitions of which at least half its owners are lost
 	Leaving   bool        `json:"leaving"`   // all its members are being removed
 	Lags      []lagStatus `json:"lags"`      // behind the other sites with replicas; none if no member answers
 }
@@ -104,7 +105,12 @@ func (s *survey) site(sites ring.Sites, site ring.Site) siteStatus {
 		x.Members = append(x.Members, m.Name)
 	}
 	for _, owners := range s.ring.Owners {
-		x.Filled += min(1, len(s.ring.InSite(site.ID, owners)))
+		here := s.ring.InSite(site.ID, owners)
+		remaining := len(slices.DeleteFunc(slices.Clone(here), s.ring.Lost))
+		x.Filled += min(1, remaining)
+		if len(here) > 0 && 2*remaining <= len(here) {
+			x.NoQuorum++
+		}
 	}
 	for _, other := range sites.InOrder() {
 		if lag, known := s.lag(site.ID, other); known && site.Replicas > 0 && other.Replicas > 0 {

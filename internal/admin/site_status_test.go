@@ -1,8 +1,11 @@
 package admin
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+
+	"shoal/ring"
 )
 
 func TestATakeoverIsAdvisedOnlyIfASiteCanTakeOver(t *testing.T) {
@@ -27,5 +30,36 @@ func TestTheStatusNamesASiteWhoseRemovalWasCancelled(t *testing.T) {
 	}}
 	if text := st.text(); !strings.Contains(text, "site us is to have no replicas, but still holds partitions") {
 		t.Error(text)
+	}
+}
+
+// The moves of lost nodes' partitions can be cancelled. The nodes that remain then all answer, but lack a quorum.
+func TestTheStatusCountsNoReplicasOfLostNodes(t *testing.T) {
+	var members []ring.Member
+	reports := map[ring.NodeID]*Report{}
+	for i, site := range []string{"eu", "eu", "eu", "us", "us", "us"} {
+		id := ring.NodeID(i + 1)
+		name := fmt.Sprint("n", i+1)
+		members = append(members, ring.Member{
+			ID: id, Name: name, Client: name + ":6379", Peer: name + ":16379", Weight: 1, Site: site,
+		})
+		reports[id] = &Report{}
+	}
+	m, err := ring.NewMap(ring.ClusterID{1}, [32]byte{1}, 3, 16, members...).AtLevel(ring.Level4).
+		WithFoundingSites(members)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, want := range []struct{ filled, noQuorum int }{{16, 0}, {16, 16}, {0, 16}} {
+		m.Members[i].State = ring.Lost
+		st := newSurvey(m, reports).sitesStatus()
+		eu := st.Sites[0]
+		if eu.Filled != want.filled || eu.NoQuorum != want.noQuorum {
+			t.Errorf("%d nodes are lost: %+v", i+1, eu)
+		}
+		const problem = "in the site eu, lost nodes hold at least half the replicas of 16 partitions"
+		if text := st.text(); strings.Contains(text, problem) != (eu.NoQuorum > 0 && !eu.Leaving) {
+			t.Errorf("%d nodes are lost: %s", i+1, text)
+		}
 	}
 }
