@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"net/http"
 	"os"
 	"os/signal"
@@ -120,7 +119,13 @@ func TestNodesThatAreNoLongerMembersAreNotRestartedForEver(t *testing.T) {
 	inKubernetes("c")
 
 	b.Kill()
-	a.await("gives up b", func() bool { return strings.Contains(fmt.Sprint(do("RING", "FORCE", "b")), "nodes: a") })
+	a.await("gives up b", func() bool {
+		said, _ := runAgainst(ringCommand(), address(ports["a"]), "force b")
+		return strings.Contains(said, "nodes: a")
+	})
+	if _, err := runAgainst(ringCommand(), address(ports["a"]), "weight a 2"); err != nil {
+		t.Errorf("the command after shoal ring force: %v", err)
+	}
 	a.awaitReady(2)
 	if a.notifyCount("STOPPING=1") != 0 {
 		t.Errorf("RING FORCE told systemd that the node stops: %v", a.notified)

@@ -79,7 +79,8 @@ type ringRun struct {
 	nodes       int
 	timeout     time.Duration
 
-	preview []any // the command whose warnings are printed after the reply; nil: none
+	preview  []any // the command whose warnings are printed after the reply; nil: none
+	restarts bool  // the command restarts the node
 }
 
 func (r *ringRun) check(args []string) error {
@@ -147,6 +148,7 @@ func (r *ringRun) run(c *cobra.Command, args []string) error {
 	if strings.EqualFold(args[0], "replicas") {
 		r.preview = slices.Insert(slices.Clone(words), 1, any("PLAN"))
 	}
+	r.restarts = strings.EqualFold(args[0], "force")
 	return r.send(c, words)
 }
 
@@ -181,16 +183,24 @@ func (r *ringRun) send(c *cobra.Command, words []any) error {
 
 func (r *ringRun) print(ctx context.Context, out io.Writer, words []any) error {
 	warnings := r.warnings(ctx)
+	var before int64
+	if r.restarts {
+		before = ringEpoch(ctx, r.ask)
+	}
 	text, err := r.ask.do(ctx, words...)
 	if err != nil && r.json && len(words) == 3 && strings.HasPrefix(err.Error(), "wrong number of arguments") {
 		return fmt.Errorf("the node at %s is older than 0.3.0 and has no --json: ask an upgraded node with --at",
 			r.ask.at)
 	}
-	if err == nil {
-		fmt.Fprintln(out, strings.TrimRight(text, "\n"))
-		fmt.Fprint(out, warnings)
+	if err != nil {
+		return err
 	}
-	return err
+	fmt.Fprintln(out, strings.TrimRight(text, "\n"))
+	fmt.Fprint(out, warnings)
+	if before > 0 && !awaitRestart(ctx, r.ask, before) {
+		fmt.Fprintln(out, "the node is still restarting: shoal status --wait --timeout 10m waits for it")
+	}
+	return nil
 }
 
 // warnings returns those lines of the preview.

@@ -49,7 +49,7 @@ func (b *backend) LockSpans() int { return b.transport.MostExecutors() }
 func (b *backend) Live(id ring.NodeID) bool { return id == b.self.ID || b.executors.Via(id) != 0 }
 
 func (b *backend) RingCommand(args []string) (string, error) {
-	return b.operator.Run(b.tasks.Ctx, b.Ring(), args)
+	return b.operator.Run(b.tasks.Healthy, b.Ring(), args)
 }
 
 func (b *backend) ConfigOnPeers(args []string) []resp.ConfigResult {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"sync/atomic"
 
 	"shoal/internal/admin"
 	"shoal/internal/discovery"
@@ -26,6 +27,7 @@ type restarter struct {
 	executors *executor.Set
 	store     metaStore
 	progress  *progressKeeper
+	forced    atomic.Bool // a forced map is stored, and the node is about to stop
 }
 
 var _ admin.Restarter = (*restarter)(nil)
@@ -77,6 +79,9 @@ func (r *restarter) FollowForced(next *ring.Map) error {
 	}
 	if err := r.store.SetMeta(metaForced, next.Append(nil)); err != nil {
 		return err
+	}
+	if r.forced.Swap(true) { // each survivor that has restarted offers the map again
+		return nil
 	}
 	r.log.Warn("RING FORCE has removed lost members; restarting with the remaining ones",
 		"epoch", next.Epoch, "members", admin.Names(next.Members))

@@ -12,7 +12,7 @@ import (
 // The node's side of the STRONG commands.
 
 func (b *backend) StrongCommand(args []string) (string, error) {
-	return b.operator.RunStrong(b.tasks.Ctx, b.Ring(), args)
+	return b.operator.RunStrong(b.tasks.Healthy, b.Ring(), args)
 }
 
 func newSwitcher(e env, rows admin.RowStore, operator *admin.Operator) *admin.Switcher {

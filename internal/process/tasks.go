@@ -14,15 +14,19 @@ import (
 type Tasks struct {
 	Ctx    context.Context // ends with Cancel
 	Cancel context.CancelFunc
+	// Healthy also ends with Fail. It ends waits that would only delay the stop.
+	Healthy context.Context
 
-	wg     sync.WaitGroup
-	failed chan error // holds the first failure
+	wg         sync.WaitGroup
+	endHealthy context.CancelFunc
+	failed     chan error // holds the first failure
 }
 
 // NewTasks returns Tasks without goroutines.
 func NewTasks() *Tasks {
 	ctx, cancel := context.WithCancel(context.Background())
-	return &Tasks{Ctx: ctx, Cancel: cancel, failed: make(chan error, 1)}
+	healthy, endHealthy := context.WithCancel(ctx)
+	return &Tasks{Ctx: ctx, Cancel: cancel, Healthy: healthy, endHealthy: endHealthy, failed: make(chan error, 1)}
 }
 
 // Spawn starts a goroutine that Wait waits for. If it ends at a page that cannot be loaded, the node stops.
@@ -52,6 +56,7 @@ func (t *Tasks) Fail(err error) {
 	case t.failed <- err:
 	default:
 	}
+	t.endHealthy()
 }
 
 // FailAfterReply is Fail for a request whose reply must be sent first.

@@ -262,6 +262,11 @@ func TestRingForceRecoversFromLostMajority(t *testing.T) {
 		if err := n1.Client().Do(Background, "RING", "FORCE", "n3", "n4").Err(); err != nil {
 			t.Fatal(err)
 		}
+		forced := time.Now()
+		WantError(t, n1.Client(Patient), "ERR the members have not agreed", "RING", "CANCEL")
+		if waited := time.Since(forced); waited > time.Second {
+			t.Errorf("a change of the old ring map delayed the restart by %v", waited)
+		}
 		for _, x := range []*Machine{n1, n2} {
 			if err := <-x.Life.Node.Failed(); !errors.Is(err, node.ErrForced) {
 				t.Fatal(err)
