@@ -180,6 +180,7 @@ func (o *oracle) collected(d *disk, p ring.Partition, key string, left causal.Ro
 			o.collect(f)
 		}
 	}
+	o.collectLapsed(key, row, left)
 }
 
 // forgotten checks a mortal row that is collected while an owner may lack it: no version that it replaced may still be

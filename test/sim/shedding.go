@@ -136,6 +136,16 @@ func (o *oracle) lapsed(f *fact) bool {
 	})
 }
 
+// collectLapsed records that the lapsed elements of a collected row are gone for good. No write has seen them, so only
+// the row's vector had shown that they were dropped.
+func (o *oracle) collectLapsed(key string, row, left causal.Row) {
+	for _, f := range o.facts {
+		if f.key == key && o.lapsed(f) && o.holds(row, f) && !o.holds(left, f) {
+			o.collect(f)
+		}
+	}
+}
+
 // shedByBug returns what a planted bug leaves of a row that has expired, if anything.
 func shedByBug(row causal.Row, expired int64) (left causal.Row, ok bool) {
 	sheddable := func(v causal.Version) bool { return v.Sheddable() }

@@ -50,6 +50,17 @@ func TestPlantedBugsAreFoundWithSites(t *testing.T) {
 	}
 }
 
+// An element that has lapsed needs no hint once its row is collected. Other hints of expiring keys are still checked.
+func TestAHintDeletedEarlyIsFoundAmongExpiringKeys(t *testing.T) {
+	defer func() { Planted = NoBug }()
+	for _, Planted = range []Bug{HintDeletedOnAck, HintDeletedAfterOne} {
+		f := firstFailure(t, siteSeeds+seedBase("expiries"))
+		if f == nil || !strings.HasPrefix(f.Check, "hint deleted early") {
+			t.Errorf("%s: %v", Planted, f)
+		}
+	}
+}
+
 // The loss of a majority excuses only a site that has kept no copy of a write.
 func TestAStaleReadIsFoundAfterAForcedMapWithSites(t *testing.T) {
 	defer func() { Planted = NoBug }()
