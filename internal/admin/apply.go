@@ -18,6 +18,8 @@ var (
 		"the command", errNoAgreement)
 	errUndecided = fmt.Errorf("%w yet, but it was too late to withdraw it, so it may still take effect when a "+
 		"majority answers again: see RING STATUS", errNoAgreement)
+	errStopping = fmt.Errorf("%w, because this node is stopping or restarting: repeat the command when it is back",
+		errNoAgreement)
 )
 
 // farAgreement multiplies agreeTimeout in a cluster with sites, where each change that comes first takes round trips.
@@ -39,12 +41,12 @@ func (o *Operator) applyAll(ctx context.Context, steps []change) error {
 
 // apply gets the members to agree on a change, and retries if another change wins. It proposes nothing while no
 // majority is connected, and withdraws its proposal when it gives up.
-func (o *Operator) apply(ctx context.Context, s change) error {
+func (o *Operator) apply(running context.Context, s change) error {
 	timeout := agreeTimeout
 	if o.Membership.Map().HasSites() {
 		timeout *= farAgreement
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithTimeout(running, timeout)
 	defer cancel()
 	failure := errBusy
 	for ctx.Err() == nil {
@@ -64,6 +66,9 @@ func (o *Operator) apply(ctx context.Context, s change) error {
 			return nil
 		}
 		failure = errBusy
+	}
+	if running.Err() != nil {
+		return errStopping
 	}
 	return failure
 }

@@ -263,7 +263,8 @@ func TestRingForceRecoversFromLostMajority(t *testing.T) {
 			t.Fatal(err)
 		}
 		forced := time.Now()
-		WantError(t, n1.Client(Patient), "ERR the members have not agreed", "RING", "CANCEL")
+		WantError(t, n1.Client(Patient), "ERR the members have not agreed to the change, because this node is stopping",
+			"RING", "CANCEL")
 		if waited := time.Since(forced); waited > time.Second {
 			t.Errorf("a change of the old ring map delayed the restart by %v", waited)
 		}
