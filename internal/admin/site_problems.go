@@ -7,7 +7,7 @@ import (
 )
 
 // seeMoves is the advice for a site that lacks replicas. Waiting helps only if their moves have not been cancelled.
-const seeMoves = "RING STATUS shows whether they are moving, or need RING COMMIT"
+const seeMoves = "RING STATUS shows whether the partitions are moving, or need RING COMMIT"
 
 // problems returns one line for each fault that concerns whole sites. st may be nil.
 func (st *sitesStatus) problems() (list problemList) {
@@ -26,6 +26,10 @@ func (st *sitesStatus) problems() (list problemList) {
 			list.add(severityError, "", fmt.Sprintf("Only %d of %d nodes of the home site %s answer, so commands that "+
 				"need one order may fail in all sites: start the others or, to let another site take over, stop the "+
 				"rest and run shoal config set site-takeover yes", x.Reachable, len(x.Members), x.Name))
+		case x.Reachable > 0 && x.NoQuorum > 0 && !x.Leaving:
+			list.add(severityError, "", fmt.Sprintf("In the site %s, too few owners of %s answer, so commands may "+
+				"fail: start the missing nodes. If they were forgotten, %s", x.Name, plural(x.NoQuorum, "partition"),
+				seeMoves))
 		case !x.isSilent():
 		case x.Home && st.Takeovers == nil && st.hasStandby():
 			list.add(severityError, "", fmt.Sprintf("No node of the home site %s answers, so commands that need one "+
@@ -33,10 +37,6 @@ func (st *sitesStatus) problems() (list problemList) {
 				"yes", x.Name))
 		default:
 			list.add(severityError, "", fmt.Sprintf("No node of the site %s answers: it is down or cut off", x.Name))
-		}
-		if x.NoQuorum > 0 && !x.Leaving {
-			list.add(severityError, "", fmt.Sprintf("In the site %s, lost nodes hold at least half the replicas of "+
-				"%s, so commands there may fail: %s", x.Name, plural(x.NoQuorum, "partition"), seeMoves))
 		}
 	}
 	if move := st.HomeMove; move != nil {

@@ -36,7 +36,7 @@ type siteStatus struct {
 	Members   []string    `json:"members"`   // except lost ones
 	Reachable int         `json:"reachable"` // of those, how many have answered
 	Filled    int         `json:"filled"`    // partitions of which it has an owner that is not lost
-	NoQuorum  int         `json:"no_quorum"` // partitions of which at least half its owners are lost
+	NoQuorum  int         `json:"no_quorum"` // partitions of which at most half its owners answer
 	Leaving   bool        `json:"leaving"`   // all its members are being removed
 	Lags      []lagStatus `json:"lags"`      // behind the other sites with replicas; none if no member answers
 }
@@ -106,9 +106,10 @@ func (s *survey) site(sites ring.Sites, site ring.Site) siteStatus {
 	}
 	for _, owners := range s.ring.Owners {
 		here := s.ring.InSite(site.ID, owners)
-		remaining := len(slices.DeleteFunc(slices.Clone(here), s.ring.Lost))
-		x.Filled += min(1, remaining)
-		if len(here) > 0 && 2*remaining <= len(here) {
+		remaining := slices.DeleteFunc(slices.Clone(here), s.ring.Lost)
+		x.Filled += min(1, len(remaining))
+		answering := slices.DeleteFunc(remaining, func(id ring.NodeID) bool { return s.of[id] == nil })
+		if len(here) > 0 && 2*len(answering) <= len(here) {
 			x.NoQuorum++
 		}
 	}
@@ -199,6 +200,8 @@ func (st *sitesStatus) text() string {
 		case x.Replicas == 0:
 			fmt.Fprintf(&b, "site %s is to have no replicas, but still holds partitions: RING STATUS shows whether "+
 				"they are moving, and SITE ADD %[1]s keeps them\n", x.Name)
+		case x.Filled < st.Partitions:
+			fmt.Fprintf(&b, "site %s lacks %s: %s\n", x.Name, plural(st.Partitions-x.Filled, "partition"), seeMoves)
 		}
 	}
 	b.WriteString(st.problems().text())

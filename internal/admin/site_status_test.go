@@ -57,9 +57,22 @@ func TestTheStatusCountsNoReplicasOfLostNodes(t *testing.T) {
 		if eu.Filled != want.filled || eu.NoQuorum != want.noQuorum {
 			t.Errorf("%d nodes are lost: %+v", i+1, eu)
 		}
-		const problem = "in the site eu, lost nodes hold at least half the replicas of 16 partitions"
+		const problem = "in the site eu, too few owners of 16 partitions answer"
 		if text := st.text(); strings.Contains(text, problem) != (eu.NoQuorum > 0 && !eu.Leaving) {
 			t.Errorf("%d nodes are lost: %s", i+1, text)
+		}
+	}
+}
+
+func TestTheStatusExplainsAnIncompleteSite(t *testing.T) {
+	six := strings.Fields("n1 n2 n3 n4 n5 n6")
+	st := sitesStatus{Partitions: 16, Sites: []siteStatus{
+		{Name: "eu", Home: true, Replicas: 3, Members: six, Reachable: 2, Filled: 16, NoQuorum: 13},
+		{Name: "us", Replicas: 1, Members: []string{"n7"}, Reachable: 1, Filled: 9},
+	}}
+	for _, want := range []string{"too few owners of 13 partitions answer", "site us lacks 7 partitions: RING STATUS"} {
+		if text := st.text(); !strings.Contains(text, want) {
+			t.Errorf("want %q in %s", want, text)
 		}
 	}
 }
