@@ -126,7 +126,7 @@ func (w *World) heal() {
 // converge checks that after the last fault replicas become equal and in sync within bounded time (G6). They use only
 // incremental syncs, and comparisons where rows have vanished.
 func (w *World) converge() {
-	limit := w.now + 20_000
+	limit := w.now + 20_000 + w.crossingTime()
 	if w.cfg.caps || w.cfg.backups || w.cfg.disks {
 		limit += 10 * w.cfg.every // until an infrequent sync finds the replicas that are behind
 	}

@@ -61,6 +61,15 @@ func TestAHintDeletedEarlyIsFoundAmongExpiringKeys(t *testing.T) {
 	}
 }
 
+// Sites get the time that a long log needs to cross. Replicas that stay different are still found.
+func TestReplicasThatStayDifferentAreFoundBehindLongLogs(t *testing.T) {
+	defer func() { Planted = NoBug }()
+	Planted = FarClockAdopted
+	if f, _, _ := Run(siteSeeds+seedBase("renames")+1, nil); f == nil || !strings.HasPrefix(f.Check, "not equal") {
+		t.Errorf("%s: %v", Planted, f)
+	}
+}
+
 // The loss of a majority excuses only a site that has kept no copy of a write.
 func TestAStaleReadIsFoundAfterAForcedMapWithSites(t *testing.T) {
 	defer func() { Planted = NoBug }()

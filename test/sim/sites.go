@@ -73,6 +73,23 @@ func (c *Config) shapeSites(r *random, workload string) {
 	c.entries = max(c.entries, c.distance/8) // a sync must outrun the writes
 }
 
+// crossingTime returns how long another site needs to fetch the longest log. A world's sync answers may be far
+// smaller than a node's, and each takes a round trip.
+func (w *World) crossingTime() int64 {
+	if w.cfg.distance == 0 {
+		return 0
+	}
+	longest := 0
+	for _, n := range w.nodes {
+		for _, r := range n.disk.live {
+			if r != nil {
+				longest = max(longest, len(r.log))
+			}
+		}
+	}
+	return int64(longest / w.cfg.entries * 2 * (w.cfg.distance + w.cfg.latency))
+}
+
 func (c *Config) shapePlace(r *random, reach siteReach) {
 	switch x := r.below(100); {
 	case x < 60 && reach.spread:
