@@ -156,7 +156,8 @@ type MissedTTL struct {
 }
 
 // CountEndedByString returns the TTL of a plain string if a count had expired by then (Unix ms) only because of it.
-// Such a string is collected without regard to counts in flight, so another replica may hold that count alone.
+// Such a string is collected without regard to counts in flight, so another replica may hold that count alone. The
+// string may have been shed here.
 func (c *Row) CountEndedByString(then int64) (missed MissedTTL, ended bool) {
 	for i := range c.Versions {
 		v := &c.Versions[i]
@@ -165,7 +166,7 @@ func (c *Row) CountEndedByString(then int64) (missed MissedTTL, ended bool) {
 		}
 		at := c.ExpiryOf(v)
 		for j := range c.Versions {
-			if x := &c.Versions[j]; x.Kind == KindString && x.Expiry == at {
+			if x := &c.Versions[j]; (x.Kind == KindString || x.Kind == KindShedString) && x.Expiry == at {
 				return MissedTTL{At: at, SetAt: x.HLC}, true
 			}
 		}

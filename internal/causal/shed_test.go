@@ -72,3 +72,16 @@ func TestAShedRowLacksWhatADeltaFollows(t *testing.T) {
 		}
 	})
 }
+
+// An owner that has shed a string must still tell the others that a concurrent count has expired with it.
+func TestAShedStringStillEndsACount(t *testing.T) {
+	row := Row{}.
+		Add(Version{Dot: Dot{1, 1}, Kind: KindString, HLC: 500 << 16, Expiry: 1000, Payload: []byte("100")}).
+		Add(Version{Dot: Dot{2, 1}, Kind: KindCount, HLC: 400 << 16, Flags: countFollows, Payload: []byte{0, 0}})
+	for _, row := range []Row{row, row.Shed()} {
+		missed, ended := row.CountEndedByString(2000)
+		if !ended || missed != (MissedTTL{At: 1000, SetAt: 500 << 16}) {
+			t.Errorf("%v: %+v, %v", row, missed, ended)
+		}
+	}
+}

@@ -42,6 +42,7 @@ func TestRareWorldsWithSites(t *testing.T) {
 		"a coordinator with a full disk misses a key that comes and goes":   siteSeeds + seedBase("absences") + 8807046,
 		"a hint outlasts the collection of an element that had lapsed":      siteSeeds + seedBase("expiries") + 9000352,
 		"a long log crosses in answers of eight entries":                    siteSeeds + seedBase("renames") + 9100575,
+		"a count expires with a string whose value has been shed":           siteSeeds + seedBase("expiries") + 9100396,
 	} {
 		t.Run(what, func(t *testing.T) { report(t, seed, 60) })
 	}
