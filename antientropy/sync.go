@@ -534,8 +534,9 @@ func (m *Syncer) request(now int64, e *peerSync, clockOnly bool) {
 	if rep.Learner != causal.NoLearner {
 		flags |= wire.FlagLearner
 	}
+	asked := e.asked // askDue may move another peer's state to e before the message is encoded
 	m.out = append(m.out, Out{To: e.peer, Msg: wire.Message{
-		Kind: wire.MsgSync, Flags: flags, ID: e.id, Partition: e.partition, ActorID: rep.ActorID, Clock: &e.asked,
+		Kind: wire.MsgSync, Flags: flags, ID: e.id, Partition: e.partition, ActorID: rep.ActorID, Clock: &asked,
 		Repair: m.durable(e.partition), Rows: e.taken.rows(),
 	}})
 }

@@ -188,6 +188,32 @@ func TestAnOwnerFetchesMissedWrites(t *testing.T) {
 	}
 }
 
+// A request that carried another one's clock could claim dots that were only skimmed. Its answer would lack them, and
+// its clock would be adopted all the same.
+func TestAQueuedRequestKeepsItsClock(t *testing.T) {
+	x := newOwners(t, 3, 2, true, func(c *Config) { c.MaxInFlight = 3 })
+	x.connect(0, 1)
+	x.connect(0, 2)
+	m := x.syncers[0]
+	first, second := m.syncs[0][0].peer, m.syncs[0][1].peer
+	m.Fetch(x.now, 0, second)
+	dot := x.stores[0].write("k")
+	m.Fetch(x.now+1, 0, first)
+	m.Tick(x.now + 1)
+	if m.syncs[0][0].peer != second {
+		t.Fatal("the syncs were not sorted")
+	}
+	has := map[ring.NodeID]bool{}
+	for _, o := range m.Outs() {
+		if o.Msg.Kind == wire.MsgSync {
+			has[o.To] = o.Msg.Clock.Contains(dot)
+		}
+	}
+	if len(has) != 2 || !has[first] || has[second] {
+		t.Errorf("only the request to %v may have the dot: %v", first, has)
+	}
+}
+
 func TestALargeAnswerComesInPieces(t *testing.T) {
 	x := newOwners(t, 2, 2, false, func(c *Config) { c.MaxEntries = 3 })
 	for i := range 10 {

@@ -93,6 +93,16 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./antientropy", "TestALargeCollectionIsPulledOnceHoweverManyOfItsDotsAreGone",
 	},
 	{
+		"a queued sync request points into a list that is sorted", "antientropy/sync.go",
+		"Clock: &asked,", "Clock: []*causal.Clock{&e.asked, &asked}[0],",
+		"./antientropy", "TestAQueuedRequestKeepsItsClock",
+	},
+	{
+		"a shed string ends no count", "internal/causal/count.go",
+		" || x.Kind == KindShedString", "",
+		"./internal/causal", "TestAShedStringStillEndsACount",
+	},
+	{
 		"a synced row is assumed to include later writes", "antientropy/sync_answer.go",
 		"x.taken.Covers(d)", "x.taken != nil",
 		"./test/sim", "TestSeeds -seeds=4000",
