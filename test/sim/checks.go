@@ -37,7 +37,9 @@ func (o *oracle) checkRow(d *disk, r *replica, key string, before, after causal.
 			continue
 		}
 		// The repair of a corrupt row omits versions that have expired on all nodes, which removes them elsewhere too.
-		if end := before.Versions[i].Expiry; o.w.cfg.corruptions > 0 && end != 0 && end <= o.w.now+epochMs-2*skewBound {
+		// This replica may not have had the TTL version that ended an element.
+		past := func(end int64) bool { return end != 0 && end <= o.w.now+epochMs-2*skewBound }
+		if o.w.cfg.corruptions > 0 && (past(before.Versions[i].Expiry) || f.kind.Element() && past(f.expiry)) {
 			continue
 		}
 		if !o.seenByOneOf(f, after) && !o.flushed(f) && !o.overruled(f) {

@@ -70,6 +70,21 @@ func TestReplicasThatStayDifferentAreFoundBehindLongLogs(t *testing.T) {
 	}
 }
 
+// The repair of a corrupt row may omit expired elements. The loss of a live one is still found in such worlds.
+func TestADroppedElementIsFoundAmongExpiringAndCorruptRows(t *testing.T) {
+	defer func() { Planted = NoBug }()
+	for bug, n := range map[Bug]uint64{LastWriterWins: 8, EntryAppendedOverAnyRow: 70} {
+		Planted = bug
+		seed := siteSeeds + seedBase("expiries") + n
+		if configureSeed(seed, newRandom(seed)).corruptions == 0 {
+			t.Errorf("the world %d has no corruption", n)
+		}
+		if f, _, _ := Run(seed, nil); f == nil || !strings.HasPrefix(f.Check, "dropped unseen") {
+			t.Errorf("%s: %v", bug, f)
+		}
+	}
+}
+
 // The loss of a majority excuses only a site that has kept no copy of a write.
 func TestAStaleReadIsFoundAfterAForcedMapWithSites(t *testing.T) {
 	defer func() { Planted = NoBug }()

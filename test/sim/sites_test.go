@@ -44,6 +44,7 @@ func TestRareWorldsWithSites(t *testing.T) {
 		"a long log crosses in answers of eight entries":                    siteSeeds + seedBase("renames") + 9100575,
 		"a count expires with a string whose value has been shed":           siteSeeds + seedBase("expiries") + 9100396,
 		"the syncs are sorted while a request waits to be sent":             siteSeeds + 9206113,
+		"a repair omits an element whose TTL another owner has missed":      siteSeeds + seedBase("expiries") + 9300021,
 	} {
 		t.Run(what, func(t *testing.T) { report(t, seed, 60) })
 	}
