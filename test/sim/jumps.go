@@ -143,3 +143,21 @@ func (o *oracle) expiresSoon(key string) bool {
 	}
 	return false
 }
+
+// expiresByWrongClock reports whether a key has a TTL, and all its owners in a node's site have skewed clocks. One of
+// them then coordinates all the same, as after the loss of the others, because local commands stay in their site.
+func (w *World) expiresByWrongClock(key string, at *node) bool {
+	if w.cfg.sites == 0 {
+		return false
+	}
+	hasTTL := false
+	for _, n := range w.ownersInSite(key, at.site()) {
+		if !n.skewed() {
+			return false
+		}
+		if r := n.disk.live[w.partition(key)]; r != nil {
+			hasTTL = hasTTL || r.rows[key].ExpiresAt() != 0
+		}
+	}
+	return hasTTL
+}

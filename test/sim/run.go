@@ -190,6 +190,22 @@ func (w *World) noneBehind() bool {
 	return true
 }
 
+// checkSameAnswers reads a key through every member.
+func (w *World) checkSameAnswers(key string) {
+	var first *node
+	want := ""
+	for _, n := range w.members() {
+		r := w.askOp(n.index, w.look(key))
+		switch got := string(r.result.Value) + r.result.Err; {
+		case w.expiresByWrongClock(key, n):
+		case first == nil:
+			first, want = n, got
+		case got != want:
+			w.fail("different answers: GET %s is %q on node %d and %q on node %d", key, want, first.index, got, n.index)
+		}
+	}
+}
+
 // finalReads checks that every node returns the same values (G5), and that a healed cluster behaves like Redis again:
 // through any nodes, a SET leaves one version and a DEL none.
 func (w *World) finalReads() {
@@ -197,17 +213,9 @@ func (w *World) finalReads() {
 	w.cfg.latency = min(w.cfg.latency, 20) // slower links are a fault: a DEL takes six hops in sequence
 	for _, key := range w.keys {
 		w.waitPastExpiry(key)
-		first, all, near := "", w.members(), w.finalNodes()
+		near := w.finalNodes()
 		any := func() int { return near[w.rand.below(len(near))].index }
-		for i, n := range all {
-			r := w.askOp(n.index, w.look(key))
-			if got := string(r.result.Value) + r.result.Err; i == 0 {
-				first = got
-			} else if got != first {
-				w.fail("different answers: GET %s is %q on node %d and %q on node %d",
-					key, first, all[0].index, got, n.index)
-			}
-		}
+		w.checkSameAnswers(key)
 		w.ask(any(), opSet, key)
 		if r := w.ask(any(), opVGet, key); w.broken == nil && len(r.siblings) != 1 {
 			w.fail("not one version: after a SET in a healed cluster key %s has %d", key, len(r.siblings))

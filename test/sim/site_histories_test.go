@@ -283,3 +283,24 @@ func forcedWithOneCopyInTheSite(t testing.TB) {
 		h.do(c, opVGet)
 	})
 }
+
+// A site whose owners all have wrong clocks expires keys by them. With one right clock, a coordinator that ignores its
+// skew, which is planted here, is a violation.
+func TestOnlyASiteWithoutARightClockMayAnswerDifferently(t *testing.T) {
+	for _, wrong := range []int{2, 3} {
+		h, home, away := twoSites(t, ring.ByCommand, func(c *Config) { c.keys, c.expiry = 1, true })
+		set := h.newOp(opSet, h.keys[0])
+		set.ttl = hour / 2
+		h.finish(home[0], set)
+		h.advance(h.now + 1000)
+		for _, i := range away[:wrong] {
+			h.nodes[i].drift = hour
+			h.nodes[i].drifted()
+		}
+		h.ending = true
+		h.checkSameAnswers(h.keys[0])
+		if found := h.broken != nil && strings.HasPrefix(h.broken.Check, "different answers"); found != (wrong < 3) {
+			t.Errorf("%d of 3 clocks are wrong: %v", wrong, h.broken)
+		}
+	}
+}

@@ -45,6 +45,7 @@ func TestRareWorldsWithSites(t *testing.T) {
 		"a count expires with a string whose value has been shed":           siteSeeds + seedBase("expiries") + 9100396,
 		"the syncs are sorted while a request waits to be sent":             siteSeeds + 9206113,
 		"a repair omits an element whose TTL another owner has missed":      siteSeeds + seedBase("expiries") + 9300021,
+		"a forced map leaves a site only an owner with a skewed clock":      siteSeeds + 9316744,
 	} {
 		t.Run(what, func(t *testing.T) { report(t, seed, 60) })
 	}
