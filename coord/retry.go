@@ -68,7 +68,8 @@ func (e *Evaluator) repeat(at int64, p *operation, row causal.Row) (_ *types.Cal
 		res := wire.Reply(c.Reply) // a chain's reply may depend on randomness or on the time
 		return c, len(c.Dots) > 0 && sameReply(&res, &p.result)
 	}
-	return nil, !hasSiblings(row, expiryTime(e.local, at, p.op))
+	now := expiryTime(e.local, at, p.op)
+	return nil, !hasSiblings(row, now) || e.othersAreFar(p.op.Partition, row, first.Actor, now)
 }
 
 // edited reports whether the first attempt, whose dots end at last, wrote a whole collection (as RESTORE does) that has
@@ -118,6 +119,18 @@ func (l *local) mayPrecede(p ring.Partition, row causal.Row, actor causal.Actor,
 	}
 	return slices.ContainsFunc(row.Vector, missed) ||
 		slices.ContainsFunc(row.Versions, func(v causal.Version) bool { return missed(v.Dot) })
+}
+
+// othersAreFar reports whether each live value of a row is an actor's own or from another site. None of them was then
+// acknowledged in this site before a write of that actor that had not seen it.
+func (l *local) othersAreFar(p ring.Partition, row causal.Row, actor causal.Actor, at int64) bool {
+	if l.sites.others == nil || l.cfg.IsFar == nil {
+		return false
+	}
+	return !slices.ContainsFunc(row.Versions, func(v causal.Version) bool {
+		writer := v.Source().Dot.Actor // a TTL change copies the value
+		return v.Live(at) && writer != actor && !l.cfg.IsFar(p, writer)
+	})
 }
 
 // hasSiblings reports whether a row has several live values, not counting the elements of a collection.

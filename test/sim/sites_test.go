@@ -46,6 +46,7 @@ func TestRareWorldsWithSites(t *testing.T) {
 		"the syncs are sorted while a request waits to be sent":             siteSeeds + 9206113,
 		"a repair omits an element whose TTL another owner has missed":      siteSeeds + seedBase("expiries") + 9300021,
 		"a forced map leaves a site only an owner with a skewed clock":      siteSeeds + 9316744,
+		"a replaced SET finds a sibling from another site":                  siteSeeds + 9318374,
 	} {
 		t.Run(what, func(t *testing.T) { report(t, seed, 60) })
 	}
