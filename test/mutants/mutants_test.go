@@ -93,8 +93,8 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./antientropy", "TestALargeCollectionIsPulledOnceHoweverManyOfItsDotsAreGone",
 	},
 	{
-		"a queued sync request points into a list that is sorted", "antientropy/sync.go",
-		"Clock: &asked,", "Clock: []*causal.Clock{&e.asked, &asked}[0],",
+		"a queued sync request points into a list that is sorted", "antientropy/sync_request.go",
+		"new(e.asked)", "&e.asked",
 		"./antientropy", "TestAQueuedRequestKeepsItsClock",
 	},
 	{
