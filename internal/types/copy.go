@@ -12,12 +12,18 @@ func copyOf(c *Call, x *causal.Version, expiry int64) causal.Version {
 	v := c.version(x.Kind)
 	v.Payload, v.Expiry = x.Payload, expiry
 	if c.Rules.Level >= ring.Level3 && isString(x) {
-		if v.Origin, v.Flags = x.Origin, x.Flags&causal.FlagReplaces; v.Origin == nil {
-			v.Origin = new(x.Source())
-		}
+		markAsCopy(&v, x)
 	}
 	c.Row.ReplacedBy(&v, []causal.Version{*x})
 	return v
+}
+
+// markAsCopy makes the new version v a copy of the string x.
+func markAsCopy(v, x *causal.Version) {
+	v.Origin, v.Flags = x.Origin, x.Flags&causal.FlagReplaces
+	if v.Origin == nil {
+		v.Origin = new(x.Source())
+	}
 }
 
 // flagReplacements sets or clears causal.FlagReplaces on the strings and counts that the call has written.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"shoal/internal/causal"
+	"shoal/ring"
 )
 
 // A client that renews a lock takes the reply as proof that it holds the lock until the new deadline. That is true only
@@ -69,6 +70,20 @@ func keepsString(c *Call) bool {
 	return c.Replaces && before != nil && after != nil && c.Row.Text == nil && c.After.Text == nil &&
 		before.Kind == causal.KindString && after.Kind == causal.KindString &&
 		bytes.Equal(before.Payload, after.Payload)
+}
+
+// storeAsTTLChange takes a call that has written a key whose holder was checked. If it has set the same string again,
+// it is stored as PEXPIRE would be. As a replacement, a renewal that reached only a minority would later undo the TTL
+// changes that had not seen it, and would bring the lock back after its release.
+func storeAsTTLChange(c *Call) {
+	if c.Rules.Level < ring.Level3 || c.Rules.Strong || !mayExpire(c.Row) || !keepsString(c) {
+		return
+	}
+	v := c.After.Visible(c.Now)
+	markAsCopy(v, c.Row.Visible(c.Now))
+	if replacesValue(c) { // a sibling
+		v.Flags |= causal.FlagReplaces
+	}
 }
 
 // renewsLock reports whether the operation that has run on a Space has renewed a lock.

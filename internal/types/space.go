@@ -242,6 +242,9 @@ func (s *Space) on(key []byte, inPlace bool, run func(*Call)) Reply {
 	s.Swaps = s.Swaps || c.Swaps && !x.replaced
 	x.foundAbsent = x.foundAbsent || !c.Code.Write() && !x.was && !x.written
 	if len(c.Dots) > 0 {
+		if x.renewal.check != NoHolderCheck {
+			storeAsTTLChange(c)
+		}
 		finishWrite(c)
 		s.grown += c.After.Bytes() - x.row.Bytes()
 		s.save(x)

@@ -116,9 +116,13 @@ func setIf(c *Call) {
 	} else if !o.has("get") && passes {
 		c.Reply.Form = OK
 	}
-	if passes {
-		overwrite(c, v, c.Args[0], &o, expiry)
-		c.Swaps = true
+	if !passes {
+		return
+	}
+	overwrite(c, v, c.Args[0], &o, expiry)
+	c.Swaps = true
+	if o.comparison.wantsEqual() {
+		storeAsTTLChange(c)
 	}
 }
 

@@ -72,6 +72,7 @@ func (o *oracle) noteLineage(d *disk, f *fact, v *causal.Version, before, after 
 	for _, x := range gone {
 		if x.value == f.value && (v.Origin == nil && changesTTL || v.Origin != nil && v.Origin.Dot == x.source().dot) {
 			f.lineage = lineage{origin: x.source(), removal: x.removal, ended: x.ended}
+			f.removal = f.removal || o.replacesSibling(f, gone, after)
 			return
 		}
 	}
@@ -97,6 +98,13 @@ func (o *oracle) noteLineage(d *disk, f *fact, v *causal.Version, before, after 
 			f.ended.add(x.source().n)
 		}
 	}
+}
+
+// replacesSibling reports whether the copy f, which a lock's renewal by SET has written, replaces another value too.
+func (o *oracle) replacesSibling(f *fact, gone []*fact, after causal.Row) bool {
+	return f.op.code != opExpire && f.op.code != opPersist && slices.ContainsFunc(gone, func(x *fact) bool {
+		return !x.gone() && x.source() != f.origin && !o.holdsValue(after, x.source(), f)
+	})
 }
 
 // holdsValue reports whether a row holds an origin or a copy of it, apart from the fact that is being written.

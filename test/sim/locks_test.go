@@ -60,3 +60,42 @@ func (h *history) lock() *operation {
 	op.nx = true
 	return op
 }
+
+// A renewal by SET reaches one owner, and the client gets no certain answer. The other two owners then vote for a
+// renewal by PEXPIRE. The lock must last until that deadline, also after the owners have met.
+func TestAnUncertainRenewalDoesNotUndoALaterOne(t *testing.T) {
+	for _, bySet := range []func(*history) *operation{
+		func(h *history) *operation { return h.renewal(renewalScripts[1], "4000") },
+		func(h *history) *operation {
+			return h.newCommand("set", h.keys[0], "token", "ifeq", "token", "px", "4000")
+		},
+	} {
+		h := newHistoryOfSeed(t, seedBase("commands"), func(c *Config) { c.expiry, c.latest = true, true })
+		a, b, c := h.owner(0), h.owner(1), h.owner(2)
+		h.finish(a, h.command("set", "token", "nx", "px", "4000"))
+		h.advance(h.now + 100)
+		reachesOnlyB := func(from, to int, k wire.Kind) bool { return to == c || from == b && k == wire.MsgAck }
+		h.losing(reachesOnlyB, func() {
+			first := bySet(h)
+			h.start(a, first)
+			h.until("the renewal is answered", func() bool { return first.done })
+			if first.status != wire.Uncertain {
+				t.Fatalf("the renewal by SET has status %d", first.status)
+			}
+		})
+		h.separate(1000, b)
+		if second := h.finish(a, h.renewal(renewalScripts[0], "60000")); second.result.Int != 1 {
+			t.Fatalf("the renewal by PEXPIRE returns %+v", second.result)
+		}
+		h.advance(h.now + 2000)
+		h.syncAll()
+		h.advance(h.now + 5000)
+		if got := h.finish(c, h.command("get")).result.Value; string(got) != "token" {
+			t.Fatalf("the lock holds %q before its deadline", got)
+		}
+	}
+}
+
+func (h *history) renewal(script, ttl string) *operation {
+	return h.newCommand("eval", script, "1", h.keys[0], "token", ttl)
+}
