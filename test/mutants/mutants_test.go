@@ -575,4 +575,19 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"l.forwards && other.forwards", "false",
 		"./internal/pubsub", "TestFaultsNeverRepeatOrReorderMessages",
 	},
+	{
+		"a renewal by SET replaces the lock", "internal/types/space.go",
+		"if x.renewal.check != NoHolderCheck {", "if false {",
+		"./test/sim", "TestAnUncertainRenewalDoesNotUndoALaterOne",
+	},
+	{
+		"a renewal by SET IFEQ replaces the lock", "internal/types/swap.go",
+		"if o.comparison.wantsEqual() {", "if false {",
+		"./test/sim", "TestAnUncertainRenewalDoesNotUndoALaterOne",
+	},
+	{
+		"every sibling is taken for one of another site", "coord/retry.go",
+		"writer != actor && !l.cfg.IsFar(p, writer)", "writer != actor && false",
+		"./test/sim", "TestAReplacedSetIsUncertainBesideAValueOfItsOwnSite",
+	},
 }

@@ -304,3 +304,24 @@ func TestOnlyASiteWithoutARightClockMayAnswerDifferently(t *testing.T) {
 		}
 	}
 }
+
+// A SET misses a value that its own site has acknowledged, and is replaced by a write that misses it too. That value
+// may survive, so the SET must not be acknowledged.
+func TestAReplacedSetIsUncertainBesideAValueOfItsOwnSite(t *testing.T) {
+	h, home, _ := twoSites(t, ring.ByCommand)
+	a, b := home[0], home[1]
+	repairsA := func(_, to int, k wire.Kind) bool {
+		return to == a && (k == wire.MsgWrite || k == wire.MsgEntries || k == wire.MsgSynced)
+	}
+	h.losing(repairsA, func() {
+		h.part(a, b, 3000)
+		h.do(b, opSet)
+		first := h.begin(a, opSet)
+		h.advance(h.now + 1)
+		h.begin(a, opSet)
+		h.until("the first SET is answered", func() bool { return first.done })
+		if first.status != wire.Uncertain {
+			t.Fatalf("the first SET has status %d", first.status)
+		}
+	})
+}
