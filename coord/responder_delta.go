@@ -62,7 +62,7 @@ func (r *responder) onIncomplete(from ring.NodeID, it *wire.Message) {
 	}
 	for i := range it.Rows { // no client waits for them to be stored atomically
 		x := &it.Rows[i]
-		r.onWrite(from, &wire.Message{
+		r.storeCopy(from, &wire.Message{
 			Kind: wire.MsgWrite, Partition: it.Partition, Slot: x.Slot, Key: x.Key, ActorID: it.ActorID, Row: x.Row,
 			Flags: it.Flags & wire.FlagPassedOn,
 		})

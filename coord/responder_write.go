@@ -10,6 +10,13 @@ import (
 
 // onWrite processes the rows that a peer has written or is writing back. It stores all of them atomically, or none.
 func (r *responder) onWrite(from ring.NodeID, it *wire.Message) {
+	if r.replicaOf(it.Partition) != nil && !r.crossing.mayBeUnstored(it) {
+		r.grants.noteCopy(from, it.Partition, it.ActorID, it.Flags)
+	}
+	r.storeCopy(from, it)
+}
+
+func (r *responder) storeCopy(from ring.NodeID, it *wire.Message) {
 	rep, vote := r.replicaOf(it.Partition), it.Has(wire.FlagConditional)
 	if rep == nil || r.store.Full() && !(r.buffer.clientAwaits(it) && r.useReserve(it.Row.Size())) {
 		if rep != nil && r.crossing.hasCrossed(from, it.ID) { // its sender does not know of the full disk yet
@@ -18,7 +25,6 @@ func (r *responder) onWrite(from ring.NodeID, it *wire.Message) {
 		r.acknowledge(from, it, wire.FlagRefused)
 		return
 	}
-	r.grants.noteCopy(from, it.Partition, it.ActorID, it.Flags)
 	if vote && !r.inSync(it.Partition) { // see vote
 		r.acknowledge(from, it, wire.FlagRefused)
 		return

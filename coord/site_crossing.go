@@ -80,6 +80,12 @@ func (x *crossing) passOn(it *wire.Message, f wire.Flags) {
 	}
 }
 
+// mayBeUnstored reports whether a copy may be another site's write, which an owner with a full disk has passed on
+// without storing it. Its actor ID is then not the sender's.
+func (x *crossing) mayBeUnstored(it *wire.Message) bool {
+	return x.sites.others != nil && it.ID == 0 && it.Has(wire.FlagMayDepend)
+}
+
 // passOnEntry is passOn for a copy that was appended to the log.
 func (x *crossing) passOnEntry(c *shipping.Copy) {
 	for _, owner := range x.ring.OwnersOf(c.Ref.Partition) {

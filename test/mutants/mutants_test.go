@@ -590,4 +590,9 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"writer != actor && !l.cfg.IsFar(p, writer)", "writer != actor && false",
 		"./test/sim", "TestAReplacedSetIsUncertainBesideAValueOfItsOwnSite",
 	},
+	{
+		"another site's actor is taken for the first owner's", "coord/responder_write.go",
+		" && !r.crossing.mayBeUnstored(it)", "",
+		"./test/sim", "TestRareWorldsWithSites",
+	},
 }

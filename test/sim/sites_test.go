@@ -48,6 +48,7 @@ func TestRareWorldsWithSites(t *testing.T) {
 		"a forced map leaves a site only an owner with a skewed clock":      siteSeeds + 9316744,
 		"a replaced SET finds a sibling from another site":                  siteSeeds + 9318374,
 		"an uncertain renewal by SET meets a later one by PEXPIRE":          siteSeeds + seedBase("renewals") + 9400196,
+		"a first owner with a full disk passes on another site's write":     siteSeeds + 9606191,
 	} {
 		t.Run(what, func(t *testing.T) { report(t, seed, 60) })
 	}
