@@ -56,6 +56,8 @@ func TestARenewalThatDependsOnTheHolderNeedsAMajority(t *testing.T) {
 		{"PERSIST", lock, "if call('get', k) == ARGV[1] then return call('persist', k) end", "me"},
 		{"SET of the same token", lock,
 			"if call('get', k) == ARGV[1] then call('set', k, ARGV[1], 'px', 9000) return 1 end", "me"},
+		{"SET of the same large string", "set " + strings.Repeat("x", causal.LargeString) + " px 5000" + hash,
+			"local v = call('get', k) if v ~= ARGV[1] then call('set', k, v, 'px', 9000) return 1 end", "you"},
 		{"GETEX", lock, "if call('getex', k, 'px', 9000) == ARGV[1] then return 1 end", "me"},
 		{"MGET", lock, "if call('mget', k)[1] == ARGV[1]" + extend, "me"},
 		{"a token in the text", lock, "if call('get', k) == 'me'" + extend, ""},

@@ -67,9 +67,14 @@ func (r *renewal) noteWrite(c *Call) {
 // keepsString reports whether a call has replaced a string with an equal one, as lock libraries do that renew with SET.
 func keepsString(c *Call) bool {
 	before, after := c.Row.Visible(c.Now), c.After.Visible(c.Now)
-	return c.Replaces && before != nil && after != nil && c.Row.Text == nil && c.After.Text == nil &&
-		before.Kind == causal.KindString && after.Kind == causal.KindString &&
-		bytes.Equal(before.Payload, after.Payload)
+	if !c.Replaces || before == nil || after == nil || c.After.Text != nil ||
+		before.Kind != causal.KindString || after.Kind != causal.KindString {
+		return false
+	}
+	if t := c.Row.Text; t != nil {
+		return t.Len() == len(after.Payload) && bytes.Equal(t.Slice(0, t.Len()), after.Payload)
+	}
+	return bytes.Equal(before.Payload, after.Payload)
 }
 
 // storeAsTTLChange takes a call that has written a key whose holder was checked. If it has set the same string again,
