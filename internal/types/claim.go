@@ -73,9 +73,17 @@ func fence(c *Call) {
 		c.fail("ERR wrong number of arguments for 'fence' command")
 		return
 	}
-	if v, ok := c.text(); ok && v != nil && (len(c.Args) == 0 || string(v.Payload) == string(c.Args[0])) {
-		c.bulk(strconv.AppendUint(nil, v.HLC, 10))
+	v, ok := c.text()
+	if !ok || v == nil || len(c.Args) == 1 && string(v.Payload) != string(c.Args[0]) {
+		return
 	}
+	// A former holder can still change the TTL on one side of a network partition, which must not raise its number. A
+	// strong database has no such side, and the replicas of all releases must compute the same number.
+	number := v.Source().HLC
+	if c.Rules.Strong {
+		number = v.HLC
+	}
+	c.bulk(strconv.AppendUint(nil, number, 10))
 }
 
 // delIfEqual removes only the version that matches. A client that cleans up a lock it may not have acquired must not

@@ -52,3 +52,21 @@ func TestFencingTokensGrow(t *testing.T) {
 		}
 	}
 }
+
+// On the minority side of a network partition, a former holder can change the TTL after the lock has a new holder.
+func TestATTLChangeKeepsTheFencingNumber(t *testing.T) {
+	s := newStore(t)
+	s.do("set", "k", "mine", "nx", "px", "5000")
+	first := s.do("fence", "k", "mine")
+	for _, renewal := range [][]string{{"pexpire", "9000"}, {"set", "mine", "ifeq", "mine", "px", "9000"}} {
+		s.now += 100
+		s.do(renewal[0], "k", renewal[1:]...)
+		if got := s.do("fence", "k", "mine"); got != first {
+			t.Errorf("FENCE is %s after %v, and was %s", got, renewal, first)
+		}
+	}
+	s.do("set", "k", "yours", "ifeq", "mine", "px", "9000")
+	if got := s.do("fence", "k", "yours"); got <= first {
+		t.Errorf("FENCE is %s for the next holder, and was %s", got, first)
+	}
+}
