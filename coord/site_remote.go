@@ -96,19 +96,24 @@ func (r *remoteCaller) refusal(op *wire.Op) wire.Result {
 			"nodes or for the writes of the other sites: see SITE STATUS", home)
 		return res
 	}
-	res.Err = fmt.Sprintf("this command runs in the home site %s, which cannot be reached: see SITE STATUS. To "+
-		"run it in each site next time, with one winner per site: %s", home, r.remedy(op))
+	res.Err = fmt.Sprintf("this command runs in the home site %s, which cannot be reached: see SITE STATUS. %s",
+		home, r.remedy(op))
 	return res
 }
 
-// remedy names the rule that a refused operation lacks. The key may be in another slot of its command.
+// remedy names the rule that a refused operation lacks. The key may be in another slot of its command. It does not
+// advise against a home rule, which an operator has made for a reason.
 func (r *remoteCaller) remedy(op *wire.Op) string {
+	const advice = "To run it in each site next time, with one winner per site: "
+	if op.Place(r.sites.all.Rules) == ring.AlwaysHome {
+		return "A home rule sends it there"
+	}
 	for _, key := range append(keysOf(op).list, op.Key) {
 		if r.sites.all.Rules.PlaceOf(key) != ring.AlwaysHere {
-			return fmt.Sprintf("shoal site rule %q local", PrefixOf(key))
+			return fmt.Sprintf("%sshoal site rule %q local", advice, PrefixOf(key))
 		}
 	}
-	return "give its other keys a local rule too"
+	return advice + "give its other keys a local rule too"
 }
 
 // PrefixOf returns the part of a stored key for which an operator would make a rule: up to its first colon.
@@ -164,7 +169,7 @@ func (r *remoteCaller) onReply(p *operation, from ring.NodeID, it *wire.Message)
 		return r.again(p)
 	}
 	if !p.op.Code.Write() || it.Result.Refused() {
-		return p.finish(*it.Result)
+		return p.finish(r.namingSite(from, *it.Result))
 	}
 	p.result = *it.Result
 	p.result.Value = bytes.Clone(p.result.Value)
@@ -172,6 +177,16 @@ func (r *remoteCaller) onReply(p *operation, from ring.NodeID, it *wire.Message)
 		return stepFollow
 	}
 	return stepConfirm
+}
+
+// namingSite adds the site of a peer to a result that only says that a quorum is lacking. The client's own site may
+// have all of its nodes.
+func (r *remoteCaller) namingSite(peer ring.NodeID, res wire.Result) wire.Result {
+	if res.Err == "" && (res.Status == wire.NoReplicas || res.Status == wire.ClusterDown) {
+		res.Err = fmt.Sprintf("this command runs in the site %s, where too few owners of its key can serve it: "+
+			"see SITE STATUS", r.sites.whole.SiteName(peer))
+	}
+	return res
 }
 
 // maxRemoteTries bounds how often an operation is sent to another site, since each time restarts its deadline.

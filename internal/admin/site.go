@@ -204,7 +204,7 @@ func (o *Operator) parseHome(m *ring.Map, name string, options []string) (change
 		s := o.survey(m)
 		if silent := slices.Concat(s.silentIn(home), s.silentIn(site.ID)); len(silent) > 0 {
 			return change{}, fmt.Errorf("the move needs every node of both sites, and there is no answer from %s: "+
-				"start or forget them. If the whole home site is down, run RING CONFIG SET site-takeover %s",
+				"start or forget them. If the whole home site is down, run shoal config set site-takeover %s",
 				Names(silent), name)
 		}
 	}

@@ -63,6 +63,8 @@ func TestOnlyHomeCommandsWaitForAnotherSite(t *testing.T) {
 				t.Fatalf("SET NX takes %v in the home site", d)
 			}
 		}
+		Want(t, eu[0], "OK", "SITE", "RULE", "id:", "home")
+		time.Sleep(2 * x.RoundTrip)
 		x.CutOff("us")
 		for i := range 60 {
 			checkLocal(i)
@@ -71,6 +73,8 @@ func TestOnlyHomeCommandsWaitForAnotherSite(t *testing.T) {
 		WantError(t, us[0], `NOREPLICAS this command runs in the home site eu, which cannot be reached: see SITE `+
 			`STATUS. To run it in each site next time, `+
 			`with one winner per site: shoal site rule "lock:" local`, "SET", "lock:a", 1, "NX")
+		WantError(t, us[0], "CLUSTERDOWN this command runs in the home site eu, which cannot be reached: see SITE "+
+			"STATUS. A home rule sends it there", "GET", "id:a")
 		Want(t, eu[0], "OK", "SET", "lock:a", 1, "NX")
 		Do(t, us[0], "RPUSH", "queue", "job")
 		Want(t, us[1], "job", "LPOP", "queue")

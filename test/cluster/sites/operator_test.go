@@ -193,6 +193,8 @@ func TestTheStatusReportsAHomeSiteWithoutAMajority(t *testing.T) {
 		x.All[2].Kill()
 		time.Sleep(5 * time.Second)
 		WantText(t, x.All[3].Client(), "error: only 1 of 3 nodes of the home site eu answer", "SITE", "STATUS")
+		WantError(t, x.All[3].Client(), "NOREPLICAS this command runs in the site eu, where too few owners of its key "+
+			"can serve it: see SITE STATUS", "SET", "lock", 1, "NX")
 	})
 }
 
