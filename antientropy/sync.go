@@ -90,9 +90,10 @@ type peerSync struct {
 	taken     taken
 	skim      skimming
 
-	site     ring.SiteID // of the peer
-	gainedAt int64       // when an answer last brought something
-	remote   farSync
+	site       ring.SiteID // of the peer
+	gainedAt   int64       // when an answer last brought something
+	fullSyncAt int64       // when the peer was last known to be in a full sync; see NoteFullSyncs
+	remote     farSync
 }
 
 // maxIdleShift bounds the backoff of syncs that bring nothing, as a power of two of Every. A connection loses messages

@@ -18,6 +18,8 @@ const (
 	// farPatience is how long another owner waits for the coordinator to bring something, in units of Every. Then it
 	// fetches the rows itself.
 	farPatience = 15
+	// turnPatience is how long no full sync from another site begins after one in this site, in units of Retry.
+	turnPatience = 2
 )
 
 // farSync is the part of a peerSync with a node in another site.
@@ -167,7 +169,28 @@ func (m *Syncer) awaitsTurn(now int64, e *peerSync, watermark causal.Vector) boo
 			return true
 		}
 	}
-	return e.far && !m.mayFetch(now, e)
+	return e.far && (!m.mayFetch(now, e) || m.betweenTurns(now, p))
+}
+
+// NoteFullSyncs records which replicas of a peer have been in a full sync until now. It is called before its next
+// announcement takes effect.
+func (m *Syncer) NoteFullSyncs(now int64, peer ring.NodeID) {
+	if m.ring == nil || !m.ring.HasSites() {
+		return
+	}
+	for i := range m.syncs {
+		p := ring.Partition(i)
+		if e := m.syncWith(p, peer); e != nil && !e.far && m.peers.inFullSync(p, peer) {
+			e.fullSyncAt = now
+		}
+	}
+}
+
+// betweenTurns reports whether an owner in this site has just ended a full sync. This node may then know neither that
+// owner's new clock, nor that the next owner has begun to copy from it.
+func (m *Syncer) betweenTurns(now int64, p ring.Partition) bool {
+	justEnded := func(e peerSync) bool { return e.fullSyncAt != 0 && now < e.fullSyncAt+turnPatience*m.cfg.Retry }
+	return slices.ContainsFunc(m.syncs[p], justEnded)
 }
 
 // FarState is how far a replica is behind the owners in another site.

@@ -293,12 +293,20 @@ func (m *FullSyncer) Step(now int64, from ring.NodeID, msgs []wire.Message) {
 		case wire.MsgLargeAnswer:
 			m.onComing(now, from, msg)
 		case wire.MsgSyncing:
-			if f := m.syncingAt[from]; f != nil {
-				f.Apply(msg)
-			}
+			m.onSyncing(now, from, msg)
 		}
 	}
 	m.announce()
+}
+
+// onSyncing takes a peer's list of the replicas that are in a full sync.
+func (m *FullSyncer) onSyncing(now int64, from ring.NodeID, msg *wire.Message) {
+	f := m.syncingAt[from]
+	if f == nil {
+		return
+	}
+	m.syncer.NoteFullSyncs(now, from)
+	f.Apply(msg)
 }
 
 // onComing extends the deadline of a range that was announced to contain a large row.

@@ -49,6 +49,7 @@ func TestRareWorldsWithSites(t *testing.T) {
 		"a replaced SET finds a sibling from another site":                  siteSeeds + 9318374,
 		"an uncertain renewal by SET meets a later one by PEXPIRE":          siteSeeds + seedBase("renewals") + 9400196,
 		"a first owner with a full disk passes on another site's write":     siteSeeds + 9606191,
+		"another site refuses a sync between two full syncs in this one":    siteSeeds + 9718691,
 	} {
 		t.Run(what, func(t *testing.T) { report(t, seed, 60) })
 	}
