@@ -44,7 +44,7 @@ func (s *journal) noteOwn(r *replica, dots []causal.Dot) {
 }
 
 // SetDurability changes the durability of all stores of the directory, starting with their current ticks. After an
-// error the old setting stays in force. It is safe for concurrent use.
+// error the old setting stays in force, or the stores have stopped. It is safe for concurrent use.
 //
 // The run file must record that fsyncs are deferred whenever an acknowledged write may not be on disk; otherwise a
 // power failure would lose that write undetected.
@@ -52,16 +52,15 @@ func (s *shared) SetDurability(d Durability) error {
 	if err := s.failure(); err != nil || d == Durability(s.durability.Load()) {
 		return err
 	}
-	if d == Always || d == One {
-		if err := s.syncLogs(); err != nil {
-			return err
-		}
-	}
 	if d != Always {
 		if err := s.run.update(func(r *runState) { r.deferred = true }); err != nil {
 			return err
 		}
 	}
 	s.durability.Store(uint32(d))
+	if d == Always || d == One {
+		// A tick writes before it reads the setting, so each one either fsyncs itself or is covered here.
+		return s.syncLogs()
+	}
 	return nil
 }

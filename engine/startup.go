@@ -44,6 +44,9 @@ func (x *startup) open() error {
 	}
 	if count != x.opt.Threads {
 		if err := x.changeCount(); err != nil {
+			if files.IsDiskFull(err) {
+				err = fmt.Errorf("%w: %w", ErrFull, err)
+			}
 			return &ThreadChangeError{From: count, To: x.opt.Threads, Cause: err}
 		}
 	}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 
@@ -18,6 +20,7 @@ import (
 	"shoal/test/quotafs"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 )
 
 // fillTiers leaves data of each store in Pebble, in its log and in a row file.
@@ -217,6 +220,58 @@ func TestAChangeThatDoesNotFitLeavesTheOldNumber(t *testing.T) {
 		x.open(2).check()
 		x.wantLayout()
 		x.close()
+	})
+}
+
+// The free space that a file system reports does not show a user's quota.
+func TestAChangeThatExceedsAQuotaLeavesTheOldNumber(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		var exceeded atomic.Bool
+		disk := errorfs.Wrap(vfs.NewMem(), errorfs.InjectorFunc(func(op errorfs.Op) error {
+			if exceeded.Load() && op.Kind == errorfs.OpFileWrite && strings.Contains(op.Path, "spill") {
+				return syscall.EDQUOT
+			}
+			return nil
+		}))
+		x := newThreaded(t, disk).create(2)
+		x.work(1, 20)
+		x.close()
+		exceeded.Store(true)
+		x.opt.Threads = 4
+		if _, err := OpenDirectory(x.opt); !errors.Is(err, ErrFull) {
+			t.Fatal(err)
+		}
+		x.open(2).check()
+		x.close()
+	})
+}
+
+func TestAWriteDuringAChangeToAlwaysIsFsynced(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		var armed atomic.Bool
+		var x *threaded
+		mem := vfs.NewCrashableMem()
+		disk := errorfs.Wrap(mem, errorfs.InjectorFunc(func(op errorfs.Op) error {
+			if op.Kind == errorfs.OpFileSyncData && strings.Contains(op.Path, "log/2-0") && armed.Swap(false) {
+				synctest.Wait() // for the fsync of the other log
+				x.set(x.partitionsOf(1)[0], "during", "the change")
+				must(t, x.stores[1].EndTick())
+			}
+			return nil
+		}))
+		x = newThreaded(t, disk).create(2)
+		x.set(x.partitionsOf(0)[0], "before", "the change")
+		must(t, x.stores[0].EndTick())
+		armed.Store(true)
+		must(t, x.SetDurability(Always))
+		if armed.Load() {
+			t.Fatal("the first log was not fsynced")
+		}
+		y := x.on(mem.CrashClone(vfs.CrashCloneCfg{}))
+		y.opt.MachineBoot = "boot-2"
+		y.open(2).check()
+		x.close()
+		y.close()
 	})
 }
 
