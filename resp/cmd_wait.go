@@ -75,7 +75,9 @@ func strongCopies(c *Conn) (copies int, ok bool) {
 	if dbs == 0 {
 		return 0, false
 	}
-	return c.backend.FewestVoters(dbs)/2 + 1, true
+	var voters int
+	c.atExecutor(func() { voters = c.backend.FewestVoters(dbs) })
+	return voters/2 + 1, true
 }
 
 // uncertainWrites records that a write was answered UNCERTAIN since the last call of each command.
@@ -159,7 +161,7 @@ func awaitFsync(
 		writes.AtHome, writes.Copies = written.atHome, copies
 		progress, stop = c.backend.AwaitFsync(writes, began.Sub(written.since))
 	})
-	defer stop()
+	defer c.atExecutor(stop)
 	take := func(p durable.Progress) { // an earlier call's confirmations stay true
 		got = durable.Progress{
 			Local: got.Local || p.Local, Replicas: max(got.Replicas, p.Replicas), Complete: p.Complete, Lost: p.Lost,

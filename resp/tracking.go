@@ -1,7 +1,6 @@
 package resp
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 	"sync"
@@ -222,19 +221,24 @@ func (x *trackingTable) invalidateChanges(changes []wire.Change) {
 			}
 		}
 		for _, prefix := range t.prefixes {
-			var keys [][]byte
-			for _, change := range changes {
-				_, name := ring.DatabaseOf(change.Key)
-				listed := slices.ContainsFunc(keys, func(key []byte) bool { return bytes.Equal(key, change.Key) })
-				if strings.HasPrefix(string(name), prefix) && !(t.noLoop && change.By == c.id) && !listed {
-					keys = append(keys, change.Key)
-				}
-			}
-			if len(keys) > 0 {
+			if keys := t.changedUnder(prefix, changes, c.id); len(keys) > 0 {
 				x.send(c, keys)
 			}
 		}
 	}
+}
+
+// changedUnder returns the keys with a prefix that the tracker's client must be told about, each once.
+func (t *tracker) changedUnder(prefix string, changes []wire.Change, client int64) (keys [][]byte) {
+	listed := map[string]bool{}
+	for _, change := range changes {
+		_, name := ring.DatabaseOf(change.Key)
+		if strings.HasPrefix(string(name), prefix) && !(t.noLoop && change.By == client) && !listed[string(change.Key)] {
+			listed[string(change.Key)] = true
+			keys = append(keys, change.Key)
+		}
+	}
+	return keys
 }
 
 func (x *trackingTable) invalidateAll() {

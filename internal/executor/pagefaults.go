@@ -12,6 +12,7 @@ func (x *Executor) guard(f func()) {
 		x.tasks.FailAtPage(fault)
 		x.batches.abandon()
 		x.blocked.wake()
+		x.returnParts()
 		x.kickLoop()
 	}
 }
