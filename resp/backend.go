@@ -42,6 +42,9 @@ type Backend interface {
 
 	// LockSpans returns into how many parts a transaction divides its locks: see plan.Locks.
 	LockSpans() int
+	// OrderOnDisk comes between the two writes of a move, if LockSpans is above 1. It keeps a power failure from
+	// leaving the write to the stored key next without the one to written. It may block.
+	OrderOnDisk(written, next []byte)
 
 	// Repair starts hash-based anti-entropy for a partition, or for all if it is negative. It returns the number of
 	// comparisons started, which is 0 if this node does not own the partition.

@@ -37,6 +37,7 @@ func (stubBackend) Divergence() []PeerDivergence             { return nil }
 func (stubBackend) Digests() []PartitionDigest               { return nil }
 func (stubBackend) Info(string) []InfoField                  { return nil }
 func (stubBackend) Wait(types.Wait, []wire.Op) Waiting       { return noTurns{} }
+func (stubBackend) OrderOnDisk(_, _ []byte)                  {}
 func (stubBackend) FewestVoters(ring.DatabaseSet) int        { return 1 }
 func (stubBackend) BeginImport(ring.DatabaseSet) error       { return errStub }
 func (stubBackend) EndImport(ring.DatabaseSet) error         { return errStub }

@@ -174,6 +174,7 @@ func transferLocked(c *Conn, x transfer) wire.Result {
 	if r = c.execOnKey(types.Place, x.to, place...); r.Status != wire.OK || r.Int == 0 || x.removeEvent == "" {
 		return r
 	}
+	c.beforeRemoval(x.to, x.from)
 	if left := c.execOnKey(types.Leave, x.from, context, []byte(x.removeEvent), counts); left.Status != wire.OK {
 		return wire.Result{
 			Status: wire.Uncertain,

@@ -15,10 +15,22 @@ func execSteps(c *Conn, steps plan.CrossSlot, class types.Class, keys [][]byte) 
 	return c.withLocks(&locks, c.sites.ClassOn(class, keys...), func() wire.Result {
 		ops, reply := steps.Next(nil)
 		for len(ops) > 0 {
+			last := ops[0].Key
 			ops, reply = steps.Next(execInBatches(c, ops))
+			if len(ops) > 0 && ops[0].Code == types.MoveRemove {
+				c.beforeRemoval(last, ops[0].Key)
+			}
 		}
 		return reply
 	})
+}
+
+// beforeRemoval comes between a move's write to its destination and the removal from its source. With threads the two
+// can be in different logs, and a power failure must not keep only the removal.
+func (c *Conn) beforeRemoval(destination, source []byte) {
+	if c.backend.LockSpans() > 1 {
+		c.outsideLoop(func() { c.backend.OrderOnDisk(destination, source) })
+	}
 }
 
 // execInBatches executes any number of operations on distinct keys.

@@ -233,7 +233,8 @@ func (t *tracker) changedUnder(prefix string, changes []wire.Change, client int6
 	listed := map[string]bool{}
 	for _, change := range changes {
 		_, name := ring.DatabaseOf(change.Key)
-		if strings.HasPrefix(string(name), prefix) && !(t.noLoop && change.By == client) && !listed[string(change.Key)] {
+		ignored := t.noLoop && change.By == client
+		if strings.HasPrefix(string(name), prefix) && !ignored && !listed[string(change.Key)] {
 			listed[string(change.Key)] = true
 			keys = append(keys, change.Key)
 		}

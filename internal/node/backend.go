@@ -171,5 +171,13 @@ func (b *backend) AwaitFsync(writes durable.Writes, age time.Duration) (progress
 	return b.executors.AwaitFsync(writes, age)
 }
 
+// OrderOnDisk goes by the node with the most executors, because its copy may be the only one to keep the next write.
+func (b *backend) OrderOnDisk(written, next []byte) {
+	if m := b.Ring(); m.RaftDatabases().HasKey(written) || m.Position(m.PartitionOf(written), b.self.ID) < 0 {
+		return // Raft has fsynced it, or this node has no copy
+	}
+	b.executors.OrderOnDisk(written, next, b.transport.MostExecutors())
+}
+
 // PolicyRoles implements conflictSource.
 func (b *backend) PolicyRoles() []policy.Role { return b.executors.PolicyRoles() }
