@@ -43,7 +43,8 @@ func (b *backend) Serving() string   { return b.reporter.notServing() }
 func (b *backend) Ring() *ring.Map   { return b.book.current.Load() }
 func (b *backend) Self() ring.NodeID { return b.self.ID }
 
-func (b *backend) LockSpans() int { return b.transport.MostExecutors() }
+// LockSpans counts the nodes behind a broken link too, because requests for locks reach them through a third.
+func (b *backend) LockSpans() int { return b.transport.MostExecutors(b.Live) }
 
 // Live counts a member behind a broken link as live, so that all nodes show cluster clients the same slot owners.
 func (b *backend) Live(id ring.NodeID) bool { return id == b.self.ID || b.executors.Via(id) != 0 }
@@ -176,7 +177,7 @@ func (b *backend) OrderOnDisk(written, next []byte) {
 	if m := b.Ring(); m.RaftDatabases().HasKey(written) || m.Position(m.PartitionOf(written), b.self.ID) < 0 {
 		return // Raft has fsynced it, or this node has no copy
 	}
-	b.executors.OrderOnDisk(written, next, b.transport.MostExecutors())
+	b.executors.OrderOnDisk(written, next, b.LockSpans())
 }
 
 // PolicyRoles implements conflictSource.

@@ -210,12 +210,13 @@ func (p *peer) abandon(g *gathering) []net.Conn {
 	return g.conns
 }
 
-// MostExecutors returns the most executors that this node or a connected peer has.
-func (t *Transport) MostExecutors() (most int) {
+// MostExecutors returns the most executors that this node or a reachable peer has. relayed reports whether a peer
+// without a connection is reachable through another. Its number is that of its last connection, if it has had one.
+func (t *Transport) MostExecutors(relayed func(ring.NodeID) bool) (most int) {
 	most = t.executors
 	for _, p := range *t.table.Load() {
-		if l := p.link.Load(); l != nil {
-			most = max(most, len(l.channels))
+		if n := int(p.executors.Load()); n > most && (p.link.Load() != nil || relayed(p.id)) {
+			most = n
 		}
 	}
 	return most

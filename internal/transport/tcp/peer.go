@@ -25,6 +25,8 @@ type peer struct {
 	turn   chan struct{}        // held while a connection is up, so that one ends before the next begins
 	heard  chan struct{}        // holds a token if the peer has sent a request while it was not connected
 
+	executors atomic.Int32 // the connections of the last link that was up
+
 	traffic traffic // counted only if far
 	groups  uint32  // that this node has begun to dial; only keepDialling uses it
 
@@ -143,6 +145,7 @@ func (t *Transport) exchange(p *peer, l *link) {
 	if err := t.reportPosition(l); err != nil {
 		l.close(err)
 	}
+	p.executors.Store(int32(len(l.channels)))
 	p.link.Store(l)
 	t.cfg.OnUp(l.remote)
 	for _, c := range l.channels[1:] {

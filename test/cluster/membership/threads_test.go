@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"fmt"
 	"strings"
 	"sync"
 	"testing"
@@ -112,6 +113,25 @@ func TestTransactionsOverSeveralThreadsAreIsolated(t *testing.T) {
 			})
 		}
 		running.Wait()
+	})
+}
+
+func TestLocksReachANodeWithMoreThreadsAcrossABrokenLink(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		_, n2, n3 := w.Three(MixedThreads)
+		w.Net.CutBoth(n2.IP, n3.IP)
+		time.Sleep(5 * time.Second)
+		c, keys := n2.Client(Patient), KeyOfEachThread("k")
+		for i := range 60 {
+			from, to := keys[i%len(keys)], fmt.Sprint("renamed", i)
+			Want(t, c, "OK", "SET", from, i)
+			began := time.Now()
+			Want(t, c, "OK", "RENAME", from, to)
+			if took := time.Since(began); took > 500*time.Millisecond {
+				t.Fatalf("RENAME %s %s takes %v", from, to, took)
+			}
+		}
+		WantText(t, c, "transactions_without_locks:0\r\n", "INFO", "everything")
 	})
 }
 
