@@ -116,8 +116,9 @@ func TestASiteIsAddedUnderLoad(t *testing.T) {
 
 func TestTheDataOfANewSiteCrossesOnce(t *testing.T) {
 	InBubble(t, func(t *testing.T, w *World) {
-		const keys, size = 4000, 2000
 		x := w.ThreePerSite(oceanTrip, []string{"eu"})
+		// Heartbeats and ring maps cross on each thread's connection, whatever the size of the data.
+		keys, size := 4000, 2000*max(1, w.MostThreads())
 		c := x.All[0].Client()
 		for i := range keys {
 			value := make([]byte, 0, size)
@@ -135,7 +136,7 @@ func TestTheDataOfANewSiteCrossesOnce(t *testing.T) {
 				crossed += w.Net.Written(a.IP, b.IP) + w.Net.Written(b.IP, a.IP)
 			}
 		}
-		times := float64(crossed) / (keys * size)
+		times := float64(crossed) / float64(keys*size)
 		t.Logf("the data crosses %.2f times", times)
 		if times < 1 || times > 1.5 {
 			t.Fail()
