@@ -8,37 +8,79 @@ import (
 	. "shoal/test/cluster"
 )
 
-// The value has long been on disk. After the move, only the log of its source is fsynced.
-func TestAPowerFailureAfterAMoveBetweenThreadsKeepsTheValue(t *testing.T) {
+// move creates the key from, and moves its value to the key to in a database.
+type move struct {
+	create, command []any
+	from, to        string
+	db              int
+}
+
+// movesBetweenThreads have their source in the first thread, and their destination in the last.
+func movesBetweenThreads() []move {
 	keys := KeyOfEachThread("k")
 	from, to := keys[0], keys[len(keys)-1]
-	for _, c := range []struct{ create, move []any }{
-		{[]any{"SET", from, "v"}, []any{"RENAME", from, to}},
-		{[]any{"RPUSH", from, "v"}, []any{"BLMOVE", from, to, "LEFT", "LEFT", 1}},
-		{[]any{"SADD", from, "v"}, []any{"SMOVE", from, to, "v"}},
-	} {
-		t.Run(c.move[0].(string), func(t *testing.T) {
-			InBubble(t, func(t *testing.T, w *World) {
-				n1, n2, n3 := w.Three(WithThreads(4), Durability(engine.No))
-				client := n1.Client(OneConnection)
-				Do(t, client, c.create...)
-				Do(t, client, "WAITAOF", 1, 2, 0)
-				Do(t, n2.Client(), c.move...)
-				Do(t, client, "SET", "{"+from+"}:neighbor", "v")
-				Do(t, client, "WAITAOF", 1, 2, 0)
+	return []move{
+		{[]any{"SET", from, "v"}, []any{"RENAME", from, to}, from, to, 0},
+		{[]any{"RPUSH", from, "v"}, []any{"BLMOVE", from, to, "LEFT", "LEFT", 1}, from, to, 0},
+		{[]any{"SADD", from, "v"}, []any{"SMOVE", from, to, "v"}, from, to, 0},
+		{[]any{"SET", from, "v"}, []any{"MOVE", from, 15}, from, from, 15},
+	}
+}
 
-				PowerCut(0, n1, n2, n3)
-				for _, m := range w.All {
-					Check(t, m.Start())
-				}
-				for _, m := range w.All {
-					m.Ready(20 * time.Second)
-				}
-				w.Together(20*time.Second, w.All...)
-				Want(t, n3.Client(), 1, "EXISTS", from, to)
+// survivesPowerFailure moves a value that is on disk, has only the log of its source fsynced, and cuts the power.
+func (c move) survivesPowerFailure(t *testing.T, w *World, writer, mover *Machine) {
+	client := writer.Client(OneConnection)
+	Do(t, client, c.create...)
+	Do(t, client, "WAITAOF", 1, len(w.All)-1, 0)
+	Do(t, mover.Client(), c.command...)
+	Do(t, client, "SET", "{"+c.from+"}:neighbor", "v")
+	Do(t, client, "WAITAOF", 1, len(w.All)-1, 0)
+
+	cutPowerAndRecover(t, w)
+	Want(t, writer.Client(), 0, "EXISTS", c.from)
+	Want(t, writer.Client(Database(c.db)), 1, "EXISTS", c.to)
+}
+
+func cutPowerAndRecover(t *testing.T, w *World) {
+	PowerCut(0, w.All...)
+	for _, m := range w.All {
+		Check(t, m.Start())
+	}
+	for _, m := range w.All {
+		m.Ready(20 * time.Second)
+	}
+	w.Together(20*time.Second, w.All...)
+	time.Sleep(10 * time.Second) // for a write that one disk has kept to reach all owners
+}
+
+func TestAPowerFailureAfterAMoveBetweenThreadsKeepsTheValue(t *testing.T) {
+	for _, c := range movesBetweenThreads() {
+		t.Run(c.command[0].(string), func(t *testing.T) {
+			InBubble(t, func(t *testing.T, w *World) {
+				n1, n2, _ := w.Three(WithThreads(4), Durability(engine.No))
+				c.survivesPowerFailure(t, w, n1, n2)
 			})
 		})
 	}
+}
+
+// The mover's own log keeps the order, but a peer could have fsynced the removal alone.
+func TestANodeWithOneThreadFsyncsAMoveBetweenThreadsOfItsPeers(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		n1, n2, _ := w.Three(MixedThreads, Durability(engine.No))
+		c := movesBetweenThreads()[0]
+		Do(t, n1.Client(), c.create...)
+		time.Sleep(10 * time.Second)
+		Do(t, n2.Client(), c.command...)
+		cutPowerAndRecover(t, w)
+		Want(t, n1.Client(), "v", "GET", c.to)
+	})
+}
+
+func TestAPowerFailureAfterAMoveOutsideTheHomeSiteKeepsTheValue(t *testing.T) {
+	InTwoSites(t, func(t *testing.T, x *WAN) {
+		movesBetweenThreads()[0].survivesPowerFailure(t, x.World, x.Sites["us"][0], x.Sites["us"][1])
+	}, WithThreads(2), Durability(engine.No))
 }
 
 func TestAStalledDiskDelaysOnlyTheFirstMoveBetweenThreads(t *testing.T) {
