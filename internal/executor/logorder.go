@@ -9,9 +9,9 @@ import (
 	"shoal/internal/process"
 )
 
-// OrderOnDisk keeps a power failure from leaving a coming write to the stored key next without the finished writes to
-// written. One log does that by itself. If a node with so many executors has the keys in two logs, OrderOnDisk fsyncs
-// this node's copy of written. It gives up after half a Timeout, so that the caller keeps its locks.
+// OrderOnDisk is called between writes to two stored keys, written and next, so that a power failure cannot keep the
+// second write and lose the first. A single log guarantees that. If a node with the given number of executors has the
+// keys in two logs, it fsyncs this node's copy of written. It waits half a Timeout at most, to keep the caller's locks.
 func (s *Set) OrderOnDisk(written, next []byte, executors int) {
 	l := *s.layout.Load()
 	l.executors = executors
