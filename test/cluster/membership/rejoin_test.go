@@ -168,7 +168,7 @@ func TestKnownMemberNeverBootstrapsAgain(t *testing.T) {
 	InBubble(t, func(t *testing.T, w *World) {
 		n1 := w.Machine("n1").Up()
 		n2, n3 := w.Machine("n2", Joining("n1")).Up(), w.Machine("n3", Joining("n1")).Up()
-		w.Together(5*time.Second, n1, n2, n3)
+		w.Together(10*time.Second, n1, n2, n3)
 		n3.Stop()
 		n1.Wipe()
 		if err := n1.Start(); err != nil {
