@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"shoal/internal/acl"
 	"shoal/internal/script"
@@ -23,13 +24,14 @@ type Libraries struct {
 	Publish Publisher              // nil: there are no other nodes
 	Host    script.Host            // of the interpreter that compiles libraries; nil: the default
 
-	mu         sync.Mutex
-	entries    map[string]libraryEntry
-	loaded     map[string]*script.Library // by name
-	byFunction map[string]*script.Library
-	machine    *script.Machine
-	digest     string // of entries; "" if it must be computed again
-	unsaved    bool   // the disk lacks a change
+	functions atomic.Pointer[functionIndex]
+
+	mu      sync.Mutex
+	entries map[string]libraryEntry
+	loaded  map[string]*script.Library // by name
+	machine *script.Machine
+	digest  string // of entries; "" if it must be computed again
+	unsaved bool   // the disk lacks a change
 }
 
 // libraryEntry is one library, on disk and between nodes.
@@ -55,10 +57,9 @@ var errManyLibraries = errors.New("the function libraries would exceed 10000 lib
 
 // NewLibraries returns an empty set.
 func NewLibraries() *Libraries {
-	return &Libraries{
-		entries: map[string]libraryEntry{}, loaded: map[string]*script.Library{},
-		byFunction: map[string]*script.Library{},
-	}
+	l := &Libraries{entries: map[string]libraryEntry{}, loaded: map[string]*script.Library{}}
+	l.functions.Store(&functionIndex{})
+	return l
 }
 
 // All encodes all entries, for Merge on another node.
@@ -143,21 +144,12 @@ func (l *Libraries) put(e libraryEntry, lib *script.Library) {
 	}
 }
 
-// changed indexes the functions again and saves the entries. If two libraries define one function, which only
-// concurrent changes can cause, the later library has it.
+// changed indexes the functions again and saves the entries.
 func (l *Libraries) changed(names []string) error {
 	if len(names) == 0 {
 		return l.save()
 	}
-	clear(l.byFunction)
-	libs := slices.SortedFunc(maps.Values(l.loaded), func(a, b *script.Library) int {
-		return cmp.Or(cmp.Compare(l.entries[a.Name].At, l.entries[b.Name].At), cmp.Compare(a.Name, b.Name))
-	})
-	for _, lib := range libs {
-		for _, f := range lib.Functions {
-			l.byFunction[strings.ToLower(f.Name)] = lib
-		}
-	}
+	l.functions.Store(indexFunctions(l.loaded, l.entries))
 	if over := len(l.entries) - len(l.loaded) - maxLibraries; over > 0 {
 		gone := slices.DeleteFunc(l.sorted(), func(e libraryEntry) bool { return e.Code != nil })
 		slices.SortStableFunc(gone, func(a, b libraryEntry) int { return cmp.Compare(a.At, b.At) })
@@ -321,34 +313,4 @@ func (l *Libraries) List() []*script.Library {
 	return slices.SortedFunc(maps.Values(l.loaded), func(a, b *script.Library) int {
 		return cmp.Compare(a.Name, b.Name)
 	})
-}
-
-// Function finds a function by its case-insensitive name.
-func (l *Libraries) Function(name []byte) (lib *script.Library, f script.Function, ok bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.find(name)
-}
-
-// MergeFunction finds a function for a merge policy, with the rights of the user who loaded it. lib is nil if there is
-// no such function.
-func (l *Libraries) MergeFunction(name []byte) (lib *script.Library, f script.Function, rights *acl.KeyRights) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	lib, f, ok := l.find(name)
-	if !ok {
-		return nil, f, nil
-	}
-	return lib, f, l.entries[lib.Name].Rights
-}
-
-func (l *Libraries) find(name []byte) (lib *script.Library, f script.Function, ok bool) {
-	lib = l.byFunction[strings.ToLower(string(name))]
-	if lib == nil {
-		return nil, f, false
-	}
-	i := slices.IndexFunc(lib.Functions, func(f script.Function) bool {
-		return strings.EqualFold(f.Name, string(name))
-	})
-	return lib, lib.Functions[i], true
 }

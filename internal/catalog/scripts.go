@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"bytes"
+	"hash/maphash"
 	"sync"
 	"sync/atomic"
 
@@ -15,7 +16,8 @@ type Scripts struct {
 	cache   *script.Cache
 	running map[*RunningScript]bool
 
-	busy atomic.Pointer[RunningScript] // see Busy
+	recent recentScripts
+	busy   atomic.Pointer[RunningScript] // see Busy
 }
 
 // Memory limits of the script cache, in bytes. A client that calls an evicted script gets NOSCRIPT and sends it again.
@@ -29,6 +31,7 @@ func NewScripts() *Scripts {
 	return &Scripts{
 		cache:   script.NewCache(SentScriptBytes, loadedScriptBytes),
 		running: map[*RunningScript]bool{},
+		recent:  recentScripts{seed: maphash.MakeSeed()},
 	}
 }
 
@@ -43,6 +46,7 @@ func (s *Scripts) Compile(text []byte) (*script.Program, error) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.recent.drain(s.cache)
 	return s.cache.Add(p), nil
 }
 
@@ -54,25 +58,29 @@ func (s *Scripts) Load(text []byte) (*script.Program, error) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.recent.drain(s.cache)
 	s.cache.Pin(p)
 	return p, nil
 }
 
 // WithText returns the cached program with a text, or nil.
 func (s *Scripts) WithText(text []byte) *script.Program {
+	if p := s.recent.withText(text); p != nil {
+		return p
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.cache.WithText(text)
+	return s.recent.add(s.cache.WithText(text), s.cache)
 }
 
 // Named returns the cached program with a SHA1 in upper or lower case, or nil.
 func (s *Scripts) Named(sha []byte) *script.Program {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if p := s.cache.WithSHA(sha); p != nil {
+	if p := s.recent.withSHA(sha); p != nil {
 		return p
 	}
-	return s.cache.WithSHA(bytes.ToLower(sha))
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.recent.add(s.cache.WithSHA(bytes.ToLower(sha)), s.cache)
 }
 
 // Count returns how many scripts the cache holds, and how many it has evicted.
@@ -86,5 +94,6 @@ func (s *Scripts) Count() (cached int, evicted int64) {
 func (s *Scripts) Forget() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.recent.drain(s.cache)
 	s.cache.Clear()
 }

@@ -29,7 +29,9 @@ type Users struct {
 	now      func() time.Time
 	log      *slog.Logger
 
-	given atomic.Pointer[Account] // the default user, if it has an entry
+	// Commands read these two without the lock, which is held while the users are saved.
+	given  atomic.Pointer[Account] // the default user, if it has an entry
+	byName sync.Map                // the same as accounts
 
 	mu       sync.Mutex
 	entries  map[string]userEntry
@@ -105,7 +107,7 @@ func (u *Users) Default() *Account { return u.given.Load() }
 func (u *Users) LogIn(name, passwordHash string, bind func(*Account)) bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if user := u.current(name); user == nil || !user.AcceptsHash(passwordHash) {
+	if user := u.Named(name); user == nil || !user.AcceptsHash(passwordHash) {
 		return false
 	}
 	if name == acl.Default {
@@ -189,9 +191,11 @@ func (u *Users) put(e userEntry, user *acl.User) {
 	if e.Rules == nil {
 		a.is.Store(acl.New(u.commands.Current))
 		delete(u.accounts, name)
+		u.byName.Delete(name)
 	} else {
 		a.is.Store(user)
 		u.accounts[name] = a
+		u.byName.Store(name, a)
 	}
 	if name == acl.Default {
 		u.given.Store(u.accounts[name])
@@ -334,17 +338,10 @@ func (u *Users) Lines(changed bool) (lines []string) {
 	return lines
 }
 
-// Named returns a user, or nil.
+// Named returns a user, or nil. It takes no lock.
 func (u *Users) Named(name string) *acl.User {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	return u.current(name)
-}
-
-// current is Named for callers that hold the lock.
-func (u *Users) current(name string) *acl.User {
-	if a := u.accounts[name]; a != nil {
-		return a.is.Load()
+	if a, ok := u.byName.Load(name); ok {
+		return a.(*Account).User()
 	}
 	if name != acl.Default {
 		return nil

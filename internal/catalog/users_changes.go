@@ -49,7 +49,7 @@ func (u *Users) Set(name string, rules []string, enforce Enforcer) error {
 		return errUserName
 	}
 	return u.changeEverywhere(enforce, func() (change, error) {
-		user, err := cmp.Or(u.current(name), acl.New(u.rules())).With(u.rules(), rules)
+		user, err := cmp.Or(u.Named(name), acl.New(u.rules())).With(u.rules(), rules)
 		return change{name: user}, err
 	})
 }
@@ -85,7 +85,7 @@ func (u *Users) SharePassword(always bool, enforce Enforcer) error {
 		if u.Default() == nil && !always {
 			return nil, nil
 		}
-		return change{acl.Default: withPassword(u.commands.Current, u.current(acl.Default), u.settings.Password())}, nil
+		return change{acl.Default: withPassword(u.commands.Current, u.Named(acl.Default), u.settings.Password())}, nil
 	})
 }
 

@@ -278,7 +278,7 @@ func (u *Users) apply(d configDiff) []userEntry {
 
 // warnIfPasswordUnused tells the operator that requirepass is not in force. The lock is held.
 func (u *Users) warnIfPasswordUnused() {
-	if hash := u.startup.passwordHash(); hash != "" && !slices.Contains(u.current(acl.Default).Passwords, hash) {
+	if hash := u.startup.passwordHash(); hash != "" && !slices.Contains(u.Named(acl.Default).Passwords, hash) {
 		u.log.Warn("requirepass is not in force: a user line, the ACL file or ACL SETUSER overrides it for the "+
 			"default user", "password_required", !u.AdmitsAll())
 	}

@@ -43,6 +43,13 @@ func (c *Cache) WithText(text []byte) *Program { return c.byText[string(text)].u
 // WithSHA returns the script with this lower-case SHA1, or nil.
 func (c *Cache) WithSHA(sha []byte) *Program { return c.bySHA[string(sha)].use() }
 
+// Touch marks a script as the most recently used. It ignores nil, and a script that is not cached.
+func (c *Cache) Touch(p *Program) {
+	if p != nil {
+		c.bySHA[p.SHA].use()
+	}
+}
+
 func (e *cached) use() *Program {
 	if e == nil {
 		return nil
