@@ -1,6 +1,7 @@
 package resp
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"sync"
@@ -76,11 +77,12 @@ type trackingTable struct {
 	active   atomic.Int32    // len(clients)
 	notices  noticeQueue
 
-	mu      sync.Mutex
-	clients map[int64]*Conn    // with tracking on
-	readers map[string][]int64 // by key: IDs of the clients that read it since it last changed; some may be stale
-	items   int                // IDs in readers
-	targets map[int64]*Conn    // to which clients of other nodes redirect
+	mu       sync.Mutex
+	clients  map[int64]*Conn    // with tracking on
+	watchers []*Conn            // those that look at every change, for prefixes or a script's window; by ID
+	readers  map[string][]int64 // by key: IDs of the clients that read it since it last changed; some may be stale
+	items    int                // IDs in readers
+	targets  map[int64]*Conn    // to which clients of other nodes redirect
 }
 
 // set turns tracking on for a client, replaces its options, or turns tracking off if t is nil.
@@ -108,6 +110,20 @@ func (x *trackingTable) set(c *Conn, t *tracker) {
 		t.mayCache = old.mayCache
 	}
 	c.tracker.Store(t)
+	x.updateWatcher(c)
+}
+
+// updateWatcher adds a client to the watchers or removes it, according to its tracker. The lock is held.
+func (x *trackingTable) updateWatcher(c *Conn) {
+	t := c.tracker.Load()
+	watches := t != nil && (len(t.prefixes) > 0 || t.window.changed != nil)
+	at, listed := slices.BinarySearchFunc(x.watchers, c, func(a, b *Conn) int { return cmp.Compare(a.id, b.id) })
+	switch {
+	case watches && !listed:
+		x.watchers = slices.Insert(x.watchers, at, c)
+	case listed && !watches:
+		x.watchers = slices.Delete(x.watchers, at, at+1)
+	}
 }
 
 // recordReads records the keys of a command. Call it before the command runs, so that no write is missed.
@@ -191,7 +207,7 @@ func (x *trackingTable) invalidateUnobserved(c *Conn) {
 	if t == nil {
 		return
 	}
-	x.afterScripts(t)
+	x.afterScripts(c, t)
 	if len(t.read) == 0 {
 		return
 	}
@@ -212,8 +228,7 @@ func (x *trackingTable) invalidateChanges(changes []wire.Change) {
 	for _, change := range changes {
 		x.invalidateReaders(change)
 	}
-	for _, id := range x.sortedIDs() {
-		c := x.clients[id]
+	for _, c := range x.watchers {
 		t := c.tracker.Load()
 		for i := 0; i < len(changes) && t.window.changed != nil; i++ {
 			if !(t.noLoop && changes[i].By == c.id) {

@@ -42,17 +42,19 @@ func (x *trackingTable) beforeScript(c *Conn) bool {
 		t.awaitsScripts = true
 		x.mu.Lock()
 		t.window.changed = map[string]bool{}
+		x.updateWatcher(c)
 		x.mu.Unlock()
 	}
 	return true
 }
 
 // afterScripts closes the window, once the replies of a pipeline's scripts are written.
-func (x *trackingTable) afterScripts(t *tracker) {
+func (x *trackingTable) afterScripts(c *Conn, t *tracker) {
 	if t.awaitsScripts {
 		t.awaitsScripts = false
 		x.mu.Lock()
 		t.window.changed = nil
+		x.updateWatcher(c)
 		x.mu.Unlock()
 	}
 }

@@ -135,3 +135,15 @@ func TestTrackingTableIsBounded(t *testing.T) {
 		t.Errorf("%d keys, %d readers", keys, items)
 	}
 }
+
+// Every executor reports its changes in every tick, under the table's lock.
+func TestAChangeCostsNothingForClientsThatHaveNotReadTheKey(t *testing.T) {
+	var table trackingTable
+	for id := range int64(1000) {
+		table.set(&Conn{id: id}, new(tracker))
+	}
+	changes := written(0, "k")
+	if allocations := testing.AllocsPerRun(10, func() { table.invalidateChanges(changes) }); allocations > 0 {
+		t.Errorf("%v allocations for each tick", allocations)
+	}
+}
