@@ -16,7 +16,7 @@
 //	diskwait*.go                  requests whose rows are not in memory
 //	eviction*.go                  maxmemory
 //	blocked.go, fsyncs.go         blocking commands and WAITAOF
-//	logorder.go                   the order of two writes in different logs
+//	fsyncer.go, logorder.go       fsyncs outside the lock; the order of two writes in different logs
 //	relay.go, tracking.go         pub/sub between nodes, keyspace events and invalidations
 //	longruns.go, jobs.go          work outside the lock
 //	status.go, report.go          what INFO and the RING commands show

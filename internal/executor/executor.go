@@ -23,7 +23,7 @@ type Executor struct {
 	observer Observer
 	stall    stallWatch
 	long     longRuns
-	fsyncs   memberFsyncs
+	fsyncer  fsyncer
 	exchange exchange
 
 	// mu guards the fields below. Its holder never waits for anything but the disk.
@@ -78,6 +78,7 @@ func newExecutor(e env, s *engine.Store) *Executor {
 	x := &Executor{env: e}
 	x.store = &store{Store: s, MapStore: e.opts.Maps, log: e.log}
 	x.stall.store, x.stall.clock, x.stall.log = s, e.clock, e.log
+	x.fsyncer.init()
 	x.timers.hurry = make(chan struct{}, 1)
 	if !e.opts.NoLoop {
 		x.loop = loop.New(x.endCycle)

@@ -1,12 +1,10 @@
 package executor
 
 import (
-	"sync/atomic"
 	"time"
 
 	"shoal/internal/durable"
 	"shoal/internal/member"
-	"shoal/internal/process"
 	"shoal/ring"
 )
 
@@ -27,53 +25,40 @@ func newDurability(e env, m *member.Member, s *store) *durable.Part {
 // startWaitFsync starts an fsync outside the lock, if some WAITAOF needs one. The lock is held.
 func (x *Executor) startWaitFsync() {
 	if !x.tasks.Stopping() && x.blocked.fsyncs.Responder.Begin() {
-		x.fsyncThen(x.blocked.fsyncs.Responder.Finish)
+		x.fsyncer.request(forWaitAOF)
 	}
-}
-
-// memberFsyncs is the state of the goroutine that fsyncs for the member, one fsync at a time. Strong databases need
-// thousands a second, and a new goroutine for each would grow its stack again.
-type memberFsyncs struct {
-	wanted chan struct{} // holds a token while an fsync is yet to begin; nil until the first
-	ended  atomic.Bool   // the event loop has yet to tell the member
 }
 
 // startMemberFsync starts an fsync outside the lock, if the member needs one. The lock is held.
 func (x *Executor) startMemberFsync() {
-	if x.tasks.Stopping() || !x.member.BeginSync() {
+	if !x.tasks.Stopping() && x.member.BeginSync() {
+		x.fsyncer.request(forMember)
+	}
+}
+
+// runFsyncs returns when the node stops. It leaves the tick after an fsync to the event loop, if there is one, because
+// it would compete with that for the lock, and then have to wake it for the replies anyway.
+func (x *Executor) runFsyncs() {
+	x.fsyncer.run(x.tasks.Ctx, x.fsync, func(why fsyncReasons) {
+		if x.loop.Running() {
+			x.fsyncer.ended.Or(why)
+			x.loop.Kick()
+		} else {
+			x.tick(func(now int64) { x.fsynced(now, why) })
+		}
+	})
+}
+
+// fsynced tells the parts that their fsync has ended. The lock is held.
+func (x *Executor) fsynced(now int64, why fsyncReasons) {
+	if x.service.closed {
 		return
 	}
-	if x.fsyncs.wanted == nil {
-		x.fsyncs.wanted = make(chan struct{}, 1)
-		x.tasks.Spawn(x.runMemberFsyncs)
-	}
-	process.Wake(x.fsyncs.wanted)
-}
-
-// runMemberFsyncs returns when the node stops. It leaves the tick after an fsync to the event loop, if there is one,
-// because it would compete with that for the lock, and then have to wake it for the replies anyway.
-func (x *Executor) runMemberFsyncs() {
-	for {
-		select {
-		case <-x.tasks.Ctx.Done():
-			return
-		case <-x.fsyncs.wanted:
-		}
-		switch {
-		case !x.fsync():
-			return
-		case x.loop.Running():
-			x.fsyncs.ended.Store(true)
-			x.loop.Kick()
-		default:
-			x.tick(x.memberSynced)
-		}
-	}
-}
-
-func (x *Executor) memberSynced(now int64) {
-	if !x.service.closed {
+	if why&forMember != 0 {
 		x.member.Synced(now)
+	}
+	if why&forWaitAOF != 0 {
+		x.blocked.fsyncs.Responder.Finish(now)
 	}
 }
 
@@ -84,20 +69,6 @@ func (x *Executor) fsync() bool {
 		x.opts.DiskFailed(err)
 	}
 	return err == nil
-}
-
-// fsyncThen fsyncs the store outside the lock, and then calls done in a tick.
-func (x *Executor) fsyncThen(done func(now int64)) {
-	x.tasks.Spawn(func() {
-		if !x.fsync() {
-			return
-		}
-		x.tick(func(now int64) {
-			if !x.service.closed {
-				done(now)
-			}
-		})
-	})
 }
 
 // awaitFsync is Set.AwaitFsync for this executor's partitions. notify is called under the lock.

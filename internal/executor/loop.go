@@ -17,8 +17,8 @@ func (x *Executor) endCycle() (rest time.Duration) {
 		x.guard(func() { x.fireTimers(x.beginPart()) })
 		x.ticks.open = true
 	}
-	if x.fsyncs.ended.Swap(false) {
-		x.guard(func() { x.memberSynced(x.beginPart()) })
+	if why := x.fsyncer.ended.Swap(0); why != 0 {
+		x.guard(func() { x.fsynced(x.beginPart(), why) })
 		x.ticks.open = true
 	}
 	if x.disk.loader.Ready() {

@@ -20,9 +20,10 @@ import (
 type Set struct {
 	all    []*Executor
 	loops  []*loop.Loop
-	fsyncs []*sharedFsyncs
 	board  *board
 	layout atomic.Pointer[layout]
+
+	movesWithoutFsync atomic.Int64 // see OrderOnDisk
 }
 
 // NewSet returns one executor for each store, on whose Loops the RESP server and the transport can be built. They
@@ -45,7 +46,6 @@ func NewSet(cfg Config) *Set {
 		}
 		x := newExecutor(e, store)
 		s.all, s.loops = append(s.all, x), append(s.loops, x.loop)
-		s.fsyncs = append(s.fsyncs, newSharedFsyncs(store))
 	}
 	s.layout.Store(&layout{executors: 1, partitions: 1}) // the first refuses all operations until there is a map
 	return s
@@ -71,9 +71,9 @@ func (s *Set) Attach(
 
 // StartTimers starts the timers and other goroutines of all executors, which run until the node stops.
 func (s *Set) StartTimers() {
-	for i, x := range s.all {
+	for _, x := range s.all {
 		x.tasks.Spawn(x.runTimers)
-		x.tasks.Spawn(func() { s.fsyncs[i].run(x.tasks.Ctx, x.fsync) })
+		x.tasks.Spawn(x.runFsyncs)
 	}
 }
 

@@ -24,6 +24,7 @@ func (s *Set) FillStatus(st *stats.Status, current *ring.Map) {
 		st.Relay, st.Channels = r.Stats, r.Count(pubsub.Channel)
 		st.Patterns, st.ShardChannels = r.Count(pubsub.Pattern), r.Count(pubsub.Shard)
 	})
+	st.MovesWithoutFsync = s.movesWithoutFsync.Load()
 	es := s.first().opts.Stats()
 	st.RowBytes, st.LogBytes, st.DiskBytes, st.StoredBytes = es.MemoryBytes, es.LogBytes, es.DiskBytes, es.Bytes
 	st.Rows, st.Tombstones, st.SiblingsKeys, st.SiblingsMax = es.Rows, es.Tombstones, es.SiblingsKeys, es.SiblingsMax

@@ -21,7 +21,8 @@ type Status struct {
 	FeatureLevel, NodeFeatureLevel int
 	Imports                        []int // the databases under import
 
-	ThreadLoads []ThreadLoad // one for each thread
+	ThreadLoads       []ThreadLoad // one for each thread
+	MovesWithoutFsync int64        // moves between threads that did not wait for a slow fsync
 
 	N, R, W    int
 	Partitions int

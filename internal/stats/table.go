@@ -184,6 +184,8 @@ var generalMetrics = []metric{
 		func(s *Status) any { return s.Coord.LockedTransactions }},
 	{"stats", "transactions_without_locks", counter, "Of those, the ones that ran without some of their locks.",
 		func(s *Status) any { return s.Coord.UnlockedTransactions }},
+	{"stats", "moves_without_fsync", counter, "Moves of values between threads that continued without a slow fsync.",
+		func(s *Status) any { return s.MovesWithoutFsync }},
 	{"stats", "scripts_long", counter, "Scripts and transactions that became long-running on this node.",
 		func(s *Status) any { return s.Coord.LongScripts + s.StrongStats.LongScripts }},
 	{"stats", "scripts_crossslot", counter,

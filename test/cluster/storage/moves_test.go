@@ -96,5 +96,6 @@ func TestAStalledDiskDelaysOnlyTheFirstMoveBetweenThreads(t *testing.T) {
 		if took := time.Since(began); took > 50*time.Millisecond {
 			t.Errorf("the second move takes %v", took)
 		}
+		WantText(t, client, "moves_without_fsync:2\r\n", "INFO", "everything")
 	})
 }
