@@ -114,11 +114,12 @@ func TestRulesSurviveBeingWritten(t *testing.T) {
 		"+set -set " +
 		"+config -config +config|get -config|set +select|0 " +
 		"+select -select ~a %R~a %W~b resetkeys allkeys &x resetchannels allchannels on off nopass >p resetpass " +
-		"(~c_+get) clearselectors reset"))
+		"(~c_+get) clearselectors reset %R~* %W~* ~a\\u3000b &\\u00a0allkeys +select|1_+set +select|1) (~c)_+get) ~d)"))
+	spaces := strings.NewReplacer("_", " ", `\u3000`, "\u3000", `\u00a0`, "\u00a0")
 	rapid.Check(t, func(t *rapid.T) {
 		u := New(c)
 		for _, r := range rapid.SliceOf(rule).Draw(t, "rules") {
-			if next, err := u.With(c, []string{strings.ReplaceAll(r, "_", " ")}); err == nil {
+			if next, err := u.With(c, []string{spaces.Replace(r)}); err == nil {
 				u = next
 			}
 		}
@@ -136,4 +137,23 @@ func TestRulesSurviveBeingWritten(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A node that cannot read a user's rules back would drop the user at its next start, and its peers would ignore them.
+func TestUnusualRulesAreReadBackOrRefused(t *testing.T) {
+	c := aCatalog()
+	for _, rules := range [][]string{{"~a\u3000b"}, {"&news\u00a0allkeys"}, {"(~a\u0085b +get)"}, {"%RW~*", "~a"}} {
+		u, err := New(c).With(c, rules)
+		if err != nil {
+			t.Fatalf("%q: %v", rules, err)
+		}
+		if again, err := Parse(c, u.Text()); err != nil || again.Text() != u.Text() {
+			t.Errorf("%q is read as %v (%v)", u.Text(), again, err)
+		}
+	}
+	for _, rule := range []string{"+select|1 allkeys", "(~a) +get)", "(+select|1))"} {
+		if u, err := New(c).With(c, []string{rule}); err == nil {
+			t.Errorf("%q is stored as %q", rule, u.Text())
+		}
+	}
 }

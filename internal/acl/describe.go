@@ -67,6 +67,9 @@ func (u *User) Text() string {
 func (s *selector) keyRules() string {
 	var words []string
 	for _, p := range s.keys {
+		if p == (keyPattern{"*", Read | Write}) { // it is shown as ~*, after which no pattern may follow
+			return p.String()
+		}
 		words = append(words, p.String())
 	}
 	return strings.Join(words, " ")

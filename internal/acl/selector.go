@@ -169,7 +169,7 @@ func (s *selector) setCommand(c *Catalog, name string, allowed bool) error {
 		return ErrUnknown
 	case c.list[n].parent >= 0:
 		return errSubcommand
-	case first == "":
+	case first == "" || !isOneWord(first):
 		return errSyntax
 	case !slices.ContainsFunc(s.first[n], func(x string) bool { return strings.EqualFold(x, first) }):
 		if s.first == nil {
@@ -190,5 +190,13 @@ func (s *selector) put(c *Catalog, n int, allowed bool) {
 	s.all = s.all && allowed
 }
 
+// spaces separate rules. Other Unicode spaces are ordinary characters of a pattern.
+const spaces = " \t\n\v\f\r"
+
+// Words splits a line of rules.
+func Words(line string) []string {
+	return strings.FieldsFunc(line, func(r rune) bool { return strings.ContainsRune(spaces, r) })
+}
+
 // isOneWord reports whether a name or pattern is free of white space and zero bytes, so that rules fit on one line.
-func isOneWord(s string) bool { return !strings.ContainsAny(s, " \t\n\v\f\r\x00") }
+func isOneWord(s string) bool { return !strings.ContainsAny(s, spaces+"\x00") }

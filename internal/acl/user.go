@@ -28,7 +28,8 @@ const (
 	errNoPassword Reason = "The password you are trying to remove from the user does not exist"
 	errHash       Reason = "The password hash must be exactly 64 characters and contain only lowercase hexadecimal " +
 		"characters"
-	errSubcommand Reason = "Allowing first-arg of a subcommand is not supported"
+	errSubcommand  Reason = "Allowing first-arg of a subcommand is not supported"
+	errParenthesis Reason = "A rule in a selector cannot end with ')': in a pattern, write '[)]' instead"
 )
 
 // Default is the user of connections that have not authenticated as another user.
@@ -111,6 +112,9 @@ func (u *User) With(c *Catalog, rules []string) (*User, error) {
 	}
 	x := u.clone()
 	for _, rule := range rules {
+		if endsEarly(rule) {
+			return nil, &RuleError{rule, errParenthesis}
+		}
 		if err := x.set(c, rule); err != nil {
 			return nil, &RuleError{rule, err}
 		}
@@ -119,12 +123,19 @@ func (u *User) With(c *Catalog, rules []string) (*User, error) {
 	return x, nil
 }
 
-// Parse reads the rules that Text wrote, possibly in another release. It skips commands that are unknown here.
+// endsEarly reports whether a rule is a selector with a word that Parse would take for its end.
+func endsEarly(rule string) bool {
+	return strings.HasPrefix(rule, "(") && slices.ContainsFunc(Words(strings.TrimSuffix(rule, ")")),
+		func(word string) bool { return strings.HasSuffix(word, ")") })
+}
+
+// Parse reads the rules that Text wrote, possibly in another release. It skips commands that are unknown here, and
+// key patterns that follow ~*.
 func Parse(c *Catalog, text string) (*User, error) {
 	u := &User{selectors: []*selector{c.selector()}}
-	rules, _ := Joined(strings.Fields(text))
+	rules, _ := Joined(Words(text))
 	for _, rule := range rules {
-		if err := u.set(c, rule); err != nil && !errors.Is(err, ErrUnknown) {
+		if err := u.set(c, rule); err != nil && !errors.Is(err, ErrUnknown) && !errors.Is(err, errAllKeys) {
 			return nil, fmt.Errorf("%s: %w", rule, err)
 		}
 	}
@@ -187,7 +198,7 @@ func (u *User) set(c *Catalog, rule string) error {
 		return u.setPassword(rule)
 	case rule[0] == '(' && strings.HasSuffix(rule, ")"):
 		s := c.selector()
-		for _, inner := range strings.Fields(rule[1 : len(rule)-1]) {
+		for _, inner := range Words(rule[1 : len(rule)-1]) {
 			if err := s.set(c, inner); err != nil {
 				return err
 			}

@@ -47,7 +47,7 @@ func (u *Users) readFile() (declarations, error) {
 	}
 	ch, wrong, catalog := declarations{}, "", u.rules()
 	for i, line := range strings.Split(text, "\n") {
-		place, words := fmt.Sprint(u.file.Name(), ":", i+1), strings.Fields(line)
+		place, words := fmt.Sprint(u.file.Name(), ":", i+1), acl.Words(line)
 		switch {
 		case len(words) == 0:
 			continue

@@ -3,7 +3,6 @@ package catalog
 import (
 	"bytes"
 	"slices"
-	"strings"
 
 	"shoal/internal/acl"
 )
@@ -57,5 +56,5 @@ func (c Commands) declaresSame(rules []string, text string) bool {
 		}
 		return user.Normalized(catalog).Text()
 	}
-	return normal(rules) == normal(strings.Fields(text))
+	return normal(rules) == normal(acl.Words(text))
 }
