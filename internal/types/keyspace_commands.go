@@ -74,8 +74,8 @@ func (l *KeyLister) scan(command [][]byte) Reply {
 		if len(found) > scan.Limit() {
 			stop = found[scan.Limit()].At
 		}
-		if end := RoundCursor(stop); stop < ring.CursorEnd && end > from &&
-			(len(found) >= scan.Limit() || pages >= maxScanPages) {
+		end := max(RoundCursor(stop), RoundCursor(from)+CursorStep) // the cursor advances, even past more keys
+		if stop < ring.CursorEnd && end <= next && (len(found) >= scan.Limit() || pages >= maxScanPages) {
 			next = end
 			break
 		}
@@ -173,6 +173,9 @@ func (l *KeyLister) flushDB(command [][]byte) Reply {
 	}
 	if errText := l.checkScope(&KeyScan{}); errText != "" {
 		return failure(errText)
+	}
+	if l.Space.refusesWrite(Drop) {
+		return failure(ErrImporting)
 	}
 	reply := Reply{Form: OK}
 	l.Flushed, l.Space.Flushed = true, true

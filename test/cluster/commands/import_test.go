@@ -108,6 +108,17 @@ func TestOnlyTheImporterWrites(t *testing.T) {
 	})
 }
 
+func TestAScriptCannotFlushADatabaseUnderImport(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		n1, _, _ := w.Three()
+		c := n1.Client(Database(1))
+		Do(t, c, "SET", "k", "v")
+		Do(t, c, "IMPORT", "BEGIN", 1)
+		WantError(t, c, "READONLY", "EVAL", "return redis.call('flushdb')", 0)
+		Want(t, c, "v", "GET", "k")
+	})
+}
+
 // lateCommand returns a random write on few keys. Its deadlines are offsets from base.
 func lateCommand(r *mrand.Rand, base int64) []any {
 	pick := func(prefix string) string { return fmt.Sprint(prefix, r.IntN(2)) }
