@@ -256,6 +256,9 @@ func (c *Commands) do(cmd *types.Command, key []byte, args [][]byte) types.Reply
 	if c.token != nil && (code == delCode || code == unlinkCode) && bytes.Equal(key, c.lock) {
 		code, args = types.Release, c.token
 	}
+	if cmd.Flags&types.Dots != 0 { // DELIFEQ, which has a variant that can share an operation
+		code, _ = types.InStrongGroup(code)
+	}
 	r := c.Keys.Do(code, key, args)
 	if check := c.holderCheck(code, args, &r); check != types.NoHolderCheck {
 		c.Keys.NoteHolderCheck(key, check)
