@@ -145,6 +145,18 @@ func ParseFloat(b []byte) (*big.Float, bool) {
 	return f, true
 }
 
+// SumOfFloats adds as a long double does. ok is false if an operand or the sum is infinite.
+func SumOfFloats(a, b *big.Float) (sum Amount, ok bool) {
+	if a.IsInf() || b.IsInf() {
+		return sum, false
+	}
+	f := new(big.Float).SetPrec(Mantissa).Add(a, b)
+	if f.MantExp(nil) > maxBits {
+		return sum, false
+	}
+	return OfFloat(f), true
+}
+
 // OfFloat is the float as Redis prints it.
 func OfFloat(f *big.Float) Amount {
 	digits := strings.Replace(f.Text('f', decimals), ".", "", 1)

@@ -112,13 +112,12 @@ func incrementFloat(c *Call) {
 		c.fail(errNotFloat)
 		return
 	}
-	if have.IsInf() || by.IsInf() {
+	after, ok := tally.SumOfFloats(have, by)
+	if !ok {
 		c.fail(errInfinite)
 		return
 	}
-	before := tally.OfFloat(have)
-	after := tally.OfFloat(new(big.Float).SetPrec(tally.Mantissa).Add(have, by))
-	c.add(after.Minus(before), v)
+	c.add(after.Minus(tally.OfFloat(have)), v)
 	c.event(StringEvents, "incrbyfloat")
 	c.bulk(after.Append(nil))
 }
@@ -264,8 +263,12 @@ func (c *Call) counted(v *causal.Version) *causal.Version {
 	if !adds {
 		return v
 	}
-	sum := c.rowCounts().Total()
+	counts := c.rowCounts()
+	sum := counts.Total()
 	if text != nil {
+		if counts.AllCancelled() { // the string keeps its own spelling, such as 007
+			return v
+		}
 		base, ok := tally.OfText(v.Payload)
 		if !ok { // a non-numeric string written concurrently with the increments
 			return v

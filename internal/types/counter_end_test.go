@@ -89,3 +89,28 @@ func TestEndCounterRemovesOnlyACounterThatTheMissedTTLEnds(t *testing.T) {
 		}
 	}
 }
+
+func TestAStringThatReplacesACounterKeepsItsSpelling(t *testing.T) {
+	for _, text := range []string{"007", "+4915112345", "1.50", "12e345"} {
+		a, b := sides(t)
+		a.say("incr k")
+		meet("k", a, b)
+		a.say("expire k 1000")
+		b.now++
+		b.say("set k " + text)
+		meet("k", a, b)
+		if got := a.say("get k"); got != `"`+text+`"` {
+			t.Errorf("%s is read as %.40s", text, got)
+		}
+	}
+}
+
+func TestAFloatIncrementThatOverflowsIsRefused(t *testing.T) {
+	script(t, `
+		set k 1e4932 => OK
+		incrbyfloat k 1e4932 => ERR increment would produce NaN or Infinity
+		get k => "1e4932"
+		hset h f 1e4932 => 1
+		hincrbyfloat h f 1e4932 => ERR increment would produce NaN or Infinity
+	`)
+}

@@ -57,11 +57,11 @@ func hashIncrementFloat(c *Call) {
 			return
 		}
 	}
-	if have.IsInf() {
+	after, ok := tally.SumOfFloats(have, by)
+	if !ok {
 		c.fail(errInfinite)
 		return
 	}
-	after := tally.OfFloat(new(big.Float).SetPrec(tally.Mantissa).Add(have, by))
 	sum := after.Append(nil)
 	e.putSum(c.Args[0], sum, after.Minus(tally.OfFloat(have)))
 	e.close()
