@@ -86,7 +86,7 @@ func fence(c *Call) {
 	c.bulk(strconv.AppendUint(nil, number, 10))
 }
 
-// delIfEqual removes only the version that matches. A client that cleans up a lock it may not have acquired must not
+// delIfEqual removes only the versions that match. A client that cleans up a lock it may not have acquired must not
 // remove another client's concurrent sibling.
 func delIfEqual(c *Call) { removeEqual(c, c.Args[0]) }
 
@@ -102,16 +102,21 @@ func removeEqual(c *Call, value []byte) {
 		}
 		return
 	}
+	var equal []causal.Version // concurrent TTL changes leave several copies of one value
+	var dots []causal.Dot
 	for i := range c.Row.Versions {
 		v := &c.Row.Versions[i]
 		if v.Live(c.Now) && isString(v) && string(causal.PlainText(v)) == string(value) {
-			t := c.version(causal.KindTombstone)
-			c.over(&t, c.Row.Versions[i:i+1])
-			c.Row.ReplacedBy(&t, c.Row.Versions[i:i+1])
-			c.After = c.Row.Discard(causal.Context{Dots: []causal.Dot{v.Dot}}).Add(t)
-			c.event(GenericEvents, "del")
-			c.int(1)
-			return
+			equal, dots = append(equal, *v), append(dots, v.Dot)
 		}
 	}
+	if len(equal) == 0 {
+		return
+	}
+	t := c.version(causal.KindTombstone)
+	c.over(&t, equal)
+	c.Row.ReplacedBy(&t, equal)
+	c.After = c.Row.Discard(causal.Context{Dots: dots}).Add(t)
+	c.event(GenericEvents, "del")
+	c.int(1)
 }

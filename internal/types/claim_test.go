@@ -70,3 +70,22 @@ func TestATTLChangeKeepsTheFencingNumber(t *testing.T) {
 		t.Errorf("FENCE is %s for the next holder, and was %s", got, first)
 	}
 }
+
+func TestAReleaseRemovesEveryCopyOfTheToken(t *testing.T) {
+	for _, release := range [][]string{{"delifeq", "t"}, {"delex", "ifeq", "t"}} {
+		a, b := sides(t)
+		a.say("set k t px 30000")
+		meet("k", a, b)
+		a.say("pexpire k 40000")
+		b.now++
+		b.say("pexpire k 40000")
+		meet("k", a, b)
+		if got := a.do(release[0], "k", release[1:]...); got != "1" {
+			t.Errorf("%s replies %s", release[0], got)
+		}
+		meet("k", a, b)
+		if got := b.say("get k"); got != "(nil)" {
+			t.Errorf("after %s the value is %s", release[0], got)
+		}
+	}
+}
