@@ -11,9 +11,8 @@ func bitOp(s *Space, args [][]byte) Reply {
 	case !s.Has(args[1:]...):
 		return Reply{Form: Error, Err: s.lack()}
 	}
-	var texts [][]byte
-	size := 0
-	for _, key := range args[2:] {
+	var out []byte
+	for i, key := range args[2:] {
 		var text []byte
 		r := s.On(key, func(c *Call) {
 			if v, ok := c.text(); ok {
@@ -23,20 +22,22 @@ func bitOp(s *Space, args [][]byte) Reply {
 		if r.Form == Error {
 			return r
 		}
-		texts, size = append(texts, text), max(size, len(text))
+		// Each operand is combined at once, because reading it may have made a copy.
+		out = append(out, make([]byte, max(0, len(text)-len(out)))...)
+		if i == 0 {
+			copy(out, text)
+		} else {
+			does(out, text)
+		}
 	}
-	out := make([]byte, size)
-	copy(out, texts[0])
-	if len(texts) == 1 && Is(args[0], "not") {
+	if Is(args[0], "not") {
 		does(out, out)
 	}
-	for _, text := range texts[1:] {
-		does(out, text)
-	}
+	size := len(out)
 	return s.On(args[1], func(c *Call) {
 		c.int(int64(size))
 		if size > 0 {
-			c.put(out, 0)
+			c.put(out[:size:size], 0)
 			c.event(StringEvents, "set")
 		} else if c.shown() != nil {
 			c.remove()
