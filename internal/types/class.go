@@ -92,12 +92,13 @@ func classOfSetAll(args [][]byte) Class {
 	return Local
 }
 
-// classOfSetFields is the class of HSETEX, whose options precede its fields.
+// classOfSetFields is the class of HSETEX, whose options may precede or follow its fields.
 func classOfSetFields(args [][]byte) Class {
-	for _, arg := range args {
-		switch {
-		case Is(arg, "fields"):
-			return Local
+	for i := 0; i < len(args); i++ {
+		switch arg := args[i]; {
+		case Is(arg, "fields") && i+1 < len(args):
+			pairs, _ := ParseInt(args[i+1])
+			i += 1 + 2*int(min(max(0, pairs), int64(len(args))))
 		case Is(arg, "fnx"), Is(arg, "nx"):
 			return OnlyHome
 		}

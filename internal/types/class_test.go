@@ -12,7 +12,8 @@ func TestClassesOfCommands(t *testing.T) {
 		"xadd k * f v": PrefersHome, "set k v GET": PrefersHome,
 		"lpop k": PrefersHome, "spop k": PrefersHome, "getdel k": PrefersHome,
 		"set k v PX 5 NX": OnlyHome, "set k v IFEQ w": OnlyHome, "setnx k v": OnlyHome, "hsetnx k f v": OnlyHome,
-		"delex k IFEQ v": OnlyHome,
+		"delex k IFEQ v":            OnlyHome,
+		"hsetex k FNX FIELDS 1 f v": OnlyHome, "hsetex k FIELDS 1 f v FNX": OnlyHome, "hsetex k FIELDS 1 fnx nx": Local,
 	} {
 		words := bytes.Fields([]byte(line))
 		code := Named(string(words[0])).Command().For(words).Code
