@@ -53,9 +53,6 @@ func (l *leadership) hasRoom() bool {
 
 // serve evaluates queued requests until one must wait.
 func (l *leadership) serve() {
-	if l.run != nil && l.run.ended {
-		l.adopt()
-	}
 	l.warm = 0
 	for len(l.queue) > 0 && l.hasRoom() {
 		r := l.queue[0]

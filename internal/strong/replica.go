@@ -236,7 +236,10 @@ func (r *replica) tickLeader() {
 func (r *replica) serve() {
 	for r.lead != nil && r.lead.eval != nil && r.failure == nil {
 		l := r.lead
-		if r.serving() || l.run != nil {
+		if l.run != nil && l.run.ended {
+			l.adopt()
+		}
+		if r.serving() {
 			l.serve()
 		}
 		l.confirmReads()
