@@ -79,7 +79,9 @@ func (e *evaluator) expireSome(key []byte, now int64) (again bool) {
 
 // sweep removes some expired values and old tombstones that no client touches, and reports whether more are due.
 func (e *evaluator) sweep() (more bool) {
-	return !e.health.ClockSkewed && !e.disk.refusesWrites() && e.removeDue(e.wall())
+	more = !e.health.ClockSkewed && !e.disk.refusesWrites() && e.removeDue(e.wall())
+	e.written = 0 // also if nothing was swept: a later sweep that made up for it would stall the node
+	return more
 }
 
 // removeDue is sweep, whatever the node's health.
