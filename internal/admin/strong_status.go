@@ -97,9 +97,12 @@ func (g group) newest() replica {
 
 // intactVoters counts the voters that answer and still have every entry that they acknowledged.
 func (g group) intactVoters() (n int) {
-	voters := g.newest().Voters
+	newest := g.newest()
 	for _, r := range g.replicas {
-		if r.Generation == g.Generation && !r.Lost && r.Role != strong.Retired && slices.Contains(voters, r.node.ID) {
+		intact := r.Generation == g.Generation && !r.Lost && r.Role != strong.Retired
+		// A node that has lost its state is listed twice, until its learner has replaced the voter that it had.
+		learns := r.Role == strong.Learner && slices.Contains(newest.Learners, r.node.ID)
+		if intact && !learns && slices.Contains(newest.Voters, r.node.ID) {
 			n++
 		}
 	}
