@@ -42,3 +42,16 @@ func TestALearnerDoesNotCountAsTheVoterThatItReplaces(t *testing.T) {
 		}
 	}
 }
+
+// The replica on n1 could not apply an entry, so it would fail to do so in a recovery too.
+func TestARecoveryPrefersAnIntactReplicaWithTheSameLog(t *testing.T) {
+	for lastOfLost, want := range map[uint64]string{90: "n2", 91: "n1"} {
+		s := surveyOfReplicas(map[ring.NodeID]strong.Status{
+			1: {Role: strong.Joining, Lost: true, LastTerm: 2, LastIndex: lastOfLost},
+			2: {Role: strong.Follower, LastTerm: 2, LastIndex: 90},
+		})
+		if got := s.survivor(1).node.Name; got != want {
+			t.Errorf("with the last indexes %d and 90, the survivor is %s, want %s", lastOfLost, got, want)
+		}
+	}
+}

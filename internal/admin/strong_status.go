@@ -52,7 +52,7 @@ type replica struct {
 // group is what the members that answer know about a strong database.
 type group struct {
 	ring.DatabaseMode
-	replicas []replica // of the current generation first, and then by their last log entries, from the newest
+	replicas []replica // the best first: of the current generation, then with the newest log, then intact
 }
 
 func (s *survey) group(db int) group {
@@ -65,10 +65,11 @@ func (s *survey) group(db int) group {
 		}
 	}
 	rank := func(r replica) []uint64 {
+		oneIf := map[bool]uint64{true: 1}
 		if g.lapsed(r) { // the recovery has begun a term of its own
-			return []uint64{1, r.LastTerm - 1, r.LastIndex}
+			return []uint64{1, r.LastTerm - 1, r.LastIndex, oneIf[!r.Lost]}
 		}
-		return []uint64{map[bool]uint64{true: 1}[r.Generation == g.Generation], r.LastTerm, r.LastIndex}
+		return []uint64{oneIf[r.Generation == g.Generation], r.LastTerm, r.LastIndex, oneIf[!r.Lost]}
 	}
 	slices.SortStableFunc(g.replicas, func(a, b replica) int { return slices.Compare(rank(b), rank(a)) })
 	return g
