@@ -71,9 +71,16 @@ func (o *Operator) status(m *ring.Map, args []string) (string, error) {
 	return st.text(), nil
 }
 
+// mostArguments bounds the arguments of the changes that have no options. The server cannot check those of a plan.
+var mostArguments = map[string]int{"cancel": 0, "commit": 0, "leave": 1, "weight": 2, "zone": 2}
+
 // parseChange parses and validates a RING command that changes the ring map.
 func (o *Operator) parseChange(m *ring.Map, args []string) (s change, err error) {
-	switch args[0] = strings.ToLower(args[0]); args[0] {
+	args[0] = strings.ToLower(args[0])
+	if most, ok := mostArguments[args[0]]; ok && len(args)-1 > most {
+		return s, fmt.Errorf("RING %s takes %s", strings.ToUpper(args[0]), plural(most, "argument"))
+	}
+	switch args[0] {
 	case "cancel":
 		return change{
 			plan: func(m *ring.Map, _ func(ring.NodeID) bool) (*ring.Map, error) { return m.Cancelled(), nil },
