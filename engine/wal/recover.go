@@ -27,7 +27,7 @@ type Mark struct {
 type Recovery struct {
 	Mark
 	Corrupt bool   // the disk lost data that had been fsynced
-	Cut     bool   // an incomplete record follows the end
+	Cut     bool   // a record follows the end: an incomplete one, or one after a gap
 	Next    uint64 // the sequence that continues the log; 0: not begun
 
 	Aside   []uint32 // segments with data after the corruption
@@ -35,6 +35,7 @@ type Recovery struct {
 	unused  []uint32 // files that hold nothing, to be used again
 	stray   []uint32 // files with records after the end, to be removed before any write
 	highest uint32
+	behind  int64 // in the last segment that was found: where the intact records after the end of the log end
 }
 
 // last is the segment in which the log ends, nil: it has no record.
@@ -174,8 +175,13 @@ func (l *Log) judgeEnd(r *Recovery, rest []uint32, afterStop bool) error {
 		if err := f.Close(); err != nil {
 			return err
 		}
-		lost, begun := durableBehind(b, from, num, r.Next, afterStop), begunRecord(b, from, num, r.Next)
-		if lost || begun {
+		behind := endBehind(b, from, num, r.Next)
+		if last := r.last(); last != nil && last.num == num {
+			r.behind = int64(behind)
+		}
+		lost := behind > 0 && durableBehind(b, from, num, r.Next, afterStop)
+		begun := behind > 0 || begunRecord(b, from, num, r.Next)
+		if begun {
 			r.Aside = append(r.Aside, num)
 		}
 		// A clean stop leaves no torn record. Less than a header may be left over from an earlier use of the file.

@@ -99,6 +99,20 @@ func durableBehind(b []byte, from int, num uint32, seq uint64, afterStop bool) b
 	return false
 }
 
+// endBehind returns the offset after the last intact record past the end of the log, or 0 if there is none. seq is the
+// sequence that would continue the log.
+func endBehind(b []byte, from int, num uint32, seq uint64) (end int) {
+	for at := from; len(b)-at > HeaderSize; at = max(at+1, end) {
+		if !mayProve(b, at, seq, true) {
+			continue
+		}
+		if rec, ok := RecordAt(b, at, num); ok {
+			end = rec.End()
+		}
+	}
+	return end
+}
+
 // mayProve reports whether an offset has what could be the header of such a record. It must reject nearly all
 // leftovers, because each offset that it accepts costs a checksum of up to a whole segment.
 func mayProve(b []byte, at int, seq uint64, afterStop bool) bool {

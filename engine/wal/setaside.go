@@ -21,7 +21,7 @@ const (
 func (l *Log) SetAside(r *Recovery) error {
 	for _, num := range r.Aside {
 		if last := r.last(); last != nil && last.num == num {
-			if err := l.copyAside(last); err != nil {
+			if err := l.copyAside(r); err != nil {
 				return err
 			}
 			continue
@@ -34,8 +34,9 @@ func (l *Log) SetAside(r *Recovery) error {
 	return BoundAside(l.fs, l.dir)
 }
 
-// copyAside copies a segment whose beginning is intact, and ends the original after that part.
-func (l *Log) copyAside(seg *segment) error {
+// copyAside copies the last segment, whose beginning is intact, and ends the original after that part.
+func (l *Log) copyAside(r *Recovery) error {
+	seg := r.last()
 	in, b, err := l.readSegmentNumber(seg.num)
 	if err != nil {
 		return err
@@ -47,24 +48,21 @@ func (l *Log) copyAside(seg *segment) error {
 	if err != nil {
 		return err
 	}
-	return l.endSegment(seg)
+	return l.EndTail(r)
 }
 
-// EndTail marks the end of the log, so that an incomplete record after it is not found again.
+// EndTail overwrites the records after the end of the log, in its last segment. After a clean stop, any of them would
+// be taken for proof of corruption.
 func (l *Log) EndTail(r *Recovery) error {
-	if last := r.last(); last != nil {
-		return l.endSegment(last)
+	seg := r.last()
+	if seg == nil {
+		return nil
 	}
-	return nil
-}
-
-// endSegment marks the end of the log in a segment, so that the bytes after it are not found again.
-func (l *Log) endSegment(seg *segment) error {
 	out, err := l.fs.OpenReadWrite(l.Path(seg.num), vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return err
 	}
-	if _, err = out.WriteAt(make([]byte, HeaderSize), seg.at); err == nil {
+	if _, err = out.WriteAt(make([]byte, max(HeaderSize, r.behind-seg.at)), seg.at); err == nil {
 		err = out.Sync()
 	}
 	return errors.Join(err, out.Close())
