@@ -127,7 +127,7 @@ func (s *collector) forgetDead(p ring.Partition, r *replica) {
 
 // eraseDropped deletes the data of dropped replicas from Pebble. No checkpoint may be in progress. Afterwards Pebble
 // depends on the log up to the current sequence: without the drop records, older records would restore some of the
-// rows.
+// rows. It depends on nothing later: if the log has lost what the mark needed, all replicas have been dropped.
 func (s *lifecycle) eraseDropped() error {
 	t := s.sorted.NewTables(func(int64) error { return nil }, nil) // small enough to use the disk reserve
 	s.rows.Pages.Release(func(p ring.Partition) bool { return s.replicas.of(p) != nil && s.replicas.of(p).drops })
@@ -138,12 +138,11 @@ func (s *lifecycle) eraseDropped() error {
 			}
 		}
 	}
-	if t.Any() { // otherwise write nothing: every Open runs this, even on a full disk
-		m, err := readMark(s.sorted, s.id)
-		if err != nil {
-			t.End()
-			return err
-		}
+	m, err := readMark(s.sorted, s.id)
+	if err != nil {
+		return t.Abandon(err)
+	}
+	if t.Any() || m.Needs > s.wal.Seq() { // otherwise write nothing: every Open runs this, even on a full disk
 		m.Needs = s.wal.Seq()
 		row := markRow(s.id, m)
 		t.Set(row.name, row.value)

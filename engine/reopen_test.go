@@ -80,3 +80,38 @@ func TestCorruptionIsNotFoundAgain(t *testing.T) {
 	}
 	must(t, s.Close())
 }
+
+// Hot keys never reach Pebble, which then has only a mark that depends on the log. Once the replicas have started empty
+// because the log is too short for that mark, their new writes must last.
+func TestWritesLastAfterALogThatTheMarkNeededIsLost(t *testing.T) {
+	fs := vfs.NewMem()
+	o := testOptions(fs, 1, EverySec)
+	tiny(&o)
+	s := mustOpen(t, o)
+	must(t, s.Create(0))
+	for s.Stats().Spills == 0 {
+		set(t, s, 0, "hot", strings.Repeat("v", 500), 0)
+		s.Trim(0, bases(&s.Replica(0).Clock))
+		must(t, s.EndTick())
+		turned(t, s)
+	}
+	must(t, s.Close())
+	segments, err := wal.List(fs, "data/log")
+	must(t, err)
+	for _, num := range segments {
+		must(t, fs.Remove("data/log/"+wal.Name(num)))
+	}
+
+	s = mustOpen(t, o)
+	if !s.Replica(0).Syncing {
+		t.Fatal("the loss is not found")
+	}
+	must(t, s.FullSync(0, false))
+	set(t, s, 0, "after", "v", 0)
+	must(t, s.Close())
+	s = mustOpen(t, o)
+	if s.Replica(0).Syncing || get(t, s, 0, "after", 0) != "v" {
+		t.Error("the replica has started empty again")
+	}
+	must(t, s.Close())
+}
