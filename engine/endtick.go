@@ -58,16 +58,14 @@ func (s *checkpoints) turn() {
 	s.spiller.hurry.Store(s.wal.Used(6) || s.space.tight)
 }
 
-// background does a slice of pending work, in proportion to the work of the tick.
+// background does a slice of pending work, in proportion to the work of the tick. It adds nothing to the tick.
 func (s *checkpoints) background(work int) {
 	if s.checkpoint != nil {
 		s.advance(gatherPerWork*work + gatherLeast)
 	}
 	if len(s.forgetting) > 0 {
 		s.countIndexed(-s.replicas.of(s.forgetting[0]).dots.forget(s.rows.SpilledTo()))
-		if s.forgetting = s.forgetting[1:]; len(s.forgetting) == 0 {
-			s.capLog()
-		}
+		s.forgetting = s.forgetting[1:]
 	}
 	s.tendCounts()
 	s.rows.Reclaim(work)

@@ -15,6 +15,7 @@ type logCap struct {
 	most  int64 // bytes; the limit that was last applied
 	bytes int64 // of rows that checkpoints wrote
 	dots  int64 // number of those rows
+	due   bool  // a checkpoint has ended since the limit was last applied
 }
 
 const (
@@ -40,9 +41,12 @@ func (s *checkpoints) logKeepShare() int64 {
 	return max(s.logKeepBytes-s.others.logKept, s.logKeepBytes/int64(s.id.count))
 }
 
-// tendLogCap trims the replication log if other stores have taken back the room that it uses.
+// tendLogCap applies the limit after a checkpoint, and if other stores have taken back the room that the log uses. It
+// may begin a tick.
 func (s *checkpoints) tendLogCap() {
-	if most := s.logKeepShare(); most < s.cap.most && most < s.stats.logKeptBytes() && len(s.forgetting) == 0 {
+	most := s.logKeepShare()
+	shrunk := most < s.cap.most && most < s.stats.logKeptBytes()
+	if (s.cap.due || shrunk) && len(s.forgetting) == 0 {
 		s.capLog()
 	}
 }
@@ -60,6 +64,7 @@ func (c *logCap) note(r *checkpoint) {
 		c.dots, c.bytes = c.dots/2, c.bytes/2
 	}
 	c.dots, c.bytes = c.dots+r.dots, c.bytes+r.dotBytes
+	c.due = true
 }
 
 // kept returns how many of a partition's entries are only in Pebble. The dots of recycled segments must have been
@@ -80,7 +85,7 @@ func (s *checkpoints) capLog() {
 		kept int
 	}
 	s.indexDots()
-	s.cap.most = s.logKeepShare()
+	s.cap.most, s.cap.due = s.logKeepShare(), false
 	var parts []part
 	total, row := int64(0), s.cap.dotRow()
 	for p, r := range s.replicas.all() {

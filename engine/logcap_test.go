@@ -4,8 +4,11 @@ import (
 	"bytes"
 	"fmt"
 	"log/slog"
+	"runtime"
 	"strings"
 	"testing"
+
+	"shoal/ring"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
@@ -53,4 +56,41 @@ func TestTheLogIsCapped(t *testing.T) {
 	if s.Count(0, 0) != int64(wrote) || len(s.Replica(0).Watermark) == 0 {
 		t.Fatalf("%d rows of %d", s.Count(0, 0), wrote)
 	}
+}
+
+// A checkpoint may omit the entries that are trimmed only if its log has the trim.
+func TestACheckpointDoesNotRelyOnATrimThatIsNotLogged(t *testing.T) {
+	x := newPagedStore(t, ring.Level4, 32<<20)
+	write := func(from, to int) {
+		for i := from; i < to; i++ {
+			set(t, x.Store, 0, fmt.Sprint("key", i), "v", 0)
+		}
+	}
+	write(0, 100)
+	x.checkpointAll()
+	write(100, 1100)
+	must(t, x.push())
+	for !x.wal.Rotate() {
+		runtime.Gosched()
+	}
+	x.noteEnd(x.rows.Segment())
+	x.checkpoint = x.newCheckpoint(x.rows.Segment())
+	x.rows.BeginSegment(x.wal.Segment())
+	x.logKeepBytes = 1
+	_, err := x.Maintain(150) // it trims the log, and gathers the last rows
+	must(t, err)
+	if !x.handed || x.Stats().LogTrimmed == 0 {
+		t.Fatalf("gathered: %v, %+v", x.handed, x.Stats())
+	}
+	x.endCheckpoints()
+
+	o := x.opt
+	o.FS = x.fs.CrashClone(vfs.CrashCloneCfg{})
+	s := mustOpen(t, o)
+	entries := 0
+	must(t, s.Log(0, nil, 0, func(LogEntry) bool { entries++; return true }))
+	if entries != s.Logged(0) {
+		t.Errorf("the replication log has %d of its %d entries", entries, s.Logged(0))
+	}
+	must(t, s.Close())
 }

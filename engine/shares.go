@@ -108,7 +108,6 @@ func (s *Store) tendShares() {
 	if s.tick.Len() == 0 { // an idle store ends no ticks, but only a checkpoint frees its log and its dirty rows
 		s.turn()
 		s.beginCheckpoint()
-		s.tendLogCap()
 	}
 }
 

@@ -84,7 +84,7 @@ const measureCandidatesEvery = 8
 
 // Maintain does a slice of background work in the current tick. It examines up to limit rows of flushed partitions,
 // removes their flushed data, and advances a checkpoint. It reports whether rows remain to be swept, gathered or moved.
-// Checkpoints also advance without it, as long as there are ticks.
+// Checkpoints also advance without it, as long as there are ticks, but Options.LogKeepBytes is applied only here.
 func (s *Store) Maintain(limit int) (more bool, err error) {
 	if s.maintained%measureCandidatesEvery == 0 {
 		// Every partition may have a minimum of candidates, which must not displace all rows of a small budget.
@@ -114,6 +114,7 @@ func (s *Store) Maintain(limit int) (more bool, err error) {
 	if s.tick.Len() == 0 && s.tendSpace() {
 		tidying = true
 	}
+	s.tendLogCap() // after the checkpoint's work, which must not see a trim that the log lacks
 	if s.disk.space() > wire.SpaceAmple {
 		limit *= lowSweepFactor
 	}
