@@ -40,8 +40,8 @@ func (s *base) Replica(p ring.Partition) *causal.Replica {
 	return nil
 }
 
+// measure publishes the sizes that only the store's caller may read. The spiller measures the sorted store.
 func (s *base) measure() {
-	s.disk.tables.Store(s.sorted.DiskBytes())
 	s.stats.countBytes.Store(s.stats.timeline.DiskBytes())
 	s.stats.memory.Store(s.rows.Used())
 }

@@ -100,6 +100,7 @@ func (s *Store) tendSpace() (busy bool) {
 	if now < x.tablesAt || now >= x.tablesAt+measureTablesEvery {
 		x.tablesAt = now
 		s.measure()
+		s.spiller.measureSoon()
 	}
 	if !x.tight {
 		return s.reclaimer.purging.Load()

@@ -27,6 +27,7 @@ type spiller struct {
 	pages  *pages.Store
 	wal    *wal.Log
 	space  *reclaimer
+	disk   *disk
 	log    *slog.Logger
 
 	saveCounts func() error // writes the counts that were staged with the checkpoint
@@ -34,6 +35,7 @@ type spiller struct {
 	in      chan *checkpoint
 	done    chan struct{}
 	failing chan struct{} // signalled when an attempt fails
+	stale   chan struct{} // signalled when the sorted store is to be measured
 	stop    chan struct{}
 	stopped chan struct{}
 	failed  atomic.Pointer[error]
@@ -48,10 +50,10 @@ const retryEvery = time.Second
 
 func (s *journal) newSpiller() *spiller {
 	return &spiller{
-		id: s.id, sorted: s.sorted, pages: s.rows.Pages, wal: s.wal, space: s.reclaimer, log: s.log,
+		id: s.id, sorted: s.sorted, pages: s.rows.Pages, wal: s.wal, space: s.reclaimer, disk: s.disk, log: s.log,
 		saveCounts: s.stats.timeline.WriteStaged,
 		in:         make(chan *checkpoint, 1), done: make(chan struct{}, 1), failing: make(chan struct{}, 1),
-		stop: make(chan struct{}), stopped: make(chan struct{}),
+		stale: make(chan struct{}, 1), stop: make(chan struct{}), stopped: make(chan struct{}),
 	}
 }
 
@@ -75,6 +77,8 @@ func (w *spiller) run() {
 		select {
 		case <-w.space.wake:
 			w.reclaim()
+		case <-w.stale:
+			w.disk.tables.Store(w.sorted.DiskBytes())
 		case <-suspected:
 			w.repair()
 			suspected, rested = nil, time.After(retryEvery)
@@ -87,11 +91,20 @@ func (w *spiller) run() {
 			if !r.needsSalvage && !r.lacksSpace {
 				w.space.beside(func() { w.compact(r) })
 				w.space.noteCheckpoint()
+				w.disk.tables.Store(w.space.tables.Load())
 			}
 			w.done <- struct{}{}
 		case <-w.stop:
 			return
 		}
+	}
+}
+
+// measureSoon has the goroutine measure the sorted store, which may wait for an fsync.
+func (w *spiller) measureSoon() {
+	select {
+	case w.stale <- struct{}{}:
+	default:
 	}
 }
 

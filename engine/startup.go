@@ -224,6 +224,7 @@ func (x *startup) countRows() error {
 // start lets the opened stores work. All report their needs before any acts on the totals.
 func (x *startup) start() (stores []*Store) {
 	x.fs.TakeBallast()
+	x.disk.tables.Store(x.database.DiskBytes())
 	for _, s := range x.stores {
 		s.space.report()
 		s.reportFirstDemand()

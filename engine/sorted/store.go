@@ -175,7 +175,7 @@ func (x *Store) MayHave(from, to []byte) bool {
 	return errors.Join(it.Error(), it.Close()) != nil || found
 }
 
-// DiskBytes returns the size of the store's files.
+// DiskBytes returns the size of the store's files. It waits while Pebble fsyncs its manifest.
 func (x *Store) DiskBytes() int64 { return int64(x.DB.Metrics().DiskSpaceUsage()) }
 
 // Load returns the sealed value of a row in Pebble, verified, nil when there is none. It is valid until the next load.
