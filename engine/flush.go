@@ -143,7 +143,7 @@ func (s *sweeper) sweepSome(w *sweep, r *replica, limit int) (done bool, err err
 	for _, name := range names {
 		s.strip(r, w.partition, name)
 	}
-	return bytes.Equal(w.from, end) || err != nil, err
+	return bytes.Equal(w.from, end), err
 }
 
 // strip rewrites a row without its flushed data, or deletes it.

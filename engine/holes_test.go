@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"shoal/engine/format"
 	"shoal/internal/causal"
 	"shoal/ring"
 
@@ -291,4 +292,35 @@ func TestFlippedBitsInPebblesOwnFilesAreCorruption(t *testing.T) {
 		}
 		must(t, s.Close())
 	}
+}
+
+func TestASweepGoesOnAfterAHole(t *testing.T) {
+	fs, _ := layered(t)
+	for _, name := range largeTablesIn(t, fs) {
+		flipBit(t, fs, name, 5000, rand.New(rand.NewPCG(1, 1)))
+	}
+	o := testOptions(fs, 9, EverySec)
+	s := mustOpen(t, o)
+	repair(t, s)
+	must(t, closeSpilled(s))
+	s = mustOpen(t, o)
+	if !s.Holes.has(0) {
+		t.Fatal("no flip hit a block of rows")
+	}
+	s.Flush(0, s.Replica(0).Next(), new(s.Replica(0).Clock.Clone()))
+	for i := 0; i < layeredKeys; i += 2 { // leave only the rows on disk
+		s.rows.Forget(s.replicas.of(0).rows, format.AppendRow(nil, refOf(layeredKey(i))))
+	}
+	for len(s.sweeps) > 0 {
+		if _, err := s.Maintain(16); !errors.Is(err, causal.ErrHole) {
+			must(t, err)
+		}
+		must(t, s.EndTick())
+	}
+	left := 0
+	_ = s.Scan(0, 0, func(Row) bool { left++; return true }) // it reports the hole
+	if left > 0 {
+		t.Errorf("%d flushed rows are left", left)
+	}
+	must(t, s.Close())
 }
