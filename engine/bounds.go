@@ -29,12 +29,13 @@ func readBound(store *sorted.Store, p ring.Partition) (bound causal.Vector, know
 }
 
 // raisedBounds returns the bounds that must be stored with the sorted rows of a checkpoint. An empty value deletes one.
+// Below format 4 no bound is created. One exists all the same if the run file was lost, and must stay true.
 func raisedBounds(store *sorted.Store, spill *rows.Spill) (raised []pair) {
-	if !store.Hidden.Enabled() {
-		return nil
-	}
 	spill.Vectors(func(p ring.Partition, all causal.Vector, err error) {
 		name := boundName(p)
+		if stored, _ := store.Header(name); stored == nil && !store.Hidden.Enabled() {
+			return
+		}
 		bound, known := readBound(store, p)
 		switch {
 		case err != nil:

@@ -108,6 +108,24 @@ func TestAClearSparesTheVectorThatGuardsALateDot(t *testing.T) {
 	}
 }
 
+// Without its run file, a directory has the lowest format until the node raises it again.
+func TestBoundsHoldWhileTheFormatIsForgotten(t *testing.T) {
+	x, late := newFilledStore(t, ring.Level4), causal.Dot{Actor: 9, Seq: 1}
+	x.Put(refOf(0, "guard"), causal.Row{Vector: causal.Vector{late}}, nil)
+	set(t, x.Store, 0, "guard", "newer", 0)
+	must(t, x.Close())
+	must(t, x.fs.Remove("data/run"))
+	x.Store = mustOpen(t, x.opt)
+	x.checkpointAll()
+	x.rows.Forget(x.replicas.of(0).rows, format.AppendRow(nil, refOf(0, "guard")))
+	must(t, x.RaiseFormat(ring.Level4))
+	x.flushAll()
+	x.awaitFlushed()
+	if row, err := x.Row(refOf(0, "guard")); err != nil || !row.Vector.Covers(late) {
+		t.Errorf("%+v, %v", row, err)
+	}
+}
+
 func TestSnapshotsAndOldTreesOutliveAClear(t *testing.T) {
 	x := newFilledStore(t, ring.Level4)
 	x.restart(true)
