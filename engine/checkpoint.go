@@ -256,7 +256,7 @@ func (s *checkpoints) salvage(r *checkpoint) {
 			}
 		}
 		s.log.Error("write-ahead log segment is corrupt; its rows are intact in memory",
-			"segment", seg.num, "at", seg.from, "unreadable_entries", lost)
+			"dir", s.wal.Dir(), "segment", seg.num, "at", seg.from, "unreadable_entries", lost)
 	}
 }
 

@@ -45,7 +45,7 @@ func (s *opening) loss() (what string) {
 func (s *opening) setAside(r *wal.Recovery) error {
 	s.log.Error("the write-ahead log is corrupt: this node lost the writes after the last intact record, "+
 		"and keeps the corrupt segments for inspection",
-		"last", r.Next-1, "needed", r.Needs, "segments", r.Aside)
+		"dir", s.wal.Dir(), "last", r.Next-1, "needed", r.Needs, "segments", r.Aside)
 	s.sorted.Corruption.Count()
 	if err := s.run.update(func(r *runState) { r.tailLostIn, r.stateLostIn = allStores, allStores }); err != nil {
 		return err

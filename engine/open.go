@@ -74,7 +74,8 @@ func (s *opening) settle() error {
 // cutTail discards a torn record, which an Open after a clean stop would take for corruption. If fsyncs were deferred,
 // it may have been acknowledged, even without a reboot.
 func (s *opening) cutTail() error {
-	s.log.Warn("discarded an incomplete record at the end of the write-ahead log", "last", s.recovery.Next-1)
+	s.log.Warn("discarded an incomplete record at the end of the write-ahead log",
+		"dir", s.wal.Dir(), "last", s.recovery.Next-1)
 	if s.run.get().deferred {
 		if err := s.run.update(func(r *runState) { r.tailLostIn = allStores }); err != nil {
 			return err

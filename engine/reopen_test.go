@@ -57,7 +57,7 @@ func TestRecordsBehindATornOneAreNotFoundAgain(t *testing.T) {
 				}
 				must(t, s.Close())
 			}
-			if strings.Count(said.String(), "incomplete record") != 1 {
+			if strings.Count(said.String(), `end of the write-ahead log" dir=data/log `) != 1 {
 				t.Errorf("the store says %q", said.String())
 			}
 		})

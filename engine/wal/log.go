@@ -330,6 +330,9 @@ func (l *Log) Reader(num uint32) (vfs.File, error) {
 	return nil, nil
 }
 
+// Dir is the directory of the segments.
+func (l *Log) Dir() string { return l.dir }
+
 // Path is the file of a segment.
 func (l *Log) Path(num uint32) string { return l.fs.PathJoin(l.dir, Name(num)) }
 
