@@ -21,7 +21,7 @@ type Durability uint8
 const (
 	EverySec Durability = iota // fsync when Sync is called, by the node each second
 	Always                     // fsync before EndTick returns
-	No                         // as EverySec, but no timer calls Sync
+	No                         // as EverySec, but the node calls Sync less often
 	One                        // fsync before EndTick returns when the tick holds a dot issued here, else as EverySec
 )
 
