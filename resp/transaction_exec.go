@@ -168,9 +168,10 @@ func (e *execution) finishSegment(s *Server, c *Conn) bool {
 func (e *execution) isLast(c *Conn) bool { return e.added == len(c.tx.queue) }
 
 // lock takes the transaction's locks, when its first segment is planned. A transaction in one slot needs none, unless
-// a barrier separates its writes from the check of its watched keys.
+// a barrier, or a command that runs alone, separates its writes from the check of its watched keys.
 func (e *execution) lock(c *Conn, class types.Class) wire.Result {
-	if e.isLast(c) && !e.plan.SpansSlots() {
+	separated := len(c.tx.watched) > 0 && len(e.plan.Units) > 1
+	if e.isLast(c) && !e.plan.SpansSlots() && !separated {
 		return wire.Result{}
 	}
 	locks := e.plan.Locks()
@@ -186,7 +187,7 @@ func (e *execution) lock(c *Conn, class types.Class) wire.Result {
 // checkWatched compares the watched keys with their versions. If one has changed or cannot be read, it writes the reply
 // to EXEC and returns false. It also returns the number of units that it has executed.
 //
-// If the watched keys and all writes are in one slot, the check and the writes are one atomic operation. Otherwise all
+// If the watched keys and all writes are in one unit, the check and the writes are one atomic operation. Otherwise all
 // keys are checked before anything is written, and only the locks keep other clients from writing in between.
 func (e *execution) checkWatched(s *Server, c *Conn) (executed int, unchanged bool) {
 	units, n := e.plan.Units, 0
