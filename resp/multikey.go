@@ -145,7 +145,7 @@ func transferValue(c *Conn, x transfer) wire.Result {
 	if x.removeEvent == "" {
 		lockKey(&locks, c.strong, x.from, wire.LockShared)
 	} else {
-		lockKey(&locks, c.strong, x.from, wire.LockExclusive)
+		lockSource(&locks, x.from)
 	}
 	if len(locks) == 0 {
 		return transferLocked(c, x)

@@ -15,7 +15,7 @@ import (
 // The commands run in segments, which end before and after each barrier. Within a segment the commands of one slot are
 // one atomic operation (see plan.Transaction). The replies are in order, but different slots execute concurrently, in
 // the rounds of plan.Rounds. A transaction over several slots first locks the keys of all its segments. A
-// strong database counts as one slot, and is never locked.
+// strong database counts as one slot, and is locked only for MOVE.
 func runTransaction(s *Server, c *Conn) {
 	defer c.unlock()
 	e := execution{plan: plan.Transaction{Strong: c.strong}}

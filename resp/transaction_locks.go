@@ -94,12 +94,16 @@ func (c *Conn) unlock() {
 	}
 }
 
-// lockKey adds the lock of a stored key, unless it is in a strong database, which has no locks.
+// lockKey adds the lock of a stored key, unless it is in a strong database, whose operations wait for no locks.
 func lockKey(locks *wire.LockSet, strong ring.DatabaseSet, key []byte, mode wire.LockMode) {
 	if !strong.HasKey(key) {
 		locks.Key(key, mode)
 	}
 }
+
+// lockSource adds the lock of a stored key that is moved away. In a strong database it excludes only other moves, each
+// of which would otherwise copy the value.
+func lockSource(locks *wire.LockSet, key []byte) { locks.Key(key, wire.LockExclusive) }
 
 // eachKeyed calls f for the queued commands on keys from index first on, each with the session that it will have.
 func (t *transaction) eachKeyed(session plan.Session, first int, f func(plan.Session, *Command, [][]byte)) {
@@ -150,6 +154,9 @@ func addCommandLocks(
 	}
 	if key := otherDatabaseKey(cmd, args); key != nil {
 		lockKey(locks, strong, key, mode)
+	}
+	if cmd.Name == "move" && strong.Has(session.DB) {
+		lockSource(locks, session.Key(args[1]))
 	}
 }
 

@@ -38,7 +38,7 @@ func (e *execution) class(c *Conn) types.Class {
 			total.AddKey(key)
 			total.AddCommand(classOfCall(session, cmd, args))
 		}
-		if c.strong.Has(session.DB) {
+		if c.strong.Has(session.DB) && cmd.Name != "move" { // MOVE locks its source in both modes
 			return
 		}
 		total.AddCommand(classOfCall(session, cmd, args))
