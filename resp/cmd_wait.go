@@ -66,9 +66,9 @@ func runWait(_ *Server, c *Conn, args [][]byte, w *Writer) {
 }
 
 // strongCopies returns how many replicas had fsynced each of the client's strong writes when it was acknowledged. ok
-// is false if the client has neither written to a strong database nor selected one.
+// is false if there are no strongWrites, unless the client has written nothing and selected a strong database.
 func strongCopies(c *Conn) (copies int, ok bool) {
-	dbs := c.wroteStrong
+	dbs := c.wroteStrong.dbs
 	if dbs == 0 && c.written.empty() && c.inStrongDB() {
 		dbs = ring.OneDatabase(c.DB())
 	}
@@ -132,6 +132,7 @@ func runWaitAOF(s *Server, c *Conn, args [][]byte, w *Writer) {
 		w.Error(errText)
 		return
 	}
+	c.wroteStrong.answered = true
 	w.Array(2)
 	w.Int(boolInt(got.Local))
 	w.Int(int64(got.Replicas))

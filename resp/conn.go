@@ -41,7 +41,7 @@ type Conn struct {
 
 	sites       *plan.Sites      // as of that check; nil without sites
 	strong      ring.DatabaseSet // the strong databases, as of that check; it changes only between batches
-	wroteStrong ring.DatabaseSet // those that the client has written to, for WAIT
+	wroteStrong strongWrites
 
 	lookups   lookupCache
 	calls     callCounter

@@ -23,6 +23,21 @@ type unsyncedWrites struct {
 
 func (u *unsyncedWrites) empty() bool { return u.count == 0 }
 
+// strongWrites is what a connection remembers of its writes to strong databases, which only a majority is known to
+// have. They limit WAITAOF until it has answered for them, and the client has gone on to write to a merging database.
+// So a client that only repeats WAITAOF never gets a higher number for them.
+type strongWrites struct {
+	dbs      ring.DatabaseSet
+	answered bool
+}
+
+func (s *strongWrites) add(dbs ring.DatabaseSet) {
+	if dbs != 0 {
+		s.dbs |= dbs
+		s.answered = false
+	}
+}
+
 // noteWrites records the writes among operations that are about to run.
 func (c *Conn) noteWrites(ops []wire.Op) {
 	begun := false
@@ -32,7 +47,7 @@ func (c *Conn) noteWrites(ops []wire.Op) {
 		}
 		if c.strong.HasKey(ops[i].Key) {
 			db, _ := ring.DatabaseOf(ops[i].Key)
-			c.wroteStrong |= ring.OneDatabase(db)
+			c.wroteStrong.add(ring.OneDatabase(db))
 			continue
 		}
 		if !begun {
@@ -52,7 +67,7 @@ func (c *Conn) noteWrites(ops []wire.Op) {
 
 // noteFlush records a write to all keys of some databases.
 func (c *Conn) noteFlush(dbs ring.DatabaseSet) {
-	c.wroteStrong |= dbs & c.strong
+	c.wroteStrong.add(dbs & c.strong)
 	if dbs&^c.strong == 0 {
 		return
 	}
@@ -63,6 +78,9 @@ func (c *Conn) noteFlush(dbs ring.DatabaseSet) {
 }
 
 func (c *Conn) beginWrite() {
+	if c.wroteStrong.answered {
+		c.wroteStrong = strongWrites{}
+	}
 	u, w := &c.written, int(c.settings.Copies.Load())
 	if u.empty() {
 		u.since, u.quorum = time.Now(), w
