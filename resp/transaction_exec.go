@@ -55,6 +55,9 @@ type execution struct {
 	wrote   bool // something was, or may have been, written
 	added   int  // commands of this and earlier segments
 
+	// leftOut is the result of every write once a unit of an earlier segment has failed, and until then nil.
+	leftOut *wire.Result
+
 	// The current segment.
 	calls      []queuedCall
 	plan       plan.Transaction
@@ -84,6 +87,8 @@ func (e *execution) add(s *Server, c *Conn, cmd *Command, args [][]byte, barrier
 	call := queuedCall{cmd: cmd, args: args, handler: cmd.Data == nil || barrier}
 	switch call.err = s.access.checkQueued(c, cmd, args); {
 	case call.err != "":
+	case barrier && e.leftOut != nil && cmd.mayWrite():
+		call.err = errOfResult(e.leftOut)
 	case c.inStrongDB() && listsKeys(cmd):
 		call.handler = false
 		e.plan.Add(listingOp(c, cmd.Name, args[1:]))
@@ -160,7 +165,12 @@ func (e *execution) finishSegment(s *Server, c *Conn) bool {
 		first = e.calls[i].end
 	}
 	c.tx.mayHaveWritten = false
-	*e = execution{started: true, wrote: e.wrote, added: e.added, plan: plan.Transaction{Strong: c.strong}}
+	if e.failed != nil {
+		e.leftOut = new(notAnnounced(&e.failed.Result))
+	}
+	*e = execution{
+		started: true, wrote: e.wrote, added: e.added, leftOut: e.leftOut, plan: plan.Transaction{Strong: c.strong},
+	}
 	return true
 }
 
@@ -223,12 +233,16 @@ func (e *execution) checkWatched(s *Server, c *Conn) (executed int, unchanged bo
 
 // runBatch executes as many units as fit into one batch, and returns the index of the next one.
 func (e *execution) runBatch(s *Server, c *Conn, from int) (next int) {
-	switch u := &e.plan.Units[from]; {
+	u, leftOut := &e.plan.Units[from], e.leftOut
+	if e.failed != nil && u.Round > e.failed.Round { // it might announce data that is not stored
+		leftOut = new(notAnnounced(&e.failed.Result))
+	}
+	switch {
 	case len(u.Ops) == 0: // it only had watched keys
 		return from + 1
-	case e.failed != nil && u.Round > e.failed.Round: // it might announce data that is not stored
+	case leftOut != nil:
 		if u.Writes {
-			u.Joined, u.Result = true, notAnnounced(&e.failed.Result)
+			u.Joined, u.Result = true, *leftOut
 		} else {
 			e.exec(s, c, from, from+1)
 		}
@@ -245,7 +259,7 @@ func (e *execution) runBatch(s *Server, c *Conn, from int) (next int) {
 	return next
 }
 
-// notAnnounced is the result of a unit that is left out because a unit of an earlier round has failed with cause.
+// notAnnounced is the result of a unit that is left out because an earlier one has failed with cause.
 func notAnnounced(cause *wire.Result) wire.Result {
 	if cause.Refused() {
 		return *cause

@@ -55,3 +55,17 @@ func TestATransactionPushesNoIDWhosePayloadIsNotConfirmed(t *testing.T) {
 		})
 	}
 }
+
+func TestATransactionPushesNoIDWhosePayloadIsNotConfirmedBeforeItIsSplit(t *testing.T) {
+	const skipped = "-ERR not applied, but other commands of the transaction may have been: TRYAGAIN " +
+		"an earlier write of the transaction was not confirmed"
+	b := newCmdBackend()
+	b.fails["job"] = wire.Result{Status: wire.Uncertain}
+	uncertain := "-" + errOfResult(&wire.Result{Status: wire.Uncertain})
+	cmdConnect(t, b).dialogue([]cmdCase{
+		{"RPUSH deferred job", ":1"},
+		{"MULTI", "+OK"}, {"HSET job data x", "+QUEUED"}, {"RPOPLPUSH deferred q", "+QUEUED"},
+		{"SUNION a b", "+QUEUED"}, {"RPUSH q job", "+QUEUED"}, {"LLEN deferred", "+QUEUED"},
+		{"EXEC", "[" + uncertain + " " + skipped + " [] " + skipped + " :1]"}, {"LLEN q", ":0"},
+	})
+}
