@@ -59,6 +59,9 @@ func runMove(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	if errText == "" && db == c.DB() {
 		errText = errSameObject
 	}
+	if errText == "" && db == 0 && isReservedKey(args[1]) {
+		errText = types.ErrForeignKey
+	}
 	if errText != "" {
 		w.Error(errText)
 		return

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"shoal/internal/types"
 	"shoal/ring"
 )
 
@@ -135,6 +136,18 @@ func TestDatabase0CannotNameKeysOfOthers(t *testing.T) {
 		t.Errorf("a key that a script computes: %s", got)
 	}
 	c.dialogue([]cmdCase{{"SET x " + key, "+OK"}, {`SET "{\xff\x01" 1`, "+OK"}, {`GET "{\xff\x01"`, `"1"`}})
+}
+
+func TestAnotherDatabaseCannotPassSuchANameToDatabase0(t *testing.T) {
+	const refused = "-" + types.ErrForeignKey
+	key := lua(string(ring.InDatabase(1, []byte("a"))))
+	cmdConnect(t, newCmdBackend()).dialogue([]cmdCase{
+		{"SELECT 2", "+OK"}, {"SET " + key + " 1", "+OK"},
+		{"COPY " + key + " " + key + " DB 0", refused}, {"MOVE " + key + " 0", refused},
+		{"COPY " + key + " " + key + " DB 3", ":1"}, {"MOVE " + key + " 4", ":1"},
+		{"MULTI", "+OK"}, {"SELECT 0", "+QUEUED"}, {"SET " + key + " 2", "+QUEUED"}, {"EXEC", "[+OK " + refused + "]"},
+		{"SELECT 1", "+OK"}, {"GET a", "nil"},
+	})
 }
 
 func TestTheSelectedDatabaseIsConnectionState(t *testing.T) {

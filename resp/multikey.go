@@ -90,6 +90,9 @@ var crossSlotCommands = map[string]func(c *Conn, cmd *types.Command, args [][]by
 		if db < 0 {
 			db = c.DB()
 		}
+		if db == 0 && isReservedKey(args[2]) {
+			return wire.Result{Status: wire.Failed, Err: types.ErrForeignKey}
+		}
 		r := transferValue(c, transfer{
 			from: c.storedKey(args[1]), to: ring.InDatabase(db, args[2]), storeEvent: "gcopy_to",
 			onlyIfAbsent: !replace,

@@ -87,6 +87,8 @@ func (e *execution) add(s *Server, c *Conn, cmd *Command, args [][]byte, barrier
 	call := queuedCall{cmd: cmd, args: args, handler: cmd.Data == nil || barrier}
 	switch call.err = s.access.checkQueued(c, cmd, args); {
 	case call.err != "":
+	case usesReservedKey(c.DB(), cmd, args): // it was queued before SELECT had run
+		call.err = types.ErrForeignKey
 	case barrier && e.leftOut != nil && cmd.mayWrite():
 		call.err = errOfResult(e.leftOut)
 	case c.inStrongDB() && listsKeys(cmd):
