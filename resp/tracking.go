@@ -107,7 +107,7 @@ func (x *trackingTable) set(c *Conn, t *tracker) {
 		x.clients[c.id] = c
 		x.active.Add(1)
 	default:
-		t.mayCache = old.mayCache
+		t.mayCache, t.read = old.mayCache, old.read
 	}
 	c.tracker.Store(t)
 	x.updateWatcher(c)

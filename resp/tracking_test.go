@@ -136,6 +136,22 @@ func TestTrackingTableIsBounded(t *testing.T) {
 	}
 }
 
+// ownsNoKey is a node that sees no writes.
+type ownsNoKey struct{ noRelay }
+
+func (*ownsNoKey) Uncacheable(keys [][]byte) [][]byte { return keys }
+
+func TestNewTrackingOptionsKeepTheReadsOfThePipeline(t *testing.T) {
+	_, address := cmdServe(t, newCmdBackend(), func(o *Options) { o.Relay = new(ownsNoKey) })
+	c := cmdDial(t, address)
+	c.ask("HELLO 3")
+	c.ask("CLIENT TRACKING ON")
+	c.dialogue([]cmdCase{
+		{"MULTI", "+OK"}, {"GET k", "+QUEUED"}, {"CLIENT TRACKING ON NOLOOP", "+QUEUED"}, {"EXEC", "[nil +OK]"},
+		{"PING", `>["invalidate" ["k"]]`},
+	})
+}
+
 // Every executor reports its changes in every tick, under the table's lock.
 func TestAChangeCostsNothingForClientsThatHaveNotReadTheKey(t *testing.T) {
 	var table trackingTable
