@@ -61,7 +61,7 @@ type Options struct {
 
 	ReadTimeout  time.Duration // for the rest of a started command, plus a second per 64 KiB of it; 0: 10 s
 	WriteTimeout time.Duration // without progress on a write; 0: 10 s
-	AuthTimeout  time.Duration // from connect to AUTH when there is a password; 0: 30 s
+	AuthTimeout  time.Duration // from connect or RESET to AUTH when there is a password; 0: 30 s
 }
 
 func (o *Options) fill() {

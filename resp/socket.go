@@ -78,6 +78,7 @@ type socket struct {
 
 	// These times are real, whatever Options.Now returns.
 	accepted      time.Time
+	noAuthSince   time.Time     // when the wait for AUTH began; zero if there is none
 	partialSince  time.Time     // when the wait for the rest of an incomplete command began; zero if there is none
 	readDeadline  time.Time     // as set on conn
 	writeDeadline time.Duration // as set on conn, in uptime

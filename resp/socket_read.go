@@ -207,7 +207,7 @@ func (s *socket) updateReadDeadline() error {
 }
 
 // nextReadDeadline gives an incomplete command the read timeout plus one second per 64 KiB received, an idle client the
-// timeout setting, and an unauthenticated client at most the auth timeout since it connected.
+// timeout setting, and an unauthenticated client at most the auth timeout since it connected or lost its login.
 func (s *socket) nextReadDeadline() (by time.Time) {
 	if received := s.parser.Buffered(); received > 0 {
 		if s.partialSince.IsZero() {
@@ -220,10 +220,15 @@ func (s *socket) nextReadDeadline() (by time.Time) {
 			by = time.Now().Add(time.Duration(seconds) * time.Second)
 		}
 	}
-	if !s.client.Authenticated() {
-		if auth := s.accepted.Add(s.config.authTimeout); by.IsZero() || auth.Before(by) {
-			by = auth
-		}
+	if s.client.Authenticated() {
+		s.noAuthSince = time.Time{}
+		return by
+	}
+	if s.noAuthSince.IsZero() {
+		s.noAuthSince = time.Now()
+	}
+	if auth := s.noAuthSince.Add(s.config.authTimeout); by.IsZero() || auth.Before(by) {
+		return auth
 	}
 	return by
 }
