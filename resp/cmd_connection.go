@@ -58,6 +58,7 @@ func runQuit(_ *Server, c *Conn, _ [][]byte, w *Writer) {
 // runReset returns the connection to the state of a new one.
 func runReset(s *Server, c *Conn, _ [][]byte, w *Writer) {
 	s.stopPushes(c)
+	sendLastMessages(c, w)
 	c.SetName("")
 	c.SetProto(2)
 	c.SetReadOnly(false)

@@ -89,10 +89,7 @@ func unsubscribe(k pubsub.Kind, word string) Handler {
 		}
 		if len(removed) > 0 {
 			s.opts.Relay.Listen(k, removed, -1)
-			w.Flush()
-			if w.Err() == nil && c.tx.state != executing { // no message may follow the confirmation
-				w.Fail(c.socket.flushOutbox())
-			}
+			sendLastMessages(c, w)
 		}
 		for i := range names {
 			confirmSubscription(w, word, &names[i], counts[i])
@@ -100,6 +97,15 @@ func unsubscribe(k pubsub.Kind, word string) Handler {
 		if len(names) == 0 {
 			confirmSubscription(w, word, nil, c.subscriptions.replyCount(k))
 		}
+	}
+}
+
+// sendLastMessages writes the outbox ahead of a reply after which the client expects no message. It cannot do so within
+// the reply to EXEC.
+func sendLastMessages(c *Conn, w *Writer) {
+	w.Flush()
+	if w.Err() == nil && c.tx.state != executing {
+		w.Fail(c.socket.flushOutbox())
 	}
 }
 

@@ -62,7 +62,9 @@ func (m *monitors) show(c *Conn, cmd *Command, args [][]byte) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, x := range m.list {
-		m.pusher.push(x, b)
+		if x != c || cmd.Name != "reset" { // which ends its monitoring
+			m.pusher.push(x, b)
+		}
 	}
 }
 
