@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"sync/atomic"
 	"time"
 
 	"shoal/resp/proto"
@@ -249,21 +250,23 @@ func (s *socket) watchDisconnect(disconnected func()) (stop func()) {
 	}
 	_ = s.conn.SetReadDeadline(time.Time{})
 	done := make(chan struct{})
+	var stopped atomic.Bool
 	go func() {
 		defer close(done)
-		for len(s.readAhead) < maxReadAhead {
+		for len(s.readAhead) < maxReadAhead && !stopped.Load() {
 			var chunk [readAheadChunk]byte
 			n, err := s.conn.Read(chunk[:])
 			s.readAhead = append(s.readAhead, chunk[:n]...)
-			if err != nil {
-				if !errors.Is(err, os.ErrDeadlineExceeded) {
-					disconnected()
-				}
+			if errors.Is(err, os.ErrDeadlineExceeded) { // set by stop, or by wake
+				_ = s.conn.SetReadDeadline(time.Time{})
+			} else if err != nil {
+				disconnected()
 				return
 			}
 		}
 	}()
 	return func() {
+		stopped.Store(true)
 		_ = s.conn.SetReadDeadline(past)
 		<-done
 		_ = s.conn.SetReadDeadline(s.readDeadline)
