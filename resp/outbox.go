@@ -109,19 +109,21 @@ func (s *socket) outboxSize() int {
 	return 0
 }
 
-// flushOutbox writes the queued messages, even after CLIENT REPLY OFF.
+// flushOutbox writes the queued messages, even after CLIENT REPLY OFF. Those that arrive meanwhile wake the socket.
 func (s *socket) flushOutbox() error {
 	o := s.outbox.Load()
 	if o == nil {
 		return nil
 	}
-	for queue := o.take(); queue != nil; queue = o.take() {
-		for _, chunk := range queue {
-			if err := s.sendWithoutDeadline(chunk); err != nil {
-				return err
-			}
-			o.written(len(chunk))
+	queue := o.take()
+	if len(queue) > 0 && s.pushingSince == 0 {
+		s.pushingSince = s.config.uptime()
+	}
+	for _, chunk := range queue {
+		if err := s.sendWithoutDeadline(chunk); err != nil {
+			return err
 		}
+		o.written(len(chunk))
 	}
 	return nil
 }

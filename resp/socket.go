@@ -82,6 +82,7 @@ type socket struct {
 	partialSince  time.Time     // when the wait for the rest of an incomplete command began; zero if there is none
 	readDeadline  time.Time     // as set on conn
 	writeDeadline time.Duration // as set on conn, in uptime
+	pushingSince  time.Duration // when it first wrote the outbox after its last read, in uptime; 0 if it has not
 	sliceStart    time.Duration // when the connection last yielded, in uptime
 
 	outbox            atomic.Pointer[outbox] // nil until the client needs one

@@ -54,10 +54,7 @@ func (s *socket) fill() error {
 	if err := s.updateReadDeadline(); err != nil {
 		return err
 	}
-	n, err := 0, error(nil)
-	if !s.woken.Load() {
-		n, err = s.read()
-	}
+	n, err := s.readUnlessWoken()
 	if n <= 0 && s.wasWoken(err) {
 		s.woken.Store(false)
 		s.readDeadline = past
@@ -75,6 +72,28 @@ func (s *socket) fill() error {
 	s.bytesIn.Add(int64(n))
 	s.config.stats.BytesIn.Add(int64(n))
 	return nil
+}
+
+// While messages arrive faster than it writes them, a socket waits briefly for input at an interval. Otherwise it would
+// never read a subscriber's PING or UNSUBSCRIBE.
+const (
+	inputPollInterval = 20 * time.Millisecond
+	inputPollTime     = time.Millisecond
+)
+
+// readUnlessWoken returns 0 and no error in place of a read if the outbox comes first.
+func (s *socket) readUnlessWoken() (int, error) {
+	if s.woken.Load() {
+		if s.pushingSince == 0 || s.config.uptime()-s.pushingSince < inputPollInterval {
+			s.yieldIfDue()
+			return 0, nil
+		}
+		if err := s.conn.SetReadDeadline(time.Now().Add(inputPollTime)); err != nil {
+			return 0, err
+		}
+	}
+	s.pushingSince = 0
+	return s.read()
 }
 
 // read reads into the parser's buffer. Where the platform allows it, an idle client holds no buffer while read waits.
