@@ -58,12 +58,12 @@ func (m *monitors) show(c *Conn, cmd *Command, args [][]byte) {
 	for _, arg := range redacted(cmd, args) {
 		b = appendQuoted(append(b, ' '), arg)
 	}
-	b = append(b, '\r', '\n')
+	line := sharedMessage(append(b, '\r', '\n'))
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, x := range m.list {
 		if x != c || cmd.Name != "reset" { // which ends its monitoring
-			m.pusher.push(x, b)
+			m.pusher.pushMessage(x, line)
 		}
 	}
 }

@@ -15,11 +15,12 @@ import (
 // goroutine may add to it. Only the connection writes it out, between two pipelines, so a sender never waits for a slow
 // client and a message never splits a reply.
 type outbox struct {
-	total *atomic.Int64 // bytes in all outboxes of the server
+	total *atomic.Int64 // bytes in all outboxes of the server; a shared message counts once
 
 	mu struct {
 		sync.Mutex
-		queue         [][]byte
+		queue         []message
+		taken         []message     // being written
 		size          int           // bytes queued or being written
 		overSoftSince time.Duration // uptime at which size exceeded the soft limit; 0 if it is within the limit
 		woken         bool          // the connection has been woken for the queued messages
@@ -31,27 +32,55 @@ type outbox struct {
 // between clients instead of copied.
 const outboxChunk = 8 << 10
 
-// put queues b, which must not change afterwards. It reports whether the connection must be woken, and whether the
-// client has exceeded the limit and must be disconnected.
-func (o *outbox) put(b []byte, limit *bufferLimit, now time.Duration) (wake, full bool) {
+// message is one or more encoded messages. Its bytes must not change once it is queued.
+type message struct {
+	bytes   []byte
+	holders *atomic.Int32 // the outboxes that share the bytes; nil if there is only one
+}
+
+// sharedMessage returns a message for several clients.
+func sharedMessage(b []byte) message {
+	if len(b) < outboxChunk {
+		return message{bytes: b}
+	}
+	return message{b, new(atomic.Int32)}
+}
+
+// hold adds a message to the total, unless another outbox has done so.
+func (o *outbox) hold(m message) {
+	if m.holders == nil || m.holders.Add(1) == 1 {
+		o.total.Add(int64(len(m.bytes)))
+	}
+}
+
+// release undoes hold.
+func (o *outbox) release(m message) {
+	if m.holders == nil || m.holders.Add(-1) == 0 {
+		o.total.Add(-int64(len(m.bytes)))
+	}
+}
+
+// put queues a message. It reports whether the connection must be woken, and whether the client has exceeded the limit
+// and must be disconnected.
+func (o *outbox) put(m message, limit *bufferLimit, now time.Duration) (wake, full bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.mu.closed {
 		return false, false
 	}
 	switch last := len(o.mu.queue) - 1; {
-	case len(b) >= outboxChunk:
-		o.mu.queue = append(o.mu.queue, b)
-	case last >= 0 && len(o.mu.queue[last]) < outboxChunk:
-		o.mu.queue[last] = append(o.mu.queue[last], b...)
+	case len(m.bytes) >= outboxChunk:
+		o.mu.queue = append(o.mu.queue, m)
+	case last >= 0 && len(o.mu.queue[last].bytes) < outboxChunk:
+		o.mu.queue[last].bytes = append(o.mu.queue[last].bytes, m.bytes...)
 	default:
-		o.mu.queue = append(o.mu.queue, bytes.Clone(b))
+		o.mu.queue = append(o.mu.queue, message{bytes: bytes.Clone(m.bytes)})
 	}
 	if int64(o.mu.size) <= limit.soft {
 		o.mu.overSoftSince = 0
 	}
-	o.mu.size += len(b)
-	o.total.Add(int64(len(b)))
+	o.mu.size += len(m.bytes)
+	o.hold(m)
 	if int64(o.mu.size) > limit.soft && limit.soft > 0 && o.mu.overSoftSince == 0 {
 		o.mu.overSoftSince = now
 	}
@@ -61,20 +90,23 @@ func (o *outbox) put(b []byte, limit *bufferLimit, now time.Duration) (wake, ful
 	return wake, overHard || o.mu.overSoftSince > 0 && now-o.mu.overSoftSince > limit.time
 }
 
-// take empties the queue. Its bytes count toward the size until written is called.
-func (o *outbox) take() (queue [][]byte) {
+// take empties the queue. Its messages count toward the size until written is called for each.
+func (o *outbox) take() []message {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	queue, o.mu.queue, o.mu.woken = o.mu.queue, nil, false
-	return queue
+	o.mu.taken, o.mu.queue, o.mu.woken = o.mu.queue, nil, false
+	return o.mu.taken
 }
 
-func (o *outbox) written(n int) {
+// written drops the first of the taken messages.
+func (o *outbox) written() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if !o.mu.closed {
-		o.mu.size -= n
-		o.total.Add(-int64(n))
+		o.mu.size -= len(o.mu.taken[0].bytes)
+		o.release(o.mu.taken[0])
+		o.mu.taken[0] = message{}
+		o.mu.taken = o.mu.taken[1:]
 	}
 }
 
@@ -82,8 +114,11 @@ func (o *outbox) written(n int) {
 func (o *outbox) close() (size int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	size, o.mu.size, o.mu.queue, o.mu.closed = o.mu.size, 0, nil, true
-	o.total.Add(-int64(size))
+	for _, m := range slices.Concat(o.mu.taken, o.mu.queue) {
+		o.release(m)
+	}
+	size = o.mu.size
+	o.mu.size, o.mu.queue, o.mu.taken, o.mu.closed = 0, nil, nil, true
 	return size
 }
 
@@ -119,11 +154,11 @@ func (s *socket) flushOutbox() error {
 	if len(queue) > 0 && s.pushingSince == 0 {
 		s.pushingSince = s.config.uptime()
 	}
-	for _, chunk := range queue {
-		if err := s.sendWithoutDeadline(chunk); err != nil {
+	for _, m := range queue {
+		if err := s.sendWithoutDeadline(m.bytes); err != nil {
 			return err
 		}
-		o.written(len(chunk))
+		o.written()
 	}
 	return nil
 }
@@ -165,9 +200,12 @@ type pusher struct {
 }
 
 // push queues an encoded message for a client. The caller must not modify b afterwards.
-func (p *pusher) push(c *Conn, b []byte) {
+func (p *pusher) push(c *Conn, b []byte) { p.pushMessage(c, message{bytes: b}) }
+
+// pushMessage is push for a message that may be shared.
+func (p *pusher) pushMessage(c *Conn, m message) {
 	settings := p.config.settings
-	wake, full := c.socket.openOutbox().put(b, settings.PubsubBuffer.Load(), p.config.uptime()+1)
+	wake, full := c.socket.openOutbox().put(m, settings.PubsubBuffer.Load(), p.config.uptime()+1)
 	if full {
 		p.disconnect(c, "client closed for overcoming of output buffer limits")
 	} else if wake {

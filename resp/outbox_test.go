@@ -37,6 +37,33 @@ func TestASubscriberWithABacklogCanUnsubscribe(t *testing.T) {
 	}
 }
 
+func TestALargeMessageCountsOnceForAllSubscribers(t *testing.T) {
+	s := NewServer(Options{Backend: newCmdBackend(), Commands: Commands()})
+	s.Settings().ClientMemory.Store(4 << 20)
+	var clients []*Conn
+	for range 10 {
+		c := s.newConn(&scriptConn{})
+		s.clients.add(c, DefaultMaxClients)
+		s.broker.set(c, pubsub.Channel, "n", true)
+		s.opts.Relay.Listen(pubsub.Channel, []string{"n"}, 1)
+		clients = append(clients, c)
+	}
+	s.Deliver(pubsub.Message{Kind: pubsub.Channel, Channel: []byte("n"), Body: make([]byte, 1<<20)})
+	if n := s.Stats().CutOff.Load(); n != 0 {
+		t.Errorf("%d were cut off", n)
+	}
+	clients[0].socket.outbox.Load().take() // it ends while it writes
+	for _, c := range clients {
+		if n := s.sockets.outboxBytes.Load(); n>>20 != 1 {
+			t.Fatalf("the outboxes count %d bytes", n)
+		}
+		s.forget(c)
+	}
+	if n := s.sockets.outboxBytes.Load(); n != 0 {
+		t.Errorf("%d bytes are left", n)
+	}
+}
+
 func TestABlockedClientThatWasSentAMessageIsSeenToLeave(t *testing.T) {
 	s, c, publisher := pubsubClients(t)
 	c.ask("HELLO 3")

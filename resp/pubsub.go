@@ -180,10 +180,10 @@ func (b *broker) permittedSubscribers(subscribers []pubsub.Listener[*Conn], m pu
 
 // fanOut pushes a message to subscribers. It encodes the message once per RESP version.
 func (b *broker) fanOut(subscribers []pubsub.Listener[*Conn], first string, rest ...[]byte) int {
-	var encoded [2][]byte // RESP2, RESP3
+	var encoded [2]message // RESP2, RESP3
 	for _, l := range subscribers {
 		version := l.Who.Proto()
-		if encoded[version-2] == nil {
+		if encoded[version-2].bytes == nil {
 			size := 64
 			for _, part := range rest {
 				size += len(part) + 16
@@ -195,9 +195,9 @@ func (b *broker) fanOut(subscribers []pubsub.Listener[*Conn], first string, rest
 			for _, part := range rest {
 				w.Bulk(part)
 			}
-			encoded[version-2] = w.Bytes()
+			encoded[version-2] = sharedMessage(w.Bytes())
 		}
-		b.pusher.push(l.Who, encoded[version-2])
+		b.pusher.pushMessage(l.Who, encoded[version-2])
 	}
 	return len(subscribers)
 }

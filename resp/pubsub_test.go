@@ -191,16 +191,16 @@ func TestOutboxSoftLimit(t *testing.T) {
 		at   time.Duration
 		full bool
 	}{{1, false}, {2 * time.Second, false}, {5 * time.Second, false}, {5*time.Second + 2, true}} {
-		if _, full := f.put(make([]byte, 11), limit, x.at); full != x.full {
+		if _, full := f.put(message{bytes: make([]byte, 11)}, limit, x.at); full != x.full {
 			t.Errorf("after %v: %v", x.at, full)
 		}
 	}
 	f.take()
-	f.written(44)
-	if _, full := f.put(make([]byte, 11), limit, 20*time.Second); full {
+	f.written()
+	if _, full := f.put(message{bytes: make([]byte, 11)}, limit, 20*time.Second); full {
 		t.Error("it was empty in between")
 	}
-	if _, full := f.put(make([]byte, 90), limit, 20*time.Second); !full {
+	if _, full := f.put(message{bytes: make([]byte, 90)}, limit, 20*time.Second); !full {
 		t.Error("beyond the hard limit")
 	}
 }
