@@ -1,6 +1,7 @@
 package resp
 
 import (
+	"bytes"
 	"io"
 	"net"
 	"testing"
@@ -59,6 +60,17 @@ func TestALargeMessageCountsOnceForAllSubscribers(t *testing.T) {
 		}
 		s.forget(c)
 	}
+	if n := s.sockets.outboxBytes.Load(); n != 0 {
+		t.Errorf("%d bytes are left", n)
+	}
+}
+
+// An invalidation can be on its way to a client that is just leaving.
+func TestAMessageForAClientThatHasGoneIsNotCounted(t *testing.T) {
+	s := NewServer(Options{Backend: newCmdBackend(), Commands: Commands()})
+	c := s.newConn(&scriptConn{})
+	s.forget(c)
+	s.broker.pusher.push(c, bytes.Repeat([]byte("x"), 10))
 	if n := s.sockets.outboxBytes.Load(); n != 0 {
 		t.Errorf("%d bytes are left", n)
 	}

@@ -346,9 +346,7 @@ func (s *Server) forget(c *Conn) {
 	if c.export.snapshot != nil {
 		go c.export.closeSnapshot() // it asks another node
 	}
-	if o := c.socket.outbox.Load(); o != nil {
-		o.close()
-	}
+	c.socket.openOutbox().close() // or a late invalidation would open one that is counted forever
 	s.clients.remove(c)
 	s.tracking.forgetTarget(c.id)
 }
