@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"io"
 	"net"
+	"strconv"
 	"testing"
 
+	"shoal/internal/acl"
 	"shoal/internal/pubsub"
 )
 
@@ -85,4 +87,19 @@ func TestABlockedClientThatWasSentAMessageIsSeenToLeave(t *testing.T) {
 	publisher.dialogue([]cmdCase{{"PUBLISH n hello", ":1"}, {"PING", "+PONG"}})
 	c.conn.Close()
 	awaitBlocked(t, s, 0)
+}
+
+// A change of a user checks each of its subscribers, while no message can be delivered.
+func TestCheckingASubscriberIgnoresTheChannelsOfOthers(t *testing.T) {
+	s := NewServer(Options{Backend: newCmdBackend(), Commands: Commands()})
+	c, other, user := s.newConn(&scriptConn{}), s.newConn(&scriptConn{}), s.opts.Users.Named(acl.Default)
+	s.broker.set(c, pubsub.Channel, "n", true)
+	check := func() { s.broker.hasForbidden(c, user) }
+	alone := testing.AllocsPerRun(10, check)
+	for i := range 1000 {
+		s.broker.set(other, pubsub.Channel, strconv.Itoa(i), true)
+	}
+	if n := testing.AllocsPerRun(10, check); n > alone {
+		t.Errorf("it allocates %v times, and %v times without other channels", n, alone)
+	}
 }

@@ -46,7 +46,8 @@ type Topics interface {
 	Count(k pubsub.Kind) int                      // the number of such names
 }
 
-// subscriptions are the channels, patterns and shard channels of one client. Other goroutines may read the counts.
+// subscriptions are the channels, patterns and shard channels of one client. Other goroutines may read the counts,
+// and the names under the lock of the broker.
 type subscriptions struct {
 	names [pubsub.Kinds]map[string]struct{}
 	count [pubsub.Kinds]atomic.Int32
@@ -107,6 +108,8 @@ type broker struct {
 // to the relay.
 func (b *broker) set(c *Conn, k pubsub.Kind, name string, on bool) bool {
 	c.socket.openOutbox()
+	b.mu.Lock()
+	defer b.mu.Unlock()
 	if !c.subscriptions.set(k, name, on) {
 		return false
 	}
@@ -114,8 +117,6 @@ func (b *broker) set(c *Conn, k pubsub.Kind, name string, on bool) bool {
 	if !on {
 		by = -1
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
 	b.index.Add(k, name, c, by)
 	return true
 }
@@ -136,16 +137,20 @@ func (b *broker) unsubscribeAll(c *Conn) {
 }
 
 // hasForbidden reports whether a client is subscribed to a channel that a user may not use. Any goroutine may call it.
-func (b *broker) hasForbidden(c *Conn, u *acl.User) (found bool) {
+func (b *broker) hasForbidden(c *Conn, u *acl.User) bool {
 	if !c.subscribed() {
 		return false
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.index.Of(c, func(k pubsub.Kind, name string, _ int) {
-		found = found || !u.MaySubscribe(acl.Channel{Name: []byte(name), Pattern: k == pubsub.Pattern})
-	})
-	return found
+	for k := range pubsub.Kinds {
+		for name := range c.subscriptions.names[k] {
+			if !u.MaySubscribe(acl.Channel{Name: []byte(name), Pattern: k == pubsub.Pattern}) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func (b *broker) deliver(m pubsub.Message) (receivers int) {
