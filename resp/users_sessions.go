@@ -22,12 +22,14 @@ func lastLogin(c *Conn) login {
 
 // logIn checks the credentials and binds the connection to the user in one step. Otherwise a user removed in between
 // would leave the connection without an account, that is, with the rights of the default user.
-func (x *accessControl) logIn(c *Conn, name, passwordHash string) bool {
-	return x.users.LogIn(name, passwordHash, func(a *catalog.Account) {
+func (x *accessControl) logIn(c *Conn, name, passwordHash string) (ok bool) {
+	bind := func(a *catalog.Account) {
 		c.account.Store(a)
 		c.login.Store(&login{passwordHash, x.now().UnixMilli()})
 		c.SetAuthenticated(true)
-	})
+	}
+	c.outsideLoop(func() { ok = x.users.LogIn(name, passwordHash, bind) }) // it waits while a change is being saved
+	return ok
 }
 
 // enforcer returns the Enforcer for a change that is made on this node, which leaves all logins valid. by is the
