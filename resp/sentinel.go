@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"shoal/internal/acl"
 	"shoal/internal/pubsub"
 	"shoal/internal/sleep"
 	"shoal/ring"
@@ -130,7 +131,11 @@ func (s *Sentinel) Close(ctx context.Context) error {
 	return s.Server.Close(ctx)
 }
 
-// IsOpenTo reports whether a client may run every command without a password.
+// IsOpenTo reports whether a client may run RING PREFER, the equivalent of SENTINEL FAILOVER, without a password.
 func (s *Server) IsOpenTo(loopback bool) bool {
-	return s.opts.Users.AdmitsAll() && (loopback || !s.opts.Settings.ProtectedMode.Load())
+	if !s.opts.Users.AdmitsAll() || !loopback && s.opts.Settings.ProtectedMode.Load() {
+		return false
+	}
+	prefer := [][]byte{[]byte("ring"), []byte("prefer"), nil}
+	return NewEntrance(s).Permits(Credentials{User: acl.Default}, prefer) == nil
 }
