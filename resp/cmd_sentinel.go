@@ -33,13 +33,50 @@ func sentinelCommands(m *sentinelMaster) *Table {
 		}
 	}
 	t := documentedTable(commands)
-	for _, c := range commands {
+	t.each(func(c *Command) {
 		c.Flags |= FlagLoading
-		for _, sub := range c.Subcommands {
-			sub.Flags |= FlagLoading
+		switch c.FullName() {
+		case "subscribe", "psubscribe":
+			c.Run = withShortNames(withFewSubscriptions(c.Run), func(args [][]byte) [][]byte { return args[1:] })
+		case "client|setname", "client|setinfo":
+			c.Run = withShortNames(c.Run, func(args [][]byte) [][]byte { return args[2:] })
+		case "hello":
+			c.Run = withShortNames(c.Run, helloNames)
 		}
-	}
+	})
 	return t
+}
+
+// Limits on what a Sentinel keeps for a client, who often needs no password.
+const (
+	sentinelNameBytes     = 256
+	sentinelSubscriptions = 64
+)
+
+// withShortNames refuses a call with a long name among those that the connection would keep.
+func withShortNames(run Handler, names func(args [][]byte) [][]byte) Handler {
+	return func(s *Server, c *Conn, args [][]byte, w *Writer) {
+		if slices.ContainsFunc(names(args), func(name []byte) bool { return len(name) > sentinelNameBytes }) {
+			w.Error(fmt.Sprintf("ERR a Sentinel takes names of at most %d bytes", sentinelNameBytes))
+			return
+		}
+		run(s, c, args, w)
+	}
+}
+
+func helloNames(args [][]byte) [][]byte {
+	o, _ := parseHello(args) // runHello reports the error
+	return [][]byte{o.name}
+}
+
+func withFewSubscriptions(run Handler) Handler {
+	return func(s *Server, c *Conn, args [][]byte, w *Writer) {
+		if c.subscriptions.total()+len(args[1:]) > sentinelSubscriptions {
+			w.Error(fmt.Sprintf("ERR a Sentinel takes at most %d subscriptions from a client", sentinelSubscriptions))
+			return
+		}
+		run(s, c, args, w)
+	}
 }
 
 // subcommands returns those of SENTINEL. The names with "primary" are Valkey's.

@@ -2,6 +2,8 @@ package resp
 
 import (
 	"net"
+	"strconv"
+	"strings"
 	"testing"
 )
 
@@ -29,4 +31,22 @@ func TestFailoverNeedsTheRightsOfTheDefaultUser(t *testing.T) {
 	data.dialogue([]cmdCase{{"ACL SETUSER default -@admin", "+OK"}})
 	data.wantPrefixes([]cmdCase{{"RING PREFER n1", "-NOPERM"}})
 	sentinel.wantPrefixes([]cmdCase{{"SENTINEL FAILOVER mymaster", "-NOPERM"}})
+}
+
+// Anyone may connect to a Sentinel port without a password.
+func TestASentinelKeepsLittleForAClient(t *testing.T) {
+	_, c := sentinelClients(t)
+	long := strings.Repeat("x", 1000)
+	for _, call := range []string{
+		"CLIENT SETNAME", "CLIENT SETINFO lib-name", "HELLO 2 SETNAME", "PSUBSCRIBE", "SUBSCRIBE",
+	} {
+		if got := c.ask(call + " " + long); !strings.HasPrefix(got, "-ERR a Sentinel") {
+			t.Errorf("%s: %.60s", call, got)
+		}
+	}
+	c.wantPrefixes([]cmdCase{{"HELLO 2 AUTH default " + long, `["server"`}})
+	for i := range 64 {
+		c.wantPrefixes([]cmdCase{{"SUBSCRIBE " + strconv.Itoa(i), `["subscribe"`}})
+	}
+	c.wantPrefixes([]cmdCase{{"PSUBSCRIBE *", "-ERR a Sentinel"}})
 }
