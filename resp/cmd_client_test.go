@@ -110,3 +110,11 @@ func TestWaitAOFChecksItsArguments(t *testing.T) {
 		{"WAITAOF 1 0 -1", "-ERR timeout is negative"},
 	})
 }
+
+func TestAnOperatorCanLogInToEndAPause(t *testing.T) {
+	s, address := cmdServe(t, scripted())
+	s.Settings().SetPassword("secret")
+	cmdDial(t, address).dialogue([]cmdCase{{"AUTH secret", "+OK"}, {"CLIENT PAUSE 100000", "+OK"}})
+	cmdDial(t, address).wantPrefixes([]cmdCase{{"HELLO 2 AUTH default secret", `["server"`}})
+	cmdDial(t, address).dialogue([]cmdCase{{"AUTH secret", "+OK"}, {"CLIENT UNPAUSE", "+OK"}, {"PING", "+PONG"}})
+}

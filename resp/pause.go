@@ -84,11 +84,13 @@ func (p *pause) release() {
 	close(p.over)
 }
 
-// pausing returns the current pause if it delays a command, and otherwise nil. Unlike in Redis, no pause delays the
-// subcommands of CLIENT other than PAUSE, so that an operator can always end it.
+// pausing returns the current pause if it delays a command, and otherwise nil. Unlike in Redis, no pause delays AUTH,
+// HELLO or the subcommands of CLIENT other than PAUSE, so that an operator can always end it.
 func pausing(s *Server, c *Conn, cmd *Command, args [][]byte) *pause {
 	switch p := s.pause.current.Load(); {
-	case p == nil, cmd.parent != nil && cmd.parent.Name == "client" && cmd.Name != "pause":
+	case p == nil, cmd.Name == "auth", cmd.Name == "hello":
+		return nil
+	case cmd.parent != nil && cmd.parent.Name == "client" && cmd.Name != "pause":
 		return nil
 	case !p.writesOnly, mayReplicate(s, cmd, args):
 		return p
