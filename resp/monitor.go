@@ -29,6 +29,9 @@ func runMonitor(s *Server, c *Conn, _ [][]byte, w *Writer) {
 	w.OK()
 }
 
+// listens reports whether the client is a subscriber or a monitor.
+func (c *Conn) listens() bool { return c.subscribed() || c.monitoring.Load() }
+
 // set adds or removes a client.
 func (m *monitors) set(c *Conn, on bool) {
 	if m.n.Load() == 0 && !on {

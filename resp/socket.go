@@ -55,7 +55,7 @@ func (c *socketConfig) uptime() time.Duration { return time.Since(c.epoch) }
 // socketClient is what a socket needs to know about its client.
 type socketClient interface {
 	Authenticated() bool
-	subscribed() bool // a subscriber has no idle timeout
+	listens() bool // such a client has no idle timeout
 	unblock(why unblockReason) bool
 }
 

@@ -236,7 +236,7 @@ func (s *socket) nextReadDeadline() (by time.Time) {
 		by = s.partialSince.Add(s.config.readTimeout + time.Duration(received>>16)*time.Second)
 	} else {
 		s.partialSince = time.Time{}
-		if seconds := s.config.settings.IdleTimeout.Load(); seconds > 0 && !s.client.subscribed() {
+		if seconds := s.config.settings.IdleTimeout.Load(); seconds > 0 && !s.client.listens() {
 			by = time.Now().Add(time.Duration(seconds) * time.Second)
 		}
 	}

@@ -35,3 +35,15 @@ func TestTheTimeForAuthBeginsAgainAfterReset(t *testing.T) {
 		c.dialogue([]cmdCase{{"AUTH secret", "closed"}})
 	})
 }
+
+func TestAMonitorHasNoIdleTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := NewServer(Options{Backend: newCmdBackend(), Commands: Commands()})
+		s.Settings().IdleTimeout.Store(10)
+		pipeClient(t, s).dialogue([]cmdCase{{"MONITOR", "+OK"}})
+		time.Sleep(time.Minute)
+		if s.ConnCount() != 1 {
+			t.Error("it was disconnected")
+		}
+	})
+}

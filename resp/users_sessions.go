@@ -94,7 +94,7 @@ func (s *Server) enforce(by *Conn, changed []catalog.ChangedUser, validUntil fun
 // closed instead. Any goroutine may call it.
 func (c *Conn) logOut() {
 	c.authed.Store(false)
-	if c.subscribed() || c.monitoring.Load() || c.tracker.Load() != nil || c.blocked.Load() != nil {
+	if c.listens() || c.tracker.Load() != nil || c.blocked.Load() != nil {
 		c.socket.Close()
 	}
 }
