@@ -130,7 +130,7 @@ func changeable(srv *Server) parameterList {
 			setNumber(0, 100_000, s.SlowLogMaxLen.Store)},
 		{"tracking-table-max-keys", strconv.FormatInt(s.TrackedKeys.Load(), 10),
 			setNumber(0, math.MaxInt64, srv.tracking.setLimit)},
-		{"timeout", strconv.FormatInt(s.IdleTimeout.Load(), 10), setNumber(0, math.MaxInt32, s.IdleTimeout.Store)},
+		{"timeout", strconv.FormatInt(s.IdleTimeout.Load(), 10), setNumber(0, math.MaxInt32, srv.setIdleTimeout)},
 	}, s.data.parameters()...)
 }
 

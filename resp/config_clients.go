@@ -7,6 +7,16 @@ import (
 	"shoal/internal/types"
 )
 
+// setIdleTimeout changes timeout, also for the clients that are idle now. Their time begins again.
+func (s *Server) setIdleTimeout(seconds int64) {
+	if old := s.opts.Settings.IdleTimeout.Swap(seconds); old == seconds {
+		return
+	}
+	for _, c := range s.clients.open() {
+		c.socket.wake()
+	}
+}
+
 // setClientMemory parses maxmemory-clients, which is a size or a percentage of maxmemory.
 func setClientMemory(s *Settings, value string) (func(), string) {
 	if bytes, ok := ParseBytes(value); ok {

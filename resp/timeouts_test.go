@@ -47,3 +47,27 @@ func TestAMonitorHasNoIdleTimeout(t *testing.T) {
 		}
 	})
 }
+
+func TestANewTimeoutAppliesToIdleClients(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := NewServer(Options{Backend: newCmdBackend(), Commands: Commands()})
+		setTimeout := func(seconds string) {
+			synctest.Wait()
+			if err := s.SetConfig([]string{"timeout", seconds}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		pipeClient(t, s)
+		for range 2 { // repeating the value does not postpone the end
+			setTimeout("10")
+			time.Sleep(6 * time.Second)
+		}
+		if s.ConnCount() != 0 {
+			t.Error("a client that was idle before the change stays")
+		}
+		c := pipeClient(t, s)
+		setTimeout("0")
+		time.Sleep(time.Minute)
+		c.dialogue([]cmdCase{{"PING", "+PONG"}})
+	})
+}
