@@ -27,7 +27,7 @@ type HintStore interface {
 	HintParts() []ring.Partition // the partitions with hints, in order
 
 	Replica(p ring.Partition) *causal.Replica
-	// Full reports whether the disk is full, in which case nothing may be written or deleted.
+	// Full reports whether the disk is full, in which case nothing may be stored. See also Keeper.Exhausted.
 	Full() bool
 	// Durable returns the replica's clock as of the last fsync, or nil if there is no replica. The result is valid
 	// until the next call.
@@ -88,6 +88,9 @@ const maxIdleShift = 3
 //
 // A Keeper is not safe for concurrent use.
 type Keeper struct {
+	// Exhausted reports whether a full disk lacks room even to delete hints. If it is nil, that is always so.
+	Exhausted func() bool
+
 	cfg      HintConfig
 	store    HintStore
 	ring     *ring.Map

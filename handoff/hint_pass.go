@@ -248,7 +248,7 @@ func (m *Keeper) offer(now int64, x *part, h *hint) bool {
 		}
 	}
 	if all || len(h.row.Versions) == 0 {
-		if m.store.Full() { // a later pass deletes it
+		if m.exhausted() { // a later pass deletes it
 			return true
 		}
 		m.Stats.Deleted++
@@ -288,6 +288,9 @@ func (m *Keeper) offer(now int64, x *part, h *hint) bool {
 	}
 	return true
 }
+
+// exhausted reports whether no hint can be deleted. A disk that is merely full may need that to get space back.
+func (m *Keeper) exhausted() bool { return m.store.Full() && (m.Exhausted == nil || m.Exhausted()) }
 
 // has reports whether the clock contains the dot of each version.
 func has(clock *causal.Clock, row causal.Row) bool {

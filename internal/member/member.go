@@ -160,6 +160,7 @@ func New(cfg Config, store Store) *Member {
 	m.Comparer.DurableAt = m.Syncer.DurableAt
 	m.Comparer.SetLostRows = m.Syncer.SetLostRows
 	m.Keeper = handoff.NewKeeper(cfg.Handoff, store)
+	m.Keeper.Exhausted = freeing.Full
 	m.FullSyncer = handoff.NewFullSyncer(cfg.FullSync, store, m.Syncer)
 	m.FullSyncer.OnCorruptRows = m.fetchCorruptRows
 	m.Collector = antientropy.NewCollector(cfg.GC, freeing, m.Syncer)
