@@ -57,7 +57,8 @@ func (m *Comparer) onHashRequest(from ring.NodeID, msg *wire.Message) {
 	if !valid(msg.Compare.Leaves, sum) || m.ring == nil || int(msg.Partition) >= m.ring.Q {
 		return
 	}
-	if rep == nil {
+	opens := sum && msg.Compare.Leaves[0].Depth == 0
+	if rep == nil || opens && m.putsOff(from, msg.Partition) {
 		m.refuseScan(from, msg.ID, msg.Partition)
 		return
 	}
@@ -69,8 +70,21 @@ func (m *Comparer) onHashRequest(from ring.NodeID, msg *wire.Message) {
 	m.jobs = append(m.jobs, job{from: from, span: msg.Span, id: msg.ID, hashing: h})
 }
 
-// refuseScan answers a request for a replica that is not here, or no longer. No request may go unanswered: the peer
-// runs one exchange at a time, and would compare nothing until its timeout.
+// putsOff reports whether a retired replica must begin its next exchange later. It is deleted after retiredExchanges,
+// so each must find this node done with the keys that the previous one has named, and with room for more. On a full
+// disk this node fetches nothing, and holds nobody up.
+func (m *Comparer) putsOff(peer ring.NodeID, p ring.Partition) bool {
+	if m.ring.Position(p, peer) >= 0 || m.store.Full() {
+		return false
+	}
+	x := m.active
+	fetching := x != nil && x.of == nil && x.partition == p && x.peer == peer
+	named := func(h suspicion) bool { return h.partition == p && h.peer == peer }
+	return fetching || len(m.suspicions) >= maxSuspicions || slices.ContainsFunc(m.suspicions, named)
+}
+
+// refuseScan answers a request that this node does not scan for. No request may go unanswered: the peer runs one
+// exchange at a time, and would compare nothing until its timeout.
 func (m *Comparer) refuseScan(to ring.NodeID, id uint64, p ring.Partition) {
 	m.send(to, wire.Message{
 		Kind: wire.MsgHashed, ID: id, Partition: p, Flags: wire.FlagRefused, Compare: &wire.Compare{},

@@ -148,7 +148,7 @@ func (m *Comparer) onHashed(now int64, from ring.NodeID, msg *wire.Message) {
 		x.watermark = x.watermark.Join(msg.Watermark)
 		return
 	}
-	if msg.Has(wire.FlagRefused) { // the peer may be about to be promoted
+	if msg.Has(wire.FlagRefused) { // the peer may be about to be promoted; see also putsOff
 		m.abandon(now)
 		return
 	}
