@@ -502,7 +502,7 @@ func (m *Comparer) abandon(now int64) {
 // reschedule sets the time of a pair's next comparison.
 func (m *Comparer) reschedule(now int64, of *pair, soon bool) {
 	switch {
-	case soon && (of.tries < maxTries || of.retired):
+	case soon && (of.tries < maxTries || of.retired || of.lostRows):
 		of.tries = min(of.tries+1, maxTries)
 		of.due = now + m.cfg.Retry*int64(of.tries)
 		if of.retired { // deletion waits for this

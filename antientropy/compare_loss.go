@@ -2,7 +2,7 @@ package antientropy
 
 // A replica that has lost one row may have lost others, which a sync would not bring. So its syncs from an owner do
 // not count as complete until a whole comparison with that owner has found nothing to restore. Leases, backups and
-// imports wait for complete syncs, so that comparison follows soon.
+// imports wait for complete syncs, so that comparison follows soon, and is repeated until it succeeds.
 
 // noteLoss records that the active exchange has restored a lost row.
 func (m *Comparer) noteLoss(now int64) {
