@@ -285,10 +285,15 @@ func (m *Syncer) inFullSync(p ring.Partition) bool {
 
 // Up records that a peer is connected, and makes all syncs with it due.
 func (m *Syncer) Up(now int64, peer ring.NodeID) {
-	m.up[peer], m.quietUntil = true, 0
+	m.up[peer], m.retiredAt[peer] = true, new(wire.Syncing)
+	m.Resync(now, peer)
+}
+
+// Resync makes all syncs with a connected peer due, because it may have writes that this node has missed.
+func (m *Syncer) Resync(now int64, peer ring.NodeID) {
+	m.quietUntil = 0
 	clear(m.isCurrent)
 	m.connectReporter(now, peer, true)
-	m.retiredAt[peer] = new(wire.Syncing)
 	m.each(peer, func(e *peerSync) {
 		m.close(e)
 		e.due, e.current, e.idle, e.remote.clock = now, false, 0, nil

@@ -58,7 +58,7 @@ func (m *Member) announceState(now int64, suspended bool) {
 		}
 		m.Send(x.ID, wire.Message{Kind: wire.MsgMap})
 		if !suspended {
-			m.Syncer.Up(now, x.ID)
+			m.Syncer.Resync(now, x.ID)
 		}
 	}
 }
