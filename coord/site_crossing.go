@@ -111,6 +111,17 @@ func (e *Election) coordinatorAmong(p ring.Partition, owners []ring.NodeID, turn
 	return 0
 }
 
+// pathThrough returns the way to a partition's coordinator in another site, given a connected owner there. That owner
+// is in between if it votes for a node to which the link is broken.
+func (e *Election) pathThrough(p ring.Partition, owner ring.NodeID) path {
+	if v := voterFor(e.voters, owner, p, e.ring.Q); v != nil {
+		if vote := v.votes.For(p); vote != 0 && !e.view.up[vote] {
+			return path{node: vote, via: owner}
+		}
+	}
+	return path{node: owner}
+}
+
 // Announces reports whether this node is the one coordinator of a partition, among the connected sites, that acts on
 // what all owners notice, such as an expiry.
 func (e *Election) Announces(p ring.Partition) bool {

@@ -67,7 +67,7 @@ func (r *remoteCaller) routeToHomeOwners(p ring.Partition, turn int) route {
 	case returning:
 		return route{}
 	case to != 0:
-		return route{kind: routeThere, to: path{node: to}}
+		return route{kind: routeThere, to: r.election.pathThrough(p, to)}
 	}
 	if r.view.inGracePeriod(owners) || r.now < s.started+connectPatience*r.cfg.Timeout {
 		return route{kind: routeWait}
@@ -254,7 +254,7 @@ func (m *Machine) sentHome(op *wire.Op, o origin) bool {
 		}
 		m.reportSentHome(op)
 		p := m.begin(op, o)
-		m.advance(p, p.callRemote(r.to.node))
+		m.advance(p, p.callRemote(r.to.hop()))
 	case m.sites.isFar(o.from): // its site decides what to do without a home
 		m.out.refuse(o)
 	case r.kind == routeWait:
