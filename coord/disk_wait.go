@@ -108,7 +108,7 @@ func (w *DiskWaiter) Loaded(now int64, miss uint64, failed bool) {
 		if failed {
 			p.origin.diskWaits = maxDiskWaits
 		}
-		next := stepDecide
+		next := w.resume(p)
 		if p.group.restarts {
 			next = stepRestart
 		}

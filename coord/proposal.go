@@ -189,7 +189,7 @@ func (m *Machine) resolveProposal(p *operation) step {
 			if waiter.group != nil {
 				waiter.group.queued = stored
 			}
-			m.advance(waiter, stepDecide)
+			m.advance(waiter, heldWait{&m.local}.resume(waiter))
 		}
 	}
 	return next

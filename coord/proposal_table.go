@@ -186,6 +186,14 @@ func (h heldWait) start(p *operation) step {
 	return stepWait
 }
 
+// resume ends the wait, during which the replica may have begun a full sync.
+func (h heldWait) resume(p *operation) step {
+	if h.replicaOf(p.op.Partition) == nil {
+		return p.yield()
+	}
+	return stepDecide
+}
+
 func (h heldWait) onReply(*operation, ring.NodeID, *wire.Message) step { return stepWait }
 func (h heldWait) progress(*operation) step                            { return stepWait }
 func (h heldWait) hedge(*operation)                                    {}

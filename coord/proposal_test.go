@@ -155,3 +155,27 @@ func TestGroupsThatQueueOnASharedKeyAreStoredBeforeTheirVotes(t *testing.T) {
 		t.Error("the key counts as shared for good")
 	}
 }
+
+// The full sync begins after the read round of the write.
+func TestAWriteThatWaitedForAVoteDoesNotRunOnASyncingReplica(t *testing.T) {
+	x := newCluster(t)
+	x.proposing(1001, x.watchingA("set {k}a 1"))
+	x.machines[a].Exec(x.now, 1002, []wire.Op{withKey("{k}a", op("append", "+"))})
+	for _, o := range x.machines[a].Effects().Peers { // the copies are lost
+		isCopy := func(it wire.Message) bool { return it.Kind == wire.MsgWriteAll }
+		if o.To == x.ids[b] {
+			x.machines[b].Step(x.now, x.ids[a], lasting(slices.DeleteFunc(o.Items, isCopy)))
+		}
+	}
+	x.machines[a].Reset()
+	x.settle()
+	x.waiting(1001, 1002)
+	x.setFullSync(a, true, true)
+	x.machines[a].ops.oldest.origin.deadline = x.now
+	x.wait(1)
+	x.ends(1001, wire.Uncertain)
+	x.ends(1002, wire.OK)
+	if !x.stores[a].rows["{k}a"].Empty() || x.value(b, "{k}a") != "+" || x.value(c, "{k}a") != "+" {
+		t.Fatal("a replica in a full sync has coordinated the write, and counted toward W")
+	}
+}
