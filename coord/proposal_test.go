@@ -179,3 +179,36 @@ func TestAWriteThatWaitedForAVoteDoesNotRunOnASyncingReplica(t *testing.T) {
 		t.Fatal("a replica in a full sync has coordinated the write, and counted toward W")
 	}
 }
+
+// The event that ends a vote also concerns the script that waits for it, which then reads a row that only A has.
+func TestARequestThatWaitsForAVoteLearnsOfTheEventThatEndsIt(t *testing.T) {
+	for name, event := range map[string]func(x *cluster){
+		"its client's node disconnects": func(x *cluster) { x.machines[a].Down(x.now, x.ids[c]) },
+		"the owners change": func(x *cluster) {
+			next := *x.machines[a].ring
+			next.Owners = [][]ring.NodeID{{x.ids[a]}}
+			x.machines[a].Install(x.now, &next)
+		},
+	} {
+		x := newCluster(t)
+		m := x.machines[a]
+		x.countScripts()
+		x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
+		x.begin(a, withKey("{k}b", plainSet("v")))
+		clear(x.held)
+		x.proposing(1001, x.watchingA("set {k}a 1"))
+		m.Reset() // the copies are lost
+		refusal := wire.Message{Kind: wire.MsgAck, ID: m.ops.newest.id, Flags: wire.FlagRefused | wire.FlagUncovered}
+		m.Step(x.now, x.ids[b], []wire.Message{refusal})
+		x.waiting(x.begin(c, jobOp("eval", `redis.call('get', '{k}a') return redis.call('get', '{k}b')`)))
+		event(x)
+		for p := range m.ops.all {
+			if !slices.Equal(p.owners, m.ring.OwnersOf(0)) {
+				t.Errorf("%s: an operation counts on former owners", name)
+			}
+			if p.origin.from != 0 && !p.origin.orphan && !m.View.up[p.origin.from] {
+				t.Errorf("%s: the result would go to the peer's next connection", name)
+			}
+		}
+	}
+}

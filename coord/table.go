@@ -118,17 +118,34 @@ func (t *opTable) first() *operation {
 
 // all iterates over the operations that are waiting now. The loop may add and remove operations, but must not call all
 // or expanded again.
+//
+// An operation whose proposal holds up others comes after them. The end of its vote continues them, and may give them
+// new IDs, so they would otherwise miss the event that the loop delivers.
 func (t *opTable) all(yield func(*operation) bool) {
-	t.first()
-	t.expanded(yield)
+	var holding []uint64
+	t.ids = t.ids[:0]
+	for p := t.first(); p != nil; p = p.newer {
+		if vote := p.attempt.proposal; vote != nil && len(vote.waiting) > 0 {
+			holding = append(holding, p.id)
+		} else {
+			t.ids = append(t.ids, p.id)
+		}
+	}
+	t.ids = append(t.ids, holding...)
+	t.visit(yield)
 }
 
-// expanded is all without the briefs.
+// expanded is all without the briefs, in the order of the list.
 func (t *opTable) expanded(yield func(*operation) bool) {
 	t.ids = t.ids[:0]
 	for p := t.oldest; p != nil; p = p.newer {
 		t.ids = append(t.ids, p.id)
 	}
+	t.visit(yield)
+}
+
+// visit yields the operations in ids that have not ended.
+func (t *opTable) visit(yield func(*operation) bool) {
 	for _, id := range t.ids {
 		if p := t.find(id); p != nil && !yield(p) {
 			return
