@@ -271,6 +271,9 @@ func (m *Machine) finish(p *operation) {
 	if p.wrote() && r.Status != wire.OK && r.Status != wire.Uncertain && !scriptError {
 		r = uncertain(1, quorum(m.cfg.W, p.owners))
 	}
+	if g := p.group; g != nil && g.settled && (r.Status == wire.OK || scriptError) {
+		m.out.Events = append(m.out.Events, g.events...) // only now, because a refused script may be repeated
+	}
 	if g := p.group; g != nil && g.settled && g.current && !p.early {
 		m.reportGroup(p.op, g)
 	}

@@ -224,3 +224,34 @@ func TestTheBarrierTurnsToAnotherOwner(t *testing.T) {
 		}
 	}
 }
+
+// A script that writes nothing may fail or run again until a quorum holds the rows that it has read.
+func TestAScriptThatOnlyPublishesDoesSoWhenItSucceeds(t *testing.T) {
+	for _, confirmed := range []bool{true, false} {
+		x := newCluster(t)
+		m := x.machines[a]
+		x.countScripts()
+		m.Exec(x.now, 101, []wire.Op{withKey("{k}", plainSet("v"))})
+		m.Reset() // the copies are lost
+		m.Exec(x.now, 102, []wire.Op{jobOp("eval", `return redis.call('publish', 'news', redis.call('get', KEYS[1]))`)})
+		x.hand(a, b) // the barrier
+		x.hand(b, a)
+		x.hand(a, b) // the read round
+		x.hand(b, a)
+		published, want, status := len(m.Effects().Events), 0, wire.ClusterDown
+		if confirmed {
+			want, status = 1, wire.OK
+			x.hand(a, b) // the write-back
+			x.hand(b, a)
+		} else {
+			m.Reset()
+			m.Tick(x.now + 1000)
+		}
+		published += len(m.Effects().Events)
+		x.settle()
+		x.ends(102, status)
+		if published != want {
+			t.Errorf("status %d with %d messages", status, published)
+		}
+	}
+}

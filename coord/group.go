@@ -217,13 +217,11 @@ func (d *decider) settleGroup(p *operation, res wire.Result) step {
 		return stepReread
 	}
 	p.origin.known = holders.has(0)
-	d.out.Events = append(d.out.Events, g.events...)
 	return p.finish(res)
 }
 
 // confirmGroup continues a settled group after a read round.
 func (d *decider) confirmGroup(p *operation) step {
-	d.out.Events = append(d.out.Events, p.group.events...)
 	if p.early {
 		return p.finish(p.result)
 	}
