@@ -94,6 +94,7 @@ type listing struct {
 
 // pageAnswer is one owner's answer.
 type pageAnswer struct {
+	from ring.NodeID // 0: this node
 	keys []Key
 	next ring.Cursor
 	done bool
@@ -283,7 +284,7 @@ func (m *Lister) onListed(now int64, from ring.NodeID, it *wire.Message) {
 	}
 	l.asked = slices.Delete(l.asked, at, at+1)
 	if !it.Has(wire.FlagRefused) {
-		t := pageAnswer{next: ring.Cursor(it.Digest), done: it.Has(wire.FlagComplete)}
+		t := pageAnswer{from: from, next: ring.Cursor(it.Digest), done: it.Has(wire.FlagComplete)}
 		for _, k := range it.Compare.Digests {
 			t.keys = append(t.keys, Key{
 				At: ring.CursorOf(k.Slot, k.Key), Name: bytes.Clone(k.Key), Kind: causal.Kind(k.Digest),
@@ -334,11 +335,13 @@ func (m *Lister) end(l *listing, page Page) {
 	m.open = slices.DeleteFunc(m.open, func(x *listing) bool { return x == l })
 }
 
-// Up reports that a peer has connected.
+// Up reports that a peer has connected. It is asked again, unless it has answered: an owner counts once toward R.
 func (m *Lister) Up(now int64, peer ring.NodeID) {
 	m.up[peer] = true
 	m.updateAll(now, func(l *listing) {
-		l.tried = slices.DeleteFunc(l.tried, func(id ring.NodeID) bool { return id == peer })
+		if !slices.ContainsFunc(l.answers, func(t pageAnswer) bool { return t.from == peer }) {
+			l.tried = slices.DeleteFunc(l.tried, func(id ring.NodeID) bool { return id == peer })
+		}
 	})
 }
 

@@ -283,3 +283,16 @@ func TestAPageWaitsWhileAnOwnerSorts(t *testing.T) {
 		t.Fatal("it would not hurry")
 	}
 }
+
+func TestAnOwnerThatReconnectsCountsOnceTowardAPage(t *testing.T) {
+	x := newListWorld(t)
+	x.put("k", b, c)
+	x.mute[x.ids[b]] = true
+	x.page(d, 0, 10)
+	x.listers[d].Down(x.now, x.ids[a])
+	x.listers[d].Up(x.now, x.ids[a])
+	x.wait(100)
+	if len(x.pages) != 1 || show(x.pages[0]) != "k? true" {
+		t.Fatalf("%+v", x.pages)
+	}
+}
