@@ -98,7 +98,7 @@ func (f *forwarder) onRefused(p *operation, from ring.NodeID) step {
 	}
 	target, ok := f.view.alternative(p.op, p.owners, p.forward.refused)
 	switch inTime := f.now < p.origin.deadline; {
-	case f.canServe(p.op):
+	case f.canServe(p.op) && !p.origin.corrupt:
 		p.origin.handedOver = true
 		return stepCoordinate
 	case p.origin.from != 0:

@@ -57,6 +57,7 @@ type origin struct {
 	reply      uint64      // the peer's ID for the request
 	takesCopy  bool        // the peer is an owner and can store the row that comes with the result
 	handedOver bool        // an owner chose this node, so the request is not handed over again
+	corrupt    bool        // a read has found its row corrupt here, so only another owner can coordinate it
 	resent     uint8       // how often the deadline was extended because the elected coordinator changed
 	orphan     bool        // the peer disconnected, so the result is dropped
 	voted      bool        // the request has turned out to need a vote, which this site must not hold

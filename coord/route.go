@@ -212,6 +212,7 @@ func (m *Machine) reroute(op *wire.Op, o origin, why step, to ring.NodeID) {
 // rerouteCorrupt lets another owner coordinate a local client's read of a row that is corrupt here.
 func (m *Machine) rerouteCorrupt(op *wire.Op, o origin, err error) {
 	res := m.corruptRead(err)
+	o.corrupt = true
 	for _, owner := range m.ring.OwnersOf(op.Partition) {
 		if o.from == 0 && m.View.reaches(owner, op.Partition) {
 			m.Stats.Forwarded++

@@ -159,3 +159,19 @@ func TestAForwardedWriteSurvivesTheStartOfAFullSync(t *testing.T) {
 		t.Fatalf("%+v, %v", r, x.stores[b].rows["k"])
 	}
 }
+
+func TestAReadOfACorruptRowPassesAnOwnerThatRefusesIt(t *testing.T) {
+	x := newCluster(t)
+	x.expect(x.do(a, plainSet("v")), wire.OK)
+	x.stores[a].corrupted["k"], x.inSync[b] = true, false
+	x.machines[a].Exec(x.now, 100, []wire.Op{op("get")})
+	x.hand(a, b)
+	x.hand(b, a)
+	if x.machines[a].Effects().awaitedBy(x.ids[b]) {
+		t.Fatal("the read goes back to the owner that has refused it")
+	}
+	x.settle()
+	if r := x.done[100]; string(r.Value) != "v" {
+		t.Fatalf("%+v", r)
+	}
+}
