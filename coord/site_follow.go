@@ -106,7 +106,7 @@ func (f *follower) onFollows(from ring.NodeID, it *wire.Message) {
 func (f *follower) arrived(w *awaitedWrites) bool {
 	rep := f.replicaOf(w.slot.Partition)
 	w.keys = slices.DeleteFunc(w.keys, func(k wire.KeyVector) bool {
-		if rep == nil {
+		if rep == nil || rep.Clock.CoversVector(k.Vector) { // the row may be on disk
 			return true
 		}
 		row, err := f.store.Look(w.slot.WithKey(k.Key))
