@@ -2,8 +2,8 @@
 // time go in; messages and results come out, in batches.
 //
 // The rules, for which docs/internals/replication.md gives the reasons:
-//   - Only owners coordinate. The preferred coordinator is the first live owner; a later owner hands writes over to it.
-//     A non-owner forwards a request once.
+//   - Only owners coordinate. Writes and locks go to the one that the Election has chosen, or where that has no result
+//     to the preferred coordinator, which is the first live owner. Any owner coordinates the reads that it receives.
 //   - A write needs W replica positions. Each is met by its owner or, unless Strict, by a hint on the next live
 //     fallback, which is asked only when no owner is left. The coordinator is always among the W.
 //   - A blind write's causal context is everything the coordinator holds. Owners are sent the full row, or for a large
@@ -33,6 +33,8 @@
 //
 // Locks isolate transactions over several slots and long scripts. The lockTable queues them, the lockGate makes
 // operations wait, and lockAcquirer and lockKeeper are the two sides of the protocol.
+//
+// In a cluster with sites, all of this happens within each site; sites.go says what crosses.
 //
 // Three parts are independent of the Machine: Waiters (blocking commands), Lister (SCAN) and Combiner (batching of
 // writes to a hot key).
