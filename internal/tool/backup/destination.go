@@ -64,7 +64,7 @@ func List(ctx context.Context, s store.Store) (all []Listed, err error) {
 
 // Prune removes from b's destination what is older than the keep newest good backups of b's cluster, of which b is the
 // first, and backups that were interrupted long ago. It returns the names of the removed ones. Backups of other
-// clusters and unreadable ones stay, and if b is empty, so do all that have keys.
+// clusters and unreadable ones stay. An empty backup displaces none that has keys.
 func (b *Backup) Prune(ctx context.Context, keep int) (removed []string, err error) {
 	all, err := List(ctx, b.store)
 	if err != nil {
@@ -90,6 +90,7 @@ func expendable(all []Listed, newest *Backup, keep int) (names []string) {
 		case newest.Keys() == 0 && l.Backup.Keys() > 0:
 		case keep <= 0:
 			names = append(names, l.Name)
+		case newest.Keys() > 0 && l.Backup.Keys() == 0: // it stays, but does not count
 		default:
 			if partial, _ := l.Backup.Partial(); partial == 0 {
 				keep--

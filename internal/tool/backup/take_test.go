@@ -173,6 +173,20 @@ func TestPruneSelectsBackups(t *testing.T) {
 	}
 }
 
+func TestEmptyBackupsDisplaceNoneThatHasKeys(t *testing.T) {
+	var all []Listed
+	for i, keys := range []int64{1, 0, 0, 1000, 0, 900} {
+		began := time.Date(2030, 1, 20-i, 0, 0, 0, 0, time.UTC)
+		m := &Manifest{Began: began, Partitions: []Partition{{Keys: map[int]int64{0: keys}}}}
+		name := began.Format(nameLayout)
+		all = append(all, Listed{Name: name, Backup: &Backup{Manifest: m, dir: name}})
+	}
+	want := []string{all[4].Name, all[5].Name}
+	if got := expendable(all, all[0].Backup, 2); !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
 func TestPruneRemovesOnlyItsOwnFiles(t *testing.T) {
 	b := newFakeCluster(t).newBackup()
 	const plain, annotated = "2001-01-01T00-00-00.000Z", "2002-01-01T00-00-00.000Z"
