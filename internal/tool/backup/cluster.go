@@ -93,16 +93,25 @@ func (c *Cluster) current() remote.Options {
 	return c.node
 }
 
+// confirm fails unless a node answers for this cluster. One that has lost its data directory may have founded another.
+func (c *Cluster) confirm(ctx context.Context, node remote.Options) error {
+	info, err := remote.Snapshots{Options: node}.Info(ctx)
+	if err == nil && info.ID != c.ID {
+		return fmt.Errorf("%s now belongs to another cluster", node.Addr)
+	}
+	return err
+}
+
 // leave moves from a node that has failed to the next one that answers for the same cluster, if there is one.
 func (c *Cluster) leave(ctx context.Context, failed remote.Options) {
 	next, from := failed, slices.Index(c.addrs, failed.Addr)
 	for i := 1; i < len(c.addrs) && c.current() == failed; i++ {
 		next.Addr = c.addrs[(from+i)%len(c.addrs)]
 		probe, cancel := context.WithTimeout(ctx, probeTimeout)
-		info, err := remote.Snapshots{Options: next}.Info(probe)
+		err := c.confirm(probe, next)
 		cancel()
 		c.mu.Lock()
-		if err == nil && info.ID == c.ID && c.node == failed {
+		if err == nil && c.node == failed {
 			c.node = next
 		}
 		c.mu.Unlock()

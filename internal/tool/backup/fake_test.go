@@ -61,13 +61,14 @@ type fakeCluster struct {
 	calls  []string
 	keys   map[string]bool // as "db/key"
 	strong []int           // databases
+	id     string
 
 	policies map[string][]string // the action of each pattern; nil: the release has none
 }
 
 // newFakeCluster starts two nodes of a cluster with three partitions, of which the second is empty.
 func newFakeCluster(t *testing.T) *fakeCluster {
-	f := &fakeCluster{t: t, keys: map[string]bool{}, partitions: [][]snapshot.Entry{
+	f := &fakeCluster{t: t, id: "fake", keys: map[string]bool{}, partitions: [][]snapshot.Entry{
 		{stringEntry(0, "a", "1"), stringEntry(0, "b", "2"), stringEntry(3, "a", "3")}, nil, {stringEntry(0, "c", "4")},
 	}}
 	for range 2 {
@@ -138,7 +139,7 @@ func (f *fakeCluster) serveSnapshot(c redcon.Conn, session *fakeSession, args []
 	switch string(args[0]) {
 	case "INFO":
 		text, _ := json.Marshal(snapshot.Info{
-			Cluster:   snapshot.Cluster{ID: "fake", Partitions: len(f.partitions), Nodes: 2, Strong: f.strong},
+			Cluster:   snapshot.Cluster{ID: f.id, Partitions: len(f.partitions), Nodes: 2, Strong: f.strong},
 			Addresses: []string{f.listeners[1].Addr().String()},
 		})
 		c.WriteBulk(text)

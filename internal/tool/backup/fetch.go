@@ -33,6 +33,9 @@ func (c *Cluster) fetch(
 ) (p Partition, err error) {
 	unowned := 0
 	err = c.retry(ctx, func(node remote.Options) error {
+		if err := c.confirm(ctx, node); err != nil {
+			return err
+		}
 		entries, err := remote.Snapshots{Options: node}.Open(ctx, partition, partial)
 		switch {
 		case err == nil:

@@ -61,6 +61,17 @@ func TestAnotherNodeTakesOver(t *testing.T) {
 	}
 }
 
+func TestABackupDoesNotContinueWithAnotherCluster(t *testing.T) {
+	f := newFakeCluster(t)
+	c := f.connect()
+	f.mu.Lock()
+	f.id = "new"
+	clear(f.partitions)
+	f.mu.Unlock()
+	_, err := Take(t.Context(), c, store.Directory(t.TempDir()), TakeOptions{Parallel: 1, Progress: io.Discard})
+	wantError(t, err, "now belongs to another cluster")
+}
+
 // failingStore fails to store one file, or loses it.
 type failingStore struct {
 	store.Directory
