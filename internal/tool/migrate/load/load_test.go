@@ -62,6 +62,7 @@ func TestLocate(t *testing.T) {
 		{map[string]string{"d/m.manifest": twoFiles, "d/1.aof": "", "later.rdb": later}, "[/later.rdb]"},
 		{map[string]string{"d/m.manifest": twoFiles, "d/base.rdb": "", "d/1.aof": "", "dump.rdb": earlier}, undecided},
 		{map[string]string{"appendonly.aof": "", "dump.rdb": earlier}, undecided},
+		{map[string]string{"appendonly.aof": "", "dump.rdb": snapshotOf("")}, undecided},
 		{map[string]string{"a.rdb": "", "b.rdb.gz": ""}, "[/a.rdb /b.rdb.gz] true"},
 		{map[string]string{"a.aof": "", "b.aof": ""}, "sets: name one of /a.aof, /b.aof"},
 		{map[string]string{"d/a.1.base.rdb": "", "d/a.1.incr.aof": "x", "dump.rdb": ""}, "/d lacks its manifest"},
@@ -114,6 +115,16 @@ func TestALogThatKeptItsTimesWinsOverAnOlderSnapshot(t *testing.T) {
 		t.Fatal("cannot set the time")
 	}
 	if got, err := locate(dir); err != nil || len(got.paths) != 2 {
+		t.Errorf("got %v, %v", got, err)
+	}
+}
+
+func TestALogThatCannotBeListedIsNotPassedOver(t *testing.T) {
+	dir := writeFiles(t, map[string]string{"dump.rdb": snapshotOf("")})
+	if err := os.Symlink("unmounted", filepath.Join(dir, "appendonlydir")); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := locate(dir); !strings.Contains(fmt.Sprint(err), "appendonlydir") {
 		t.Errorf("got %v, %v", got, err)
 	}
 }

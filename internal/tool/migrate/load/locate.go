@@ -89,6 +89,10 @@ func newer(log, snapshot string) (found, error) {
 	first, last := files.paths[0], files.paths[len(files.paths)-1]
 	taken := takenAt(snapshot)
 	switch {
+	case taken == 0:
+		return found{}, fmt.Errorf("the files do not show whether %s or %s is newer, because the second is unreadable "+
+			"or has no time: name the first if the server ran with appendonly yes, and otherwise the second", log,
+			snapshot)
 	case takenAt(first) >= taken:
 		return files, nil
 	case changedBefore(last, taken):

@@ -45,12 +45,22 @@ func partsIn(dir string) []string {
 	return slices.DeleteFunc(slices.Concat(names[".rdb"], names[".aof"]), isOther)
 }
 
-// refuseLostManifest fails if there are parts of a log in or below a directory, in which no manifest was found.
+// logDirectory is the default of Redis's appenddirname.
+const logDirectory = "appendonlydir"
+
+// refuseLostManifest fails if there may be parts of a log in or below a directory, in which no manifest was found.
 func refuseLostManifest(dir string) error {
 	dirs := []string{dir}
 	entries, _ := os.ReadDir(dir) // the caller has read it
 	for _, e := range entries {
-		dirs = append(dirs, filepath.Join(dir, e.Name()))
+		below := filepath.Join(dir, e.Name())
+		dirs = append(dirs, below)
+		if e.Name() != logDirectory {
+			continue
+		}
+		if _, err := os.ReadDir(below); err != nil {
+			return fmt.Errorf("%w: make that directory readable, or name a snapshot", err)
+		}
 	}
 	for _, dir := range dirs {
 		if paths := partsIn(dir); len(paths) > 0 {
