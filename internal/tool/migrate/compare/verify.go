@@ -73,7 +73,10 @@ func All(ctx context.Context, o Options, report func(Difference)) (compared int6
 			for _, db := range slices.Sorted(maps.Keys(sizes)) {
 				if target := o.Databases.Target(db); target < ring.Databases {
 					targets = append(targets, target)
-					err = r.scan(shard, db, func(names []string) { r.start(i, target, names, compareKey, true) })
+					err = r.scan(shard, db, func(names []string) error {
+						r.start(i, target, names, compareKey, true)
+						return r.refuseStrays(i, names)
+					})
 				} else if !o.Skip.Has(rewrite.ExtraDatabases) {
 					err = fmt.Errorf("database %d of the source has keys, and is mapped to no database", db)
 				}
@@ -84,7 +87,10 @@ func All(ctx context.Context, o Options, report func(Difference)) (compared int6
 		}
 		slices.Sort(targets)
 		for _, db := range slices.Compact(targets) {
-			err := r.scan(r.target, db, func(names []string) { r.distribute(db, names, compareIfExtra) })
+			err := r.scan(r.target, db, func(names []string) error {
+				r.distribute(db, names, compareIfExtra)
+				return nil
+			})
 			if err != nil {
 				return err
 			}
@@ -170,14 +176,29 @@ func run(ctx context.Context, o Options, report func(Difference), list func(*com
 	return r.compared, err
 }
 
-func (r *comparison) scan(s *server, db int, page func(names []string)) error {
+func (r *comparison) scan(s *server, db int, page func(names []string) error) error {
 	for cursor, first := uint64(0), true; first || cursor != 0; first = false {
 		names, next, err := s.client(db).Scan(r.ctx, cursor, "", 4*batchKeys).Result()
 		if err != nil {
 			return s.failed(err)
 		}
-		page(names)
+		if err := page(names); err != nil {
+			return err
+		}
 		cursor = next
+	}
+	return nil
+}
+
+// refuseStrays fails if a shard has a key of another's slot. Clients reach such a key while its slot is half moved, but
+// the owner of the slot does not list it.
+func (r *comparison) refuseStrays(shard int, names []string) error {
+	for _, name := range names {
+		if !r.Source[shard].owns(name) && r.Selects([]byte(name)) {
+			return r.shards[shard].failed(fmt.Errorf("it has the key %.100q of slot %d, which another shard serves: "+
+				"finish the move of that slot with redis-cli --cluster fix, and import again", name,
+				ring.SlotOf([]byte(name))))
+		}
 	}
 	return nil
 }

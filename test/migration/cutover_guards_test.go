@@ -1,0 +1,24 @@
+package migration
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestASlotThatIsHalfMovedFailsTheCutover(t *testing.T) {
+	t.Parallel()
+	shards, _ := startRedisCluster(t, redis74)
+	from, to := shards[2], shards[0]
+	const slot = 15495 // of the tag a
+	runLines(from, 0, "SET {a}moved 1\nSET {a}left 2")
+	to.do(0, "CLUSTER", "SETSLOT", slot, "IMPORTING", from.do(0, "CLUSTER", "MYID"))
+	from.do(0, "CLUSTER", "SETSLOT", slot, "MIGRATING", to.do(0, "CLUSTER", "MYID"))
+	host, port, _ := strings.Cut(to.Addr, ":")
+	from.do(0, "MIGRATE", host, port, "{a}moved", 0, 60_000)
+	for _, s := range shards {
+		s.do(0, "ACL", "SETUSER", "default", "-psync")
+	}
+	l := startLiveImport(t, "redis://"+from.Addr, startCluster(t, 1))
+	l.await("Following by SCAN", 1)
+	requireText(t, runShoal(t, 1, "import", "--finish", "--freeze", "--state", l.state), `"{a}moved" of slot 15495`)
+}
