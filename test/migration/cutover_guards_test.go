@@ -22,3 +22,14 @@ func TestASlotThatIsHalfMovedFailsTheCutover(t *testing.T) {
 	l.await("Following by SCAN", 1)
 	requireText(t, runShoal(t, 1, "import", "--finish", "--freeze", "--state", l.state), `"{a}moved" of slot 15495`)
 }
+
+func TestTheCutoverFailsIfTheImportModeHasEnded(t *testing.T) {
+	t.Parallel()
+	source, target := startRedis(t, redis74), startCluster(t, 1)
+	source.do(0, "SET", "k", "v")
+	l := startLiveImport(t, "redis://"+source.Addr, target)
+	l.await("Loaded the snapshot", 1)
+	target.do(0, "IMPORT", "END")
+	requireText(t, runShoal(t, 1, "import", "--finish", "--freeze", "--state", l.state), "is not in import mode")
+	source.do(0, "SET", "k", "thawed")
+}

@@ -321,6 +321,9 @@ func (i *importer) attempt(ctx context.Context, c *cutover) error {
 	if err == nil {
 		err = i.source.refresh(ctx)
 	}
+	if err == nil {
+		err = i.claims.check(ctx)
+	}
 	if err != nil && ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
