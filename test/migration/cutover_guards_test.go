@@ -33,3 +33,19 @@ func TestTheCutoverFailsIfTheImportModeHasEnded(t *testing.T) {
 	requireText(t, runShoal(t, 1, "import", "--finish", "--freeze", "--state", l.state), "is not in import mode")
 	source.do(0, "SET", "k", "thawed")
 }
+
+func TestARepeatedImportKeepsKeysThatPrecedeTheImportMode(t *testing.T) {
+	t.Parallel()
+	source, target := startRedis(t, redis74), startCluster(t, 1)
+	source.do(0, "SET", "k", "v")
+	target.do(0, "ACL", "SETUSER", "default", "-import|begin")
+	l := startLiveImport(t, "redis://"+source.Addr, target)
+	l.wait()
+	requireText(t, l.Output(), "NOPERM")
+	runLines(target.instance, 0, "ACL SETUSER default +import|begin\nSET own 1")
+	l.Args = append(l.Args, "--finish", "--freeze")
+	l.start()
+	l.wait()
+	requireText(t, l.Output(), "database 0 of the cluster is not empty")
+	requireReply(t, target.instance, 0, "1", "GET", "own")
+}

@@ -38,13 +38,15 @@ func (c *claims) claim(ctx context.Context, db int) error {
 	if begun {
 		return nil
 	}
-	if !intended {
-		if err := requireUnused(ctx, c.target, db); err != nil {
-			return err
-		}
-		if err := c.store.update(func(s *state) { s.Claims[db] = false }); err != nil {
-			return err
-		}
+	require := requireUnused
+	if intended { // the import mode may be this import's own, but no key is
+		require = requireEmpty
+	}
+	if err := require(ctx, c.target, db); err != nil {
+		return err
+	}
+	if err := c.store.update(func(s *state) { s.Claims[db] = false }); err != nil {
+		return err
 	}
 	if err := c.mode(ctx, "BEGIN", db); err != nil {
 		return err
@@ -59,6 +61,10 @@ func requireUnused(ctx context.Context, target *apply.Target, db int) error {
 		return fmt.Errorf("another import is using database %d of the cluster: continue it with its --state, or end "+
 			"it with --abort or the command IMPORT END %[1]d", db)
 	}
+	return requireEmpty(ctx, target, db)
+}
+
+func requireEmpty(ctx context.Context, target *apply.Target, db int) error {
 	occupied, err := load.HasKeys(ctx, target, db)
 	if occupied {
 		return fmt.Errorf("database %d of the cluster is not empty: empty it with FLUSHDB, or choose another with "+
