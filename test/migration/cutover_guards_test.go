@@ -1,8 +1,13 @@
 package migration
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+
+	"shoal/internal/tool/migrate/compare"
+	"shoal/internal/tool/migrate/load"
+	"shoal/internal/tool/migrate/rewrite"
 )
 
 func TestASlotThatIsHalfMovedFailsTheCutover(t *testing.T) {
@@ -48,4 +53,14 @@ func TestARepeatedImportKeepsKeysThatPrecedeTheImportMode(t *testing.T) {
 	l.wait()
 	requireText(t, l.Output(), "database 0 of the cluster is not empty")
 	requireReply(t, target.instance, 0, "1", "GET", "own")
+}
+
+func TestARefusedConnectionIsNotAMissingKey(t *testing.T) {
+	t.Parallel()
+	source, target := startRedis(t, redis74), startCluster(t, 1)
+	runLines(source, 1, "SET k v\nACL SETUSER default -select")
+	o := comparisonOf(target, nil, source)
+	o.Skip = load.Classes{rewrite.Modules}
+	err := compare.Keys(t.Context(), o, []compare.Key{{DB: 1, Name: "k"}}, func(compare.Difference) {})
+	requireText(t, fmt.Sprint(err), "NOPERM")
 }

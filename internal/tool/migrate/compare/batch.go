@@ -9,6 +9,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 	"golang.org/x/sync/errgroup"
+
+	"shoal/internal/tool/migrate/load"
 )
 
 // batch compares keys of one database of one shard.
@@ -127,7 +129,7 @@ func (b *batch) compare(ctx context.Context, names []string, compare func(*pair)
 
 // execute leaves the errors of single commands to their comparisons.
 func execute(ctx context.Context, s *server, pipe redis.Pipeliner) error {
-	if _, err := pipe.Exec(ctx); err != nil && !errors.As(err, new(redis.Error)) {
+	if err := load.Exec(ctx, pipe); err != nil {
 		return s.failed(err)
 	}
 	return nil

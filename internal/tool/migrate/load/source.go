@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/redis/go-redis/v9"
@@ -48,6 +49,17 @@ func Libraries(ctx context.Context, c *redis.Client) (map[string]string, error) 
 		codes[library.Name] = library.Code
 	}
 	return codes, nil
+}
+
+// Exec runs a pipeline, and leaves the errors of single commands to the caller. It fails if the commands have not run:
+// after a refused login or SELECT they have neither a reply nor an error.
+func Exec(ctx context.Context, pipe redis.Pipeliner) error {
+	commands, err := pipe.Exec(ctx)
+	hasFailed := func(c redis.Cmder) bool { return c.Err() != nil }
+	if errors.As(err, new(redis.Error)) && slices.ContainsFunc(commands, hasFailed) {
+		return nil
+	}
+	return err
 }
 
 // HasCommand reports whether a server knows a command that needs arguments. It calls it without any.

@@ -2,7 +2,6 @@ package scan
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -80,7 +79,7 @@ func (s *source) each(ctx context.Context, db int, names []string, commands ...[
 			replies = append(replies, pipe.Do(ctx, append(slices.Clip(args), name)...))
 		}
 	}
-	if _, err := pipe.Exec(ctx); err != nil && !errors.As(err, new(redis.Error)) {
+	if err := load.Exec(ctx, pipe); err != nil {
 		return nil, fromSource(err)
 	}
 	for _, reply := range replies {

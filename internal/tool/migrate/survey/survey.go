@@ -116,7 +116,7 @@ func (e examiner) database(ctx context.Context, db int) error {
 		for i, name := range names {
 			kinds[i], sizes[i] = pipe.Type(ctx, name), pipe.MemoryUsage(ctx, name)
 		}
-		if _, err := pipe.Exec(ctx); err != nil && !isReply(err) { // a key may be gone, or MEMORY forbidden
+		if err := load.Exec(ctx, pipe); err != nil { // a key may be gone, or MEMORY forbidden
 			return err
 		}
 		for i, name := range names {
