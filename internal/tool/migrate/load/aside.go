@@ -20,7 +20,7 @@ import (
 // maxRememberedBytes bounds the names that are remembered in order to handle each key once.
 const maxRememberedBytes, nameOverhead = 64 << 20, 64
 
-// clearKeys sets aside the keys that the commands change. It also deletes the marks of an earlier attempt, which would
+// clearKeys sets aside the keys that the commands use. It also deletes the marks of an earlier attempt, which would
 // hide commands.
 func (f *Files) clearKeys(ctx context.Context, o Options, config apply.Config) error {
 	t, names := config.Target, rewrite.NewNames(config.Name)
@@ -47,7 +47,7 @@ func (f *Files) clearKeys(ctx context.Context, o Options, config apply.Config) e
 			return err
 		}
 	}
-	err := f.forChangedKeys(ctx, o, unsaved, func(db int, key []byte) command {
+	err := f.forUsedKeys(ctx, o, unsaved, func(db int, key []byte) command {
 		if aside := names.AsideName(db, key); len(aside) <= types.MaxKey {
 			return command{"COPY", key, aside, "REPLACE"}
 		}
@@ -61,7 +61,7 @@ func (f *Files) clearKeys(ctx context.Context, o Options, config apply.Config) e
 			return err
 		}
 	}
-	return f.forChangedKeys(ctx, o, occupied, deleteKey)
+	return f.forUsedKeys(ctx, o, occupied, deleteKey)
 }
 
 func exists(ctx context.Context, t *apply.Target, db int, key string) (bool, error) {
@@ -73,29 +73,25 @@ func exists(ctx context.Context, t *apply.Target, db int, key string) (bool, err
 	return n > 0, err
 }
 
-// forChangedKeys runs a command, which may be repeated, on each key that the log changes in some databases.
-func (f *Files) forChangedKeys(ctx context.Context, o Options, dbs []int, on func(db int, key []byte) command) error {
+// forUsedKeys runs a command, which may be repeated, on each key that the log uses in some databases.
+func (f *Files) forUsedKeys(ctx context.Context, o Options, dbs []int, on func(db int, key []byte) command) error {
 	if len(dbs) == 0 {
 		return nil
 	}
-	type name struct {
-		db  int
-		key string
-	}
 	o.Progress = nil
 	w, translator := newWriter(ctx, &o), f.stream(o).Translator()
-	handled, remembered := map[name]bool{}, 0
+	handled, remembered := map[keyID]bool{}, 0
 	return w.close(f.eachCommand(ctx, o, func(args [][]byte, _ int64) error {
 		action, err := translator.Translate(args)
-		action.Changes(func(db int, key []byte) {
-			if err != nil || !slices.Contains(dbs, db) || handled[name{db, string(key)}] {
+		action.Uses(func(db int, key []byte) {
+			if err != nil || !slices.Contains(dbs, db) || handled[keyID{db, string(key)}] {
 				return
 			}
 			remembered += len(key) + nameOverhead
 			if remembered > maxRememberedBytes {
-				handled, remembered = map[name]bool{}, 0
+				handled, remembered = map[keyID]bool{}, 0
 			}
-			handled[name{db, string(key)}] = true
+			handled[keyID{db, string(key)}] = true
 			err = w.add(db, on(db, key), len(key))
 		})
 		return err
@@ -139,7 +135,7 @@ func (f *Files) rollBack(ctx context.Context, o Options, config apply.Config) er
 	if err := requireImportMode(ctx, t, replaced); err != nil {
 		return err
 	}
-	if err := f.forChangedKeys(ctx, o, replaced, deleteKey); err != nil {
+	if err := f.forUsedKeys(ctx, o, replaced, deleteKey); err != nil {
 		return err
 	}
 	for _, db := range replaced {

@@ -69,7 +69,10 @@ func (f *Files) checkCommands(ctx context.Context, o Options, report *Report) er
 			refusal = &rewrite.Refusal{Args: args, Reason: "an argument exceeds proto-max-bulk-len or the query buffer"}
 			report.refuse("", refusal.Error())
 		}
-		action.Changes(func(_ int, key []byte) { report.place(translator.DB, key) })
+		complete := action.Changes(func(_ int, key []byte) { report.place(translator.DB, key) })
+		if !complete && action.Flush == nil {
+			report.scripted[o.Databases.Target(translator.DB)] = true
+		}
 		report.plan(&action)
 		return err
 	})

@@ -38,7 +38,8 @@ type Report struct {
 
 	otherDatabases bool // of the source than database 0, have keys
 
-	flushes map[rewrite.Flush]bool // of the commands
+	flushes  map[rewrite.Flush]bool // of the commands
+	scripted map[int]bool           // the target databases in which the commands run scripts
 }
 
 // Refusals lists the items of one class that cannot be imported.
@@ -51,7 +52,7 @@ func newReport() *Report {
 	return &Report{
 		Keys: map[int]int64{}, Skipped: map[Class]int64{}, Refused: map[Class]*Refusals{},
 		Aux: map[string]string{}, flushes: map[rewrite.Flush]bool{}, lasting: map[int]int64{},
-		Code: map[string]string{},
+		Code: map[string]string{}, scripted: map[int]bool{},
 	}
 }
 

@@ -147,6 +147,12 @@ func (s *snapshot) key(ctx context.Context, k *key) error {
 	return nil
 }
 
+// keyID names a key of the target.
+type keyID struct {
+	db   int
+	name string
+}
+
 // key is the current key of a file.
 type key struct {
 	rdb.Record

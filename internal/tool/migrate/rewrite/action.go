@@ -76,13 +76,25 @@ func (a *Action) Changes(fn func(db int, key []byte)) (complete bool) {
 	return complete
 }
 
+// Uses calls fn for each key that the action names, whether it changes or only reads it.
+func (a *Action) Uses(fn func(db int, key []byte)) {
+	a.Changes(fn)
+	if a.Barrier == nil {
+		return
+	}
+	for _, key := range a.Barrier.Sources {
+		fn(a.Barrier.From, key)
+	}
+}
+
 // Barrier writes one key from keys of other places. All earlier commands must be applied before it, and no later one
 // until its destination's mark is stored. Its sources then stay as they are, so Query may be repeated.
 type Barrier struct {
 	From    int        // the database in which Prepare and Query run
 	Prepare [][][]byte // commands that precede Query
 	Query   [][]byte
-	DB      int // of the destination
+	Sources [][]byte // the keys that they read
+	DB      int      // of the destination
 	Key     []byte
 
 	// Then returns the writes that go with the mark. It receives the reply to Query as text, or nil for a null.

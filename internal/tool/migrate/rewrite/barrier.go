@@ -28,7 +28,7 @@ func (t *Translator) acrossSlots(cmd *types.Command, args, keys [][]byte) (Actio
 	case "pfmerge":
 		return t.mergeHyperLogLogs(keys[0], keys[1:]), nil
 	case "georadius", "georadiusbymember":
-		return Action{Barrier: inPlace(args, keys[len(keys)-1])}, nil
+		return Action{Barrier: inPlace(args, keys[len(keys)-1], keys[:1])}, nil
 	case "sort":
 		if len(keys) == 1 {
 			return Action{}, nil
@@ -41,8 +41,8 @@ func (t *Translator) acrossSlots(cmd *types.Command, args, keys [][]byte) (Actio
 }
 
 // inPlace is the barrier of a command that replaces its destination without reading it.
-func inPlace(args [][]byte, destination []byte) *Barrier {
-	return &Barrier{Query: args, Key: destination, Then: func([]byte) []Write { return nil }}
+func inPlace(args [][]byte, destination []byte, sources [][]byte) *Barrier {
+	return &Barrier{Query: args, Sources: sources, Key: destination, Then: func([]byte) []Write { return nil }}
 }
 
 // store translates a command that replaces the key args[at] and replies with the size of the result. If that key is
@@ -50,11 +50,11 @@ func inPlace(args [][]byte, destination []byte) *Barrier {
 func (t *Translator) store(args [][]byte, at int, sources [][]byte) Action {
 	destination := args[at]
 	if !slices.ContainsFunc(sources, func(key []byte) bool { return bytes.Equal(key, destination) }) {
-		return Action{Barrier: inPlace(args, destination)}
+		return Action{Barrier: inPlace(args, destination, sources)}
 	}
 	query := slices.Clone(args)
 	query[at] = t.Names.scratch(PlaceOf(0, destination))
-	return Action{Barrier: &Barrier{Query: query, Key: destination, Then: func(size []byte) []Write {
+	return Action{Barrier: &Barrier{Query: query, Sources: sources, Key: destination, Then: func(size []byte) []Write {
 		if string(size) == "0" {
 			return []Write{write(0, "DEL", destination)}
 		}
@@ -72,7 +72,7 @@ func (t *Translator) mergeHyperLogLogs(destination []byte, sources [][]byte) Act
 		commands = append(commands, words("COPY", source, name, []byte("REPLACE")))
 	}
 	last := len(commands) - 1
-	barrier := &Barrier{Prepare: commands[:last], Query: commands[last], Key: destination}
+	barrier := &Barrier{Prepare: commands[:last], Query: commands[last], Sources: sources, Key: destination}
 	barrier.Then = func([]byte) []Write {
 		return []Write{write(0, "PFMERGE", destination, copies...), write(0, "DEL", copies[0], copies[1:]...)}
 	}
@@ -101,12 +101,13 @@ func (t *Translator) copyKey(db int, args [][]byte, destination, to []byte, then
 	if into != db {
 		query.Args = append(query.Args, []byte("DB"), strconv.AppendInt(nil, int64(into), 10))
 	}
-	barrier := &Barrier{From: db, Query: query.Args, DB: into, Key: destination, Then: func(copied []byte) []Write {
+	barrier := &Barrier{From: db, Query: query.Args, Sources: args[1:2], DB: into, Key: destination}
+	barrier.Then = func(copied []byte) []Write {
 		if string(copied) == "0" { // the import has left the source out
 			return []Write{write(into, "DEL", destination)}
 		}
 		return nil
-	}}
+	}
 	return Action{Barrier: barrier, Writes: then}, nil
 }
 
@@ -119,7 +120,7 @@ func moveElement(source, destination []byte, fromLeft, toLeft bool) Action {
 	if toLeft {
 		push = "LPUSH"
 	}
-	barrier := &Barrier{Query: words("LINDEX", source, []byte(index)), Key: destination}
+	barrier := &Barrier{Query: words("LINDEX", source, []byte(index)), Sources: [][]byte{source}, Key: destination}
 	barrier.Then = func(element []byte) []Write {
 		if element == nil {
 			return nil

@@ -1,0 +1,46 @@
+package migration
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// logFile writes an append-only file with one command for each line. A tilde stands for a space within an argument.
+func logFile(t *testing.T, text string) string {
+	t.Helper()
+	var content []byte
+	for line := range strings.Lines(text) {
+		words := strings.Fields(line)
+		content = fmt.Appendf(content, "*%d\r\n", len(words))
+		for _, word := range words {
+			content = fmt.Appendf(content, "$%d\r\n%s\r\n", len(word), strings.ReplaceAll(word, "~", " "))
+		}
+	}
+	path := filepath.Join(t.TempDir(), "appendonly.aof")
+	must(t, os.WriteFile(path, content, 0o600))
+	return path
+}
+
+func TestTheScriptsOfALogDoNotSeeTheClustersKeys(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1)
+	log := logFile(t, "EVAL return~redis.call('INCR',KEYS[1]) 1 visits")
+	importFile(t, c, 0, log)
+	importFile(t, c, 1, log+" --replace", "has scripts")
+	requireReply(t, c.instance, 0, "1", "GET", "visits")
+}
+
+func TestACommandAcrossSlotsDoesNotSeeTheClustersKeys(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1)
+	runLines(c.instance, 0, "SADD b old\nPFADD seen old")
+	log := logFile(t, "SADD a new\nSUNIONSTORE union a b\nPFADD today new\nPFMERGE total today seen")
+	importFile(t, c, 0, log+" --replace")
+	requireReply(t, c.instance, 0, "[new]", "SMEMBERS", "union")
+	requireReply(t, c.instance, 0, "1", "PFCOUNT", "total")
+	requireReply(t, c.instance, 0, "[old]", "SMEMBERS", "b")
+	requireReply(t, c.instance, 0, "6", "DBSIZE")
+}
