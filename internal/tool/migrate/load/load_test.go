@@ -202,6 +202,29 @@ func TestCheck(t *testing.T) {
 	}
 }
 
+func TestALogLeavesNoPartOfAnOversizedKey(t *testing.T) {
+	const push, remove = "*3\r\n$5\r\nRPUSH\r\n$1\r\nk\r\n$1\r\nc\r\n", "*2\r\n$3\r\nDEL\r\n$1\r\nk\r\n"
+	const expire = "*3\r\n$9\r\nPEXPIREAT\r\n$1\r\nk\r\n$1\r\n9\r\n"
+	base := snapshotOf("\xfa\x08aof-base\x011\x01\x01k\x02\x01a\x01b")
+	for log, want := range map[string]string{
+		push: `cannot apply RPUSH to key "k"`, expire + push: "cannot apply RPUSH", remove + push: "<nil>",
+		expire: "<nil>",
+	} {
+		files, err := Open(writeFiles(t, map[string]string{"a.aof": base + log}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		report, err := files.Check(t.Context(), Options{Limits: Limits{Key: 1}, Skip: Classes{Oversized}})
+		files.Close()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := fmt.Sprint(report.Err()); !strings.Contains(got, want) {
+			t.Errorf("%q: got %s, want %s", log, got, want)
+		}
+	}
+}
+
 func TestCommandsFromAPipeMayBeAPartOfALog(t *testing.T) {
 	dir := writeFiles(t, map[string]string{"input": "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n"})
 	files, err := OpenStream(filepath.Join(dir, "input"), "standard input")

@@ -69,6 +69,10 @@ func (f *Files) checkCommands(ctx context.Context, o Options, report *Report) er
 			refusal = &rewrite.Refusal{Args: args, Reason: "an argument exceeds proto-max-bulk-len or the query buffer"}
 			report.refuse("", refusal.Error())
 		}
+		if report.usesOversized(&action) {
+			refusal = &rewrite.Refusal{Args: args, Reason: "it uses a key that --skip oversized leaves out"}
+			report.refuse("", refusal.Error())
+		}
 		complete := action.Changes(func(_ int, key []byte) { report.place(translator.DB, key) })
 		if !complete && action.Flush == nil {
 			report.scripted[o.Databases.Target(translator.DB)] = true
@@ -76,6 +80,30 @@ func (f *Files) checkCommands(ctx context.Context, o Options, report *Report) er
 		report.plan(&action)
 		return err
 	})
+}
+
+// usesOversized reports whether an action would build on a key that is left out, and so leave a part of it or a wrong
+// result. It forgets a key that the action deletes or overwrites.
+func (r *Report) usesOversized(a *rewrite.Action) (uses bool) {
+	if len(r.oversized) == 0 {
+		return false
+	}
+	building := rewrite.Action{Barrier: a.Barrier}
+	var replaced []keyID
+	for _, w := range a.Writes {
+		switch name := w.Args[0]; {
+		case types.Is(name, "del"), types.Is(name, "set") && len(w.Args) == 3:
+			replaced = append(replaced, keyID{w.DB, string(w.Key)})
+		case types.Is(name, "pexpireat"), types.Is(name, "persist"): // the key stays missing
+		default:
+			building.Writes = append(building.Writes, w)
+		}
+	}
+	building.Uses(func(db int, key []byte) { uses = uses || r.oversized[keyID{db, string(key)}] })
+	for _, id := range replaced {
+		delete(r.oversized, id)
+	}
+	return uses
 }
 
 // plan records what an action would change.

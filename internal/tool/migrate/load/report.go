@@ -40,6 +40,8 @@ type Report struct {
 
 	flushes  map[rewrite.Flush]bool // of the commands
 	scripted map[int]bool           // the target databases in which the commands run scripts
+
+	oversized map[keyID]bool // the keys of the snapshot that are left out for their size
 }
 
 // Refusals lists the items of one class that cannot be imported.
@@ -52,7 +54,7 @@ func newReport() *Report {
 	return &Report{
 		Keys: map[int]int64{}, Skipped: map[Class]int64{}, Refused: map[Class]*Refusals{},
 		Aux: map[string]string{}, flushes: map[rewrite.Flush]bool{}, lasting: map[int]int64{},
-		Code: map[string]string{}, scripted: map[int]bool{},
+		Code: map[string]string{}, scripted: map[int]bool{}, oversized: map[keyID]bool{},
 	}
 }
 

@@ -119,6 +119,9 @@ func (s *snapshot) key(ctx context.Context, k *key) error {
 		return err
 	}
 	if class, reason := k.obstacle(s.Limits); class != "" {
+		if class == Oversized && s.Skip.Has(class) {
+			s.report.oversized[keyID{k.target, string(k.Name)}] = true
+		}
 		return s.leaveOut(class, "%s: %s", k, reason)
 	}
 	if k.Kind == rdb.Streams && k.last.Stream.Deduplicated > 0 { // the stream itself is imported
