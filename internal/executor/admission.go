@@ -16,7 +16,7 @@ func (x *Executor) run(ops []wire.Op, out []wire.Result) {
 func (x *Executor) begin(ops []wire.Op, out []wire.Result) *batch {
 	v := batchPool.Get().(*batch)
 	v.out, v.left = out, len(ops)
-	later := false
+	later := true // stays so after a page fault, at which guard ends the batch
 	x.tick(func(now int64) { later = x.admit(now, v, ops) })
 	if !later {
 		v.done <- struct{}{}
@@ -31,6 +31,7 @@ func (x *Executor) start(ops []wire.Op, out []wire.Result, task *loop.Conn) (lat
 	}
 	v := batchPool.Get().(*batch)
 	v.out, v.left, v.task = out, len(ops), task
+	later = true // as in begin
 	x.step(func(now int64) { later = x.admit(now, v, ops) })
 	if !later {
 		v.release()

@@ -110,9 +110,20 @@ func (b *mailbox) takeReturned(spare []*part) (parts []*part) {
 	return parts
 }
 
-// readMail does what others have asked for, as part of a tick. The lock is held.
+// readMail does what others have asked for, as part of a tick. Each step has its own guard, so that the parts behind a
+// page fault are answered too. The lock is held.
 func (x *Executor) readMail(now int64) {
 	m := x.entry.mail.take(x.exchange.taken)
+	x.guard(func() { x.followNotices(now, &m) })
+	for _, p := range m.parts {
+		x.guard(func() { x.admitPart(now, p) })
+	}
+	clear(m.parts)
+	x.exchange.taken = m.parts[:0]
+}
+
+// followNotices handles all of the mail but its parts.
+func (x *Executor) followNotices(now int64, m *mail) {
 	if m.ring != nil {
 		x.member.Adopt(now, m.ring)
 	}
@@ -123,9 +134,4 @@ func (x *Executor) readMail(now int64) {
 		x.member.Coord.KeepLocks(now, m.locks)
 	}
 	x.timers.stirred = x.timers.stirred || m.stirred
-	for _, p := range m.parts {
-		x.admitPart(now, p)
-	}
-	clear(m.parts)
-	x.exchange.taken = m.parts[:0]
 }

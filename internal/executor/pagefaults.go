@@ -8,11 +8,8 @@ import (
 // causal.Try. Nothing tells what f has left half done, so the node sends nothing more, and stops.
 func (x *Executor) guard(f func()) {
 	if fault := causal.Try(f); fault != nil {
-		x.service.closed, x.service.refusal = true, "this node is stopping, because it cannot read its disk"
+		x.service.refusal = "this node is stopping, because it cannot read its disk"
 		x.tasks.FailAtPage(fault)
-		x.batches.abandon()
-		x.blocked.wake()
-		x.returnParts()
-		x.kickLoop()
+		x.endService()
 	}
 }

@@ -15,12 +15,17 @@ func (x *Executor) resign() (alone bool) {
 	return alone
 }
 
-// abandon fails all operations in progress. No tick could finish them any more, and a connection closes only once it
-// has its replies.
+// abandon is Set.Close for one executor, once its long runs have ended.
 func (x *Executor) abandon() {
 	defer x.disk.loader.Close() // after the lock is released
 	x.mu.Lock()
 	defer x.mu.Unlock()
+	x.endService()
+}
+
+// endService fails all operations in progress, and those that come later. No tick could finish them any more, and a
+// connection closes only once it has its replies. The lock is held.
+func (x *Executor) endService() {
 	x.service.closed = true
 	if x.postponed.timer != nil {
 		x.postponed.timer.Stop()

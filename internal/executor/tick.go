@@ -100,7 +100,7 @@ func (x *Executor) endTick() {
 		x.commit()
 	}
 	// The commands of unblocked clients, and writes that were held back, need a commit of their own.
-	for x.blocked.runTurns(x.clock.Now()) || !x.service.closed && x.releaseHeld() {
+	for !x.service.closed && (x.blocked.runTurns(x.clock.Now()) || x.releaseHeld()) {
 		x.commit()
 	}
 }
