@@ -295,7 +295,7 @@ func (n *Node) Close(ctx context.Context) error {
 		n.progress.save(n.book.current.Load())
 	}
 	if n.store != nil {
-		errs = append(errs, n.store.Close())
+		errs = append(errs, n.store.close())
 	}
 	for _, ln := range []net.Listener{n.clients, n.tlsClients} {
 		if ln != nil {

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"shoal/engine"
+	"shoal/engine/files"
 	"shoal/internal/process"
 	"shoal/ring"
 )
@@ -37,6 +39,18 @@ func (s *store) fatal(err error) {
 		s.onFatal(err)
 	}
 	s.tasks.Fail(fmt.Errorf("the disk failed: %w", err))
+}
+
+// close closes the directory. Once the logs are fsynced, it has every acknowledged write, so a lack of space for the
+// rest is no failure: the next start proceeds as after a crash.
+func (s *store) close() error {
+	unsynced := s.Sync()
+	err := s.Close()
+	if unsynced == nil && (errors.Is(err, engine.ErrFull) || files.IsDiskFull(err)) {
+		s.log.Warn("the disk is too full to record a clean stop; all acknowledged writes are on it", "err", err)
+		return nil
+	}
+	return cmp.Or(err, unsynced)
 }
 
 // lazySyncEvery is the number of seconds between fsyncs with appendfsync no. They are still needed then, because peers
