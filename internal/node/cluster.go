@@ -122,15 +122,17 @@ func (c *cluster) SendForced(next *ring.Map) error {
 func (c *cluster) CheckJoinable(addr string) error {
 	ctx, cancel := c.courier.ask.within(c.tasks.Ctx, probeTimeout)
 	defer cancel()
-	err := errUnresolved
+	err, answered := errUnresolved, false
 	for _, resolved := range c.courier.ask.addresses(ctx, addr) {
 		var id tcp.Identity
-		if id, err = c.courier.ask.transport.Probe(ctx, resolved); err == nil && id.Cluster == (ring.ClusterID{}) {
-			return fmt.Errorf("the node at %s has no cluster yet", addr)
+		id, err = c.courier.ask.transport.Probe(ctx, resolved)
+		if err == nil && id.Cluster != (ring.ClusterID{}) {
+			return nil // the node joins through any one address of a name
 		}
+		answered = answered || err == nil
 	}
-	if err != nil {
-		return fmt.Errorf("the node at %s cannot be joined: %w", addr, err)
+	if answered {
+		return fmt.Errorf("the node at %s has no cluster yet", addr)
 	}
-	return nil
+	return fmt.Errorf("the node at %s cannot be joined: %w", addr, err)
 }
