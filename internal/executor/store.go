@@ -20,7 +20,7 @@ type store struct {
 	logFailure loglimit.Limit // every incremental sync hits an unreadable log again
 	writes     writeHistory
 
-	// Executor.Attach sets these.
+	// Executor.attach sets these.
 	changes changes
 	ringMap func() *ring.Map
 	written func(key []byte) // called for every row that is stored

@@ -22,7 +22,7 @@ const maxForwardTimeout = 30 * time.Second
 type courier struct {
 	ask  requester
 	ring func() *ring.Map              // with current addresses; nil before the node has one
-	via  func(ring.NodeID) ring.NodeID // see executor.Executor.Via
+	via  func(ring.NodeID) ring.NodeID // see executor.Set.Via
 }
 
 // send sends a request to a member. There is one response for each address that a host name resolves to.
