@@ -120,7 +120,7 @@ func (s *Set) LogPosition() (sum uint64) {
 	return sum
 }
 
-// Stuck reports whether the ticks of an executor wait for a stalled disk. It waits for no lock.
+// Stuck reports whether the ticks of an executor wait for a stalled or full disk. It waits for no lock.
 func (s *Set) Stuck() bool {
 	return slices.ContainsFunc(s.all, func(x *Executor) bool { return x.stall.stuck() })
 }

@@ -123,11 +123,14 @@ func (x *Executor) commit() {
 		x.store.writes.mark(x.clock.Wall())
 	}
 	if err := x.store.EndTick(); err != nil {
-		if !errors.Is(err, engine.ErrFull) {
+		if errors.Is(err, engine.ErrFull) {
+			x.stall.tickRefused(err)
+		} else {
 			x.opts.DiskFailed(err)
 		}
 		return // nothing is acknowledged; a full store keeps the changes, and the next tick tries again
 	}
+	x.stall.tickWritten()
 	x.entry.position.Store(x.store.LogPosition())
 	effects := x.member.Effects()
 	x.relay.sendInvalidations(effects.Unsettled != 0)
