@@ -2,6 +2,7 @@ package tcp
 
 import (
 	"context"
+	"errors"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -230,6 +231,9 @@ func (t *Transport) keepDialling(p *peer) {
 
 // dialPeer makes one attempt at each address of the peer.
 func (t *Transport) dialPeer(p *peer) (l *link, err error) {
+	if t.cfg.Stuck() {
+		return nil, errors.New("this node waits for its disk")
+	}
 	ctx, cancel := context.WithTimeout(p.ctx, handshakeTimeout)
 	defer cancel()
 	err = ErrNoAddress
