@@ -145,8 +145,8 @@ func (s *Space) free(key []byte) (is bool) {
 	return is
 }
 
-// contents returns the live versions of the row in write order, or nil if the key does not exist. A counter becomes one
-// string, and the TTLs of hash fields become part of their values.
+// contents returns the live versions of the row in write order, or nil if the key does not exist. Increments become part of
+// the newest string, and the TTLs of hash fields become part of their values.
 func (c *Call) contents() (values []causal.Version) {
 	shown := c.shown()
 	if shown == nil {
@@ -155,7 +155,9 @@ func (c *Call) contents() (values []causal.Version) {
 	c.flat()
 	if slices.ContainsFunc(c.Row.Versions, func(v causal.Version) bool { return v.Counts() }) &&
 		shown.Kind == causal.KindString {
-		return []causal.Version{*shown}
+		values = c.plainValues()
+		slices.Reverse(values)
+		return values
 	}
 	values = make([]causal.Version, 0, len(c.Row.Versions))
 	for _, v := range byHLC(causal.FoldFieldTTLs(c.Row.Versions, c.Now)) {

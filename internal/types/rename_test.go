@@ -106,6 +106,21 @@ func TestRenameMovesEveryType(t *testing.T) {
 	`)
 }
 
+func TestRenameMovesTheSiblingsOfAFormerCounter(t *testing.T) {
+	a, b := sides(t)
+	a.say("incr k")
+	meet("k", a, b)
+	a.say("set k older")
+	b.now++
+	b.say("set k newer")
+	meet("k", a, b)
+	a.dialogue(`
+		rename k {k}j => OK
+		siblings {k}j => 2
+		get {k}j => "newer"
+	`)
+}
+
 // An increment that arrives after a rename applies to the old key name, not to the value that was moved.
 func TestALateIncrementDoesNotFollowARename(t *testing.T) {
 	s := newStore(t)

@@ -96,6 +96,11 @@ func savedVersions(row causal.Row, now int64) []causal.Version {
 // savedStrings returns the siblings of a row without elements, as VGET shows them.
 func savedStrings(row causal.Row, now int64) []causal.Version {
 	c := Call{Snapshot: Snapshot{Row: row, Now: now}}
+	return c.plainValues()
+}
+
+// plainValues is values, with each as a plain string.
+func (c *Call) plainValues() []causal.Version {
 	shown := c.current()
 	if shown == nil {
 		return nil
