@@ -233,15 +233,16 @@ func (c *Call) some(e *elements, n int, yield func(name, value []byte) bool) {
 // places chooses n different numbers below most, in order, by Floyd's algorithm (Bentley and Floyd: "A sample of
 // brilliance", Communications of the ACM, 1987).
 func (c *Call) places(most, n int) []int {
-	list := make([]int, 0, n)
+	list, taken := make([]int, 0, n), make(map[int]bool, n)
 	for last := most - n; last < most; last++ {
 		x := c.below(last + 1)
-		i, taken := slices.BinarySearch(list, x)
-		if taken {
-			x, i = last, len(list)
+		if taken[x] {
+			x = last
 		}
-		list = slices.Insert(list, i, x)
+		taken[x] = true
+		list = append(list, x)
 	}
+	slices.Sort(list)
 	return list
 }
 
