@@ -102,8 +102,8 @@ type Config struct {
 	Loops []*loop.Loop
 
 	Progress ProgressKeeper // nil: log positions are not exchanged
-	// Stuck reports whether the node cannot handle frames. Meanwhile it sends no heartbeats and accepts no peer, so the
-	// others take it for down. It must not block. nil: never.
+	// Stuck reports whether the node cannot handle frames. Meanwhile it sends no heartbeats and connects to no peer,
+	// so the others take it for down. It must not block. nil: never.
 	Stuck func() bool
 
 	// OnFrame receives a frame. The slice is valid only during the call, unless it is larger than FragmentSize; then

@@ -18,10 +18,10 @@ import (
 func TestPeersTakeOverFromANodeWhoseTickDoesNotFitItsDisk(t *testing.T) {
 	InBubble(t, func(t *testing.T, w *World) {
 		w.Three(SmallLog)
-		at := slices.IndexFunc(w.All, func(m *Machine) bool { // the one that dials no peer
+		at := slices.IndexFunc(w.All, func(m *Machine) bool { // one that dials a peer
 			links, err := m.Client().ClusterLinks(context.Background()).Result()
 			Check(t, err)
-			return !slices.ContainsFunc(links, func(l redis.ClusterLink) bool { return l.Direction == "to" })
+			return slices.ContainsFunc(links, func(l redis.ClusterLink) bool { return l.Direction == "to" })
 		})
 		full, other := w.All[at], w.All[(at+1)%3]
 		disk := quotafs.New(full.Disk, 1<<30)
