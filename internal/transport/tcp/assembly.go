@@ -2,6 +2,7 @@ package tcp
 
 import (
 	"fmt"
+	"slices"
 
 	"shoal/internal/causal"
 )
@@ -48,7 +49,7 @@ func (a *assembly) add(h header, payload []byte) ([]byte, error) {
 		return nil, nil
 	}
 	frame := s.data
-	a.open = append(a.open[:i], a.open[i+1:]...)
+	a.open = slices.Delete(a.open, i, i+1)
 	return frame, nil
 }
 

@@ -24,3 +24,29 @@ func TestALargeFrameIsNotCopiedWhenItIsLarge(t *testing.T) {
 		}
 	}
 }
+
+func TestADeliveredFrameIsNotKept(t *testing.T) {
+	a := assembly{max: 1 << 20}
+	for _, more := range []bool{true, false} {
+		if _, err := a.add(header{stream: 1, more: more}, []byte("fragment")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, s := range a.open[:cap(a.open)] {
+		if s.data != nil {
+			t.Errorf("%d bytes are kept", len(s.data))
+		}
+	}
+}
+
+func TestAWrittenFrameIsNotKept(t *testing.T) {
+	w := writer{large: []outgoing{{id: 1, rest: make([]byte, FragmentSize+1)}, {id: 2, rest: make([]byte, 1)}}}
+	for len(w.large) > 0 {
+		w.fragment()
+	}
+	for _, o := range w.large[:cap(w.large)] {
+		if o.rest != nil {
+			t.Errorf("frame %d is kept", o.id)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package tcp
 import (
 	"fmt"
 	"net"
+	"slices"
 	"time"
 )
 
@@ -69,8 +70,7 @@ func (w *writer) fragment() {
 	w.batch = appendUnit(w.batch, typeData, o.id, more, o.rest[:n])
 	w.bulk = n
 	o.rest = o.rest[n:]
-	copy(w.large, w.large[1:])
-	w.large = w.large[:len(w.large)-1]
+	w.large = slices.Delete(w.large, 0, 1)
 	if more {
 		w.large = append(w.large, o)
 	}
