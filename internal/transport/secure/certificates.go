@@ -24,7 +24,7 @@ type Files struct {
 const checkEvery = time.Second
 
 // Certificates holds the contents of the files, and reloads them when they change. If the new files are invalid, it
-// logs an error and keeps the old contents.
+// logs an error, keeps the old contents, and tries again at each check.
 type Certificates struct {
 	files Files
 	ask   Clients
@@ -37,6 +37,8 @@ type Certificates struct {
 	lock sync.Mutex    // guards what follows
 	at   time.Time     // when the files were last checked
 	seen []os.FileInfo // of the files when they were last read
+	// failure is the error of the last load, or "". Its cause can end without a change that seen would show.
+	failure string
 }
 
 // loaded is the content of the files, ready for use.
@@ -95,15 +97,20 @@ func (c *Certificates) current() *loaded {
 	}
 	c.at = time.Now()
 	seen := c.stat()
-	if same(seen, c.seen) {
+	changed := !same(seen, c.seen)
+	if !changed && c.failure == "" {
 		return c.now.Load()
 	}
 	c.seen = seen
 	l, err := c.load()
 	if err != nil {
-		c.log.Error("cannot load the changed TLS certificates; keeping the old ones", "err", err)
+		if changed || err.Error() != c.failure {
+			c.log.Error("cannot load the changed TLS certificates; keeping the old ones", "err", err)
+		}
+		c.failure = err.Error()
 		return c.now.Load()
 	}
+	c.failure = ""
 	c.now.Store(l)
 	c.log.Info("TLS certificates reloaded",
 		"cert", c.files.Cert, "valid_until", l.clients.Certificates[0].Leaf.NotAfter)

@@ -114,3 +114,37 @@ func TestClientAuthSettingIsParsed(t *testing.T) {
 		}
 	}
 }
+
+// A load can fail for a reason that ends without a change of a file's identity, size or time, such as its permissions.
+func TestAFailedReloadIsTriedAgain(t *testing.T) {
+	files, renewed := issue(t), issue(t)
+	c, err := Open(files, Clients{}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	old := c.current()
+	authority, err := os.ReadFile(renewed.CA)
+	if err != nil {
+		t.Fatal(err)
+	}
+	reloadsWith := func(text []byte) bool {
+		if err := os.WriteFile(files.CA, text, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.Chtimes(files.CA, time.Time{}, time.Unix(1e9, 0)); err != nil {
+			t.Fatal(err)
+		}
+		c.at = time.Time{}
+		return c.current() != old
+	}
+	if reloadsWith(make([]byte, len(authority))) {
+		t.Fatal("an unusable file is used")
+	}
+	if !reloadsWith(authority) {
+		t.Fatal("the file has become usable, and is not loaded")
+	}
+	old = c.current()
+	if reloadsWith(authority) {
+		t.Error("unchanged files are loaded again")
+	}
+}
