@@ -19,6 +19,7 @@ const (
 
 var (
 	errStopped   = errors.New("gossip: stopped")
+	errStreams   = errors.New("gossip: too many open streams")
 	errUntrusted = errors.New("gossip: not a loopback address, and packets are not authenticated")
 )
 
@@ -123,10 +124,10 @@ func (t *transport) DialTimeout(addr string, timeout time.Duration) (net.Conn, e
 	if err != nil {
 		return nil, err
 	}
-	s := t.own(conn)
-	if s == nil {
+	s, err := t.own(conn)
+	if err != nil {
 		_ = conn.Close()
-		return nil, errStopped
+		return nil, err
 	}
 	return s, nil
 }
@@ -137,8 +138,8 @@ func (t *transport) accept(conn net.Conn) {
 		_ = conn.Close()
 		return
 	}
-	s := t.own(conn)
-	if s == nil {
+	s, err := t.own(conn)
+	if err != nil {
 		_ = conn.Close()
 		return
 	}
@@ -149,16 +150,19 @@ func (t *transport) accept(conn net.Conn) {
 	}
 }
 
-// own tracks a stream, so that Shutdown closes it. It returns nil if the transport has stopped or has too many.
-func (t *transport) own(conn net.Conn) *stream {
+// own tracks a stream, so that Shutdown closes it. The error is errStopped or errStreams.
+func (t *transport) own(conn net.Conn) (*stream, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.ctx.Err() != nil || len(t.open) >= streamLimit {
-		return nil
+	if t.ctx.Err() != nil {
+		return nil, errStopped
+	}
+	if len(t.open) >= streamLimit {
+		return nil, errStreams
 	}
 	s := &stream{Conn: conn, of: t}
 	t.open[s] = struct{}{}
-	return s
+	return s, nil
 }
 
 // Shutdown stops the transport and waits for its goroutines. Further calls do nothing.
@@ -180,6 +184,15 @@ func (t *transport) Shutdown() error {
 type stream struct {
 	net.Conn
 	of *transport
+}
+
+// Write closes the stream if it fails, because memberlist abandons a stream to which it cannot write its label.
+func (s *stream) Write(b []byte) (int, error) {
+	n, err := s.Conn.Write(b)
+	if err != nil {
+		_ = s.Close()
+	}
+	return n, err
 }
 
 // Close closes the connection.
