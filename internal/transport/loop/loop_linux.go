@@ -32,6 +32,7 @@ type Loop struct {
 	posts   [maxPosts]func()
 	slots   []*Conn // indexed by the data of an epoll event
 	free    []int32
+	vacated []int32 // slots that become free at the next poll: until then, events may be for their last connections
 	turns   []*Conn // tasks that yielded, and resume in the next cycle
 	spare   []*Conn
 	times   deadlines
@@ -132,6 +133,8 @@ func (l *Loop) run() {
 		if len(l.turns) > 0 {
 			rest = 0
 		}
+		l.free = append(l.free, l.vacated...)
+		l.vacated = l.vacated[:0]
 		n := l.poll(rest)
 		l.cycle++
 		if n < maxEvents {
@@ -270,5 +273,5 @@ func (l *Loop) add(c *Conn) error {
 func (l *Loop) drop(c *Conn) {
 	_ = c.hold(func(fd int) error { return syscall.EpollCtl(l.epoll, syscall.EPOLL_CTL_DEL, fd, nil) })
 	l.slots[c.slot] = nil
-	l.free = append(l.free, c.slot)
+	l.vacated = append(l.vacated, c.slot)
 }
