@@ -33,7 +33,8 @@ type Conn struct {
 	within  bool
 	watched bool
 	late    bool  // the deadline ended the wait
-	alarm   int64 // see deadlines
+	alarm   int64 // on the loop's clock, 0: none; see deadlines
+	index   int   // in deadlines, while there is an alarm
 	slot    int32
 	tls     *secure.Stream // nil without TLS
 	read    uint64         // the cycle of the last read

@@ -272,6 +272,7 @@ func (l *Loop) add(c *Conn) error {
 // drop stops watching a connection whose task has ended.
 func (l *Loop) drop(c *Conn) {
 	_ = c.hold(func(fd int) error { return syscall.EpollCtl(l.epoll, syscall.EPOLL_CTL_DEL, fd, nil) })
+	l.times.cancel(c)
 	l.slots[c.slot] = nil
 	l.vacated = append(l.vacated, c.slot)
 }
