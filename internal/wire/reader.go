@@ -14,6 +14,7 @@ type reader struct {
 	b      []byte
 	err    error
 	memory *Decoder
+	args   int // arguments read so far; memory also has those of earlier frames
 }
 
 // newOp allocates an operation. Earlier ones stay valid when the slice grows.
@@ -26,7 +27,8 @@ func (r *reader) newOp() *Op {
 func (r *reader) newArgs(n int) [][]byte {
 	d := r.memory
 	at := len(d.args)
-	if at+n > MaxArgs {
+	r.args += n
+	if r.args > MaxArgs {
 		r.fail("more than %d arguments", MaxArgs)
 	}
 	if n == 0 || r.err != nil {
