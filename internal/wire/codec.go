@@ -80,8 +80,7 @@ func (r *reader) op(op *Op) {
 	}
 }
 
-// append encodes a command's reply, even an error reply, as a reply, and any other failure as its status.
-// Append appends the encoding of a result.
+// Append encodes a command's reply, even an error reply, as a reply, and any other failure as its status.
 func (x *Result) Append(b []byte) []byte {
 	if x.Status != OK && x.Form != types.Error {
 		return appendBytes(append(b, byte(x.Status), x.Reached, x.Wanted), []byte(x.Err))

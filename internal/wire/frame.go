@@ -151,10 +151,10 @@ type Decoder struct {
 	skipRow func([]byte) // if set, it is given the rows, and they are not decoded: see HeavyFrame
 }
 
-// Decode decodes a frame's header and messages. It accepts arbitrary bytes, and allocates at most a small multiple of
-// their number. The messages alias frame. The slice is valid until the next Decode, and what the messages point to
-// until Reset. The error wraps ErrMalformed. An unknown message from a later release is returned as MsgInvalid: see
-// Message.Unsupported.
+// Decode decodes a frame's header and messages. It accepts arbitrary bytes, and allocates in proportion to their
+// number: at worst one list element, such as a KeyRow, per byte. The messages alias frame. The slice is valid until the
+// next Decode, and what the messages point to until Reset. The error wraps ErrMalformed. An unknown message from a
+// later release is returned as MsgInvalid: see Message.Unsupported.
 func (d *Decoder) Decode(frame []byte) (Header, []Message, error) {
 	clear(d.items)
 	r := reader{b: frame, memory: d}
