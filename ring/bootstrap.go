@@ -200,6 +200,25 @@ func (f *Bootstrap) EndRound() (members []Member, waits string) {
 	return members, ""
 }
 
+// N returns the replication factor that the initial members from EndRound ask for, or 0 if none of them asks for one.
+func (f *Bootstrap) N() int {
+	_, n := f.firstN()
+	return n
+}
+
+// firstN returns the first request for a replication factor in this round, and who makes it. n is 0 if there is none.
+func (f *Bootstrap) firstN() (asker string, n int) {
+	if f.n != 0 {
+		return "this node", f.n
+	}
+	for _, w := range f.round {
+		if w.N != 0 {
+			return w.Member.Name, w.N
+		}
+	}
+	return "", 0
+}
+
 // followed reports whether all peers followed this node in this round and the previous one, during which this node
 // followed no other.
 func (f *Bootstrap) followed() bool {
@@ -220,6 +239,7 @@ func (f *Bootstrap) followed() bool {
 // conflict describes a conflict between the nodes' settings, or returns "".
 func (f *Bootstrap) conflict() string {
 	names := map[string]bool{f.self.Name: true}
+	asker, n := f.firstN()
 	for _, w := range f.round {
 		switch {
 		case names[w.Member.Name]:
@@ -227,9 +247,11 @@ func (f *Bootstrap) conflict() string {
 		case f.expect > 0 && w.Expect > 0 && f.expect != w.Expect:
 			return fmt.Sprintf("this node expects %d nodes and %s expects %d: start all with the same --expect",
 				f.expect, w.Member.Name, w.Expect)
-		case f.n > 0 && w.N > 0 && f.n != w.N:
-			return fmt.Sprintf("this node asks for N=%d and %s for N=%d: start all with the same --n",
-				f.n, w.Member.Name, w.N)
+		case w.N < 0 || w.N > MaxN:
+			return fmt.Sprintf("%s asks for N=%d: start it with an --n from 1 to %d", w.Member.Name, w.N, MaxN)
+		case w.N != 0 && w.N != n:
+			return fmt.Sprintf("%s asks for N=%d and %s for N=%d: start all with the same --n",
+				asker, n, w.Member.Name, w.N)
 		case f.Standalone != w.Standalone:
 			with, without := f.self.Name, w.Member.Name
 			if w.Standalone {

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -127,7 +128,7 @@ func (b *bootstrapper) round() (*ring.Map, string, error) {
 		}
 	}
 	if len(b.id.Seeds) == 0 {
-		m, err := b.firstMap([]ring.Member{b.self}, b.opts.FeatureLevel)
+		m, err := b.firstMap([]ring.Member{b.self}, b.opts.initialN(), b.opts.FeatureLevel)
 		return m, "", err
 	}
 	addrs := b.ask.allAddresses(ctx, b.id.Seeds)
@@ -167,9 +168,10 @@ func (b *bootstrapper) round() (*ring.Map, string, error) {
 	}
 	b.mu.Lock()
 	founders, why := b.protocol.EndRound()
+	n := cmp.Or(b.protocol.N(), DefaultN)
 	b.mu.Unlock()
 	if founders != nil {
-		m, err := b.firstMap(founders, level)
+		m, err := b.firstMap(founders, n, level)
 		return m, "", err
 	}
 	if len(silent) > 0 {
@@ -235,7 +237,7 @@ func (b *bootstrapper) requestAdmission(addr string) (*ring.Map, reply, string, 
 }
 
 // firstMap creates the first ring map of a new cluster.
-func (b *bootstrapper) firstMap(founders []ring.Member, level ring.Level) (*ring.Map, error) {
+func (b *bootstrapper) firstMap(founders []ring.Member, n int, level ring.Level) (*ring.Map, error) {
 	var id ring.ClusterID
 	var key [32]byte
 	for _, random := range [][]byte{id[:], key[:]} {
@@ -243,8 +245,8 @@ func (b *bootstrapper) firstMap(founders []ring.Member, level ring.Level) (*ring
 			binary.BigEndian.PutUint64(random[i:], b.world.Random())
 		}
 	}
-	b.log.Info("bootstrapping a new cluster", "members", admin.Names(founders), "n", b.opts.initialN())
-	m := ring.NewMap(id, key, b.opts.initialN(), b.opts.partitions(), founders...).AtLevel(level)
+	b.log.Info("bootstrapping a new cluster", "members", admin.Names(founders), "n", n)
+	m := ring.NewMap(id, key, n, b.opts.partitions(), founders...).AtLevel(level)
 	if b.opts.Standalone {
 		m = m.AllStrong()
 	}
