@@ -97,7 +97,7 @@ type progress struct {
 
 	// These are no work in progress.
 	full  []string // members with a full disk
-	short int      // partitions that a cancelled change of N has left with too few replicas
+	short int      // partitions with too few replicas, which no move adds
 }
 
 func (s *survey) progress() progress {
@@ -141,12 +141,8 @@ func (s *survey) progress() progress {
 	return x
 }
 
-// shortPartitions counts the partitions that will have fewer replicas in some site than a changed N and the members
-// allow.
+// shortPartitions counts the partitions that will have fewer replicas in some site than N and the members allow.
 func shortPartitions(m *ring.Map) (short int) {
-	if !m.Resized() {
-		return 0
-	}
 	sites := m.Sites().List
 	for i, site := range sites {
 		sites[i].Replicas = min(site.Replicas, len(stayingIn(m, site.ID)))
