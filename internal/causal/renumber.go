@@ -23,15 +23,11 @@ func (c *Row) Renumber(last Dot, next *Dot, dots []Dot) []Dot {
 			put = put[:len(put)-1]
 		}
 	}
-	var e *Elements // an edit, from the first element whose dot changes
+	var moved []renumbered
 	renumberElement := func(w *written) {
 		next.Seq++
 		if w.dot.Seq != next.Seq {
-			if e == nil {
-				e = c.Edit()
-				e.named = e.named.Draft()
-			}
-			w.setDot(e, *next)
+			moved = append(moved, renumbered{w, *next})
 		}
 		dots = append(dots, *next)
 	}
@@ -53,7 +49,10 @@ func (c *Row) Renumber(last Dot, next *Dot, dots []Dot) []Dot {
 	for i := range put {
 		renumberElement(&put[i])
 	}
-	if e != nil {
+	if len(moved) > 0 {
+		e := c.Edit()
+		e.named = e.named.Draft()
+		e.setDots(moved...)
 		e.named = e.named.Final()
 		c.Edited(e)
 	}
@@ -77,7 +76,7 @@ func (e *Elements) CloseGaps(last Dot, dots []Dot) []Dot {
 	for i := range put {
 		last.Seq++
 		if put[i].dot != last {
-			put[i].setDot(e, last)
+			e.setDots(renumbered{&put[i], last}) // it moves down, to a dot that is free
 		}
 		dots = append(dots, last)
 	}
@@ -95,15 +94,29 @@ func inSequence(list []written, last Dot) bool {
 	return true
 }
 
-// setDot gives a version in e another dot.
-func (w *written) setDot(e *Elements, d Dot) {
-	var r scratch
-	name, x := w.name, w.element
-	x.dot = d
-	if e.siblings.Len() == 0 {
-		e.swap(e.key(&r, name), name, &x)
-		return
+// renumbered is a version with the dot that it is to get.
+type renumbered struct {
+	*written
+	to Dot
+}
+
+// setDots gives versions other dots. Two versions of a name must never share a dot, and one may get the dot that
+// another had, so all are removed before any is added again.
+func (e *Elements) setDots(list ...renumbered) {
+	hasSiblings := e.siblings.Len() > 0
+	if hasSiblings {
+		for _, w := range list {
+			e.remove(w.name, w.dot)
+		}
 	}
-	e.remove(name, w.dot)
-	e.join(e.key(&r, name), name, &x)
+	for _, w := range list {
+		var r scratch
+		x := w.element
+		x.dot = w.to
+		if hasSiblings {
+			e.join(e.key(&r, w.name), w.name, &x)
+		} else {
+			e.swap(e.key(&r, w.name), w.name, &x)
+		}
+	}
 }
