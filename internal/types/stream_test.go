@@ -98,3 +98,13 @@ func TestStreamMergesAfterNetworkPartition(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+// Only a client's own command has both the marker and BLOCK. Its IDs are not checked while the key is missing.
+func TestXREADWithTheMarkerOfAWokenClientRepeatsNoArgument(t *testing.T) {
+	args := [][]byte{resumedMarker, []byte("block"), []byte("1"), []byte("streams"), []byte("k"), []byte("x\r\n:1")}
+	var got Reply
+	newStore(t).together(func(space *Space) { got = space.Do(Named("xread"), nil, args) })
+	if string(got.Value) != string(appendNullArray(nil)) {
+		t.Errorf("the reply is %q %s", got.Value, got.Err)
+	}
+}

@@ -305,7 +305,7 @@ func (r *xreadOptions) appendHistory(g *group, behind streamID, b []byte) []byte
 // resolved to.
 func (r *xreadOptions) nothing() []byte {
 	b := appendNullArray(nil)
-	if r.block >= 0 && !r.grouped {
+	if r.block >= 0 && !r.grouped && !r.woken { // look has checked the IDs
 		for i, id := range r.ids {
 			if string(id) == "$" {
 				id = r.from[i].text()
