@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"shoal/test/bubble"
 )
 
 // pipeClient connects to a server without a socket, so that a test can run in virtual time.
@@ -22,7 +24,7 @@ func pipeClient(t *testing.T, s *Server) *cmdClient {
 }
 
 func TestTheTimeForAuthBeginsAgainAfterReset(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		s := NewServer(Options{Backend: newCmdBackend(), Commands: Commands()})
 		s.Settings().SetPassword("secret")
 		c := pipeClient(t, s)
@@ -37,7 +39,7 @@ func TestTheTimeForAuthBeginsAgainAfterReset(t *testing.T) {
 }
 
 func TestAMonitorHasNoIdleTimeout(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		s := NewServer(Options{Backend: newCmdBackend(), Commands: Commands()})
 		s.Settings().IdleTimeout.Store(10)
 		pipeClient(t, s).dialogue([]cmdCase{{"MONITOR", "+OK"}})
@@ -49,7 +51,7 @@ func TestAMonitorHasNoIdleTimeout(t *testing.T) {
 }
 
 func TestANewTimeoutAppliesToIdleClients(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		s := NewServer(Options{Backend: newCmdBackend(), Commands: Commands()})
 		setTimeout := func(seconds string) {
 			synctest.Wait()

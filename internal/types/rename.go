@@ -145,8 +145,8 @@ func (s *Space) free(key []byte) (is bool) {
 	return is
 }
 
-// contents returns the live versions of the row in write order, or nil if the key does not exist. Increments become part of
-// the newest string, and the TTLs of hash fields become part of their values.
+// contents returns the live versions of the row in write order, or nil if the key does not exist. Increments become
+// part of the newest string, and the TTLs of hash fields become part of their values.
 func (c *Call) contents() (values []causal.Version) {
 	shown := c.shown()
 	if shown == nil {
