@@ -93,6 +93,10 @@ var merges = map[string]struct {
 		before: "sadd k a", left: "spop k", right: "spop k",
 		look: "exists k", want: "0", given: `"a"`,
 	},
+	"sets: SMOVE in opposite directions": {
+		before: "sadd k a", left: "smove k {k}2 a", right: "smove k {k}2 a; smove {k}2 k a",
+		look: "sunion k {k}2", want: "[a]", given: "1",
+	},
 	"sorted sets: ZADD and ZADD of one member": {
 		before: "zadd k 1 a", left: "zadd k 3 a", right: "zadd k 2 a",
 		look: "zscore k a", want: "2",
@@ -211,6 +215,7 @@ func TestEachRowOfTheTable(t *testing.T) {
 				a.say(x.before)
 			}
 			meet("k", a, b)
+			meet("{k}2", a, b)
 			b.now++
 			left := a.say(x.left)
 			b.now++
@@ -219,6 +224,7 @@ func TestEachRowOfTheTable(t *testing.T) {
 				t.Errorf("the sides are given %s and %s", left, right)
 			}
 			meet("k", a, b)
+			meet("{k}2", a, b)
 			b.now += x.later
 			a.now = b.now
 			if !causal.Same(a.rows["k"], b.rows["k"]) {
