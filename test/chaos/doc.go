@@ -25,6 +25,8 @@
 //     no anomaly, and reports each library's longest pause. With --merging the cluster has --hide-cluster instead.
 //   - sites runs sessions, a rate limiter, locks and BullMQ in both of two sites, with real client libraries. It cuts
 //     the link between the sites and kills single nodes, also at once: see package sites for what must hold.
+//   - endurance runs a mixed load with TTLs and eviction, on a merging and a strong database, under the faults of repair.
+//     One node is never restarted, so that a leak has time to show. It draws a chart, and nothing may keep growing.
 //   - accept NAME runs and measures one scenario: a node that was down, wiped or corrupted; a network partition, with
 //     carts and queues on both sides; catch-up traffic; the cost of an idle node; what deletes leave behind; growth
 //     with and without clients; weights and zones; a rolling upgrade; a rollout with empty data directories; a
@@ -33,7 +35,7 @@
 //     that runs long scripts and replaces its leader. The scenario haproxy runs deploy/haproxy/haproxy.cfg
 //     under faults, replicas changes N under faults, and forget removes a silent node that returns later.
 //
-// In the last eight, nodes reach each other through a proxy in this program. Each node advertises its proxy address,
+// In the last nine, nodes reach each other through a proxy in this program. Each node advertises its proxy address,
 // and the proxy identifies the dialing node from the kernel's socket table, so it can cut each direction of each link.
 // A seed fixes the order of faults but not their timing, so runs cannot be replayed. Use --strict to check the
 // registers of five nodes strictly, because consecutive sloppy quorums need not overlap.

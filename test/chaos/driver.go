@@ -29,6 +29,8 @@ type driver struct {
 	r     *rand.Rand
 	count map[string]int
 	moved map[int]bool // nodes that got another address in this stretch
+	// spared is the number of nodes, from the first, that no fault takes. Their links to other nodes still fail.
+	spared int
 
 	mu     sync.Mutex
 	busy   map[int]bool // nodes that a fault has
@@ -99,10 +101,10 @@ func (d *driver) running() int {
 func (d *driver) take() (i int, ok bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if len(d.busy) == len(d.nodes) {
+	if len(d.busy) == len(d.nodes)-d.spared {
 		return 0, false
 	}
-	for i = d.r.IntN(len(d.nodes)); d.busy[i]; {
+	for i = d.r.IntN(len(d.nodes)); d.busy[i] || i < d.spared; {
 		i = (i + 1) % len(d.nodes)
 	}
 	d.busy[i] = true

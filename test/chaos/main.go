@@ -31,6 +31,7 @@ const usage = `usage:
                  [--only TEXT] [--spare | --merging] [--limit 5m]
   chaos sentinel --shoal BIN [--port N] [--dir DIR] [--apps LIST] [--rate 100] [--only TEXT] [--merging] [--limit 20m]
   chaos sites    --shoal BIN [--port N] [--dir DIR] [--for 60s] [--seed N] [--only TEXT] [--limit 5m]
+  chaos endurance --shoal BIN [--port N] [--dir DIR] [--for 60s] [--stretch 20s] [--seed N] [--pause 6ms] [--chart FILE]
   chaos accept NAME --shoal BIN [--port N] [--dir DIR] [--keys N] [--away 60s] [--from BIN] [--pause 6ms] [--limit 20m]
                  NAME: %[1]s`
 
@@ -56,6 +57,7 @@ type options struct {
 	strict    bool          // nodes run with --strict
 	keys      int           // of an acceptance scenario; 0: as many as it is meant for
 	away      time.Duration // that a node of it is down, or a cut lasts
+	chart     string        // SVG file that endurance writes
 
 	appList    string // applications, separated by commas
 	appFault   string // the kind of fault that they run under
@@ -101,7 +103,7 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 	flags.DurationVar(&o.limit, "limit", 0, "give up after this long; default: "+limit.String()+" more than --for")
 	flags.IntVar(&o.count, "nodes", 3, "nodes of repair, 3 or 5")
 	flags.DurationVar(&o.span, "for", time.Minute,
-		"how long repair, standalone or sites makes faults, or ring changes who owns what")
+		"how long repair, endurance, standalone or sites makes faults, or ring changes who owns what")
 	flags.DurationVar(&o.stretch, "stretch", 20*time.Second,
 		"length of its stretches; after each everything is checked")
 	flags.DurationVar(&o.pause, "pause", pauseOfWriter,
@@ -112,6 +114,7 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 		"no sloppy quorums, so that the registers of five nodes are judged strictly")
 	flags.IntVar(&o.keys, "keys", 0, "keys of an acceptance scenario; default: what it is meant for")
 	flags.DurationVar(&o.away, "away", time.Minute, "how long a node of it is down, or a cut lasts")
+	flags.StringVar(&o.chart, "chart", "", "SVG file for the chart of endurance")
 	flags.StringVar(&o.appList, "apps", "", "applications that apps, standalone or sentinel runs; default: all")
 	flags.StringVar(&o.appFault, "fault", "link", "kind of fault that apps injects")
 	flags.IntVar(&o.faultCount, "count", 20, "number of faults that apps injects")
@@ -122,7 +125,7 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 	flags.BoolVar(&o.spare, "spare", false,
 		"connect all clients of standalone to one node that has no faults, and fail if a job is held or dropped")
 	commands := map[string]func(context.Context, *house) error{"hostile": hostile, "failover": failover,
-		"repair": repair, "sentinel": sentinelUnderFaults, "sites": sitesUnderFaults,
+		"repair": repair, "sentinel": sentinelUnderFaults, "sites": sitesUnderFaults, "endurance": endurance,
 		"reads": reads, "ring": ringUnderLoad, "apps": appsUnderFaults, "standalone": standaloneUnderFaults}
 	command, rest := commands[args[0]], args[1:]
 	if args[0] == "accept" && len(rest) > 0 {

@@ -13,8 +13,10 @@ import (
 type process struct{ *launch.Process }
 
 // rss is the resident memory in bytes, 0 when it cannot be read.
-func (p *process) rss() int64 {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.PID()))
+func (p *process) rss() int64 { return residentBytes(p.PID()) }
+
+func residentBytes(pid int) int64 {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
 		return 0
 	}

@@ -147,3 +147,19 @@ func (h *house) judge(curves []*curve) {
 		}
 	}
 }
+
+// ofFirstNode makes curves measure only the first node, with a third of their slack.
+func ofFirstNode(curves []*curve) []*curve {
+	for _, c := range curves {
+		measure := c.of
+		c.name += " of the first node"
+		c.slack /= 3
+		c.of = func(ctx context.Context, f *fleet, i int) float64 {
+			if i > 0 {
+				return 0
+			}
+			return measure(ctx, f, i)
+		}
+	}
+	return curves
+}
