@@ -3,6 +3,7 @@ package conf
 import (
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 )
 
@@ -88,11 +89,9 @@ func quoted(s string, quote byte, word *strings.Builder) (rest string, ok bool) 
 
 // escaped is the byte that stands after a backslash, and how many bytes say so.
 func escaped(s string) (c byte, n int) {
-	const hex = "0123456789abcdef"
 	if s[0] == 'x' && len(s) > 2 {
-		s := strings.ToLower(s)
-		if high, low := strings.IndexByte(hex, s[1]), strings.IndexByte(hex, s[2]); high >= 0 && low >= 0 {
-			return byte(high<<4 | low), 3
+		if b, err := strconv.ParseUint(s[1:3], 16, 8); err == nil {
+			return byte(b), 3
 		}
 	}
 	if i := strings.IndexByte("nrtab", s[0]); i >= 0 {

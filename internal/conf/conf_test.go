@@ -28,7 +28,7 @@ func TestAFileIsReadAsRedisReadsIt(t *testing.T) {
 			t.Errorf("%+v, want %+v", d, w)
 		}
 	}
-	for _, text := range []string{"port 1\nrequirepass \"x", "a b\nb 'x'y"} {
+	for _, text := range []string{"port 1\nrequirepass \"x", "a b\nb 'x'y", "a b\nb \"\\x\u212a"} {
 		if _, err := Parse(text); err == nil || err.Error() != "line 2: unbalanced quotes" {
 			t.Errorf("%q: %v", text, err)
 		}

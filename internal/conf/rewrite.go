@@ -64,18 +64,22 @@ func settingOf(line string, settings []Setting) *Setting {
 }
 
 func (s *Setting) line() string {
-	if s.Words && s.Value == "" {
+	if !s.Words {
+		return s.Name + " " + quote(s.Value) + "\n"
+	}
+	if s.Value == "" {
 		return ""
 	}
-	if s.Words {
-		return s.Name + " " + s.Value + "\n"
+	words := strings.Split(s.Value, " ")
+	for i, word := range words {
+		words[i] = quote(word)
 	}
-	return s.Name + " " + quote(s.Value) + "\n"
+	return s.Name + " " + strings.Join(words, " ") + "\n"
 }
 
-// quote writes a word so that it is read back as it is.
+// quote writes an argument so that it is read back as it is.
 func quote(word string) string {
-	plain := word != "" && word[0] != '#'
+	plain := word != ""
 	for _, c := range []byte(word) {
 		plain = plain && c > ' ' && c < 0x7f && c != '"' && c != '\'' && c != '\\'
 	}
