@@ -222,7 +222,7 @@ func (r *conflictsRun) mergedValue(c *cobra.Command, args []string) (value []byt
 	case r.valueFile == "":
 		return nil, nil
 	case r.valueFile == "-":
-		value, err = io.ReadAll(c.InOrStdin())
+		value, err = interruptibly(c.Context(), func() ([]byte, error) { return io.ReadAll(c.InOrStdin()) })
 	default:
 		value, err = os.ReadFile(r.valueFile)
 	}

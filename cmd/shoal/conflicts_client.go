@@ -41,7 +41,7 @@ func (c *conflictClient) call(ctx context.Context, db int, decode func(replyPart
 	if c.clients[db] == nil {
 		c.clients[db] = c.node.Client(db)
 	}
-	reply, err := c.clients[db].Do(ctx, append([]any{"CONFLICTS"}, args...)...).Result()
+	reply, err := send(ctx, c.clients[db], append([]any{"CONFLICTS"}, args...))
 	switch {
 	case redis.HasErrorPrefix(err, "unknown command"):
 		return errors.New("the node has no CONFLICTS command: it needs shoal 0.3.0 or later")
@@ -49,7 +49,7 @@ func (c *conflictClient) call(ctx context.Context, db int, decode func(replyPart
 		return nodeError{strings.TrimPrefix(err.Error(), "ERR "), err}
 	}
 	malformed := false
-	decode(replyPart{reply, &malformed})
+	decode(replyPart{reply.Val(), &malformed})
 	if malformed {
 		return fmt.Errorf("the reply to CONFLICTS %s has an unknown form: use the node's release of shoal", args[0])
 	}

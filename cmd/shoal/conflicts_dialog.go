@@ -141,20 +141,10 @@ func (d *dialog) askValue(ctx context.Context) ([]byte, error) {
 // ask reads one line. The end of the input and an interrupt both quit.
 func (d *dialog) ask(ctx context.Context, prompt string) (string, error) {
 	fmt.Fprint(d.out, prompt)
-	lines := make(chan string, 1)
-	go func() { // a read from a terminal cannot be canceled
-		defer close(lines)
-		if line, err := d.in.ReadString('\n'); err == nil {
-			lines <- strings.TrimRight(line, "\r\n")
-		}
-	}()
-	select {
-	case line, ok := <-lines:
-		if ok {
-			return line, nil
-		}
-	case <-ctx.Done():
+	line, err := interruptibly(ctx, func() (string, error) { return d.in.ReadString('\n') })
+	if err != nil {
+		fmt.Fprintln(d.out)
+		return "", errQuit
 	}
-	fmt.Fprintln(d.out)
-	return "", errQuit
+	return strings.TrimRight(line, "\r\n"), nil
 }

@@ -93,13 +93,13 @@ func (a *nodeClient) try(ctx context.Context, words ...any) (o remote.Options, r
 		options := o.Redis(0)
 		options.ReadTimeout, options.WriteTimeout = timeoutOf(words), askTimeout
 		client := redis.NewClient(options)
-		reply = client.Do(ctx, words...)
-		_ = client.Close() // the reply is complete
-		if !redis.HasErrorPrefix(reply.Err(), "WRONGPASS") {
+		reply, err = send(ctx, client, words)
+		_ = client.Close() // the reply is complete, or no longer wanted
+		if !redis.HasErrorPrefix(err, "WRONGPASS") {
 			break
 		}
 	}
-	switch err := reply.Err(); {
+	switch {
 	case err == nil:
 		return o, reply, nil
 	case strings.HasPrefix(err.Error(), "NOAUTH"):
@@ -107,6 +107,14 @@ func (a *nodeClient) try(ctx context.Context, words ...any) (o remote.Options, r
 	default:
 		return o, nil, nodeError{strings.TrimPrefix(err.Error(), "ERR "), err}
 	}
+}
+
+// send runs a command, and waits for its reply until the context ends.
+func send(ctx context.Context, client *redis.Client, words []any) (*redis.Cmd, error) {
+	return interruptibly(ctx, func() (*redis.Cmd, error) {
+		reply := client.Do(ctx, words...)
+		return reply, reply.Err()
+	})
 }
 
 // timeoutOf returns how long to wait for the reply to a command.

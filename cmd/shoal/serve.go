@@ -36,7 +36,11 @@ func serveCommand() *cobra.Command {
 			case line.version:
 				return printVersion(c, nil)
 			}
-			if err := s.gather(line, c.InOrStdin()); err != nil {
+			_, err = interruptibly(c.Context(), func() (*settings, error) { return s, s.gather(line, c.InOrStdin()) })
+			switch {
+			case c.Context().Err() != nil: // stopped, for example while it read standard input
+				return nil
+			case err != nil:
 				return wrong(err)
 			}
 			return serve(c, s)
