@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +13,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"shoal/internal/transport/secure"
 )
 
 // scriptedNode answers each command with the raw reply that is listed for it, and refuses all others.
@@ -20,6 +23,10 @@ func scriptedNode(t *testing.T, replies map[string]string) (addr string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return serveScript(t, ln, replies)
+}
+
+func serveScript(t *testing.T, ln net.Listener, replies map[string]string) (addr string) {
 	t.Cleanup(func() { _ = ln.Close() })
 	serve := func(c net.Conn) {
 		defer c.Close()
@@ -137,6 +144,34 @@ func TestRingWaitFindsTheMembersOfAnEarlierRelease(t *testing.T) {
 		"RING PROGRESS":    bulkReply("settled:1\n"),
 	})
 	if out, err := runAgainst(ringCommand(), addr, "status --wait --nodes 2"); !strings.Contains(out, "settled") {
+		t.Errorf("it prints %q, and fails with %v", out, err)
+	}
+}
+
+func TestRingWaitWithTLSTurnsToTheTLSPortOfAnotherNode(t *testing.T) {
+	files, err := secure.Issue(t.TempDir(), "127.0.0.1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	pair, err := tls.LoadX509KeyPair(files.Cert, files.Key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	securedNode := func(replies map[string]string) (addr string) {
+		ln, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{Certificates: []tls.Certificate{pair}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return serveScript(t, ln, replies)
+	}
+	plain, other := scriptedNode(t, nil), securedNode(map[string]string{"RING PROGRESS": bulkReply("settled:1\n")})
+	leaving := securedNode(map[string]string{
+		"RING STATUS":      bulkReply("table\n"),
+		"RING STATUS JSON": bulkReply(`{"nodes":[{"address":"` + plain + `"}]}`),
+		"SNAPSHOT INFO":    bulkReply(`{"addresses":["` + other + `"]}`),
+	})
+	out, err := runAgainst(ringCommand(), leaving, "status --wait --tls --cacert "+files.CA)
+	if err != nil || !strings.Contains(out, "settled") {
 		t.Errorf("it prints %q, and fails with %v", out, err)
 	}
 }

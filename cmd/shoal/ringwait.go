@@ -15,6 +15,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/logging"
+
+	"shoal/internal/snapshot"
 )
 
 // ringWaiter waits for partition moves and shows their progress: as a bar on a terminal, or else as periodic lines.
@@ -66,11 +68,25 @@ func (w *ringWaiter) worthRetrying(err error, tries int) bool {
 // refresh reads the list of members.
 func (w *ringWaiter) refresh(ctx context.Context) error {
 	addresses, err := w.memberAddresses(ctx)
-	if err == nil {
-		w.members = len(addresses)
-		w.nodes = slices.DeleteFunc(addresses, func(at string) bool { return at == w.ask.at })
+	if err != nil {
+		return err
 	}
-	return err
+	w.members = len(addresses)
+	if w.ask.secured.on { // the list has a member's TLS port only if it has no other, so it is the last resort
+		addresses = append(w.tlsAddresses(ctx), addresses...)
+	}
+	w.nodes = slices.DeleteFunc(addresses, func(at string) bool { return at == w.ask.at })
+	return nil
+}
+
+// tlsAddresses returns the TLS ports of the live nodes that the node names to clients, or none if it refuses.
+func (w *ringWaiter) tlsAddresses(ctx context.Context) []string {
+	var info snapshot.Info
+	text, err := w.ask.do(ctx, "SNAPSHOT", "INFO") // unlike CLUSTER NODES, it also works if the cluster is hidden
+	if err != nil || json.Unmarshal([]byte(text), &info) != nil {
+		return nil
+	}
+	return info.Addresses
 }
 
 func (w *ringWaiter) memberAddresses(ctx context.Context) (addresses []string, _ error) {
