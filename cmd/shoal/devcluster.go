@@ -16,6 +16,7 @@ import (
 	"shoal/internal/node"
 	"shoal/internal/transport/secure"
 	"shoal/internal/transport/tcp"
+	"shoal/resp"
 )
 
 const settleTime = 5 * time.Second
@@ -93,11 +94,25 @@ func newDevCluster(f devFlags, certificates *secure.Certificates, stdout, stderr
 		if f.sentinelPort != 0 {
 			o.Sentinel = node.Sentinel{Port: f.sentinelPort + i, TLS: certificates != nil}
 		}
+		o.Shown = shownInDev(o)
 		world := c.network.world(i)
 		world.OpenFiles = func(need int64) int64 { return raiseFileLimit(need*int64(count)) / int64(count) }
 		c.nodes = append(c.nodes, &devNode{options: o, world: world, address: address(f.port + i)})
 	}
 	return c
+}
+
+// shownInDev returns the settings for CONFIG GET with which shoal serve would run such a node. The node adds its
+// directory, its port and what the ring map says.
+func shownInDev(o node.Options) []resp.InfoField {
+	s := newSettings()
+	s.Options.Name, s.Join, s.Expect, s.Timeout, s.Threads = o.Name, o.Join, o.Expect, o.Timeout, o.Threads
+	s.Sentinel.Port, s.Sentinel.TLS = o.Sentinel.Port, o.Sentinel.TLS
+	s.bind, _, _ = net.SplitHostPort(o.Listen)
+	if o.TLS.Certificates != nil {
+		s.tls = tlsFlags{port: o.TLS.Port, files: o.TLS.Certificates.Files(), auth: "optional", cluster: "yes"}
+	}
+	return s.shown()
 }
 
 // start starts all nodes, waits until they are ready, and keeps them running from then on.

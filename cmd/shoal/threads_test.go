@@ -3,7 +3,10 @@ package main
 import (
 	"io"
 	"slices"
+	"strconv"
 	"testing"
+
+	"shoal/resp"
 )
 
 func TestAutoGivesEachThreadAProcessor(t *testing.T) {
@@ -30,6 +33,10 @@ func TestDevNodesTakeTheNumbersOfThreadsInTurn(t *testing.T) {
 	var got []int
 	for _, n := range newDevCluster(f, nil, io.Discard, io.Discard).nodes {
 		got = append(got, n.options.Threads)
+		if want := (resp.InfoField{Name: "threads", Value: strconv.Itoa(n.options.Threads)}); !slices.Contains(
+			n.options.Shown, want) {
+			t.Errorf("CONFIG GET lacks %v", want)
+		}
 	}
 	if !slices.Equal(got, []int{4, 1, 4}) {
 		t.Errorf("the nodes have %v threads", got)
