@@ -2,6 +2,7 @@ package resp
 
 import (
 	"errors"
+	"strings"
 	"sync"
 )
 
@@ -56,6 +57,9 @@ func (s *Server) RewriteConfig() error {
 	}
 	err := s.opts.Rewrite(values)
 	if err == nil && s.opts.ACLFile == nil {
+		for _, words := range s.opts.UsersElsewhere { // the next start finds these as they were, which is no edit
+			lines = append(lines, strings.Join(words, " "))
+		}
 		err = s.opts.Users.NoteWritten(lines)
 	}
 	if err != nil {

@@ -51,6 +51,9 @@ type Options struct {
 
 	ConfigFile string                          // the file that the node was started with, for INFO; "" none
 	Rewrite    func(changed []InfoField) error // writes parameters into it; nil: there is none
+	// UsersElsewhere are the names and rules of the users that the node was started with from outside that file. A
+	// later line for the same user takes precedence.
+	UsersElsewhere [][]string
 
 	HideCluster bool // present a single Redis to clients, even if the cluster is not standalone
 

@@ -75,7 +75,7 @@ func (s *settings) addresses() error {
 	} else if o.Announce == "" {
 		host := cmp.Or(c.hostname, c.ip)
 		if host == "" {
-			host = reachedAt(primary, o.Password == "" && protected, o.Join)
+			host = reachedAt(primary, s.admitsAll && protected, o.Join)
 		}
 		o.Announce = net.JoinHostPort(host, portOr(c.announcePort, port))
 	}
@@ -90,14 +90,19 @@ func (s *settings) addresses() error {
 	return nil
 }
 
-// clientAddresses reads --listen, or --bind and --port, and returns the port.
+// clientAddresses reads --listen, --bind and --port, and returns the port. Each of the last two replaces its part of
+// --listen if it comes from a higher source.
 func (s *settings) clientAddresses() (port string, err error) {
 	e := &s.endpoints
-	if s.from["listen"] > 0 && s.from["listen"] >= max(s.from["bind"], s.from["port"]) {
-		host, port, err := net.SplitHostPort(s.listen)
-		if err != nil {
-			return "", fmt.Errorf("--listen %q: want host:port", s.listen)
-		}
+	decides := func(part string) bool { return s.from["listen"] > 0 && s.from["listen"] >= s.from[part] }
+	host, port, err := net.SplitHostPort(s.listen)
+	if err != nil && (decides("bind") || decides("port")) {
+		return "", fmt.Errorf("--listen %q: want host:port", s.listen)
+	}
+	if !decides("port") {
+		port, e.noPlainPort = strconv.Itoa(int(s.port)), s.port == 0
+	}
+	if decides("bind") {
 		s.bind = host
 		if isAny(host) {
 			s.bind, host = defaultBind, ""
@@ -113,8 +118,8 @@ func (s *settings) clientAddresses() (port string, err error) {
 		return missing
 	})
 	announced, _, _ := net.SplitHostPort(s.AnnouncePeer)
-	e.clients, e.noPlainPort = primaryFirst(withoutOverlap(present), cmp.Or(announced, s.cluster.ip)), s.port == 0
-	return strconv.Itoa(int(s.port)), nil
+	e.clients = primaryFirst(withoutOverlap(present), cmp.Or(announced, s.cluster.ip))
+	return port, nil
 }
 
 // peerAddresses decides where the node listens for other nodes: at --peer, else on every address that clients use. A

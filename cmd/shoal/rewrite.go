@@ -5,10 +5,40 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"shoal/engine/files"
 	"shoal/internal/conf"
 	"shoal/resp"
 )
+
+// rewriter returns what CONFIG REWRITE does with the configuration file at path. A user may be declared only once in
+// that file, the files that it includes and standard input, so those that the others declare are not written. The
+// included files may have been edited since the start.
+func (s *settings) rewriter(path string) func(changed []resp.InfoField) error {
+	return func(changed []resp.InfoField) error {
+		now := newSettings()
+		_ = now.include(path, byFile, 0) // the next start reports a mistake in the files
+		return rewrite(path, withoutUsers(changed, slices.Concat(s.includedUsers, now.includedUsers)))
+	}
+}
+
+// withoutUsers empties the lines of some users, which removes them from the file.
+func withoutUsers(changed []resp.InfoField, users [][]string) []resp.InfoField {
+	omitted := map[string]bool{}
+	for _, words := range users {
+		omitted[words[0]] = true
+	}
+	changed = slices.Clone(changed)
+	for i, c := range changed {
+		if name, _, _ := strings.Cut(c.Value, " "); c.Name == "user" && omitted[name] {
+			changed[i].Value = ""
+		}
+	}
+	return changed
+}
 
 // rewrite changes parameters in the configuration file by replacing the whole file.
 func rewrite(path string, changed []resp.InfoField) error {
@@ -22,7 +52,7 @@ func rewrite(path string, changed []resp.InfoField) error {
 			Name: c.Name, Value: c.Value, Words: c.Name == "client-output-buffer-limit" || c.Name == "user",
 		})
 	}
-	return replaceFile(path, conf.Rewrite(string(text), keepDeadline(string(text), list)))
+	return replaceFile(vfs.Default, path, conf.Rewrite(string(text), keepDeadline(string(text), list)))
 }
 
 // keepDeadline adds a deadline directive if a rewrite would replace the timeout line that sets the deadline.
@@ -42,9 +72,9 @@ func keepDeadline(text string, changed []conf.Setting) []conf.Setting {
 	return changed
 }
 
-// replaceFile replaces a whole file and preserves its mode.
-func replaceFile(path, text string) error {
-	info, err := os.Stat(path)
+// replaceFile replaces a whole file atomically and durably, and preserves its mode.
+func replaceFile(disk vfs.FS, path, text string) error {
+	info, err := disk.Stat(path)
 	if err != nil {
 		return err
 	}
@@ -57,5 +87,9 @@ func replaceFile(path, text string) error {
 	if err = errors.Join(err, f.Chmod(info.Mode().Perm()), f.Sync(), f.Close()); err != nil {
 		return err
 	}
-	return os.Rename(f.Name(), path)
+	err = disk.Rename(f.Name(), path)
+	if err != nil {
+		return err
+	}
+	return files.SyncDir(disk, filepath.Dir(path))
 }

@@ -45,6 +45,9 @@ func isAbsent(path string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
+// namesFile reports whether a path is neither empty nor absent.
+func namesFile(path string) bool { return path != "" && !isAbsent(path) }
+
 // withoutInvisible removes what an editor or a shell adds unseen: a byte order mark and trailing white space.
 func withoutInvisible(secret string) string {
 	return strings.TrimRightFunc(strings.TrimPrefix(secret, byteOrderMark), unicode.IsSpace)
@@ -95,7 +98,7 @@ func (s *settings) secrets() (err error) {
 		o.PasswordAt = o.UsersAt // of the configuration file
 	}
 	switch file, direct := s.from["requirepass-file"], s.from["requirepass"]; {
-	case s.passwordFile == "" && file <= direct:
+	case !namesFile(s.passwordFile):
 	case file > direct:
 		if o.Password, err = passwordFile(s.passwordFile, o.Log); err != nil {
 			return err

@@ -60,6 +60,37 @@ func TestAMissingOptionalPasswordFileLeavesThePasswordOfTheConfiguration(t *test
 	}
 }
 
+func TestAMissingOptionalFileLeavesTheFileOfTheConfiguration(t *testing.T) {
+	path := writeFile(t, filepath.Join(t.TempDir(), "file"), "sesame\n")
+	file, environment := "bind 127.0.0.1\nsentinel-port 26379\n", map[string]string{}
+	for _, name := range []string{"cluster-secret-file", "cluster-secret-accept-file", "sentinel-password-file"} {
+		file += name + " '" + path + "'\n"
+		environment[variable(name)] = "-" + path + ".none"
+	}
+	s, err := configure(t, file, environment)
+	if got := fmt.Sprintf("%s %s %s", s.Secret, s.AcceptSecret, s.Sentinel.Password); got != "sesame sesame sesame" {
+		t.Errorf("the secrets are %q, %v", got, err)
+	}
+}
+
+func TestAnEmptyNameOfAPasswordFileLeavesThePassword(t *testing.T) {
+	s, err := configure(t, "bind 127.0.0.1\nrequirepass sesame", map[string]string{"SHOAL_REQUIREPASS_FILE": ""})
+	if err != nil || s.Password != "sesame" {
+		t.Errorf("%q, %v", s.Password, err)
+	}
+}
+
+func TestAClientsPasswordFileOverridesThePasswordOfTheEnvironment(t *testing.T) {
+	path := writeFile(t, filepath.Join(t.TempDir(), "file"), "flag\n")
+	addr := scriptedNode(t, map[string]string{
+		"AUTH FLAG": "+OK\r\n", "AUTH VARIABLE": "-WRONGPASS\r\n", "PING": "+PONG\r\n",
+	})
+	t.Setenv("SHOAL_REQUIREPASS", "variable")
+	if _, err := runAgainst(pingCommand(), addr, "--requirepass-file "+path); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestErrorsAndShownSettingsHoldNoSecrets(t *testing.T) {
 	for _, file := range []string{
 		"tls-key-file-pass sesame", "loadmodule x.so password sesame", "masterauth open sesame", ">sesame on",

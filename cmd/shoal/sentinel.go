@@ -24,7 +24,7 @@ func (s *settings) addSentinelFlags() {
 func (s *settings) finishSentinel() (err error) {
 	o := &s.Sentinel
 	switch file, direct := s.from["sentinel-password-file"], s.from["sentinel-password"]; {
-	case s.sentinelPasswordFile == "" || isAbsent(s.sentinelPasswordFile) || file < direct:
+	case !namesFile(s.sentinelPasswordFile) || file < direct:
 	case file == direct:
 		return errors.New("--sentinel-password and --sentinel-password-file are both set: remove one")
 	default:

@@ -48,6 +48,8 @@ type settings struct {
 
 	from              map[string]source
 	userLines         [byFlag + 1][][]string    // by source
+	includedUsers     [][]string                // those of byFile that are not in the configuration file itself
+	admitsAll         bool                      // the default user is configured to need no password
 	renames           [byFlag + 1][]resp.Rename // by source
 	otherBufferLimits bool                      // client-output-buffer-limit sets a limit that has no effect here
 	endpoints         endpoints
@@ -247,6 +249,10 @@ func (s *settings) finish() (err error) {
 	if err = checkConsoleAddress(s.console); err != nil {
 		return err
 	}
+	// Some parameters have two names, so the highest source is applied last.
+	slices.SortStableFunc(o.Config, func(a, b resp.InfoField) int {
+		return cmp.Compare(s.from[a.Name], s.from[b.Name])
+	})
 	o.NoPprof = !s.pprof
 	o.ZoneGiven, o.WeightGiven = o.Zone != "", s.Changed("weight")
 	renames := slices.Concat(s.renames[:]...)

@@ -3,12 +3,15 @@ package main
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"shoal/resp"
 )
@@ -52,9 +55,44 @@ func TestFlagsOverrideEnvironmentWhichOverridesFile(t *testing.T) {
 		t.Errorf("%+v", s.Options)
 	}
 	if want := []resp.InfoField{
-		{Name: "slowlog-max-len", Value: "6"}, {Name: "maxclients", Value: "8"},
+		{Name: "maxclients", Value: "8"}, {Name: "slowlog-max-len", Value: "6"},
 	}; !slices.Equal(s.Config, want) {
 		t.Errorf("%v", s.Config)
+	}
+}
+
+func TestPrecedenceHoldsBetweenTwoNamesOfAParameter(t *testing.T) {
+	s, err := configure(t, "lua-time-limit 1", nil, "--busy-reply-threshold=2")
+	if err != nil || s.Config[len(s.Config)-1].Value != "2" {
+		t.Errorf("the node applies %v, %v", s.Config, err)
+	}
+}
+
+func TestVariablesOverrideTheFileThatAVariableIncludes(t *testing.T) {
+	included := writeFile(t, filepath.Join(t.TempDir(), "more.conf"), "zone included\nloglevel debug\nsite included")
+	s, err := configure(t, "site file",
+		map[string]string{"SHOAL_INCLUDE": included, "SHOAL_ZONE": "env", "SHOAL_LOGLEVEL": "warning"})
+	if err != nil || s.Zone != "env" || s.level != "warning" || s.Site != "included" {
+		t.Errorf("zone %s, loglevel %s, site %s, %v", s.Zone, s.level, s.Site, err)
+	}
+}
+
+func TestBindAndPortEachOverrideTheirPartOfListen(t *testing.T) {
+	for _, c := range []struct{ file, args, want string }{
+		{"listen 127.0.0.2:7000", "--port 7001", "127.0.0.2:7001"},
+		{"listen 127.0.0.2:7000", "--bind 127.0.0.3", "127.0.0.3:7000"},
+		{"listen 127.0.0.2:7000", "--bind 127.0.0.3 --port 7001", "127.0.0.3:7001"},
+		{"listen [::1]:7000", "--port 7001", "[::1]:7001"},
+		{"listen 0.0.0.0:7000", "--port 7001", ":7001"},
+		{"bind 127.0.0.3\nport 7001", "--listen 127.0.0.2:7000", "127.0.0.2:7000"},
+	} {
+		if s, err := configure(t, c.file, nil, strings.Fields(c.args)...); err != nil || s.Listen != c.want {
+			t.Errorf("%q with %s: %s, %v", c.file, c.args, s.Listen, err)
+		}
+	}
+	s, err := configure(t, "listen 127.0.0.2:7000", nil, "--port=0", "--unixsocket=s")
+	if err != nil || !s.endpoints.noPlainPort {
+		t.Errorf("--port 0 leaves a port open: %+v, %v", s.endpoints, err)
 	}
 }
 
@@ -122,6 +160,9 @@ func TestListenAndAnnouncedAddresses(t *testing.T) {
 	for _, c := range []struct{ args, listen, peer, announce, announcePeer string }{
 		{"", ":6379", ":16379", "127.0.0.1:6379", "127.0.0.1:16379"}, // only local connections are accepted
 		{"--requirepass-file=" + password, ":6379", ":16379", own + ":6379", "127.0.0.1:16379"},
+		{"--user default on >x", ":6379", ":16379", own + ":6379", "127.0.0.1:16379"},
+		{"--user default off --user app on >x", ":6379", ":16379", own + ":6379", "127.0.0.1:16379"},
+		{"--user app on >x", ":6379", ":16379", "127.0.0.1:6379", "127.0.0.1:16379"}, // default needs no password
 		{"--protected-mode=NO --cluster-secret-file=" + secret, ":6379", ":16379", own + ":6379", own + ":16379"},
 		{"--listen=127.0.0.1:7000 --port=1", "127.0.0.1:7000", "127.0.0.1:17000", "127.0.0.1:7000", "127.0.0.1:17000"},
 		{"--listen 0.0.0.0:7000", ":7000", ":17000", "127.0.0.1:7000", "127.0.0.1:17000"},
@@ -190,6 +231,35 @@ func TestConfigRewriteKeepsTheFileAndItsMode(t *testing.T) {
 	if info, _ := os.Stat(path); err != nil || string(text) != "# mine\nport 7000\ntimeout 6\n" ||
 		info.Mode().Perm() != 0o640 {
 		t.Errorf("%s %v %v", text, info.Mode(), err)
+	}
+}
+
+func TestAReplacedFileSurvivesAPowerFailure(t *testing.T) {
+	path := writeFile(t, filepath.Join(t.TempDir(), "shoal.conf"), "old")
+	var steps []string
+	disk := vfs.WithLogging(vfs.Default, func(format string, args ...any) {
+		steps = append(steps, fmt.Sprintf(format, args...))
+	})
+	err := replaceFile(disk, path, "new")
+	renamed := slices.IndexFunc(steps, func(step string) bool { return strings.HasPrefix(step, "rename") })
+	if err != nil || renamed < 0 || !slices.Contains(steps[renamed:], "sync: "+filepath.Dir(path)) {
+		t.Errorf("the directory is not fsynced after the rename: %q, %v", steps, err)
+	}
+}
+
+func TestConfigRewriteOmitsAUserThatWasIncludedAfterTheStart(t *testing.T) {
+	included := writeFile(t, filepath.Join(t.TempDir(), "users.conf"), "")
+	s, err := configure(t, "include '"+included+"'\nuser own on", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	writeFile(t, included, "user added on")
+	err = s.Rewrite([]resp.InfoField{{Name: "user", Value: "added on"}, {Name: "user", Value: "own off"}})
+	if err == nil {
+		s, err = configure(t, "", nil, s.ConfigFile)
+	}
+	if got := fmt.Sprint(s.Users); err != nil || got != "[[added on] [own off]]" {
+		t.Errorf("%s, %v", got, err)
 	}
 }
 

@@ -22,7 +22,7 @@ import (
 type source int
 
 const (
-	_ source = iota // no source sets it
+	byNothing source = iota // no source sets it
 	byFile
 	byEnvironment
 	byFlag
@@ -45,6 +45,9 @@ func fromEnvironment(f *pflag.FlagSet) (err error) {
 		value, ok := os.LookupEnv(variable(x.Name))
 		if !ok || x.Changed || isKubernetesVariable(value) {
 			return
+		}
+		if file := f.Lookup(x.Name + "-file"); file != nil && file.Changed && namesFile(file.Value.String()) {
+			return // --requirepass-file overrides SHOAL_REQUIREPASS
 		}
 		if e := f.Set(x.Name, flagSpelling(x, value)); e != nil && err == nil {
 			err = fmt.Errorf("%s: %w", variable(x.Name), cause(e))
@@ -110,30 +113,39 @@ func (s *settings) gather(line commandLine, stdin io.Reader) error {
 		if err != nil {
 			return err
 		}
-		s.ConfigFile, s.Rewrite = path, func(changed []resp.InfoField) error { return rewrite(path, changed) }
+		s.ConfigFile, s.Rewrite = path, s.rewriter(path)
 	}
 	if !line.stdin {
 		return nil
 	}
-	return s.read("standard input", stdin, byFile, 0)
+	return s.read("standard input", stdin, byFile, 1) // as if the file included it
 }
 
-// takeEnvironment applies variables such as SHOAL_MAXMEMORY_POLICY.
-func (s *settings) takeEnvironment() (err error) {
+// takeEnvironment applies variables such as SHOAL_MAXMEMORY_POLICY. They override the file that SHOAL_INCLUDE names.
+func (s *settings) takeEnvironment() error {
+	err := s.takeVariable("include")
 	s.VisitAll(func(f *pflag.Flag) {
-		value, ok := os.LookupEnv(variable(f.Name))
-		if !ok || isKubernetesVariable(value) || err != nil {
-			return
-		}
-		var d conf.Directive
-		if d, err = directiveOf(f.Name, value); err == nil {
-			err = s.take(d, byEnvironment, 0)
-		}
-		if err != nil {
-			err = fmt.Errorf("%s: %w", variable(f.Name), err)
+		if err == nil && f.Name != "include" {
+			err = s.takeVariable(f.Name)
 		}
 	})
 	return err
+}
+
+// takeVariable applies the variable of a setting, if there is one.
+func (s *settings) takeVariable(name string) error {
+	value, ok := os.LookupEnv(variable(name))
+	if !ok || isKubernetesVariable(value) {
+		return nil
+	}
+	d, err := directiveOf(name, value)
+	if err == nil {
+		err = s.take(d, byEnvironment, 0)
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", variable(name), err)
+	}
+	return nil
 }
 
 // include reads a file whose settings count as if they came from by.
@@ -244,12 +256,15 @@ func (s *settings) take(d conf.Directive, by source, depth int) error {
 		return s.includeAll(d.Args, by, depth+1)
 	case "user":
 		s.userLines[by] = append(s.userLines[by], d.Args)
+		if by == byFile && depth > 0 {
+			s.includedUsers = append(s.includedUsers, d.Args)
+		}
 		return nil
 	case "rename-command":
 		return s.rename(d.Args, by)
-	case "requirepass-file":
-		if isAbsent(d.Value()) { // the image's default must not switch off a password that is set elsewhere
-			return nil
+	case "requirepass-file", "sentinel-password-file", "cluster-secret-file", "cluster-secret-accept-file":
+		if isAbsent(d.Value()) { // the image's defaults must not switch off a secret that is set elsewhere
+			by = byNothing
 		}
 	case "join":
 		values = d.Args

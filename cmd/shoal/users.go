@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"shoal/internal/acl"
 	"shoal/internal/catalog"
 	"shoal/resp"
@@ -21,6 +23,7 @@ func (s *settings) users(commands *resp.Table) error {
 		})
 		s.Users = append(s.Users, lines...)
 	}
+	s.UsersElsewhere = slices.Concat(s.includedUsers, s.userLines[byEnvironment], s.userLines[byFlag])
 	if s.aclFile != "" {
 		if err := s.findACLFile(); err != nil {
 			return err
@@ -29,7 +32,9 @@ func (s *settings) users(commands *resp.Table) error {
 	// A mistake in a rule is a usage error, and is found before the data directory is opened.
 	users := catalog.NewUsers(resp.ACLCommands())
 	resp.NewServer(resp.Options{Users: users, ACLFile: s.ACLFile, Commands: commands})
-	return users.Configure(s.Users, s.UsersAt)
+	err := users.Configure(s.Users, s.UsersAt)
+	s.admitsAll = s.Password == "" && users.AdmitsAll()
+	return err
 }
 
 // findACLFile looks for a relative path in --dir, as Redis does. Redis's default for that is the working directory.
@@ -66,4 +71,4 @@ func (f aclFile) Read() (string, error) {
 	return string(text), nil
 }
 
-func (f aclFile) Write(text string) error { return replaceFile(string(f), text) }
+func (f aclFile) Write(text string) error { return replaceFile(vfs.Default, string(f), text) }

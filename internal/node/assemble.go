@@ -194,7 +194,8 @@ func (n *Node) serverOptions(
 		Rewrite:     n.opts.Rewrite,
 		HideCluster: n.opts.HideCluster || n.opts.Standalone,
 
-		ScriptControl: n.catalog,
+		ScriptControl:  n.catalog,
+		UsersElsewhere: n.opts.UsersElsewhere,
 	}
 }
 

@@ -130,6 +130,8 @@ type Options struct {
 	Users   [][]string
 	UsersAt int64           // when the file was written, unix ms
 	ACLFile catalog.ACLFile // for ACL SAVE and ACL LOAD; nil: there is none
+	// UsersElsewhere are the declarations that CONFIG REWRITE cannot change: see resp.Options.
+	UsersElsewhere [][]string
 
 	// Renames are the rename-command directives in order: a command's name, and its new name or "" to disable it.
 	Renames [][2]string
