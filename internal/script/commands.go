@@ -34,9 +34,8 @@ type Commands struct {
 	BuiltinName func(name []byte) []byte
 
 	wrote    bool
-	mustWait bool     // see Check
-	lock     []byte   // the last key for which GET returned one of Args
-	token    [][]byte // that value; nil if there is none, or the key may have changed since
+	mustWait bool              // see Check
+	tokens   map[string][]byte // by key; see noteToken
 	cluster  clusterRun
 
 	overfills bool // see OutOfDisk
@@ -115,7 +114,9 @@ func (c *Commands) call(command [][]byte) types.Reply {
 		if errText := c.checkData(cmd, command); errText != "" {
 			return refuse(errText)
 		}
-		return c.run(cmd, command)
+		reply := c.run(cmd, command)
+		c.forgetTokens(cmd, command)
+		return reply
 	}
 	return c.callKeyless(name, command)
 }
@@ -214,6 +215,10 @@ func (c *Commands) run(cmd *types.Command, command [][]byte) types.Reply {
 			return reply
 		}
 	}
+	if i := c.refusedStep(&plan); i >= 0 {
+		key, args := plan.Step(i)
+		return c.do(cmd, key, args)
+	}
 	sum, list := int64(0), [][]byte(nil)
 	for i := range plan.Len() {
 		key, args := plan.Step(i)
@@ -244,6 +249,20 @@ func (c *Commands) run(cmd *types.Command, command [][]byte) types.Reply {
 	return types.Reply{Form: types.OK}
 }
 
+// refusedStep returns the first of several steps whose key the Space does not have, or -1. That step fails, so the
+// others must not run.
+func (c *Commands) refusedStep(plan *types.Plan) int {
+	if c.Cluster != nil || c.elsewhere || plan.Len() < 2 || plan.Command.Across != nil {
+		return -1
+	}
+	for i := range plan.Len() {
+		if key, _ := plan.Step(i); !c.Keys.Has(key) {
+			return i
+		}
+	}
+	return -1
+}
+
 // do executes one step of a command.
 func (c *Commands) do(cmd *types.Command, key []byte, args [][]byte) types.Reply {
 	if c.Cluster != nil {
@@ -253,8 +272,8 @@ func (c *Commands) do(cmd *types.Command, key []byte, args [][]byte) types.Reply
 		return refuse(errOtherDatabase)
 	}
 	code := cmd.Code
-	if c.token != nil && (code == delCode || code == unlinkCode) && bytes.Equal(key, c.lock) {
-		code, args = types.Release, c.token
+	if token, ok := c.tokens[string(key)]; ok && (code == delCode || code == unlinkCode) {
+		code, args = types.Release, [][]byte{token}
 	}
 	if cmd.Flags&types.Dots != 0 { // DELIFEQ, which has a variant that can share an operation
 		code, _ = types.InStrongGroup(code)
@@ -265,8 +284,6 @@ func (c *Commands) do(cmd *types.Command, key []byte, args [][]byte) types.Reply
 	}
 	if code == getCode && r.Form == types.Bulk {
 		c.noteToken(key, r.Value)
-	} else if code.Write() && (key == nil || bytes.Equal(key, c.lock)) {
-		c.token = nil
 	}
 	if cmd.Code.Write() && r.Form != types.Error {
 		c.wrote = true

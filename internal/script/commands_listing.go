@@ -52,7 +52,7 @@ func (c *Commands) list(command [][]byte) types.Reply {
 	reply := l.Run(command)
 	c.Seed = l.Seed
 	if l.Flushed {
-		c.wrote, c.token = true, nil
+		c.wrote, c.tokens = true, nil
 	}
 	return reply
 }

@@ -13,7 +13,7 @@ import (
 // the Space which reads may be such a check; see types.HolderCheck.
 
 // comparison matches an equality test or a search, with the first word after the operator.
-var comparison = regexp.MustCompile(`[=~]=\s*(nil\b|false\b|true\b|-?\d|)|\b(?:find|match)\b`)
+var comparison = regexp.MustCompile(`[=~]=\s*(nil\b|false\b|true\b|-?\d|)|\b(?:find|match|rawequal)\b`)
 
 // comparesStrings reports whether a script may test a string for being, or containing, another. One that only compares
 // with nil, booleans and literal numbers cannot tell one holder of a lock from another.

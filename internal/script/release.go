@@ -70,12 +70,26 @@ func (p *Program) ReleaseError(errText string) string {
 // maxTokenArguments is how many of a script's arguments are searched for a token.
 const maxTokenArguments = 8
 
-// noteToken remembers that a GET has returned one of the script's arguments.
+// noteToken remembers that a GET has returned one of the script's arguments. In a script that compares no strings, that
+// is a coincidence.
 func (c *Commands) noteToken(key, value []byte) {
-	if slices.ContainsFunc(c.Args[:min(len(c.Args), maxTokenArguments)], func(arg []byte) bool {
-		return bytes.Equal(arg, value)
-	}) {
-		c.lock, c.token = key, [][]byte{value}
+	args := c.Args[:min(len(c.Args), maxTokenArguments)]
+	i := slices.IndexFunc(args, func(arg []byte) bool { return bytes.Equal(arg, value) })
+	if i < 0 || !c.Compares {
+		return
+	}
+	if c.tokens == nil {
+		c.tokens = map[string][]byte{}
+	}
+	c.tokens[string(key)] = args[i]
+}
+
+// forgetTokens drops the tokens of the keys that a command may have changed.
+func (c *Commands) forgetTokens(cmd *types.Command, command [][]byte) {
+	if len(c.tokens) > 0 && cmd.Code.Write() {
+		for _, key := range cmd.Keys.Of(command) {
+			delete(c.tokens, string(key))
+		}
 	}
 }
 
