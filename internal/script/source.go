@@ -2,6 +2,7 @@ package script
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"slices"
 	"strconv"
@@ -37,9 +38,10 @@ func (s Source) Encode() []byte {
 	if s.Tracked {
 		b = append([]byte{trackedMark}, b...)
 	}
-	if !s.Settings.IsDefault() {
+	_, imitated := cutSettings(s.Code) // only the last such line counts
+	if !s.Settings.IsDefault() || imitated != nil {
 		b = append(b, settingsComment...)
-		for _, n := range s.Settings {
+		for _, n := range cmp.Or(s.Settings, &types.DefaultSettings) {
 			b = strconv.AppendUint(append(b, ' '), uint64(n), 10)
 		}
 	}

@@ -29,6 +29,10 @@ func TestSourceEncoding(t *testing.T) {
 	if got := DecodeSource([]byte(code + "\n--shoal-settings 2 512 64 512 128 64")); *got.Settings != changed {
 		t.Errorf("the fewer settings of an earlier release are decoded as %v", *got.Settings)
 	}
+	if got := DecodeSource(Source{Code: []byte(code + line)}.Encode()); string(got.Code) != code+line ||
+		!got.Settings.IsDefault() {
+		t.Errorf("a script that ends like a line of settings is decoded as %q with %v", got.Code, got.Settings)
+	}
 	if _, err := Compile([]byte(code + line)); err != nil {
 		t.Errorf("a release that does not remove the settings cannot compile the script: %v", err)
 	}
