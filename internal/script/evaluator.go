@@ -109,23 +109,26 @@ func (e *Evaluator) program(source Source) (*Program, error) {
 	return nil, errNotSent
 }
 
-// library returns the library of a source, which is loaded once.
+// library returns the library of a source, which is compiled once. It also loads it into the Machine, so that this does
+// not count as time of the run: if it ended the run, the next call would have to load the library again.
 func (e *Evaluator) library(source Source) (*Library, error) {
+	e.ready()
 	code, sha := source.Code, source.SHA
 	if sha == nil {
 		sha = []byte(SHA(code))
 	}
 	if lib := e.libraries[string(sha)]; lib != nil {
-		return lib, nil
+		_, err := e.Machine.load(lib)
+		return lib, err
 	}
 	if source.SHA != nil {
 		return nil, errNotSent
 	}
-	e.ready()
-	lib, err := e.Machine.Library(append([]byte(nil), code...))
+	lib, registered, err := e.Machine.compileLibrary(append([]byte(nil), code...))
 	if err != nil {
 		return nil, err
 	}
+	e.Machine.keep(lib, registered)
 	if e.libraryBytes > maxRetained || e.libraries == nil {
 		e.libraries, e.libraryBytes = map[string]*Library{}, 0
 	}

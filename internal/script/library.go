@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"shoal/internal/lua"
+	"shoal/internal/lua/stdlib"
 	"shoal/internal/types"
 )
 
@@ -36,21 +37,26 @@ const errName = "Library names can only contain letters, numbers, or underscores
 
 // Library compiles a library, and runs its code to find its functions. Errors have Redis's text, without a prefix.
 func (m *Machine) Library(code []byte) (*Library, error) {
+	lib, _, err := m.compileLibrary(code)
+	return lib, err
+}
+
+// compileLibrary is Library for a caller that will call the functions in this machine; see keep.
+func (m *Machine) compileLibrary(code []byte) (*Library, *registration, error) {
 	name, body, err := libraryName(string(code))
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	lib := &Library{Name: strings.Clone(name), Code: code, sha: SHA(code), compares: comparesStrings(body)}
 	if lib.proto, err = compile(body, "user_function"); err != nil {
-		return nil, Refuse("Error compiling function: %v", err)
+		return nil, nil, Refuse("Error compiling function: %v", err)
 	}
-	m.updateVersion()
 	registered, err := m.runLibraryCode(lib)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if len(registered.functions) == 0 {
-		return nil, Refusal("No functions registered")
+		return nil, nil, Refusal("No functions registered")
 	}
 	lib.Functions = registered.functions
 	slices.SortFunc(lib.Functions, func(a, b Function) int { return strings.Compare(a.Name, b.Name) })
@@ -60,7 +66,7 @@ func (m *Machine) Library(code []byte) (*Library, error) {
 		f.Name, f.Description = strings.Clone(f.Name), strings.Clone(f.Description)
 		lib.size += allocated(len(f.Name)) + allocated(len(f.Description))
 	}
-	return lib, nil
+	return lib, registered, nil
 }
 
 // LibraryName returns the name that the code of a library declares.
@@ -109,6 +115,7 @@ func isName(name string) bool {
 // runLibraryCode runs the code of a library, and returns what it has registered.
 func (m *Machine) runLibraryCode(lib *Library) (*registration, error) {
 	s, registered := m.state, &registration{callbacks: callbacks{}, roots: lua.NewTable(0, 0)}
+	m.updateVersion()
 	s.Reset(loadLimits)
 	m.registration = registered
 	m.sandbox.setLoading(true)
@@ -124,21 +131,20 @@ func (m *Machine) runLibraryCode(lib *Library) (*registration, error) {
 	case err != nil:
 		return nil, Refuse("Error registering functions: %s", errorMessage(err))
 	}
-	registered.allocated = s.Allocated()
+	registered.bytes = s.Allocated()
+	if registered.bytes > stdlib.SharingAllowance { // most of it may be garbage
+		registered.bytes = min(registered.bytes, s.Reachable(registered.roots.Value())+stdlib.SharingAllowance)
+	}
 	return registered, nil
 }
 
 // callback returns a function of a library, or nil and an error reply. It loads the library if necessary.
 func (m *Machine) callback(lib *Library, name string) (*lua.Function, types.Reply) {
-	if m.libraries[lib] == nil {
-		registered, err := m.runLibraryCode(lib)
-		if err != nil {
-			return nil, refuse("ERR " + err.Error())
-		}
-		m.libraries[lib] = registered.callbacks
-		m.retained += int64(lib.size) + registered.allocated
+	loaded, err := m.load(lib)
+	if err != nil {
+		return nil, refuse("ERR " + err.Error())
 	}
-	if f := m.libraries[lib][name]; f != nil {
+	if f := loaded.callbacks[name]; f != nil {
 		return f, types.Reply{}
 	}
 	return nil, refuse("ERR Function not found")

@@ -18,8 +18,8 @@ type Machine struct {
 	sandbox sandbox
 	handler lua.Value // records the position of an error that nothing catches
 
-	libraries map[*Library]callbacks
-	retained  int64 // an upper bound of the bytes that those keep alive
+	libraries map[*Library]*loadedLibrary
+	retained  int64 // the sum of their sizes
 
 	run          *Run          // nil between runs
 	registration *registration // nil unless the code of a library is running
@@ -39,7 +39,7 @@ const (
 
 // NewMachine makes an interpreter, which takes about 0.1 ms and 50 KB.
 func NewMachine() *Machine {
-	m := &Machine{Host: defaultHost{}, state: lua.NewState(), libraries: map[*Library]callbacks{}}
+	m := &Machine{Host: defaultHost{}, state: lua.NewState(), libraries: map[*Library]*loadedLibrary{}}
 	m.stdlib = stdlib.Open(m.state)
 	m.state.Globals().SetString("os", m.osTable().Value())
 	m.sandbox = newSandbox(m.state, m.redisTable, m.redisTableForLoading)
@@ -53,12 +53,6 @@ func (m *Machine) keepSpare(b []byte) {
 	if cap(b) <= maxSpare {
 		m.spare = b[:0]
 	}
-}
-
-// unloadLibraries forgets all libraries and their variables. A call loads its library again.
-func (m *Machine) unloadLibraries() {
-	clear(m.libraries)
-	m.retained = 0
 }
 
 // cleanUp drops the interpreter's references to the values of a run.

@@ -14,7 +14,7 @@ type registration struct {
 	functions []Function
 	callbacks callbacks
 	roots     *lua.Table // has the callbacks too, where the memory limit sees them
-	allocated int64      // bytes, while the code ran
+	bytes     int64      // that the callbacks keep alive
 }
 
 // registerSteps is the cost of registering a function. It bounds their number.

@@ -64,10 +64,7 @@ func (m *Machine) Run(r *Run) (reply types.Reply, aborted bool) {
 	defer m.cleanUp()
 	err := s.Protect(func() { reply = m.call(function, id) })
 	if r.Library != nil {
-		m.retained += s.Allocated() // any of it may be in a variable of the library
-		if err != nil || m.retained > maxRetained {
-			m.unloadLibraries() // after an abort, the variables may be half updated
-		}
+		m.finishCall(r.Library, err != nil)
 	}
 	if err != nil {
 		m.ended = abortCause(err)

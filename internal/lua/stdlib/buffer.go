@@ -13,8 +13,8 @@ const (
 	// one stops all other goroutines.
 	copyPiece = 256 << 10
 
-	// sharingAllowance is how much a run may allocate before substrings become copies.
-	sharingAllowance = 256 << 10
+	// SharingAllowance is how much a run may allocate before substrings become copies.
+	SharingAllowance = 256 << 10
 )
 
 // buffer builds a string, and counts its memory before it grows.
@@ -104,7 +104,7 @@ const numberSteps = 8
 
 // MayShare reports whether strings may point into longer ones. The memory limit sees only the shorter string, so this
 // is allowed only while the run has allocated too little to hide much. Most runs never get beyond that.
-func MayShare(s *lua.State) bool { return s.Allocated() < sharingAllowance }
+func MayShare(s *lua.State) bool { return s.Allocated() < SharingAllowance }
 
 // singleBytes has every string of one byte.
 var singleBytes = func() string {
