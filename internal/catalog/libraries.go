@@ -28,7 +28,7 @@ type Libraries struct {
 
 	mu      sync.Mutex
 	entries map[string]libraryEntry
-	loaded  map[string]*script.Library // by name
+	loaded  map[string]*script.Library // by name; lacks those that this release cannot compile
 	machine *script.Machine
 	digest  string // of entries; "" if it must be computed again
 	unsaved bool   // the disk lacks a change
@@ -113,10 +113,7 @@ func (l *Libraries) Merge(raw []byte) error {
 		}
 		var lib *script.Library
 		if e.Code != nil {
-			var err error
-			if lib, err = l.compile(e.Code); err != nil {
-				continue // only a later release can compile it
-			}
+			lib, _ = l.compile(e.Code) // if that fails, the entry is kept for a later release
 		}
 		l.put(e, lib)
 		names = append(names, e.Name)
@@ -150,10 +147,10 @@ func (l *Libraries) changed(names []string) error {
 		return l.save()
 	}
 	l.functions.Store(indexFunctions(l.loaded, l.entries))
-	if over := len(l.entries) - len(l.loaded) - maxLibraries; over > 0 {
+	if len(l.entries)-len(l.loaded) > maxLibraries {
 		gone := slices.DeleteFunc(l.sorted(), func(e libraryEntry) bool { return e.Code != nil })
 		slices.SortStableFunc(gone, func(a, b libraryEntry) int { return cmp.Compare(a.At, b.At) })
-		for _, e := range gone[:over] {
+		for _, e := range gone[:max(0, len(gone)-maxLibraries)] {
 			delete(l.entries, e.Name)
 		}
 	}
@@ -226,8 +223,10 @@ func (l *Libraries) restore(by Author, codes [][]byte, flush, replace bool, now 
 		libs = append(libs, lib)
 	}
 	var gone []string
-	if flush {
-		gone = slices.Sorted(maps.Keys(l.loaded))
+	for _, e := range l.sorted() {
+		if flush && e.Code != nil {
+			gone = append(gone, e.Name)
+		}
 	}
 	return l.write(by, now, gone, libs)
 }
@@ -236,7 +235,7 @@ func (l *Libraries) restore(by Author, codes [][]byte, flush, replace bool, now 
 func (l *Libraries) remove(by Author, name string, now int64) (entries []byte, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.loaded[name] == nil {
+	if l.entries[name].Code == nil {
 		return nil, errNoLibrary
 	}
 	return l.write(by, now, []string{name}, nil)
@@ -248,45 +247,56 @@ func (l *Libraries) write(by Author, now int64, gone []string, libs []*script.Li
 	if err := l.permits(by, gone, libs); err != nil {
 		return nil, err
 	}
-	var names []string
-	count, size, memory := len(libs), 0, 0
-	for name, e := range l.entries {
-		if slices.Contains(gone, name) ||
-			slices.ContainsFunc(libs, func(lib *script.Library) bool { return lib.Name == name }) {
-			continue
-		}
-		if has := l.loaded[name]; has != nil {
-			count, size, memory = count+1, size+len(e.Code), memory+has.Size()
-			for _, lib := range libs {
-				for _, f := range lib.Functions {
-					if slices.ContainsFunc(has.Functions, func(x script.Function) bool {
-						return strings.EqualFold(x.Name, f.Name)
-					}) {
-						return nil, script.Refuse("Function %s already exists", f.Name)
-					}
-				}
-			}
-		}
+	touched := map[string]bool{}
+	for _, name := range gone {
+		touched[name] = true
 	}
 	for _, lib := range libs {
-		size, memory = size+len(lib.Code), memory+lib.Size()
+		touched[lib.Name] = true
 	}
-	if len(libs) > 0 && (count > maxLibraries || size > maxLibraryBytes || memory > maxLibraryMemory) {
-		return nil, errManyLibraries
+	if err := l.checkAdded(libs, touched); err != nil {
+		return nil, err
 	}
 	for _, name := range gone {
 		l.put(libraryEntry{Name: name, At: max(now, l.entries[name].At+1)}, nil)
-		names = append(names, name)
 	}
 	for _, lib := range libs {
 		at := max(now, l.entries[lib.Name].At+1)
 		l.put(libraryEntry{Name: lib.Name, Code: lib.Code, At: at, Rights: by.Rights}, lib)
-		if !slices.Contains(names, lib.Name) {
-			names = append(names, lib.Name)
-		}
 	}
+	names := slices.Sorted(maps.Keys(touched))
 	entries = encoded(l.named(names))
 	return entries, l.changed(names)
+}
+
+// checkAdded returns an error if new libraries clash with those that a write does not touch, or exceed the limits.
+func (l *Libraries) checkAdded(libs []*script.Library, touched map[string]bool) error {
+	if len(libs) == 0 {
+		return nil
+	}
+	count, size, memory := len(libs), 0, 0
+	added := map[string]string{} // the names of their functions, by lower-case name
+	for _, lib := range libs {
+		size, memory = size+len(lib.Code), memory+lib.Size()
+		for _, f := range lib.Functions {
+			added[strings.ToLower(f.Name)] = f.Name
+		}
+	}
+	for _, lib := range l.List() {
+		if touched[lib.Name] {
+			continue
+		}
+		count, size, memory = count+1, size+len(lib.Code), memory+lib.Size()
+		for _, f := range lib.Functions {
+			if name, ok := added[strings.ToLower(f.Name)]; ok {
+				return script.Refuse("Function %s already exists", name)
+			}
+		}
+	}
+	if count > maxLibraries || size > maxLibraryBytes || memory > maxLibraryMemory {
+		return errManyLibraries
+	}
+	return nil
 }
 
 // permits returns an error if an author may not change one of the libraries that a write removes, replaces or adds.
@@ -304,13 +314,4 @@ func (l *Libraries) permits(by Author, gone []string, libs []*script.Library) er
 		}
 	}
 	return nil
-}
-
-// List returns all libraries, sorted by name.
-func (l *Libraries) List() []*script.Library {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return slices.SortedFunc(maps.Values(l.loaded), func(a, b *script.Library) int {
-		return cmp.Compare(a.Name, b.Name)
-	})
 }

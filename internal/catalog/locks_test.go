@@ -15,6 +15,7 @@ func TestAFunctionIsFoundWhileTheLibrariesAreSaved(t *testing.T) {
 	l, found := NewLibraries(), false
 	l.Save = func([]byte) error {
 		_, _, found = l.Function([]byte("GET"))
+		found = found && len(l.List()) == 1
 		return nil
 	}
 	if _, _, err := l.load(Author{}, []byte(library), false, 1); err != nil || !found {
