@@ -35,12 +35,6 @@ func NewClosure(p *Proto, env *Table) *Function { return &Function{proto: p, env
 // IsGo reports whether the function is written in Go.
 func (f *Function) IsGo() bool { return f.proto == nil }
 
-// Env returns the table of the function's global variables. It is nil for a Go function, unless SetEnv was called.
-func (f *Function) Env() *Table { return f.env }
-
-// SetEnv replaces the table of the function's global variables. It must not be nil.
-func (f *Function) SetEnv(env *Table) { f.env = env }
-
 // allocateFunction makes a function with room for its upvalues, in one allocation if they are few.
 func allocateFunction(upvalues int) *Function {
 	switch {

@@ -48,7 +48,7 @@ func TestPollCanExtendAndAbort(t *testing.T) {
 	polls := 0
 	extend := func() error {
 		polls++
-		s.Extend(PollSteps)
+		s.limits.Steps += PollSteps
 		return nil
 	}
 	const count = "local n = 0 for i = 1, 1e6 do n = n + 1 end return n"

@@ -16,7 +16,7 @@ type Limits struct {
 	Bytes int64
 
 	// Poll, unless nil, is called about every PollSteps steps, and before the run is aborted for lack of steps. An
-	// error aborts the run. Poll may block, and may call State.Extend and State.Steps, but no other method.
+	// error aborts the run. Poll may block, and may call State.Steps, but no other method.
 	Poll func() error
 }
 
@@ -64,9 +64,6 @@ func (s *State) SetLimits(limits Limits) {
 	fuel := min(limits.Steps, PollSteps)
 	s.meter = meter{fuel: fuel, granted: fuel, limits: limits, censusAt: limits.Bytes}
 }
-
-// Extend adds steps to the budget of the current run.
-func (s *State) Extend(steps int64) { s.limits.Steps += min(steps, math.MaxInt64-s.limits.Steps) }
 
 // Steps returns the number of steps that the run has used.
 func (s *State) Steps() int64 { return s.granted - s.fuel }

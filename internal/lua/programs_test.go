@@ -58,7 +58,7 @@ func TestProgramsSurviveFrequentCensuses(t *testing.T) {
 				if s.censuses-censuses < 100 {
 					s.censusAt = 0
 				} else {
-					s.Extend(testLimits.Steps)
+					s.limits.Steps += testLimits.Steps
 				}
 				return nil
 			}

@@ -24,11 +24,8 @@ func NewState() *State {
 	return s
 }
 
-// Globals returns the environment of the running thread, which is getfenv(0). New coroutines inherit it.
+// Globals returns the table of global variables.
 func (s *State) Globals() *Table { return s.thread.globals }
-
-// SetGlobals replaces the environment of the running thread. Existing functions keep theirs.
-func (s *State) SetGlobals(globals *Table) { s.thread.globals = globals }
 
 // SetStringMetatable sets the metatable that all strings share.
 func (s *State) SetStringMetatable(meta *Table) { s.stringMeta = meta }

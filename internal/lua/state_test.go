@@ -48,14 +48,15 @@ func TestHandlerSeesTheFailedCalls(t *testing.T) {
 
 func TestEnvironments(t *testing.T) {
 	s := newTestState()
-	s.Globals().SetString("setfenv", NewFunction(func(s *State) int {
-		s.Get(1).Function().SetEnv(s.Get(2).Table())
-		return 0
-	}).Value())
+	p, err := Compile("x = 1 return function() return x, y end", "chunk")
+	if err != nil {
+		t.Fatal(err)
+	}
+	env := NewTable(0, 0)
+	s.Globals().SetString("env", env.Value())
+	s.Globals().SetString("f", NewClosure(p, env).Value())
 	expect(t, s, `
-		local env = setmetatable({}, {__index = function(_, name) return name end})
-		local function f() x = 1 return function() return x, y end end
-		setfenv(f, env)
+		setmetatable(env, {__index = function(_, name) return name end})
 		return env.x, x, f()()`, testLimits, "x, nil, 1, y")
 }
 
