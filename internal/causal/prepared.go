@@ -15,6 +15,7 @@ type Prepared struct {
 	fresh   Clock // out.Fresh
 	flushed Clock
 	hasVoid bool
+	stale   bool // the result lacks a local write
 }
 
 // Snapshot returns a copy of the replica that shares no memory with it.
@@ -50,14 +51,26 @@ func (r *Replica) Prepare(local, in, flat Row, strip func(local, in Row) Row) *P
 }
 
 // Follow accounts for writes to the local row since the result was computed. deltas are those writes in order, and
-// local is the row after them. The merged row has seen whatever they follow, so they apply to it as well.
+// local is the row after them. The merged row has seen whatever they follow, so they apply to it as well. The
+// exception is a patch whose base the merge has removed, after which the result no longer holds.
 func (p *Prepared) Follow(deltas []Row, local Row) {
-	if len(deltas) == 0 {
+	if len(deltas) == 0 || p.stale {
 		return
 	}
 	for _, delta := range deltas {
-		p.out.Row, _ = Replay(p.out.Row, delta)
-		p.out.Row = p.out.Row.Settled()
+		next, ok := Replay(p.out.Row, delta)
+		switch {
+		case !ok:
+			p.stale = true
+			return
+		case next.NeedsBurial():
+		case p.out.Row.NeedsBurial():
+			next = next.Flat()
+			next.since = p.out.Row.since
+		default:
+			next = next.Settled()
+		}
+		p.out.Row = next
 	}
 	p.local, p.out.Uncovered = local, true
 }
@@ -65,7 +78,8 @@ func (p *Prepared) Follow(deltas []Row, local Row) {
 // Holds reports whether the result is still what Admit would compute for the local row. The late-message rule and
 // flushes could decide otherwise if the replica has processed or flushed some of the incoming dots since.
 func (p *Prepared) Holds(r *Replica, local Row) bool {
-	return r.ActorID == p.actor && Same(p.local, local) && r.Flushed.Equal(&p.flushed) && !r.Clock.Meets(&p.fresh)
+	return !p.stale && r.ActorID == p.actor && Same(p.local, local) && r.Flushed.Equal(&p.flushed) &&
+		!r.Clock.Meets(&p.fresh)
 }
 
 // Admitted returns the result. It must hold for the local row.

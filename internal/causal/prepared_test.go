@@ -23,7 +23,7 @@ func (o *hashOwner) set(field int) (delta Row, ok bool) {
 		o.row = o.row.Add(v).ToLarge(1)
 		return Row{}, false
 	}
-	next, e := Row{Vector: o.row.Vector.Join(Vector{d})}, o.row.Edit()
+	next, e := Row{Versions: o.row.Versions, Vector: o.row.Vector.Join(Vector{d})}, o.row.Edit()
 	e.Put(name, v, name)
 	next.Edited(e)
 	delta, ok = next.ToDelta()
@@ -132,5 +132,42 @@ func TestClockOfAndMeetsAgreeWithSingleDots(t *testing.T) {
 		if !got.Equal(&want) || got.Meets(&other) != common || other.Meets(&got) != common {
 			t.Fatalf("%v gives %v; it meets %v: %v", dots, got, other, common)
 		}
+	}
+}
+
+// The incoming hash has replaced the string that a concurrent APPEND then patches.
+func TestAPreparedMergeEndsWithAWriteThatItCannotFollow(t *testing.T) {
+	a, b := &hashOwner{Replica: Replica{ActorID: 1}}, &hashOwner{Replica: Replica{ActorID: 2}}
+	a.row = Row{}.Add(Version{Dot: a.Next(), Kind: KindString, HLC: 1, Payload: []byte("text")})
+	a.Mark(a.row.Vector)
+	b.row.Vector = a.row.Vector
+	b.set(0)
+	p := a.Snapshot().Prepare(a.row, b.row, b.row.Flat(), nil)
+	text, _ := a.row.EditText(1)
+	appended := Row{}.Add(Version{Dot: a.Next(), Kind: KindString, HLC: 2})
+	appended.SetText(text.Write(text.Len(), []byte("!")), a.row)
+	a.Mark(appended.Vector)
+	patch, _ := appended.ToDelta()
+	p.Follow([]Row{patch}, appended)
+	a.Prepared = []*Prepared{p}
+	if got := a.Admit(appended, b.row).Row; got.Find(appended.Vector[0]) == nil {
+		t.Errorf("the write is missing from %v", got.Flat())
+	}
+}
+
+func TestAPreparedMergeStillNeedsBurialAfterAWrite(t *testing.T) {
+	a, b := &hashOwner{Replica: Replica{ActorID: 1}}, &hashOwner{Replica: Replica{ActorID: 2}}
+	eviction := Version{Dot: a.Next(), Kind: KindTombstone, HLC: 1}
+	eviction.AsEviction(Row{})
+	a.row = Row{}.Add(eviction)
+	a.Mark(a.row.Vector)
+	a.set(0)
+	b.set(1)
+	p := a.Snapshot().Prepare(a.row, b.row, b.row.Flat(), nil)
+	delta, _ := a.set(2)
+	p.Follow([]Row{delta}, a.row)
+	got, want := p.Admitted(a.row).Row, a.Admit(a.row, b.row).Row
+	if !p.Holds(&a.Replica, a.row) || !Same(got, want) || !want.NeedsBurial() || !got.NeedsBurial() {
+		t.Errorf("got %v, want %v; burial: %v, %v", got, want, got.NeedsBurial(), want.NeedsBurial())
 	}
 }
