@@ -3,6 +3,8 @@ package causal
 import (
 	"bytes"
 	"runtime"
+	"runtime/debug"
+	"strings"
 	"testing"
 )
 
@@ -63,6 +65,78 @@ func FuzzDecodeContainer(f *testing.F) {
 			t.Fatalf("%v does not merge", c)
 		}
 	})
+}
+
+// someLargeRows encodes a collection of each kind, with siblings of two names.
+func someLargeRows() (encodings [][]byte) {
+	for _, kind := range []Kind{KindHash, KindSet, KindSortedSet, KindList, KindStream} {
+		var c Row
+		for i, name := range []string{"a", "a", strings.Repeat("b", 30), strings.Repeat("b", 30), "c"} {
+			payload := CountedPayload([]byte(name), ValueRecord(int64(i/4*1000)), []byte{7: byte(i)})
+			c = c.Add(Version{Dot: Dot{Actor(1 + i%2), uint64(1 + i)}, Kind: kind, HLC: uint64(i), Payload: payload})
+		}
+		encodings = append(encodings, c.ToLarge(1).Append(nil))
+	}
+	return encodings
+}
+
+// readLargeRow reads all of a row, if it can be decoded. Its encoding need not be canonical.
+func readLargeRow(b []byte) {
+	c, err := DecodeRow(b)
+	if err != nil || !c.Large() {
+		return
+	}
+	c.Flat().Append(nil)
+	for range c.Conflicts(0) {
+	}
+	for name := range c.Elements.All {
+		c.Elements.VersionsOf(name)
+	}
+	if c.Elements.Kind() == KindSortedSet {
+		for range c.Elements.ByScore(0, false) {
+		}
+	}
+}
+
+func FuzzDecodeLargeRow(f *testing.F) {
+	seeds(f, someLargeRows()...)
+	f.Fuzz(func(_ *testing.T, b []byte) { readLargeRow(b) })
+}
+
+func TestALargeRowWithAWrongByteIsRefusedOrReadable(t *testing.T) {
+	var b []byte
+	defer func() {
+		if cause := recover(); cause != nil {
+			t.Errorf("%x: %v\n%s", b, cause, debug.Stack())
+		}
+	}()
+	for _, b = range someLargeRows() {
+		for i, was := range b {
+			for _, wrong := range []byte{0, 1, 2, was - 1, was + 1, 0x7f, 0xff} {
+				b[i] = wrong
+				readLargeRow(b)
+			}
+			b[i] = was
+		}
+	}
+}
+
+func TestLargeRowsWithMalformedKeysAreRefused(t *testing.T) {
+	for name, damage := range map[string]func(e *Elements){
+		"a short sibling": func(e *Elements) {
+			e.siblings = e.siblings.Set(bytes.Repeat([]byte{0xff}, 20), e.siblings.At(0).Value)
+		},
+		"a short rank": func(e *Elements) {
+			first := e.ranked.At(0)
+			e.reindex(first.Key(), []byte{1})
+		},
+	} {
+		c, _ := DecodeRow(someLargeRows()[2])
+		damage(c.Elements)
+		if _, err := DecodeRow(c.Append(nil)); err == nil {
+			t.Errorf("%s is accepted", name)
+		}
+	}
 }
 
 func FuzzDecodeClock(f *testing.F) {

@@ -252,28 +252,8 @@ func (d *decoder) large(wide bool) Row {
 	if x := newestTTL(c.Versions); x.hlc == e.ttl.hlc {
 		e.ttl.reach = x.reach
 	}
-	for x := range e.named.From(0) {
-		n := x.KeyLen()
-		if e.kind.hashed() {
-			n -= positionBytes
-		}
-		if n < 0 {
-			d.fail("short key")
-			break
-		}
-		d.element(&e, n, x.Value)
-	}
-	for x := range e.siblings.From(0) {
-		if x.KeyLen() < 20 {
-			d.fail("short key")
-			break
-		}
-		d.element(&e, x.KeyLen()-20, x.Value)
-	}
-	if n, all := e.ranked.Len(), e.named.Len(); e.kind == KindSortedSet && (n != all || n == 0) ||
-		e.kind != KindSortedSet && n > 0 && (e.kind != KindHash || n > all) {
-		d.fail("%d ranks of %d elements", n, all)
-	}
+	d.elements(&e, c.Vector)
+	d.index(&e)
 	if d.err != nil {
 		return Row{}
 	}
@@ -323,10 +303,49 @@ func (d *decoder) narrow(e *Elements) {
 	e.siblings = again(e.siblings, e.siblings.Share, false)
 }
 
-// element validates and counts a decoded version.
-func (d *decoder) element(e *Elements, name int, b []byte) {
+// elements validates and counts the decoded versions of a row with the given vector.
+func (d *decoder) elements(e *Elements, vector Vector) {
+	for x := range e.named.From(0) {
+		n := x.KeyLen()
+		if e.kind.hashed() {
+			n -= positionBytes
+		}
+		if n < 0 {
+			d.fail("short key")
+			return
+		}
+		d.element(e, vector, n, x.Value)
+	}
+	for x := range e.siblings.From(0) {
+		var length [4]byte
+		x.Head(length[:])
+		n := x.KeyLen() - len(length) - 16 // see siblingKey
+		if int64(n) != int64(binary.BigEndian.Uint32(length[:])) {
+			d.fail("malformed key of a sibling")
+			return
+		}
+		d.element(e, vector, n, x.Value)
+	}
+}
+
+// index validates a decoded index.
+func (d *decoder) index(e *Elements) {
+	if n, all := e.ranked.Len(), e.named.Len(); e.kind == KindSortedSet && (n != all || n == 0) ||
+		e.kind != KindSortedSet && n > 0 && (e.kind != KindHash || n > all) {
+		d.fail("%d ranks of %d elements", n, all)
+	}
+	for x := range e.ranked.From(0) {
+		if x.KeyLen() < min(scoreBytes, deadlineBytes) {
+			d.fail("short key in the index")
+			return
+		}
+	}
+}
+
+// element is elements for one version, whose name has the given length.
+func (d *decoder) element(e *Elements, vector Vector, name int, b []byte) {
 	var x element
-	if !e.parse(b, &x) {
+	if !e.parse(b, &x) || !vector.Covers(x.dot) || x.dot.Seq == 0 || x.expiry < 0 {
 		d.fail("malformed element")
 		return
 	}
