@@ -3,6 +3,7 @@ package causal
 import (
 	"encoding/binary"
 	"math"
+	"slices"
 	"strconv"
 
 	"shoal/internal/tally"
@@ -15,6 +16,7 @@ import (
 //
 // The record, called "added" in this package, is the dot of that plain write (zero if the element did not exist)
 // followed by a tally.Rolling. That of a hash field may be wrapped in a TTL record: see field_record.go.
+// If the plain write was never stored, the dot is that of the first stored increment: see Row.Renumber.
 
 // Increment is what one command adds to an element.
 type Increment struct {
@@ -48,6 +50,15 @@ func baseOf(added []byte) Dot {
 		return Dot{} // never written
 	}
 	return Dot{Actor(binary.BigEndian.Uint64(added)), binary.BigEndian.Uint64(added[8:])}
+}
+
+// withBase returns an incremented version with another base.
+func (x element) withBase(base Dot) element {
+	x.added = slices.Clone(x.added)
+	sum := x.sum()
+	binary.BigEndian.PutUint64(sum, uint64(base.Actor))
+	binary.BigEndian.PutUint64(sum[8:], base.Seq)
+	return x
 }
 
 // together returns the newest version x with the increments of the others that have the same base. The sum starts from

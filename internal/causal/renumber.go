@@ -4,11 +4,13 @@ import "slices"
 
 // Renumber gives the row's new versions, those of last.Actor after last, consecutive sequence numbers after next, and
 // appends their dots to dots. The row must not have been shared yet. A row that came from ToEditable becomes flat,
-// and so does a Text whose base was never stored.
+// and so does a Text whose base was never stored. An increment whose base was never stored becomes its own base,
+// because a later write may get that dot.
 //
 // It takes time in proportion to all changes since the row was settled, so a sequence of commands calls it only once.
 func (c *Row) Renumber(last Dot, next *Dot, dots []Dot) []Dot {
 	isNew := func(d Dot) bool { return d.Actor == last.Actor && d.Seq > last.Seq }
+	hasNewBase := func(x *element) bool { return len(x.sum()) >= baseBytes && isNew(baseOf(x.sum())) }
 	if c.since != nil && c.since.whole || c.Text != nil && isNew(c.Text.base) {
 		*c = c.Flat()
 	}
@@ -26,7 +28,9 @@ func (c *Row) Renumber(last Dot, next *Dot, dots []Dot) []Dot {
 	var moved []renumbered
 	renumberElement := func(w *written) {
 		next.Seq++
-		if w.dot.Seq != next.Seq {
+		if hasNewBase(&w.element) {
+			moved = append(moved, renumbered{&written{w.name, w.withBase(*next)}, *next})
+		} else if w.dot.Seq != next.Seq {
 			moved = append(moved, renumbered{w, *next})
 		}
 		dots = append(dots, *next)
@@ -45,6 +49,11 @@ func (c *Row) Renumber(last Dot, next *Dot, dots []Dot) []Dot {
 		next.Seq++
 		d.Seq = next.Seq
 		dots = append(dots, *d)
+		if v := &c.Versions[i]; v.Kind.Element() && v.hasRecord() {
+			if name, x := v.element(); hasNewBase(&x) {
+				v.Payload = CountedPayload(name, x.withBase(*d).added, x.value)
+			}
+		}
 	}
 	for i := range put {
 		renumberElement(&put[i])
