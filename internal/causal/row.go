@@ -49,8 +49,10 @@ func (c Row) Find(d Dot) *Version {
 
 // Merge returns the CRDT join of two rows. A version is kept if both rows hold it, or if one holds it and the other's
 // vector does not cover its dot, unless it is a copy of a value that the other has removed (see Origin), or the other
-// row evicts it (see Evicts). Merge is commutative, associative and idempotent. If one dot names two values, which
-// violates an invariant, a's value wins.
+// row evicts it (see Evicts). If one dot names two values, which violates an invariant, a's value wins.
+//
+// Merge is commutative and idempotent. It is associative unless it drops a value that no write had seen, because a
+// later write can replace the version that causes the drop. Replicas converge by recording the drop: see NeedsBurial.
 func Merge(a, b Row) Row {
 	a, b = a.Flat(), b.Flat()
 	if a.HasShed() || b.HasShed() {
