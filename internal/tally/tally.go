@@ -36,12 +36,16 @@ func (x *cell) counts() Amount {
 	return x.sum.Minus(x.gone)
 }
 
-// Join takes in a tally's encoding, in a version that was written by a life, and returns what is behind it.
+// Join takes in a tally's encoding, in a version that was written by a life, and returns what is behind it. Of a
+// malformed encoding, it takes only the complete cells.
 func (t *Tally) Join(b []byte, by uint64) (rest []byte, ok bool) {
 	r := binread.New(b)
 	t.Until = r.Uvarint()
-	for n := r.Uvarint(); n > 0 && !r.Failed(); n-- {
+	for n := r.Uvarint(); n > 0; n-- {
 		x := readCell(r)
+		if r.Failed() {
+			break
+		}
 		if x.life == by {
 			x.known = x.steps
 		}
@@ -140,8 +144,12 @@ func (t *Tally) Reset() { t.cells, t.Until = t.cells[:0], 0 }
 func Begun(b []byte) (hlc uint64, rest []byte) {
 	r := binread.New(b)
 	r.Uvarint()
-	for n := r.Uvarint(); n > 0 && !r.Failed(); n-- {
-		if x := readCell(r); hlc == 0 || x.begun < hlc {
+	for n := r.Uvarint(); n > 0; n-- {
+		x := readCell(r)
+		if r.Failed() {
+			break
+		}
+		if hlc == 0 || x.begun < hlc {
 			hlc = x.begun
 		}
 	}
