@@ -127,13 +127,23 @@ func ParseFloat(b []byte) (*big.Float, bool) {
 	if len(b) == 0 || len(b) >= MaxTextLen {
 		return nil, false
 	}
-	s, base := string(b), 10
-	if digits := strings.TrimLeft(s, "+-"); len(digits) > 1 && (digits[1] == 'x' || digits[1] == 'X') {
-		base = 0
+	s := string(b)
+	digits := s
+	if s[0] == '+' || s[0] == '-' {
+		digits = s[1:]
 	}
-	// an exponent of a billion would be worked out
-	if i := strings.LastIndexAny(s, "eEpP"); i > 0 && !strings.ContainsAny(s, "nN") {
-		if e, err := strconv.Atoi(s[i+1:]); err == nil && (e > maxExponent || e < -maxExponent) {
+	base, exponentMarks := 10, "eE"
+	switch {
+	case strings.EqualFold(digits, "inf") || strings.EqualFold(digits, "infinity"):
+		return new(big.Float).SetInf(s[0] == '-'), true
+	case strings.HasPrefix(digits, "0x") || strings.HasPrefix(digits, "0X"):
+		base, exponentMarks = 0, "pP"
+	case strings.ContainsAny(digits, "pP"): // package big also allows a binary exponent after decimal digits
+		return nil, false
+	}
+	// An exponent of a billion would be worked out, unless the mantissa is zero.
+	if i := strings.IndexAny(digits, exponentMarks); i > 0 && strings.Trim(digits[:i], "0.xX") != "" {
+		if e, err := strconv.Atoi(digits[i+1:]); err == nil && (e > maxExponent || e < -maxExponent) {
 			return nil, false
 		}
 	}

@@ -74,6 +74,10 @@ func TestInvalidIncrementsAreRefused(t *testing.T) {
 		decr k => ERR increment or decrement would overflow
 		incrbyfloat k one => ERR value is not a valid float
 		incrbyfloat k inf => ERR increment would produce NaN or Infinity
+		incrbyfloat k -INFinity => ERR increment would produce NaN or Infinity
+		incrbyfloat k 1p3 => ERR value is not a valid float
+		incrbyfloat k +-inf => ERR value is not a valid float
+		incrbyfloat k 0x1p999999999 => ERR value is not a valid float
 		incrbyfloat k nan => ERR value is not a valid float
 		incrbyfloat k 1e999999999 => ERR value is not a valid float
 	`)
@@ -91,6 +95,9 @@ func TestFloatIncrements(t *testing.T) {
 		set k 3.0 => OK
 		incrbyfloat k 1.0e0 => "4"
 		incrbyfloat k 0x10 => "20"
+		incrbyfloat k 0x1p3 => "28"
+		incrbyfloat k 0x1e20001 => "31588381"
+		incrbyfloat k 0e999999999 => "31588381"
 		set k -0 => OK
 		incrbyfloat k 0 => "0"
 		incrbyfloat k 0.00000000000000001 => "0.00000000000000001"
