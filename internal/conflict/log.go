@@ -11,6 +11,7 @@ import (
 const (
 	MaxEntries    = 1024
 	maxLogBytes   = 2 << 20
+	maxKeyBytes   = 64 << 10 // only earlier releases have created longer keys
 	maxValueBytes = 1 << 10
 	maxRivals     = 16
 )
@@ -47,8 +48,12 @@ type Log struct {
 	bytes   int
 }
 
-// Add stores a shortened copy of an entry, and forgets the oldest ones beyond the limits.
+// Add stores a shortened copy of an entry, and forgets the oldest ones beyond the limits. It ignores an entry whose
+// key is too long: a shortened key could match the ACL patterns of a user who may not read the whole one.
 func (l *Log) Add(e Entry) {
+	if len(e.Key) > maxKeyBytes {
+		return
+	}
 	cut := func(b []byte) []byte { return bytes.Clone(b[:min(len(b), maxValueBytes)]) }
 	e.Key, e.Element = bytes.Clone(e.Key), cut(e.Element)
 	e.Rivals = slices.Clone(e.Rivals[:min(len(e.Rivals), maxRivals)])

@@ -28,6 +28,10 @@ func TestTheLogKeepsShortCopiesOfItsNewestEntries(t *testing.T) {
 	if n := len(l.Last(MaxEntries)); n != maxLogBytes/(64<<10) {
 		t.Errorf("the log keeps %d entries with long keys", n)
 	}
+	l.Add(Entry{Key: make([]byte, maxLogBytes+1)})
+	if n := len(l.Last(MaxEntries)); n != maxLogBytes/(64<<10) {
+		t.Errorf("a key that is too long leaves %d entries", n)
+	}
 }
 
 func TestMergeListsEachConflictAsItWasFirstDetected(t *testing.T) {
