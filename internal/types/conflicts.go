@@ -17,11 +17,12 @@ var conflictCommands = []*Command{
 			Summary: "Returns a key's conflicts with their rivals, and a causal context", Since: "0.3.0",
 			Group: groupSiblings, Complexity: perSibling, ACL: aclKeyspace, KeyFlags: keyRead,
 			Args: []Argument{argKey}}},
-	{Name: "conflicts|keep", Code: 463 | Writes, Arity: -5, Flags: Dots, Keys: secondKey, Run: keepRival, Help: Help{
-		Summary: "Resolves a conflict in favor of one rival, or of a new value in its place", Since: "0.3.0",
-		Group: groupSiblings, Complexity: perSibling, ACL: aclKeyspace, KeyFlags: keyUpdate,
-		Args: []Argument{argKey, argContext, text("rival"),
-			optional(Argument{Name: "value", Kind: "string", Token: "VALUE"})}}},
+	{Name: "conflicts|keep", Code: 463 | Writes, Arity: -5, Flags: Grows | Dots, Keys: secondKey, Run: keepRival,
+		Help: Help{
+			Summary: "Resolves a conflict in favor of one rival, or of a new value in its place", Since: "0.3.0",
+			Group: groupSiblings, Complexity: perSibling, ACL: aclKeyspace, KeyFlags: keyUpdate,
+			Args: []Argument{argKey, argContext, text("rival"),
+				optional(Argument{Name: "value", Kind: "string", Token: "VALUE"})}}},
 }
 
 // ConflictKinds is the operation that replies with the conflict.Kinds of a key, as an integer.
@@ -98,7 +99,7 @@ func describeConflict(row causal.Row, now int64, x causal.Conflict) conflict.Con
 		case v.Kind.Element():
 			r.Value = collectionSummary(row, now, v.Kind)
 		default:
-			r.Value = withIncrements(row, now, v)
+			r.Value = withHyperLogLogs(withIncrements(row, now, v), row.Versions, now)
 		}
 		out.Rivals = append(out.Rivals, r)
 	}

@@ -104,7 +104,7 @@ func (r *resolution) hasUnseenCount() bool {
 	return unseen
 }
 
-// keepString leaves the increments that add to the kept string as they are.
+// keepString leaves the increments that add to the kept string as they are. All HyperLogLogs are one rival.
 func keepString(r *resolution) {
 	adds := r.merged == nil && causal.IsNumber(r.kept.Payload)
 	if !adds && r.hasUnseenCount() {
@@ -114,6 +114,9 @@ func keepString(r *resolution) {
 	r.c.Concurrent = left.LiveCount(r.c.Now) > 0
 	v := r.c.version(causal.KindString)
 	v.Payload, v.Expiry = r.value(), r.kept.Expiry
+	if r.merged == nil {
+		v.Payload = withHyperLogLogs(v.Payload, gone, r.c.Now)
+	}
 	r.c.over(&v, gone)
 	r.c.After = left.Add(v)
 	r.c.event(StringEvents, "set")

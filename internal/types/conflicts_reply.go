@@ -31,7 +31,8 @@ func appendBulkOrNull(b, value []byte, null bool) []byte {
 	return appendBulk(b, value)
 }
 
-// DecodeConflicts parses the value of a reply of CONFLICTS GET. The results alias it.
+// DecodeConflicts parses the value of a reply of CONFLICTS GET. The results alias it. Each conflict has a first rival,
+// which is no deletion.
 func DecodeConflicts(reply []byte) (context []byte, list []conflict.Conflict, err error) {
 	r := replyReader{b: reply}
 	r.line('*')
@@ -49,6 +50,7 @@ func DecodeConflicts(reply []byte) (context []byte, list []conflict.Conflict, er
 			rival.ID, rival.Written, rival.Expiry = string(r.bulk()), r.line(':'), r.line(':')
 			x.Rivals = append(x.Rivals, rival)
 		}
+		r.bad = r.bad || len(x.Rivals) == 0 || x.Rivals[0].Deleted
 		list = append(list, x)
 	}
 	if r.bad || len(r.b) > 0 {

@@ -134,6 +134,36 @@ func TestEveryKindOfConflictIsListedAndResolved(t *testing.T) {
 	}
 }
 
+func TestKeepingAHyperLogLogKeepsAllItsSiblings(t *testing.T) {
+	a, _ := savedCase{left: "pfadd a", right: "pfadd b c"}.saved(t, false)
+	third := newStore(t)
+	third.r.ActorID = 0xc
+	third.onKey("set text")
+	meet("k", a, third)
+	context, list, _ := a.conflictsOf()
+	listed := list[0].Rivals[0]
+	a.keepRival(context, listed.ID)
+	a.onKey("siblings => 1; pfcount => 3")
+	if got := a.try("get", "k").Reply.Value; string(got) != string(listed.Value) {
+		t.Errorf("%q was listed, but %q is kept", listed.Value, got)
+	}
+}
+
+func TestAReplyWithoutAVisibleRivalIsMalformed(t *testing.T) {
+	for _, rivals := range [][]conflict.Rival{nil, {{ID: "1", Deleted: true}}} {
+		reply := AppendConflict([]byte("*2\r\n$0\r\n\r\n*1\r\n*3\r\n"), conflict.Conflict{Rivals: rivals})
+		if _, _, err := DecodeConflicts(reply); err == nil {
+			t.Errorf("%q is accepted", reply)
+		}
+	}
+}
+
+func TestKeepIsRefusedWhenMemoryIsFull(t *testing.T) {
+	if Named("conflicts|keep").Command().Flags&Grows == 0 {
+		t.Error("VALUE can write any string, but the command lacks Grows")
+	}
+}
+
 func TestAWriteAfterTheContextSurvivesKeep(t *testing.T) {
 	for _, x := range []struct{ write, want string }{{"set", "value: merged 3"}, {"hset f", "field f: merged 3"}} {
 		for _, large := range []bool{false, true} {

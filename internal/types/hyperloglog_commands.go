@@ -42,14 +42,36 @@ func (c *Call) hyperLogLog(h *hyperLogLog) (v *causal.Version, ok bool) {
 		c.fail("INVALIDOBJ Corrupted HLL object detected")
 		return nil, false
 	}
-	for i := range c.Row.Versions {
+	if len(c.Row.Versions) > 1 {
+		h.mergeVersions(c.Row.Versions, c.Now)
+	}
+	return v, true
+}
+
+// mergeVersions merges those of the versions that are live HyperLogLogs.
+func (h *hyperLogLog) mergeVersions(versions []causal.Version, now int64) {
+	for i := range versions {
 		var other hyperLogLog
-		if x := &c.Row.Versions[i]; len(c.Row.Versions) > 1 && x.Live(c.Now) && isString(x) &&
+		if x := &versions[i]; x.Live(now) && isString(x) &&
 			isHyperLogLog(causal.PlainText(x)) && other.decode(causal.PlainText(x)) {
 			h.merge(&other)
 		}
 	}
-	return v, true
+}
+
+// withHyperLogLogs returns the union of a HyperLogLog and those among its siblings. Any other string is unchanged.
+func withHyperLogLogs(text []byte, siblings []causal.Version, now int64) []byte {
+	if !isHyperLogLog(text) {
+		return text
+	}
+	var own hyperLogLog
+	valid := own.decode(text)
+	all := own
+	all.mergeVersions(siblings, now)
+	if !valid || all == own {
+		return text
+	}
+	return all.encode()
 }
 
 func hyperLogLogAdd(c *Call) {
