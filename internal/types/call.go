@@ -84,6 +84,8 @@ type Call struct {
 	Mixed       bool // a conditional chain that also overwrites a value, which cannot be undone
 	Concurrent  bool // a live value that the write has not seen stays as a sibling
 
+	recreates bool // the key counts as new even if it existed; see recreatingEvents
+
 	tally    tally.Tally    // scratch space for counters
 	value    causal.Version // backs the result of current
 	elements elements       // the open collection
@@ -165,7 +167,7 @@ func (c *Call) begin(inPlace bool) {
 	}
 	c.Reply, c.After, c.Dots, c.Stamp = Reply{}, causal.Row{}, c.Dots[:0], c.HLC
 	c.ReadsState, c.Replaces, c.Renews, c.Conditional, c.Concurrent = false, false, false, false, false
-	c.Events = c.Events[:0]
+	c.Events, c.recreates = c.Events[:0], false
 	c.Row, c.Mixed, c.Swaps = c.Row.ReadableAt(c.Now), false, false
 }
 

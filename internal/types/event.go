@@ -78,8 +78,12 @@ func (e Events) String() string {
 	return string(b)
 }
 
+// recreatingEvents are those of the commands that, in Redis, delete their target and then create it.
+var recreatingEvents = []string{"rename_to", "copy_to", "restore"}
+
 // event emits an event for the key, if its class is enabled.
 func (c *Call) event(class Events, name string) {
+	c.recreates = c.recreates || class == GenericEvents && slices.Contains(recreatingEvents, name)
 	if c.Rules.Events&class != 0 {
 		c.Events = append(c.Events, Event{class, name})
 	}
@@ -88,7 +92,13 @@ func (c *Call) event(class Events, name string) {
 // eventsBefore prepends "expired", if the write replaces an expired value that the garbage collector has not reported,
 // and "new", if the write created the key. A hash whose fields have all expired is reported as Reclaim would.
 func (c *Call) eventsBefore(stored *causal.Row) {
-	if c.Rules.Events&(NewEvents|ExpiredEvents|HashEvents) == 0 || len(c.Dots) == 0 || c.Row.Visible(c.Now) != nil {
+	if c.Rules.Events&(NewEvents|ExpiredEvents|HashEvents) == 0 || len(c.Dots) == 0 {
+		return
+	}
+	if c.Row.Visible(c.Now) != nil {
+		if c.recreates && c.Rules.Events&NewEvents != 0 {
+			c.Events = slices.Insert(c.Events, 0, Event{NewEvents, "new"})
+		}
 		return
 	}
 	own := len(c.Events)

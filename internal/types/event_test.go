@@ -1,6 +1,7 @@
 package types
 
 import (
+	"bytes"
 	"strings"
 	"testing"
 
@@ -48,6 +49,31 @@ func TestEventsOfCommands(t *testing.T) {
 			names = append(names, e.Name)
 		}
 		if got := strings.Join(names, " "); got != x.events {
+			t.Errorf("%s: %q, want %q", x.call, got, x.events)
+		}
+	}
+}
+
+// Redis deletes the target of these commands first. Other commands overwrite it.
+func TestAKeyThatIsRenamedCopiedOrRestoredOverAnotherIsNew(t *testing.T) {
+	for _, x := range []struct{ call, events string }{
+		{"rename {k}a {k}b", "new"}, {"copy {k}a {k}b replace", "new"}, {"restore {k}b 0 DUMP replace", "new"},
+		{"rename {k}a {k}c", "new"}, {"bitop not {k}b {k}a", ""},
+	} {
+		s := newStore(t)
+		s.say("set {k}a 1; set {k}b 2")
+		s.call.Rules.Events = NewEvents
+		words := bytes.Fields([]byte(x.call))
+		code, key, args := Named(string(words[0])), []byte(nil), words[1:]
+		if code.Command().Across == nil {
+			key, args = args[0], args[1:]
+			args[1] = s.try("dump", "{k}a").Reply.Value
+		}
+		got := ""
+		for _, e := range s.together(func(space *Space) { space.Do(code, key, args) }).Events {
+			got += e.Name
+		}
+		if got != x.events {
 			t.Errorf("%s: %q, want %q", x.call, got, x.events)
 		}
 	}
