@@ -65,10 +65,11 @@ func (r *renewal) noteWrite(c *Call) {
 }
 
 // keepsString reports whether a call has replaced a string with an equal one, as lock libraries do that renew with SET.
+// An edit never counts: it may have changed the draft, and with it the bytes that the old row shows.
 func keepsString(c *Call) bool {
 	before, after := c.Row.Visible(c.Now), c.After.Visible(c.Now)
 	if !c.Replaces || before == nil || after == nil || c.After.Text != nil ||
-		before.Kind != causal.KindString || after.Kind != causal.KindString {
+		before.Kind != causal.KindString || after.Kind != causal.KindString || c.draft.holds(after.Payload) {
 		return false
 	}
 	if t := c.Row.Text; t != nil {
