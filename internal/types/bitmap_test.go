@@ -1,6 +1,9 @@
 package types
 
 import (
+	"runtime"
+	"runtime/debug"
+	"runtime/metrics"
 	"strings"
 	"testing"
 )
@@ -83,4 +86,25 @@ func TestFieldsOfBits(t *testing.T) {
 		bitfield f overflow x => ERR Invalid OVERFLOW type specified
 		bitfield f get u8 => ERR syntax error
 	`)
+}
+
+// Reading a string that was changed in place makes a flat copy, which BITOP must not keep for each mention of its key.
+func TestBitOpHoldsOneOperandAtATime(t *testing.T) {
+	const size, mentions = 256 << 10, 256
+	s := newStore(t)
+	s.do("set", "{k}a", strings.Repeat("x", size))
+	s.do("setrange", "{k}a", "0", "y")
+	liveAtLastCollection := func() int {
+		sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+		metrics.Read(sample)
+		return int(sample[0].Value.Uint64())
+	}
+	defer debug.SetGCPercent(debug.SetGCPercent(25))
+	runtime.GC()
+	before := liveAtLastCollection()
+	s.say("bitop or {k}to" + strings.Repeat(" {k}a", mentions))
+	if held := liveAtLastCollection() - before; held > size*mentions/3 {
+		t.Errorf("BITOP holds %d bytes", held)
+	}
+	s.dialogue(`getrange {k}to 0 1 => "yx"`)
 }
