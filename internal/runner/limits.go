@@ -48,11 +48,17 @@ func (r *Runner) keyTooLarge(c *types.Change, before func(key []byte) causal.Row
 	return text + ", or remove siblings (VGET, VDEL)"
 }
 
-// onlyRemoves reports whether all the versions that a change adds are empty.
+// onlyRemoves reports whether all the versions that a change adds are empty. It does not read a large value.
 func onlyRemoves(c *types.Change) bool {
-	flat := c.After.Flat()
+	if text := c.After.Text; text != nil {
+		return text.Len() == 0
+	}
+	listed := causal.Row{Versions: c.After.Versions}
 	return !slices.ContainsFunc(c.Dots, func(d causal.Dot) bool {
-		v := flat.Find(d)
-		return v != nil && len(v.Payload) > 0
+		v := listed.Find(d)
+		if v == nil {
+			return c.After.Large() // the dot is that of an element, which is never empty
+		}
+		return len(v.Payload) > 0
 	})
 }

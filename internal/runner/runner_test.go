@@ -2,12 +2,15 @@ package runner
 
 import (
 	"errors"
+	"fmt"
+	"runtime"
 	"strings"
 	"testing"
 
 	"shoal/internal/causal"
 	"shoal/internal/types"
 	"shoal/internal/wire"
+	"shoal/ring"
 )
 
 var clock causal.Clock
@@ -54,6 +57,39 @@ func TestLimitOfOneKey(t *testing.T) {
 			if refused == allowed || len(c.Dots) > 0 != allowed {
 				t.Errorf("%s, strong=%v: %q, with %d dots", name, strong, c.Reply.Err, len(c.Dots))
 			}
+		}
+	}
+}
+
+// A collection over the limit may be larger than memory, so the check must not read it.
+func TestTheLimitCostsNothingOnALargeValue(t *testing.T) {
+	const size = 1 << 20
+	var members []string
+	for i := range size / 64 {
+		members = append(members, fmt.Sprintf("%064d", i))
+	}
+	free := New(&Config{}, types.Rules{Level: ring.LatestLevel})
+	set := causal.Keep(run(&free, causal.Row{}, "sadd", members...).After).ToLarge(1)
+	text := run(&free, stringRow(size), "setbit", "0", "1").After.Settled()
+	for _, x := range []struct {
+		row     causal.Row
+		command []string
+		allowed bool
+	}{
+		{set, []string{"sadd", "new"}, false},
+		{set, []string{"srem", members[0]}, true},
+		{set, []string{"expire", "100"}, true},
+		{text, []string{"expire", "100"}, false},
+		{text, []string{"del"}, true},
+	} {
+		r := New(&Config{MaxRow: size / 2}, types.Rules{Level: ring.LatestLevel})
+		op, last := operation(x.command[0], x.command[1:]...), causal.Dot{Actor: 1, Seq: size}
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		c := r.Run(op, op.Ref(), &types.Snapshot{Row: x.row, Now: 1, Last: last, Clock: &clock})
+		runtime.ReadMemStats(&after)
+		if bytes := after.TotalAlloc - before.TotalAlloc; len(c.Dots) > 0 != x.allowed || bytes > size/4 {
+			t.Errorf("%s: %q, with %d dots and %d bytes allocated", x.command[0], c.Reply.Err, len(c.Dots), bytes)
 		}
 	}
 }
