@@ -47,7 +47,7 @@ const (
 // are checked by the group's marks, so one that arrives late, below the group's position, is still needed.
 func needed(groups []*group, id streamID, found ...entry) bool {
 	return slices.ContainsFunc(groups, func(g *group) bool {
-		undelivered := func(x entry) bool { return id.compare(g.given.of(x.actorID).id) > 0 }
+		undelivered := func(x entry) bool { return !g.delivered(x) }
 		return id.compare(g.last) > 0 || slices.ContainsFunc(found, undelivered) || g.s.has(g.pendingName(id))
 	})
 }

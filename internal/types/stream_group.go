@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"iter"
+	"math"
 	"slices"
 
 	"shoal/internal/causal"
@@ -34,6 +35,17 @@ type cursor struct {
 	read  int64    // entries delivered, as Redis counts them
 	given marks
 }
+
+// everyActor takes the place of an actor ID in a mark that holds for all actors, even those that have yet to write.
+const everyActor = math.MaxUint64
+
+// deliveredOf returns the ID up to which an actor's entries count as delivered.
+func (c *cursor) deliveredOf(actorID uint64) streamID {
+	return c.given.of(actorID).id.max(c.given.of(everyActor).id)
+}
+
+// delivered reports whether an entry counts as delivered.
+func (c *cursor) delivered(x entry) bool { return x.id.compare(c.deliveredOf(x.actorID)) <= 0 }
 
 type group struct {
 	cursor
@@ -125,8 +137,12 @@ func (g *group) begin(id streamID, read int64) {
 }
 
 // skip marks the entries up to an ID as delivered. If the stream has reached that ID, then another actor's entries
-// below it that arrive later were written concurrently, and the group must still get them.
+// below it that arrive later were written concurrently, and the group must still get them. If it has not, the
+// group gets no entry up to that ID, whichever actor writes it.
 func (g *group) skip(to streamID) {
+	if to.compare(g.s.last) > 0 {
+		g.given.raise(mark{actorID: everyActor, id: to})
+	}
 	g.given.raise(mark{actorID: g.s.actorID(), id: to})
 	for _, m := range g.s.actors {
 		if to.compare(m.id) < 0 || to.compare(g.s.last) > 0 {
@@ -153,9 +169,11 @@ func (g *group) fresh(most int64) (list []entry) {
 	first, _ := g.s.edge(false)
 	from := lastStreamID
 	for _, m := range g.s.actors {
-		if given := g.given.of(m.actorID).id; m.id.compare(given) > 0 && m.id.compare(first.id) >= 0 &&
-			given.compare(from) < 0 {
-			from = given
+		if m.id.compare(g.deliveredOf(m.actorID)) <= 0 || m.id.compare(first.id) < 0 {
+			continue
+		}
+		if start := g.searchAfter(m); start.compare(from) < 0 {
+			from = start
 		}
 	}
 	from, ok := from.next()
@@ -163,13 +181,55 @@ func (g *group) fresh(most int64) (list []entry) {
 		return nil
 	}
 	for x := range g.s.between(from, lastStreamID, false) {
-		if x.id.compare(g.given.of(x.actorID).id) > 0 {
+		if !g.delivered(x) {
 			if list = append(list, x); int64(len(list)) == most {
 				break
 			}
 		}
 	}
 	return list
+}
+
+// searchAfter returns an ID that is below all undelivered entries of an actor, given its mark in the stream's head.
+//
+// Every restart brings an actor for which the group has no mark. Its entries are few and at the end, so counting them
+// backwards is cheaper than searching for them from the start of the stream.
+func (g *group) searchAfter(m mark) streamID {
+	delivered := g.deliveredOf(m.actorID)
+	if g.given.of(m.actorID).id != (streamID{}) || m.n == 0 ||
+		m.n >= uint64(g.s.count([]byte{streamEntry}, entryName(g.last, 0))) {
+		return delivered
+	}
+	start, left := g.last, m.n
+	for x := range g.s.between(delivered, m.id, true) {
+		if x.actorID != m.actorID {
+			continue
+		}
+		if x.id.compare(start) <= 0 {
+			start, _ = x.id.previous()
+		}
+		left--
+		if left == 0 {
+			break
+		}
+	}
+	return start
+}
+
+// searched raises the marks over the entries that fresh has visited, so that it need not visit them again. list is what
+// it has returned for most, and must have been delivered. No mark passes its actor's last known entry, because later
+// ones may arrive late.
+func (g *group) searched(list []entry, most int64) {
+	end := g.last
+	if int64(len(list)) == most {
+		end, _ = list[len(list)-1].id.previous() // another entry may have the same ID
+	}
+	for _, m := range g.s.actors {
+		if end.compare(m.id) < 0 {
+			m.id = end
+		}
+		g.given.raise(mark{actorID: m.actorID, id: m.id})
+	}
 }
 
 // give records that an entry was delivered.

@@ -25,6 +25,12 @@ func TestConsumerGroupsMergeAfterNetworkPartition(t *testing.T) {
 			"xadd k 1-1 f a", "xadd k 3-1 f d", "xadd k 9-1 f c; xgroup|create k g $", readNew, "[k:[[3-1 [f d]]]]"},
 		{"also after XGROUP SETID to the end",
 			before, "xadd k 3-1 f d", "xadd k 9-1 f c; xgroup|setid k g $", readNew, "[k:[[3-1 [f d]]]]"},
+		{"a position in the future holds for a coordinator that had not written yet",
+			"xadd k 1-1 f a; xgroup|create k g 5-0", "xlen k", "xadd k 3-1 f b; xadd k 6-1 f c", readNew,
+			"[k:[[6-1 [f c]]]]"},
+		{"so ACKED does not wait for the entries below it",
+			"xadd k 1-1 f a; xgroup|create k g 5-0", "xlen k", "xadd k 3-1 f b",
+			"xtrim k maxlen 0 acked; xlen k", "0"},
 		{"what each side was given of its own is not given again",
 			before + "; " + readNew, "xadd k 9-1 f c; " + readNew, "xadd k 3-1 f d; " + readNew, readNew, "(nil)"},
 		{"an entry that both sides were given is pending once, with whom it was given last",
@@ -144,6 +150,80 @@ func TestNoEntryIsMissedAcrossNetworkPartitions(t *testing.T) {
 			if times := given[fmt.Sprint(n+1)]; times < 1 || times > 2 {
 				t.Fatalf("seed %d: %d was given %d times", seed, n+1, times)
 			}
+		}
+	}
+}
+
+// XSETID on one coordinator must not hide the late entries of another that goes on writing.
+func TestLateEntriesAreDeliveredAfterARecount(t *testing.T) {
+	for _, added := range []string{"5", "50"} {
+		a, b := sides(t)
+		a.say("xgroup|create k g 0 mkstream; xadd k 1 f a; xadd k 2 f a; xadd k 3 f a; xadd k 4 f a; xdel k 4")
+		meet("k", a, b)
+		a.say("xadd k 9 f a; " + readNew)
+		b.say("xadd k 5 f late")
+		meet("k", a, b)
+		a.say("xsetid k 9 entriesadded " + added)
+		meet("k", a, b)
+		b.say("xadd k 10 f b")
+		if got := b.say(readNew); got != "[k:[[5-0 [f late]] [10-0 [f b]]]]" {
+			t.Errorf("ENTRIESADDED %s: %s", added, got)
+		}
+		if got := a.say("xinfo|stream k"); !strings.Contains(got, "entries-added:"+added+" ") {
+			t.Errorf("ENTRIESADDED %s: %s", added, got)
+		}
+	}
+}
+
+// Each case prepares a stream of n entries, and leaves one entry or more for the group.
+func TestAGroupDoesNotVisitDeliveredEntries(t *testing.T) {
+	const readOne = "xreadgroup group g x count 1 noack streams k >"
+	const readAll = "xreadgroup group g x noack streams k >"
+	add := func(s *store, n int) {
+		for range n {
+			s.do("xadd", "k", "*", "f", "v")
+		}
+	}
+	restart := func(s *store) { s.r.ActorID, s.r.Seq = s.r.ActorID+0x10, 0 }
+	for name, prepare := range map[string]func(s *store, n int){
+		"after a restart": func(s *store, n int) {
+			add(s, n)
+			s.say(readAll)
+			restart(s)
+			add(s, 1)
+		},
+		"with a backlog from before a restart": func(s *store, n int) {
+			add(s, n)
+			restart(s)
+			add(s, n)
+			s.say(fmt.Sprint("xreadgroup group g x noack count ", n/2, " streams k >"))
+		},
+		"after the last entry before a restart was deleted": func(s *store, n int) {
+			add(s, 1)
+			s.say(readAll)
+			s.say("xdel k " + strings.Trim(s.say("xadd k * f v"), `"`))
+			restart(s)
+			add(s, n)
+			s.say(readAll)
+			add(s, 1)
+		},
+	} {
+		// The name of each element that a command visits is allocated.
+		allocations := func(n int) float64 {
+			s := newStore(t)
+			s.large = true
+			s.say("xgroup|create k g $ mkstream")
+			prepare(s, n)
+			row := s.rows["k"]
+			return testing.AllocsPerRun(2, func() {
+				if s.say(readOne) == "(nil)" {
+					t.Errorf("%s: no entry", name)
+				}
+				s.rows["k"] = row
+			})
+		}
+		if few, many := allocations(300), allocations(3000); many > 1.5*few {
+			t.Errorf("%s: %v allocations, but %v with ten times the entries", name, few, many)
 		}
 	}
 }

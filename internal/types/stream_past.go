@@ -29,12 +29,19 @@ func (h *past) given(actorID uint64, id streamID) {
 	h.actors.raise(mark{actorID, id, m.n + 1})
 }
 
-// recount sets the number of entries ever added.
+// recount sets the number of entries ever added. Each actor's count stays at least the number of its entries that
+// exist, on which group.searchAfter relies. Lowering the number therefore visits all entries.
 func (s *stream) recount(n uint64) {
-	for i := range s.actors {
-		s.actors[i].n = 0
+	if n < s.added() {
+		for i := range s.actors {
+			s.actors[i].n = 0
+		}
+		for x := range s.between(streamID{}, lastStreamID, false) {
+			s.actors.raise(mark{actorID: x.actorID, n: s.actors.of(x.actorID).n + 1})
+		}
 	}
-	s.actors.raise(mark{actorID: s.actorID(), n: n})
+	missing := n - min(n, s.added())
+	s.actors.raise(mark{actorID: s.actorID(), n: s.actors.of(s.actorID()).n + missing})
 }
 
 func (h *past) append(b []byte) []byte {

@@ -259,6 +259,7 @@ func (r *xreadOptions) give(c *Call, i int, b []byte) []byte {
 	}
 	list := g.fresh(r.most)
 	if len(list) == 0 {
+		g.searched(nil, r.most)
 		if g.polled(r.consumer) {
 			s.close()
 		}
@@ -272,6 +273,7 @@ func (r *xreadOptions) give(c *Call, i int, b []byte) []byte {
 			g.assign(pending{id: x.id, consumer: r.consumer, at: c.Wall(), times: 1})
 		}
 	}
+	g.searched(list, r.most)
 	g.keep()
 	s.close()
 	return appendEntries(b, list)
