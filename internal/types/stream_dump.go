@@ -2,18 +2,30 @@ package types
 
 import (
 	"math"
+	"slices"
 
 	"shoal/internal/causal"
 	"shoal/internal/rdb"
 )
 
+// movedIDs holds, by name, the IDs in a dump of the entries that cannot keep their own.
+type movedIDs map[string]streamID
+
+func (m movedIDs) of(x entry) streamID {
+	if id, ok := m[string(x.name)]; ok {
+		return id
+	}
+	return x.id
+}
+
 // dump converts the stream to Redis's representation. Entries that share an ID are moved to the following IDs.
 func (s *stream) dump() rdb.Value {
-	out := &rdb.Stream{Last: rdbID(s.last), Deleted: rdbID(s.deleted), Added: s.added(), Counts: true}
-	newest := streamID{}
+	out := &rdb.Stream{Deleted: rdbID(s.deleted), Added: s.added(), Counts: true}
+	newest, moved := streamID{}, movedIDs{}
 	for x := range s.between(streamID{}, lastStreamID, false) {
 		if x.id.compare(newest) <= 0 {
 			x.id, _ = newest.next()
+			moved[string(x.name)] = x.id
 		}
 		newest = x.id
 		e := rdb.Entry{ID: rdbID(x.id)}
@@ -24,22 +36,67 @@ func (s *stream) dump() rdb.Value {
 	}
 	out.Last = rdbID(s.last.max(newest))
 	for _, g := range s.groups() {
-		to := rdb.Group{Name: g.name, Last: rdbID(g.last), Read: g.read}
-		at := map[string]int{}
-		for i, x := range g.consumers() {
-			to.Consumers, at[string(x.name)] = append(to.Consumers, rdb.Consumer{Name: x.name, Seen: x.seen}), i
-		}
-		for p := range g.pending(streamID{}, lastStreamID) {
-			i, ok := at[string(p.consumer)]
-			if !ok { // the consumer was deleted concurrently
-				i, at[string(p.consumer)] = len(to.Consumers), len(to.Consumers)
-				to.Consumers = append(to.Consumers, rdb.Consumer{Name: p.consumer, Seen: p.at})
-			}
-			to.Pending = append(to.Pending, rdb.Pending{ID: rdbID(p.id), Consumer: i, At: p.at, Times: uint64(p.times)})
-		}
-		out.Groups = append(out.Groups, to)
+		out.Groups = append(out.Groups, g.dump(moved))
 	}
 	return rdb.Value{Kind: rdb.Streams, Stream: out}
+}
+
+func (g *group) dump(moved movedIDs) rdb.Group {
+	position := g.dumpedPosition(moved)
+	to := rdb.Group{Name: g.name, Last: rdbID(position), Read: g.read}
+	if position.compare(g.last) < 0 {
+		to.Read = readUnknown
+	}
+	at := map[string]int{}
+	for i, x := range g.consumers() {
+		to.Consumers, at[string(x.name)] = append(to.Consumers, rdb.Consumer{Name: x.name, Seen: x.seen}), i
+	}
+	for _, p := range g.dumpedPending(moved) {
+		i, ok := at[string(p.consumer)]
+		if !ok { // the consumer was deleted concurrently
+			i, at[string(p.consumer)] = len(to.Consumers), len(to.Consumers)
+			to.Consumers = append(to.Consumers, rdb.Consumer{Name: p.consumer, Seen: p.at})
+		}
+		to.Pending = append(to.Pending, rdb.Pending{ID: rdbID(p.id), Consumer: i, At: p.at, Times: uint64(p.times)})
+	}
+	return to
+}
+
+// dumpedPosition returns the one ID that stands for all of the group's marks. It is below every undelivered entry, so
+// the entries after a late one are delivered again.
+func (g *group) dumpedPosition(moved movedIDs) streamID {
+	position := g.last
+	for x := range g.s.between(streamID{}, g.last, true) {
+		position = position.max(moved.of(x))
+		break
+	}
+	if next := g.fresh(1); len(next) > 0 && moved.of(next[0]).compare(position) <= 0 {
+		position, _ = moved.of(next[0]).previous()
+	}
+	return position
+}
+
+// dumpedPending returns the pending entries in order, under the IDs that their entries have in the dump.
+func (g *group) dumpedPending(moved movedIDs) (list []pending) {
+	if len(moved) == 0 {
+		return slices.Collect(g.pending(streamID{}, lastStreamID))
+	}
+	var deleted []pending
+	for p := range g.pending(streamID{}, lastStreamID) {
+		found := g.s.find(p.id)
+		if len(found) == 0 {
+			deleted = append(deleted, p)
+		}
+		for i, x := range found {
+			if i == 0 || g.delivered(x) {
+				p.id = moved.of(x)
+				list = append(list, p)
+			}
+		}
+	}
+	list = append(list, deleted...) // last, so that an entry which has moved to such an ID prevails
+	slices.SortStableFunc(list, func(a, b pending) int { return a.id.compare(b.id) })
+	return slices.CompactFunc(list, func(a, b pending) bool { return a.id == b.id })
 }
 
 func rdbID(id streamID) rdb.ID { return rdb.ID{Ms: id.ms, Seq: id.seq} }

@@ -25,3 +25,36 @@ func TestAStreamIsDumpedAndRestored(t *testing.T) {
 		}
 	}
 }
+
+// Redis's format has one position per group and one entry per ID. What a group has yet to get or acknowledge survives.
+func TestADumpKeepsTheWorkOfAGroup(t *testing.T) {
+	const history = "xreadgroup group g x streams k 0"
+	for _, x := range []struct{ what, left, right, look, want string }{
+		{"a late entry is delivered, and those after it again",
+			"xadd k 1 f a; xadd k 9 f b; " + readNew, "xadd k 3 f c", readNew, "[k:[[3-0 [f c]] [9-0 [f b]]]]"},
+		{"also if its ID is taken",
+			"xadd k 1 f a; xadd k 9 f b; " + readNew, "xadd k 1 f c", readNew, "[k:[[1-1 [f c]] [9-0 [f b]]]]"},
+		{"entries that share an ID stay pending, and so do those that they displace",
+			"xadd k 1-1 f a; xadd k 1-2 f b; " + readNew, "xadd k 1-1 f c; " + readNew, history,
+			"[k:[[1-1 [f a]] [1-2 [f c]] [1-3 [f b]]]]"},
+		{"they are not delivered again",
+			"xadd k 1-1 f a; " + readNew, "xadd k 1-1 f c; " + readNew, readNew, "(nil)"},
+		{"an entry can move to the ID of one that is pending and deleted",
+			"xadd k 1-1 f a; xadd k 1-2 f b; " + readNew + "; xdel k 1-2", "xadd k 1-1 f c; " + readNew, history,
+			"[k:[[1-1 [f a]] [1-2 [f c]]]]"},
+	} {
+		a, b := sides(t)
+		a.say("xgroup|create k g 0 mkstream")
+		meet("k", a, b)
+		a.say(x.left)
+		b.say(x.right)
+		meet("k", a, b)
+		c := newStore(t)
+		if got := c.do("restore", "k", "0", string(a.try("dump", "k").Reply.Value)); got != "OK" {
+			t.Fatalf("%s: %s", x.what, got)
+		}
+		if got := c.say(x.look); got != x.want {
+			t.Errorf("%s: %s instead of %s", x.what, got, x.want)
+		}
+	}
+}
