@@ -119,6 +119,38 @@ func TestSiblingsOfAFieldCostThatField(t *testing.T) {
 	s.allocatesLittle("VDEL of what is replaced", func() { s.do("vdel", "k", context, "field", "f7") })
 	s.cheap(`hget k f7 => "older"`)
 	context, _ = s.ofField("f7")
+	s.do("vset", "k", "", "rival", "field", "f7")
+	s.allocatesLittle("VDEL of one sibling", func() { s.do("vdel", "k", context, "field", "f7") })
+	s.cheap("siblings k field f7 => 1", `hget k f7 => "rival"`)
+	context, _ = s.ofField("f7")
 	s.allocatesLittle("VDEL", func() { s.do("vdel", "k", context, "field", "f7") })
 	s.cheap("siblings k field f7 => 0", fmt.Sprint("hlen k => ", gridMembers-1))
+}
+
+func TestVSETAndVDELDoNotReadALargeValue(t *testing.T) {
+	s := grid(t)
+	s.do("setrange", "{k}t", fmt.Sprint(10*gridMembers), "x")
+	s.do("setrange", "{k}t", "0", "x")
+	for _, key := range []string{"{k}s", "{k}t"} {
+		row := s.rows[key]
+		all := string(s.call.Rules.Signer.seal([]byte(key), row.Context()))
+		for i, x := range []struct {
+			call        []string
+			reply, then string
+		}{
+			{[]string{"vset", "bad", "v"}, errContext, "siblings %s => 1"},
+			{[]string{"vdel", ""}, "0", "siblings %s => 1"},
+			{[]string{"vdel", "", "field", "f"}, errWrongType, "siblings %s => 1"},
+			{[]string{"vdel", all}, "1", "exists %s => 0"},
+			{[]string{"vset", all, "v"}, `"`, `get %s => "v"`},
+		} {
+			s.rows[key] = row
+			s.allocatesLittle(fmt.Sprint("case ", i, " on ", key), func() {
+				if got := s.do(x.call[0], key, x.call[1:]...); !strings.HasPrefix(got, x.reply) {
+					t.Errorf("case %d on %s: %s", i, key, got)
+				}
+			})
+			s.cheap(fmt.Sprintf(x.then, key))
+		}
+	}
 }

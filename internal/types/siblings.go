@@ -15,21 +15,23 @@ var siblingCommands = []*Command{
 		Summary: "Returns every sibling of a key with its dot and timestamp, and their causal context",
 		Since:   "0.1.0", Group: groupSiblings,
 		Complexity: perSibling, ACL: aclString, KeyFlags: keyRead, Args: []Argument{argKey, argOfField}}},
-	{Name: "vset", Code: 113 | Writes, Arity: -4, Flags: Fast | Grows | Dots, Keys: oneKey, Run: vset, Help: Help{
+	{Name: "vset", Code: 113 | Writes, Arity: -4, Flags: flagsVSet, Keys: oneKey, Run: vset, Help: Help{
 		Summary:    "Replaces the siblings that a context covers with a value, and returns the new context",
 		Since:      "0.1.0",
 		Group:      groupSiblings,
 		Complexity: perSibling, ACL: aclString, KeyFlags: keyUpdate,
 		Args: []Argument{argKey, argContext, argValue, Choice("expiration", timeChoices...), argOfField}}},
-	{Name: "vdel", Code: 114 | Writes, Arity: -3, Flags: Fast | Dots, Keys: oneKey, Run: vdel, Help: Help{
+	{Name: "vdel", Code: 114 | Writes, Arity: -3, Flags: Fast | Dots | InPlace, Keys: oneKey, Run: vdel, Help: Help{
 		Summary: "Removes the siblings that a context covers and returns their number", Since: "0.1.0",
 		Group:      groupSiblings,
 		Complexity: perSibling, ACL: aclKeyspace, KeyFlags: keyRemove,
 		Args: []Argument{argKey, argContext, argOfField}}},
-	{Name: "siblings", Code: 115, Arity: -2, Flags: Fast, Keys: oneKey, Run: countSiblings, Help: Help{
+	{Name: "siblings", Code: 115, Arity: -2, Flags: Fast | InPlace, Keys: oneKey, Run: countSiblings, Help: Help{
 		Summary: "Counts the siblings of a key", Since: "0.1.0", Group: groupSiblings,
 		Complexity: perSibling, ACL: aclKeyspace, KeyFlags: keyLook, Args: []Argument{argKey, argOfField}}},
 }
+
+const flagsVSet = Fast | Grows | Dots | InPlace
 
 var argOfField = Argument{Name: "field", Kind: "string", Token: "FIELD", Flags: []string{"optional"}}
 
@@ -125,7 +127,11 @@ func vset(c *Call) {
 	if !ok {
 		return
 	}
-	ctx, left, ok := c.discard()
+	ctx, ok := c.clientContext()
+	if !ok {
+		return
+	}
+	left, ok := c.discard(ctx)
 	switch {
 	case !ok:
 		return
@@ -153,11 +159,19 @@ func vdel(c *Call) {
 		c.vdelField(field)
 		return
 	}
-	_, left, ok := c.discard()
+	ctx, ok := c.clientContext()
 	if !ok {
 		return
 	}
 	c.ReadsState = true
+	if keepsLargeValue(c.Row, ctx) { // it is the only sibling
+		c.int(0)
+		return
+	}
+	left, ok := c.discard(ctx)
+	if !ok {
+		return
+	}
 	gone := c.siblings(c.Row) - c.siblings(left)
 	if gone > 0 {
 		v := c.version(causal.KindTombstone)
@@ -168,28 +182,54 @@ func vdel(c *Call) {
 	c.int(int64(gone))
 }
 
-// discard verifies the client's context, the first argument, and returns the row without the versions that it covers.
-func (c *Call) discard() (ctx causal.Context, left causal.Row, ok bool) {
-	c.flat()
+// clientContext verifies the client's context, the first argument.
+func (c *Call) clientContext() (ctx causal.Context, ok bool) {
 	if ctx, ok = c.Rules.Signer.open(c.Key, c.Args[0]); !ok {
 		c.fail(errContext)
-		return ctx, left, false
+		return ctx, false
 	}
 	c.ReadsState = ahead(ctx, c.Clock)
 	if unresolved(ctx, c.Row, c.Clock) {
 		c.fail(errContextNews)
-		return ctx, left, false
+		return ctx, false
 	}
-	left = c.Row.Discard(ctx)
+	return ctx, true
+}
+
+// keepsLargeValue reports whether the row has a large string or collection that the context does not cover entirely.
+func keepsLargeValue(row causal.Row, ctx causal.Context) bool {
+	unseen := func(v causal.Version) bool { return !ctx.Covers(v.Dot) }
+	switch {
+	case row.Text != nil:
+		return slices.ContainsFunc(row.Versions, unseen)
+	case !row.Large() || ctx.Vector.CoversAll(row.Vector):
+		return false
+	}
+	for name := range row.Elements.All {
+		if slices.ContainsFunc(row.Elements.VersionsOf(name), unseen) {
+			return true
+		}
+	}
+	return false
+}
+
+// discard returns the row without the versions that the context covers. It flattens a large value only if that stays,
+// because a row with siblings is always flat.
+func (c *Call) discard(ctx causal.Context) (left causal.Row, ok bool) {
+	row := c.Row
+	if (row.Large() || row.Text != nil) && !keepsLargeValue(row, ctx) {
+		row = causal.Row{Versions: row.Versions, Vector: row.Vector}
+	}
+	left = row.Discard(ctx)
 	if slices.ContainsFunc(left.Versions, func(v causal.Version) bool {
 		return v.Kind == causal.KindCount && c.Row.Live(&v, c.Now)
 	}) {
 		c.ReadsState = true
 		c.fail(errCounted) // a context does not say which increments the client had seen
-		return ctx, left, false
+		return left, false
 	}
 	left.Vector = left.Vector.Join(ctx.Vector)
-	return ctx, left, true
+	return left, true
 }
 
 // ahead reports whether the context names something that the clock has not processed: this coordinator is stale.

@@ -29,9 +29,9 @@ func ofField(key, name []byte) []byte {
 	return slices.Concat(binary.BigEndian.AppendUint32(nil, uint32(len(key))), key, name)
 }
 
-// fieldSiblings returns the siblings of a field, newest first. If the key is not a hash, it replies WRONGTYPE and ok is
-// false.
-func (c *Call) fieldSiblings(name []byte) (list []causal.Version, ok bool) {
+// fieldVersions returns the live versions of a field, oldest first. If the key is not a hash, it replies WRONGTYPE and
+// ok is false.
+func (c *Call) fieldVersions(name []byte) (list []causal.Version, ok bool) {
 	c.ReadsState = true
 	if v := c.Row.Visible(c.Now); v != nil && v.Kind != causal.KindHash {
 		c.fail(errWrongType)
@@ -48,14 +48,24 @@ func (c *Call) fieldSiblings(name []byte) (list []causal.Version, ok bool) {
 	if m := causal.MergeElement(versions); m.Expired(c.Now) {
 		return nil, true
 	}
-	for _, v := range byHLC(versions) {
-		if value, _ := c.valueOf(&v, name); !v.IsFieldTTLChange() {
-			v.Payload = value
-			list = append(list, v)
-		}
+	return byHLC(versions), true
+}
+
+// fieldSiblings returns the values of a field's versions, newest first. Increments that add up are one value.
+func fieldSiblings(versions []causal.Version) []causal.Version {
+	list := slices.DeleteFunc(slices.Clone(versions), func(v causal.Version) bool { return v.IsFieldTTLChange() })
+	list = causal.FoldIncrements(list)
+	for i := range list {
+		_, list[i].Payload = list[i].Element()
 	}
 	slices.Reverse(list)
-	return list, true
+	return list
+}
+
+// unseenSiblings counts the values that remain of a field's versions without those that the context covers.
+func unseenSiblings(versions []causal.Version, ctx causal.Context) int {
+	seen := func(v causal.Version) bool { return ctx.Covers(v.Dot) }
+	return len(fieldSiblings(slices.DeleteFunc(slices.Clone(versions), seen)))
 }
 
 // valueOf returns the value of v and reports whether v is a live version of the field.
@@ -68,14 +78,14 @@ func (c *Call) valueOf(v *causal.Version, name []byte) (value []byte, is bool) {
 }
 
 func (c *Call) vgetField(name []byte) {
-	if list, ok := c.fieldSiblings(name); ok {
-		c.replySiblings(ofField(c.Key, name), list)
+	if list, ok := c.fieldVersions(name); ok {
+		c.replySiblings(ofField(c.Key, name), fieldSiblings(list))
 	}
 }
 
 func (c *Call) countTwins(name []byte) {
-	if list, ok := c.fieldSiblings(name); ok {
-		c.int(int64(len(list)))
+	if list, ok := c.fieldVersions(name); ok {
+		c.int(int64(len(fieldSiblings(list))))
 	}
 }
 
@@ -85,13 +95,12 @@ func (c *Call) vsetField(name []byte) {
 	if !ok {
 		return
 	}
-	if left := slices.DeleteFunc(list, func(v causal.Version) bool { return ctx.Covers(v.Dot) }); len(left) >=
-		c.Rules.Siblings {
+	left := unseenSiblings(list, ctx)
+	if left >= c.Rules.Siblings {
 		c.fail(errSiblings)
 		return
-	} else if len(left) > 0 {
-		c.Concurrent = true
 	}
+	c.Concurrent = left > 0
 	if !c.Concurrent { // replaces all values of the field, like HSET
 		e, _ := c.open(causal.KindHash)
 		e.put(name, c.Args[1])
@@ -112,30 +121,46 @@ func (c *Call) vdelField(name []byte) {
 	if !ok {
 		return
 	}
-	all := len(list)
-	left := slices.DeleteFunc(list, func(v causal.Version) bool { return ctx.Covers(v.Dot) })
-	c.int(int64(all - len(left)))
-	if all == len(left) {
+	all, left := len(fieldSiblings(list)), unseenSiblings(list, ctx)
+	c.int(int64(all - left))
+	if all == left {
 		return
 	}
-	if len(left) == 0 { // removes all values of the field, like HDEL
+	if left == 0 { // removes all values of the field, like HDEL
 		e, _ := c.open(causal.KindHash)
 		e.drop(name)
 		e.closeAfterRemoval(HashEvents, "hdel")
 		return
 	}
-	kept := c.withoutSeen(ctx, name)
-	c.compose(kept, []causal.Version{c.version(causal.KindTombstone)})
+	if c.Row.Large() {
+		c.dropSeenOfLarge(ctx, name, list)
+	} else {
+		kept := c.withoutSeen(ctx, name)
+		c.compose(kept, []causal.Version{c.version(causal.KindTombstone)})
+	}
 	c.event(HashEvents, "hdel")
 }
 
-// seenOf opens the client's context of a field, the first argument, and reads the field.
+// dropSeenOfLarge removes those of a field's versions that the context covers from a large hash. Some must remain.
+func (c *Call) dropSeenOfLarge(ctx causal.Context, name []byte, versions []causal.Version) {
+	var seen []causal.Dot
+	for i := range versions {
+		if ctx.Covers(versions[i].Dot) {
+			seen = append(seen, versions[i].Dot)
+		}
+	}
+	e, _ := c.open(causal.KindHash)
+	e.big.edit(c).DropVersions(name, seen)
+	c.rewriteLarge(e)
+}
+
+// seenOf opens the client's context of a field, the first argument, and reads the field's versions.
 func (c *Call) seenOf(name []byte) (ctx causal.Context, list []causal.Version, ok bool) {
 	if ctx, ok = c.Rules.Signer.open(ofField(c.Key, name), c.Args[0]); !ok {
 		c.fail(errContext)
 		return ctx, nil, false
 	}
-	if list, ok = c.fieldSiblings(name); !ok {
+	if list, ok = c.fieldVersions(name); !ok {
 		return ctx, nil, false
 	}
 	if unresolved(ctx, c.Row, c.Clock) {

@@ -57,6 +57,45 @@ func fieldWithTwoValues(t *testing.T, large bool) {
 	}
 }
 
+// Concurrent increments of a field are one value, as those of a string are.
+func TestTheIncrementsOfAFieldAreOneSibling(t *testing.T) {
+	for _, large := range []bool{false, true} {
+		a, b := sides(t)
+		a.large, b.large = large, large
+		a.do("hset", "k", "f", "5")
+		meet("k", a, b)
+		a.do("hincrby", "k", "f", "1")
+		b.do("hincrby", "k", "f", "2")
+		early, _ := a.ofField("f")
+		meet("k", a, b)
+		context, values := a.ofField("f")
+		if n := a.do("siblings", "k", "field", "f"); values != "8" || n != "1" {
+			t.Errorf("large=%v: %s siblings: %s", large, n, values)
+		}
+		if got := a.do("vdel", "k", early, "field", "f") + a.do("hget", "k", "f"); got != `0"8"` {
+			t.Errorf("large=%v: VDEL that has seen one increment: %s", large, got)
+		}
+		if got := a.do("vdel", "k", context, "field", "f") + a.do("exists", "k"); got != "10" {
+			t.Errorf("large=%v: VDEL that has seen both: %s", large, got)
+		}
+	}
+}
+
+// VDEL removes a collection if its context covers the elements that are left, whatever else has been written.
+func TestVDELOfACollection(t *testing.T) {
+	for _, large := range []bool{false, true} {
+		s := newStore(t)
+		s.large = large
+		s.do("hset", "k", "f", "1")
+		context := string(s.call.Rules.Signer.seal([]byte("k"), s.rows["k"].Context()))
+		s.do("hset", "k", "g", "2")
+		got := s.do("vdel", "k", context) + s.do("hdel", "k", "g") + s.do("vdel", "k", context) + s.do("exists", "k")
+		if got != "0110" {
+			t.Errorf("large=%v: %s", large, got)
+		}
+	}
+}
+
 func TestContextsAreGoodForTheirField(t *testing.T) {
 	s := newStore(t)
 	s.do("hset", "k", "f", "1", "g", "2")

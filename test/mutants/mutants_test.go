@@ -224,7 +224,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	},
 	{ // with full disks, the oracle is more lenient about what a context has seen
 		"VSET replaces what its context had not seen", "internal/types/siblings.go",
-		"left = c.Row.Discard(ctx)", "left = c.Row.Discard(c.Row.Context())",
+		"left = row.Discard(ctx)", "left = row.Discard(row.Context())",
 		"./test/sim", "TestSeeds -with=fulls -seeds=4000",
 	},
 	{ // with corrupt rows, the oracle allows expired versions to be missing

@@ -17,7 +17,7 @@ func TestTwoCoordinatorsLoseNoIncrementOfAField(t *testing.T) {
 		h.finish(b, h.newCommand("hincrby", key, "f", "1"))
 		h.advance(h.now + 200)
 	}
-	if n := h.finish(a, h.newCommand("siblings", key, "field", "f")).result.Int; n != 2 {
+	if n := h.nodes[a].disk.live[0].rows[key].LiveCount(0); n != 2 {
 		t.Fatalf("the field has %d versions, so the increments were not concurrent", n)
 	}
 	h.advance(h.now + 20_000)
