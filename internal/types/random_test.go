@@ -25,8 +25,14 @@ func TestRandomElements(t *testing.T) {
 
 // Every element is chosen about as often as any other, and none twice in one answer to a positive count.
 func TestRandomElementsAreUniform(t *testing.T) {
+	t.Run("small", func(t *testing.T) { randomElementsAreUniform(t, false, 20, 2000) })
+	t.Run("few of a large hash", func(t *testing.T) { randomElementsAreUniform(t, true, 100, 6000) })
+}
+
+func randomElementsAreUniform(t *testing.T, large bool, fields, rounds int) {
 	s := newStore(t)
-	const fields, rounds, some = 20, 2000, 5
+	s.large = large
+	const some = 5
 	for i := range fields {
 		s.do("hset", "k", fmt.Sprintf("f%02d", i), "v")
 	}
