@@ -3,6 +3,8 @@ package sim
 import (
 	"strconv"
 	"testing"
+
+	"shoal/internal/causal"
 )
 
 // The first two owners both coordinate, and get each other's increments through the third.
@@ -17,7 +19,8 @@ func TestTwoCoordinatorsLoseNoIncrementOfAField(t *testing.T) {
 		h.finish(b, h.newCommand("hincrby", key, "f", "1"))
 		h.advance(h.now + 200)
 	}
-	if n := h.nodes[a].disk.live[0].rows[key].LiveCount(0); n != 2 {
+	both := causal.Merge(h.nodes[a].disk.live[0].rows[key], h.nodes[b].disk.live[0].rows[key])
+	if n := both.LiveCount(0); n != 2 {
 		t.Fatalf("the field has %d versions, so the increments were not concurrent", n)
 	}
 	h.advance(h.now + 20_000)
