@@ -31,6 +31,7 @@ const (
 	executed  transactionOutcome = "executed"  // the reply is that of EXEC
 	refused   transactionOutcome = "refused"   // the reply is the error of a step before EXEC
 	changed   transactionOutcome = "changed"   // a check got another reply
+	conflict  transactionOutcome = "conflict"  // a write would replace siblings that reads do not show
 	contended transactionOutcome = "contended" // the key was written during every attempt
 )
 
@@ -39,7 +40,8 @@ type transactionReply struct {
 	Reply   json.RawMessage    `json:"reply,omitempty"`
 }
 
-// runTransaction watches the key, repeats the reads, and runs the commands between MULTI and EXEC if no reply differs.
+// runTransaction watches the key, repeats the reads, and runs the commands between MULTI and EXEC if no reply differs
+// and the key has no conflict.
 func (a *api) runTransaction(r *http.Request, q transactionRequest) (transactionReply, error) {
 	if err := checkRequest(q.DB, 0, q.Commands...); err != nil {
 		return transactionReply{}, err
@@ -72,6 +74,8 @@ func (a *api) runTransaction(r *http.Request, q transactionRequest) (transaction
 func (q transactionRequest) attempt(conn *connection) (transactionReply, error) {
 	steps := []check{{Args: command{[]byte("WATCH"), q.Key}}}
 	steps = append(steps, q.Checks...)
+	listsConflicts := len(steps)
+	steps = append(steps, check{Args: command{[]byte("CONFLICTS"), []byte("GET"), q.Key}})
 	steps = append(steps, check{Args: command{[]byte("MULTI")}})
 	for _, args := range q.Commands {
 		steps = append(steps, check{Args: args})
@@ -85,6 +89,8 @@ func (q transactionRequest) attempt(conn *connection) (transactionReply, error) 
 			return transactionReply{refused, reply.json}, nil
 		case isCheck && reply.digest != step.Digest:
 			return transactionReply{Outcome: changed}, nil
+		case i == listsConflicts && !listsNoConflict(reply.json):
+			return transactionReply{Outcome: conflict}, nil
 		}
 	}
 	reply, err := conn.run(command{[]byte("EXEC")}, replyFormat{})
@@ -92,4 +98,10 @@ func (q transactionRequest) attempt(conn *connection) (transactionReply, error) 
 		return transactionReply{Outcome: contended}, nil
 	}
 	return transactionReply{executed, reply.json}, err
+}
+
+// listsNoConflict reports whether a reply of CONFLICTS GET is a context and an empty list.
+func listsNoConflict(reply json.RawMessage) bool {
+	var parts [2]json.RawMessage
+	return json.Unmarshal(reply, &parts) == nil && string(parts[1]) == "[]"
 }

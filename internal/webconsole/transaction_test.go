@@ -45,6 +45,19 @@ func TestATransactionWritesOnlyIfItsReadsAreUnchanged(t *testing.T) {
 	s.want(s.transact(token, seen, "HSET k f mine", "HGET k f"), `200 {"outcome":"executed","reply":[0,"mine"]}`)
 }
 
+// A write would replace the siblings that the page has not shown.
+func TestATransactionWritesOnlyAKeyThatIsKnownToHaveNoConflict(t *testing.T) {
+	s := newSite(t, setup{})
+	token := s.logIn("", "")
+	for _, value := range []string{"bread", "tea"} {
+		s.want(s.post("command", token, `{"args":["VSET","k","","`+value+`"]}`), "200")
+	}
+	s.want(s.transact(token, s.observe(token, "GET k"), "SET k mine"), `200 {"outcome":"conflict"}`)
+	s.want(s.run(token, "ACL SETUSER writer on >pw ~* +@all -conflicts"), okReply)
+	s.want(s.transact(s.logIn("writer", "pw"), "", "SET k mine"), `200 {"outcome":"refused"`, "NOPERM")
+	s.want(s.run(token, "SIBLINGS k"), `200 {"reply":2}`)
+}
+
 // The check is a write here, so that the watched key changes during every attempt.
 func TestATransactionGivesUpOnAKeyThatKeepsChanging(t *testing.T) {
 	s := newSite(t, setup{})

@@ -107,12 +107,14 @@ export async function observe(args, options) {
 export const changedMeanwhile = () => new Failure('changed',
   'Nothing was saved, because another client has changed this since you opened it. Reload it, and try again.');
 
-// transaction runs commands on a key atomically, unless one of the observed reads would now get another reply.
+// transaction runs commands on a key atomically, unless it has a conflict, or one of the observed reads would now get
+// another reply.
 export async function transaction(db, key, observed, commands) {
   const { outcome, reply } = await post('transaction', {
     db, key, checks: observed.map(({ check }) => check), commands: commands.map(wordsOf),
   });
   if (outcome === 'changed') throw changedMeanwhile();
+  if (outcome === 'conflict') throw new Failure('error', 'Nothing was saved: resolve the conflict of this key first.');
   if (outcome === 'contended') {
     throw new Failure('error', 'Nothing was saved, because other clients keep writing this key. Try again.');
   }

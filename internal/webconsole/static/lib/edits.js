@@ -6,7 +6,6 @@
 
 import { changedMeanwhile, Failure, observe, transaction } from './api.js';
 import { asBase64, bytesOf, identity, isCut, lengthOf } from './bytes.js';
-import * as conflicts from './conflicts.js';
 import { count, size } from './format.js';
 import { elementLimit, readStringPage } from './keys.js';
 
@@ -30,12 +29,7 @@ function session(db, key, observed = []) {
     if (await read(args) !== wanted) throw failure;
   }
 
-  // A write replaces all siblings, including those that reads do not show.
-  async function commit(...commands) {
-    const found = await conflicts.get(db, key).catch(() => null); // the user may lack the permission
-    if (found?.conflicts.length > 0) throw invalid('Nothing was saved: resolve the conflict of this key first.');
-    await transaction(db, key, observed, commands);
-  }
+  const commit = (...commands) => transaction(db, key, observed, commands);
 
   // Each attempt to save gets a fork, so that the reads of a failed one do not bind the next.
   return { key, read, expect, commit, fork: () => session(db, key, [...observed]) };
