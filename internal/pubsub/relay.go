@@ -95,7 +95,7 @@ func (r *Relay) Set(now int64, e types.Events) {
 // NoSubscribers reports whether no client on any node has a subscription.
 func (r *Relay) NoSubscribers() bool {
 	return r.index.Count(Channel)+r.index.Count(Pattern)+r.index.Count(Shard) == 0 &&
-		!slices.ContainsFunc(r.peers, func(p *peer) bool { return p.everything })
+		!slices.ContainsFunc(r.peers, (*peer).getsEverything)
 }
 
 // announce queues a control record for a peer. If the peer falls far behind, its backlog is replaced by the full
@@ -121,15 +121,16 @@ func (r *Relay) announceAgain(p *peer) {
 	}
 }
 
+// announceAll replaces what a peer knows. The setting comes last, because the peer sends every message until then.
 func (r *Relay) announceAll(p *peer) {
 	f := &p.out[control]
 	f.push(record(recordReset, 0, emptyPayload))
-	f.push(r.setting.record())
 	if r.overLimit {
 		f.push(record(recordSendAll, 0, emptyPayload))
-		return
+	} else {
+		r.index.Of(r.self, func(k Kind, name string, n int) { f.push(subscriptionRecord(k, name, n)) })
 	}
-	r.index.Of(r.self, func(k Kind, name string, n int) { f.push(subscriptionRecord(k, name, n)) })
+	f.push(r.setting.record())
 }
 
 // Confirm reports whether all reachable nodes have acknowledged the announcements so far. If not, the token appears in
@@ -181,7 +182,7 @@ func (r *Relay) Publish(m Message) (receivers int) {
 	for _, p := range r.peers {
 		n := p.receivers
 		p.receivers = 0
-		if n == 0 && !p.everything {
+		if n == 0 && !p.getsEverything() {
 			continue
 		}
 		if b == nil {
@@ -253,7 +254,7 @@ func (r *Relay) applyRecord(p *peer, b []byte) (ok bool) {
 		r.index.Add(k, string(name), p, n-before)
 	case recordReset:
 		r.index.Drop(p)
-		p.everything = false
+		p.everything, p.announcing = false, true
 	case recordSendAll:
 		p.everything = true
 	case recordEvents:
@@ -261,6 +262,7 @@ func (r *Relay) applyRecord(p *peer, b []byte) (ok bool) {
 		if !ok {
 			return false
 		}
+		p.announcing = false
 		if s.newer(r.setting) {
 			r.setting = s
 		}

@@ -20,10 +20,14 @@ type peer struct {
 	via        *link
 	session    uint64
 	everything bool // the node asked for every message
+	announcing bool // it is between a recordReset and the recordEvents that ends its announcement
 	out        [streams]outflow
 	in         [streams]inflow
 	receivers  int // announced subscribers of the message that is being published
 }
+
+// getsEverything reports whether the peer may have subscriptions that this node does not know.
+func (p *peer) getsEverything() bool { return p.everything || p.announcing }
 
 func (r *Relay) peer(x process) *peer {
 	if i := slices.IndexFunc(r.peers, func(p *peer) bool { return p.process == x }); i >= 0 {
@@ -63,7 +67,7 @@ func (r *Relay) Via(id ring.NodeID) ring.NodeID {
 }
 
 // HasSubscriptionsOf reports whether Publish can reach a node's subscribers: there is a route to the node, and its
-// subscriptions have arrived in the current session. If they exceed one chunk, the rest may still be on its way.
+// subscriptions have arrived in the current session. Until the last of them has, it gets every message.
 func (r *Relay) HasSubscriptionsOf(id ring.NodeID) bool {
 	return id == r.self.id ||
 		slices.ContainsFunc(r.peers, func(p *peer) bool { return p.id == id && p.in[control].taken > 0 })

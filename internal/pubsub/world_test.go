@@ -252,6 +252,35 @@ func TestTooManySubscriptionsToAnnounce(t *testing.T) {
 	}
 }
 
+// The announcement that follows a return below the limit takes many chunks.
+func TestNothingIsMissedWhileSubscriptionsAreAnnouncedAgain(t *testing.T) {
+	w := newWorld(t, 1, 2)
+	name := func(i int) string { return fmt.Sprintf("%010000d", i) }
+	const many = maxAnnouncedBytes/10000 + 1
+	w.nodes[0].Listen(Channel, "last", 1)
+	for i := range many {
+		w.nodes[0].Listen(Channel, name(i), 1)
+	}
+	w.settle()
+	for i := 0; w.nodes[0].overLimit; i++ {
+		w.nodes[0].Listen(Channel, name(i), -1)
+	}
+	published := 0
+	for moved := true; moved; published++ {
+		w.endTick(0)
+		moved = w.move()
+		w.nodes[1].Publish(text(Channel, "last", "x"))
+		w.endTick(1)
+		moved = moved && w.nodes[1].Listeners(Channel, []byte("last")) == 0
+	}
+	w.settle()
+	w.nodes[1].Publish(text(Channel, "other", "x"))
+	w.settle()
+	if len(w.got[0]) != published {
+		t.Errorf("%d messages have arrived, want %d", len(w.got[0]), published)
+	}
+}
+
 // A node that acknowledges nothing costs bounded memory and does not affect others. Large messages stay in order.
 func TestASlowNode(t *testing.T) {
 	w := newWorld(t, 1, 3)
