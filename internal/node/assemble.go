@@ -51,7 +51,7 @@ func (n *Node) assemble() (requester, error) {
 	n.settings.NodeParameters = n.config.tunables.parameters()
 	n.conflicts = loadConflictLog(n.env, n.store)
 	search := conflictSearch{back, peers, n.conflicts}
-	snapshots, saver := newSnapshots(n.env, n.executors.Snapshots(), post)
+	snapshots, saver := newSnapshots(n.env, n.store, n.executors.Snapshots(), post)
 	options := n.serverOptions(back, search, commands, saver)
 	topKeys, ranked := newTopKeys(n.env, n.executors.Snapshots(), post, n.catalog.Users)
 	options.TopKeys, options.Nodes = ranked, nodeControl{n.env, &n.config.peers}

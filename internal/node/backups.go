@@ -12,12 +12,15 @@ import (
 // The node's side of the interfaces of package snapshot/online.
 
 // newSnapshots returns the part that serves this node's snapshots, and the one that reads those of all nodes.
-func newSnapshots(e env, source executor.Snapshots, post courier) (*online.Owner, *online.Saver) {
+func newSnapshots(e env, data *store, source executor.Snapshots, post courier) (*online.Owner, *online.Saver) {
 	owner := online.NewOwner(source, e.self.Name, e.boot)
-	return owner, &online.Saver{
+	saver := &online.Saver{
 		Cluster: online.NewCluster(e.tasks.Ctx, snapshotOwners{memberView{e.self.ID, post}, owner}),
 		FS:      e.world.FS, Dir: e.opts.Dir, Log: e.log, Go: e.tasks.Spawn,
+		StoredBytes: func() int64 { return data.Stats().DiskBytes },
 	}
+	saver.RemoveUnfinished()
+	return owner, saver
 }
 
 // snapshotOwners implements online.Members.

@@ -19,8 +19,9 @@ const FileName = "dump.rdb"
 
 const (
 	temporaryName = FileName + ".tmp"
-	// A save leaves a tenth of the disk free, or this much of a large one, so that the node can go on writing.
-	maxReserve = 1 << 30
+	// A save leaves a tenth of the disk free, within these bounds, and a hundredth of the stored data besides. That
+	// is more than the engine's reserve, at which the node would refuse writes.
+	minSpare, maxSpare = 192 << 20, 1 << 30
 )
 
 // ErrSaving has the text of Redis.
@@ -37,6 +38,8 @@ type Saver struct {
 	Dir     string
 	Log     *slog.Logger
 	Go      func(func()) // starts a goroutine that the node waits for when it stops
+
+	StoredBytes func() int64 // returns the size of the node's data on that disk
 
 	mu     sync.Mutex
 	status SaveStatus
@@ -109,7 +112,7 @@ func (s *Saver) save(contents Contents) error {
 	}
 	// Without syncs on the way, the last one would hold up those of the write-ahead log.
 	f = vfs.NewSyncingFile(f, vfs.SyncingFileOptions{BytesPerSync: heldBytes})
-	exported, err := s.Cluster.Export(sparingWriter{f, s.FS, s.Dir}, contents)
+	exported, err := s.Cluster.Export(sparingWriter{f, s.FS, s.Dir, uint64(s.StoredBytes())}, contents)
 	if err == nil {
 		err = f.Sync()
 	}
@@ -117,23 +120,33 @@ func (s *Saver) save(contents Contents) error {
 		err = s.FS.Rename(temporary, path)
 	}
 	if err != nil {
-		_ = s.FS.Remove(temporary) // the next save overwrites it
+		s.RemoveUnfinished()
 		return err
 	}
 	s.Log.Info("saved the cluster", "file", path, "keys", exported.Keys, "siblings_left_out", exported.Siblings)
 	return files.SyncDir(s.FS, s.Dir)
 }
 
+// RemoveUnfinished removes the file of a save that has failed, or that a crash has interrupted. None may be running.
+func (s *Saver) RemoveUnfinished() {
+	err := s.FS.Remove(s.FS.PathJoin(s.Dir, temporaryName))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		s.Log.Warn("cannot remove the file of an unfinished save", "err", err)
+	}
+}
+
 // sparingWriter writes to a file, but does not fill its disk.
 type sparingWriter struct {
-	file vfs.File
-	fs   vfs.FS
-	dir  string
+	file   vfs.File
+	fs     vfs.FS
+	dir    string
+	stored uint64 // bytes of the node's data
 }
 
 func (w sparingWriter) Write(b []byte) (int, error) {
 	u, err := w.fs.GetDiskUsage(w.dir)
-	if err == nil && u.AvailBytes < uint64(len(b))+min(u.TotalBytes/10, maxReserve) {
+	spare := min(max(u.TotalBytes/10, minSpare), maxSpare) + w.stored/100
+	if err == nil && u.AvailBytes < uint64(len(b))+spare {
 		return 0, errNoRoom
 	}
 	return w.file.Write(b)

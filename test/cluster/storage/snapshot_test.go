@@ -167,5 +167,15 @@ func TestSaveReplacesOnlyItsOwnFile(t *testing.T) {
 		_ = f.Close()
 		WantError(t, c, "ERR "+path+" was not written by shoal", "BGSAVE")
 		WantError(t, c, "ERR SYNC works only for redis-cli --rdb", "SYNC")
+
+		f, _ = n1.Disk.Create(path+".tmp", vfs.WriteCategoryUnspecified)
+		_ = f.Close()
+		n1.Kill()
+		if err := n1.Start(); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := n1.Disk.Stat(path + ".tmp"); err == nil {
+			t.Error("the file of an interrupted save outlasts a restart")
+		}
 	})
 }
