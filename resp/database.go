@@ -1,7 +1,7 @@
 package resp
 
 import (
-	"slices"
+	"strings"
 
 	"shoal/internal/types"
 	"shoal/internal/wire"
@@ -64,16 +64,39 @@ func flushAll(backend Keyspace) wire.Result {
 	return joinFlushes(r, backend.Flush(nil))
 }
 
-const errPartlyFlushed = "UNCERTAIN the flush may have reached only some of the databases: repeat it"
+// flushOutcome sums up the parts of a flush.
+type flushOutcome struct {
+	applied bool        // a part has succeeded
+	failed  wire.Result // of a part; an uncertain one takes precedence
+}
 
-// joinFlushes returns the result of several flushes. It is a refusal only if none of them can have taken effect.
-func joinFlushes(results ...wire.Result) wire.Result {
-	failed := slices.IndexFunc(results, func(r wire.Result) bool { return r.Status != wire.OK })
-	switch {
-	case failed < 0:
-		return wire.Result{}
-	case len(results) == 1 || !slices.ContainsFunc(results, func(r wire.Result) bool { return !r.Refused() }):
-		return results[failed]
+func (o *flushOutcome) add(results ...wire.Result) {
+	for _, r := range results {
+		switch {
+		case r.Status == wire.OK:
+			o.applied = true
+		case o.failed.Status == wire.OK || isUncertain(&r):
+			o.failed = r
+		}
 	}
-	return wire.Result{Status: wire.Uncertain, Err: errPartlyFlushed}
+}
+
+// result is a refusal only if no part can have taken effect.
+func (o *flushOutcome) result() wire.Result {
+	if o.failed.Status == wire.OK || !o.applied || isUncertain(&o.failed) {
+		return o.failed
+	}
+	_, cause, _ := strings.Cut(errOfResult(&o.failed), " ")
+	return wire.Result{
+		Status: wire.Uncertain, Err: "UNCERTAIN the flush may have removed only some keys, so repeat it: " + cause,
+	}
+}
+
+func isUncertain(r *wire.Result) bool { return strings.HasPrefix(errOfResult(r), "UNCERTAIN") }
+
+// joinFlushes returns the result of several flushes.
+func joinFlushes(results ...wire.Result) wire.Result {
+	var o flushOutcome
+	o.add(results...)
+	return o.result()
 }

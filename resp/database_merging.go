@@ -134,7 +134,8 @@ func (d mergingDatabase) flush() wire.Result {
 	backend := d.keyspace()
 	if db := d.c.DB(); db > 0 {
 		slot := ring.SlotOfDatabase(db)
-		return dropKeys(backend, db, ring.CursorAt(slot), ring.CursorAt(slot+1))
+		dropped := dropKeys(backend, db, ring.CursorAt(slot), ring.CursorAt(slot+1))
+		return dropped.result()
 	}
 	m := backend.Ring()
 	var shared []ring.Partition
@@ -143,28 +144,33 @@ func (d mergingDatabase) flush() wire.Result {
 			shared = append(shared, p)
 		}
 	}
-	results := make([]wire.Result, 1+len(shared))
+	var whole flushOutcome
+	parts := make([]flushOutcome, len(shared))
 	var all sync.WaitGroup
-	all.Go(func() { results[0] = backend.Flush(shared) })
+	if len(shared) < m.Q {
+		all.Go(func() { whole.add(backend.Flush(shared)) })
+	}
 	for i, p := range shared {
 		first, last := m.SlotRange(p)
-		all.Go(func() { results[1+i] = dropKeys(backend, 0, ring.CursorAt(first), ring.CursorAt(last+1)) })
+		all.Go(func() { parts[i] = dropKeys(backend, 0, ring.CursorAt(first), ring.CursorAt(last+1)) })
 	}
 	all.Wait()
-	for _, r := range results {
-		if r.Status != wire.OK {
-			return r
+	for _, part := range parts {
+		whole.applied = whole.applied || part.applied
+		if part.failed.Status != wire.OK {
+			whole.add(part.failed)
 		}
 	}
-	return wire.Result{}
+	return whole.result()
 }
 
-// dropKeys removes the keys of a database in a range of cursors.
-func dropKeys(backend Keyspace, db int, from, to ring.Cursor) wire.Result {
+// dropKeys removes the keys of a database in a range of cursors. It stops at the first failure.
+func dropKeys(backend Keyspace, db int, from, to ring.Cursor) (o flushOutcome) {
 	for from < to {
 		page, r := backend.List(from, to, maxScanCount)
 		if r.Status != wire.OK {
-			return r
+			o.add(r)
+			return o
 		}
 		from = page.Next
 		ops := make([]wire.Op, 0, len(page.Keys))
@@ -176,12 +182,11 @@ func dropKeys(backend Keyspace, db int, from, to ring.Cursor) wire.Result {
 		for some := range slices.Chunk(ops, batchOps) {
 			res := make([]wire.Result, len(some))
 			backend.Exec(some, res)
-			for _, r := range res {
-				if r.Status != wire.OK {
-					return r
-				}
+			o.add(res...)
+			if o.failed.Status != wire.OK {
+				return o
 			}
 		}
 	}
-	return wire.Result{}
+	return o
 }

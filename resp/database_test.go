@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"shoal/internal/types"
+	"shoal/internal/wire"
 	"shoal/ring"
 )
 
@@ -105,6 +106,32 @@ func TestFlushLeavesOtherDatabases(t *testing.T) {
 		cmdCase{"SELECT 0", "+OK"}, cmdCase{"FLUSHDB ASYNC", "+OK"}, cmdCase{"DBSIZE", ":0"},
 		cmdCase{"SELECT 1", "+OK"}, cmdCase{"DBSIZE", ":2"}, cmdCase{"SELECT 2", "+OK"}, cmdCase{"DBSIZE", ":1"},
 		cmdCase{"FLUSHALL", "+OK"}, cmdCase{"DBSIZE", ":0"}, cmdCase{"SELECT 1", "+OK"}, cmdCase{"DBSIZE", ":0"}))
+}
+
+func TestAFlushIsRefusedOnlyIfItHasRemovedNothing(t *testing.T) {
+	down, readOnly := wire.Result{Status: wire.NoReplicas}, wire.Result{Status: wire.Failed, Err: "READONLY importing"}
+	inOne := string(ring.InDatabase(1, []byte("a")))
+	for _, x := range []struct {
+		db, keys, failing string
+		failure           wire.Result
+		want              string
+	}{
+		{"1", "a 1", inOne, down, "-NOREPLICAS"},
+		{"1", "a 1 b 1", inOne, down, "-UNCERTAIN"},
+		{"1", "a 1", "flush", down, "+OK"},
+		{"0", "a 1 b 1 c 1 d 1", "list", down, "-UNCERTAIN"},
+		{"0", "", "flush", readOnly, "-READONLY"},
+	} {
+		b := newCmdBackend()
+		b.ring = ring.NewMap(ring.ClusterID{1}, [32]byte{2}, 3, 32, b.ring.Members[0])
+		c := cmdConnect(t, b)
+		c.ask("SELECT " + x.db)
+		c.ask("MSET " + x.keys)
+		b.mu.Lock()
+		b.fails[x.failing] = x.failure
+		b.mu.Unlock()
+		c.wantPrefixes([]cmdCase{{"FLUSHDB", x.want}})
+	}
 }
 
 // A client of database 0 cannot reach a key of another database by any name.
