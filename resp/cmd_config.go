@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"shoal/internal/catalog"
 	"shoal/internal/types"
 )
 
@@ -26,7 +27,7 @@ func configCommands() []*Command {
 func runConfigSet(s *Server, _ *Conn, args [][]byte, w *Writer) {
 	pairs := asStrings(args[2:])
 	err := s.SetConfig(pairs)
-	if err == nil {
+	if err == nil || errors.As(err, new(catalog.UncertainError)) { // either way, all are in force here
 		s.shareConfig(pairs)
 	}
 	writeOutcome(w, err)

@@ -315,6 +315,25 @@ func TestUnconfirmedChangesAreUncertain(t *testing.T) {
 	})
 }
 
+// configPeers are the other nodes of a standalone cluster.
+type configPeers struct {
+	NodeControl
+	shared chan SharedValues
+}
+
+func (p configPeers) ShareConfig(values SharedValues) { p.shared <- values }
+
+func TestAnUncertainPasswordDoesNotHoldBackTheOtherParameters(t *testing.T) {
+	users, b, peers := catalog.NewUsers(ACLCommands()), newCmdBackend(), configPeers{shared: make(chan SharedValues, 1)}
+	users.Publish = func([]byte) error { return errors.New("node n2 did not confirm it") }
+	b.ring = b.ring.AllStrong()
+	_, address := cmdServe(t, b, func(o *Options) { o.Users, o.Nodes = users, peers })
+	cmdDial(t, address).wantPrefixes([]cmdCase{{"CONFIG SET requirepass x timeout 500", "-UNCERTAIN"}})
+	if len(peers.shared) == 0 || (<-peers.shared)["timeout"].Value != "500" {
+		t.Error("the other nodes have not got the timeout")
+	}
+}
+
 // A node must not confirm entries that it holds only in memory.
 func TestAFailedSaveIsRepeated(t *testing.T) {
 	source := (&userNode{}).start(t)
