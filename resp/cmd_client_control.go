@@ -58,12 +58,14 @@ func clientSwitch(flag func(*Conn) *atomic.Bool) Handler {
 func runClientReply(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	switch {
 	case types.Is(args[2], "on"):
+		c.repliesOff = false
 		w.Mute(false)
 		w.OK()
 	case types.Is(args[2], "off"):
+		c.repliesOff = true
 		w.Mute(true)
 	case types.Is(args[2], "skip"):
-		c.skipReply = !w.Muted()
+		c.skipReply = !c.repliesOff
 	default:
 		w.Error(errSyntax)
 	}

@@ -67,7 +67,10 @@ func runReset(s *Server, c *Conn, _ [][]byte, w *Writer) {
 	c.importer.on.Store(false)
 	c.db.Store(0)
 	c.tx.reset()
-	w.Mute(false)
+	if c.repliesOff { // CLIENT REPLY SKIP applies to RESET too
+		c.repliesOff = false
+		w.Mute(false)
+	}
 	c.account.Store(nil)
 	c.login.Store(&login{at: s.Now().UnixMilli()})
 	c.SetAuthenticated(s.opts.Users.AdmitsAll())

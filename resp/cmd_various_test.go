@@ -105,6 +105,20 @@ func TestClientReply(t *testing.T) {
 	}
 }
 
+// The replies are those of Redis 7.4.
+func TestSkippingACommandThatChangesTheReplyMode(t *testing.T) {
+	for commands, want := range map[string]string{
+		"client reply off\necho 1\nclient reply on": "+OK",
+		"client reply skip\necho 1\necho 2":         `"2"`,
+		"client reply on":                           "+OK",
+		"reset\necho 1":                             `"1"`,
+	} {
+		c := cmdConnect(t, newCmdBackend())
+		io.WriteString(c.conn, "client reply skip\n"+commands+"\n")
+		c.expect(want)
+	}
+}
+
 func TestClientKill(t *testing.T) {
 	_, address := cmdServe(t, newCmdBackend())
 	c := cmdDial(t, address)

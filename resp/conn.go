@@ -37,6 +37,7 @@ type Conn struct {
 
 	closing      bool // close after the replies written so far
 	skipReply    bool // CLIENT REPLY SKIP applies to the next command
+	repliesOff   bool // CLIENT REPLY OFF is in force
 	backendReady bool // already checked in this pipeline
 
 	sites       *plan.Sites      // as of that check; nil without sites

@@ -92,7 +92,7 @@ func (s *Server) dispatch(c *Conn, v *batcher, args [][]byte) {
 		c.w.Mute(true)
 		s.dispatch(c, v, args)
 		v.drain()
-		c.w.Mute(false)
+		c.w.Mute(c.repliesOff)
 		return
 	}
 	cmd, errText := s.resolve(c, args)
