@@ -25,11 +25,17 @@ const (
 
 	// opOverhead is the memory of one operation without its arguments and its value, in bytes.
 	opOverhead = int(unsafe.Sizeof(wire.Op{}) + unsafe.Sizeof(wire.Result{}) + unsafe.Sizeof(pending{}))
+
+	// subscriptionOverhead is roughly the memory of a subscription without its name, in bytes.
+	subscriptionOverhead = 128
 )
 
-// budget limits the memory that connections hold together for requests, running operations and unsent replies. Memory
-// that a connection cannot do without, such as the results of executed operations, may exceed the limit. Then no new
-// work starts until some is returned.
+// subscriptionMemory returns the bytes that a subscription counts for, given the length of its name.
+func subscriptionMemory(length int) int { return length + subscriptionOverhead }
+
+// budget limits the memory that connections hold together for requests, running operations, unsent replies and
+// subscriptions. Memory that a connection cannot do without, such as the results of executed operations, may exceed the
+// limit. Then no new work starts until some is returned.
 type budget struct {
 	limit *atomic.Int64 // bytes; 0 means no limit
 	used  atomic.Int64  // bytes
@@ -125,6 +131,9 @@ type memoryAccount struct {
 	writing int // replies passed to the socket
 	queued  int // commands queued since MULTI
 	watched int // watched keys and their versions
+
+	subscribed int // channels and patterns
+	prefixes   int // of CLIENT TRACKING
 }
 
 // setAuthenticated moves the account to the budget for that kind of client.
@@ -143,7 +152,8 @@ func (a *memoryAccount) setAuthenticated(ok bool) {
 // shortfall returns how much more the account must draw to cover what it holds. It is negative if it has drawn too
 // much.
 func (a *memoryAccount) shortfall() int64 {
-	if n := max(0, a.query-a.row) + a.batch + a.writing + a.queued + a.watched; n > a.free {
+	n := max(0, a.query-a.row) + a.batch + a.writing + a.queued + a.watched + a.subscribed + a.prefixes
+	if n > a.free {
 		return int64((n+a.free-1)/a.free*a.free) - a.drawn
 	}
 	return -a.drawn

@@ -152,6 +152,41 @@ func TestWatchedKeysCountAsMemoryOfTheirClient(t *testing.T) {
 	t.Error("none is refused")
 }
 
+func TestSubscriptionsCountAsMemoryOfTheirClient(t *testing.T) {
+	long := strings.Repeat("n", 2000)
+	for _, kind := range []struct {
+		subscribe, end string
+		replies        int // to end
+	}{
+		{"SUBSCRIBE ", "UNSUBSCRIBE", 100}, {"PSUBSCRIBE ", "RESET", 1},
+		{"CLIENT TRACKING ON BCAST PREFIX ", "CLIENT TRACKING OFF", 1},
+	} {
+		s, address := cmdServe(t, newCmdBackend())
+		c := cmdDial(t, address)
+		subscribe := func(i int) string { return c.ask(fmt.Sprint(kind.subscribe, i, long)) }
+		for i := range 100 {
+			subscribe(i)
+		}
+		held := s.budgets.clients.used.Load()
+		c.ask(kind.end)
+		for range kind.replies - 1 {
+			c.read()
+		}
+		c.ask("PING")
+		if left := s.budgets.clients.used.Load(); held < 190_000 || left != 0 {
+			t.Errorf("%s: %d bytes were held, and then %d", kind.subscribe, held, left)
+		}
+		s.budgets.clients.limit.Store(1)
+		refused := false
+		for i := 0; i < 100 && !refused; i++ {
+			refused = subscribe(i) == "-"+errClientMemory
+		}
+		if !refused {
+			t.Errorf("%s: none is refused", kind.subscribe)
+		}
+	}
+}
+
 func TestCrossSlotCopiesCountAgainstClientMemory(t *testing.T) {
 	b := newCmdBackend()
 	s, address := cmdServe(t, b)

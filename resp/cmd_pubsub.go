@@ -53,6 +53,10 @@ func confirmSubscription(w *Writer, word string, name *string, counts int) {
 // every message that is published after the reply, on any node.
 func subscribe(k pubsub.Kind, word string) Handler {
 	return func(s *Server, c *Conn, args [][]byte, w *Writer) {
+		if !c.reserveMore(&c.memory.subscribed, c.subscriptions.memoryToAdd(k, args[1:])) {
+			w.Error(errClientMemory)
+			return
+		}
 		names, counts, added := make([]string, len(args)-1), make([]int, len(args)-1), []string(nil)
 		for i, arg := range args[1:] {
 			names[i] = string(arg)

@@ -26,7 +26,11 @@ func runClientTracking(s *Server, c *Conn, args [][]byte, w *Writer) {
 	case types.Is(args[2], "off"):
 		s.tracking.set(c, nil)
 	case types.Is(args[2], "on"):
-		if errText = t.extend(c.tracker.Load()); errText == "" {
+		errText = t.extend(c.tracker.Load())
+		if errText == "" && !c.reserveMore(&c.memory.prefixes, t.prefixMemory()-c.memory.prefixes) {
+			errText = errClientMemory
+		}
+		if errText == "" {
 			s.tracking.set(c, t)
 		}
 	default:

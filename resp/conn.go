@@ -237,6 +237,17 @@ func (c *Conn) outsideLoop(f func()) { c.socket.task.Outside(f) }
 // budgetWait.
 func (c *Conn) reserveMemory() bool { return c.socket.reserveMemory(budgetWait, c.w.Flush) }
 
+// reserveMore is reserveMemory for n bytes that the caller then adds to a field of c.memory.
+func (c *Conn) reserveMore(field *int, n int) bool {
+	if n <= 0 {
+		return true
+	}
+	*field += n
+	ok := c.reserveMemory()
+	*field -= n
+	return ok
+}
+
 // beginPipeline takes the commands that the socket has read.
 func (c *Conn) beginPipeline(now time.Time) proto.Pipeline {
 	p := c.socket.parser.Take()

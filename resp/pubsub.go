@@ -70,6 +70,16 @@ func (s *subscriptions) set(k pubsub.Kind, name string, on bool) bool {
 	return true
 }
 
+// memoryToAdd returns the bytes that the names count for, apart from those that are subscribed to already.
+func (s *subscriptions) memoryToAdd(k pubsub.Kind, names [][]byte) (bytes int) {
+	for _, name := range names {
+		if _, has := s.names[k][string(name)]; !has {
+			bytes += subscriptionMemory(len(name))
+		}
+	}
+	return bytes
+}
+
 func (s *subscriptions) sorted(k pubsub.Kind) []string { return slices.Sorted(maps.Keys(s.names[k])) }
 
 func (s *subscriptions) counts() (counts [pubsub.Kinds]int) {
@@ -118,6 +128,7 @@ func (b *broker) set(c *Conn, k pubsub.Kind, name string, on bool) bool {
 		by = -1
 	}
 	b.index.Add(k, name, c, by)
+	c.memory.subscribed += by * subscriptionMemory(len(name))
 	return true
 }
 

@@ -41,6 +41,17 @@ func (t *tracker) redirectID() int64 {
 	return t.redirect
 }
 
+// prefixMemory returns the bytes that the prefixes count for. t is nil while tracking is off.
+func (t *tracker) prefixMemory() (bytes int) {
+	if t == nil {
+		return 0
+	}
+	for _, prefix := range t.prefixes {
+		bytes += subscriptionMemory(len(prefix))
+	}
+	return bytes
+}
+
 // tracks reports whether the keys of a command must be recorded.
 func (t *tracker) tracks(cmd *Command) bool {
 	mayRead := cmd.Has(FlagReadonly) || cmd.Data != nil && cmd.Data.Help.Group == groupScripting
@@ -91,6 +102,7 @@ func (x *trackingTable) set(c *Conn, t *tracker) {
 	if old == nil && t == nil {
 		return
 	}
+	c.memory.prefixes = t.prefixMemory()
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	switch {
