@@ -63,7 +63,10 @@ func (s *Server) whileBlocked(
 		defer s.blockedWithTimeout.Add(-1)
 		defer time.AfterFunc(timeout, func() { interrupt(end, byTimeout) }).Stop()
 	}
-	c.outsideLoop(func() { why = wait(end) })
+	c.outsideLoop(func() {
+		defer c.socket.pushWhileBlocked()()
+		why = wait(end)
+	})
 	c.closing = c.closing || why == clientGone
 	return why
 }

@@ -65,6 +65,9 @@ func runBlocking(s *Server, c *Conn, args [][]byte, w *Writer) {
 			c.blockedCall.Store(newBlockedCall(command, args))
 			waitForKeys(s, c, cmd, args[0], what, &r)
 			c.blockedCall.Store(nil)
+			if r.Status == wire.OK && !r.Missed() {
+				s.tracking.invalidateAfterWait(c, command, args)
+			}
 		}
 	}
 	if !c.closing {
@@ -106,6 +109,7 @@ func waitForKeys(s *Server, c *Conn, cmd *types.Command, name []byte, what types
 	s.blocked.Add(1)
 	defer s.blocked.Add(-1)
 	c.outsideLoop(func() {
+		defer c.socket.pushWhileBlocked()()
 		retry := func(key int) wire.Result { return execMultiKey(c, cmd, again(key)) }
 		awaitTurn(s, c, turns, what.Timeout, end, retry, r)
 	})

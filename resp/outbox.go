@@ -12,8 +12,8 @@ import (
 )
 
 // outbox queues the messages that the server pushes to a client: pub/sub messages, invalidations and MONITOR lines. Any
-// goroutine may add to it. Only the connection writes it out, between two pipelines, so a sender never waits for a slow
-// client and a message never splits a reply.
+// goroutine may add to it. Only the connection writes it out, between two pipelines or while a command is blocked, so a
+// sender never waits for a slow client and a message never splits a reply.
 type outbox struct {
 	total *atomic.Int64 // bytes in all outboxes of the server; a shared message counts once
 
@@ -181,6 +181,44 @@ func (s *socket) sendWithoutDeadline(b []byte) error {
 func (s *socket) wake() {
 	s.woken.Store(true)
 	_ = s.conn.SetReadDeadline(past)
+	if p := s.blockedPusher.Load(); p != nil {
+		go p.flush()
+	}
+}
+
+// blockedPusher flushes the outbox while a command is blocked. It does so on goroutines of its own, so that a client
+// that does not read still takes its turns and times out.
+type blockedPusher struct {
+	socket *socket
+	token  chan struct{} // its holder may write to the socket; closed when the command is no longer blocked
+}
+
+// pushWhileBlocked has the outbox flushed until stop returns. The caller runs outside the event loop, and writes
+// nothing meanwhile.
+func (s *socket) pushWhileBlocked() (stop func()) {
+	p := &blockedPusher{s, make(chan struct{}, 1)}
+	p.token <- struct{}{}
+	s.blockedPusher.Store(p)
+	if s.outboxSize() > 0 {
+		go p.flush()
+	}
+	return func() {
+		s.blockedPusher.Store(nil)
+		<-p.token
+		close(p.token)
+	}
+}
+
+func (p *blockedPusher) flush() {
+	_, blocked := <-p.token
+	if !blocked {
+		return
+	}
+	err := p.socket.flushOutbox()
+	if err != nil && !errors.Is(err, errDraining) { // a server that is closing still sends the reply
+		p.socket.Close()
+	}
+	p.token <- struct{}{}
 }
 
 // wasWoken reports whether a read returned err, or was skipped, because of wake and not because of a real deadline.

@@ -85,9 +85,10 @@ type socket struct {
 	pushingSince  time.Duration // when it first wrote the outbox after its last read, in uptime; 0 if it has not
 	sliceStart    time.Duration // when the connection last yielded, in uptime
 
-	outbox            atomic.Pointer[outbox] // nil until the client needs one
-	woken             atomic.Bool            // the outbox may hold something
-	flushingOutbox    atomic.Bool            // a write without a deadline is in progress
+	outbox            atomic.Pointer[outbox]        // nil until the client needs one
+	blockedPusher     atomic.Pointer[blockedPusher] // nil unless a command is blocked
+	woken             atomic.Bool                   // the outbox may hold something
+	flushingOutbox    atomic.Bool                   // a write without a deadline is in progress
 	draining, closed  atomic.Bool
 	bytesIn, bytesOut atomic.Int64
 }

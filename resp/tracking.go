@@ -138,23 +138,36 @@ func (x *trackingTable) updateWatcher(c *Conn) {
 	}
 }
 
-// recordReads records the keys of a command. Call it before the command runs, so that no write is missed.
-func (x *trackingTable) recordReads(c *Conn, cmd *Command, args [][]byte) {
-	t := c.tracker.Load()
-	if !t.tracks(cmd) {
-		return
+// trackedKeys returns the stored keys of a command whose reply the client may cache, and otherwise none.
+func trackedKeys(c *Conn, cmd *Command, args [][]byte) [][]byte {
+	if !c.tracker.Load().tracks(cmd) {
+		return nil
 	}
 	keys := cmd.keysOf(args)
-	if len(keys) == 0 {
-		return
-	}
 	if c.DB() > 0 {
 		keys = slices.Clone(keys) // they may be a part of args
 		for i, key := range keys {
 			keys[i] = c.storedKey(key)
 		}
 	}
-	x.recordKeys(c, t, keys...)
+	return keys
+}
+
+// recordReads records the keys of a command. Call it before the command runs, so that no write is missed.
+func (x *trackingTable) recordReads(c *Conn, cmd *Command, args [][]byte) {
+	if keys := trackedKeys(c, cmd, args); len(keys) > 0 {
+		x.recordKeys(c, c.tracker.Load(), keys...)
+	}
+}
+
+// invalidateAfterWait invalidates the keys of a command that was blocked. Their invalidations may have been sent during
+// the wait, ahead of the reply.
+func (x *trackingTable) invalidateAfterWait(c *Conn, cmd *Command, args [][]byte) {
+	if keys := trackedKeys(c, cmd, args); len(keys) > 0 {
+		x.mu.Lock()
+		defer x.mu.Unlock()
+		x.send(c, keys)
+	}
 }
 
 // recordKeys records stored keys that a client is about to read.
