@@ -34,32 +34,29 @@ func (t *Transport) accept(ln net.Listener) {
 	}
 }
 
-// admit starts serving a connection if its address is allowed and the handshake limit is not reached.
+// admit starts serving a connection if its address is allowed.
 func (t *Transport) admit(conn net.Conn) {
 	if !t.cfg.allowed(conn.RemoteAddr()) {
 		t.log.warn("not loopback", "peer connection rejected", "addr", conn.RemoteAddr(), "cause", ErrNotLoopback)
 		_ = conn.Close()
 		return
 	}
-	select {
-	case t.handshakes <- struct{}{}:
-	default:
-		t.log.warn("handshakes", "peer connection rejected", "addr", conn.RemoteAddr(), "cause", ErrBusy)
+	if !t.track(conn) {
 		_ = conn.Close()
 		return
 	}
-	if !t.track(conn) {
-		<-t.handshakes
-		_ = conn.Close()
-		return
+	if oldest := t.handshakes.add(conn); oldest != nil {
+		t.log.warn("handshakes", "peer connection rejected", "addr", oldest.RemoteAddr(), "cause", ErrBusy)
+		_ = oldest.Close()
 	}
 	t.wg.Add(1)
 	go t.receive(conn)
 }
 
 // receive determines a connection's type, and serves it until it ends.
-func (t *Transport) receive(conn net.Conn) {
+func (t *Transport) receive(socket net.Conn) {
 	defer t.wg.Done()
+	conn, greeted := socket, func() { t.handshakes.remove(socket) }
 	_ = conn.SetDeadline(time.Now().Add(t.acceptLimit()))
 	var kind [1]byte
 	_, err := io.ReadFull(conn, kind[:])
@@ -68,34 +65,34 @@ func (t *Transport) receive(conn net.Conn) {
 	}
 	switch {
 	case errors.Is(err, ErrTLS), errors.Is(err, ErrPlain):
-		<-t.handshakes
+		greeted()
 		t.log.warn("peer "+kindOf(err), "peer connection rejected", "addr", conn.RemoteAddr(), "cause", err)
 		t.drop(conn)
 	case err != nil:
 		// A port scan or a health check, which is not worth logging.
-		<-t.handshakes
+		greeted()
 		t.drop(conn)
 	case kind[0] == preamblePeer && t.cfg.Stuck():
-		<-t.handshakes
+		greeted()
 		t.drop(conn)
 	case kind[0] == preamblePeer:
-		t.receivePeer(conn)
+		t.receivePeer(conn, greeted)
 	case kind[0] == preambleRequest:
-		t.receiveRequest(conn)
+		t.receiveRequest(conn, greeted)
 	case kind[0] == preambleGossip:
-		<-t.handshakes
+		greeted()
 		t.receiveGossip(conn)
 	default:
-		<-t.handshakes
+		greeted()
 		t.log.info("preamble", "non-shoal connection to the peer port closed", "addr", conn.RemoteAddr())
 		t.drop(conn)
 	}
 }
 
-// receivePeer performs the handshake with a member and serves it.
-func (t *Transport) receivePeer(conn net.Conn) {
+// receivePeer performs the handshake with a member, calls greeted, and serves the member.
+func (t *Transport) receivePeer(conn net.Conn, greeted func()) {
 	remote, err := t.answer(conn, preamblePeer, t.judgePeer)
-	<-t.handshakes
+	greeted()
 	p := (*t.table.Load())[remote.Node]
 	if err == nil && p == nil {
 		err = ErrRemoved

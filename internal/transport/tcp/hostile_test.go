@@ -42,7 +42,7 @@ func TestSilentConnectionIsClosedSoon(t *testing.T) {
 	})
 }
 
-// Idle connections do not keep a peer out for longer than the handshake timeout.
+// Idle connections do not keep a peer out until they time out, because they may be opened again and again.
 func TestManyIdleConnections(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		network := simnet.New()
@@ -52,7 +52,7 @@ func TestManyIdleConnections(t *testing.T) {
 			synctest.Wait()
 		}
 		introduce(a, b)
-		time.Sleep(handshakeTimeout + maxBackoff + time.Millisecond)
+		time.Sleep(handshakeTimeout / 2)
 		want(t, "up", a.Up(2), true)
 		a.Close()
 		b.Close()

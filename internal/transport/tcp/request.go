@@ -124,8 +124,8 @@ func (t *Transport) ask(conn net.Conn, frame []byte) ([]byte, error) {
 	return append([]byte(nil), reply...), nil
 }
 
-// receiveRequest serves a one-shot request.
-func (t *Transport) receiveRequest(conn net.Conn) {
+// receiveRequest serves a one-shot request. It calls greeted when the handshake has ended.
+func (t *Transport) receiveRequest(conn net.Conn, greeted func()) {
 	defer t.drop(conn)
 	served := false
 	remote, err := t.answer(conn, preambleRequest, func(Identity) byte {
@@ -140,7 +140,7 @@ func (t *Transport) receiveRequest(conn net.Conn) {
 			return verdictBusy
 		}
 	})
-	<-t.handshakes
+	greeted()
 	if err == nil {
 		err = t.serveRequest(conn, remote)
 	}

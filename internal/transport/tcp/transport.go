@@ -30,8 +30,8 @@ type Transport struct {
 
 	table      atomic.Pointer[map[ring.NodeID]*peer] // immutable; replaced by SetPeers
 	minLevel   atomic.Uint32                         // see RequireLevel
-	handshakes chan struct{}                         // semaphore for accepted connections in their handshake
-	requests   chan struct{}                         // semaphore for one-shot requests
+	handshakes halfOpen
+	requests   chan struct{} // semaphore for one-shot requests
 
 	mu       sync.Mutex // guards the fields below; never held across a wait or network I/O
 	closed   bool
@@ -44,14 +44,13 @@ type Transport struct {
 func New(cfg Config) *Transport {
 	cfg = cfg.withDefaults()
 	t := &Transport{
-		cfg:        cfg,
-		executors:  max(1, len(cfg.Loops)),
-		keys:       [][]byte{handshakeKey(cfg.Secret)},
-		log:        newLimitedLog(cfg.Log),
-		handshakes: make(chan struct{}, maxHandshakes),
-		requests:   make(chan struct{}, maxRequests),
-		conns:      make(map[net.Conn]struct{}),
-		turns:      make(map[ring.NodeID]chan struct{}),
+		cfg:       cfg,
+		executors: max(1, len(cfg.Loops)),
+		keys:      [][]byte{handshakeKey(cfg.Secret)},
+		log:       newLimitedLog(cfg.Log),
+		requests:  make(chan struct{}, maxRequests),
+		conns:     make(map[net.Conn]struct{}),
+		turns:     make(map[ring.NodeID]chan struct{}),
 	}
 	if len(cfg.AcceptSecret) > 0 {
 		t.keys = append(t.keys, handshakeKey(cfg.AcceptSecret))
