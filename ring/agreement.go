@@ -42,6 +42,7 @@ type Agreement struct {
 	decided *Map // the next map, from when it is known until it is installed
 	random  random
 	attempt *attempt // nil when not proposing
+	checkAt int64    // when to check whether the accepted value is a recovery; 0: not planned
 
 	out AgreeEffects // effects of the current call
 }
@@ -80,7 +81,7 @@ func (a *Agreement) Install(m *Map) AgreeEffects {
 	if m == nil || a.current != nil && (m.Cluster != a.current.Cluster || m.Epoch <= a.current.Epoch) {
 		return AgreeEffects{}
 	}
-	a.current, a.decided, a.attempt = m, nil, nil
+	a.current, a.decided, a.attempt, a.checkAt = m, nil, nil, 0
 	a.enter()
 	return AgreeEffects{}
 }

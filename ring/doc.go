@@ -11,5 +11,5 @@
 //
 // The package is pure: it opens no connections, reads no clock, stores nothing and starts no goroutines. It does not
 // track which nodes are alive, since failure detection affects routing but never ownership. It also does not distribute
-// maps, move data, or propose a map on its own.
+// maps, move data, or propose a change on its own.
 package ring

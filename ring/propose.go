@@ -12,9 +12,6 @@ const (
 	agreeResend     = 200  // delay before an unanswered request is repeated
 	agreeBackoff    = 50   // maximum backoff after the first refusal; doubles with each further one
 	agreeBackoffMax = 3200 // upper limit of the backoff
-	// agreeRecovery is the time after which a proposal that replaces a Raft group is withdrawn. Otherwise one that a
-	// network partition holds up would discard the group whenever that heals.
-	agreeRecovery = 3000
 )
 
 // attempt is the state of a proposer. It keeps its ballot, and repeats unanswered requests, until another proposer's
@@ -24,16 +21,24 @@ type attempt struct {
 	proposal  []byte // the map that this node wants
 	ballot    Ballot
 	accepting bool   // in phase 2: value is fixed for this ballot
-	value     []byte // in phase 1, the value of best or nil; in phase 2, the proposed value
-	best      Ballot // highest ballot under which a promise reported a value
+	value     []byte // that phase 2 proposes
 	votes     []NodeID
-	highest   uint64 // highest round seen anywhere
+	promises  []promise // of this ballot, in ascending order of their accepted ballots
+	highest   uint64    // highest round seen anywhere
 	defeats   int
 	restartAt int64 // when to take a higher ballot; 0 when not defeated
 	resendAt  int64
 	endAt     int64 // when it is withdrawn; 0: never
+	chooseAt  int64 // when it stops waiting for promises that could rule out a recovery; 0: it has not waited
 	offered   bool  // acceptors have been asked to accept the proposal, under some ballot
 	overdue   bool  // Withdraw came too late
+}
+
+// promise is what an acceptor had accepted last, or the zero value.
+type promise struct {
+	accepted Ballot
+	value    []byte
+	recovery bool // the value is a recovery, and not the proposal
 }
 
 // Propose starts proposing the next map. Tick continues until some map is decided, which may be another node's,
@@ -82,23 +87,19 @@ func (a *Agreement) Withdraw(next *Map) bool {
 // Overdue reports whether this node still proposes a map that it was too late to withdraw.
 func (a *Agreement) Overdue() bool { return a.attempt != nil && a.attempt.overdue }
 
-func (m *Map) replacesGeneration(next *Map) bool {
-	after := next.Modes()
-	for db, x := range m.Modes() {
-		if x.Generation != 0 && after[db].Generation != 0 && after[db].Generation != x.Generation {
-			return true
-		}
-	}
-	return false
-}
-
-// Tick repeats requests and restarts defeated attempts. Call it every few tens of milliseconds while Proposing.
+// Tick repeats requests and restarts defeated attempts. Call it every few tens of milliseconds while Proposing, and
+// at longer intervals otherwise.
 func (a *Agreement) Tick(now int64) AgreeEffects {
 	t := a.attempt
 	switch {
 	case t == nil:
+		a.watchAccepted(now)
+	case t.endAt != 0 && now >= t.endAt && t.offered:
+		a.settle(now)
 	case t.endAt != 0 && now >= t.endAt:
 		a.attempt = nil
+	case !t.accepting && len(t.votes) >= a.current.majority() && now >= t.chooseAt:
+		a.offer(now)
 	case t.restartAt != 0 && now >= t.restartAt:
 		a.begin(now)
 	case t.restartAt == 0 && now >= t.resendAt:
@@ -114,7 +115,7 @@ func (a *Agreement) begin(now int64) {
 	t := a.attempt
 	t.highest = max(t.highest, a.state.Promised.Round) + 1
 	t.ballot = Ballot{Round: t.highest, Node: a.self}
-	t.accepting, t.value, t.best, t.votes = false, nil, Ballot{}, nil
+	t.accepting, t.value, t.promises, t.votes = false, nil, nil, nil
 	t.restartAt, t.resendAt = 0, now+agreeResend
 	a.ask(now)
 	if invariant.Enabled {
@@ -157,8 +158,10 @@ func (a *Agreement) onReply(now int64, from NodeID, msg *AgreeMsg) {
 		return
 	}
 	t.votes = append(t.votes, from)
-	if !t.accepting && msg.Other.Compare(t.best) > 0 {
-		t.best, t.value = msg.Other, msg.Value
+	if !t.accepting {
+		recovery := !bytes.Equal(msg.Value, t.proposal) && a.isRecovery(msg.Value)
+		t.promises = append(t.promises, promise{msg.Other, msg.Value, recovery})
+		slices.SortFunc(t.promises, func(x, y promise) int { return x.accepted.Compare(y.accepted) })
 	}
 	if len(t.votes) < a.current.majority() {
 		return
@@ -167,9 +170,20 @@ func (a *Agreement) onReply(now int64, from NodeID, msg *AgreeMsg) {
 		a.won()
 		return
 	}
-	// Invariant: the proposer's own map is used only if no promise reported a value. The value of the highest reported
-	// ballot may have been decided already, and any two majorities share an acceptor.
-	if t.value == nil {
+	a.offer(now)
+}
+
+// offer begins phase 2, for which a majority has promised, unless it waits for more promises.
+func (a *Agreement) offer(now int64) {
+	t := a.attempt
+	// Invariant: the proposer's own map is used only if no promise of some majority reported a value. The value of the
+	// highest ballot that it reported may have been decided already, and any two majorities share an acceptor.
+	highest, ok := a.chooseMajority(now)
+	if !ok {
+		return
+	}
+	t.value = highest.value
+	if highest.accepted == (Ballot{}) {
 		t.value = t.proposal
 	}
 	t.accepting, t.votes = true, nil
