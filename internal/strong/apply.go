@@ -18,6 +18,8 @@ type applier struct {
 	*disk
 	arena      causal.Arena
 	catchingUp uint64 // see disk.trim
+	recovering bool   // see salvage
+	omitted    int    // changes that salvage has given up
 }
 
 // apply stores an entry's rows together with the applied index. After an error other than errStuck, the replica is
@@ -64,7 +66,11 @@ func (a *applier) applyRecords(data []byte) (allHave uint64, err error) {
 		}
 		switch recordKind(r.Uvarint()) {
 		case recordPut:
-			if key, row := readRow(r, &a.arena); !r.Failed() {
+			switch key, row := readRow(r, &a.arena); {
+			case r.Failed():
+			case a.recovering:
+				a.salvage(key, row)
+			default:
 				err = a.put(key, row)
 			}
 		case recordWriter:
@@ -119,4 +125,16 @@ func (a *applier) put(key []byte, row causal.Row) error {
 	}
 	a.store.Put(ref, row)
 	return nil
+}
+
+// salvage is put for a recovery, which has no other replica to turn to. It gives up a key that cannot be changed, so
+// that the rest of the entry and of the log are applied.
+func (a *applier) salvage(key []byte, row causal.Row) {
+	var err error
+	fault := causal.Try(func() { err = a.put(key, row) })
+	if fault != nil || err != nil {
+		a.damaged = true
+		a.store.Delete(a.ref(key))
+		a.omitted++
+	}
 }

@@ -175,5 +175,8 @@ func (g *group) status() Status {
 			s.Learners = append(s.Learners, m.node)
 		}
 	}
+	if d.state.joint() && s.Role != Leader && d.generation == g.modes[d.db].Generation {
+		s.Voters = g.decidingVoters()
+	}
 	return s
 }

@@ -61,11 +61,15 @@ func (g *group) recover() error {
 		return errStoreBusy
 	}
 	d.markLost() // it is about to apply entries that may never be committed
-	for a := (applier{disk: d, catchingUp: math.MaxUint64}); d.state.index < d.last; {
+	a := applier{disk: d, catchingUp: math.MaxUint64, recovering: true}
+	for d.state.index < d.last {
 		if err := a.apply(d.logged(d.state.index + 1).entry); err != nil {
 			g.warn(d.db, "recovery omits the end of the log: %v", err)
 			break
 		}
+	}
+	if a.omitted > 0 {
+		g.warn(d.db, "recovery deletes the keys of %d logged changes that cannot be applied", a.omitted)
 	}
 	if d.damaged {
 		dropped, done := d.dropUnreadable()
@@ -81,4 +85,34 @@ func (g *group) recover() error {
 	g.effects.Unsettled |= ring.OneDatabase(d.db)
 	g.warn(d.db, "recovering from this node's rows; acknowledged writes that it lacks are lost")
 	return nil
+}
+
+// decidingVoters returns the half of a joint configuration on which an election depends: the outgoing voters if only
+// they lack a majority among the connected replicas, and otherwise the incoming ones. A voter whose node has a new
+// replica is listed as node 0, so that the new one is not counted for it.
+func (g *group) decidingVoters() (nodes []ring.NodeID) {
+	s := &g.disk.state
+	if !g.reachesMajority(s.conf.Voters) || g.reachesMajority(s.conf.VotersOutgoing) {
+		return s.nodesOf(s.conf.Voters)
+	}
+	incoming := s.nodesOf(s.conf.Voters)
+	nodes = s.nodesOf(s.conf.VotersOutgoing)
+	for i, id := range s.conf.VotersOutgoing {
+		if !slices.Contains(s.conf.Voters, id) && slices.Contains(incoming, nodes[i]) {
+			nodes[i] = 0
+		}
+	}
+	return nodes
+}
+
+// reachesMajority reports whether most of some replicas run on this node or on connected ones.
+func (g *group) reachesMajority(replicas []uint64) bool {
+	running := 0
+	for _, id := range replicas {
+		a := g.advertOf(g.disk.state.nodeOf(id), g.disk.db)
+		if a != nil && a.replica == id || g.replica != nil && g.replica.id == id {
+			running++
+		}
+	}
+	return 2*running > len(replicas)
 }

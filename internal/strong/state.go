@@ -43,6 +43,13 @@ func (s *state) nodeOf(id uint64) ring.NodeID {
 	return 0
 }
 
+func (s *state) nodesOf(replicas []uint64) (nodes []ring.NodeID) {
+	for _, id := range replicas {
+		nodes = append(nodes, s.nodeOf(id))
+	}
+	return nodes
+}
+
 func (s *state) joint() bool { return len(s.conf.VotersOutgoing) > 0 }
 
 func (s *state) votes(id uint64) bool {

@@ -33,7 +33,7 @@ type Status struct {
 	LastTerm   uint64         `json:"LastTerm,omitempty"` // of its last log entry
 	LastIndex  uint64         `json:"LastIndex,omitempty"`
 	LogBytes   int            `json:"LogBytes,omitempty"`
-	Voters     []ring.NodeID  `json:"Voters,omitempty"`
+	Voters     []ring.NodeID  `json:"Voters,omitempty"` // see also group.decidingVoters
 	Learners   []ring.NodeID  `json:"Learners,omitempty"`
 
 	// Only the leader sets these.
