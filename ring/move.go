@@ -140,8 +140,9 @@ func (m *Map) forget(id NodeID) {
 	}
 }
 
-// plan computes the target owners among the staying members. An unreachable member keeps what it has and gets nothing
-// new. A list that only changes its order changes immediately. A preference ends unless its member is staying.
+// plan computes the target owners among the staying members. An unreachable member keeps what it has, and gets only
+// what no other can take. A list that only changes its order changes immediately. A preference ends unless its member
+// is staying.
 func (m *Map) plan(away func(NodeID) bool) *Map {
 	preferred := m.preferredID()
 	if preferred == 0 {
@@ -163,6 +164,12 @@ func (m *Map) targets(away func(NodeID) bool) [][]NodeID {
 		if site.N == 0 {
 			continue
 		}
+		if len(site.staying()) == 0 { // they are all idle: see Replenished
+			for p := range all {
+				all[p] = append(all[p], site.FinalOwnersOf(Partition(p))...)
+			}
+			continue
+		}
 		for p, want := range assign(site.staying(), m.Q, site.N, site.Owners, m.preferredID()) {
 			all[p] = append(all[p], site.reachable(Partition(p), want, away)...)
 		}
@@ -172,26 +179,6 @@ func (m *Map) targets(away func(NodeID) bool) [][]NodeID {
 
 func (m *Map) staying() []Member {
 	return slices.DeleteFunc(slices.Clone(m.Members), func(x Member) bool { return x.State != Staying })
-}
-
-// reachable removes unreachable new owners from a target list, and leaves their positions with the current holders.
-func (m *Map) reachable(p Partition, want []NodeID, away func(NodeID) bool) []NodeID {
-	for i := 0; i < len(want); i++ {
-		if m.Position(p, want[i]) >= 0 || away == nil || !away(want[i]) {
-			continue
-		}
-		at := slices.IndexFunc(m.Owners[p], func(id NodeID) bool {
-			x, _ := m.Member(id)
-			return x.State == Staying && !slices.Contains(want, id)
-		})
-		if at >= 0 {
-			want[i] = m.Owners[p][at]
-		} else if len(want) > 1 {
-			want = slices.Delete(want, i, i+1)
-			i--
-		}
-	}
-	return want
 }
 
 // settle finishes the move of a partition whose owners equal its target owners, and puts them in the target order.

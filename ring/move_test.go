@@ -219,6 +219,65 @@ func TestAnUnreachableMemberGetsNothingNew(t *testing.T) {
 	}
 }
 
+// Whoever is unreachable, a removal plans as many owners, in as many zones, as if all members answered.
+func TestARemovalDuringAnOutageKeepsTheCopies(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		n, zones := rapid.IntRange(1, 4).Draw(t, "N"), rapid.IntRange(1, 4).Draw(t, "zones")
+		members := make([]Member, rapid.IntRange(3, 7).Draw(t, "nodes"))
+		for i := range members {
+			members[i] = member(NodeID(i+1), string(rune('a'+i%zones)), 1)
+		}
+		m := NewMap(testCluster, [32]byte{9}, n, 16, members...)
+		down := rapid.SliceOfN(rapid.IntRange(2, len(members)), 1, 3).Draw(t, "unreachable")
+		away := func(id NodeID) bool { return slices.Contains(down, int(id)) }
+		next, err := m.PlanState(1, away, rapid.SampledFrom([]MemberState{Leaving, Lost}).Draw(t, "state"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		follows(t, m, next)
+		if next.Replenished(away) != nil {
+			t.Fatal("the plan needs to be replenished")
+		}
+		for p, list := range proceed(t, next).Owners {
+			if len(list) != min(n, len(members)-1) {
+				t.Fatalf("partition %d is owned by %v", p, list)
+			}
+			if zones >= n && len(members) > zones && m.zoneCount(list) != n {
+				t.Fatalf("the owners %v of partition %d share a zone", list, p)
+			}
+		}
+	})
+}
+
+// Releases up to 0.3 leave an unreachable member out of a plan, and put no other in its place.
+func TestAShortPlanIsReplenished(t *testing.T) {
+	m := grown(t, 3, 8, 4)
+	leaves, down := m.Members[0].ID, m.Members[1].ID
+	m, _ = m.PlanState(leaves, nil, Leaving)
+	for p, list := range m.Next {
+		if m.IsLearner(Partition(p), down) {
+			m.Next[p] = slices.DeleteFunc(list, func(id NodeID) bool { return id == down })
+		}
+	}
+	m, _ = m.Staged(member(99, "", 1))
+	released := m.WithPositionsReleased(leaves, func(Partition) bool { return true })
+	for _, short := range []*Map{m, released} {
+		next := short.Replenished(nil)
+		follows(t, short, next)
+		if next.Replenished(nil) != nil || !next.Idle(99) {
+			t.Fatalf("the plan is %v", next.Next)
+		}
+		for p, list := range proceed(t, next).Owners {
+			if len(list) != 3 {
+				t.Errorf("partition %d is owned by %v", p, list)
+			}
+		}
+	}
+	if released.Cancelled().Replenished(nil) != nil {
+		t.Error("moves resume after they were cancelled")
+	}
+}
+
 func TestTheLastMemberCannotLeave(t *testing.T) {
 	m := grown(t, 3, 4, 1)
 	if _, err := m.PlanState(m.Members[0].ID, nil, Leaving); !errors.Is(err, ErrLast) {
@@ -240,5 +299,16 @@ func TestALostMemberStaysLost(t *testing.T) {
 		if _, err := m.PlanState(id, nil, to); !errors.Is(err, ErrLost) {
 			t.Errorf("to state %d: %v", to, err)
 		}
+	}
+}
+
+func TestReplenishingLeavesASiteOfIdleMembersAlone(t *testing.T) {
+	m := foundedIn(t, "eu", "eu", "eu", "us").successor()
+	for p, list := range m.Owners {
+		m.Owners[p] = m.InSite(m.SiteOf(1), list)
+	}
+	m.Next[0] = m.Owners[0][:2]
+	if next := m.Replenished(nil); next.Moving() > 0 || !next.Idle(4) {
+		t.Errorf("the plan is %v", next.Next)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"shoal/ring"
 )
 
-// Planner computes the successor of a ring map. away reports the members that must get no new partitions.
+// Planner computes the successor of a ring map. away reports the members whose new partitions should go to others.
 type Planner func(m *ring.Map, away func(ring.NodeID) bool) (*ring.Map, error)
 
 // Membership is this node's view of the cluster, and its part in agreeing on ring maps.
@@ -19,7 +19,7 @@ type Membership interface {
 	Map() *ring.Map
 	// Live reports whether a member is this node or connected to it.
 	Live(ring.NodeID) bool
-	// Away reports whether a member has been unreachable for long enough to get no new partitions.
+	// Away reports whether a member has been unreachable for so long that others should get its new partitions.
 	Away(ring.NodeID) bool
 	// Gone probes a member's address. It returns nil if the member is gone, and a member.Refusal if it is alive.
 	Gone(ring.Member) error

@@ -7,7 +7,7 @@ import (
 	"shoal/ring"
 )
 
-// A removal while another member is unreachable can leave owner lists shorter than N, although N has never changed.
+// A cancelled join, or a removal under an earlier release, can leave owner lists shorter than an unchanged N.
 func TestStatusCountsPartitionsWithTooFewReplicas(t *testing.T) {
 	m := threeMembers()
 	status := func() string {

@@ -155,6 +155,7 @@ func (m *Member) install(now int64, r *ring.Map) error {
 	m.followReturn(now)
 	entry, _ := r.Member(self)
 	m.Moves.install(now, entry.State)
+	m.Moves.short = r.ShortPlans() != nil
 	if m.Strong != nil {
 		m.Strong.Install(now, r)
 	}

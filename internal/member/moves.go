@@ -19,6 +19,7 @@ type Moves struct {
 	cfg    MovesConfig
 	random func() uint64
 
+	short    bool      // the ring map has ring.Map.ShortPlans
 	proposed int64     // when the member last proposed a step
 	empty    int64     // since when the member has held no data; 0: it holds some
 	leaving  int64     // since when it has been leaving, or has run if that is shorter; 0: it is not
@@ -117,11 +118,27 @@ func (m *Member) NextMove(now int64, busy func() bool) (*ring.Map, handoff.Step)
 	if next := m.HomeMover.Next(m.Coord.StillDecides); next != nil && m.speaksForNode(handedOver) {
 		return next, handoff.HandOverHome
 	}
+	if m.Moves.short {
+		return m.nextPlan(now), replenish
+	}
 	return m.Moves.next(now, m.Mover, moveConditions{
 		syncingUnderLoad: !m.rate.idle(now) && m.FullSyncer.Progress().Asking > 0,
 		peerRestarting:   m.Roster.anyRestarting(now, m.maps.ring),
 		operations:       m.Coord.Pending() > 0,
 	}, func() bool { return m.holdsMore(busy) || !m.speaksForNode(func(s Standing) bool { return s.Empty }) })
+}
+
+// replenish is the step that completes a plan with too few owners. It precedes the moves, which could give up a copy.
+const replenish handoff.Step = "plan missing replicas"
+
+// nextPlan returns the map of that step, or nil if this member should not propose it now.
+func (m *Member) nextPlan(now int64) *ring.Map {
+	x := &m.Moves
+	if !m.cfg.Span.IsFirst() || x.removal != nil || now < x.proposed+x.cfg.Every {
+		return nil
+	}
+	x.proposed = now
+	return m.maps.ring.Replenished(func(id ring.NodeID) bool { return m.Roster.Away(now, id) })
 }
 
 // MayExit reports whether a majority of the remaining members has the map that removed this member. Until then it

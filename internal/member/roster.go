@@ -134,7 +134,7 @@ func (r *Roster) CheckMajority(m *ring.Map) error {
 // with incremental sync, and takes a full sync as soon as an owner finds it to be behind.
 func (r *Roster) Replaces(id ring.NodeID) bool { return r.replaced[id] }
 
-// Away reports whether a member has been unreachable for so long that it should be assigned no new partitions.
+// Away reports whether a member has been unreachable for so long that others should get its new partitions.
 func (r *Roster) Away(now int64, id ring.NodeID) bool {
 	since, missing := r.missing[id]
 	return missing && now > since+r.awayAfter

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"testing"
 
 	"shoal/internal/wire"
@@ -41,3 +42,30 @@ func leavingWithAHint(t testing.TB) {
 }
 
 func TestALeavingNodeDeliversItsHintsFirst(t *testing.T) { leavingWithAHint(t) }
+
+// The only node that could take the position of a leaving owner is down.
+func TestALeaveDuringAnOutageEndsWithAllCopies(t *testing.T) {
+	for _, oldRelease := range []bool{false, true} {
+		h := mover(t, func(c *Config) { compared(c); c.members, c.start, c.q = 4, 4, 4 })
+		a, b := h.byID(h.newest().Owners[0][0]), h.byID(h.newest().Owners[0][1])
+		down := slices.IndexFunc(h.nodes, func(n *node) bool { return h.newest().Position(0, n.id) < 0 })
+		h.do(a, opSet)
+		h.crash(down, false)
+		h.heap.drop(evBoot)
+		h.until("it knows that one is away", func() bool { return h.nodes[b].session[down] == 0 })
+		h.commands(b, "LEAVE", func(m *ring.Map) (*ring.Map, error) {
+			next, err := m.PlanState(h.nodes[a].id, h.away(b), ring.Leaving)
+			if oldRelease {
+				next.Next[0] = slices.DeleteFunc(next.Next[0], h.away(b))
+			}
+			return next, err
+		})
+		h.advance(h.now + 5000)
+		if owners := h.newest().Owners[0]; !oldRelease && len(owners) != 3 {
+			t.Fatalf("during the outage, the owners are %v", owners)
+		}
+		h.bootAgain(h.nodes[down])
+		h.until("it has left, and the other serves", func() bool { return h.gone(a) && h.acts(down) })
+		h.holds()
+	}
+}

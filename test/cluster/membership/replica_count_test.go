@@ -22,7 +22,7 @@ func TestANewClusterUsesTheNThatOneNodeWasGiven(t *testing.T) {
 	}
 }
 
-func TestACommitRestoresNAfterALeaveDuringAnOutage(t *testing.T) {
+func TestALeaveDuringAnOutageKeepsN(t *testing.T) {
 	InBubble(t, func(t *testing.T, w *World) {
 		n1, n2, n3 := w.Three()
 		n4 := w.Machine("n4", Joining("n1")).Up()
@@ -34,9 +34,6 @@ func TestACommitRestoresNAfterALeaveDuringAnOutage(t *testing.T) {
 		Want(t, c, "OK", "RING", "LEAVE", "n3")
 		time.Sleep(10 * time.Second)
 		n4.Up()
-		w.AwaitSettled(n1)
-		wantInText(t, Do(t, c, "RING", "STATUS").(string), "settled, but RING COMMIT must still add replicas to ")
-		Want(t, c, "OK", "RING", "COMMIT")
 		w.AwaitSettled(n1)
 		wantInText(t, Do(t, c, "RING", "STATUS").(string), ": settled\n")
 	})
