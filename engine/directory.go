@@ -41,18 +41,6 @@ func OpenDirectory(o Options) (*Directory, error) {
 	return &Directory{x.shared, x.start()}, nil
 }
 
-// Open is OpenDirectory for one store. Closing that closes the directory.
-func Open(o Options) (*Store, error) {
-	if o.Threads > 1 {
-		return nil, fmt.Errorf("engine: Open returns one store, not %d: use OpenDirectory", o.Threads)
-	}
-	d, err := OpenDirectory(o)
-	if err != nil {
-		return nil, err
-	}
-	return d.stores[0], nil
-}
-
 // Stores returns the stores, in the order of Options.ThreadOf.
 func (d *Directory) Stores() []*Store { return slices.Clone(d.stores) }
 

@@ -56,7 +56,7 @@
 // after the mark may be older in Pebble, but the log after the mark has it. A large collection may be newer, and
 // replaying the log onto it changes nothing. A step is taken only after the log is fsynced up to the last write that
 // the step saw, so Pebble never holds what the log could still lose, and never depends on a record that could be lost.
-// Open reads Pebble, then replays the log from the mark to its end.
+// OpenDirectory (Open, for short) reads Pebble, then replays the log from the mark to its end.
 //
 // The counts of keys are saved as of a record, and Open counts the records after it (countfile.go). Rows are then read
 // and verified on demand. A small store, or one without usable counts, is scanned instead, which also warms memory.

@@ -36,6 +36,15 @@ func testOptions(fs vfs.FS, seed uint64, d Durability) Options {
 	}
 }
 
+// Open is OpenDirectory for one store. Closing that closes the directory.
+func Open(o Options) (*Store, error) {
+	d, err := OpenDirectory(o)
+	if err != nil {
+		return nil, err
+	}
+	return d.stores[0], nil
+}
+
 func mustOpen(t testing.TB, o Options) *Store {
 	t.Helper()
 	s, err := Open(o)

@@ -378,9 +378,6 @@ func TestOnlyTheRightThreadOfOpensADirectory(t *testing.T) {
 		x := newThreaded(t, disk).create(4)
 		x.close()
 		before, o := fingerprint(t, disk), x.opt
-		if _, err := Open(o); err == nil {
-			t.Error("Open has returned one of four stores")
-		}
 		o.Threads = 3
 		if _, err := OpenDirectory(o); err == nil {
 			t.Error("there are three stores")

@@ -119,9 +119,9 @@ func start(t *testing.T, disk vfs.FS) *engine.Store {
 	if needed {
 		must(t, migrate(disk))
 	}
-	s, err := engine.Open(engine.Options{Dir: dir, FS: disk, MachineBoot: boot, CacheBytes: 1 << 20})
+	d, err := engine.OpenDirectory(engine.Options{Dir: dir, FS: disk, MachineBoot: boot, CacheBytes: 1 << 20})
 	must(t, err)
-	return s
+	return d.Stores()[0]
 }
 
 // wantGolden checks that a node started on the directory reads exactly what the first release read.

@@ -31,13 +31,13 @@ func (plainClients) NewEvaluator(*Topics, func(ring.Slot) script.Shortage) *scri
 
 // newIdleExecutor returns an executor without a ring map, timers or peers, on a disk in memory.
 func newIdleExecutor(t *testing.T) *Executor {
-	rows, err := engine.Open(engine.Options{Dir: "/data", FS: vfs.NewMem()})
+	rows, err := engine.OpenDirectory(engine.Options{Dir: "/data", FS: vfs.NewMem()})
 	if err != nil {
 		t.Fatal(err)
 	}
 	tasks := process.NewTasks()
 	s := NewSet(Config{
-		Self: ring.Member{ID: 1}, Stores: []*engine.Store{rows}, Tasks: tasks, Timeout: time.Second,
+		Self: ring.Member{ID: 1}, Stores: rows.Stores(), Tasks: tasks, Timeout: time.Second,
 		Clock: process.NewClock(time.Now, new(atomic.Int64)), Log: slog.New(slog.DiscardHandler),
 	})
 	configure := func(ring.Span, *slog.Logger, *slog.Logger) member.Config {

@@ -71,12 +71,13 @@ func newOwners(b *testing.B, d dataset, change ...func(*coord.Config)) *owners {
 	}
 	m := ring.NewMap(ring.ClusterID{1}, [32]byte{2}, 3, ownerPartitions, member(1), member(2), member(3))
 	for i := range x.list {
-		s, err := engine.Open(engine.Options{
+		d, err := engine.OpenDirectory(engine.Options{
 			Dir: b.TempDir(), MemoryBytes: 1 << 30, LogBytes: 1 << 30, Durability: engine.No,
 		})
 		if err != nil {
 			b.Fatal(err)
 		}
+		s := d.Stores()[0]
 		b.Cleanup(func() { _ = s.Close() })
 		var all []ring.Partition
 		for p := range ownerPartitions {
