@@ -53,9 +53,9 @@ func TestKeysThatAKilledImportHasSetAside(t *testing.T) {
 	source.do(0, "DEL", "k3", "passing", "on")
 	other.do(0, "SET", "unrelated", 1)
 	log, dump := filepath.Join(source.Data, "appendonlydir")+" --replace", saved(other)+" --replace"
-	kill := func() {
+	killAfter := func(lines string) {
 		emptyCluster(c.instance)
-		c.do(0, "MSET", "k1", "old", "k2", "old", "k3", "old")
+		runLines(c.instance, 0, lines)
 		importer := startShoal(t, "import", filepath.Join(source.Data, "appendonlydir"), "--replace", "--at", c.Addr)
 		eventually(t, "the log's first writes", func() error {
 			if c.do(0, "GET", "k3") != "log" {
@@ -65,6 +65,7 @@ func TestKeysThatAKilledImportHasSetAside(t *testing.T) {
 		})
 		importer.Kill()
 	}
+	kill := func() { killAfter("MSET k1 old k2 old k3 old") }
 	requireKeys := func(want string) {
 		t.Helper()
 		requireReply(t, c.instance, 0, want, "MGET", "k1", "k2", "k3")
@@ -103,6 +104,21 @@ func TestKeysThatAKilledImportHasSetAside(t *testing.T) {
 	importFile(t, c, 0, log+" --set-aside put-back")
 	requireKeys("[log log old]")
 	requireReply(t, c.instance, 0, "3", "DBSIZE")
+
+	killAfter("DEL k3") // so nothing is set aside
+	runLines(c.instance, 0, "IMPORT END\nSET k3 new")
+	importFile(t, c, 1, log, "has begun in database 0", "--set-aside discard")
+	importFile(t, c, 1, log+" --set-aside put-back --match k*", "have changed since")
+	importFile(t, c, 0, log+" --set-aside discard")
+	requireKeys("[log log new]")
+
+	killAfter("DEL k3")
+	source.do(0, "DEL", "k2")
+	for _, next := range []string{log, log + " --set-aside put-back"} {
+		importFile(t, c, 1, next, "have changed since", "without a source")
+	}
+	importFile(t, c, 0, "--set-aside put-back")
+	requireReply(t, c.instance, 0, "[]", "KEYS", "shoal-import:*")
 }
 
 func TestABackupDuringAnImportRemovesNoOlderOne(t *testing.T) {

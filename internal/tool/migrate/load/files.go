@@ -204,6 +204,10 @@ func (f *Files) prepare(ctx context.Context, t *apply.Target, o Options, planned
 	if err != nil {
 		return err
 	}
+	own := f.stream(o).Name
+	if err := refuseRepeat(leftovers, o.SetAside, f.name, own); err != nil {
+		return err
+	}
 	if err := refuseUnfinished(ctx, t, planned.Targets(), leftovers, o.SetAside); err != nil {
 		return err
 	}
@@ -211,7 +215,7 @@ func (f *Files) prepare(ctx context.Context, t *apply.Target, o Options, planned
 		return err
 	}
 	if planned.Commands > 0 { // replay keeps the import mode that a killed importer has left, and ends it
-		return clearLeftovers(ctx, t, leftovers, o.SetAside, f.stream(o).Name)
+		return clearLeftovers(ctx, t, leftovers, o.SetAside, own)
 	}
 	if err := clearLeftovers(ctx, t, leftovers, o.SetAside, ""); err != nil {
 		return err

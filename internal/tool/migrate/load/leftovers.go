@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"shoal/internal/tool/migrate/apply"
 	"shoal/internal/tool/migrate/rewrite"
@@ -14,6 +15,7 @@ import (
 
 // A copy that is set aside stands for its key only while the import mode keeps other clients from writing. A later
 // process cannot know whether that mode has ended in between, so it uses or deletes such a copy only when told to.
+// The same holds for a key without a copy that the log uses: it may be the import's own, or a client's.
 
 // Decision is the value of --set-aside: what becomes of the keys that an unfinished import has set aside.
 type Decision string
@@ -42,6 +44,7 @@ func (Decision) Type() string { return "decision" }
 type leftover struct {
 	db     int
 	stream string
+	begun  bool  // all copies were made, so the import may have written
 	copies int64 // of keys that the import may have deleted or changed
 }
 
@@ -64,17 +67,36 @@ func findLeftovers(ctx context.Context, t *apply.Target, dbs []int) ([]leftover,
 			return nil, err
 		}
 		for _, stream := range slices.Sorted(maps.Keys(copies)) {
-			replaced, err := exists(ctx, t, db, rewrite.NewNames(stream).Aside())
+			begun, err := exists(ctx, t, db, rewrite.NewNames(stream).Aside())
 			if err != nil {
 				return nil, err
 			}
-			if !replaced { // the keys themselves are intact
+			if !begun { // the keys themselves are intact
 				copies[stream] = 0
 			}
-			found = append(found, leftover{db: db, stream: stream, copies: copies[stream]})
+			found = append(found, leftover{db: db, stream: stream, begun: begun, copies: copies[stream]})
 		}
 	}
 	return found, nil
+}
+
+// refuseRepeat fails if an unfinished import of the same source has written keys that this one could take for the
+// cluster's, or the other way round. source begins the names of all its streams, and own is that of this import.
+func refuseRepeat(leftovers []leftover, d Decision, source, own string) error {
+	for _, l := range leftovers {
+		switch {
+		case !l.begun || !strings.HasPrefix(l.stream, source) || d == Discard:
+		case l.stream != own:
+			return fmt.Errorf("the source, --match or --db have changed since an unfinished import into database %d, "+
+				"so the keys that it has written would stay even if the source has deleted them: unless it is still "+
+				"running, run shoal import --set-aside put-back without a source, and delete those keys", l.db)
+		case d == "" && l.copies == 0: // refuseUnfinished reports copies
+			return fmt.Errorf("an unfinished import of this source has begun in database %d: unless it is still "+
+				"running, add --set-aside put-back, which also undoes what clients have since done to the keys of the "+
+				"log, or --set-aside discard, which keeps even those that the log deletes", l.db)
+		}
+	}
+	return nil
 }
 
 // refuseUnfinished fails if another import is writing to one of the databases, or if one has left keys set aside. A
@@ -106,19 +128,15 @@ func databasesOf(leftovers []leftover) (dbs []int) {
 }
 
 // clearLeftovers carries out a decision, and deletes the imports' own keys. The stream own is about to be repeated:
-// unless its copies are discarded, it must recognize its earlier attempt, and puts them back itself.
+// with PutBack it must recognize its earlier attempt, and puts the copies back itself.
 func clearLeftovers(ctx context.Context, t *apply.Target, leftovers []leftover, d Decision, own string) error {
 	for _, l := range leftovers {
 		names := rewrite.NewNames(l.stream)
 		var err error
-		switch keep := d == PutBack && l.copies > 0; {
-		case l.stream == own && keep:
-		case l.stream == own && l.copies == 0:
-			err = removeMatching(ctx, t, l.db, names.Aside()+"{*")
-		case keep:
-			err = undo(ctx, t, l.db, names)
-		default:
+		if d != PutBack || !l.begun {
 			err = removeKeys(ctx, t, l.db, names.Aside(), names.Prefix()+"*")
+		} else if l.stream != own {
+			err = undo(ctx, t, l.db, names)
 		}
 		if err != nil {
 			return err

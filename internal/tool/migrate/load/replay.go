@@ -3,6 +3,7 @@ package load
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"slices"
@@ -43,7 +44,11 @@ func (f *Files) eachCommand(ctx context.Context, o Options, fn func(args [][]byt
 
 // stream describes the commands of the files.
 func (f *Files) stream(o Options) apply.Config {
-	c := o.Stream(fmt.Sprint(f.name, "-", f.Size())) // a log that has grown changes other keys
+	name := fmt.Sprint(f.name, "-", f.Size()) // a log that has grown changes other keys, and so do other options
+	if len(o.Match) > 0 || len(o.Databases) > 0 {
+		name += fmt.Sprintf("-%.4x", sha256.Sum256(fmt.Appendf(nil, "%q %v", o.Match, map[int]int(o.Databases))))
+	}
+	c := o.Stream(name)
 	c.Alone = true
 	return c
 }
