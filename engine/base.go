@@ -7,7 +7,7 @@ import (
 )
 
 func (s *base) writable() error {
-	if s.closed {
+	if s.closed || s.abandoned {
 		return sorted.ErrClosed
 	}
 	return s.failure()

@@ -26,6 +26,8 @@ type base struct {
 	others   figures // of the other stores, as of a recent Maintain
 	closed   bool
 
+	abandoned bool // see Store.Abandon
+
 	replicas replicas
 	stats    counters
 	arena    causal.Arena

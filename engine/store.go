@@ -43,6 +43,10 @@ func (s *Store) start() {
 	s.beginCheckpoint()
 }
 
+// Abandon is for a caller that cannot complete the current tick. The store writes nothing more, neither of that tick
+// nor of the memory that it has changed. Close then only fsyncs, and the next start proceeds as after a crash.
+func (s *Store) Abandon() { s.abandoned = true }
+
 // Close ends the tick and fsyncs. The last store of a directory to close releases it. Close writes no checkpoint, so it
 // is fast: the next Open reads the remaining rows from the log, at about the cost of reading them from the sorted
 // store.
@@ -52,19 +56,23 @@ func (s *Store) Close() error {
 	}
 	s.loader.Close()
 	s.recounter.close()
-	err := s.EndTick()
+	var err error
+	if !s.abandoned {
+		err = s.EndTick()
+	}
 	s.spiller.close()
 	err = errors.Join(err, s.Sync())
 	if err == nil {
 		err = s.failure()
 	}
-	if err == nil {
+	clean := err == nil && !s.abandoned
+	if clean {
 		if cerr := s.saveCounts(); cerr != nil {
 			s.log.Warn("cannot save the key counts", "error", cerr)
 		}
 	}
 	s.closeFiles()
-	return errors.Join(err, s.leave(err == nil))
+	return errors.Join(err, s.leave(clean))
 }
 
 // closeFiles ends the store's use of the disk.

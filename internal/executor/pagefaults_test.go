@@ -16,7 +16,7 @@ func TestAnUnreadablePageAnswersTheClientsOfOtherLoops(t *testing.T) {
 	own, other := new(entry), new(entry)
 	other.mail.loop = loop.New(nil)
 	x := &Executor{env: env{tasks: process.NewTasks(), board: &board{entries: []*entry{own, other}}, entry: own}}
-	x.blocked.batches = &x.batches
+	x.blocked.batches, x.store = &x.batches, newIdleExecutor(t).store
 	p := &part{home: 1, out: make([]wire.Result, 1)}
 	x.batches.add(&batch{out: p.out, left: 1, part: p, done: make(chan struct{}, 1)})
 
@@ -30,6 +30,29 @@ func TestAnUnreadablePageAnswersTheClientsOfOtherLoops(t *testing.T) {
 	}
 	if len(x.tasks.Failed()) == 0 {
 		t.Error("the node does not stop")
+	}
+}
+
+func TestATickThatMetAnUnreadablePageIsNeverWritten(t *testing.T) {
+	x := newIdleExecutor(t)
+	if err := x.store.Create(0); err != nil {
+		t.Fatal(err)
+	}
+	before := x.store.LogPosition()
+
+	x.tick(func(int64) {
+		x.store.Mark(wire.Ref{Key: []byte("k")}, []causal.Dot{{Actor: 7, Seq: 1}})
+		panic(causal.PageFault{Err: errors.New("bad sector")})
+	})
+
+	if err := x.store.Create(1); err == nil {
+		t.Error("a later call ends the tick")
+	}
+	if err := x.store.Close(); err != nil {
+		t.Error(err)
+	}
+	if after := x.store.LogPosition(); after != before {
+		t.Errorf("the log has grown from record %d to %d", before, after)
 	}
 }
 

@@ -117,6 +117,9 @@ func (x *Executor) settled() bool {
 // maintain does a little of the engine's background work, tells the engine when a lost log tail has been made up for,
 // and reports whether more work remains.
 func (x *Executor) maintain() (more bool) {
+	if x.service.closed {
+		return false
+	}
 	more, err := x.store.Maintain(maintainRows)
 	if err != nil {
 		x.log.Error("background maintenance of the store failed", "err", err)
