@@ -183,6 +183,9 @@ func (e *Evaluator) issueAll(op *wire.Op, g *group, res wire.Result) (wire.Resul
 	if text := e.runner.TooLarge(changes, nil); text != "" {
 		return wire.Result{Status: wire.Failed, Err: text}, nil
 	}
+	if len(g.dots) == 0 && !e.runner.HasRoom(changes...) { // after a first attempt, the error would be untrue
+		return wire.Result{Status: wire.Failed, Err: runner.ErrNoRoom}, nil
+	}
 	rep := e.store.Replica(op.Partition)
 	g.dots, g.creates = g.dots[:0], e.runner.Space.Creates()
 	if e.runner.Space.SettledDots != nil { // too many to copy in the tick

@@ -35,7 +35,8 @@ func (f *forwarder) start(p *operation) step {
 
 // flagsOf returns the flags of a request that is not handed over; see answerWithRow.
 func (f *forwarder) flagsOf(op *wire.Op) wire.Flags {
-	if op.Code.Write() && op.Code.Keyed() && f.canServe(op) && !f.view.skewed[f.cfg.Self] {
+	if op.Code.Write() && op.Code.Keyed() && f.canServe(op) && !f.view.skewed[f.cfg.Self] &&
+		f.cfg.HasRoomFor(op.Size()) {
 		return wire.FlagShared
 	}
 	return 0

@@ -28,6 +28,9 @@ type disk struct {
 	tables    atomic.Int64 // bytes of the sorted store
 	uses      []diskUse    // by store
 
+	free     atomic.Int64 // bytes, without the workspace
+	measured atomic.Bool  // free is known
+
 	judging sync.Mutex // guards the rest
 	lowAt   int64      // when the level was last above wire.SpaceAmple
 	ceiling int64      // bytes of data above which space is scarce; set when it becomes low
@@ -62,6 +65,8 @@ func (d *disk) measure(now int64) {
 	if !known {
 		return
 	}
+	d.free.Store(avail - d.reclaimer.workspace.Held())
+	d.measured.Store(true)
 	// Unlike the current free space, this estimate changes smoothly, so equal nodes become low together.
 	free, data := avail, int64(0)
 	for i := range d.uses {

@@ -47,6 +47,19 @@ func (s *Store) Space() wire.DiskSpace {
 	return s.disk.space()
 }
 
+// largeWrite is the size from which a write is compared with the free space. The reserve covers smaller ones.
+const largeWrite = 1 << 20
+
+// Fits reports whether the disk has room for that many more bytes. Callers check it before a large write, because a
+// tick that does not fit cannot end. It is cheap, and lags other users of the disk by a call of Maintain.
+func (s *Store) Fits(bytes int) bool {
+	if bytes < largeWrite || !s.disk.measured.Load() {
+		return true
+	}
+	unmeasured := max(0, s.wal.Bytes()-s.space.logged) + int64(s.tick.Len())
+	return int64(bytes)+unmeasured+leastFree <= s.disk.free.Load()
+}
+
 // watch measures the disk after every twentieth of a segment's file.
 func (x *space) watch() {
 	if grown := x.wal.Bytes() - x.logged; grown < 0 || grown >= x.wal.SegmentSpace()/20 {

@@ -35,7 +35,11 @@ func (x *Executor) peerDown(peer ring.NodeID) {
 func (x *Executor) onFrame(source tcp.Source, frame []byte, more bool) {
 	from, boot, arrived := source.Node, causal.Actor(source.Incarnation), false
 	handle := func(now int64) {
-		if x.member.Fenced(boot) || x.jobs.deferHeavy(now, source, frame) {
+		if x.member.Fenced(boot) {
+			return
+		}
+		if x.jobs.deferHeavy(now, source, frame) {
+			x.expectCopies(now, len(frame))
 			return
 		}
 		h, msgs, err := x.inbox.take(frame)
@@ -48,6 +52,9 @@ func (x *Executor) onFrame(source tcp.Source, frame []byte, more bool) {
 		x.evictor.onFrame(now, from, h, msgs)
 		if h.State&wire.StateBusy != 0 {
 			x.demand.peerIsBusy(now)
+		}
+		if !x.store.Fits(2 * len(frame)) { // no frame takes more, so most need no closer look
+			x.expectCopies(now, copiedBytes(msgs))
 		}
 		if x.member.Admit(now, from, h.Epoch, msgs) {
 			f := peerFrame{from: from, boot: boot, epoch: h.Epoch, bytes: frame}

@@ -19,6 +19,7 @@ type tickState struct {
 	open      bool         // a step has run since the last tick ended
 	diskShort bool         // as the clients were last told
 	events    types.Events // as the member was last told
+	missed    missedCopy
 	group     groupCommit
 	resumed   []*batch // a spare list that only the event loop uses, without the lock
 

@@ -30,6 +30,37 @@ func (r *Runner) TooLarge(changes []types.Change, before func(key []byte) causal
 	return ""
 }
 
+// ErrNoRoom is the error of a write for which HasRoom is false.
+const ErrNoRoom = "MISCONF the write is too large for the free disk space of the node that coordinates it: write " +
+	"less at once, delete keys, or free disk space"
+
+// HasRoom reports whether this node's disk can hold the changes of one operation. They take their size in the log and
+// again in a checkpoint. A strong database also logs them as an entry.
+func (r *Runner) HasRoom(changes ...types.Change) bool {
+	copies, whole, written := 2, 0, 0
+	if r.Rules.Strong {
+		copies++
+	}
+	for i := range changes {
+		whole += changes[i].After.Bytes()
+	}
+	if r.cfg.HasRoomFor(copies * whole) { // which spares the work for the deltas
+		return true
+	}
+	for i := range changes {
+		written += writtenBytes(changes[i].After)
+	}
+	return r.cfg.HasRoomFor(copies * written)
+}
+
+// writtenBytes returns how much of a changed row's values is logged.
+func writtenBytes(row causal.Row) int {
+	if delta, ok := row.ToDelta(); ok {
+		return delta.Bytes()
+	}
+	return row.Bytes()
+}
+
 // keyTooLarge returns an error if a write would make a key's values exceed one owner's share of MaxRow. In a network
 // partition each owner may write alone, and afterward all their values are siblings: beyond MaxRow they could never be
 // replicated. A strong database has the same limit, so that each of its keys can switch back.

@@ -16,6 +16,8 @@ type Config struct {
 	Scripts   types.Scripts // nil: scripts do not run
 	// Miscounts, if set, reports whether corruption has made a partition's counts of keys wrong.
 	Miscounts func(p ring.Partition) bool
+	// Fits, if set, reports whether this node's disk has room for that many more bytes.
+	Fits func(bytes int) bool
 	// Panicked is called on the panicking stack when a command panics; the command then returns an error. If it is
 	// nil, the panic propagates.
 	Panicked func(code types.Code, cause any)
@@ -23,6 +25,9 @@ type Config struct {
 
 // Miscounted reports whether a partition's keys must not be counted.
 func (c *Config) Miscounted(p ring.Partition) bool { return c.Miscounts != nil && c.Miscounts(p) }
+
+// HasRoomFor reports whether this node's disk can take that many more bytes.
+func (c *Config) HasRoomFor(bytes int) bool { return c.Fits == nil || c.Fits(bytes) }
 
 // Runner evaluates one operation at a time, and reuses its memory for the next. It is not safe for concurrent use.
 type Runner struct {

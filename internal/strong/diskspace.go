@@ -15,6 +15,18 @@ import (
 // reserveBytes bounds the entries that a replica stores while its disk is full.
 const reserveBytes = 1 << 20
 
+// StoredBytes estimates what a replica logs for the Blob of a wire.MsgStrong.
+func StoredBytes(message []byte) int {
+	switch {
+	case len(message) == 0:
+	case kind(message[0]) == msgRaft: // as entries, and again as rows
+		return 2 * len(message)
+	case kind(message[0]) == msgChunk:
+		return len(message)
+	}
+	return 0
+}
+
 // lacksRoom reports whether full disks keep the connected voters from being a majority.
 func (d *disk) lacksRoom() bool {
 	full, able := 0, 0

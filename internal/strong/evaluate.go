@@ -226,10 +226,13 @@ func (e *evaluator) rowBefore(key []byte) causal.Row {
 	return row
 }
 
-// commit adds the changes of an operation to the open entry, unless that would not fit a frame.
+// commit adds the changes of an operation to the open entry, unless that would not fit a frame or the disk.
 func (e *evaluator) commit(op *wire.Op, changes []types.Change, hlc uint64) (errText string) {
 	if len(changes) == 0 {
 		return ""
+	}
+	if !e.runner.HasRoom(changes...) {
+		return runner.ErrNoRoom
 	}
 	dots := 0
 	for i := range changes {

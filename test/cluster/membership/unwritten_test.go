@@ -14,7 +14,14 @@ import (
 	"shoal/test/quotafs"
 )
 
-// A write that is larger than the room that the log has reserved keeps its tick from ending.
+// boastingDisk reports free space that it does not have.
+type boastingDisk struct{ *quotafs.FS }
+
+func (boastingDisk) GetDiskUsage(string) (vfs.DiskUsage, error) {
+	return vfs.DiskUsage{TotalBytes: 1 << 30, AvailBytes: 1 << 30}, nil
+}
+
+// A write keeps its tick from ending if its space is taken after the node has measured the disk.
 func TestPeersTakeOverFromANodeWhoseTickDoesNotFitItsDisk(t *testing.T) {
 	InBubble(t, func(t *testing.T, w *World) {
 		w.Three(SmallLog)
@@ -26,11 +33,10 @@ func TestPeersTakeOverFromANodeWhoseTickDoesNotFitItsDisk(t *testing.T) {
 		full, other := w.All[at], w.All[(at+1)%3]
 		disk := quotafs.New(full.Disk, 1<<30)
 		full.Stop()
-		full.WrapDisk = func(vfs.FS) vfs.FS { return disk }
+		full.WrapDisk = func(vfs.FS) vfs.FS { return boastingDisk{disk} }
 		full.Up()
 		w.InSync(20*time.Second, w.All...)
 
-		full.Full.Store(true)
 		disk.LeaveFree(-1 << 30) // another program also takes what the node frees
 		c := other.Client(NoRetries)
 		_ = c.Set(context.Background(), "large", strings.Repeat("x", 5<<20), 0).Err() // it may be uncertain
@@ -41,7 +47,6 @@ func TestPeersTakeOverFromANodeWhoseTickDoesNotFitItsDisk(t *testing.T) {
 			time.Sleep(50 * time.Millisecond)
 		}
 
-		full.Full.Store(false)
 		disk.LeaveFree(1 << 30)
 		w.Together(20*time.Second, w.All...)
 		Want(t, full.Client(), "v", "GET", NumberedKey(39))

@@ -105,6 +105,60 @@ func (x *smallDisks) fill(enough func() bool) {
 	}
 }
 
+// A write that the coordinator's disk cannot hold is refused, and everything else goes on.
+func TestAWriteThatIsLargerThanTheFreeSpaceIsRefused(t *testing.T) {
+	for _, strong := range []bool{false, true} {
+		t.Run(fmt.Sprint("strong=", strong), func(t *testing.T) {
+			InBubble(t, func(t *testing.T, w *World) {
+				x := newSmallDisks(w, strong, 4, 4, 4)
+				c := x.nodes[0].Client(Database(x.db), NoRetries)
+				Do(t, c, "SET", "k", "v")
+				for _, command := range [][]any{
+					{"SETRANGE", "k", 60 << 20, "x"},
+					{"EVAL", "redis.call('SETRANGE', KEYS[1], ARGV[1], 'x')", 1, "k", 60 << 20},
+				} {
+					err := c.Do(Background, command...).Err()
+					if err == nil || !strings.HasPrefix(err.Error(), "MISCONF the write is too large") {
+						t.Fatalf("%s: %v", command[0], err)
+					}
+					Want(t, c, "v", "GET", "k")
+					Want(t, c, "OK", "SET", "k", "v")
+				}
+			})
+		})
+	}
+}
+
+// An owner whose disk cannot hold a copy abstains, keeps answering, and catches up when it has room.
+func TestACopyThatIsLargerThanTheFreeSpaceIsLeftToTheOtherOwners(t *testing.T) {
+	for _, strong := range []bool{false, true} {
+		t.Run(fmt.Sprint("strong=", strong), func(t *testing.T) {
+			InBubble(t, func(t *testing.T, w *World) {
+				x := newSmallDisks(w, strong, 500, 500, 500)
+				value, stored := strings.Repeat("x", 40<<20), 0
+				for i := 0; stored == 0; i++ { // until the node with little room is not the coordinator
+					c := x.nodes[i].Client(Database(x.db), NoRetries)
+					x.disks[i].LeaveFree(diskReserve/2 + 4<<20)
+					time.Sleep(2 * time.Second)
+					if err := c.Set(Background, "k", value, 0).Err(); err == nil {
+						stored++
+						time.Sleep(5 * time.Second)
+						Want(t, c, int64(len(value)), "STRLEN", "k")
+						Want(t, c, "OK", "SET", "other", "v")
+					} else if !strings.HasPrefix(err.Error(), "MISCONF") || i > 0 {
+						t.Fatal(err)
+					}
+					x.disks[i].LeaveFree(1 << 30)
+				}
+				if strings.Contains(w.Logs.String(), "no room for writes that have begun") {
+					t.Error("a node has waited for space")
+				}
+				x.Together(30*time.Second, x.nodes...)
+			})
+		})
+	}
+}
+
 func (x *smallDisks) eachKey(f func(key string)) {
 	for i := range x.keys {
 		if i == 0 || x.key(i) != x.key(i-1) {
