@@ -183,10 +183,15 @@ func IsNumber(text []byte) bool {
 }
 
 func mergeAsStrings(a, b []byte) bool {
-	return bytes.Equal(a, b) || isHyperLogLog(a) && isHyperLogLog(b)
+	return bytes.Equal(a, b) || IsHyperLogLog(a) && IsHyperLogLog(b)
 }
 
-func isHyperLogLog(text []byte) bool { return bytes.HasPrefix(text, []byte("HYLL")) }
+// IsHyperLogLog reports whether a string has the header of the sparse form, or the header and size of the dense one.
+func IsHyperLogLog(text []byte) bool {
+	const headerSize, denseSize = 16, 12304
+	return len(text) >= headerSize && string(text[:4]) == "HYLL" &&
+		(text[4] == 1 || text[4] == 0 && len(text) == denseSize)
+}
 
 // collectionRivals returns one version for each type of live collection in a row, newest first.
 func collectionRivals(row Row, shown *Version, now int64) (rivals []Version) {

@@ -15,7 +15,7 @@ func (c *Conflict) Losers(row Row, now int64) (dots []Dot, mayMerge bool) {
 		v := &row.Versions[i]
 		if row.Live(v, now) && !isPartOf(v, winner) {
 			dots = append(dots, v.Dot)
-			mayMerge = mayMerge || !v.isString() || isHyperLogLog(PlainText(v))
+			mayMerge = mayMerge || !v.isString() || IsHyperLogLog(PlainText(v))
 		}
 	}
 	return dots, mayMerge || c.Kind == conflict.Type

@@ -106,6 +106,7 @@ func TestEveryKindOfConflictIsListedAndResolved(t *testing.T) {
 			"scard => 2; siblings => 1", `get => "v"; siblings => 1`}},
 		{"", "rpush a", "hset a 1", "type: 1 field 1 item", []string{"hlen => 1", "lrange 0 -1 => [a]"}},
 		{"", "incr", "xadd 1-1 f v", "type: 1 entry 1", []string{"xlen => 1", `get => "1"`}},
+		{"", "set HYLLa", "set HYLLb", "value: HYLLb HYLLa", []string{`get => "HYLLb"`, `get => "HYLLa"`}},
 		{"set a", "del", "set b", "delete: b (deleted)", []string{`get => "b"`, "exists => 0"}},
 		{"set a ex 100", "set b", "getdel", "delete: b (deleted)", []string{`get => "b"`, "exists => 0"}},
 		{"hset a 1", "hset b 1 c 1", "del", "delete: 2 fields (deleted)", []string{"hlen => 2", "exists => 0"}},
@@ -153,6 +154,14 @@ func TestAReplyWithoutAVisibleRivalIsMalformed(t *testing.T) {
 	for _, rivals := range [][]conflict.Rival{nil, {{ID: "1", Deleted: true}}} {
 		reply := AppendConflict([]byte("*2\r\n$0\r\n\r\n*1\r\n*3\r\n"), conflict.Conflict{Rivals: rivals})
 		if _, _, err := DecodeConflicts(reply); err == nil {
+			t.Errorf("%q is accepted", reply)
+		}
+	}
+}
+
+func TestAReplyWithAnEmptyLineOrANegativeLengthIsMalformed(t *testing.T) {
+	for _, reply := range []string{"\r\n", "*2\r\n$-1\r\n*0\r\n"} {
+		if _, _, err := DecodeConflicts([]byte(reply)); err == nil {
 			t.Errorf("%q is accepted", reply)
 		}
 	}

@@ -51,7 +51,7 @@ func dumpedValue(c *Call, v *causal.Version) rdb.Value {
 		return e.dump()
 	}
 	text := v.Payload
-	if len(c.Row.Versions) > 1 && isHyperLogLog(text) { // each sibling has counted its own elements
+	if len(c.Row.Versions) > 1 && causal.IsHyperLogLog(text) { // each sibling has counted its own elements
 		var all hyperLogLog
 		if _, ok := c.hyperLogLog(&all); ok && len(c.values()) > 1 {
 			text = all.encode()

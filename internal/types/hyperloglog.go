@@ -69,13 +69,7 @@ func (h *hyperLogLog) merge(other *hyperLogLog) {
 	}
 }
 
-// isHyperLogLog reports whether a string has the format of a HyperLogLog.
-func isHyperLogLog(b []byte) bool {
-	return len(b) >= hllHeaderSize && string(b[:4]) == "HYLL" &&
-		(b[4] == hllSparse || b[4] == 0 && len(b) == hllDenseSize)
-}
-
-// decode reads a string for which isHyperLogLog is true. It returns false if there are too few or too many registers.
+// decode reads a string for which causal.IsHyperLogLog is true. It returns false for a wrong number of registers.
 //
 // The sparse encoding consists of 00nnnnnn: n+1 zeros; 01nnnnnn nnnnnnnn: n+1 zeros; and 1vvvvvnn: n+1 registers of
 // value v+1.

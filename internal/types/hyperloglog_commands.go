@@ -34,7 +34,7 @@ func (c *Call) hyperLogLog(h *hyperLogLog) (v *causal.Version, ok bool) {
 	if !ok || v == nil {
 		return v, ok
 	}
-	if !isHyperLogLog(v.Payload) {
+	if !causal.IsHyperLogLog(v.Payload) {
 		c.fail("WRONGTYPE Key is not a valid HyperLogLog string value.")
 		return nil, false
 	}
@@ -53,7 +53,7 @@ func (h *hyperLogLog) mergeVersions(versions []causal.Version, now int64) {
 	for i := range versions {
 		var other hyperLogLog
 		if x := &versions[i]; x.Live(now) && isString(x) &&
-			isHyperLogLog(causal.PlainText(x)) && other.decode(causal.PlainText(x)) {
+			causal.IsHyperLogLog(causal.PlainText(x)) && other.decode(causal.PlainText(x)) {
 			h.merge(&other)
 		}
 	}
@@ -61,7 +61,7 @@ func (h *hyperLogLog) mergeVersions(versions []causal.Version, now int64) {
 
 // withHyperLogLogs returns the union of a HyperLogLog and those among its siblings. Any other string is unchanged.
 func withHyperLogLogs(text []byte, siblings []causal.Version, now int64) []byte {
-	if !isHyperLogLog(text) {
+	if !causal.IsHyperLogLog(text) {
 		return text
 	}
 	var own hyperLogLog

@@ -3,6 +3,8 @@ package types
 import (
 	"fmt"
 	"testing"
+
+	"shoal/internal/causal"
 )
 
 func TestHyperLogLogs(t *testing.T) {
@@ -51,7 +53,7 @@ func TestEstimates(t *testing.T) {
 		}
 		b := h.encode()
 		var again hyperLogLog
-		if !isHyperLogLog(b) || !again.decode(b) || again.registers != h.registers {
+		if !causal.IsHyperLogLog(b) || !again.decode(b) || again.registers != h.registers {
 			t.Fatalf("%d elements: what was written cannot be read", added)
 		}
 		if int(again.count()) != x.estimate || len(b) != x.size {

@@ -76,7 +76,8 @@ func hiddenVersions(versions []causal.Version, shown causal.Kind) (n int) {
 		case v.Kind != shown:
 			n++
 		case v.Kind == causal.KindSet || v.Kind == causal.KindStream: // their concurrent versions merge
-		case v.Kind == causal.KindString && isHyperLogLog(value) && isHyperLogLog(versions[len(versions)-1].Payload):
+		case v.Kind == causal.KindString && causal.IsHyperLogLog(value) &&
+			causal.IsHyperLogLog(versions[len(versions)-1].Payload):
 		default:
 			if winner, ok := newest[string(name)]; !ok {
 				newest[string(name)] = value

@@ -290,7 +290,7 @@ type replyReader struct {
 // line reads the kind and the number of a line.
 func (r *replyReader) line(kind byte) int64 {
 	text, rest, ok := bytes.Cut(r.b, []byte("\r\n"))
-	if !ok || text[0] != kind {
+	if !ok || len(text) == 0 || text[0] != kind {
 		r.b, r.bad = nil, true
 		return 0
 	}
@@ -305,7 +305,7 @@ func (r *replyReader) line(kind byte) int64 {
 
 func (r *replyReader) bulk() []byte {
 	n := r.line('$')
-	if r.bad || int(n)+2 > len(r.b) {
+	if r.bad || n < 0 || int(n)+2 > len(r.b) {
 		r.b, r.bad = nil, true
 		return nil
 	}
