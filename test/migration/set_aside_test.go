@@ -121,6 +121,21 @@ func TestKeysThatAKilledImportHasSetAside(t *testing.T) {
 	requireReply(t, c.instance, 0, "[]", "KEYS", "shoal-import:*")
 }
 
+func TestAKeyThatCannotBeSetAsideIsNotDeleted(t *testing.T) {
+	t.Parallel()
+	source, c, long := startLogging(t, redis74), startCluster(t, 1), strings.Repeat("k", 65536)
+	source.do(0, "SET", "other", "log")
+	source.do(0, "SET", long, "log")
+	source.do(0, "DEL", long)
+	c.do(0, "MSET", long, "old", "other", "old")
+	log := filepath.Join(source.Data, "appendonlydir") + " --replace"
+	importFile(t, c, 1, log, "too long to set it aside")
+	requireReply(t, c.instance, 0, "[old old]", "MGET", long, "other")
+	c.do(0, "DEL", long)
+	importFile(t, c, 0, log)
+	requireReply(t, c.instance, 0, "[<nil> log]", "MGET", long, "other")
+}
+
 func TestABackupDuringAnImportRemovesNoOlderOne(t *testing.T) {
 	t.Parallel()
 	c, dir := startCluster(t, 1), t.TempDir()

@@ -2,6 +2,7 @@ package load
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -47,11 +48,8 @@ func (f *Files) clearKeys(ctx context.Context, o Options, config apply.Config) e
 			return err
 		}
 	}
-	err := f.forUsedKeys(ctx, o, unsaved, func(db int, key []byte) command {
-		if aside := names.AsideName(db, key); len(aside) <= types.MaxKey {
-			return command{"COPY", key, aside, "REPLACE"}
-		}
-		return command{"DEL", key}
+	err := f.forUsedKeys(ctx, o, unsaved, func(db int, key []byte) (command, error) {
+		return setAside(ctx, t, db, key, names.AsideName(db, key))
 	})
 	if err != nil {
 		return err
@@ -64,6 +62,19 @@ func (f *Files) clearKeys(ctx context.Context, o Options, config apply.Config) e
 	return f.forUsedKeys(ctx, o, occupied, deleteKey)
 }
 
+// setAside returns the command that copies a key, or nil if there is nothing to copy.
+func setAside(ctx context.Context, t *apply.Target, db int, key, aside []byte) (command, error) {
+	if len(aside) <= types.MaxKey {
+		return command{"COPY", key, aside, "REPLACE"}, nil
+	}
+	found, err := exists(ctx, t, db, string(key))
+	if err != nil || !found {
+		return nil, err
+	}
+	return nil, fmt.Errorf("the log uses the key %.40q... of database %d, whose name is too long to set it aside: "+
+		"rename or delete it in the cluster first", key, db)
+}
+
 func exists(ctx context.Context, t *apply.Target, db int, key string) (bool, error) {
 	var n int64
 	err := t.Retry(ctx, func() (err error) {
@@ -73,8 +84,11 @@ func exists(ctx context.Context, t *apply.Target, db int, key string) (bool, err
 	return n > 0, err
 }
 
-// forUsedKeys runs a command, which may be repeated, on each key that the log uses in some databases.
-func (f *Files) forUsedKeys(ctx context.Context, o Options, dbs []int, on func(db int, key []byte) command) error {
+// keyStep returns a command for a key, which may be repeated, or nil.
+type keyStep func(db int, key []byte) (command, error)
+
+// forUsedKeys takes a step on each key that the log uses in some databases.
+func (f *Files) forUsedKeys(ctx context.Context, o Options, dbs []int, on keyStep) error {
 	if len(dbs) == 0 {
 		return nil
 	}
@@ -92,7 +106,11 @@ func (f *Files) forUsedKeys(ctx context.Context, o Options, dbs []int, on func(d
 				handled, remembered = map[keyID]bool{}, 0
 			}
 			handled[keyID{db, string(key)}] = true
-			err = w.add(db, on(db, key), len(key))
+			var step command
+			step, err = on(db, key)
+			if step != nil {
+				err = w.add(db, step, len(key))
+			}
 		})
 		return err
 	}))
@@ -146,7 +164,7 @@ func (f *Files) rollBack(ctx context.Context, o Options, config apply.Config) er
 	return nil
 }
 
-func deleteKey(_ int, key []byte) command { return command{"DEL", key} }
+func deleteKey(_ int, key []byte) (command, error) { return command{"DEL", key}, nil }
 
 // removeKeys deletes one key, and then all that match a pattern.
 func removeKeys(ctx context.Context, t *apply.Target, db int, first, pattern string) error {
