@@ -210,7 +210,7 @@ var generalMetrics = []metric{
 		func(s *Status) any { return s.unreadable() }},
 	{"stats", "disk_reads_background", counter, "Reads of rows or ranges on disk during which other requests ran.",
 		func(s *Status) any { return s.BackgroundReads }},
-	{"stats", "disk_reads_blocking", counter, "Reads of rows or ranges on disk for which all requests waited.",
+	{"stats", "disk_reads_blocking", counter, "Reads of rows or ranges on disk for which a whole thread waited.",
 		func(s *Status) any { return s.BlockingReads }},
 	{"stats", "disk_reads_pending", gauge, "Background reads that are queued or running.",
 		func(s *Status) any { return s.ReadsPending }},
