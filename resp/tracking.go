@@ -307,7 +307,8 @@ func (x *trackingTable) sortedIDs() []int64 {
 	return ids
 }
 
-// invalidateReaders notifies the readers of a key and removes it from the table. The lock is held.
+// invalidateReaders notifies the readers of a key and removes them from the table. A writer with NOLOOP is not told, so
+// it stays: a read that follows its write in one pipeline was recorded before this change. The lock is held.
 func (x *trackingTable) invalidateReaders(change wire.Change) {
 	ids := x.readers[string(change.Key)]
 	if ids == nil {
@@ -316,10 +317,16 @@ func (x *trackingTable) invalidateReaders(change wire.Change) {
 	delete(x.readers, string(change.Key))
 	x.items -= len(ids)
 	for _, id := range ids {
-		if c := x.clients[id]; c != nil {
-			if t := c.tracker.Load(); !t.broadcast && !(t.noLoop && change.By == c.id) {
-				x.send(c, [][]byte{change.Key})
-			}
+		c := x.clients[id]
+		if c == nil {
+			continue
+		}
+		switch t := c.tracker.Load(); {
+		case t.broadcast:
+		case t.noLoop && change.By == id:
+			x.addReader(string(change.Key), id)
+		default:
+			x.send(c, [][]byte{change.Key})
 		}
 	}
 }

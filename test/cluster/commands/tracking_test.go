@@ -39,6 +39,17 @@ func TestClientSideCaching(t *testing.T) {
 				t.Errorf("client %d keeps %d values after FLUSHALL", k+1, len(c.Kept))
 			}
 		}
+		for _, line := range []string{"MULTI", "SET own 1", "GET own", "EXEC"} {
+			cachers[2].Ask(line)
+		}
+		cachers[2].Kept["own"] = "1"
+		time.Sleep(5 * time.Millisecond)
+		Do(t, writers[0], "SET", "own", "2")
+		time.Sleep(5 * time.Millisecond)
+		cachers[2].Ask("PING")
+		if len(cachers[2].Kept) > 0 {
+			t.Error("with NOLOOP, a value that was read after the client's own write is never invalidated")
+		}
 		Do(t, writers[0], "SET", "ends", "v", "PX", "100")
 		cachers[2].Get("ends")
 		time.Sleep(3 * time.Second)
