@@ -205,6 +205,23 @@ func TestInfo(t *testing.T) {
 	}
 }
 
+func TestConfigRewriteWritesKeyspaceEventsThatAnotherNodeHasSet(t *testing.T) {
+	var written []InfoField
+	s, _ := cmdServe(t, newCmdBackend(), func(o *Options) {
+		o.Rewrite = func(changed []InfoField) error {
+			written = changed
+			return nil
+		}
+	})
+	for _, letters := range []string{"xE", ""} {
+		events, _ := types.ParseEvents(letters)
+		s.opts.Relay.SetEvents(events)
+		if err := s.RewriteConfig(); err != nil || !slices.Equal(written, []InfoField{{eventsParameter, letters}}) {
+			t.Errorf("for %q, %v is written: %v", letters, written, err)
+		}
+	}
+}
+
 func TestConfigRewriteWritesChangedParameters(t *testing.T) {
 	var written [][]InfoField
 	var full error

@@ -118,7 +118,7 @@ func changeable(srv *Server) parameterList {
 		{"maxmemory-samples", strconv.FormatInt(s.MemorySamples.Load(), 10),
 			notifyNode(setNumber(1, math.MaxInt32, s.MemorySamples.Store))},
 		{"maxmemory-clients", s.clientMemoryText(), setClientMemory},
-		{"notify-keyspace-events", srv.opts.Relay.Events().String(), setEvents(srv.opts.Relay)},
+		{eventsParameter, srv.opts.Relay.Events().String(), setEvents(srv.opts.Relay)},
 		{"protected-mode", yesNo(s.ProtectedMode.Load()), setYesNo(s.ProtectedMode.Store)},
 		{"redis-version", versionChoices[s.redisVersion.Load()], setRedisVersion},
 		{"requirepass", srv.opts.Users.PasswordInForce(), setPassword},

@@ -12,7 +12,16 @@ type changed struct {
 	sync.Mutex
 	configured map[string]string // the changed parameters, with the values that a restart would give them
 	shared     SharedValues
+	hasEvents  bool // the file or another source of settings has notify-keyspace-events
 }
+
+// mustWrite reports whether CONFIG REWRITE writes a parameter. The keyspace events may have been set on another node.
+func (c *changed) mustWrite(p parameter) bool {
+	_, set := c.configured[p.name]
+	return set || p.name == eventsParameter && (p.value != "" || c.hasEvents)
+}
+
+const eventsParameter = "notify-keyspace-events"
 
 // note compares all parameters before and after a CONFIG SET, since some are two names for one value.
 func (c *changed) note(s *Settings, before, after parameterList) {
@@ -42,7 +51,7 @@ func (s *Server) RewriteConfig() error {
 	defer s.changed.Unlock()
 	var values []InfoField // a name may occur several times; one without a value is removed
 	for _, p := range parameters(s) {
-		if _, ok := s.changed.configured[p.name]; ok {
+		if s.changed.mustWrite(p) {
 			values = append(values, InfoField{p.name, p.value})
 		}
 	}
@@ -66,6 +75,7 @@ func (s *Server) RewriteConfig() error {
 		return configError("Rewriting config file: " + err.Error())
 	}
 	for _, v := range values {
+		s.changed.hasEvents = s.changed.hasEvents || v.Name == eventsParameter
 		if _, ok := s.changed.configured[v.Name]; ok {
 			s.changed.configured[v.Name] = v.Value
 		}
@@ -97,5 +107,6 @@ func (s *Server) Configure(name, value string) error {
 		return errors.New(reason)
 	}
 	change()
+	s.changed.hasEvents = s.changed.hasEvents || name == eventsParameter
 	return nil
 }

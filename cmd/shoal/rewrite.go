@@ -48,11 +48,20 @@ func rewrite(path string, changed []resp.InfoField) error {
 	}
 	var list []conf.Setting
 	for _, c := range changed {
+		if isOlderName(c.Name) { // its line would override a later edit of the other name's
+			list = append(list, conf.Setting{Name: c.Name, Words: true})
+			continue
+		}
 		list = append(list, conf.Setting{
 			Name: c.Name, Value: c.Value, Words: c.Name == "client-output-buffer-limit" || c.Name == "user",
 		})
 	}
 	return replaceFile(vfs.Default, path, conf.Rewrite(string(text), keepDeadline(string(text), list)))
+}
+
+// isOlderName reports whether a parameter is Redis's earlier name of another one, with which it always changes.
+func isOlderName(name string) bool {
+	return name == "lua-time-limit" || strings.Contains(name, "-ziplist-")
 }
 
 // keepDeadline adds a deadline directive if a rewrite would replace the timeout line that sets the deadline.
