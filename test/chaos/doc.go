@@ -25,7 +25,7 @@
 //     no anomaly, and reports each library's longest pause. With --merging the cluster has --hide-cluster instead.
 //   - sites runs sessions, a rate limiter, locks and BullMQ in both of two sites, with real client libraries. It cuts
 //     the link between the sites and kills single nodes, also at once: see package sites for what must hold.
-//   - endurance runs a mixed load with TTLs and eviction, on a merging and a strong database, under the faults of repair.
+//   - endurance runs a mixed load with TTLs and eviction, on a merging and a strong database, under random faults.
 //     One node is never restarted, so that a leak has time to show. It draws a chart, and nothing may keep growing.
 //   - accept NAME runs and measures one scenario: a node that was down, wiped or corrupted; a network partition, with
 //     carts and queues on both sides; catch-up traffic; the cost of an idle node; what deletes leave behind; growth
