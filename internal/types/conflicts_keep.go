@@ -62,8 +62,10 @@ func resolve(r *resolution, x causal.Conflict) {
 		r.c.fail(errRivalValue)
 	case r.kept.Kind == causal.KindTombstone:
 		keepDeletion(r)
+	case r.kept.Kind == causal.KindCount:
+		keepCounter(r)
 	default:
-		keepCollection(r)
+		keepCollection(r, x.Kind)
 	}
 	if len(r.c.Dots) > 0 {
 		r.c.int(1)
@@ -133,9 +135,35 @@ func keepDeletion(r *resolution) {
 	r.c.event(GenericEvents, "del")
 }
 
-// keepCollection removes the rivals of a collection or a counter, whose cost must not depend on its size.
-func keepCollection(r *resolution) {
-	if r.kept.Kind != causal.KindCount && r.hasUnseenCount() {
+// keepCounter writes the sum as a string, in place of all increments so far, also those after the context. A count
+// that was written again would still be cancelled by a client that keeps another rival.
+func keepCounter(r *resolution) {
+	sum := withIncrements(r.c.Row, r.c.Now, &r.kept)
+	left, gone := r.split(func(v *causal.Version) bool { return v.Kind == causal.KindCount })
+	left.Versions, gone = moveKind(causal.KindCount, left.Versions, gone)
+	r.c.Concurrent = left.LiveCount(r.c.Now) > 0
+	v := r.c.version(causal.KindString)
+	v.Payload, v.Expiry = sum, r.kept.Expiry
+	r.c.over(&v, gone)
+	r.c.After = left.Add(v)
+}
+
+// moveKind moves the versions of a kind from one list to another.
+func moveKind(k causal.Kind, from, to []causal.Version) (rest, moved []causal.Version) {
+	for _, v := range from {
+		if v.Kind == k {
+			to = append(to, v)
+		} else {
+			rest = append(rest, v)
+		}
+	}
+	return rest, to
+}
+
+// keepCollection removes the rivals of a collection. In a conflict of types, whose row is never large, it also writes
+// the elements again. Beside a deletion it does not, because the cost would then grow with a large collection.
+func keepCollection(r *resolution, kind conflict.Kind) {
+	if r.hasUnseenCount() {
 		return
 	}
 	left, gone := r.split(func(v *causal.Version) bool { return v.Kind == r.kept.Kind || v.IsTTL() })
@@ -144,10 +172,30 @@ func keepCollection(r *resolution) {
 	}
 	t := r.c.version(causal.KindTombstone)
 	r.c.over(&t, gone)
-	r.c.compose(left.Versions, []causal.Version{t})
+	fresh := []causal.Version{t}
+	if kind == conflict.Type {
+		var elements []causal.Version
+		left.Versions, elements = moveKind(r.kept.Kind, left.Versions, nil)
+		fresh = append(fresh, writtenAgain(r.c, elements)...)
+	}
+	r.c.compose(left.Versions, fresh)
 	if r.c.Row.Large() {
 		r.c.After.Edited(r.c.Row.Edit())
 	}
+}
+
+// writtenAgain returns the live ones of a collection's elements with new dots. They keep their timestamps, which
+// decide between the values of an element, and whether a TTL applies.
+func writtenAgain(c *Call, elements []causal.Version) (fresh []causal.Version) {
+	c.Dots = causal.ReserveDots(c.Dots, len(elements))
+	for _, v := range byHLC(causal.FoldFieldTTLs(elements, c.Now)) {
+		if c.Row.Live(&v, c.Now) {
+			fresh = append(fresh, causal.Version{
+				Dot: c.dot(), Kind: v.Kind, HLC: v.HLC, Expiry: v.Expiry, Payload: v.Payload,
+			})
+		}
+	}
+	return fresh
 }
 
 var elementEvents = map[conflict.Kind]Event{

@@ -3,6 +3,7 @@ package types
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -195,17 +196,59 @@ func TestAWriteAfterTheContextSurvivesKeep(t *testing.T) {
 	}
 }
 
-func TestTwoClientsThatKeepDifferentRivalsLoseNeither(t *testing.T) {
+// keepOnBothSides has two owners write a key concurrently, the second one later. They merge, and each keeps a rival.
+func keepOnBothSides(t *testing.T, writes [2]string, rivals [2]int) *store {
 	a, b := sides(t)
-	a.onKey("set a")
-	b.onKey("set b")
+	a.onKey(writes[0])
+	a.now++
+	b.now++
+	b.onKey(writes[1])
 	meet("k", a, b)
 	for i, s := range []*store{a, b} {
 		context, list, _ := s.conflictsOf()
-		s.keepRival(context, list[0].Rivals[i].ID)
+		if got := s.keepRival(context, list[0].Rivals[rivals[i]].ID); got != "1" {
+			t.Fatalf("KEEP answers %s", got)
+		}
 	}
 	meet("k", a, b)
-	a.onKey("siblings => 2")
+	return a
+}
+
+// rivalsOfEveryType are writes, and the reads that show that they are whole.
+var rivalsOfEveryType = [][2]string{
+	{"set a", `get => "a"`},
+	{"incrby 7; expire 100", `get => "7"; ttl => 100; incr => 8`},
+	{"hset a 1; hincrby n 5; hexpire 50 fields 1 a", `hget n => "5"; httl fields 1 a => [50]; hincrby n 1 => 6`},
+	{"sadd a b; expire 100", "scard => 2; ttl => 100"},
+	{"zadd 1 a; zincrby 2 a", "zrange 0 -1 withscores => [a:3]"},
+	{"rpush a b; lpush c", "lrange 0 -1 => [c a b]"},
+	{"xadd 1-1 f v; xadd 2-1 f v; xgroup|create g 0", "xlen => 2; xgroup|destroy g => 1"},
+}
+
+func TestTwoClientsThatKeepDifferentRivalsLoseNeither(t *testing.T) {
+	for i, x := range rivalsOfEveryType {
+		for _, y := range append(slices.Clone(rivalsOfEveryType[i+1:]), [2]string{"set b"}) {
+			t.Run(x[0]+" and "+y[0], func(t *testing.T) {
+				s := keepOnBothSides(t, [2]string{x[0], y[0]}, [2]int{0, 1})
+				if _, list, text := s.conflictsOf(); len(list) != 1 || len(list[0].Rivals) != 2 {
+					t.Errorf("the conflicts are %q", text)
+				}
+			})
+		}
+	}
+}
+
+func TestTwoClientsThatKeepTheSameRivalLeaveItOnce(t *testing.T) {
+	for i, x := range rivalsOfEveryType {
+		other := rivalsOfEveryType[(i+2)%len(rivalsOfEveryType)]
+		t.Run(x[0], func(t *testing.T) {
+			s := keepOnBothSides(t, [2]string{x[0], other[0]}, [2]int{1, 1})
+			if _, _, text := s.conflictsOf(); text != "" {
+				t.Errorf("%q remains", text)
+			}
+			s.onKey(x[1])
+		})
+	}
 }
 
 func TestKeepRefusals(t *testing.T) {
