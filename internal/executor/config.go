@@ -90,6 +90,6 @@ type Observer interface {
 	// Conflicts is given the new conflicts of a stored key, which it must not keep. leads says that this node reports
 	// and resolves those of the partition.
 	Conflicts(p ring.Partition, key []byte, found []conflict.Conflict, wall int64, leads bool)
-	// Lost is given partitions of which every copy was lost, at most once a second.
+	// Lost is given partitions of which every copy was lost, at most once a second, and when the node stops.
 	Lost(partitions []ring.Partition)
 }

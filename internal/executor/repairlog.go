@@ -134,10 +134,19 @@ func (l *repairLog) reportLosses(now int64) {
 	if now-l.lostAt < lossesEvery {
 		return
 	}
-	if lost := l.member.FullSyncer.TakeLost(); len(lost) > 0 {
+	found := l.flushLosses()
+	if found {
 		l.lostAt = now
+	}
+}
+
+// flushLosses passes them on at once, and reports whether there were any. The next boot could not find them again.
+func (l *repairLog) flushLosses() bool {
+	lost := l.member.FullSyncer.TakeLost()
+	if len(lost) > 0 {
 		l.observer.Lost(lost)
 	}
+	return len(lost) > 0
 }
 
 func (l *repairLog) reportSiblings(now int64) {

@@ -21,6 +21,7 @@ func (x *Executor) abandon() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.endService()
+	x.repairs.flushLosses()
 }
 
 // endService fails all operations in progress, and those that come later. No tick could finish them any more, and a

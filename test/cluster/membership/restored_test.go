@@ -1,7 +1,9 @@
 package membership
 
 import (
+	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -170,5 +172,56 @@ func TestACutOffNodeNeitherAdvisesNorPerformsARecovery(t *testing.T) {
 		w.Net.HealAll()
 		w.WantOwnersToVote(alone)
 		Want(t, alone.Client(Database(1)), "v", "GET", "k")
+	})
+}
+
+// n1 is copied before it takes partitions over from n2, and n2 afterwards, so neither copy has them.
+func TestARestoreReportsThePartitionsThatNoCopyHas(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		oneCopy := func(o *node.Options) { o.N, o.R, o.W = 1, 1, 1 }
+		n1 := w.Machine("n1", Bootstrapping("n1", "n2"), oneCopy)
+		n2 := w.Machine("n2", Bootstrapping("n1", "n2"), oneCopy)
+		Check(t, n1.Start())
+		n2.Up()
+		n1.Ready(time.Minute)
+		w.AwaitSettled(n1)
+		overview := func() (v struct {
+			Owners [][]int
+			Lost   []int `json:"partitions_lost"`
+		}) {
+			Check(t, json.Unmarshal([]byte(Do(t, n1.Client(), "RING", "OVERVIEW").(string)), &v))
+			return v
+		}
+		before := overview()
+		early := n1.Snapshot()
+		Want(t, n1.Client(), "OK", "RING", "WEIGHT", "n1", 20)
+		w.AwaitSettled(n1)
+		time.Sleep(2 * time.Second)
+		late := n2.Snapshot()
+		n2.Stop()
+		n1.RestoreFrom(early)
+		n2.Disk, n2.Opts.Restored = late, true
+		n2.Up()
+		w.Eventually(time.Minute, "the first loss is logged", func() string {
+			if strings.Contains(w.Logs.String(), "DATA LOSS") {
+				return ""
+			}
+			return "there is none"
+		})
+		time.Sleep(500 * time.Millisecond) // the others are held back for a second
+		n1.Stop()
+		n1.Up()
+		w.AwaitSettled(n1)
+		time.Sleep(2 * time.Second)
+		after := overview()
+		var moved []int
+		for p, owners := range after.Owners {
+			if !slices.Equal(owners, before.Owners[p]) {
+				moved = append(moved, p)
+			}
+		}
+		if !slices.Equal(after.Lost, moved) {
+			t.Errorf("the partitions %v have moved, and %v are reported as lost", moved, after.Lost)
+		}
 	})
 }
