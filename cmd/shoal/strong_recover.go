@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"shoal/internal/admin"
+	"shoal/ring"
 )
 
 // successorWait bounds the wait for a node that has joined to answer.
@@ -76,6 +77,9 @@ func (r *strongRun) recoverDatabase(ctx context.Context, db int, forced bool) er
 	started, began := false, time.Now()
 	return r.await(ctx, func(st admin.StrongStatus) (string, error) {
 		switch d := databaseIn(st, db); {
+		case d.Mode == ring.Merging.String(): // an interrupted switch has ended, and the status has no count
+			fmt.Fprintf(r.out, "database %d serves clients again, and is merging\n", db)
+			return "", nil
 		case d.Available:
 			fmt.Fprintf(r.out, "database %d serves clients again, with %d keys\n", db, d.Keys)
 			return "", nil

@@ -33,6 +33,22 @@ func TestStrongRecoverRemovesNodesOnlyWithYes(t *testing.T) {
 	}
 }
 
+// A database that was recovered during shoal strong off ends as a merging one, whose keys STRONG STATUS does not count.
+func TestStrongRecoverCountsOnlyTheKeysOfAStrongDatabase(t *testing.T) {
+	for databases, want := range map[string]string{
+		`{"db":1,"mode":"strong","available":true,"keys":7}`: "database 1 serves clients again, with 7 keys\n",
+		``: "database 1 serves clients again, and is merging\n",
+	} {
+		addr := scriptedNode(t, map[string]string{
+			"STRONG RECOVER 1 JSON": bulkReply(`{"databases":[1]}`),
+			"STRONG STATUS JSON":    bulkReply(`{"databases":[` + databases + `]}`),
+		})
+		if out, err := runAgainst(strongCommand(), addr, "recover 1 --yes"); err != nil || out != want {
+			t.Errorf("it prints %q, and fails with %v; want %q", out, err, want)
+		}
+	}
+}
+
 func TestStrongOnWaitsUntilTheDatabaseServes(t *testing.T) {
 	for _, x := range []struct {
 		mode          string
