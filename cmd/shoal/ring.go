@@ -145,7 +145,7 @@ func (r *ringRun) run(c *cobra.Command, args []string) error {
 	if r.site != "" {
 		words = append(words, "SITE", r.site)
 	}
-	if strings.EqualFold(args[0], "replicas") {
+	if slices.Contains([]string{"replicas", "forget", "replace"}, strings.ToLower(args[0])) {
 		r.preview = slices.Insert(slices.Clone(words), 1, any("PLAN"))
 	}
 	r.restarts = strings.EqualFold(args[0], "force")

@@ -180,6 +180,7 @@ func TestAWaitNamesTheCommandThatItNeeds(t *testing.T) {
 	for progress, want := range map[string]string{
 		"behind:1\ndatabases:1\ndatabases_without_majority:1": "shoal strong recover",
 		"keys:5\nsilent:1\nsilent_leaving:1":                  "--switched-off",
+		"silent_leaving:1\nring_without_majority:1":           "the ring cannot change",
 		"leaving:1\ncancelled:4":                              "shoal ring commit",
 	} {
 		w := ringWaiter{silent: progressQuiet}
@@ -195,12 +196,17 @@ func TestANodeThatHasJustLeftIsNotReportedAsSilent(t *testing.T) {
 	}
 }
 
-func TestRingReplicasPrintsTheWarningsOfItsPlan(t *testing.T) {
-	addr := scriptedNode(t, map[string]string{
-		"RING PLAN REPLICAS 1": bulkReply("table\nwarning: one copy\n"), "RING REPLICAS 1": "+OK\r\n",
-	})
-	if out, err := runAgainst(ringCommand(), addr, "replicas 1"); err != nil || out != "OK\nwarning: one copy\n" {
-		t.Errorf("%q, %v", out, err)
+func TestARiskyRingCommandPrintsTheWarningsOfItsPlan(t *testing.T) {
+	for args, sent := range map[string]string{
+		"replicas 1": "REPLICAS 1", "forget n3": "FORGET N3", "replace n3 n4": "REPLACE N3 N4",
+		"forget n3 --switched-off": "FORGET N3 SWITCHED-OFF",
+	} {
+		addr := scriptedNode(t, map[string]string{
+			"RING PLAN " + sent: bulkReply("table\nwarning: a risk\n"), "RING " + sent: "+OK\r\n",
+		})
+		if out, err := runAgainst(ringCommand(), addr, args); err != nil || out != "OK\nwarning: a risk\n" {
+			t.Errorf("%s: %q, %v", args, out, err)
+		}
 	}
 }
 

@@ -207,6 +207,8 @@ func (w *ringWaiter) line(now map[string]int64, early bool) string {
 	switch {
 	case w.members < w.want:
 		return fmt.Sprintf("the ring has %d of %d nodes", w.members, w.want)
+	case now["ring_without_majority"] > 0:
+		return "no majority of the nodes answers, so the ring cannot change: see shoal ring status"
 	case w.silent > progressQuiet:
 		return "a leaving node does not answer: start it or, if its machine is off for good, run shoal ring forget " +
 			"NODE --switched-off"

@@ -22,11 +22,7 @@ func (o *Operator) force(m *ring.Map, lost []string, planOnly bool) (string, err
 	if err != nil {
 		return "", plain(err)
 	}
-	_, w := o.Quorums()
-	if m.HasSites() {
-		w = o.lowestW(m)
-	}
-	none, few := m.Losses(gone, w)
+	none, few := m.Losses(gone, o.lowestW(m))
 	text := fmt.Sprintf("remaining nodes: %s\npartitions that start empty because no replica is left: %d of %d\n"+
 		"partitions that may lack recent writes: %d\n", Names(next.Members), none, m.Q, few)
 	text += forcedSitesText(m, next)
@@ -51,6 +47,10 @@ func (o *Operator) force(m *ring.Map, lost []string, planOnly bool) (string, err
 
 // lowestW returns the fewest copies with which any site acknowledges a write.
 func (o *Operator) lowestW(m *ring.Map) int {
+	if !m.HasSites() {
+		_, w := o.Quorums()
+		return w
+	}
 	lowest := ring.MaxN
 	for _, site := range m.Sites().List {
 		_, w := o.Configured().under(m, member.QuorumN(m, site.ID))

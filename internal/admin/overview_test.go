@@ -49,7 +49,7 @@ func TestMovesReportTheirWaitReasons(t *testing.T) {
 	if got := s.moves(); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
-	plan := s.preview(m)
+	plan := s.preview(m, 2)
 	if plan.ReplicasMoving != 1 || plan.KeysMoving != 6 || plan.BytesMoving != 600 {
 		t.Errorf("%+v", plan)
 	}

@@ -32,6 +32,8 @@ type preview struct {
 	StrongMoving     []int           `json:"strong_databases_moving,omitempty"`
 	StrongFragile    []int           `json:"strong_databases_without_spare,omitempty"` // left with 1 or 2 replicas
 	Emptied          int             `json:"partitions_emptied,omitempty"`             // by lost nodes
+	Incomplete       int             `json:"partitions_lacking_writes,omitempty"`      // may lack acknowledged ones
+	Lost             []string        `json:"lost_nodes,omitempty"`
 	Preferred        string          `json:"preferred_node,omitempty"`
 	PreferredAfter   string          `json:"preferred_node_after,omitempty"`
 
@@ -83,7 +85,7 @@ func (o *Operator) plan(m *ring.Map, args []string) (string, error) {
 		return "", err
 	}
 	s := o.survey(m)
-	p := s.preview(next)
+	p := s.preview(next, o.lowestW(m))
 	if own := s.of[o.Self.ID]; own != nil {
 		p.addQuorums(own.Quorums, m.SiteOf(o.Self.ID), m, next)
 		p.addSites(own.Quorums, m, next)
@@ -122,7 +124,8 @@ func (o *Operator) outcome(m *ring.Map, steps []change) (_ *ring.Map, err error)
 	return m, nil
 }
 
-func (s *survey) preview(next *ring.Map) *preview {
+// preview compares the ring map with another. w is the fewest copies with which a write is acknowledged.
+func (s *survey) preview(next *ring.Map, w int) *preview {
 	v := &preview{
 		Zones: zones(next), SharingZone: sharingZone(s.ring), SharingZoneAfter: sharingZone(next),
 		Preferred: preferredName(s.ring), PreferredAfter: preferredName(next),
@@ -149,12 +152,13 @@ func (s *survey) preview(next *ring.Map) *preview {
 	}
 	v.BytesMoving = bytes(v.KeysMoving)
 	var lost []ring.NodeID
-	for _, x := range s.ring.Members {
+	for _, x := range byName(s.ring.Members) {
 		if after, remains := next.Member(x.ID); !remains && x.State == ring.Lost || after.State == ring.Lost {
 			lost = append(lost, x.ID)
+			v.Lost = append(v.Lost, x.Name)
 		}
 	}
-	v.Emptied, _ = s.ring.Losses(lost, 1)
+	v.Emptied, v.Incomplete = s.ring.Losses(lost, w)
 	for _, db := range next.RaftDatabases().List() {
 		if owners := next.NextOf(next.Home(db)); owners != nil {
 			v.StrongMoving = append(v.StrongMoving, db)
@@ -185,6 +189,7 @@ func (v *preview) text() string {
 	b.WriteString(v.sitesText())
 	b.WriteString(v.preferenceText())
 	b.WriteString(v.toleranceText())
+	b.WriteString(v.lostWritesText())
 	if v.Emptied > 0 {
 		fmt.Fprintf(&b, "warning: DATA LOSS: partitions that start empty because no replica is left: %d\n", v.Emptied)
 	}
@@ -199,4 +204,16 @@ func (v *preview) text() string {
 		fmt.Fprintf(&b, "partitions with two replicas in one zone: %d, after: %d\n", v.SharingZone, v.SharingZoneAfter)
 	}
 	return b.String()
+}
+
+// lostWritesText warns of what goes with the lost nodes, if there are any.
+func (v *preview) lostWritesText() string {
+	if v.Lost == nil {
+		return ""
+	}
+	text := "warning: writes that have reached only " + strings.Join(v.Lost, ", ") + " are lost"
+	if v.Incomplete > 0 {
+		text += fmt.Sprintf("; partitions that may lack acknowledged writes: %d", v.Incomplete)
+	}
+	return text + "\n"
 }

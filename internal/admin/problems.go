@@ -38,8 +38,12 @@ func (l *problemList) add(s severity, node, sentence string) {
 func (v *overview) problems(weakQuorums []string) []problem {
 	list := append(problemList{}, v.Sites.problems()...)
 	list.addOfData(v)
+	inSilentSite := func(m memberStatus) bool { return v.Sites.isSilent(m.Site) } // that is listed as one problem
+	if v.NoMajority != "" && !slices.ContainsFunc(v.Nodes, inSilentSite) {
+		list.add(severityError, "", "The ring has no majority: "+v.NoMajority)
+	}
 	for _, m := range v.Nodes {
-		if !v.Sites.isSilent(m.Site) {
+		if !inSilentSite(m) {
 			list.addOfMember(m)
 		}
 	}

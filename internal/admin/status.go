@@ -8,6 +8,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"shoal/internal/member"
 	"shoal/internal/stats"
 	"shoal/resp"
 	"shoal/ring"
@@ -33,6 +34,8 @@ type ringStatus struct {
 	RefusingScripts []string `json:"crossslot_scripts,omitempty"` // the nodes that have refused one in the last hour
 	Undecided       []string `json:"undecided_on,omitempty"`      // the nodes that still propose a timed-out change
 	WeakQuorums     []string `json:"weak_quorums,omitempty"`      // warnings; RING OVERVIEW has them as problems
+
+	NoMajority string `json:"no_majority,omitempty"` // why the ring map cannot change, with the remedy
 
 	zoned bool // the members are in several zones
 }
@@ -71,10 +74,14 @@ func (s *survey) status(reachable func(ring.NodeID) bool) *ringStatus {
 		Partitions: s.ring.Q, Lost: s.lost(), BrokenLinks: s.brokenLinks(), Imports: s.ring.Imports().List(),
 		Databases: s.databases(), FullDisks: now.full, Preferred: preferredName(s.ring),
 	}
+	isUp := func(id ring.NodeID) bool { return reachable(id) || s.answers(id) }
+	if err := member.CheckMajority(s.ring, isUp); err != nil {
+		st.NoMajority = err.Error()
+	}
 	settings := map[string]stats.SharedSettings{}
 	for _, x := range byName(s.ring.Members) {
 		m := s.member(x)
-		m.Reachable, settings[x.Name] = reachable(x.ID) || s.of[x.ID] != nil, m.Settings
+		m.Reachable, settings[x.Name] = isUp(x.ID), m.Settings
 		st.Nodes = append(st.Nodes, m)
 		if h := s.of[x.ID]; h != nil && h.RefusesScripts {
 			st.RefusingScripts = append(st.RefusingScripts, x.Name)
@@ -161,6 +168,9 @@ func (st *ringStatus) text() string {
 	_ = t.Flush() // a strings.Builder does not fail
 	fmt.Fprintf(&b, "epoch %d: %s\n", st.Epoch, st.Summary)
 	b.WriteString(st.preferenceText())
+	if st.NoMajority != "" {
+		fmt.Fprintln(&b, "NO MAJORITY:", st.NoMajority)
+	}
 	if len(st.Lost) > 0 {
 		fmt.Fprintf(&b, "DATA LOSS: every copy of %d of %d partitions was lost in the last 24 hours; "+
 			"restore their keys from a backup\n", len(st.Lost), st.Partitions)

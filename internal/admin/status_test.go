@@ -2,7 +2,9 @@ package admin
 
 import (
 	"encoding/json"
+	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -76,4 +78,47 @@ func threeMembers() *ring.Map {
 		})
 	}
 	return m
+}
+
+// n3 was being replaced by n4, which has died too. Both count as members until the ring map changes again.
+func TestALostMajorityOfTheMembersIsReportedWithItsRemedy(t *testing.T) {
+	m := threeMembers()
+	m.Members[2].State = ring.Lost
+	m.Members = append(m.Members, ring.Member{ID: 4, Name: "n4", Weight: 1})
+	for lost, reports := range map[bool]map[ring.NodeID]*Report{true: {1: {}, 2: {}}, false: {1: {}, 2: {}, 4: {}}} {
+		s := newSurvey(m, reports)
+		v := s.overview("n1", 2, 2, 0)
+		asJSON, _ := v.ringStatus.json()
+		for _, got := range []string{v.text(), asJSON, fmt.Sprint(v.Problems)} {
+			if strings.Contains(got, "shoal ring force n3 n4") != lost {
+				t.Errorf("%d nodes answer:\n%s", len(reports), got)
+			}
+		}
+		if got := s.progress().lines(); strings.Contains(got, "\nring_without_majority:1\n") != lost {
+			t.Errorf("%d nodes answer:\n%s", len(reports), got)
+		}
+	}
+}
+
+func TestAPlanWarnsOfTheWritesThatOnlyForgottenNodesHave(t *testing.T) {
+	m := threeMembers()
+	planOf := func(i int, to ring.MemberState) string {
+		next := *m
+		next.Members = slices.Clone(m.Members)
+		next.Members[i].State = to
+		s := newSurvey(m, map[ring.NodeID]*Report{1: {}})
+		m = &next
+		return s.preview(m, 2).text()
+	}
+	if got := planOf(2, ring.Leaving); strings.Contains(got, "lost") {
+		t.Errorf("when n3 leaves:\n%s", got)
+	}
+	if got := planOf(2, ring.Lost); !strings.Contains(got, "warning: writes that have reached only n3 are lost\n") ||
+		strings.Contains(got, "acknowledged") {
+		t.Errorf("when n3 is forgotten:\n%s", got)
+	}
+	if got := planOf(1, ring.Lost); !strings.Contains(got, "only n2, n3 are lost; partitions that may lack "+
+		"acknowledged writes: 2\n") {
+		t.Errorf("when n2 is forgotten too:\n%s", got)
+	}
 }

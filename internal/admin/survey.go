@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"shoal/handoff"
+	"shoal/internal/member"
 	"shoal/internal/stats"
 	"shoal/internal/strong"
 	"shoal/ring"
@@ -75,6 +76,8 @@ func newSurvey(m *ring.Map, reports map[ring.NodeID]*Report) *survey {
 	return s
 }
 
+func (s *survey) answers(id ring.NodeID) bool { return s.of[id] != nil }
+
 // progress is the work that remains until the cluster has settled.
 type progress struct {
 	partitions int   // that are moving to other owners
@@ -91,9 +94,10 @@ type progress struct {
 	handovers  int   // members for which a move of the home site waits
 
 	// These wait for the operator.
-	stranded      int // partitions that a cancelled move has left with an owner that must give them up
-	silentLeaving int // leaving members that do not answer
-	noMajority    int // strong databases
+	stranded      int  // partitions that a cancelled move has left with an owner that must give them up
+	silentLeaving int  // leaving members that do not answer
+	noMajority    int  // strong databases
+	frozen        bool // too few members answer to change the ring map
 
 	// These are no work in progress.
 	full  []string // members with a full disk
@@ -104,6 +108,7 @@ func (s *survey) progress() progress {
 	x := progress{partitions: s.ring.Moving(), lost: len(s.lost()), links: len(s.brokenLinks())}
 	x.stranded, x.silentLeaving = strandedPartitions(s.ring), len(s.silentLeaving())
 	x.noMajority, x.handovers = len(s.withoutMajority().List()), len(s.ring.HomeMoveAwaits())
+	x.frozen = member.CheckMajority(s.ring, s.answers) != nil
 	for _, db := range s.ring.RaftDatabases().List() {
 		if !s.group(db).settled() {
 			x.databases++

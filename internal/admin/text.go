@@ -129,12 +129,13 @@ func (x progress) String() string {
 
 // lines is the output of RING PROGRESS, which `shoal ring --wait` parses.
 func (x progress) lines() string {
+	oneIf := map[bool]int{true: 1}
 	return fmt.Sprintf("settled:%d\npartitions:%d\nkeys:%d\nkeys_per_second:%d\nseconds:%d\nfills:%d\nformer:%d\n"+
 		"leaving:%d\nsilent:%d\nbehind:%d\nlost:%d\nbroken_links:%d\ndatabases:%d\n"+
-		"cancelled:%d\nsilent_leaving:%d\ndatabases_without_majority:%d\nhandovers:%d\n",
-		map[bool]int{true: 1}[x.done()], x.partitions, x.keys, x.rate, x.secondsLeft(), x.fullSyncs, x.retired,
+		"cancelled:%d\nsilent_leaving:%d\ndatabases_without_majority:%d\nhandovers:%d\nring_without_majority:%d\n",
+		oneIf[x.done()], x.partitions, x.keys, x.rate, x.secondsLeft(), x.fullSyncs, x.retired,
 		x.leaving, x.silent, x.behind, x.lost, x.links, x.databases, x.stranded, x.silentLeaving, x.noMajority,
-		x.handovers)
+		x.handovers, oneIf[x.frozen])
 }
 
 // plural returns a number with its noun.
