@@ -120,6 +120,9 @@ func (d *decider) decideGroup(p *operation) step {
 	if next := d.evaluateGroup(p); next != stepDecide {
 		return next
 	}
+	if d.sites.usesUndeclaredHomeKey(p.op, g, s) {
+		return p.repeatAtHome(s.Compares)
+	}
 	res := wire.Reply(s.Reply)
 	if !g.current && (len(g.keys) > read || s.WantsCurrent) {
 		return d.readMoreKeys(p, res)

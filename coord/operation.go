@@ -61,6 +61,7 @@ type origin struct {
 	resent     uint8       // how often the deadline was extended because the elected coordinator changed
 	orphan     bool        // the peer disconnected, so the result is dropped
 	voted      bool        // the request has turned out to need a vote, which this site must not hold
+	homeKey    bool        // its script has turned out to use a key with a home rule; see sites.usesUndeclaredHomeKey
 	finishing  bool        // its transaction may finish in this site; see sites.handsOver
 	keys       *namedKeys  // of a write from another site; see follower
 

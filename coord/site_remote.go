@@ -76,7 +76,7 @@ func (r *remoteCaller) routeToHomeOwners(p ring.Partition, turn int) route {
 }
 
 // refusal is the result of an operation that needs the home site while there is none.
-func (r *remoteCaller) refusal(op *wire.Op) wire.Result {
+func (r *remoteCaller) refusal(op *wire.Op, o *origin) wire.Result {
 	r.Stats.RefusedHome++
 	if r.OnHome != nil {
 		r.OnHome(op.Key, true)
@@ -97,15 +97,15 @@ func (r *remoteCaller) refusal(op *wire.Op) wire.Result {
 		return res
 	}
 	res.Err = fmt.Sprintf("this command runs in the home site %s, which cannot be reached: see SITE STATUS. %s",
-		home, r.remedy(op))
+		home, r.remedy(op, o))
 	return res
 }
 
 // remedy names the rule that a refused operation lacks. The key may be in another slot of its command. It does not
 // advise against a home rule, which an operator has made for a reason.
-func (r *remoteCaller) remedy(op *wire.Op) string {
+func (r *remoteCaller) remedy(op *wire.Op, o *origin) string {
 	const advice = "To run it in each site next time, with one winner per site: "
-	if op.Place(r.sites.all.Rules) == ring.AlwaysHome {
+	if o.homeKey || op.Place(r.sites.all.Rules) == ring.AlwaysHome {
 		return "A home rule sends it there"
 	}
 	for _, key := range append(keysOf(op).list, op.Key) {
@@ -239,7 +239,7 @@ func (r *remoteCaller) expire(p *operation) step {
 // done nothing, if the operation runs here.
 func (m *Machine) sentHome(op *wire.Op, o origin) bool {
 	class := m.sites.classOf(op)
-	if o.voted {
+	if o.voted || o.homeKey {
 		class = types.OnlyHome
 	}
 	if class == types.Local {
@@ -264,7 +264,7 @@ func (m *Machine) sentHome(op *wire.Op, o origin) bool {
 	case class == types.PrefersHome && (!m.cfg.Strict || op.Code == types.Drop):
 		return false
 	default:
-		m.deliver(o, m.Remote.refusal(op))
+		m.deliver(o, m.Remote.refusal(op, &o))
 	}
 	return true
 }
@@ -277,4 +277,17 @@ func (r *remoteCaller) withoutVote(p *operation, needsVote bool) step {
 		return stepCoordinate
 	}
 	return stepDecide
+}
+
+const errUndeclaredHomeKey = "ERR a script uses an undeclared key with a home rule, but its transaction has locked " +
+	"or watched keys in this site, so no command of the script's slot ran: declare the key"
+
+// repeatAtHome discards the run of a script that has used a key with a home rule, and sends the operation to the home
+// site. It fails instead if it relies on this site's locks or on watched versions, which the home site does not know.
+func (p *operation) repeatAtHome(watches bool) step {
+	if p.op.Lock != 0 || watches {
+		return p.finish(wire.Result{Status: wire.Failed, Err: errUndeclaredHomeKey})
+	}
+	p.origin.homeKey = true
+	return stepCoordinate
 }

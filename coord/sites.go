@@ -140,6 +140,16 @@ func (s *sites) decides(op *wire.Op, o *origin, g *group) bool {
 	return isLocal
 }
 
+// usesUndeclaredHomeKey reports whether an operation has run a script outside the home site, and has touched a key with
+// a home rule although it names none. g has its keys, and space its outcome.
+func (s *sites) usesUndeclaredHomeKey(op *wire.Op, g *group, space *types.Space) bool {
+	if !s.away || op.AtHome || space.Attempts() == 0 {
+		return false
+	}
+	hasHomeRule := func(k wire.KeyRow) bool { return s.all.Rules.PlaceOf(k.Key) == ring.AlwaysHome }
+	return slices.ContainsFunc(g.keys, hasHomeRule) && op.Place(s.all.Rules) != ring.AlwaysHome
+}
+
 // SetTakeover makes a site act as home, as far as this node is concerned. An empty name ends that. If the home site is
 // only cut off, a conditional write then has a winner on each side.
 func (m *Machine) SetTakeover(name string) error {

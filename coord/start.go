@@ -141,7 +141,7 @@ func (m *Machine) startGroup(op *wire.Op, o origin) {
 		p := m.begin(op, o)
 		p.group = g
 		m.advance(p, m.Long.detected(p))
-	case g.gaps.possible && len(owners) > 1:
+	case g.gaps.possible && len(owners) > 1, m.sites.usesUndeclaredHomeKey(op, g, &m.Eval.runner.Space):
 		p := m.begin(op, o)
 		p.group = g
 		m.advance(p, stepDecide)
