@@ -184,6 +184,36 @@ func TestAFailingFieldIsCountedOnceAndHoldsUpNoOther(t *testing.T) {
 	}
 }
 
+func TestAKeyHasOneOperationInFlight(t *testing.T) {
+	merger := luaWith(t, "return keys[2]")
+	for _, x := range []struct {
+		result wire.Result // of each write
+		want   string
+	}{
+		{wire.Result{Int: 1}, "x y z read"},
+		{wire.Result{Status: wire.Failed, Err: "ERR too large"}, "x y z"},
+		{wire.Result{Status: wire.Uncertain}, "x"},
+	} {
+		r := Resolution{Key: []byte("k"), Policy: Policy{"*", Function, "f"}}
+		r.Next(nil, merger)
+		var got []string
+		for ops := r.Next(conflictsReply(field("x"), field("y"), field("z")), merger); len(ops) > 0; {
+			if len(ops) > 1 {
+				t.Fatalf("%d operations run at once", len(ops))
+			}
+			if ops[0].Code == opGet {
+				got = append(got, "read")
+				break
+			}
+			got = append(got, string(ops[0].Args[3]))
+			ops = r.Next([]wire.Result{x.result}, merger)
+		}
+		if strings.Join(got, " ") != x.want {
+			t.Errorf("with the result %+v, the operations are %q", x.result, got)
+		}
+	}
+}
+
 func TestOnlyAFailureThatMayPassIsRetried(t *testing.T) {
 	for _, result := range []wire.Result{
 		{Status: wire.NoReplicas}, {Status: wire.Uncertain}, {Status: wire.Failed, Err: "OOM full"},

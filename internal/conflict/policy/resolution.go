@@ -18,6 +18,9 @@ var opGet, opKeep = types.Named("conflicts|get"), types.Named("conflicts|keep")
 
 // Resolution applies a policy to one key. It reads the conflicts and writes its choices until a read shows nothing more
 // to do: a rival may arrive in between, and one reply does not hold all conflicts of a large collection.
+//
+// It has one operation in flight. Each write begins with a quorum read, and an owner answers that with the whole
+// collection if another write to the key is under way. Concurrent writes would each cost as much as the collection.
 type Resolution struct {
 	Key    []byte // the stored name
 	Policy Policy
@@ -33,6 +36,7 @@ type Resolution struct {
 
 	rounds  int
 	reading bool
+	writes  []wire.Op       // the choices of the last read that are still to be written
 	stopped bool            // no further read follows
 	failed  map[string]bool // the elements for which the function has failed
 }
@@ -51,18 +55,32 @@ func (r *Resolution) Next(results []wire.Result, merger Merger) []wire.Op {
 		if !r.succeeded(results[0]) {
 			return nil
 		}
-		return r.decide(results[0].Value, merger)
+		r.writes = r.decide(results[0].Value, merger)
+		return r.nextWrite()
 	}
 	for _, result := range results {
 		if r.succeeded(result) {
 			r.Resolved += int(result.Int)
 		}
 	}
+	if len(r.writes) > 0 && !r.Retry {
+		return r.nextWrite()
+	}
 	if r.stopped || !r.beginRound() {
 		return nil
 	}
 	r.reading = true
 	return []wire.Op{{Code: opGet, Key: r.Key, NoTouch: true}}
+}
+
+// nextWrite removes and returns the first of the writes, if there is one.
+func (r *Resolution) nextWrite() []wire.Op {
+	if len(r.writes) == 0 {
+		return nil
+	}
+	next := r.writes[:1:1]
+	r.writes = r.writes[1:]
+	return next
 }
 
 // keepNewest is Next for the action Newest. It repeats one operation until that finds nothing to do.
