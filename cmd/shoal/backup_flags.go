@@ -54,7 +54,9 @@ func (f *retryingClient) connect(ctx context.Context, notes io.Writer) (*backup.
 	if err != nil {
 		return nil, err
 	}
-	cluster.OnRetry = func(cause error) { fmt.Fprintf(notes, "Retrying for up to %v: %v\n", *f.retryFor, cause) }
+	cluster.OnRetry = func(cause error) {
+		fmt.Fprintf(notes, "Retrying for up to %v: %v\n", cluster.PatienceFor(cause), cause)
+	}
 	return cluster, nil
 }
 

@@ -115,6 +115,8 @@ func (i *importFlags) importFiles(c *cobra.Command, source string) error {
 		return planned.Err()
 	}
 	report, err := pass("Importing", func(ctx context.Context, o load.Options) (*load.Report, error) {
+		withdraw := offerExit(ctx, c.ErrOrStderr())
+		defer withdraw()
 		return files.Import(ctx, o, planned)
 	})
 	if err != nil {

@@ -42,6 +42,7 @@ type Cluster struct {
 	clients map[clientKey]*redis.Client
 	// firstUnowned is when a partial backup first found no owner for a partition.
 	firstUnowned time.Time
+	silent       map[string]bool // the addresses that have failed their last probe
 }
 
 type clientKey struct {
@@ -57,6 +58,7 @@ func Connect(ctx context.Context, node remote.Options, patience time.Duration) (
 	}
 	c := &Cluster{Cluster: info.Cluster, patience: patience, addrs: []string{node.Addr}, node: node}
 	c.Importing = info.Importing
+	c.silent = map[string]bool{}
 	c.clients = map[clientKey]*redis.Client{}
 	for _, addr := range info.Addresses {
 		if !slices.Contains(c.addrs, addr) {
@@ -82,7 +84,7 @@ func (c *Cluster) client(node remote.Options, db int) *redis.Client {
 	if c.clients[key] == nil {
 		options := node.Redis(db)
 		options.PoolSize, options.DialerRetries = MaxConnections, 1
-		c.clients[key] = redis.NewClient(options)
+		c.clients[key] = remote.NewClient(options)
 	}
 	return c.clients[key]
 }
@@ -103,14 +105,18 @@ func (c *Cluster) confirm(ctx context.Context, node remote.Options) error {
 }
 
 // leave moves from a node that has failed to the next one that answers for the same cluster, if there is one.
-func (c *Cluster) leave(ctx context.Context, failed remote.Options) {
+func (c *Cluster) leave(ctx context.Context, failed remote.Options, cause error) {
 	next, from := failed, slices.Index(c.addrs, failed.Addr)
 	for i := 1; i < len(c.addrs) && c.current() == failed; i++ {
 		next.Addr = c.addrs[(from+i)%len(c.addrs)]
+		if TooFewOwners(cause) && c.hasGivenUpOn(next.Addr) {
+			continue
+		}
 		probe, cancel := context.WithTimeout(ctx, probeTimeout)
 		err := c.confirm(probe, next)
 		cancel()
 		c.mu.Lock()
+		c.silent[next.Addr] = err != nil
 		if err == nil && c.node == failed {
 			c.node = next
 		}
@@ -140,7 +146,7 @@ func (c *Cluster) retry(ctx context.Context, try func(node remote.Options) error
 		if c.OnRetry != nil {
 			c.retried.Do(func() { c.OnRetry(err) })
 		}
-		c.leave(ctx, node)
+		c.leave(ctx, node, err)
 		select {
 		case <-ctx.Done():
 			return ctx.Err()

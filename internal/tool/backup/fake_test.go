@@ -48,6 +48,26 @@ func stringEntry(db int, key, value string) snapshot.Entry {
 // hangUp is a fault that closes the connection without a reply.
 const hangUp = "hang up"
 
+// stall is a fault that never replies.
+const stall = "stall"
+
+// listen passes each connection to serve, and returns the address.
+func listen(t *testing.T, serve func(net.Conn)) string {
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	t.Cleanup(func() { ln.Close() })
+	go func() {
+		for {
+			conn, err := ln.Accept()
+			if err != nil {
+				return
+			}
+			serve(conn)
+		}
+	}()
+	return ln.Addr().String()
+}
+
 // fakeCluster answers the commands that this package sends, with faults that a test plans.
 type fakeCluster struct {
 	t          *testing.T
@@ -62,6 +82,8 @@ type fakeCluster struct {
 	keys   map[string]bool // as "db/key"
 	strong []int           // databases
 	id     string
+
+	onStall func()
 
 	policies map[string][]string // the action of each pattern; nil: the release has none
 }
@@ -108,6 +130,8 @@ func (f *fakeCluster) serve(c redcon.Conn, command redcon.Command) {
 	switch {
 	case fault == hangUp:
 		c.NetConn().Close()
+	case fault == stall:
+		f.onStall()
 	case fault != "":
 		c.WriteError(fault)
 	case name == "SELECT":

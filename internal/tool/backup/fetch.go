@@ -88,3 +88,22 @@ func (c *Cluster) hasWaitedForOwners() bool {
 	}
 	return time.Since(c.firstUnowned) >= min(missingAfter, c.patience)
 }
+
+// hasGivenUpOn reports whether a partial backup no longer waits for a node. Probing it again for each partition without
+// an owner would take minutes.
+func (c *Cluster) hasGivenUpOn(addr string) bool {
+	c.mu.Lock()
+	isAbsent := c.silent[addr] && !c.firstUnowned.IsZero()
+	c.mu.Unlock()
+	return isAbsent && c.hasWaitedForOwners()
+}
+
+// PatienceFor returns for how long a step that has failed for a cause is retried.
+func (c *Cluster) PatienceFor(cause error) time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if TooFewOwners(cause) && !c.firstUnowned.IsZero() {
+		return min(missingAfter, c.patience)
+	}
+	return c.patience
+}

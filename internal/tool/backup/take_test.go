@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net"
 	"os"
 	"path"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -122,6 +124,40 @@ func TestAPartialBackupContinuesWithoutOwners(t *testing.T) {
 	report, err := f.restore(b, RestoreOptions{})
 	if partial, missing := b.Partial(); partial != 1 || missing != 1 || err != nil || report.Keys.Restored != 1 {
 		t.Errorf("%d partial and %d missing partitions; restored %+v, %v", partial, missing, report, err)
+	}
+}
+
+func TestAPartialBackupProbesADeadNodeOnce(t *testing.T) {
+	f := newFakeCluster(t)
+	var probes atomic.Int64
+	dead := listen(t, func(conn net.Conn) {
+		probes.Add(1)
+		conn.Close()
+	})
+	c := f.connect()
+	c.addrs[1] = dead
+	f.plan(map[string][]string{"SNAPSHOT OPEN": slices.Repeat([]string{"TRYAGAIN no owner"}, 3*minAttempts)})
+	options := TakeOptions{Partial: true, Parallel: 1, Progress: io.Discard}
+	_, err := Take(t.Context(), c, store.Directory(t.TempDir()), options)
+	must(t, err)
+	if probes.Load() != 1 {
+		t.Errorf("the dead node was probed %d times", probes.Load())
+	}
+}
+
+func TestAnInterruptEndsTheWaitForAStalledNode(t *testing.T) {
+	for _, call := range []string{"SNAPSHOT INFO", "SNAPSHOT OPEN", "SNAPSHOT READ", "FUNCTION list"} {
+		f := newFakeCluster(t)
+		c := f.connect()
+		ctx, cancel := context.WithCancel(t.Context())
+		f.plan(map[string][]string{call: {stall}})
+		f.mu.Lock()
+		f.onStall = cancel
+		f.mu.Unlock()
+		_, err := Take(ctx, c, store.Directory(t.TempDir()), TakeOptions{Parallel: 1, Progress: io.Discard})
+		if !errors.Is(err, context.Canceled) {
+			t.Errorf("%s: got %v after %s", call, err, f.called(""))
+		}
 	}
 }
 

@@ -27,4 +27,4 @@ func (o Options) Redis(db int) *redis.Options {
 }
 
 // Client returns a client with the options of Redis.
-func (o Options) Client(db int) *redis.Client { return redis.NewClient(o.Redis(db)) }
+func (o Options) Client(db int) *redis.Client { return NewClient(o.Redis(db)) }

@@ -33,7 +33,7 @@ func ask(ctx context.Context, o remote.Options) (node, error) {
 	defer cancel()
 	options := o.Redis(0)
 	options.DialerRetries = 1
-	client := redis.NewClient(options)
+	client := remote.NewClient(options)
 	defer client.Close()
 	text, err := client.Info(ctx, "server", "memory", "stats", "ring", "sites").Result()
 	switch {

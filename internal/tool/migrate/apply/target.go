@@ -42,7 +42,7 @@ func (t *Target) Client(db int) *redis.Client {
 		o.OnConnect = func(ctx context.Context, c *redis.Conn) error {
 			return c.Do(ctx, "CLIENT", "IMPORT-SOURCE", "ON").Err()
 		}
-		t.clients[db] = redis.NewClient(o)
+		t.clients[db] = remote.NewClient(o)
 	}
 	return t.clients[db]
 }
@@ -71,6 +71,7 @@ func (t *Target) Retry(ctx context.Context, step func() error) error {
 		case err == nil:
 			return nil
 		case ctx.Err() != nil:
+			t.Close() // a write may still be in flight
 			return ctx.Err()
 		case !transient(err):
 			return err
