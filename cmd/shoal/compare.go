@@ -25,7 +25,7 @@ func compareCommand() *cobra.Command {
 			"a key does that changes meanwhile. Give --db, --match and --skip as for the import.",
 		Example: "  shoal compare redis://10.0.0.9:6379 --at 10.0.0.1:6379",
 	}, 1, 1, "compare needs one source, such as redis://host:6379")
-	r := &compareRun{client: addClientFlags(c)}
+	r := &compareRun{client: addClientFlags(c), options: compare.Options{Deliveries: true}}
 	addSelectionFlags(c.Flags(), &r.options.Options)
 	r.source.add(c.Flags())
 	c.RunE = func(c *cobra.Command, args []string) error { return r.source.withCertificateHint(r.run(c, args[0])) }

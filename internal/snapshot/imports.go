@@ -1,7 +1,6 @@
 package snapshot
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 
@@ -20,7 +19,7 @@ type ImportFilter struct {
 
 // Admits reports whether an entry is saved.
 func (f *ImportFilter) Admits(e Entry) (bool, error) {
-	if !bytes.HasPrefix(e.Key, []byte(types.ImportPrefix)) {
+	if !types.IsImportKey(e.Key) {
 		return true, nil
 	}
 	_, isAside := types.ImportStreamOf(string(e.Key))

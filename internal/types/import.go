@@ -1,6 +1,7 @@
 package types
 
 import (
+	"regexp"
 	"strings"
 
 	"shoal/ring"
@@ -17,8 +18,19 @@ const ErrImporting = "READONLY the database is being imported, and accepts no ot
 // ImportPrefix begins the name of every key that an import keeps in the target for its own use.
 const ImportPrefix = "shoal-import:"
 
-// ImportStreamOf returns the stream that a name with ImportPrefix belongs to, and whether the name is that of a key
-// which the import has set aside.
+// importKey matches the stream of an import of files or of a live import, and then the name of a mark, of a value in
+// the making, of the record that keys are set aside, or of such a key.
+var importKey = regexp.MustCompile(`^` + ImportPrefix + `(file-[0-9a-f]{12}[0-9a-f-]*|[a-z2-7]{10}-\d+):` +
+	`(\{\d+\}(:new\d*)?$|aside:$|aside:\{\d+\})`)
+
+// IsImportKey reports whether a key is an import's own. Other names with ImportPrefix belong to the user.
+func IsImportKey[T string | []byte](name T) bool {
+	const n = len(ImportPrefix)
+	return len(name) > n && string(name[:n]) == ImportPrefix && importKey.MatchString(string(name))
+}
+
+// ImportStreamOf returns the stream that an import's own key belongs to, and whether the name is that of a key which
+// the import has set aside.
 func ImportStreamOf(name string) (stream string, isAside bool) {
 	stream, rest, _ := strings.Cut(strings.TrimPrefix(name, ImportPrefix), ":")
 	return stream, strings.HasPrefix(rest, "aside:{")

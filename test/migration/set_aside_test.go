@@ -147,3 +147,14 @@ func TestABackupDuringAnImportRemovesNoOlderOne(t *testing.T) {
 		t.Errorf("the backups are:\n%s", list)
 	}
 }
+
+func TestAUsersKeyMayHaveTheImportersPrefix(t *testing.T) {
+	t.Parallel()
+	source, c := startRedis(t, redis74), startCluster(t, 1)
+	runLines(c.instance, 0, "SET shoal-import:status done\nSET shoal-import:file-list:aside:{1}a 1")
+	importFile(t, c, 0, logFile(t, "SET k 1")+" --replace")
+	exported := filepath.Join(t.TempDir(), "dump.rdb")
+	requireText(t, runShoal(t, 0, "export", exported, "--at", c.Addr), "3 keys")
+	source.do(0, "SET", "k", 1)
+	requireText(t, runShoal(t, 1, "compare", "redis://"+source.Addr, "--at", c.Addr), "differences: 2")
+}

@@ -27,7 +27,7 @@ func differencesOf(t *testing.T, o compare.Options) map[string]string {
 func comparisonOf(target *cluster, databases load.Databases, source *instance) compare.Options {
 	return compare.Options{
 		Options: load.Options{Target: remote.Options{Addr: target.Addr}, Databases: databases},
-		Source:  []compare.Shard{{Options: remote.Options{Addr: source.Addr}}}, Exact: true,
+		Source:  []compare.Shard{{Options: remote.Options{Addr: source.Addr}}}, Deliveries: true, EntriesRead: true,
 	}
 }
 
@@ -88,7 +88,7 @@ func TestVerifyFindsEachKindOfDifference(t *testing.T) {
 		runScript(target.instance, 3, fmt.Sprint(i), c.both)
 	}
 	runScript(source, 0, "dense", "PFADD K ... e#; PFDEBUG TODENSE K; PFCOUNT K")
-	runScript(target.instance, 3, "dense", "PFADD K ... e#; SET shoal-import:mark 1")
+	runScript(target.instance, 3, "dense", "PFADD K ... e#; SET shoal-import:abcdefgh23-0:{1} 1")
 	o := comparisonOf(target, load.Databases{0: 3}, source)
 	if found := differencesOf(t, o); len(found) > 0 {
 		t.Fatalf("equal data has differences: %v", found)
@@ -114,4 +114,13 @@ func TestVerifyFindsEachKindOfDifference(t *testing.T) {
 	if fmt.Sprint(some) != `[key "1" in database 3: only the target has it]` {
 		t.Errorf("differences in some keys: %v", some)
 	}
+}
+
+func TestCompareReportsDeliveryCounts(t *testing.T) {
+	t.Parallel()
+	source, target := startRedis(t, redis74), startCluster(t, 1)
+	const stream = "XADD K 1-1 f v; XGROUP CREATE K g 0; XREADGROUP GROUP g c STREAMS K >"
+	runScript(source, 0, "jobs", stream)
+	runScript(target.instance, 0, "jobs", stream+"; XCLAIM K g c 0 1-1 RETRYCOUNT 9")
+	requireText(t, runShoal(t, 1, "compare", "redis://"+source.Addr, "--at", target.Addr), "[1-1 c 9]")
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"shoal/internal/tool/migrate/rewrite"
+	"shoal/internal/types"
 )
 
 // Flush removes the stream's keys and marks from the databases of the import, outside the order of the stream. A
@@ -31,7 +32,7 @@ func (a *Applier) Flush(ctx context.Context, f rewrite.Flush) error {
 
 func (a *Applier) removeOwnKeys(ctx context.Context, db int) error {
 	foreign := func(key string) bool {
-		if strings.HasPrefix(key, rewrite.Prefix) {
+		if types.IsImportKey(key) {
 			return !strings.HasPrefix(key, a.marks.names.Prefix())
 		}
 		return !a.config.Owns([]byte(key))

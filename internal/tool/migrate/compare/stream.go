@@ -33,10 +33,12 @@ func compareStream(p *pair) string {
 
 func compareGroup(p *pair, group string, a, b facts) string {
 	names := []string{"last-delivered-id", "pending"}
+	if p.options.EntriesRead {
+		names = append(names, "entries-read")
+	}
 	// A pending entry has an ID, a consumer, an idle time and a delivery count.
 	relevant := func(entry []any) []any { return entry[:min(2, len(entry))] }
-	if p.options.Exact {
-		names = append(names, "entries-read")
+	if p.options.Deliveries {
 		relevant = func(entry []any) []any {
 			return slices.Concat(entry[:min(2, len(entry))], entry[min(3, len(entry)):])
 		}

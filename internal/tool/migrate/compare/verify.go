@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/redis/go-redis/v9"
@@ -14,6 +13,7 @@ import (
 	"shoal/internal/tool/migrate/load"
 	"shoal/internal/tool/migrate/rewrite"
 	"shoal/internal/tool/remote"
+	"shoal/internal/types"
 	"shoal/ring"
 )
 
@@ -29,9 +29,9 @@ type Options struct {
 	Source []Shard
 	// Also lists target databases that are searched for extra keys even if the source's database is empty.
 	Also []int
-	// Exact includes the delivery counts of pending entries and the entries that a group has read. Redis does not send
-	// all changes of these to its replicas.
-	Exact bool
+	// Deliveries includes the delivery counts of pending entries, and EntriesRead the number of entries that a group
+	// has read. Redis does not send all changes of these to its replicas.
+	Deliveries, EntriesRead bool
 	// Compared, if set, is called with the number of the source's keys that have been compared so far.
 	Compared func(keys int64)
 }
@@ -213,7 +213,7 @@ func (r *comparison) distribute(db int, names []string, compare func(*pair) stri
 // start compares those keys of a target database that a shard owns. It waits while all workers are busy.
 func (r *comparison) start(shard, db int, names []string, compare func(*pair) string, counted bool) {
 	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool {
-		return strings.HasPrefix(name, rewrite.Prefix) || !r.Source[shard].owns(name) || !r.Selects([]byte(name))
+		return types.IsImportKey(name) || !r.Source[shard].owns(name) || !r.Selects([]byte(name))
 	})
 	b := batch{
 		options: &r.Options, source: r.shards[shard], target: r.target, sourceDB: r.Databases.Source(db), targetDB: db,
@@ -261,7 +261,7 @@ func (s *server) client(db int) *redis.Client {
 	if s.clients[db] == nil {
 		o := s.options.Redis(db)
 		o.MaxRetries, o.DialerRetries = retries, 1
-		s.clients[db] = redis.NewClient(o)
+		s.clients[db] = remote.NewClient(o)
 	}
 	return s.clients[db]
 }

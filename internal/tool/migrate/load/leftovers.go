@@ -54,6 +54,9 @@ func findLeftovers(ctx context.Context, t *apply.Target, dbs []int) ([]leftover,
 		copies := map[string]int64{}
 		err := forKeys(ctx, t, db, rewrite.Prefix+rewrite.FileStream+"*", func(names []string) error {
 			for _, name := range names {
+				if !types.IsImportKey(name) {
+					continue
+				}
 				stream, isCopy := types.ImportStreamOf(name)
 				count := copies[stream]
 				if isCopy {

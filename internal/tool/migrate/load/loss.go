@@ -4,10 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"shoal/internal/tool/migrate/apply"
-	"shoal/internal/tool/migrate/rewrite"
+	"shoal/internal/types"
 )
 
 // ErrLoss is part of the error of RefuseLoss.
@@ -27,7 +26,7 @@ func (c Imported) RefuseLoss(ctx context.Context, sourceKeys int64) error {
 	for _, db := range c.Databases {
 		err := forKeys(ctx, c.Target, db, "*", func(names []string) error {
 			for _, name := range names {
-				if !strings.HasPrefix(name, rewrite.Prefix) && (c.Owns == nil || c.Owns([]byte(name))) {
+				if !types.IsImportKey(name) && (c.Owns == nil || c.Owns([]byte(name))) {
 					imported++
 				}
 			}

@@ -14,7 +14,7 @@ const Prefix = types.ImportPrefix
 const FileStream = "file-"
 
 // Names gives the names of one stream's own keys. The names are stored in the target, so they must not change between
-// releases.
+// releases, and types.IsImportKey must recognize them.
 type Names struct {
 	prefix string
 	tags   *[ring.Slots]int32 // the lowest positive number that hashes to each slot

@@ -56,7 +56,7 @@ func newCopier(c *Config) copier {
 func (c *copier) own(names []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 		key := []byte(name)
-		return strings.HasPrefix(name, rewrite.Prefix) || c.Owns != nil && !c.Owns(key) || !c.Selects(key)
+		return types.IsImportKey(name) || c.Owns != nil && !c.Owns(key) || !c.Selects(key)
 	})
 }
 
