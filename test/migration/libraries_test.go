@@ -68,3 +68,25 @@ func TestALiveImportChangesOnlyItsOwnLibraries(t *testing.T) {
 		})
 	}
 }
+
+func TestAFunctionMayMoveToAnotherLibrary(t *testing.T) {
+	t.Parallel()
+	source, c := startRedis(t, redis74), startCluster(t, 1)
+	forbid(source)
+	put := func(library, function string) {
+		const code = "#!lua name=%s\nredis.register_function('%s', function() return '%[1]s' end)"
+		source.do(0, "FUNCTION", "LOAD", "REPLACE", fmt.Sprintf(code, library, function))
+	}
+	put("a", "stays")
+	put("b", "moves")
+	l := startLiveImport(t, "redis://"+source.Addr, c)
+	l.catchUp(source.client(0), 0)
+	eventually(t, "the library", func() error { return c.client(0).FCall(t.Context(), "moves", nil).Err() })
+	l.Kill()
+	put("b", "other")
+	put("a", "moves")
+	l.start()
+	l.catchUp(source.client(0), 0)
+	l.finish("--freeze")
+	requireReply(t, c.instance, 0, "a", "FCALL", "moves", 0)
+}

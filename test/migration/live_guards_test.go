@@ -121,7 +121,9 @@ func TestALiveImportKeepsToItsClusterAndAdvisesWholeCommands(t *testing.T) {
 	requireText(t, l.Output(), "shoal import --abort --at "+target.Addr+" --state "+l.state)
 
 	requireText(t, runShoal(t, 1, "import", "--abort", "--state", l.state, "--at", other.Addr), refusal)
-	runShoal(t, 0, "import", "--abort", "--state", l.state, "--at", target.nodes[1].Addr)
+	source.do(0, "CONFIG", "SET", "min-replicas-to-write", 99)
+	out := runShoal(t, 0, "import", "--abort", "--state", l.state, "--at", target.nodes[1].Addr)
+	requireText(t, out, source.Addr+" is still frozen")
 	l.requireNoTraces()
 }
 

@@ -403,5 +403,8 @@ func Abort(ctx context.Context, o Options) error {
 	} else {
 		i.display.say("The import is aborted. It had written no keys.")
 	}
+	for _, warning := range i.source.freezeWarnings(ctx) {
+		i.display.say("Warning: %s.", warning)
+	}
 	return errors.Join(s.removeGenerations(), os.Remove(filepath.Join(o.Dir, stateFile)))
 }

@@ -154,3 +154,30 @@ func (s *source) requireFrozenReplica(ctx context.Context, addr string) error {
 	}
 	return err
 }
+
+// freezeWarnings names the servers that an interrupted cut-over may have left frozen. The source may be gone, or need
+// credentials that the user has not given.
+func (s *source) freezeWarnings(ctx context.Context) (warnings []string) {
+	ctx, cancel := context.WithTimeout(ctx, replicaTimeout)
+	defer cancel()
+	var addrs []string
+	for _, shard := range s.list() {
+		addr, _, _ := s.primary(ctx, shard.Addr) // CONFIG GET fails too
+		addrs = append(addrs, addr)
+	}
+	replicas, err := s.replicas(ctx)
+	unknown := err != nil
+	for _, addr := range append(addrs, replicas.addrs...) {
+		setting, err := s.client(addr).ConfigGet(ctx, freezeSetting).Result()
+		unknown = unknown || err != nil
+		if info(setting).number(freezeSetting) >= freezeValue {
+			warnings = append(warnings, fmt.Sprintf("the source at %s is still frozen: to let it accept writes, "+
+				"restore %s there with CONFIG SET, usually to 0", addr, freezeSetting))
+		}
+	}
+	if unknown {
+		warnings = append(warnings, fmt.Sprintf("cannot check whether the source is frozen: if a cut-over was "+
+			"interrupted, restore %s on its primaries and their replicas, usually to 0", freezeSetting))
+	}
+	return warnings
+}
