@@ -44,3 +44,29 @@ func TestACommandAcrossSlotsDoesNotSeeTheClustersKeys(t *testing.T) {
 	requireReply(t, c.instance, 0, "[old]", "SMEMBERS", "b")
 	requireReply(t, c.instance, 0, "6", "DBSIZE")
 }
+
+func TestTheSortPatternsOfALogDoNotSeeTheClustersKeys(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1)
+	runLines(c.instance, 1, "SET w2 old")
+	for _, options := range []string{"GET w*", "LIMIT 0 2 BY w*->f"} {
+		log := logFile(t, "SELECT 1\nRPUSH l 1 2\nSORT l "+options+" STORE sorted")
+		importFile(t, c, 1, log+" --replace", "SORT with patterns")
+		requireReply(t, c.instance, 1, "1", "DBSIZE")
+	}
+	importFile(t, c, 0, logFile(t, "RPUSH l 1 2\nSET w1 new\nSORT l GET w* STORE sorted")+" --db 0=2")
+	importFile(t, c, 0, logFile(t, "SELECT 1\nRPUSH l 1 2\nSORT l BY nosort GET # STORE s*")+" --replace")
+}
+
+func TestTheCheckNamesWhatACommandOfALogLacks(t *testing.T) {
+	t.Parallel()
+	for command, want := range map[string]string{
+		"BITOP DIFF c a b":                  `BITOP to key "c": shoal does not have the operation "DIFF"`,
+		"BITOP ONE {a}c {a}1":               `the operation "ONE"`,
+		"ZUNIONSTORE c 1 a AGGREGATE COUNT": `the aggregate "COUNT"`,
+		"RESTORE k 0 payload":               "shoal cannot read its value",
+	} {
+		requireText(t, runShoal(t, 1, "import", "--check", logFile(t, command)), want)
+	}
+	runShoal(t, 0, "import", "--check", logFile(t, "BITOP not c a\nZINTERSTORE c 2 aggregate b AGGREGATE max"))
+}

@@ -94,9 +94,9 @@ func refuseOverwrites(ctx context.Context, t *apply.Target, planned *Report, rep
 		case occupied && flushed:
 			return fmt.Errorf("the append-only file has a FLUSHDB or FLUSHALL, which would delete all keys in "+
 				"database %d of the cluster: run BGREWRITEAOF on the source, or empty that database first", db)
-		case occupied && planned.scripted[db]:
-			return fmt.Errorf("the append-only file has scripts, which would build on the keys in database %d of the "+
-				"cluster: run BGREWRITEAOF on the source, or empty that database first", db)
+		case occupied && planned.unnamedReads[db] != "":
+			return fmt.Errorf("the append-only file has %s, which would build on the keys in database %d of the "+
+				"cluster: run BGREWRITEAOF on the source, or empty that database first", planned.unnamedReads[db], db)
 		}
 	}
 	if len(planned.Code) == 0 {

@@ -78,9 +78,20 @@ func (f *Files) checkCommands(ctx context.Context, o Options, report *Report) er
 			refusal = &rewrite.Refusal{Args: args, Reason: "it uses a key that --skip oversized leaves out"}
 			report.refuse("", refusal.Error())
 		}
+		db := o.Databases.Target(translator.DB)
+		for _, translated := range commandsOf(&action) {
+			reason := whatIsLacking(translated)
+			if reason != "" {
+				refusal = &rewrite.Refusal{Args: args, Reason: reason}
+				report.refuse("", refusal.Error())
+			}
+			if sortsByPattern(translated) {
+				report.unnamedReads[db] = "SORT with patterns"
+			}
+		}
 		complete := action.Changes(func(_ int, key []byte) { report.place(translator.DB, key) })
 		if !complete && action.Flush == nil {
-			report.scripted[o.Databases.Target(translator.DB)] = true
+			report.unnamedReads[db] = "scripts"
 		}
 		report.plan(&action)
 		return err

@@ -38,8 +38,10 @@ type Report struct {
 
 	otherDatabases bool // of the source than database 0, have keys
 
-	flushes  map[rewrite.Flush]bool // of the commands
-	scripted map[int]bool           // the target databases in which the commands run scripts
+	flushes map[rewrite.Flush]bool // of the commands
+	// unnamedReads says, for a target database, which commands read keys that they do not name. Those keys cannot be
+	// set aside.
+	unnamedReads map[int]string
 
 	oversized map[keyID]bool // the keys of the snapshot that are left out for their size
 }
@@ -54,7 +56,7 @@ func newReport() *Report {
 	return &Report{
 		Keys: map[int]int64{}, Skipped: map[Class]int64{}, Refused: map[Class]*Refusals{},
 		Aux: map[string]string{}, flushes: map[rewrite.Flush]bool{}, lasting: map[int]int64{},
-		Code: map[string]string{}, scripted: map[int]bool{}, oversized: map[keyID]bool{},
+		Code: map[string]string{}, unnamedReads: map[int]string{}, oversized: map[keyID]bool{},
 	}
 }
 
