@@ -2,9 +2,12 @@ package remote
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"net"
+	"slices"
 	"sync"
+	"syscall"
 
 	"github.com/redis/go-redis/v9"
 )
@@ -31,9 +34,23 @@ func (i *interrupter) DialHook(dial redis.DialHook) redis.DialHook {
 		}
 		i.mu.Lock()
 		defer i.mu.Unlock()
-		i.conns = append(i.conns, conn)
+		i.conns = append(slices.DeleteFunc(i.conns, isClosed), conn)
 		return conn, nil
 	}
+}
+
+// isClosed reports whether a socket has been closed. A wrapper that noticed it would hide the socket from the client,
+// which checks idle ones.
+func isClosed(conn net.Conn) bool {
+	if secured, ok := conn.(*tls.Conn); ok {
+		conn = secured.NetConn()
+	}
+	socket, ok := conn.(syscall.Conn)
+	if !ok {
+		return false
+	}
+	raw, err := socket.SyscallConn()
+	return err != nil || raw.Control(func(uintptr) {}) != nil
 }
 
 func (i *interrupter) ProcessHook(process redis.ProcessHook) redis.ProcessHook {
