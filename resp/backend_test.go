@@ -63,5 +63,6 @@ func (stubBackend) AwaitFsync(durable.Writes, time.Duration) (<-chan durable.Pro
 type noTurns struct{}
 
 func (noTurns) Turns() <-chan wire.Turn { return nil }
+func (noTurns) HasTurn() bool           { return false }
 func (noTurns) Missed(int, bool)        {}
 func (noTurns) Leave() bool             { return false }

@@ -64,7 +64,7 @@ func (s *Server) whileBlocked(
 		defer time.AfterFunc(timeout, func() { interrupt(end, byTimeout) }).Stop()
 	}
 	c.outsideLoop(func() {
-		defer c.socket.pushWhileBlocked()()
+		defer c.socket.pushWhileBlocked(func() bool { return false })()
 		why = wait(end)
 	})
 	c.closing = c.closing || why == clientGone

@@ -20,6 +20,8 @@ type Waiter interface {
 type Waiting interface {
 	// Turns delivers the result of an operation that found something or failed, or a request to run the operation.
 	Turns() <-chan wire.Turn
+	// HasTurn reports whether a turn has begun and has not missed. Any goroutine may call it.
+	HasTurn() bool
 	// Missed reports that the client ran the operation for a key, found nothing, and keeps waiting.
 	Missed(key int, refused bool)
 	// Leave ends the wait. If running is true, an operation is in flight and its result will arrive on Turns.
@@ -109,7 +111,7 @@ func waitForKeys(s *Server, c *Conn, cmd *types.Command, name []byte, what types
 	s.blocked.Add(1)
 	defer s.blocked.Add(-1)
 	c.outsideLoop(func() {
-		defer c.socket.pushWhileBlocked()()
+		defer c.socket.pushWhileBlocked(turns.HasTurn)()
 		retry := func(key int) wire.Result { return execMultiKey(c, cmd, again(key)) }
 		awaitTurn(s, c, turns, what.Timeout, end, retry, r)
 	})

@@ -189,14 +189,18 @@ func (s *socket) wake() {
 // blockedPusher flushes the outbox while a command is blocked. It does so on goroutines of its own, so that a client
 // that does not read still takes its turns and times out.
 type blockedPusher struct {
-	socket *socket
-	token  chan struct{} // its holder may write to the socket; closed when the command is no longer blocked
+	socket  *socket
+	hasTurn func() bool
+	token   chan struct{} // its holder may write to the socket; closed when the command is no longer blocked
 }
 
+// turnPoll is how often a blockedPusher checks whether a turn has missed.
+const turnPoll = 5 * time.Millisecond
+
 // pushWhileBlocked has the outbox flushed until stop returns. The caller runs outside the event loop, and writes
-// nothing meanwhile.
-func (s *socket) pushWhileBlocked() (stop func()) {
-	p := &blockedPusher{s, make(chan struct{}, 1)}
+// nothing meanwhile. Messages wait while the command has a turn, because those that it causes must follow its reply.
+func (s *socket) pushWhileBlocked(hasTurn func() bool) (stop func()) {
+	p := &blockedPusher{s, hasTurn, make(chan struct{}, 1)}
 	p.token <- struct{}{}
 	s.blockedPusher.Store(p)
 	if s.outboxSize() > 0 {
@@ -210,6 +214,9 @@ func (s *socket) pushWhileBlocked() (stop func()) {
 }
 
 func (p *blockedPusher) flush() {
+	for p.hasTurn() && p.socket.blockedPusher.Load() == p {
+		time.Sleep(turnPoll)
+	}
 	_, blocked := <-p.token
 	if !blocked {
 		return

@@ -1,6 +1,8 @@
 package executor
 
 import (
+	"sync/atomic"
+
 	"shoal/coord"
 	"shoal/internal/causal"
 	"shoal/internal/durable"
@@ -20,7 +22,8 @@ type blockedClient struct {
 	running bool
 	leaving bool
 	turns   chan wire.Turn
-	last    wire.Turn // sent to the client once the tick's frames have left
+	begun   *atomic.Int32 // the client's turns, in all executors, that have begun and not missed
+	last    wire.Turn     // sent to the client once the tick's frames have left
 }
 
 // blockedClients holds a node's blocked clients. The executor's lock guards it and them.
@@ -60,6 +63,7 @@ func (b *blockedClients) runTurns(now int64) bool {
 		if c == nil { // it has left
 			continue
 		}
+		c.begun.Add(1)
 		if c.ops == nil || c.ops[t.Key].Code == 0 {
 			c.turns <- wire.Turn{Key: c.indexes[t.Key], ClientRuns: true}
 			continue
@@ -91,6 +95,7 @@ func (b *blockedClients) finishTurn(now int64, c *blockedClient) {
 	r := c.out[0]
 	c.running, c.out[0] = false, wire.Result{}
 	if (r.Missed() || r.Refused()) && !c.leaving {
+		c.begun.Add(-1)
 		b.waiters.Missed(now, c.id, r.Refused())
 		return
 	}

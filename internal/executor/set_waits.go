@@ -3,6 +3,7 @@ package executor
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"shoal/internal/durable"
@@ -14,6 +15,7 @@ import (
 // Waiting is a blocked client's registration. Its methods are those of resp.Waiting.
 type Waiting struct {
 	turns chan wire.Turn
+	begun atomic.Int32 // see blockedClient
 	parts []*waitingPart
 }
 
@@ -38,7 +40,7 @@ func (s *Set) Wait(what types.Wait, ops []wire.Op) *Waiting {
 		if indexes[i] == nil {
 			continue
 		}
-		own, p := what, &waitingPart{x, blockedClient{ops: ops, indexes: indexes[i], turns: w.turns}}
+		own, p := what, &waitingPart{x, blockedClient{ops: ops, indexes: indexes[i], turns: w.turns, begun: &w.begun}}
 		if len(indexes[i]) < len(what.Keys) {
 			own.Keys, p.client.ops = nil, nil
 			for _, at := range indexes[i] {
@@ -56,7 +58,10 @@ func (s *Set) Wait(what types.Wait, ops []wire.Op) *Waiting {
 
 func (w *Waiting) Turns() <-chan wire.Turn { return w.turns }
 
+func (w *Waiting) HasTurn() bool { return w.begun.Load() > 0 }
+
 func (w *Waiting) Missed(key int, refused bool) {
+	w.begun.Add(-1)
 	for _, p := range w.parts {
 		if slices.Contains(p.client.indexes, key) {
 			p.exec.tick(func(now int64) { p.exec.blocked.waiters.Missed(now, p.client.id, refused) })

@@ -340,11 +340,9 @@ func waitsForStreams(grouped bool) func(args [][]byte, nothing []byte) Wait {
 			again = append(again, []byte("noack"))
 		}
 		again = append(again, []byte("count"), strconv.AppendInt(nil, r.most, 10), []byte("streams"))
+		again = slices.Concat(again, r.keys, ids) // all streams, because one transaction may have filled several
 		return Wait{Kind: causal.KindStream, Keys: r.keys, Timeout: r.block, Rivals: r.group,
-			again: func(key []byte) [][]byte {
-				i := slices.IndexFunc(r.keys, func(k []byte) bool { return bytes.Equal(k, key) })
-				return append(slices.Clip(again), key, ids[i])
-			}}
+			again: func([]byte) [][]byte { return again }}
 	}
 }
 

@@ -20,7 +20,7 @@ type Wait struct {
 	again func(key []byte) [][]byte
 }
 
-// RetryArgs returns the command's arguments, after the name, for retrying on one of its keys.
+// RetryArgs returns the command's arguments, after the name, for retrying when one of its keys may have data.
 func (w *Wait) RetryArgs(key []byte) [][]byte { return w.again(key) }
 
 // IsEmptyReply reports whether a reply says that there was nothing to take.
