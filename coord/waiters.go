@@ -48,15 +48,37 @@ type waiter struct {
 	since   int64
 	kind    causal.Kind
 	rivals  string
+	allKeys bool // a run reads all keys, and so uses all turns: see types.Wait.RetriesAllKeys
 	subs    []subscription
-	running int // index of the subscription whose command is running; -1: none
+	byKey   map[string]int // indexes of subs; nil for few keys
+	running bool
 	misses  int // runs that found nothing since the last check
+}
+
+// maxScannedKeys is the number of keys above which a waiter has an index of them.
+const maxScannedKeys = 16
+
+// find returns the first subscription to a key, or nil.
+func (w *waiter) find(key []byte) *subscription {
+	if w.byKey != nil {
+		if i, ok := w.byKey[string(key)]; ok {
+			return &w.subs[i]
+		}
+		return nil
+	}
+	for i := range w.subs {
+		if string(w.subs[i].Key) == string(key) {
+			return &w.subs[i]
+		}
+	}
+	return nil
 }
 
 type subscription struct {
 	wire.Ref
 	at   ring.NodeID // the coordinator that has the client in its queue; 0: none
 	turn bool        // the client has a turn on this key that no run has begun to use
+	used bool        // the running command uses a turn on this key
 }
 
 // Turn tells a client to run its command on one of its keys.
@@ -101,10 +123,18 @@ func (m *Waiters) Wait(now int64, what types.Wait) (id uint64) {
 	}
 	m.now = now
 	m.last++
-	w := &waiter{id: m.last, since: now + m.drift, kind: what.Kind, rivals: string(what.Rivals), running: -1}
+	w := &waiter{
+		id: m.last, since: now + m.drift, kind: what.Kind, rivals: string(what.Rivals), allKeys: what.RetriesAllKeys(),
+	}
 	for _, key := range what.Keys {
 		key = slices.Clone(key) // messages point to it until the tick ends, which may be after the client has left
 		w.subs = append(w.subs, subscription{Ref: wire.RefOf(m.ring, key)})
+	}
+	if len(w.subs) > maxScannedKeys {
+		w.byKey = make(map[string]int, len(w.subs))
+		for i, key := range slices.Backward(what.Keys) {
+			w.byKey[string(key)] = i
+		}
 	}
 	m.subs += len(w.subs)
 	m.waiters = append(m.waiters, w)
@@ -133,18 +163,24 @@ func (m *Waiters) Keys() (all, ofGroups int) {
 // A turn that arrived while the command ran may be for a later write, so it gets a run of its own.
 func (m *Waiters) Missed(now int64, id uint64, refused bool) {
 	w := m.waiter(id)
-	if w == nil || w.running < 0 {
+	if w == nil || !w.running {
 		return
 	}
 	m.now = now
-	p := &w.subs[w.running]
-	w.running = -1
+	w.running = false
 	w.misses++
-	if refused || w.misses > maxMisses && w.kind != causal.KindStream {
-		p.turn = false
-		m.unsubscribe(w, p) // until the next check
-	} else {
-		m.subscribe(w, p, !p.turn)
+	for i := range w.subs {
+		p := &w.subs[i]
+		if !p.used {
+			continue
+		}
+		p.used = false
+		if refused || w.misses > maxMisses && w.kind != causal.KindStream {
+			p.turn = false
+			m.unsubscribe(w, p) // until the next check
+		} else {
+			m.subscribe(w, p, !p.turn)
+		}
 	}
 	m.begin(w)
 }
@@ -294,23 +330,30 @@ func (m *Waiters) turn(id uint64, key []byte) {
 	if w == nil {
 		return // it has left, and the queue will be told
 	}
-	for i := range w.subs {
-		if string(w.subs[i].Key) == string(key) {
-			w.subs[i].turn = true
-			break
-		}
+	if p := w.find(key); p != nil {
+		p.turn = true
 	}
 	m.begin(w)
 }
 
 // begin lets a client's command run if it has a turn on any key.
 func (m *Waiters) begin(w *waiter) {
-	if w.running >= 0 {
+	if w.running {
 		return
 	}
-	if i := slices.IndexFunc(w.subs, func(p subscription) bool { return p.turn }); i >= 0 {
-		w.running, w.subs[i].turn = i, false
-		m.turns = append(m.turns, Turn{w.id, i})
+	for i := range w.subs {
+		p := &w.subs[i]
+		if !p.turn {
+			continue
+		}
+		p.turn, p.used = false, true
+		if !w.running {
+			w.running = true
+			m.turns = append(m.turns, Turn{w.id, i})
+		}
+		if !w.allKeys {
+			return
+		}
 	}
 }
 
@@ -379,7 +422,7 @@ func (m *Waiters) Tick(now int64) {
 	for _, w := range m.waiters {
 		w.misses = 0
 		for i := range w.subs {
-			m.subscribe(w, &w.subs[i], again && !w.subs[i].turn && i != w.running)
+			m.subscribe(w, &w.subs[i], again && !w.subs[i].turn && !w.subs[i].used)
 		}
 	}
 }

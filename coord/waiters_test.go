@@ -1,6 +1,7 @@
 package coord
 
 import (
+	"bytes"
 	"math/rand"
 	"slices"
 	"testing"
@@ -311,5 +312,38 @@ func TestATurnThatArrivesDuringARunGetsItsOwnRun(t *testing.T) {
 	w.Missed(h.now, c.id, false)
 	if got := w.Turns(); len(got) != 0 || len(w.Outs()) != 1 {
 		t.Fatalf("after the second miss: %d runs and %d messages, want only the report", len(got), len(w.Outs()))
+	}
+}
+
+func TestOneRunOfAStreamReaderUsesAllItsTurns(t *testing.T) {
+	h := newWaitWorld(t, 1)
+	m := h.nodes[h.first%3] // not the coordinator
+	var keys [][]byte
+	var turns []wire.Message
+	for i := range 2 * maxScannedKeys {
+		keys = append(keys, []byte{byte(i)})
+	}
+	id := m.Wait(h.now, types.Wait{Kind: causal.KindStream, Keys: keys})
+	for _, key := range keys {
+		turns = append(turns, wire.Message{Kind: wire.MsgTurn, ID: id, Key: key})
+	}
+	m.Reset()
+	m.Step(h.now, h.first, turns)
+	runs := 0
+	for len(m.Turns()) > 0 {
+		runs++
+		m.Missed(h.now, id, false)
+	}
+	if runs != 2 { // the first turn starts a run at once
+		t.Errorf("%d turns take %d runs", len(turns), runs)
+	}
+	var queued [][]byte
+	for _, o := range m.Outs() {
+		if o.Msg.Kind == wire.MsgAwait {
+			queued = append(queued, o.Msg.Key)
+		}
+	}
+	if !slices.EqualFunc(queued, keys, bytes.Equal) {
+		t.Errorf("the client waits again for %v", queued)
 	}
 }

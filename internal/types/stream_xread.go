@@ -340,7 +340,7 @@ func waitsForStreams(grouped bool) func(args [][]byte, nothing []byte) Wait {
 			again = append(again, []byte("noack"))
 		}
 		again = append(again, []byte("count"), strconv.AppendInt(nil, r.most, 10), []byte("streams"))
-		again = slices.Concat(again, r.keys, ids) // all streams, because one transaction may have filled several
+		again = slices.Concat(again, r.keys, ids)
 		return Wait{Kind: causal.KindStream, Keys: r.keys, Timeout: r.block, Rivals: r.group,
 			again: func([]byte) [][]byte { return again }}
 	}

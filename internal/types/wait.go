@@ -23,6 +23,10 @@ type Wait struct {
 // RetryArgs returns the command's arguments, after the name, for retrying when one of its keys may have data.
 func (w *Wait) RetryArgs(key []byte) [][]byte { return w.again(key) }
 
+// RetriesAllKeys reports whether a retry reads all keys, so that RetryArgs is the same for each. That is true of
+// streams, because one transaction may have filled several.
+func (w *Wait) RetriesAllKeys() bool { return w.Kind == causal.KindStream }
+
 // IsEmptyReply reports whether a reply says that there was nothing to take.
 func IsEmptyReply(f Form, value []byte) bool {
 	return f == Null || f == Tree && bytes.HasPrefix(value, nothing)

@@ -1,10 +1,15 @@
 package commands
 
 import (
+	"errors"
 	"fmt"
+	"runtime"
+	"slices"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/redis/go-redis/v9"
 
 	"shoal/internal/node"
 	. "shoal/test/cluster"
@@ -66,6 +71,42 @@ func TestTheReplyOfABlockedMovePrecedesItsInvalidation(t *testing.T) {
 			l.Want("PING", "+PONG")
 			if pushes := l.TakePushes(); len(pushes) != 1 {
 				t.Errorf("%s: %v follows the reply", m.Name, pushes)
+			}
+		}
+	})
+}
+
+// Each existing stream gives a new reader a turn, and each run of its command reads all streams.
+func TestABlockedReadCostsInProportionToItsStreams(t *testing.T) {
+	InBothModes(t, func(t *testing.T, w *World, mode func(*node.Options)) {
+		n1, n2, n3 := w.Three(mode)
+		w.AwaitReadiness(n1, n2, n3)
+		c := n1.Client(Patient)
+		allocated := func(tag string, streams int) uint64 {
+			read := []any{"XREAD", "BLOCK", 200, "STREAMS"}
+			fill := c.Pipeline()
+			for i := range streams {
+				key := fmt.Sprint(tag, streams, ":", i)
+				fill.Do(Background, "XADD", key, "1-1", "f", "v")
+				read = append(read, key)
+			}
+			_, err := fill.Exec(Background)
+			Check(t, err)
+			read = append(read, slices.Repeat([]any{"$"}, streams)...)
+			var before, after runtime.MemStats
+			runtime.ReadMemStats(&before)
+			err = c.Do(Background, read...).Err()
+			runtime.ReadMemStats(&after)
+			if !errors.Is(err, redis.Nil) {
+				t.Fatalf("XREAD of %d streams returns %v", streams, err)
+			}
+			return after.TotalAlloc - before.TotalAlloc
+		}
+		for _, tag := range []string{"{slot}", "spread"} {
+			few, many := allocated(tag, 50), allocated(tag, 500)
+			t.Log(tag, few, many)
+			if many > 25*few {
+				t.Errorf("%s: 50 streams allocate %d bytes, and 500 allocate %d", tag, few, many)
 			}
 		}
 	})
