@@ -146,6 +146,7 @@ func keepCounter(r *resolution) {
 	v.Payload, v.Expiry = sum, r.kept.Expiry
 	r.c.over(&v, gone)
 	r.c.After = left.Add(v)
+	r.c.event(StringEvents, "set")
 }
 
 // moveKind moves the versions of a kind from one list to another.

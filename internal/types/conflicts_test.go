@@ -251,6 +251,18 @@ func TestTwoClientsThatKeepTheSameRivalLeaveItOnce(t *testing.T) {
 	}
 }
 
+func TestKeepingACounterOrAStringSendsSet(t *testing.T) {
+	for i := range 2 {
+		s, _ := savedCase{left: "incrby 3", right: "set b"}.saved(t, false)
+		s.call.Rules.Events = AllEvents
+		context, list, _ := s.conflictsOf()
+		s.keepRival(context, list[0].Rivals[i].ID)
+		if want := []Event{{StringEvents, "set"}}; !slices.Equal(s.call.Events, want) {
+			t.Errorf("keeping %s sends %v", list[0].Rivals[i].Value, s.call.Events)
+		}
+	}
+}
+
 func TestKeepRefusals(t *testing.T) {
 	s, _ := savedCase{left: "set 1", right: "sadd a"}.saved(t, false)
 	context, _, _ := s.conflictsOf()
