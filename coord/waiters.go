@@ -48,7 +48,7 @@ type waiter struct {
 	since   int64
 	kind    causal.Kind
 	rivals  string
-	allKeys bool // a run reads all keys, and so uses all turns: see types.Wait.RetriesAllKeys
+	joint   bool // a run reads all keys, and so uses all turns
 	subs    []subscription
 	byKey   map[string]int // indexes of subs; nil for few keys
 	running bool
@@ -123,9 +123,7 @@ func (m *Waiters) Wait(now int64, what types.Wait) (id uint64) {
 	}
 	m.now = now
 	m.last++
-	w := &waiter{
-		id: m.last, since: now + m.drift, kind: what.Kind, rivals: string(what.Rivals), allKeys: what.RetriesAllKeys(),
-	}
+	w := &waiter{id: m.last, since: now + m.drift, kind: what.Kind, rivals: string(what.Rivals), joint: what.Joint}
 	for _, key := range what.Keys {
 		key = slices.Clone(key) // messages point to it until the tick ends, which may be after the client has left
 		w.subs = append(w.subs, subscription{Ref: wire.RefOf(m.ring, key)})
@@ -351,7 +349,7 @@ func (m *Waiters) begin(w *waiter) {
 			w.running = true
 			m.turns = append(m.turns, Turn{w.id, i})
 		}
-		if !w.allKeys {
+		if !w.joint {
 			return
 		}
 	}

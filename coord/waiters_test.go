@@ -315,7 +315,7 @@ func TestATurnThatArrivesDuringARunGetsItsOwnRun(t *testing.T) {
 	}
 }
 
-func TestOneRunOfAStreamReaderUsesAllItsTurns(t *testing.T) {
+func TestAJointRunUsesAllTurns(t *testing.T) {
 	h := newWaitWorld(t, 1)
 	m := h.nodes[h.first%3] // not the coordinator
 	var keys [][]byte
@@ -323,7 +323,7 @@ func TestOneRunOfAStreamReaderUsesAllItsTurns(t *testing.T) {
 	for i := range 2 * maxScannedKeys {
 		keys = append(keys, []byte{byte(i)})
 	}
-	id := m.Wait(h.now, types.Wait{Kind: causal.KindStream, Keys: keys})
+	id := m.Wait(h.now, types.Wait{Kind: causal.KindStream, Keys: keys, Joint: true})
 	for _, key := range keys {
 		turns = append(turns, wire.Message{Kind: wire.MsgTurn, ID: id, Key: key})
 	}

@@ -79,25 +79,8 @@ func runBlocking(s *Server, c *Conn, args [][]byte, w *Writer) {
 
 // waitForKeys blocks until the command finds something or is interrupted, and stores the reply in r.
 func waitForKeys(s *Server, c *Conn, cmd *types.Command, name []byte, what types.Wait, r *wire.Result) {
-	again := func(key int) [][]byte { return append([][]byte{name}, what.RetryArgs(what.Keys[key])...) }
-	stored := what
-	stored.Keys = make([][]byte, len(what.Keys))
-	for i, key := range what.Keys {
-		stored.Keys[i] = c.storedKey(key)
-	}
-	ops := make([]wire.Op, len(what.Keys))
-	if what.RetriesAllKeys() {
-		ops = ops[:1]
-	}
-	for i := range ops {
-		if args := again(i); c.session().OneOperation(cmd, args) {
-			ops[i] = wire.Op{Code: cmd.Code, Key: stored.Keys[i], Args: args[1:]}
-		}
-	}
-	c.noteWrites(ops)
-	for len(ops) < len(what.Keys) { // the keys share one operation
-		ops = append(ops, ops[0])
-	}
+	retry := newBlockedRetry(c, cmd, name, what)
+	stored, ops := retry.registration()
 	s.flush(c) // send the earlier replies, and hold no buffer while blocked
 	if c.closing {
 		return
@@ -121,8 +104,7 @@ func waitForKeys(s *Server, c *Conn, cmd *types.Command, name []byte, what types
 	defer s.blocked.Add(-1)
 	c.outsideLoop(func() {
 		defer c.socket.pushWhileBlocked(turns.HasTurn)()
-		retry := func(key int) wire.Result { return execMultiKey(c, cmd, again(key)) }
-		awaitTurn(s, c, turns, what.Timeout, end, retry, r)
+		awaitTurn(s, c, turns, what.Timeout, end, retry.run, r)
 	})
 }
 

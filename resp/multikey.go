@@ -1,6 +1,8 @@
 package resp
 
 import (
+	"bytes"
+
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/resp/plan"
@@ -109,11 +111,21 @@ var crossSlotCommands = map[string]func(c *Conn, cmd *types.Command, args [][]by
 
 // readGroups runs XREADGROUP on streams in different slots, one stream at a time.
 func readGroups(c *Conn, cmd *types.Command, args [][]byte) wire.Result {
+	return readGroupsBeside(c, cmd, args, nil, nil)
+}
+
+// readGroupsBeside is readGroups after the stream key has delivered the entries of reply, unless that is nil.
+func readGroupsBeside(c *Conn, cmd *types.Command, args [][]byte, key, reply []byte) wire.Result {
 	var all types.Streams
-	taken := false // entries were delivered that a retry would not return
+	taken := reply != nil // entries were delivered that a retry would not return
 	for call := range types.EachStream(args[1:]) {
+		if reply != nil && bytes.Equal(call[len(call)-2], key) {
+			all.Add(reply)
+			reply = nil
+			continue
+		}
 		if all.Full() && taken {
-			break // the remaining streams keep their entries for the next call
+			continue // the remaining streams keep their entries for the next call
 		}
 		if all.Full() {
 			return wire.Reply(types.Reply{Form: types.Error, Err: types.ErrReplyTooLarge})

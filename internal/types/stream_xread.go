@@ -340,9 +340,29 @@ func waitsForStreams(grouped bool) func(args [][]byte, nothing []byte) Wait {
 			again = append(again, []byte("noack"))
 		}
 		again = append(again, []byte("count"), strconv.AppendInt(nil, r.most, 10), []byte("streams"))
-		again = slices.Concat(again, r.keys, ids)
-		return Wait{Kind: causal.KindStream, Keys: r.keys, Timeout: r.block, Rivals: r.group,
-			again: func([]byte) [][]byte { return again }}
+		return Wait{
+			Kind: causal.KindStream, Keys: r.keys, Timeout: r.block, Rivals: r.group,
+			AllStreams: slices.Concat(again, r.keys, ids), again: oneStream(again, r.keys, ids, grouped),
+		}
+	}
+}
+
+// oneStream returns a function that makes the arguments for reading one of the streams. XREAD may name a stream
+// several times with different IDs, but a blocked XREADGROUP has only ">".
+func oneStream(options, keys, ids [][]byte, grouped bool) func(key []byte) [][]byte {
+	var idsOf map[string][][]byte
+	return func(key []byte) [][]byte {
+		if idsOf == nil {
+			idsOf = make(map[string][][]byte, len(keys))
+			for i, k := range keys {
+				idsOf[string(k)] = append(idsOf[string(k)], ids[i])
+			}
+		}
+		own := idsOf[string(key)]
+		if grouped {
+			own = own[:1]
+		}
+		return slices.Concat(options, slices.Repeat([][]byte{key}, len(own)), own)
 	}
 }
 

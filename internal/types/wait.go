@@ -17,15 +17,22 @@ type Wait struct {
 	Timeout int64       // ms, 0: for ever
 	Rivals  []byte      // stream waiters with the same name compete for entries; nil: all get the same ones
 
+	// AllStreams is the arguments, after the name, that retry a read of streams on all of them. One transaction may
+	// have filled several. It is nil for other commands.
+	AllStreams [][]byte
+	// Joint makes every retry use AllStreams. The caller sets it if they are one operation.
+	Joint bool
+
 	again func(key []byte) [][]byte
 }
 
 // RetryArgs returns the command's arguments, after the name, for retrying when one of its keys may have data.
-func (w *Wait) RetryArgs(key []byte) [][]byte { return w.again(key) }
-
-// RetriesAllKeys reports whether a retry reads all keys, so that RetryArgs is the same for each. That is true of
-// streams, because one transaction may have filled several.
-func (w *Wait) RetriesAllKeys() bool { return w.Kind == causal.KindStream }
+func (w *Wait) RetryArgs(key []byte) [][]byte {
+	if w.Joint {
+		return w.AllStreams
+	}
+	return w.again(key)
+}
 
 // IsEmptyReply reports whether a reply says that there was nothing to take.
 func IsEmptyReply(f Form, value []byte) bool {

@@ -76,38 +76,64 @@ func TestTheReplyOfABlockedMovePrecedesItsInvalidation(t *testing.T) {
 	})
 }
 
-// Each existing stream gives a new reader a turn, and each run of its command reads all streams.
+// Each existing stream gives a new reader a turn, in each thread and again at each renewal.
 func TestABlockedReadCostsInProportionToItsStreams(t *testing.T) {
 	InBothModes(t, func(t *testing.T, w *World, mode func(*node.Options)) {
 		n1, n2, n3 := w.Three(mode)
 		w.AwaitReadiness(n1, n2, n3)
 		c := n1.Client(Patient)
-		allocated := func(tag string, streams int) uint64 {
-			read := []any{"XREAD", "BLOCK", 200, "STREAMS"}
-			fill := c.Pipeline()
-			for i := range streams {
-				key := fmt.Sprint(tag, streams, ":", i)
-				fill.Do(Background, "XADD", key, "1-1", "f", "v")
-				read = append(read, key)
-			}
-			_, err := fill.Exec(Background)
-			Check(t, err)
-			read = append(read, slices.Repeat([]any{"$"}, streams)...)
+		allocated := func(read ...any) uint64 {
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)
-			err = c.Do(Background, read...).Err()
+			err := c.Do(Background, read...).Err()
 			runtime.ReadMemStats(&after)
 			if !errors.Is(err, redis.Nil) {
-				t.Fatalf("XREAD of %d streams returns %v", streams, err)
+				t.Fatalf("%v returns %v", read[:4], err)
 			}
 			return after.TotalAlloc - before.TotalAlloc
 		}
+		const streams = 400
 		for _, tag := range []string{"{slot}", "spread"} {
-			few, many := allocated(tag, 50), allocated(tag, 500)
-			t.Log(tag, few, many)
-			if many > 25*few {
-				t.Errorf("%s: 50 streams allocate %d bytes, and 500 allocate %d", tag, few, many)
+			keys := []any{"STREAMS"}
+			fill := c.Pipeline()
+			for i := range streams {
+				keys = append(keys, fmt.Sprint(tag, i))
+				fill.Do(Background, "XGROUP", "CREATE", keys[i+1], "g", "$", "MKSTREAM")
+			}
+			_, err := fill.Exec(Background)
+			Check(t, err)
+			for id, read := range map[string][]any{"$": {"XREAD"}, ">": {"XREADGROUP", "GROUP", "g", "c"}} {
+				rest := slices.Concat(keys, slices.Repeat([]any{id}, streams))
+				plain := allocated(slices.Concat(read, rest)...)
+				blocked := allocated(slices.Concat(read, []any{"BLOCK", 200}, rest)...)
+				if blocked > streams/8*plain {
+					t.Errorf("%s of %s: %d bytes without BLOCK, and %d with it", read[0], tag, plain, blocked)
+				}
 			}
 		}
+	})
+}
+
+func TestAWokenReadInSeveralSlotsReturnsEachStreamOnceAndInOrder(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		n1, n2, n3 := w.Three()
+		w.AwaitReadiness(n1, n2, n3)
+		c, l := n2.Client(), n1.Line()
+		for _, key := range []string{"{x}a", "{x}b", "idle"} {
+			Do(t, c, "XGROUP", "CREATE", key, "g", "$", "MKSTREAM")
+		}
+		l.Send("XREADGROUP GROUP g c BLOCK 0 STREAMS {x}b idle {x}a {x}b > > > >")
+		time.Sleep(100 * time.Millisecond)
+		tx := c.TxPipeline()
+		tx.Do(Background, "XADD", "{x}a", "1-1", "f", "v")
+		tx.Do(Background, "XADD", "{x}b", "1-2", "f", "v")
+		_, err := tx.Exec(Background)
+		Check(t, err)
+		l.Expect(time.Second, `*[*[$"{x}b" *[*[$"1-2" *[$"f" $"v"]]]] *[$"{x}a" *[*[$"1-1" *[$"f" $"v"]]]]]`)
+
+		l.Send("XREAD BLOCK 0 STREAMS {x}a idle {x}a 9-0 $ $")
+		time.Sleep(100 * time.Millisecond)
+		Do(t, c, "XADD", "{x}a", "2-1", "f", "v")
+		l.Expect(time.Second, `*[*[$"{x}a" *[*[$"2-1" *[$"f" $"v"]]]]]`)
 	})
 }
