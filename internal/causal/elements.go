@@ -49,10 +49,7 @@ type ElementRef struct {
 	Name []byte
 }
 
-const (
-	maxActors  = 1 << 10 // a row with more actors stays flat
-	shareNames = 255
-)
+const shareNames = 255
 
 func newElements(k Kind) Elements {
 	e := Elements{kind: k, named: btree.Tree{Share: shareNames}, ranked: btree.Tree{Share: scoreBytes}}

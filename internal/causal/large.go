@@ -33,7 +33,7 @@ func elementBytes(c *Row) (n int) {
 // ToLarge converts the row to the large form, if it has least elements or LargeBytes of one kind, and nothing else that
 // is live. The converted row shares no memory with c.
 func (c Row) ToLarge(least int) Row {
-	if c.Elements != nil || c.Delta != nil || !c.MayBeLarge(least) || len(c.Vector) > maxActors {
+	if c.Elements != nil || c.Delta != nil || !c.MayBeLarge(least) {
 		return c
 	}
 	kind, others := Kind(0), []Version(nil)

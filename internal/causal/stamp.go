@@ -26,13 +26,15 @@ type stamps struct {
 	ttl     ttl      // applies to older versions
 }
 
+// number returns an actor's index in writers, and adds the actor if it is new. The current writers are the last ones.
 func (s *stamps) number(a Actor) int {
-	i := slices.IndexFunc(s.writers, func(l writer) bool { return l.actor == a })
-	if i < 0 {
-		i = len(s.writers)
-		s.writers = append(s.writers[:i:i], writer{a, math.MaxUint64})
+	for i, w := range slices.Backward(s.writers) {
+		if w.actor == a {
+			return i
+		}
 	}
-	return i
+	s.writers = append(slices.Clip(s.writers), writer{a, math.MaxUint64})
+	return len(s.writers) - 1
 }
 
 func (s *stamps) append(b []byte, x *element) []byte {

@@ -9,9 +9,20 @@ import (
 // no duplicate actors and no zero sequence numbers.
 type Vector []Dot
 
+// scannedEntries is the length up to which a scan of a vector beats a binary search. Most vectors are shorter, but a
+// key gains an entry with each restart of a node that writes it.
+const scannedEntries = 8
+
 // Of returns the highest seq of the actor, 0 when there is none.
 func (v Vector) Of(a Actor) uint64 {
-	for i := range v { // a handful of entries: a scan beats a binary search
+	for len(v) > scannedEntries {
+		if half := len(v) / 2; v[half].Actor <= a {
+			v = v[half:]
+		} else {
+			v = v[:half]
+		}
+	}
+	for i := range v {
 		if v[i].Actor == a {
 			return v[i].Seq
 		}
