@@ -3,8 +3,10 @@ package main
 import (
 	"context"
 	"fmt"
+	"math"
 	"os"
 	"os/exec"
+	"slices"
 	"time"
 
 	"shoal/internal/sleep"
@@ -31,16 +33,18 @@ func endurance(ctx context.Context, h *house) error {
 	}
 	d := newDriver(f, enduranceFaults, h.seed)
 	d.spared = 1
-	latencies := newLatencies()
-	merging, strong := newMixedLoad(f, 0, latencies), newMixedLoad(f, strongDatabase, latencies)
+	charted, calm := newLatencies(), &calming{faulty: d, latencies: newLatencies()}
+	merging := newMixedLoad(f, 0, charted, calm.latencies)
+	strong := newMixedLoad(f, strongDatabase, charted, calm.latencies)
 	defer merging.close()
 	defer strong.close()
 	works := []workload{newUniqueKeys(), &growSets{}, merging, strong}
 	h.say("seed %d, stretches of %v until %v have passed", h.seed, h.stretch, h.span)
 
-	t := &tale{score: map[string]*score{}, curves: append(newCurves(), ofFirstNode(newCurves())...)}
-	stopSampling := f.sample(ctx, latencies)
-	err = f.stretches(ctx, calming{d}, works, t)
+	curves := slices.Concat(newCurves(), ofFirstNode(newCurves()), []*curve{calm.curve()})
+	t := &tale{score: map[string]*score{}, curves: curves}
+	stopSampling := f.sample(ctx, charted)
+	err = f.stretches(ctx, calm, works, t)
 	samples := stopSampling()
 	if h.chart != "" {
 		title := fmt.Sprintf("A mixed load under random faults for %v, seed %d", h.span, h.seed)
@@ -73,13 +77,29 @@ func (f *fleet) makeStrong(ctx context.Context, db int) error {
 	return nil
 }
 
-// calming keeps the load running after the faults, so that the chart also shows the latency of a healthy cluster.
-type calming struct{ faulty }
+// calming keeps the load running after the faults, and measures the latency of the cluster once it has recovered.
+type calming struct {
+	faulty
+	latencies *latencies
+	p99       float64 // in milliseconds, in the second half of the last calm
+}
 
-func (c calming) drive(ctx context.Context, length time.Duration, turn int) (time.Time, error) {
+func (c *calming) drive(ctx context.Context, length time.Duration, turn int) (time.Time, error) {
 	if _, err := c.faulty.drive(ctx, length, turn); err != nil {
 		return time.Time{}, err
 	}
-	sleep.For(ctx, calmFor)
+	sleep.For(ctx, calmFor/2)
+	c.latencies.takeP99()
+	sleep.For(ctx, calmFor/2)
+	c.p99 = c.latencies.takeP99()
+	if math.IsNaN(c.p99) { // no request has ended
+		c.p99 = float64((calmFor / 2).Milliseconds())
+	}
 	return time.Now(), ctx.Err()
+}
+
+// curve follows p99, which rises if the cost of a command grows with the number of past faults.
+func (c *calming) curve() *curve {
+	p99 := func(context.Context, *fleet, int) float64 { return c.p99 }
+	return &curve{name: "ms of p99 between faults", unit: 1, slack: 5, of: firstNodeOnly(p99)}
 }

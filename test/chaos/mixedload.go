@@ -21,13 +21,13 @@ import (
 type mixedLoad struct {
 	db        int
 	clients   []*redis.Client // one per node
-	latencies *latencies
+	latencies []*latencies
 
 	mu         sync.Mutex
 	unexpected map[string]bool // error replies that no fault explains
 }
 
-func newMixedLoad(f *fleet, db int, l *latencies) *mixedLoad {
+func newMixedLoad(f *fleet, db int, l ...*latencies) *mixedLoad {
 	m := &mixedLoad{db: db, latencies: l, unexpected: map[string]bool{}}
 	for _, hasty := range f.hasty {
 		m.clients = append(m.clients, redis.NewClient(&redis.Options{
@@ -51,7 +51,9 @@ func (m *mixedLoad) act(ctx context.Context, _ *redis.Client, writer int, r *ran
 	mixedRequests[r.IntN(len(mixedRequests))](ctx, p, r)
 	from := time.Now()
 	replies, _ := p.Exec(ctx) // each reply has its own error
-	m.latencies.record(time.Since(from))
+	for _, l := range m.latencies {
+		l.record(time.Since(from))
+	}
 	result := acknowledged
 	for _, reply := range replies {
 		err := reply.Err()

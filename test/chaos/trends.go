@@ -21,14 +21,16 @@ type curve struct {
 	name  string
 	unit  float64 // that it is printed in
 	slack float64 // that says nothing
-	of    func(ctx context.Context, f *fleet, i int) float64
+	of    nodeMeasure
 	all   []float64
 }
+
+type nodeMeasure func(ctx context.Context, f *fleet, i int) float64
 
 const mib = 1 << 20
 
 func newCurves() []*curve {
-	info := func(name string) func(context.Context, *fleet, int) float64 {
+	info := func(name string) nodeMeasure {
 		return func(ctx context.Context, f *fleet, i int) float64 {
 			return float64(f.nodes[i].info(ctx, "everything")[name])
 		}
@@ -151,15 +153,19 @@ func (h *house) judge(curves []*curve) {
 // ofFirstNode makes curves measure only the first node, with a third of their slack.
 func ofFirstNode(curves []*curve) []*curve {
 	for _, c := range curves {
-		measure := c.of
 		c.name += " of the first node"
 		c.slack /= 3
-		c.of = func(ctx context.Context, f *fleet, i int) float64 {
-			if i > 0 {
-				return 0
-			}
-			return measure(ctx, f, i)
-		}
+		c.of = firstNodeOnly(c.of)
 	}
 	return curves
+}
+
+// firstNodeOnly makes a measure count once in the sum over all nodes.
+func firstNodeOnly(of nodeMeasure) nodeMeasure {
+	return func(ctx context.Context, f *fleet, i int) float64 {
+		if i > 0 {
+			return 0
+		}
+		return of(ctx, f, i)
+	}
 }
