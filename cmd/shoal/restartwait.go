@@ -26,15 +26,21 @@ func ringEpoch(ctx context.Context, ask *nodeClient) int64 {
 	return status.Epoch
 }
 
-// awaitRestart waits until a node has restarted with a ring map that is newer than epoch, and reports whether it has.
-// The node replies to RING FORCE before it stops, so the next command of a script would meet a closing connection.
+// allAnswer reports whether a node gets an answer from every member.
+func allAnswer(ctx context.Context, ask *nodeClient) bool {
+	text, err := ask.do(ctx, "RING", "PROGRESS")
+	return err == nil && fieldsOf(text)["silent"] == 0
+}
+
+// awaitRestart waits until all nodes have restarted with a ring map that is newer than epoch, and reports whether they
+// have. A node replies to RING FORCE before it stops, so a script would otherwise meet a closing connection.
 func awaitRestart(ctx context.Context, ask *nodeClient, epoch int64) bool {
 	redis.SetLogger(&logging.VoidLogger{}) // a node that is down is no failure here
 	ctx, cancel := context.WithTimeout(ctx, restartWait)
 	defer cancel()
 	for ctx.Err() == nil {
 		sleep.For(ctx, restartPollEvery)
-		if ringEpoch(ctx, ask) > epoch {
+		if ringEpoch(ctx, ask) > epoch && allAnswer(ctx, ask) {
 			return true
 		}
 	}

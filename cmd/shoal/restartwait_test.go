@@ -30,7 +30,7 @@ func TestRingForceSucceedsAlthoughTheNodeIsStillRestarting(t *testing.T) {
 	command.SetArgs([]string{"force", "b", "--at", addr})
 	command.SetOut(out)
 	err := command.ExecuteContext(ctx)
-	if said := out.text.String(); err != nil || !strings.HasPrefix(said, "forced\nthe node is still restarting") {
+	if said := out.text.String(); err != nil || !strings.HasPrefix(said, "forced\nnodes are still restarting") {
 		t.Fatalf("shoal ring force says %q, with the error %v", said, err)
 	}
 }

@@ -198,7 +198,7 @@ func (r *ringRun) print(ctx context.Context, out io.Writer, words []any) error {
 	fmt.Fprintln(out, strings.TrimRight(text, "\n"))
 	fmt.Fprint(out, warnings)
 	if before > 0 && !awaitRestart(ctx, r.ask, before) {
-		fmt.Fprintln(out, "the node is still restarting: shoal status --wait --timeout 10m waits for it")
+		fmt.Fprintln(out, "nodes are still restarting: shoal status --wait --timeout 10m waits for them")
 	}
 	return nil
 }

@@ -21,6 +21,9 @@ type Membership interface {
 	Live(ring.NodeID) bool
 	// Away reports whether a member has been unreachable for so long that others should get its new partitions.
 	Away(ring.NodeID) bool
+	// Restarting reports whether RING FORCE has restarted a member together with this node, and it has not connected
+	// since.
+	Restarting(ring.NodeID) bool
 	// Gone probes a member's address. It returns nil if the member is gone, and a member.Refusal if it is alive.
 	Gone(ring.Member) error
 	// Propose starts the agreement on the successor of m.

@@ -40,6 +40,9 @@ func (o *Operator) recover(ctx context.Context, m *ring.Map, args []string) (str
 	if err != nil {
 		return "", err
 	}
+	if err := o.checkNoneStarting(s); err != nil {
+		return "", err
+	}
 	if !vouched {
 		if err := o.checkStopped(s, dbs); err != nil {
 			return "", err
@@ -155,6 +158,20 @@ func (o *Operator) planRecovery(s *survey, dbs ring.DatabaseSet) (*Recovery, err
 			strings.Join(mayReturn, ", "))
 	}
 	return r, nil
+}
+
+// checkNoneStarting refuses a recovery while a member is about to answer, because it may have the best replica. The
+// operator's SwitchedOff was meant for other nodes, and a restarting node refuses connections as a stopped one does.
+func (o *Operator) checkNoneStarting(s *survey) error {
+	starting := slices.DeleteFunc(s.mayBeRunning(), func(x ring.Member) bool {
+		return !o.Membership.Live(x.ID) && !o.Membership.Restarting(x.ID)
+	})
+	if len(starting) == 0 {
+		return nil
+	}
+	return fmt.Errorf("no answer yet from %s, which may be restarting and have the newest replica: repeat the command "+
+		"when RING STATUS shows every remaining node. If one has failed for good, first name it in RING FORGET or, "+
+		"without a majority, in RING FORCE", strings.Join(namesOf(starting), ", "))
 }
 
 // checkStopped refuses a recovery while nodes that may be running could have a majority of their own, of the members or

@@ -74,6 +74,13 @@ func (s *Set) Away(id ring.NodeID) (away bool) {
 	return away
 }
 
+// Met is member.Roster.Met.
+func (s *Set) Met(id ring.NodeID) (met bool) {
+	x := s.first()
+	x.locked(func() { met = x.member.Roster.Met(id) })
+	return met
+}
+
 // CheckGone is member.Roster.CheckGone.
 func (s *Set) CheckGone(old ring.Member, found member.Probe) (err error) {
 	x := s.first()

@@ -19,6 +19,7 @@ type Roster struct {
 	awayAfter int64 // Config.AwayAfter
 
 	connected map[ring.NodeID]bool
+	met       map[ring.NodeID]bool  // members that have connected since startup
 	missing   map[ring.NodeID]int64 // disconnected members, and since when
 	replaced  map[ring.NodeID]bool  // members seen to replace another since startup
 }
@@ -26,13 +27,14 @@ type Roster struct {
 func newRoster(self ring.NodeID, awayAfter int64) Roster {
 	return Roster{
 		self: self, awayAfter: awayAfter,
-		connected: map[ring.NodeID]bool{}, missing: map[ring.NodeID]int64{}, replaced: map[ring.NodeID]bool{},
+		connected: map[ring.NodeID]bool{}, met: map[ring.NodeID]bool{},
+		missing: map[ring.NodeID]int64{}, replaced: map[ring.NodeID]bool{},
 	}
 }
 
 // up records that a peer connected.
 func (r *Roster) up(peer ring.NodeID) {
-	r.connected[peer] = true
+	r.connected[peer], r.met[peer] = true, true
 	delete(r.missing, peer)
 }
 
@@ -133,6 +135,9 @@ func (r *Roster) CheckMajority(m *ring.Map) error {
 // Replaces reports whether a member was seen, since startup, to replace another. A new node that is not told so starts
 // with incremental sync, and takes a full sync as soon as an owner finds it to be behind.
 func (r *Roster) Replaces(id ring.NodeID) bool { return r.replaced[id] }
+
+// Met reports whether a member has connected since startup.
+func (r *Roster) Met(id ring.NodeID) bool { return r.met[id] }
 
 // Away reports whether a member has been unreachable for so long that others should get its new partitions.
 func (r *Roster) Away(now int64, id ring.NodeID) bool {

@@ -61,7 +61,10 @@ func (n *Node) assemble() (requester, error) {
 	n.resolver = newResolver(n.env, back, search, n.catalog)
 	events := n.attachExecutors()
 
-	members := &membership{env: n.env, executors: n.executors, book: n.book, ask: ask, users: n.catalog.Users}
+	members := &membership{
+		env: n.env, executors: n.executors, book: n.book, ask: ask, users: n.catalog.Users,
+		survivors: n.store.survivors,
+	}
 	restart := &restarter{env: n.env, executors: n.executors, store: n.store, progress: n.progress}
 	n.bootstrapper = newBootstrapper(n.env, n.id, n.store, members, ask, n.server.JoinUsers)
 	n.gossiper = &gossiper{env: n.env, book: n.book, ask: ask}

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"slices"
 	"syscall"
 	"time"
 
@@ -24,6 +25,7 @@ type membership struct {
 	book      *addressBook
 	ask       requester
 	users     *catalog.Users
+	survivors []ring.Member // of the RING FORCE that caused this start, if one did
 }
 
 var _ admin.Membership = (*membership)(nil)
@@ -31,6 +33,10 @@ var _ admin.Membership = (*membership)(nil)
 func (s *membership) Map() *ring.Map           { return s.executors.Map() }
 func (s *membership) Live(id ring.NodeID) bool { return s.executors.Live(id) }
 func (s *membership) Away(id ring.NodeID) bool { return s.executors.Away(id) }
+
+func (s *membership) Restarting(id ring.NodeID) bool {
+	return slices.ContainsFunc(s.survivors, func(x ring.Member) bool { return x.ID == id }) && !s.executors.Met(id)
+}
 
 func (s *membership) Propose(m *ring.Map, plan admin.Planner) error {
 	return s.executors.Propose(m, plan)

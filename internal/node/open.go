@@ -98,7 +98,18 @@ func openStore(e env) (*store, error) {
 			rows.Expired(p, e.clock.Wall()) // discards the count of keys that expired before this boot
 		}
 	}
-	return &store{Directory: s, log: e.log, tasks: e.tasks, onFatal: e.opts.OnFatal}, nil
+	return &store{
+		Directory: s, log: e.log, tasks: e.tasks, onFatal: e.opts.OnFatal, survivors: survivorsOfForce(m, forced),
+	}, nil
+}
+
+// survivorsOfForce returns the members of the map that replaces m at this start, if RING FORCE has made it.
+func survivorsOfForce(m *ring.Map, raw []byte) []ring.Member {
+	next, err := ring.DecodeMap(raw)
+	if err != nil || m == nil || next.Cluster == m.Cluster { // see restarter.catchUp
+		return nil
+	}
+	return next.Members
 }
 
 // storedMap returns the ring map of a data directory that is not open, or nil.

@@ -23,6 +23,8 @@ type store struct {
 	tasks   *process.Tasks
 	onFatal func(error) // Options.OnFatal
 
+	survivors []ring.Member // of the RING FORCE that caused this start, if one did
+
 	mapMu     sync.Mutex
 	keptEpoch uint64 // of the last KeepMap
 }

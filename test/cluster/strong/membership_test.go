@@ -235,3 +235,56 @@ func TestAVoterThatReturnsAfterARecoveryDiscardsItsReplica(t *testing.T) {
 		Want(t, n3.Client(Database(1)), []any{"new", nil}, "MGET", "k", "given up")
 	})
 }
+
+// A restarting node refuses connections like a stopped one, but may have the only replica.
+func TestRecoveryWaitsForTheNodesThatRingForceRestarts(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		n1, n2, n3 := w.Three()
+		all := []*Machine{n1, n2, n3, w.Machine("n4", Joining("n1")).Up()}
+		w.Together(30*time.Second, all...)
+		w.MakeStrong(1, all...)
+		owners := w.OwnersOf(1, n1)
+		asked, slow := Without(all, owners...)[0], owners[2]
+		Want(t, asked.Client(Database(1)), 1, "INCR", "n")
+		time.Sleep(time.Second)
+		PowerCut(100, owners[:2]...)
+		time.Sleep(3 * time.Second)
+		Do(t, asked.Client(), "RING", "FORCE", owners[0].Name, owners[1].Name)
+		asked.EndsWith(node.ErrForced)
+		slow.EndsWith(node.ErrForced)
+
+		c := asked.Up().Client(Database(1))
+		refusal := "ERR no answer yet from " + slow.Name
+		WantError(t, c, refusal, "STRONG", "RECOVER", "ALL", "JSON")
+		WantError(t, c, refusal, "STRONG", "RECOVER", "ALL", "SWITCHED-OFF", "YES")
+		slow.Up()
+		w.Together(30*time.Second, asked, slow)
+		Want(t, c, "OK", "STRONG", "RECOVER", "ALL", "YES")
+		w.WantOwnersToVote(asked)
+		Want(t, c, 2, "INCR", "n")
+	})
+}
+
+func TestANodeThatFailsInTheRestartOfRingForceCanBeForcedOut(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		n1, n2, n3 := w.Three()
+		all := []*Machine{n1, n2, n3, w.Machine("n4", Joining("n1")).Up()}
+		w.Together(30*time.Second, all...)
+		w.MakeStrong(1, all...)
+		owners := w.OwnersOf(1, n1)
+		failing, asked := Without(all, owners...)[0], owners[2]
+		Want(t, asked.Client(Database(1)), 1, "INCR", "n")
+		time.Sleep(time.Second)
+		PowerCut(100, owners[:2]...)
+		time.Sleep(3 * time.Second)
+		Do(t, asked.Client(), "RING", "FORCE", owners[0].Name, owners[1].Name)
+		asked.EndsWith(node.ErrForced)
+		failing.EndsWith(node.ErrForced)
+
+		Do(t, asked.Up().Client(), "RING", "FORCE", failing.Name)
+		asked.EndsWith(node.ErrForced)
+		c := asked.Up().Client(Database(1))
+		Want(t, c, "OK", "STRONG", "RECOVER", "ALL", "YES")
+		Want(t, c, 2, "INCR", "n")
+	})
+}
