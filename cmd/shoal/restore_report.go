@@ -56,7 +56,7 @@ func skippedError(r backup.Report) error {
 		return nil
 	}
 	return fmt.Errorf("the restore is incomplete, because it left out %s of the backup: restore what is listed above "+
-		"from another backup", counted(int64(len(r.Skipped)), "part", "parts"))
+		"from another backup, or into a cluster that accepts it", counted(int64(len(r.Skipped)), "part", "parts"))
 }
 
 func printChecked(out io.Writer, c backup.Checked) {

@@ -12,6 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"shoal/internal/snapshot"
+	"shoal/internal/tool/refusal"
 	"shoal/internal/tool/remote"
 	"shoal/internal/types"
 )
@@ -35,6 +36,23 @@ type written struct {
 	found     int64    // see Report.Found
 	collapsed int64    // see Report.Collapsed
 	kept      [][]byte // the keys that existed
+	oversized []oversizedKey
+}
+
+// oversizedKey is a key whose name or values exceed a limit of the cluster. The cluster of the backup may have had a
+// higher limit, or have lowered it since the key was written.
+type oversizedKey struct {
+	db      int
+	name    string
+	refusal error
+}
+
+func (k oversizedKey) Error() string {
+	return fmt.Sprintf("key %.100q of database %d, which is too large for this cluster (%v)", k.name, k.db, k.refusal)
+}
+
+func isOversized(err error) bool {
+	return refusal.KeyTooLarge(err) || isReply(err) && err.Error() == types.ErrKeyTooLong
 }
 
 // pendingEntry is an entry that has no final reply yet.
@@ -91,6 +109,8 @@ func (c *Cluster) write(ctx context.Context, b batch, replace bool) (done writte
 				}
 			case hasCode(err, "BUSYKEY"):
 				done.kept = append(done.kept, e.Key)
+			case isOversized(err):
+				done.oversized = append(done.oversized, oversizedKey{b.db, string(e.Key), err})
 			default:
 				if mayBeApplied(err) {
 					e.uncertain, unsettled = true, !strong

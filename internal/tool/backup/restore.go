@@ -118,7 +118,7 @@ type Report struct {
 	// written them, or they were there before. They count as restored.
 	Found     int64
 	Collapsed int64   // keys that went to a strong database without their siblings
-	Skipped   []error // the corrupt files and the policies that were left out
+	Skipped   []error // the corrupt files, the policies and the oversized keys that were left out
 	Checked   Checked
 }
 
@@ -322,4 +322,17 @@ func (r *restorer) count(done written) {
 	for _, key := range done.kept {
 		r.report.Keys.keep(key)
 	}
+	for _, key := range done.oversized {
+		r.report.Skipped = append(r.report.Skipped, key)
+	}
+}
+
+// isLeftOut reports whether a key of one of the cluster's databases was too large to restore.
+func (r *restorer) isLeftOut(db int, name []byte) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.ContainsFunc(r.report.Skipped, func(err error) bool {
+		key, ok := errors.AsType[oversizedKey](err)
+		return ok && key.db == db && key.name == string(name)
+	})
 }

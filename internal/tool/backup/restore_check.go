@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
+	"shoal/internal/snapshot"
 	"shoal/internal/tool/room"
 )
 
@@ -70,12 +72,12 @@ func (r *restorer) checkTarget(ctx context.Context, before room.Reading, partiti
 	return nil
 }
 
-// findAbsent looks up the selected keys in the cluster.
+// findAbsent looks up the selected keys in the cluster, except those that were left out.
 func (r *restorer) findAbsent(ctx context.Context, task string, partitions []Partition) (Absent, error) {
 	var absent absentCounter
 	err := r.eachBatch(ctx, task, partitions, func(ctx context.Context, b batch) error {
 		entries, err := r.cluster.lacks(ctx, b)
-		absent.add(entries)
+		absent.add(slices.DeleteFunc(entries, func(e snapshot.Entry) bool { return r.isLeftOut(b.db, e.Key) }))
 		return err
 	})
 	return absent.total, err

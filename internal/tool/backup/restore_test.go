@@ -63,6 +63,20 @@ func TestRestoreRepeatsAnUnclearWriteOnlyAfterTheClusterHasSettled(t *testing.T)
 	}
 }
 
+func TestAnOversizedKeyDoesNotStopTheRestore(t *testing.T) {
+	const tooLarge = "ERR the values of the key would total 9 bytes, and the limit is 8: write less"
+	for _, refusal := range []string{tooLarge, types.ErrKeyTooLong} {
+		f := newFakeCluster(t)
+		b := f.newBackup()
+		f.plan(map[string][]string{"VRESTORE b": {refusal}})
+		report, err := f.restore(b, RestoreOptions{})
+		if err != nil || report.Keys.Restored != 3 || report.Checked.Missing.Keys != 0 || len(report.Skipped) != 1 {
+			t.Fatalf("got %+v, %v", report, err)
+		}
+		wantError(t, report.Skipped[0], `key "b" of database 0, which is too large`)
+	}
+}
+
 func TestOnlyAKeyThatShouldStillExistIsAbsent(t *testing.T) {
 	var absent absentCounter
 	for name, expiry := range map[string]int64{"expired": 2, "lasting": 1 << 50} {

@@ -1,3 +1,3 @@
 // Package refusal identifies the errors that guarantee that a write was not applied anywhere, for the programs that
-// check a cluster's behavior.
+// load data into a cluster or check its behavior.
 package refusal

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/redis/go-redis/v9"
 
@@ -115,9 +114,4 @@ func refuseOverwrites(ctx context.Context, t *apply.Target, planned *Report, rep
 			"name, or --skip functions")
 	}
 	return nil
-}
-
-// isTooLarge recognizes the cluster's refusal of a key that was below Limits.Key without the overhead of its elements.
-func isTooLarge(err error) bool {
-	return err != nil && strings.Contains(err.Error(), "the values of the key would total")
 }

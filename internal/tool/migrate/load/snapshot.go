@@ -11,6 +11,7 @@ import (
 	"shoal/internal/rdb"
 	"shoal/internal/script"
 	"shoal/internal/tool/migrate/rewrite"
+	"shoal/internal/tool/refusal"
 	"shoal/internal/types"
 	"shoal/ring"
 )
@@ -136,7 +137,7 @@ func (s *snapshot) key(ctx context.Context, k *key) error {
 			}
 			s.report.include(k.target)
 		}
-		if err := s.out.key(k); isTooLarge(err) {
+		if err := s.out.key(k); refusal.KeyTooLarge(err) {
 			return s.leaveOut(Oversized, "%s: its elements take more than %s when stored", k, size(s.Limits.key()))
 		} else if err != nil {
 			return err

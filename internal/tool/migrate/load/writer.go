@@ -12,6 +12,7 @@ import (
 
 	"shoal/internal/rdb"
 	"shoal/internal/tool/migrate/apply"
+	"shoal/internal/tool/refusal"
 )
 
 const (
@@ -141,7 +142,7 @@ func (w *writer) key(k *key) (err error) {
 	default:
 		err = w.inPieces(k)
 	}
-	if isTooLarge(err) {
+	if refusal.KeyTooLarge(err) {
 		err = cmp.Or(w.run(k.target, command{"DEL", k.Name}), err)
 	}
 	if err != nil {
