@@ -75,7 +75,10 @@ func newImporter(o Options, s *store) *importer {
 	}
 	i.KeepExpired, i.Name = true, "live-"+s.get().ID
 	i.Layout = rewrite.Layout{Unslotted: s.get().Unslotted}
-	i.Waiting = func(cause error) { i.display.say("Waiting until all nodes are up and in sync: %v", cause) }
+	i.Waiting = func(cause error) {
+		i.display.say("Waiting until all nodes are up and in sync: %v. The importer uses only the node at %s: if that "+
+			"has left the cluster, stop the importer and repeat its command with another --at.", cause, o.Target.Addr)
+	}
 	i.target = &apply.Target{Options: o.Target, Name: i.Name, Waiting: i.Waiting}
 	i.claims = &claims{store: s, target: &apply.Target{Options: o.Target, Name: i.Name + "-mode", Waiting: i.Waiting}}
 	i.libraries = &libraries{
