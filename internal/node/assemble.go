@@ -123,7 +123,8 @@ func (n *Node) attachExecutors() *observer {
 	}
 	// Send drops a frame if its connection is gone, which onDown reports, or leaves a large row to a later sync.
 	send := func(to ring.NodeID, span ring.Span, frame []byte) { n.transport.Send(to, span, frame) }
-	n.executors.Attach(configure, clients{n.env, n.server, n.settings, n.catalog.ScriptCache}, events, send)
+	served := clients{n.env, n.server, n.settings, n.catalog.ScriptCache, &n.config.peers.hold}
+	n.executors.Attach(configure, served, events, send)
 	n.progress.stop = func(err error) {
 		n.executors.Refuse(err.Error())
 		n.tasks.Fail(err)

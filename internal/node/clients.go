@@ -34,12 +34,16 @@ type clients struct {
 	*resp.Server
 	settings *resp.Settings
 	scripts  *catalog.Scripts
+	hold     *limitHold
 }
 
 func (c clients) Commands() int64 { return c.Stats().Commands.Load() }
 
 func (c clients) MaxMemory() (bytes int64, policy *evict.Policy, samples int64) {
-	return c.settings.MaxMemory.Load(), c.settings.MemoryPolicy.Load(), c.settings.MemorySamples.Load()
+	if !c.hold.held.Load() {
+		bytes = c.settings.MaxMemory.Load()
+	}
+	return bytes, c.settings.MemoryPolicy.Load(), c.settings.MemorySamples.Load()
 }
 
 func (c clients) KeepsExpired() bool { return c.settings.KeepExpired.Load() }

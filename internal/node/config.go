@@ -46,6 +46,7 @@ func newConfiguration(
 	p := &c.peers
 	p.self, p.log, p.ring, p.courier = e.self.ID, e.log, book.current.Load, post
 	p.heard, p.sentinel = map[ring.NodeID]announcement{}, e.opts.announcedSentinel()
+	p.hold.self, p.hold.changed, p.newPeer = e.self.ID, x.MemoryChanged, make(chan struct{}, 1)
 	p.own = func() stats.SharedSettings {
 		r, w := q.compared()
 		return stats.SharedSettings{

@@ -177,6 +177,7 @@ func (n *Node) begin(m *ring.Map, wasMember bool) error {
 		return err
 	}
 	from := member.Origin{WasMember: wasMember, Replaces: n.id.Replaces, RestoredAlone: n.copied.Epoch == m.Epoch}
+	n.config.peers.hold.started(m)
 	if err := n.executors.Install(m, from); err != nil {
 		return err
 	}

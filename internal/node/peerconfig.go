@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"shoal/internal/process"
 	"shoal/internal/stats"
 	"shoal/resp"
 	"shoal/ring"
@@ -59,6 +60,8 @@ type peerConfig struct {
 	courier courier
 	server  *resp.Server
 	own     func() stats.SharedSettings
+	hold    limitHold
+	newPeer chan struct{} // wakes keepAnnouncing
 
 	sentinel string // host:port of this node's Sentinel port; "" none
 
@@ -79,6 +82,7 @@ func (c *peerConfig) answer(from ring.NodeID, r configRequest) *configReply {
 		return &configReply{}
 	case r.Announce != nil:
 		c.server.LearnConfig(r.Announce.Shared)
+		c.hold.learned(from)
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		if last := c.heard[from]; last.Boot != r.Announce.Boot || last.Revision < r.Announce.Revision {
@@ -95,6 +99,12 @@ func (c *peerConfig) answer(from ring.NodeID, r configRequest) *configReply {
 		reply.Values = append(reply.Values, [2]string{f.Name, f.Value})
 	}
 	return reply
+}
+
+// peerUp must be called before the executors learn of a new connection.
+func (c *peerConfig) peerUp() {
+	c.hold.peerUp(c.ring())
+	process.Wake(c.newPeer)
 }
 
 // request sends a request to one member.
@@ -219,7 +229,9 @@ func (c *peerConfig) keepAnnouncing(ctx context.Context, boot uint64) {
 		case <-ctx.Done():
 			return
 		case <-t.C:
+		case <-c.newPeer:
 		}
+		c.hold.expire()
 		m := c.ring()
 		if m == nil {
 			continue

@@ -56,6 +56,7 @@ func (h *peerHandler) identity() tcp.Identity {
 func (h *peerHandler) onUp(id tcp.Identity) {
 	peer := id.Node
 	h.log.Info("peer up", "peer", h.book.nameOf(peer))
+	h.config.peers.peerUp()
 	h.executors.PeerUp(id)
 	h.prober.reconnected(peer)
 	if !h.tasks.Stopping() {
@@ -68,6 +69,7 @@ func (h *peerHandler) onDown(peer ring.NodeID, _ uint64, cause error) {
 		h.log.Info("peer down", "peer", h.book.nameOf(peer), "cause", cause)
 	}
 	h.executors.PeerDown(peer)
+	h.config.peers.hold.peerDown()
 	process.Wake(h.book.recheck)
 }
 
