@@ -21,11 +21,22 @@ func (p *Prober) lastShared(epoch uint64) uint64 {
 	return epoch
 }
 
-// Answer is Respond for a node that may have been outgrown. Such a node tells no other that it was removed, and probes
+// isAhead reports whether a probe comes from a node that has a later map, and that this node would not find itself:
+// because it is outgrown, or because the sender has joined while it was down, and the earlier members may be gone.
+func (p *Prober) isAhead(m *ring.Map, q Probe) bool {
+	switch {
+	case m == nil || q.Cluster != m.Cluster || q.Member.ID == p.self.ID || q.Member.Validate() != nil:
+		return false
+	case len(m.Members) == 1:
+		return q.Epoch > p.lastShared(m.Epoch)
+	}
+	return q.Epoch > m.Epoch && q.For.ID == p.self.ID && !m.Knows(q.Member.ID)
+}
+
+// Answer is Respond for a node whose map may be outdated. Such a node tells no other that it was removed, and probes
 // the sender in turn to get its map.
 func (p *Prober) Answer(m *ring.Map, q Probe, duplicate bool) Answer {
-	if m != nil && len(m.Members) == 1 && q.Cluster == m.Cluster && q.Member.ID != p.self.ID &&
-		q.Epoch > p.lastShared(m.Epoch) && q.Member.Validate() == nil {
+	if p.isAhead(m, q) {
 		p.ahead = q.Member.Peer
 		return Answer{Response: Identify, Probe: true}
 	}

@@ -74,7 +74,7 @@ func (p *Prober) Round(now int64, m *ring.Map, seeds []string, connected func(ri
 		}
 	}
 	if len(m.Members) > 1 {
-		p.restoredAt, p.ahead = 0, ""
+		p.restoredAt = 0
 	}
 	if p.ahead != "" {
 		send(ring.Member{ID: p.self.ID}, p.ahead)
