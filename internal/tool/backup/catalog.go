@@ -76,6 +76,15 @@ func (c *Cluster) readCatalog(ctx context.Context, withUsers bool) (catalog, err
 	return catalog{Libraries: libraries.sorted(), Users: users.sorted()}, nil
 }
 
+// readWholeCatalog is readCatalog with the merge policies.
+func (c *Cluster) readWholeCatalog(ctx context.Context, withUsers bool) (catalog, error) {
+	saved, err := c.readCatalog(ctx, withUsers)
+	if err == nil {
+		saved.Policies, err = c.readPolicies(ctx)
+	}
+	return saved, err
+}
+
 // restoreDefinitions calls set for the saved definitions that the cluster lacks, and with replace for those that
 // differ. One that the cluster already has counts as restored.
 func restoreDefinitions(saved []definition, live definitions, replace bool, set func(definition) error) (Count, error) {

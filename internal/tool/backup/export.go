@@ -56,10 +56,6 @@ func (b *Backup) Export(ctx context.Context, path string, o ExportOptions) (Expo
 // Export writes the cluster as an RDB file. Each partition passes through a scratch file beside it, so that a retry
 // leaves no trace in the result.
 func (c *Cluster) Export(ctx context.Context, path string, o ExportOptions) (Exported, error) {
-	saved, err := c.readCatalog(ctx, false)
-	if err != nil {
-		return Exported{}, err
-	}
 	scratch, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*"+store.TemporarySuffix)
 	if err != nil {
 		return Exported{}, err
@@ -68,6 +64,15 @@ func (c *Cluster) Export(ctx context.Context, path string, o ExportOptions) (Exp
 	defer scratch.Close()
 	meter := c.keyMeter(ctx, o.Progress, "Exporting")
 	defer meter.Close()
+	// The libraries come first in the file, but a node that has just started may have outdated ones until it has met
+	// the owners. Opening a snapshot waits for that.
+	if _, err := c.fetch(ctx, 0, o.Partial, meter, func(func(io.Writer) error) error { return nil }); err != nil {
+		return Exported{}, err
+	}
+	saved, err := c.readCatalog(ctx, false)
+	if err != nil {
+		return Exported{}, err
+	}
 	return export(path, o, saved, c.Partitions, func(i int, visit func(snapshot.Entry) error) (Partition, error) {
 		p, err := c.fetch(ctx, i, o.Partial, meter, func(write func(io.Writer) error) error {
 			return write(io.NewOffsetWriter(scratch, 0))

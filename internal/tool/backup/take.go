@@ -54,16 +54,18 @@ func Take(ctx context.Context, c *Cluster, to store.Store, o TakeOptions) (*Back
 	return b, nil
 }
 
+// write saves the catalog after the keys, because a node that has just started may have an outdated one until it has
+// met the owners. The first reading only reports a missing permission early.
 func (b *Backup) write(ctx context.Context, c *Cluster, o TakeOptions) error {
-	saved, err := c.readCatalog(ctx, o.Users)
+	saved, err := c.readWholeCatalog(ctx, o.Users)
 	if err == nil {
-		saved.Policies, err = c.readPolicies(ctx)
+		err = b.writePartitions(ctx, c, o)
+	}
+	if err == nil {
+		saved, err = c.readWholeCatalog(ctx, o.Users)
 	}
 	if err == nil {
 		err = b.writeCatalog(ctx, saved)
-	}
-	if err == nil {
-		err = b.writePartitions(ctx, c, o)
 	}
 	if err == nil && o.Verify {
 		err = b.Verify(ctx, o.Progress)

@@ -250,3 +250,17 @@ func TestPruneRemovesOnlyItsOwnFiles(t *testing.T) {
 		t.Errorf("left %v, and %v in the annotated backup", names, files)
 	}
 }
+
+func TestTheCatalogIsReadOnceTheOwnersHaveAnswered(t *testing.T) {
+	f := newFakeCluster(t)
+	f.newBackup()
+	if calls := f.called("SNAPSHOT OPEN", "FUNCTION"); !strings.HasSuffix(calls, "SNAPSHOT OPEN, FUNCTION list") {
+		t.Errorf("a backup calls %s", calls)
+	}
+	f.plan(nil)
+	_, err := f.connect().Export(t.Context(), filepath.Join(t.TempDir(), "x.rdb"), ExportOptions{Progress: io.Discard})
+	must(t, err)
+	if calls := f.called("SNAPSHOT OPEN", "FUNCTION"); !strings.HasPrefix(calls, "SNAPSHOT OPEN, FUNCTION list") {
+		t.Errorf("an export calls %s", calls)
+	}
+}
