@@ -233,6 +233,13 @@ func (r Reply) encode() []byte {
 // Libraries fetches the library entries of each other member.
 func (c *Catalog) Libraries() [][]byte { return c.cfg.Broadcast(Request{Libraries: true}) }
 
+// Fetch merges a member's replicated sets, which it reaches through other means than Config.Peers.
+func (c *Catalog) Fetch(ctx context.Context, through Peers, peer ring.Member) error {
+	s := c.sync
+	s.peers = through
+	return s.pullDiffering(ctx, peer, func(*replicatedSet, []byte) error { return nil })
+}
+
 // Run compares the catalog with one member after another until the node stops.
 func (c *Catalog) Run() {
 	ticker := time.NewTicker(compareEvery)

@@ -19,7 +19,8 @@ import (
 // Users holds the ACL users. Every node stores all of them, and the later of two changes to a user wins (see
 // replicated.go). Until the default user is changed it has no entry, and its password is this node's requirepass.
 type Users struct {
-	// Both fields are set before the server starts.
+	// These fields are set before the server starts.
+	CatchUp    func()    // merges what the other members have, before Configure applies any edit; nil: there are none
 	Publish    Publisher // nil: there are no other nodes
 	PasswordAt int64     // modification time of the file that holds requirepass, unix ms; 0: unknown
 

@@ -220,6 +220,12 @@ func (u *Users) Configure(lines [][]string, at int64) error {
 	}
 	c := userConfig{declared, at, u.settings.Password(), u.PasswordAt, u.file != nil}
 	u.mu.Lock()
+	u.startup = c // for passwordPostdatesDefault
+	u.mu.Unlock()
+	if u.CatchUp != nil {
+		u.CatchUp()
+	}
+	u.mu.Lock()
 	defer u.mu.Unlock()
 	var d configDiff
 	switch {

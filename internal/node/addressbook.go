@@ -104,6 +104,21 @@ func (b *addressBook) lastAddress(m *ring.Map) string {
 	return self.Peer
 }
 
+// others returns the other members of a map that is not installed yet, with their last known peer addresses.
+func (b *addressBook) others(m *ring.Map) (members []ring.Member) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, x := range m.Members {
+		if a, ok := b.known[x.ID]; ok {
+			x.Peer = a.Peer
+		}
+		if x.ID != b.self.ID {
+			members = append(members, x)
+		}
+	}
+	return members
+}
+
 // all returns the known addresses, including this node's.
 func (b *addressBook) all() addresses {
 	b.mu.Lock()

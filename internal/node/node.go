@@ -81,6 +81,9 @@ func (n *Node) start() error {
 		return err
 	}
 	n.prober.state.RestoredAt(n.copied.Epoch)
+	if m := from.ring; m != nil {
+		n.catalog.Users.CatchUp = func() { fetchCatalog(n.tasks.Ctx, n.catalog, peers, m, n.book.others(m)) }
+	}
 	if err := n.configureServer(); err != nil {
 		return err
 	}
