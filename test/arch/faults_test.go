@@ -24,6 +24,7 @@ var boundaries = map[string][]string{
 		"internal/transport/tcp/request.go", "internal/node/cluster.go", "internal/node/request.go",
 		"internal/node/peerconfig.go", "internal/admin/force.go", "internal/topkeys/cluster.go",
 		"internal/admin/recover.go", "internal/admin/site_removal.go", "resp/cmd_topkeys.go",
+		"internal/node/catalog_fetch.go",
 	},
 	"resp.Server.serve":       {"resp/redcon.go", "resp/inprocess.go"},
 	"engine.Loader.readPages": {"engine/readpool.go"},
