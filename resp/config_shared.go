@@ -21,10 +21,38 @@ type SharedValue struct {
 	// Configured is the value with which node By would have restarted. A node that starts later with another one has
 	// been reconfigured by its operator, and keeps that.
 	Configured string `json:"Configured"`
+	// Earlier has the last few values that Configured had at earlier commands. A node that starts with one of them has
+	// not been reconfigured either: it has missed a CONFIG REWRITE, or a flag overrides its file.
+	Earlier []string `json:"Earlier,omitempty"`
+}
+
+// maxEarlier bounds SharedValue.Earlier. The first entry always stays, because that is the value of a flag.
+const maxEarlier = 8
+
+// wasConfigured reports whether a start-up value is one that the command was meant to override.
+func (v SharedValue) wasConfigured(value string) bool {
+	return value == v.Configured || slices.Contains(v.Earlier, value)
+}
+
+// history returns Earlier for the value that replaces v.
+func (v SharedValue) history(configured string) []string {
+	if v.At == 0 || v.Configured == configured || slices.Contains(v.Earlier, v.Configured) {
+		return v.Earlier
+	}
+	earlier := append(slices.Clone(v.Earlier), v.Configured)
+	if len(earlier) > maxEarlier {
+		return slices.Delete(earlier, 1, 2)
+	}
+	return earlier
 }
 
 // SharedValues are by name.
 type SharedValues map[string]SharedValue
+
+// Equal reports whether both have the outcomes of the same commands.
+func (s SharedValues) Equal(other SharedValues) bool {
+	return maps.EqualFunc(s, other, func(a, b SharedValue) bool { return a.compare(b) == 0 })
+}
 
 func (v SharedValue) compare(to SharedValue) int {
 	return cmp.Or(cmp.Compare(v.At, to.At), cmp.Compare(v.By, to.By))
@@ -59,7 +87,11 @@ func (s *Server) stampShared(pairs []string) SharedValues {
 	current, values, at := parameters(s), SharedValues{}, s.nextStamp()
 	for pair := range slices.Chunk(pairs, 2) {
 		if p, ok := current.find(strings.ToLower(pair[0])); ok && p.isShared() {
-			values[p.name] = SharedValue{p.value, at, s.Backend().Self(), c.configuredValue(p)}
+			configured := c.configuredValue(p)
+			values[p.name] = SharedValue{
+				Value: p.value, At: at, By: s.Backend().Self(),
+				Configured: configured, Earlier: c.shared[p.name].history(configured),
+			}
 		}
 	}
 	maps.Copy(c.shared, values)
@@ -99,7 +131,7 @@ func (s *Server) LearnConfig(values SharedValues) {
 			continue
 		}
 		c.shared[name] = v
-		if v.Value == p.value || v.At < s.started.UnixMilli() && v.Configured != c.configuredValue(p) {
+		if v.Value == p.value || v.At < s.started.UnixMilli() && !v.wasConfigured(c.configuredValue(p)) {
 			continue
 		}
 		if err := s.setConfig([]string{name, v.Value}); err != nil {

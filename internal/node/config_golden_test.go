@@ -28,6 +28,8 @@ func TestSettingsAndHoldingsKeepTheirJSON(t *testing.T) {
 
 	shared := resp.SharedValues{"timeout": {Value: "5", At: 3, By: 4, Configured: "0"}}
 	pinJSON(t, c, "share", configRequest{To: 7, Share: shared})
+	rewritten := resp.SharedValues{"timeout": {Value: "6", At: 4, By: 4, Configured: "5", Earlier: []string{"0"}}}
+	pinJSON(t, c, "share-after-rewrite", configRequest{To: 7, Share: rewritten})
 	pinJSON(t, c, "announcement-0.4", announcement{1, 2, settings, shared, "host:26379"})
 	pinJSON(t, c, "clients", request{Clients: &resp.ClientRequest{To: 7, Command: [][]byte{{0xff}}, Redirect: 8}})
 	pinJSON(t, c, "clients-reply", reply{Clients: &resp.ClientReply{Error: "ERR why", Count: 2, Lines: []byte("id=1")}})

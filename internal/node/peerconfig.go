@@ -240,7 +240,7 @@ func (c *peerConfig) keepAnnouncing(ctx context.Context, boot uint64) {
 		c.logChanges(logged, found)
 		logged = found
 		own, shared := c.own(), c.server.SharedConfig()
-		if !maps.Equal(own, current.Settings) || !maps.Equal(shared, current.Shared) {
+		if !maps.Equal(own, current.Settings) || !shared.Equal(current.Shared) {
 			current.Settings, current.Shared, current.Revision = own, shared, current.Revision+1
 		}
 		c.announce(ctx, m, current, delivered)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"shoal/internal/node"
+	"shoal/resp"
 	. "shoal/test/cluster"
 )
 
@@ -31,6 +32,23 @@ func TestARestartedNodeEvictsNothingByItsOldLimit(t *testing.T) {
 			time.Sleep(7 * time.Second)
 			Want(t, m.Client(), keys, "DBSIZE")
 		}
+	})
+}
+
+// The node has missed the rewrite of its file, or a flag overrides it.
+func TestANodeThatRestartsWithAnEarlierConfigurationTakesTheLimitOver(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		hasFile := func(o *node.Options) { o.Rewrite = func([]resp.InfoField) error { return nil } }
+		all := w.ThreeStandalone(smallCache, hasFile)
+		c := all[0].Client()
+		Want(t, c, "OK", "CONFIG", "SET", "maxmemory", "20mb")
+		Want(t, c, "OK", "CONFIG", "REWRITE")
+		Want(t, c, "OK", "CONFIG", "SET", "maxmemory", "30mb")
+		keys := overfill(t, all[0])
+		all[2].Stop()
+		all[2].Up()
+		time.Sleep(7 * time.Second)
+		Want(t, c, keys, "DBSIZE")
 	})
 }
 
