@@ -103,7 +103,8 @@ func (m *Member) Replicas(all []ring.Partition) (list []Replica) {
 	return list
 }
 
-// Overhead returns how many bytes the store holds outside of Replicas, given the size of each partition.
+// Overhead returns how many of the store's bytes do not count as data, given the size of each partition: Raft logs,
+// unfinished snapshots, and the smaller copy of a database that has two because of a switch of modes.
 func (m *Member) Overhead(sizeOf func(ring.Partition) int64) (bytes int64) {
 	if m.Strong == nil || !m.Strong.Active() {
 		return 0
@@ -113,9 +114,14 @@ func (m *Member) Overhead(sizeOf func(ring.Partition) int64) (bytes int64) {
 			bytes += sizeOf(p)
 		}
 	}
-	for db := range ring.Databases {
-		if rows, live := m.Strong.Rows(db); live {
-			bytes -= sizeOf(rows)
+	for db, x := range m.Map().Modes() {
+		rows, live := m.Strong.Rows(db)
+		if !live {
+			continue
+		}
+		bytes -= sizeOf(rows)
+		if x.Mode != ring.Strong || x.Attempt != 0 {
+			bytes += min(sizeOf(rows), sizeOf(m.Map().Home(db)))
 		}
 	}
 	return bytes

@@ -234,6 +234,26 @@ func TestMergingKeysOnARestoredDiskDoNotReappear(t *testing.T) {
 	})
 }
 
+func TestTheCopyOfASwitchEvictsNoKeys(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		n1, n2, n3 := w.Three(func(o *node.Options) { o.MaxMemory = 1 << 20 })
+		for _, m := range []*Machine{n1, n2, n3} {
+			Do(t, m.Client(), "CONFIG", "SET", "maxmemory-policy", "allkeys-lru")
+		}
+		other, switched := n1.Client(), n1.Client(Database(1))
+		for i := range 50 {
+			Do(t, other, "SET", i, strings.Repeat("x", 4<<10))
+			Do(t, switched, "SET", i, strings.Repeat("x", 12<<10))
+		}
+		w.MakeStrong(1, n1, n2, n3)
+		time.Sleep(5 * time.Second)
+		w.MakeMerging(1, n1, n2, n3)
+		time.Sleep(5 * time.Second)
+		Want(t, other, 50, "DBSIZE")
+		Want(t, switched, 50, "DBSIZE")
+	})
+}
+
 func TestASwitchIgnoresMaxmemoryAndPublishesNoEvents(t *testing.T) {
 	InBubble(t, func(t *testing.T, w *World) {
 		n1 := w.Machine("n1", func(o *node.Options) { o.MaxMemory = 1 << 20 }).Up()
@@ -244,8 +264,10 @@ func TestASwitchIgnoresMaxmemoryAndPublishesNoEvents(t *testing.T) {
 		defer events.Close()
 		popped := make(chan any)
 		go func() { popped <- c.BLPop(Background, 0, "queue").String() }()
+		Do(t, c, "CONFIG", "SET", "maxmemory", "100kb")
 		w.MakeStrong(1, n1)
 		w.MakeMerging(1, n1)
+		Do(t, c, "CONFIG", "SET", "maxmemory", "1mb")
 		Want(t, c, 700<<10, "STRLEN", "large")
 		Do(t, c, "RPUSH", "queue", "job")
 		if m, err := events.ReceiveMessage(Background); err != nil || m.Payload != "rpush" {
