@@ -231,6 +231,9 @@ func TestLiveImportOfACluster(t *testing.T) {
 		}
 	}
 	fill()
+	if report := runShoal(t, 0, "import", "redis://"+shards[1].Addr, "--check"); strings.Contains(report, "cluster|") {
+		t.Errorf("the check lists a command that only forms a Redis Cluster:\n%s", report)
+	}
 	l := startLiveImport(t, "redis://"+shards[1].Addr, target, "--db", "0=1")
 	l.await("Loaded the snapshot", 3)
 	fill()

@@ -82,7 +82,10 @@ func (e examiner) run(ctx context.Context) error {
 }
 
 // serverOnly lists commands that servers and their tools send to each other, and applications do not.
-var serverOnly = []string{"psync", "sync", "replconf", "replicaof", "slaveof", "restore-asking", "migrate", "failover"}
+// Of CLUSTER, shoal lacks only subcommands of that kind.
+var serverOnly = []string{
+	"psync", "sync", "replconf", "replicaof", "slaveof", "restore-asking", "migrate", "failover", "cluster",
+}
 
 // commands finds the commands that clients have sent and shoal lacks.
 func (e examiner) commands(ctx context.Context, c *redis.Client) error {
@@ -93,7 +96,7 @@ func (e examiner) commands(ctx context.Context, c *redis.Client) error {
 		if n, _ := fmt.Sscanf(counts, "calls=%d", &calls); n == 0 || calls == 0 {
 			continue
 		}
-		if !e.Supports(name) && !slices.Contains(serverOnly, name) {
+		if command, _, _ := strings.Cut(name, "|"); !e.Supports(name) && !slices.Contains(serverOnly, command) {
 			e.report.unsupported[name] += calls
 		}
 	}
