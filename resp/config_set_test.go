@@ -2,6 +2,7 @@ package resp
 
 import (
 	"errors"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -47,5 +48,16 @@ func TestAFailingParameterUndoesTheOthers(t *testing.T) {
 	}
 	if value != "old" || s.Settings().IdleTimeout.Load() != 0 {
 		t.Errorf("good is %s and timeout is %d", value, s.Settings().IdleTimeout.Load())
+	}
+}
+
+func TestASharedValueRemembersTheFirstAndTheLatestConfiguredValues(t *testing.T) {
+	var v SharedValue
+	for i := range 20 {
+		configured := strconv.Itoa(i)
+		v = SharedValue{At: int64(i + 1), Configured: configured, Earlier: v.history(configured)}
+	}
+	if got := strings.Join(v.Earlier, " "); got != "0 12 13 14 15 16 17 18" {
+		t.Errorf("the earlier values are %s", got)
 	}
 }

@@ -78,3 +78,14 @@ func TestAReturningNodeHasTheCurrentUsersAndFunctionsForItsFirstClient(t *testin
 		Want(t, c, "[]", "FUNCTION", "LIST")
 	})
 }
+
+func TestAReturningNodeTakesNoUsersFromAnotherClusterAtAMembersAddress(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		n1, n2, n3 := w.Three()
+		PowerCut(100, n1, n2, n3)
+		stranger := w.Machine("n1").Up()
+		Want(t, stranger.Client(), "OK", "ACL", "SETUSER", "foreign", "on", ">password", "+@all")
+		n3.Up()
+		Want(t, n3.Client(), "[default]", "ACL", "USERS")
+	})
+}
