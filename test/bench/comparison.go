@@ -34,7 +34,7 @@ var (
 // findings is the result of a comparison.
 type findings struct {
 	table   table
-	details table  // follows table; nil: none
+	details table  // follows table in the report, but not in the pages; nil: none
 	chart   []byte // SVG; nil: none
 	rounds  int    // 0: as many as -rounds asks for
 }
@@ -49,13 +49,13 @@ func (c comparison) publish(ctx context.Context, b *bench, stdout io.Writer, out
 	if c.valkey {
 		peer = ", Valkey " + serverVersion(ctx, b.launcher.valkey)
 	}
-	tables := f.table.markdown()
+	summary := fmt.Sprintf("\n%s\nRounds: %d.\nMeasured on %s, commit %s: %d processors (%s)%s.\n\n",
+		f.table.markdown(), cmp.Or(f.rounds, b.rounds), m.Date, m.Commit, m.Processors, m.CPU, peer)
+	report := summary
 	if f.details != nil {
-		tables += "\n" + f.details.markdown()
+		report += f.details.markdown()
 	}
-	text := fmt.Sprintf("\n%s\nRounds: %d.\nMeasured on %s, commit %s: %d processors (%s)%s.\n\n",
-		tables, cmp.Or(f.rounds, b.rounds), m.Date, m.Commit, m.Processors, m.CPU, peer)
-	if _, err := io.WriteString(stdout, text); err != nil {
+	if _, err := io.WriteString(stdout, report); err != nil {
 		return err
 	}
 	files := map[string][]byte{}
@@ -63,14 +63,14 @@ func (c comparison) publish(ctx context.Context, b *bench, stdout io.Writer, out
 		if err := os.MkdirAll(out, 0o755); err != nil {
 			return err
 		}
-		files[filepath.Join(out, c.name+".md")] = []byte(text)
+		files[filepath.Join(out, c.name+".md")] = []byte(report)
 	}
 	for _, page := range pages {
 		before, after, err := c.around(page)
 		if err != nil {
 			return err
 		}
-		files[page] = []byte(before + text + after)
+		files[page] = []byte(before + summary + after)
 	}
 	for path, content := range files {
 		if err := os.WriteFile(path, content, 0o644); err != nil {
