@@ -15,7 +15,8 @@ import (
 // Every node sends its peers a ballot with one vote per partition. An owner that votes for itself is a candidate.
 //   - An owner that is fit to coordinate runs, unless it knows of a candidate that comes earlier among the owners.
 //   - Any other owner votes for a connected candidate, and keeps that vote until the candidate withdraws or
-//     disconnects. So a third owner stops the two ends of a broken link from both being elected.
+//     disconnects, or returns to it after a candidacy of its own. So a third owner stops the two ends of a broken link
+//     from both being elected.
 //   - A candidate is elected when every connected owner has seen that it runs, and none votes for another node.
 //   - A candidate withdraws only after its writes and locks have ended. Its successor's quorum reads then see all of
 //     them.
@@ -44,8 +45,9 @@ type Election struct {
 // seat is this node's state in the election of one partition.
 type seat struct {
 	route   route
-	fit     bool   // as of the last review
-	runsIn  uint64 // the version of the first ballot of this candidacy; 0: this node is no candidate
+	fit     bool        // as of the last review
+	runsIn  uint64      // the version of the first ballot of this candidacy; 0: this node is no candidate
+	backed  ring.NodeID // the last other candidate that this node has voted for
 	elected bool
 	led     bool  // it has been elected at some time in this candidacy
 	drainBy int64 // when this candidate withdraws even with unfinished work; 0: it is not about to withdraw
@@ -106,7 +108,7 @@ func (e *Election) reviewSpan(span ring.Span) {
 		s := &e.seats[p]
 		s.fit = e.fit(p)
 		c := e.contestOf(p)
-		vote := c.choose(e.votes[p], s.fit)
+		vote := c.choose(s.backed, s.fit)
 		if vote != e.cfg.Self && s.runsIn != 0 {
 			if unfinished == nil {
 				unfinished = e.work.unfinished()
@@ -119,7 +121,7 @@ func (e *Election) reviewSpan(span ring.Span) {
 		}
 		s.drainBy = 0
 		if vote != e.cfg.Self {
-			s.runsIn = 0
+			s.runsIn, s.backed = 0, vote
 		} else if s.runsIn == 0 {
 			s.runsIn = e.version + 1
 		}

@@ -54,9 +54,9 @@ func (c *contest) outranked() bool {
 	})
 }
 
-// choose returns this node's vote, given its previous one. A vote for another node is always for a connected one, so
-// that votes cannot keep a dead candidate alive.
-func (c *contest) choose(previous ring.NodeID, fit bool) ring.NodeID {
+// choose returns this node's vote, given its last one that was not for itself. A vote for another node is always for a
+// connected one, so that votes cannot keep a dead candidate alive.
+func (c *contest) choose(backed ring.NodeID, fit bool) ring.NodeID {
 	switch {
 	case !slices.Contains(c.owners, c.self):
 		return 0
@@ -64,8 +64,8 @@ func (c *contest) choose(previous ring.NodeID, fit bool) ring.NodeID {
 		return c.preferred
 	case fit && !c.outranked():
 		return c.self
-	case c.runs(previous):
-		return previous
+	case c.runs(backed):
+		return backed
 	}
 	if i := slices.IndexFunc(c.owners, c.runs); i >= 0 {
 		return c.owners[i]

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"shoal/internal/wire"
+	"shoal/ring"
 )
 
 // numberRace has every node draw numbers from one counter, while something happens to the cluster.
@@ -71,6 +72,16 @@ func TestOneCoordinatorThroughout(t *testing.T) {
 			if !a.Coord.Election.HandedOver() {
 				r.t.Fatal("the first owner has not handed over")
 			}
+		}},
+		{"the preference moves across a link that is cut", 3, func(r *numberRace) {
+			a, b, c := r.owner(0), r.owner(1), r.owner(2)
+			r.commands(b, "PREFER", func(m *ring.Map) (*ring.Map, error) { return m.WithPreferred(r.nodes[c].id) })
+			r.advance(r.now + 200)
+			r.part(a, c, 2000)
+			r.drawFor(100)
+			r.slow(b, c, 150) // the owner in between runs for a moment, which the coordinator does not hear
+			r.commands(b, "PREFER", func(m *ring.Map) (*ring.Map, error) { return m.WithPreferred(r.nodes[a].id) })
+			r.drawFor(500)
 		}},
 		{"the first owner returns and meets one owner at a time", 3, func(r *numberRace) {
 			r.returnFirstOwner(r.owner(1))
