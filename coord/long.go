@@ -29,8 +29,9 @@ const (
 
 // longState is the part of a request's origin that concerns long-running scripts.
 type longState struct {
-	known bool  // the request has exceeded the limits of a short run
-	runs  uint8 // long runs so far
+	known   bool  // the request has exceeded the limits of a short run
+	runs    uint8 // long runs so far
+	stopped bool  // a run was killed or has exceeded its limits, so the script must not begin again
 }
 
 func isLong(errText string) bool { return errText == types.ErrLongScript }
@@ -68,7 +69,7 @@ func (l *LongRunner) detected(p *operation) step {
 // rerun starts a long run, under the slot's lock. A transaction that has locks never waits for more.
 func (l *LongRunner) rerun(p *operation) step {
 	switch {
-	case p.origin.long.runs >= maxLongRuns:
+	case p.origin.long.stopped || p.origin.long.runs >= maxLongRuns:
 		return p.finish(wire.Result{Status: wire.TryAgain, Err: errLongChanged})
 	case p.origin.holdsSlot() || p.op.Lock != 0:
 		return stepLong
@@ -157,8 +158,8 @@ func (l *LongRunner) ended(p *operation, stopped bool) step {
 		return l.rerun(p)
 	case stopped && r.run.Space.Reply.Form == types.Error:
 		return p.finish(wire.Reply(r.run.Space.Reply))
-	case stopped: // the other commands of a transaction remain, but the script must not begin again
-		p.origin.long.runs = maxLongRuns
+	case stopped: // the other commands of a transaction remain
+		p.origin.long.stopped = true
 	}
 	size := int(r.run.Space.Memory())
 	if !l.out.extend(p, size) {

@@ -146,6 +146,19 @@ func TestALongScriptRunsAgainIfItsRowsChange(t *testing.T) {
 	}
 }
 
+// The runs have ended, and their operation waits at its second barrier when the map arrives.
+func TestAReorderOfTheOwnersUsesUpNoRunOfALongScript(t *testing.T) {
+	x := newLongCluster(t)
+	script := x.begin(a, scriptOn("{k}a"))
+	for i := range maxLongRuns + 1 {
+		x.execute().Finish(x.now, false)
+		x.owned([][]int{{a, c, b}, {a, b, c}}[i%2]...)
+	}
+	x.ran(a, x.execute())
+	x.ends(script, wire.OK)
+	x.group(c, "v+", "get {k}a")
+}
+
 func TestLongScriptsOfDifferentSlotsTakeTurns(t *testing.T) {
 	x := newLongCluster(t)
 	first, second := x.begin(a, scriptOn("{k}a")), x.begin(a, scriptOn("{other}a"))

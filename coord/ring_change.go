@@ -49,13 +49,13 @@ func (m *Machine) Install(now int64, r *ring.Map) {
 		if reordered && p.op.Lock != 0 && p.origin.claim.held() {
 			restart = stepAdmit // begins again without releasing its transaction's lock
 		}
+		if reordered && p.run != nil && p.run.exit == stepWait {
+			p.origin.long.runs-- // no other writer has spoiled this run, whether or not it has ended
+		}
 		switch {
 		case !p.coordinatedHere():
 			p.forward.refused = 0
 		case p.phase == phaseLong:
-			if reordered && p.run != nil && !p.run.ended && p.run.exit == stepWait {
-				p.origin.long.runs-- // no other writer has spoiled this run
-			}
 			m.advance(p, p.abort(restart))
 		case p.phase == phaseWrite:
 			p.write.remap(was, owners)
