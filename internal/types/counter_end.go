@@ -6,9 +6,9 @@ import (
 	"shoal/internal/causal"
 )
 
-// EndCounter is the operation that removes a counter which has expired with a concurrent string, from feature level 4
-// on. An owner that collected the string before the count arrived does not know of that TTL, so the operation brings
-// it along. It replies 0.
+// EndCounter is the operation that removes a counter which has expired with a concurrent string. An owner that
+// collected the string before the count arrived does not know of that TTL, so the operation brings it along. It writes
+// an ordinary tombstone, and replies 0.
 const EndCounter = 475 | Writes
 
 const endCounterSize = 3 * 8

@@ -479,9 +479,14 @@ func flushWithAGap(t testing.TB) {
 // A count expires with a concurrent string, which two owners have collected before the count reaches them. The owner
 // that has both must end it everywhere, whether or not it is the coordinator.
 func TestACountEndsWithAStringThatOthersHaveCollected(t *testing.T) {
-	for position := range 2 {
-		h := newGCHistory(t, func(c *Config) { c.keys, c.counts, c.expiry, c.hedge = 1, true, true, 20 })
-		both, other := h.owner(position), h.owner(1-position)
+	for _, x := range []struct {
+		position int
+		level    levelPlan
+	}{{0, levelOn}, {1, levelOn}, {0, levelStaysAt3}, {1, levelStaysAt3}} {
+		h := newGCHistory(t, func(c *Config) {
+			c.keys, c.counts, c.expiry, c.hedge, c.level = 1, true, true, 20, x.level
+		})
+		both, other := h.owner(x.position), h.owner(1-x.position)
 		h.losing(func(from, _ int, k wire.Kind) bool {
 			return from == both && (k == wire.MsgWrite || k == wire.MsgRow || k == wire.MsgSynced)
 		}, func() {
