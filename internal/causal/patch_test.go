@@ -267,9 +267,13 @@ func FuzzDecodePatch(f *testing.F) {
 			t.Fatalf("%x encodes again as %x", b, again)
 		}
 		row, ok := Replay(stringRow(patch.Delta.From[0], "abc"), patch)
-		if !ok || row.Text == nil {
+		if !ok || len(row.Versions) != 1 {
 			t.Fatalf("%x does not apply to its base", b)
 		}
-		row.Text.Slice(max(0, row.Text.Len()-3*chunkSize), row.Text.Len())
+		text := textOf(row, &row.Versions[0]) // a merge may have flattened it
+		if _, size, _ := readPatch(patch.Versions[0].Payload, func(int, []byte) {}); text.Len() < size {
+			t.Fatalf("%x gives %d bytes instead of %d", b, text.Len(), size)
+		}
+		text.Slice(max(0, text.Len()-3*chunkSize), text.Len())
 	})
 }
