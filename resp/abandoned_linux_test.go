@@ -14,7 +14,14 @@ import (
 func TestAPausedNodeDropsTheRequestsOfClientsThatHaveLeft(t *testing.T) {
 	var pause atomic.Bool
 	paused, resume := make(chan struct{}), make(chan struct{})
+	held := make(chan struct{})
+	hold := &Command{Name: "hold", Arity: 1, Run: func(_ *Server, _ *Conn, _ [][]byte, w *Writer) {
+		close(held)
+		<-resume
+		w.Simple("OK")
+	}}
 	s, address := cmdServe(t, scripted(), func(o *Options) {
+		o.Commands = NewTable(append(Commands().All(), hold))
 		b := &loopedBackend{Backend: o.Backend}
 		b.loop = loop.New(func() time.Duration {
 			if pause.Swap(false) {
@@ -35,11 +42,13 @@ func TestAPausedNodeDropsTheRequestsOfClientsThatHaveLeft(t *testing.T) {
 			_ = c.conn.(*net.TCPConn).CloseWrite()
 		}
 	}
-	idle, patient, recent := cmdDial(t, address), cmdDial(t, address), cmdDial(t, address)
-	for _, c := range []*cmdClient{idle, patient, recent} {
+	idle, patient, recent, busy := cmdDial(t, address), cmdDial(t, address), cmdDial(t, address), cmdDial(t, address)
+	for _, c := range []*cmdClient{idle, patient, recent, busy} {
 		c.ask("PING")
 	}
 
+	send(busy, "HOLD\r\nINCRBY n 10000", true)
+	<-held
 	pause.Store(true)
 	s.opts.Loops[0].Kick()
 	<-paused
@@ -61,8 +70,11 @@ func TestAPausedNodeDropsTheRequestsOfClientsThatHaveLeft(t *testing.T) {
 			t.Errorf("got %q, want a reply: %t", reply, answered)
 		}
 	}
+	if replies, _ := io.ReadAll(busy.in); string(replies) != "+OK\r\n" {
+		t.Errorf("the pipeline that was running gets %q", replies)
+	}
 	patient.wantPrefixes([]cmdCase{{"GET n", `"1100"`}})
-	if n := s.stats.Abandoned.Load(); n != 2 {
-		t.Errorf("%d connections are counted, want 2", n)
+	if n := s.stats.Abandoned.Load(); n != 3 {
+		t.Errorf("%d connections are counted, want 3", n)
 	}
 }

@@ -52,8 +52,12 @@ func (s *Server) servePipeline(c *Conn) {
 	errorsBefore, ran := c.w.Errors(), 0
 	for ; ran < p.Len() && !c.closing && c.w.Err() == nil; ran++ {
 		s.dispatch(c, v, p.Command(ran))
-		if len(v.pending) == 0 { // otherwise it yields when it waits for the backend
-			c.socket.yieldIfDue()
+		if len(v.pending) > 0 { // it yields when it waits for the backend
+			continue
+		}
+		if abandoned := c.socket.betweenCommands(); abandoned && !c.closing && ran+1 < p.Len() {
+			s.stats.Abandoned.Add(1)
+			c.closing = true
 		}
 	}
 	if c.w.Err() == nil {

@@ -118,6 +118,14 @@ func (s *socket) read() (int, error) {
 // writes, or pop a job for nobody.
 const abandonedAfter = 2 * time.Second
 
+// betweenCommands yields if that is due. It reports whether the rest of the pipeline is to be dropped, because the
+// last command or the yield has lasted through a pause in which the client has disconnected.
+func (s *socket) betweenCommands() (abandoned bool) {
+	began := s.sliceStart
+	s.yieldIfDue()
+	return s.sliceStart-began >= abandonedAfter && s.task != nil && s.task.Abandoned(abandonedAfter)
+}
+
 func (s *socket) readInLoop() (int, error) {
 	mayBeAbandoned := s.bytesIn.Load() == 0 // the loop has had no event for a new connection yet
 	for {
