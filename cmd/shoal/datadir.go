@@ -16,8 +16,8 @@ import (
 var redisFiles = []string{"*.rdb", "*.aof", "appendonlydir", "*.acl", "*.conf"}
 
 // dataDirIn returns the node's data directory. If dir holds Redis's files, as the dir of a redis.conf may, the data
-// directory is a subdirectory. It stays there even after Redis's files are removed.
-func dataDirIn(dir string) (path string, inside bool, err error) {
+// directory is a subdirectory. It stays there even after Redis's files are removed. more are their configured names.
+func dataDirIn(dir string, more ...string) (path string, inside bool, err error) {
 	dir, err = filepath.Abs(dir)
 	if err != nil {
 		return "", false, err
@@ -30,7 +30,8 @@ func dataDirIn(dir string) (path string, inside bool, err error) {
 		return dir, false, nil
 	}
 	for _, file := range list {
-		inside = inside || file.Name() == subdirectory || slices.ContainsFunc(redisFiles, func(pattern string) bool {
+		inside = inside || file.Name() == subdirectory || slices.Contains(more, file.Name())
+		inside = inside || slices.ContainsFunc(redisFiles, func(pattern string) bool {
 			fits, _ := filepath.Match(pattern, file.Name()) // the patterns are valid
 			return fits
 		})

@@ -14,7 +14,7 @@ import (
 func TestDataDirectoryLocationIsStable(t *testing.T) {
 	folder := func(dir, want string) {
 		t.Helper()
-		got, _, err := dataDirIn(dir)
+		got, _, err := dataDirIn(dir, "cache.db")
 		if err != nil || got != want {
 			t.Fatalf("%s (%v), want %s", got, err, want)
 		}
@@ -40,9 +40,11 @@ func TestDataDirectoryLocationIsStable(t *testing.T) {
 	}
 	folder(shared, filepath.Join(shared, "shoal-data"))
 
-	configured := t.TempDir()
-	file(filepath.Join(configured, "redis.conf"))
-	folder(configured, filepath.Join(configured, "shoal-data"))
+	for _, name := range []string{"redis.conf", "cache.db"} {
+		configured := t.TempDir()
+		file(filepath.Join(configured, name))
+		folder(configured, filepath.Join(configured, "shoal-data"))
+	}
 }
 
 // The first release wrote no marker file and accepted a directory with other files in it.

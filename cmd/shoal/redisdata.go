@@ -21,6 +21,11 @@ func redisData(dir string, more ...string) (names []string) {
 	return names
 }
 
+// redisFileNames returns the names that the configuration gives to Redis's data.
+func (s *settings) redisFileNames() []string {
+	return []string{s.Lookup("dbfilename").Value.String(), s.Lookup("appenddirname").Value.String()}
+}
+
 // isOwnExport reports whether BGSAVE or shoal export wrote a file.
 func isOwnExport(path string) bool {
 	f, err := os.Open(path)
@@ -41,7 +46,7 @@ func (s *settings) warnOfRedisData(dataDir string) {
 		}
 	}
 	for _, dir := range dirs {
-		names := redisData(dir, s.Lookup("dbfilename").Value.String(), s.Lookup("appenddirname").Value.String())
+		names := redisData(dir, s.redisFileNames()...)
 		names = slices.DeleteFunc(names, func(name string) bool { return isOwnExport(filepath.Join(dir, name)) })
 		if len(names) > 0 {
 			s.Log.Warn("the directory holds Redis's data files, which a node does not load: run shoal import for that",

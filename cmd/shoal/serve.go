@@ -98,7 +98,7 @@ func serve(c *cobra.Command, s *settings) error {
 		return wrong(err)
 	}
 	limitMemory(o)
-	dir, _, err := dataDirIn(o.Dir)
+	dir, _, err := dataDirIn(o.Dir, s.redisFileNames()...)
 	if err != nil {
 		return err
 	}
