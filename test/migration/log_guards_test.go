@@ -70,3 +70,9 @@ func TestTheCheckNamesWhatACommandOfALogLacks(t *testing.T) {
 	}
 	runShoal(t, 0, "import", "--check", logFile(t, "BITOP not c a\nZINTERSTORE c 2 aggregate b AGGREGATE max"))
 }
+
+func TestACommandThatTheClusterRefusesIsNotToBeRepeated(t *testing.T) {
+	t.Parallel()
+	log := logFile(t, "SET k v\nGEOSEARCHSTORE {k}near {k}places BYPOLYGON 3 9 39 10 39 10 41")
+	importFile(t, startCluster(t, 1), 1, log, "cannot apply GEOSEARCHSTORE", "run BGREWRITEAOF")
+}

@@ -192,6 +192,9 @@ func (f *Files) Import(ctx context.Context, o Options, planned *Report) (*Report
 		report.Commands, report.Warnings = planned.Commands, planned.Warnings
 		err = confirm(ctx, t, before, report)
 	}
+	if _, refused := errors.AsType[*rewrite.Refusal](err); refused {
+		return nil, fmt.Errorf("%w\nThe import is incomplete. %s, with --replace", err, adviceForCommands)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%w\nThe import is incomplete. To start again, repeat the command with --replace", err)
 	}

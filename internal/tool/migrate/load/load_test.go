@@ -71,6 +71,9 @@ func TestLocate(t *testing.T) {
 		{map[string]string{"a.manifest": base + incr, "a.3.incr.aof": "x"}, "does not list a.3.incr.aof"},
 		{map[string]string{"a.manifest": incr, "a.2.base.rdb": "x"}, "a.2.base.rdb seq 2 type b"},
 		{map[string]string{"a.manifest": base + incr, "a.1.incr.aof": "x", "a.3.incr.aof": ""}, "} <nil>"},
+		{map[string]string{"dump.rdb": earlier, "cache.db": later}, "/cache.db may be newer than /dump.rdb"},
+		{map[string]string{"d/m.manifest": twoFiles, "d/base.rdb": earlier, "dump.rdb.6380": later}, "may be newer"},
+		{map[string]string{"dump.rdb": later, "dump.rdb.old": earlier, "copy": later}, "[/dump.rdb] false } <nil>"},
 		{map[string]string{"notes": ""}, "holds no .rdb file"},
 	} {
 		dir := writeFiles(t, c.files)

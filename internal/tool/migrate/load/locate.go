@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"shoal/internal/rdb"
 	"shoal/internal/tool/migrate/aof"
 )
 
@@ -26,7 +27,11 @@ func locate(path string) (found, error) {
 	case err != nil:
 		return found{}, err
 	case info.IsDir():
-		return locateIn(path)
+		files, err := locateIn(path)
+		if err != nil {
+			return found{}, err
+		}
+		return files, refuseNewerSnapshot(path, files)
 	case !info.Mode().IsRegular():
 		return found{}, fmt.Errorf("%s is not a regular file", path)
 	case extension(path) != ".manifest":
@@ -68,7 +73,8 @@ func locateIn(dir string) (found, error) {
 	}
 	switch all := slices.Concat(logs, snapshots); {
 	case len(all) == 0:
-		return found{}, fmt.Errorf("%s holds no .rdb file, .aof file or append-only directory", dir)
+		return found{}, fmt.Errorf("%s holds no .rdb file, .aof file or append-only directory: name the file if it "+
+			"has another name", dir)
 	case len(logs) == 0 && len(snapshots) > 1:
 		return found{paths: snapshots, shards: true}, nil
 	case len(logs) > 1 || len(snapshots) > 1:
@@ -104,6 +110,35 @@ func newer(log, snapshot string) (found, error) {
 		"first if the server ran with appendonly yes, and otherwise the second", log, snapshot)
 }
 
+// refuseNewerSnapshot fails if a snapshot whose name does not say what it is was taken after the files that were
+// found. The server may have had that name as its dbfilename.
+func refuseNewerSnapshot(dir string, files found) error {
+	entries, _ := os.ReadDir(dir) // listData has read it
+	for _, e := range entries {
+		path := filepath.Join(dir, e.Name())
+		if IsDataFile(e.Name()) || isTemporary(e.Name()) || !isSnapshot(path) {
+			continue
+		}
+		if takenAt(path) > takenAt(files.paths[0]) {
+			return fmt.Errorf("%s may be newer than %s: name the file or the append-only directory that the server "+
+				"used last", path, files.paths[0])
+		}
+	}
+	return nil
+}
+
+func isSnapshot(path string) bool {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return false
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	return rdb.IsFile(f)
+}
+
 func changedBefore(path string, unix int64) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.ModTime().Unix() < unix
@@ -116,8 +151,10 @@ func extension(name string) string {
 
 // IsDataFile reports whether a file of this name may be a part of the data in its directory.
 func IsDataFile(name string) bool {
-	return slices.Contains([]string{".rdb", ".aof", ".manifest"}, extension(name)) && !strings.HasPrefix(name, "temp-")
+	return slices.Contains([]string{".rdb", ".aof", ".manifest"}, extension(name)) && !isTemporary(name)
 }
+
+func isTemporary(name string) bool { return strings.HasPrefix(name, "temp-") }
 
 // listData returns the paths of a directory's data files by their extension.
 func listData(dir string) (map[string][]string, error) {

@@ -15,6 +15,8 @@ import (
 // maxListed is how many refusals a report lists for each class.
 const maxListed = 10
 
+const adviceForCommands = "For a command that cannot be applied, run BGREWRITEAOF on the source, or import its snapshot"
+
 // Report says what an import has done, or would do.
 type Report struct {
 	Keys      map[int]int64 // from the snapshot, for each target database that is written to
@@ -108,7 +110,7 @@ func (r *Report) Err() error {
 		advice = "\nTo import without that, add --skip " + strings.Join(classes, ",")
 	}
 	if r.Refused[""] != nil {
-		advice += "\nFor a command that cannot be applied, run BGREWRITEAOF on the source, or import its snapshot"
+		advice += "\n" + adviceForCommands
 	}
 	return fmt.Errorf("some data cannot be imported:\n  %s%s", strings.Join(lines, "\n  "), advice)
 }
