@@ -39,6 +39,8 @@ type Config struct {
 	R, W   ring.Quorum // either may be ring.DefaultQuorum
 	Level  ring.Level  // the highest feature level that the member proposes
 	Travel wire.Travel
+	// Receiving, if set, reports whether a large frame is arriving from a peer in another site.
+	Receiving func(peer ring.NodeID) bool
 
 	// Span is the part of the ring that the member serves. Unless it is all of it, the next two are required: see
 	// Standing.
@@ -109,6 +111,7 @@ type Member struct {
 	ops         operations
 	events      types.Events // as last configured
 	reminders   reminders
+	transfers   transfers
 	store       *notifyingStore
 	parts       []wire.Part // all state machines except the coordinator, in calling order
 	driverParts int         // index of the first part added by AddPart
@@ -142,6 +145,7 @@ func New(cfg Config, store Store) *Member {
 	m.store = &notifyingStore{Store: store, disk: &m.Disks}
 	store = backgroundStore{m.store, wire.SpaceScarce}
 	freeing := backgroundStore{m.store, wire.SpaceExhausted}
+	m.transfers = transfers{travel: cfg.Travel, receiving: cfg.Receiving}
 	m.Frames.jobs, m.Frames.reminders = &m.Jobs, &m.reminders
 	m.Frames.prolong = func(now int64, from ring.NodeID, announcement wire.Message) {
 		m.Coord.Step(now, from, []wire.Message{announcement})
@@ -271,6 +275,7 @@ func (m *Member) Down(now int64, peer ring.NodeID) {
 	m.Frames.forget(peer)
 	m.Jobs.Drop(peer)
 	m.reminders.forget(peer)
+	m.transfers.forget(peer)
 	m.Arrivals.forget(peer)
 }
 
@@ -305,6 +310,10 @@ func (m *Member) onControl(now int64, from ring.NodeID, it *wire.Message) {
 			m.Unsupported++
 			m.Send(from, answer)
 		}
+	case wire.MsgLargeAnswer:
+		m.transfers.announced(now, from, it)
+	case wire.MsgSynced, wire.MsgFullSynced, wire.MsgFetched:
+		m.transfers.arrived(from, it.Kind, it.ID)
 	case wire.MsgMap:
 		if len(it.Blob) == 0 {
 			m.SendMap(from)
@@ -326,6 +335,9 @@ const repairEvery = 10
 // Tick advances the time of the state machines.
 func (m *Member) Tick(now int64) {
 	m.reminders.tick(now, m.cfg.Coord.Timeout)
+	for _, x := range m.transfers.due(now) {
+		m.eachPart(func(_ int, part wire.Part) { part.Step(now, x.from, []wire.Message{x.announcement}) })
+	}
 	m.Coord.Tick(now)
 	idle := now-m.tickedAt < repairEvery && now >= m.tickedAt && !m.Busy(now)
 	if !idle {

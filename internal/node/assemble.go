@@ -118,6 +118,8 @@ func (n *Node) attachExecutors() *observer {
 		cfg.Coord.Panicked = panicLogger(own, n.server.Stats())
 		cfg.Coord.Congested = func(peer ring.NodeID) bool { return n.transport.Congested(peer, span) }
 		cfg.Coord.Heard = func(peer ring.NodeID) bool { return n.transport.Heard(peer, span) }
+		cfg.Receiving = func(peer ring.NodeID) bool { return n.transport.Receiving(peer, span) }
+		cfg.Strong.Sending = func(peer ring.NodeID) bool { return n.transport.Sending(peer, span) }
 		cfg.Sync.Room = func(peer ring.NodeID) int { return n.transport.Room(peer, span) }
 		return cfg
 	}

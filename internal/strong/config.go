@@ -17,6 +17,9 @@ type Config struct {
 	Limits  Limits        // zero: DefaultLimits
 	Copy    Copy          // zero: the data directory is no copy with a ring map of one member
 
+	// Sending, if set, reports whether large frames are still on their way to a peer in another site.
+	Sending func(peer ring.NodeID) bool
+
 	MaxPending int // new requests are refused while this many are in progress
 
 	// StableLeader keeps the leader of database 0 from yielding to an earlier owner that is not the preferred node,

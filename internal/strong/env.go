@@ -114,3 +114,24 @@ func (f *fsyncs) begin() bool {
 	f.begun++
 	return true
 }
+
+// transit is the wait for the answer to a large message. A link between sites may be slower than wire.Travel assumes,
+// and a repetition would only queue behind the message. So the wait goes on while the link is still sending.
+type transit struct {
+	allowed int64 // ms that the answer may take
+	until   int64
+	limit   int64 // after this time, the link is no longer asked
+}
+
+// beginTransit starts the wait for a message of the given size, whose answer otherwise takes up to within.
+func (e *env) beginTransit(within int64, bytes int) transit {
+	allowed := within + e.cfg.Travel.Time(bytes)
+	return transit{allowed, e.now + allowed, e.now + e.cfg.Travel.Longest(bytes)}
+}
+
+// follow restarts the wait for a message to a peer if the link is still sending.
+func (e *env) follow(t *transit, to ring.NodeID) {
+	if e.now < t.limit && e.cfg.Sending != nil && e.cfg.Sending(to) {
+		t.until = e.now + t.allowed
+	}
+}

@@ -120,7 +120,10 @@ func (l *links) dropNotice(to uint64) {
 
 // tick sends what has waited long enough.
 func (l *links) tick() {
-	l.endPacing(func(p *pacer) bool { return l.now >= p.until })
+	for i := range l.pacers {
+		l.follow(&l.pacers[i].transit, l.nodeOf(l.pacers[i].to))
+	}
+	l.endPacing(func(p *pacer) bool { return l.now >= p.transit.until })
 	l.sendNotices(func(ring.NodeID) bool { return true })
 	for _, x := range l.lanes {
 		l.release(x)

@@ -12,7 +12,7 @@ type pacer struct {
 	to      uint64
 	after   uint64 // the index before the large append that is in transit
 	awaited uint64 // its last index
-	until   int64  // when it counts as lost
+	transit transit
 	behind  []*pb.Message
 }
 
@@ -40,8 +40,9 @@ func (l *links) pace(m *pb.Message, size int) (send bool) {
 		return false
 	}
 	if size > l.cfg.Limits.Chunk {
-		until := l.now + largeAppendWithin + l.cfg.Travel.Time(size)
-		l.pacers = append(l.pacers, pacer{to: m.GetTo(), after: m.GetIndex(), awaited: lastIndexOf(m), until: until})
+		l.pacers = append(l.pacers, pacer{
+			to: m.GetTo(), after: m.GetIndex(), awaited: lastIndexOf(m), transit: l.beginTransit(largeAppendWithin, size),
+		})
 	}
 	return true
 }

@@ -32,12 +32,12 @@ type sender struct {
 	to         member
 	rows       RowReader
 
-	number   uint64 // of the current chunk
-	sum      uint32
-	message  []byte // the current chunk; nil while a job reads the next
-	last     bool
-	resendAt int64
-	giveUpAt int64
+	number  uint64 // of the current chunk
+	sum     uint32
+	message []byte // the current chunk; nil while a job reads the next
+	last    bool
+	resend  transit
+	giveUp  transit
 
 	ended, complete bool
 	err             error // of a row that cannot be read
@@ -53,18 +53,20 @@ func (s *sender) sendChunk(content []byte) {
 	s.sum = crc32.Update(s.sum, checksums, content)
 	b := newMessage(msgChunk, s.db, s.generation, len(content))
 	s.message = append(appendNumbers(b, s.id, s.number, bit(s.last), uint64(s.sum)), content...)
-	s.giveUpAt, s.resendAt = s.now+transferTimeout+s.cfg.Travel.Time(len(content)), s.now
+	s.giveUp, s.resend = s.beginTransit(transferTimeout, len(content)), transit{}
 	s.tick()
 }
 
 func (s *sender) tick() {
+	s.follow(&s.giveUp, s.to.node)
+	s.follow(&s.resend, s.to.node)
 	switch {
 	case s.message == nil:
-	case s.now >= s.giveUpAt:
+	case s.now >= s.giveUp.until:
 		s.ended = true
-	case s.now >= s.resendAt:
+	case s.now >= s.resend.until:
 		s.send(s.to.node, s.message)
-		s.resendAt = s.now + s.times(s.db).resendChunkAfter + s.cfg.Travel.Time(len(s.message))
+		s.resend = s.beginTransit(s.times(s.db).resendChunkAfter, len(s.message))
 	}
 }
 

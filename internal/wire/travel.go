@@ -33,6 +33,10 @@ func (t Travel) Time(bytes int) int64 {
 	return int64(bytes / t.PerMs)
 }
 
+// Longest returns the Time of a message on the slowest link that it is waited for, as long as the link shows progress.
+// For UsualTravel that is half a megabit per second.
+func (t Travel) Longest(bytes int) int64 { return 64 * t.Time(bytes) }
+
 // Weight returns the size by which an operation's Time is computed.
 func (t Travel) Weight(op *Op) int { return op.Size() + t.PerArg*len(op.Args) }
 

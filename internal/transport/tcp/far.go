@@ -33,6 +33,9 @@ type flow struct {
 	safe    atomic.Uint64 // it has Room until sent reaches this
 	heard   atomic.Int64  // when the last unit arrived, since born
 
+	delivered  atomic.Uint64 // of sent, by the last receipt
+	assembling atomic.Bool   // a part of a fragmented frame has arrived
+
 	born   time.Time
 	window window // only the reader uses it
 }
@@ -65,6 +68,7 @@ func (f *flow) onReceipt(payload []byte) {
 	received := binary.BigEndian.Uint64(payload)
 	sent := max(f.sent.Load(), received) // a frame is counted after it is sent
 	f.window.onReceipt(time.Since(f.born), sent, received)
+	f.delivered.Store(received)
 	f.safe.Store(received + max(f.window.proven, f.window.least))
 	f.allowed.Store(received + f.window.size)
 }
@@ -102,6 +106,19 @@ func (t *Transport) Heard(id ring.NodeID, span ring.Span) bool {
 	channels := t.farChannels(id, span)
 	silent := func(c *channel) bool { return c.flow.silence() > 2*t.cfg.PingEvery }
 	return len(channels) > 0 && !slices.ContainsFunc(channels, silent)
+}
+
+// Sending reports whether more than a fragment is on its way from the executor of a span to a peer in another site. It
+// takes no lock.
+func (t *Transport) Sending(id ring.NodeID, span ring.Span) bool {
+	sending := func(c *channel) bool { return c.flow.sent.Load() > c.flow.delivered.Load()+FragmentSize }
+	return slices.ContainsFunc(t.farChannels(id, span), sending)
+}
+
+// Receiving reports whether a fragmented frame is arriving from a peer in another site for the executor of a span. It
+// takes no lock.
+func (t *Transport) Receiving(id ring.NodeID, span ring.Span) bool {
+	return slices.ContainsFunc(t.farChannels(id, span), func(c *channel) bool { return c.flow.assembling.Load() })
 }
 
 // Room returns how many bytes that can wait the executor of a span may send to a peer now. Unlike Congested, it counts

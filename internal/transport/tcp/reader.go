@@ -75,6 +75,9 @@ func (rd *reader) next() ([]byte, error) {
 			return payload, nil
 		}
 		frame, err := rd.parts.add(h, payload)
+		if rd.flow != nil {
+			rd.flow.assembling.Store(len(rd.parts.open) > 0)
+		}
 		if err != nil || frame != nil {
 			return frame, err
 		}

@@ -1,0 +1,63 @@
+package sites
+
+import (
+	"testing"
+	"time"
+
+	. "shoal/test/cluster"
+)
+
+// In these tests a value takes sixteen times as long as its deadlines allow for.
+const slowBandwidth, slowValue = 256 << 10, 4 << 20
+
+// bytesTo returns what the nodes of eu have sent to those of another site.
+func bytesTo(x *WAN, site string) (crossed int64) {
+	for _, a := range x.Sites["eu"] {
+		for _, b := range x.Sites[site] {
+			crossed += x.Net.Written(a.IP, b.IP)
+		}
+	}
+	return crossed
+}
+
+// wantCopies waits until a link would have drained, and checks how many copies of the value have crossed it.
+func wantCopies(t *testing.T, x *WAN, db int, most int64) {
+	t.Helper()
+	time.Sleep(time.Minute)
+	if copies := bytesTo(x, "us") / slowValue; copies > most {
+		t.Errorf("%d copies have crossed, want at most %d", copies, most)
+	}
+	Want(t, x.Sites["us"][0].Client(Database(db), Patient), slowValue, "STRLEN", "large")
+}
+
+func TestALargeWriteIsNotRepeatedOnASlowLink(t *testing.T) {
+	for name, db := range map[string]int{"merging": 0, "strong": 1} {
+		t.Run(name, func(t *testing.T) {
+			InTwoSites(t, func(t *testing.T, x *WAN) {
+				x.MakeStrong(1, x.All[0])
+				wantVoters(x, 1, "eu", "eu eu eu us us")
+				limitLink(x, slowBandwidth)
+				Do(t, x.All[0].Client(Database(db), Patient), "SET", "large", RandomValue(slowValue))
+				wantCopies(t, x, db, 2) // to two voters; or as a write, and in the sync that has missed it
+			})
+		})
+	}
+}
+
+func TestASiteWithALargeValueIsAddedOverASlowLink(t *testing.T) {
+	for name, db := range map[string]int{"merging": 0, "strong": 1} {
+		t.Run(name, func(t *testing.T) {
+			InBubble(t, func(t *testing.T, w *World) {
+				x := w.ThreePerSite(oceanTrip, []string{"eu"})
+				x.MakeStrong(1, x.All[0])
+				c := x.All[0].Client(Database(db), Patient)
+				Do(t, c, "SET", "large", RandomValue(slowValue))
+				join(x, "us", 3)
+				limitLink(x, slowBandwidth)
+				Want(t, c, "OK", "SITE", "ADD", "us")
+				w.AwaitSettled(x.All[0])
+				wantCopies(t, x, db, int64(1+db)) // a strong database gets two voters there
+			})
+		})
+	}
+}
