@@ -148,10 +148,10 @@ func (s *survey) weakQuorums(r, w int) (warnings []string) {
 	return warnings
 }
 
-// quorumsOf returns a member's R and W. Without sites they are among its shared settings, which release 0.3.0 sends
-// too. A member that does not send them is taken to have the asked node's.
+// quorumsOf returns a member's R and W. Its shared settings, which release 0.3.0 sends too, have them for N owners.
+// That is enough until N changes or there are sites. A member that sends none is taken to have the asked node's.
 func (s *survey) quorumsOf(h *Report, copies, askedR, askedW int) (r, w int) {
-	if s.ring.HasSites() {
+	if s.ring.HasSites() || s.ring.Resized() {
 		return h.Quorums.under(s.ring, copies)
 	}
 	r, _ = strconv.Atoi(h.Settings["r"]) // a missing one is 0

@@ -207,6 +207,11 @@ func (o *Operator) parseHome(m *ring.Map, name string, options []string) (change
 				"start or forget them. If the whole home site is down, run shoal config set site-takeover %s",
 				Names(silent), name)
 		}
+		hasRoom := func(x ring.Member) bool { return !s.of[x.ID].DiskFull }
+		involved := slices.Concat(s.answeringIn(home), s.answeringIn(site.ID))
+		if full := slices.DeleteFunc(involved, hasRoom); len(full) > 0 {
+			return change{}, fmt.Errorf("the move would wait for the full disk of %s: free some space", Names(full))
+		}
 	}
 	return change{
 		plan: func(m *ring.Map, _ func(ring.NodeID) bool) (*ring.Map, error) {

@@ -179,6 +179,10 @@ func (st *ringStatus) text() string {
 		b.WriteString("DISK FULL: delete keys, add nodes or free disk space; until then, commands that add data are " +
 			"refused where too few owners have room\n")
 	}
+	if len(st.FullDisks) > 0 && !st.Settled {
+		b.WriteString("a partition loses an owner without a successor only when no owner is full: free that space, " +
+			"or stop the full node and run shoal ring forget\n")
+	}
 	if len(st.FullDisks) > 0 && len(st.Databases) > 0 {
 		b.WriteString("more nodes do not make room for a strong database, because each owner holds all of it: " +
 			"add nodes with larger disks, then remove the full ones with shoal ring leave\n")

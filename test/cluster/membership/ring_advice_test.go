@@ -118,6 +118,23 @@ func TestTheStatusWarnsOfQuorumsThatNeedNotMeet(t *testing.T) {
 	})
 }
 
+func TestTheStatusOfAShrinkThatWaitsForAFullDisk(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		n1, _, n3 := w.Three()
+		w.FillUp(n3)
+		c := n1.Client()
+		Want(t, c, "OK", "RING", "REPLICAS", 1)
+		status := Do(t, c, "RING", "STATUS").(string)
+		if !strings.Contains(status, "stop the full node and run") || strings.Contains(status, "a read may miss") {
+			t.Error(status)
+		}
+		n3.Stop()
+		time.Sleep(time.Second)
+		Want(t, c, "OK", "RING", "FORGET", "n3")
+		w.AwaitSettled(n1)
+	})
+}
+
 func TestTheStatusWarnsOfOtherNodesQuorums(t *testing.T) {
 	InBubble(t, func(t *testing.T, w *World) {
 		n1, n2, n3 := w.Three()

@@ -225,6 +225,15 @@ func TestAStalledMoveOfTheHomeSiteIsShownAndCancelled(t *testing.T) {
 	})
 }
 
+func TestTheHomeSiteDoesNotMoveToAFullDisk(t *testing.T) {
+	InTwoSites(t, func(t *testing.T, x *WAN) {
+		x.FillUp(x.Sites["us"][0])
+		c := x.All[0].Client()
+		WantError(t, c, "ERR the move would wait for the full disk of n4", "SITE", "HOME", "us")
+		Want(t, c, 1, "SETNX", "lock", 1)
+	})
+}
+
 // The retired replicas become learners that are behind. Each node's full syncs must not wait for another's in a circle.
 func TestASiteGetsItsReplicasBack(t *testing.T) {
 	InTwoSites(t, func(t *testing.T, x *WAN) {
