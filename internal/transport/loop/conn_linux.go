@@ -152,6 +152,11 @@ func (c *Conn) Abandoned(age time.Duration) bool {
 	return time.Duration(info.Last_data_recv)*time.Millisecond >= age
 }
 
+// LimitUnsent makes the socket take no more while this many bytes wait to be sent. Bytes in flight do not count.
+func (c *Conn) LimitUnsent(bytes int) error {
+	return c.hold(func(fd int) error { return unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, bytes) })
+}
+
 // hold runs a system call while the descriptor cannot be closed.
 func (c *Conn) hold(f func(fd int) error) error {
 	c.lock.RLock()

@@ -45,6 +45,7 @@ func (c *Conn) Outside(f func())             { f() }
 func (c *Conn) OnEnd(func())                 {}
 func (c *Conn) Ended() bool                  { return false }
 func (c *Conn) Abandoned(time.Duration) bool { return false }
+func (c *Conn) LimitUnsent(int) error        { return nil }
 func (c *Conn) MayRead() bool                { return true }
 func (c *Conn) WaitRead() error              { return nil }
 func (c *Conn) TryRead([]byte) (int, error)  { panic("loop: none") }

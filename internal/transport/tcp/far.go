@@ -3,10 +3,12 @@ package tcp
 import (
 	"encoding/binary"
 	"math"
+	"net"
 	"slices"
 	"sync/atomic"
 	"time"
 
+	"shoal/internal/transport/loop"
 	"shoal/ring"
 )
 
@@ -75,6 +77,16 @@ func (f *flow) onReceipt(payload []byte) {
 
 func (f *flow) receipt() []byte {
 	return appendUnit(nil, typeReceipt, 0, false, binary.BigEndian.AppendUint64(nil, f.read.Load()))
+}
+
+// maxUnsent is how many bytes may wait in the socket of such a peer. Small frames cannot pass those, and by default
+// they can take seconds on a slow link, which makes Raft replace its leader.
+const maxUnsent = 64 << 10
+
+func limitUnsent(conn net.Conn) {
+	if looped, ok := conn.(*loop.Conn); ok {
+		_ = looped.LimitUnsent(maxUnsent) // the connection works without it
+	}
 }
 
 // farChannels returns an executor's connections to a peer in another site, or none for any other peer.

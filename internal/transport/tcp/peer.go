@@ -135,6 +135,7 @@ func (t *Transport) exchange(p *peer, l *link) {
 	for _, c := range l.channels {
 		if p.far {
 			c.flow = newFlow(&p.traffic, len(l.channels))
+			limitUnsent(c.conn)
 		}
 		writers.Go(func() {
 			w := writer{conn: c.conn, box: c.box, stall: stallFactor * t.silenceOf(p)}
