@@ -40,9 +40,8 @@ func (l *links) pace(m *pb.Message, size int) (send bool) {
 		return false
 	}
 	if size > l.cfg.Limits.Chunk {
-		l.pacers = append(l.pacers, pacer{
-			to: m.GetTo(), after: m.GetIndex(), awaited: lastIndexOf(m), transit: l.beginTransit(largeAppendWithin, size),
-		})
+		wait := l.beginTransit(largeAppendWithin, size)
+		l.pacers = append(l.pacers, pacer{to: m.GetTo(), after: m.GetIndex(), awaited: lastIndexOf(m), transit: wait})
 	}
 	return true
 }
