@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"bytes"
 	"fmt"
 	"io/fs"
 	"math/rand/v2"
@@ -256,9 +257,12 @@ func TestCountersOfWhatTheLogLost(t *testing.T) {
 	must(t, s.Close())
 	last := s.wal.Seq()
 	b := content(t, fs, onlySegment)
-	b[len(b)/2] ^= 1
+	b[bytes.Index(b, []byte("key10"))] ^= 1
 	must(t, files.Replace(fs, "data/log", wal.Name(1), b))
 	s = mustOpen(t, o)
+	if s.wal.Seq() >= last {
+		t.Fatal("the log has lost no record")
+	}
 	for s.wal.Seq() < last {
 		set(t, s, 0, "one", "v", 0)
 		must(t, s.EndDurably())

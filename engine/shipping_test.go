@@ -122,6 +122,26 @@ func TestAppendingAnEntryStoresWhatAMergeWould(t *testing.T) {
 	}
 }
 
+// The row is missing again, as the entry expects. Only the clock knows that it has been deleted.
+func TestALateEntryRevivesNoCollectedRow(t *testing.T) {
+	coordinator := mustOpen(t, testOptions(vfs.NewMem(), 1, EverySec))
+	owner := mustOpen(t, testOptions(vfs.NewMem(), 2, EverySec))
+	for _, s := range []*Store{coordinator, owner} {
+		must(t, s.Create(0))
+		defer func() { must(t, s.Close()) }()
+	}
+	var c shipping.Copy
+	_, err := c.Decode(shippedWrite(t, coordinator, rand.New(rand.NewPCG(1, 1)), 1000))
+	must(t, err)
+	if !owner.Append(&c) {
+		t.Fatal("a new entry is not appended")
+	}
+	owner.Collect(c.Ref, causal.Row{}, nil)
+	if owner.Append(&c) {
+		t.Error("the entry is appended again")
+	}
+}
+
 // disturb rarely stores a write or a flush of a third owner.
 func disturb(t *testing.T, s *Store, ref Ref, rng *rand.Rand, known causal.Clock, step uint64) {
 	dot := causal.Dot{Actor: 77, Seq: step + 1}

@@ -523,7 +523,7 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 	{
 		"the engine appends an entry that it has processed", "engine/shipping.go",
 		"if r.Clock.Contains(d) {", "if r.Clock.Contains(d) && false {",
-		"./engine", "TestAppendingAnEntryStoresWhatAMergeWould",
+		"./engine", "TestALateEntryRevivesNoCollectedRow",
 	},
 	{
 		"a patch is checked against no replica", "coord/causal_buffer_deltas.go",

@@ -5,7 +5,7 @@ import "testing"
 // Code that keeps a row or a frame beyond its tick would otherwise pass here, and send another key's bytes in a real
 // node. This runs a tenth of -seeds.
 func TestReusedMemoryChangesNoHistory(t *testing.T) {
-	list := []uint64{1372} // a conditional write is voted on again, and its copy is sent in a later tick
+	list := []uint64{18000000000021} // a conditional write is voted on again, and its copy is sent in a later tick
 	for i := range uint64(*seeds / 10) {
 		list = append(list, *fromSeed+i)
 	}
