@@ -92,3 +92,12 @@ func (v *preview) preferenceText() string {
 	return fmt.Sprintf("preferred node: %s, after: %s; first owners after: %s partitions\n",
 		cmp.Or(v.Preferred, "none"), cmp.Or(v.PreferredAfter, "none"), strings.Join(firsts, ", "))
 }
+
+// OutOfReach returns a test for the members to which a leader cannot hand over: they do not answer, or the link to them
+// is broken.
+func (o *Operator) OutOfReach(m *ring.Map, leader ring.NodeID) func(ring.NodeID) bool {
+	s := o.survey(m)
+	return func(id ring.NodeID) bool {
+		return !s.answers(id) || s.answers(leader) && slices.Contains(s.of[leader].BrokenLinks, id)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -123,6 +124,10 @@ func (c *sentinelCluster) Sentinels() []resp.SentinelPeer { return c.peers.senti
 // Failover prefers another node, which a merging cluster names at once and a leader yields to.
 func (c *sentinelCluster) Failover() error {
 	o := c.watcher.outlook()
+	if o.Standalone {
+		distant := c.operator.OutOfReach(c.book.current.Load(), o.Leader)
+		o.Candidates = slices.DeleteFunc(o.Candidates, func(x sentinel.Candidate) bool { return distant(x.ID) })
+	}
 	successor, ok := o.Successor()
 	switch {
 	case !ok:

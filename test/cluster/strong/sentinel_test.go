@@ -73,6 +73,22 @@ func TestSentinelFailover(t *testing.T) {
 	})
 }
 
+func TestSentinelFailoverBesideABrokenLink(t *testing.T) {
+	for cut := range 2 {
+		WithSentinels(t, func(t *testing.T, w *World, master *Machine) {
+			others := Without(w.All, master)
+			w.Net.CutBoth(master.IP, others[cut].IP)
+			time.Sleep(3 * time.Second)
+			between := others[1-cut]
+			between.SentinelLine().Want("SENTINEL FAILOVER mymaster", "+OK")
+			time.Sleep(7 * time.Second)
+			if next := between.NamedMaster(); next == master || next == nil {
+				t.Errorf("the master %s is not replaced", master.Name)
+			}
+		})
+	}
+}
+
 func TestACutOffNodeSendsItsClientsAway(t *testing.T) {
 	WithSentinels(t, func(t *testing.T, w *World, master *Machine) {
 		others := Without(w.All, master)
