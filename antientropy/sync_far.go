@@ -231,13 +231,28 @@ func (m *Syncer) CatchUpWithSites(now, since int64) (done bool) {
 			if !e.far || e.retired || e.noReplica || !m.up[e.peer] || e.remote.completeAt >= since {
 				continue
 			}
-			done, e.wanted = false, true
-			if e.id == 0 && e.remote.clock == nil {
-				m.schedule(e, min(e.due, now))
-			}
+			done = false
+			m.exchangeSoon(now, e)
 		}
 	}
 	return done
+}
+
+func (m *Syncer) exchangeSoon(now int64, e *peerSync) {
+	e.wanted = true
+	if e.id == 0 && e.remote.clock == nil {
+		m.schedule(e, min(e.due, now))
+	}
+}
+
+// CompleteSoon is Fetch for a caller that waits for Complete of all owners. An owner in another site is asked only for
+// its clock, or the same rows would cross once for each pair of owners.
+func (m *Syncer) CompleteSoon(now int64, p ring.Partition, peer ring.NodeID) {
+	if e := m.syncWith(p, peer); e != nil && e.far {
+		m.exchangeSoon(now, e)
+		return
+	}
+	m.Fetch(now, p, peer)
 }
 
 // ReportSoon makes the next reports to other sites follow at the usual interval within a site, because copies for them

@@ -66,7 +66,7 @@ func (m *Member) AwaitSyncs(dbs ring.DatabaseSet, now, then int64) (first Obstac
 			if now <= then || fetches == maxSettleFetches {
 				return first
 			}
-			m.Syncer.Fetch(now, p, peer)
+			m.Syncer.CompleteSoon(now, p, peer)
 			fetches++
 		}
 		if first.Why == NoObstacle && !m.Syncer.InSync(p) {
