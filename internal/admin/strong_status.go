@@ -117,6 +117,19 @@ func (g group) hasMajority() bool {
 
 func (g group) serving() bool { return g.leader().Serving }
 
+// lacking says why the log up to an index may not be on all the nodes that are to vote, or returns "".
+func (g group) lacking(index uint64) string {
+	switch leader := g.leader(); {
+	case !leader.Serving:
+		return "it has no leader"
+	case !leader.Settled:
+		return "not all of its owners vote yet"
+	case leader.LastIndex-leader.Lag < index:
+		return "not all of its voters have the copy yet"
+	}
+	return ""
+}
+
 func (g group) settled() bool {
 	leader := g.leader()
 	return !unfinished(g.DatabaseMode) && leader.Serving && leader.Settled && leader.InSync == len(leader.Voters)

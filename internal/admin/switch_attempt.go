@@ -72,6 +72,10 @@ func (a *attempt) toStrong(ctx context.Context) error {
 	if err := a.copyKeys(ctx, source, wire.StrongSide); err != nil { // a majority has fsynced each write
 		return err
 	}
+	a.noteStep(StepSyncing)
+	if err := a.awaitVoters(ctx); err != nil {
+		return err
+	}
 	err = a.advance(ctx, func(x ring.DatabaseMode) (ring.DatabaseMode, error) {
 		x.Mode = ring.Strong
 		if x.Generation != generation {
@@ -83,6 +87,22 @@ func (a *attempt) toStrong(ctx context.Context) error {
 		return err
 	}
 	return a.deleteMerging(ctx)
+}
+
+// awaitVoters waits until all voters have the copy. Those in another site may lag far behind the majority, and that site
+// would have no keys to recover from once the merging copy is gone.
+func (a *attempt) awaitVoters(ctx context.Context) error {
+	var copied uint64
+	return a.await(ctx, func() string {
+		if copied == 0 {
+			var err error
+			if copied, err = a.readIndex(); err != nil {
+				return err.Error()
+			}
+		}
+		o := a.Operator
+		return o.survey(o.Membership.Map()).group(a.db).lacking(copied)
+	})
 }
 
 func (a *attempt) toMerging(ctx context.Context) error {

@@ -61,3 +61,29 @@ func TestASiteWithALargeValueIsAddedOverASlowLink(t *testing.T) {
 		})
 	}
 }
+
+func TestASwitchEndsOnlyWhenTheOtherSiteHasTheCopy(t *testing.T) {
+	InTwoSites(t, func(t *testing.T, x *WAN) {
+		Do(t, x.All[0].Client(Database(1), Patient), "SET", "large", RandomValue(slowValue))
+		time.Sleep(5 * time.Second)
+		limitLink(x, 2*slowBandwidth)
+		c := x.All[0].Client()
+		Want(t, c, "OK", "STRONG", "ON", 1)
+		x.Eventually(time.Minute, "the database is strong", func() string {
+			d := DatabaseStatus(t, c, 1)
+			if d.Mode != "strong" {
+				return d.Mode
+			}
+			if len(d.Voters) < 5 || d.Lag > 0 {
+				t.Errorf("it is strong before all voters have the copy: %+v", d)
+			}
+			return ""
+		})
+		x.AwaitMode(1, "strong", x.All[0])
+		before := bytesTo(x, "us")
+		x.MakeMerging(1, x.All[0])
+		if copies := (bytesTo(x, "us") - before) / slowValue; copies > 2 {
+			t.Errorf("%d copies have crossed for the switch back", copies)
+		}
+	})
+}
