@@ -92,6 +92,9 @@ func (c Row) DeltaTo(row Row) (_ Row, ok bool) {
 // Replay reapplies a logged delta that the replica had admitted before it lost the row, without consulting a clock. A
 // newer row is unchanged. ok is false if the row lacks a predecessor of the delta.
 func Replay(row, delta Row) (_ Row, ok bool) {
+	if delta.IsPatch() && row.Vector.CoversAll(delta.Vector) { // a recovery repeats an entry that failed midway
+		return row, true
+	}
 	a := new(Replica).admitDelta(row, delta)
 	return a.Row, !a.Lacks
 }
