@@ -111,9 +111,16 @@ func (f *forwarded) allWritesLogged() bool {
 	return count <= uint64(len(sent)) && !slices.ContainsFunc(sent[count:], writes)
 }
 
-// stranded reports whether a request has lost its way to the leader, although by the current route that still leads.
+// stranded reports whether a request has lost its way to the leader, and this node's log will not show a later term:
+// by the current route that node still leads, or its successor is behind a broken link.
 func (f *forwarded) stranded(current route) bool {
-	return !f.ended() && current.leader != 0 && current.term == f.term && current.via != f.to
+	switch {
+	case f.ended() || current.leader == 0:
+		return false
+	case current.term > f.term:
+		return f.to == 0 && current.via != current.leader
+	}
+	return current.term == f.term && current.via != f.to
 }
 
 // askEvery is the time, in ms, between two requests for a new term.

@@ -140,8 +140,9 @@ func (w *world) loseNode(n *node) {
 			w.decide(m, "lost")
 			return
 		}
+		replaced, _ := w.ring().Member(n.id)
 		replacement := w.nextMember()
-		replacement.Site = w.config.siteOf(n.id)
+		replacement.Site = replaced.Site
 		w.decide(must(w.ring().WithReplacement(n.id, replacement)), "replace")
 		w.addNode(member.Origin{Replaces: true})
 	})

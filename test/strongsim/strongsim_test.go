@@ -53,6 +53,18 @@ func TestSeeds(t *testing.T) {
 	runSeeds(t, *fromFlag, *seedsFlag, reached)
 }
 
+func TestSeedsThatOnceFailed(t *testing.T) {
+	for name, seed := range map[string]uint64{
+		"a request is lost, and the next leader is behind a broken link": 19040,
+		"a recovery repeats the patch of a torn entry":                   6254,
+		"a replacement in another site is replaced":                      3000000000006384,
+	} {
+		if r := run(seed, nil); r.err != nil {
+			t.Errorf("%s: %v", name, r.err)
+		}
+	}
+}
+
 // A tenth as many runs have an operator who changes the preferred node.
 func TestSeedsWithPreferences(t *testing.T) {
 	if *seedFlag >= 0 {
