@@ -1,7 +1,10 @@
 package migration
 
 import (
+	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -63,4 +66,44 @@ func TestARefusedConnectionIsNotAMissingKey(t *testing.T) {
 	o.Skip = load.Classes{rewrite.Modules}
 	err := compare.Keys(t.Context(), o, []compare.Key{{DB: 1, Name: "k"}}, func(compare.Difference) {})
 	requireText(t, fmt.Sprint(err), "NOPERM")
+}
+
+func TestTheSourceIsNotFrozenWhileANodeIsDown(t *testing.T) {
+	t.Parallel()
+	source, target := startRedis(t, redis74), startCluster(t, 3)
+	source.do(0, "SET", "k", "v")
+	l := startLiveImport(t, "redis://"+source.Addr, target)
+	l.catchUp(source.client(0), 0)
+	target.nodes[2].Kill()
+	finish := startShoal(t, "import", "--finish", "--freeze", "--state", l.state)
+	l.await("Waiting until all nodes are up", 1)
+	source.do(0, "SET", "k", "not frozen")
+	target.nodes[2].start()
+	if status := finish.wait(); status != 0 {
+		t.Fatalf("the exit status is %d:\n%s", status, finish.Output())
+	}
+	requireReply(t, target.instance, 0, "not frozen", "GET", "k")
+}
+
+// The importer cannot delete its marks while the writes of its node are paused.
+func TestACutoverFailsIfTheFreezeIsLiftedBeforeItEnds(t *testing.T) {
+	t.Parallel()
+	source, target := startRedis(t, redis74), startCluster(t, 1)
+	source.do(0, "SET", "k", "v")
+	l := startLiveImport(t, "redis://"+source.Addr, target)
+	l.catchUp(source.client(0), 0)
+	target.do(0, "CLIENT", "PAUSE", 120_000, "WRITE")
+	finish := startShoal(t, "import", "--finish", "--freeze", "--state", l.state)
+	eventually(t, "the source to be verified", func() error {
+		if state, _ := os.ReadFile(filepath.Join(l.state, "state.json")); !strings.Contains(string(state), "verified") {
+			return errors.New(l.Output())
+		}
+		return nil
+	})
+	runLines(source, 0, "CONFIG SET min-replicas-to-write 0\nSET k late")
+	target.do(0, "CLIENT", "UNPAUSE")
+	if finish.wait() != 1 || l.wait() != 1 {
+		t.Fatalf("the cut-over has not failed:\n%s", l.Output())
+	}
+	requireText(t, l.Output(), "the source has taken writes since the comparison")
 }

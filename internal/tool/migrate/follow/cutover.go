@@ -22,6 +22,8 @@ const (
 	maxFrozenRounds = 30
 	roundPause      = 20 * time.Millisecond
 	maxListed       = 10 // differences
+	// frozenSettle bounds the wait for all nodes to get the last writes, during which the source takes none.
+	frozenSettle = 15 * time.Second
 )
 
 // cutover is one attempt to show that the target equals a frozen source. It compares all keys while the source still
@@ -35,12 +37,14 @@ type cutover struct {
 	display  *display
 	request  func() Finish
 	recopy   func(context.Context, []compare.Key) error
+	settle   func(context.Context) error // returns once the nodes of all sites are up, and have all writes
 
 	allowEmpty    bool
 	frozenCommand string // with which the operator says that all writers have stopped
 
 	unverified bool      // whether the followed replicas have all writes is unknown
 	stillness  stillness // of a source that the operator calls frozen
+	afterwards stillness // of any source, once it is verified
 
 	suspects suspects
 	compared int64        // keys in the last full comparison
@@ -53,7 +57,7 @@ type cutover struct {
 func (c *cutover) verify(ctx context.Context) error {
 	c.changes.reset()
 	defer c.changes.reset()
-	var asked, wasFrozen bool
+	var settled, asked, wasFrozen bool
 	var frozenRounds int
 	for round := 1; ; round++ {
 		began := time.Now()
@@ -84,6 +88,11 @@ func (c *cutover) verify(ctx context.Context) error {
 			return fmt.Errorf("the source is still changing, so %w", differences(c.suspects))
 		case frozen:
 			frozenRounds++
+		case !settled: // a cluster that cannot be opened must not stop the source
+			settled = true
+			if err := c.settle(ctx); err != nil {
+				return err
+			}
 		case !asked && (round >= maxDiffering && time.Since(began) < shortRound || round >= maxRoundsBeforeFreeze):
 			asked = true
 			if c.request() == Freeze {
@@ -122,6 +131,12 @@ func (c *cutover) conclude(ctx context.Context) error {
 	if err := c.comparer.libraries(ctx); err != nil {
 		return err
 	}
+	_ = c.afterwards.check(ctx, c.source) // a source that does not report its changes goes unchecked
+	limited, cancel := context.WithTimeout(ctx, frozenSettle)
+	defer cancel()
+	if err := c.settle(limited); err != nil {
+		return fmt.Errorf("not all nodes have the last writes after %v: repeat it when they have caught up", frozenSettle)
+	}
 	switch request := c.request(); {
 	case request == Frozen && !c.unverified:
 		return c.stillness.await(ctx, c.source)
@@ -131,6 +146,11 @@ func (c *cutover) conclude(ctx context.Context) error {
 		c.unfrozen = c.source.eachReplica(ctx, c.source.requireFrozenReplica)
 	}
 	return nil
+}
+
+// wasWrittenSince reports whether a client is known to have written to the source since it was verified.
+func (c *cutover) wasWrittenSince(ctx context.Context) bool {
+	return errors.Is(c.afterwards.check(ctx, c.source), errWritten)
 }
 
 // isFrozen ignores a source that does not report its state, until the importer has frozen it itself.

@@ -282,7 +282,7 @@ func (i *importer) serveRequests(ctx context.Context, f feed, answer io.Writer) 
 			source: i.source, feed: f, changes: i.changes, display: i.display,
 			comparer: servers{target: i.Options.Options, source: i.source, claims: i.claims, display: i.display},
 			request:  func() Finish { return readRequest(i.Dir) },
-			recopy:   i.recopy, allowEmpty: i.AllowEmpty,
+			recopy:   i.recopy, settle: i.settle, allowEmpty: i.AllowEmpty,
 			frozenCommand: i.command("--finish", "--frozen"),
 		}
 		i.display.say("Cutting over from %s to the cluster at %s.", i.Source.Addr, i.Target.Addr)
@@ -301,6 +301,13 @@ func (i *importer) serveRequests(ctx context.Context, f feed, answer io.Writer) 
 		}
 	}
 	return nil, ctx.Err()
+}
+
+// settle waits until all owners have the writes so far.
+func (i *importer) settle(ctx context.Context) error {
+	t := &apply.Target{Options: i.Target, Name: i.Name + "-settle", Waiting: i.Waiting}
+	defer t.Close()
+	return t.Retry(ctx, func() error { return nil })
 }
 
 // attempt runs a cut-over while it is requested. After a failure, the source takes writes as before.
@@ -343,6 +350,11 @@ func (i *importer) finish(ctx context.Context, c *cutover) error {
 	err := i.store.update(func(s *state) { s.Phase = verified })
 	if err == nil {
 		err = i.leave(ctx)
+	}
+	if err == nil && c != nil && c.wasWrittenSince(ctx) { // leave may have waited for the cluster
+		const cause = "the source has taken writes since the comparison, which the cluster lacks"
+		err = i.store.update(func(s *state) { s.Broken = cause })
+		return errors.Join(fmt.Errorf("%s\nDo not switch the clients. To recover, %s", cause, i.startAgain()), err)
 	}
 	if err == nil {
 		err = i.store.update(func(s *state) { s.Phase = finished })

@@ -122,21 +122,26 @@ func (s *scripted) recopy(_ context.Context, keys []compare.Key) error {
 
 func (s *scripted) libraries(context.Context) error { return nil }
 
+func (s *scripted) settle(context.Context) error {
+	s.read = append(s.read, "settle")
+	return nil
+}
+
 func TestCutoverDistinguishesChangingKeysFromDifferentOnes(t *testing.T) {
 	for script, want := range map[string]string{
-		"":                 "all <nil>",
-		" a,ab b,c b,b":    "all 2 2 1 <nil>",
-		" a, a,a a, a,":    "all 1 1 1 1 <nil>",
-		" a, a, a,":        "all 1 1 copy:1 1 <nil>",
+		"":                 "all settle <nil>",
+		" a,ab b,c b,b":    "all 2 2 1 settle <nil>",
+		" a, a,a a, a,":    "all 1 1 1 1 settle <nil>",
+		" a, a, a,":        "all 1 1 copy:1 1 settle <nil>",
 		" ab,b ab, ab":     `all 2 2 copy:1 2 copy:1 2 2 the target differs from the source (keys: 1): key "a"`,
-		" a,a a,a a,a a,b": "all 1 1 1 2 <nil>",
+		" a,a a,a a,a a,b": "all 1 1 1 2 settle <nil>",
 		"a a":              "all" + strings.Repeat(" 1", maxFrozenRounds) + " the source is still changing",
 	} {
 		bubble.Test(t, func(t *testing.T) {
 			s := &scripted{changes: &changes{}, rounds: strings.Split(script, ",")}
 			c := cutover{
 				source: &source{}, feed: s, comparer: s, changes: s.changes, display: &display{out: io.Discard},
-				request: func() Finish { return Frozen }, recopy: s.recopy,
+				request: func() Finish { return Frozen }, recopy: s.recopy, settle: s.settle,
 			}
 			err := c.verify(t.Context())
 			got := strings.Join(append(s.read, strings.Fields(fmt.Sprint(err))...), " ")

@@ -2,6 +2,7 @@ package follow
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -22,6 +23,8 @@ type writeCounts struct {
 	changes       int64 // since the last snapshot
 	expiredFields int64
 }
+
+var errWritten = errors.New("a client still writes to the source")
 
 // check fails if a client has written since the first call.
 func (w *stillness) check(ctx context.Context, s *source) error {
@@ -45,8 +48,7 @@ func (w *stillness) check(ctx context.Context, s *source) error {
 		w.last[addr] = now
 		// A server may count the expiry of a hash field as a change, and that of the emptied hash as another.
 		if seen && now.changes-before.changes > 2*(now.expiredFields-before.expiredFields) {
-			return fmt.Errorf("a client still writes to the source at %s: stop it and repeat --finish --frozen, or "+
-				"use --freeze instead", addr)
+			return fmt.Errorf("%w at %s: stop it and repeat --finish --frozen, or use --freeze instead", errWritten, addr)
 		}
 	}
 	return nil
