@@ -121,7 +121,8 @@ func (r *strongRun) do(ctx context.Context, args ...string) (string, error) {
 		return "", fmt.Errorf("the node at %s runs a release without strong databases: upgrade every member", r.ask.at)
 	}
 	if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return "", fmt.Errorf("timed out after %v: the node did not answer", r.timeout)
+		return "", fmt.Errorf("timed out after %v without an answer; shoal strong status shows whether the command "+
+			"took effect", r.timeout)
 	}
 	return text, err
 }

@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"shoal/internal/sleep"
@@ -100,8 +101,12 @@ func (a *attempt) awaitVoters(ctx context.Context) error {
 				return err.Error()
 			}
 		}
-		o := a.Operator
-		return o.survey(o.Membership.Map()).group(a.db).lacking(copied)
+		s := a.Operator.survey(a.Operator.Membership.Map())
+		waitsFor := s.group(a.db).lacking(copied)
+		if full := s.fullDisks(); waitsFor != "" && len(full) > 0 {
+			return waitsFor + ", and the disk of " + strings.Join(full, ", ") + " is full"
+		}
+		return waitsFor
 	})
 }
 
