@@ -90,8 +90,8 @@ func (a *attempt) toStrong(ctx context.Context) error {
 	return a.deleteMerging(ctx)
 }
 
-// awaitVoters waits until all voters have the copy. Those in another site may lag far behind the majority, and that site
-// would have no keys to recover from once the merging copy is gone.
+// awaitVoters waits until all voters have the copy. Those in another site may lag far behind the majority, and that
+// site would have no keys to recover from once the merging copy is gone.
 func (a *attempt) awaitVoters(ctx context.Context) error {
 	var copied uint64
 	return a.await(ctx, func() string {

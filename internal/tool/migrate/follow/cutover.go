@@ -135,7 +135,7 @@ func (c *cutover) conclude(ctx context.Context) error {
 	limited, cancel := context.WithTimeout(ctx, frozenSettle)
 	defer cancel()
 	if err := c.settle(limited); err != nil {
-		return fmt.Errorf("not all nodes have the last writes after %v: repeat it when they have caught up", frozenSettle)
+		return fmt.Errorf("some nodes lack the last writes after %v: repeat it when they have caught up", frozenSettle)
 	}
 	switch request := c.request(); {
 	case request == Frozen && !c.unverified:

@@ -48,7 +48,8 @@ func (w *stillness) check(ctx context.Context, s *source) error {
 		w.last[addr] = now
 		// A server may count the expiry of a hash field as a change, and that of the emptied hash as another.
 		if seen && now.changes-before.changes > 2*(now.expiredFields-before.expiredFields) {
-			return fmt.Errorf("%w at %s: stop it and repeat --finish --frozen, or use --freeze instead", errWritten, addr)
+			return fmt.Errorf("%w at %s: stop it and repeat --finish --frozen, or use --freeze instead",
+				errWritten, addr)
 		}
 	}
 	return nil
