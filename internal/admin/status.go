@@ -180,8 +180,8 @@ func (st *ringStatus) text() string {
 			"refused where too few owners have room\n")
 	}
 	if len(st.FullDisks) > 0 && !st.Settled {
-		b.WriteString("a partition loses an owner without a successor only when no owner is full: free that space, " +
-			"or stop the full node and run shoal ring forget\n")
+		b.WriteString("lowering N, or removing a node without a successor, waits while an owner is full: free some " +
+			"space, or stop the full node and run shoal ring forget\n")
 	}
 	if len(st.FullDisks) > 0 && len(st.Databases) > 0 {
 		b.WriteString("more nodes do not make room for a strong database, because each owner holds all of it: " +
