@@ -13,6 +13,7 @@ import (
 
 	"shoal/internal/causal"
 	"shoal/internal/member"
+	"shoal/internal/strong"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -38,10 +39,12 @@ const (
 // keySet holds stored keys. The value of each is its name.
 type keySet map[string]bool
 
-// switchWorld is a cluster as a Switcher sees it: its Membership, RowStore and Settler. It injects one fault. After
-// every change, the side that serves clients, or will again after a cancellation, must have all keys and no other.
+// switchWorld is a cluster as a Switcher sees it: its Membership, Peers, RowStore and Settler. It injects one fault.
+// After every change, the side that serves clients, or will again after a cancellation, must have all keys and no
+// other.
 type switchWorld struct {
 	Membership // for the methods that a Switcher does not use
+	Peers      // likewise
 	t          *testing.T
 	ring       *ring.Map
 	switcher   *Switcher
@@ -50,6 +53,7 @@ type switchWorld struct {
 	keys     keySet // of the database
 	sides    map[wire.Side]keySet
 	unsynced bool // the merging side has writes that a power failure could lose
+	lagging  bool // a voter lacks writes of the strong side
 	open     int  // snapshots
 	delayed  []wire.Op
 
@@ -90,7 +94,7 @@ func (w *switchWorld) start() {
 	w.stop = stop
 	w.switcher = &Switcher{
 		Operator: &Operator{
-			Self: w.ring.Members[0], Membership: w, Settler: Settler{Map: w.Map, Ask: w.settle},
+			Self: w.ring.Members[0], Membership: w, Peers: w, Settler: Settler{Map: w.Map, Ask: w.settle},
 			Random: func() uint64 { w.random++; return w.random },
 		},
 		Rows: w, Log: slog.New(slog.DiscardHandler),
@@ -143,6 +147,9 @@ func (w *switchWorld) install(m *ring.Map) {
 	w.ring = m
 	if was.Mode == ring.BecomingMerging && w.mode().Mode == ring.Merging && w.unsynced {
 		w.t.Errorf("the Raft group is deleted before the copy is durable, after %q", w.calls)
+	}
+	if was.Mode == ring.BecomingStrong && w.mode().Mode == ring.Strong && w.lagging {
+		w.t.Errorf("the database is strong before all voters have the copy, after %q", w.calls)
 	}
 	if was.Mode == ring.Strong && was.Attempt != 0 && w.mode().Attempt == 0 && w.unsynced {
 		w.t.Errorf("the switch ends before its deletions are durable, after %q", w.calls)
@@ -241,7 +248,7 @@ func (w *switchWorld) apply(op wire.Op) wire.Result {
 	}
 	switch side := w.sides[op.Side]; op.Code {
 	case wire.OpReadIndex:
-		return wire.Result{}
+		return wire.Result{Int: lastIndex}
 	case wire.OpFlushDatabase:
 		clear(side)
 	case types.Drop:
@@ -255,7 +262,26 @@ func (w *switchWorld) apply(op wire.Op) wire.Result {
 		side[string(op.Key)] = true
 	}
 	w.unsynced = w.unsynced || op.Side == wire.MergingSide
+	w.lagging = w.lagging || op.Side == wire.StrongSide
 	return wire.Result{}
+}
+
+// lastIndex is that of the strong side's log.
+const lastIndex = 10
+
+// Reports shows a voter that lags once, after which it has caught up.
+func (w *switchWorld) Reports(*ring.Map) map[ring.NodeID]*Report {
+	if w.call("reports") != noFault {
+		return nil
+	}
+	leader := strong.Status{
+		DB: switchedDB, Role: strong.Leader, Generation: w.mode().Generation, Term: 1, LastIndex: lastIndex,
+		Serving: true, Settled: true,
+	}
+	if w.lagging {
+		leader.Lag, w.lagging = 1, false
+	}
+	return map[ring.NodeID]*Report{w.ring.Members[0].ID: {Strong: []strong.Status{leader}}}
 }
 
 func rowOf(key string) causal.Row {
