@@ -234,6 +234,16 @@ func TestTheHomeSiteDoesNotMoveToAFullDisk(t *testing.T) {
 	})
 }
 
+// A member of the old site hands over only when it is in sync and can store a ring map.
+func TestTheHomeSiteDoesNotMoveFromAFullDisk(t *testing.T) {
+	InTwoSites(t, func(t *testing.T, x *WAN) {
+		x.FillUp(x.Sites["eu"][2])
+		c := x.All[0].Client()
+		WantError(t, c, "ERR the move would wait for the full disk of n3", "SITE", "HOME", "us")
+		Want(t, c, 1, "SETNX", "lock", 1)
+	})
+}
+
 // The retired replicas become learners that are behind. Each node's full syncs must not wait for another's in a circle.
 func TestASiteGetsItsReplicasBack(t *testing.T) {
 	InTwoSites(t, func(t *testing.T, x *WAN) {
