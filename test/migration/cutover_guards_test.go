@@ -85,9 +85,9 @@ func TestTheSourceIsNotFrozenWhileANodeIsDown(t *testing.T) {
 	requireReply(t, target.instance, 0, "not frozen", "GET", "k")
 }
 
+// cutOverAround runs commands at the source after it has been verified, and returns the exit status and the output.
 // The importer cannot delete its marks while the writes of its node are paused.
-func TestACutoverFailsIfTheFreezeIsLiftedBeforeItEnds(t *testing.T) {
-	t.Parallel()
+func cutOverAround(t *testing.T, commands string) (status int, output string) {
 	source, target := startRedis(t, redis74), startCluster(t, 1)
 	source.do(0, "SET", "k", "v")
 	l := startLiveImport(t, "redis://"+source.Addr, target)
@@ -100,10 +100,32 @@ func TestACutoverFailsIfTheFreezeIsLiftedBeforeItEnds(t *testing.T) {
 		}
 		return nil
 	})
-	runLines(source, 0, "CONFIG SET min-replicas-to-write 0\nSET k late")
+	runLines(source, 0, commands)
 	target.do(0, "CLIENT", "UNPAUSE")
-	if finish.wait() != 1 || l.wait() != 1 {
-		t.Fatalf("the cut-over has not failed:\n%s", l.Output())
+	status = finish.wait()
+	if own := l.wait(); own != status {
+		t.Errorf("the importer exits with %d, and --finish with %d:\n%s", own, status, l.Output())
 	}
-	requireText(t, l.Output(), "the source has taken writes since the comparison")
+	return status, l.Output()
+}
+
+func TestACutoverFailsIfTheFreezeIsLiftedBeforeItEnds(t *testing.T) {
+	t.Parallel()
+	const lateWrite = "CONFIG SET min-replicas-to-write 0\nSET k late"
+	for _, commands := range []string{lateWrite, lateWrite + "\nSAVE\nCONFIG SET min-replicas-to-write 99"} {
+		status, output := cutOverAround(t, commands)
+		if status != 1 {
+			t.Fatalf("the cut-over has not failed after %q:\n%s", commands, output)
+		}
+		requireText(t, output, "the source has taken writes since the comparison")
+	}
+}
+
+func TestASnapshotOfTheFrozenSourceDoesNotFailTheCutover(t *testing.T) {
+	t.Parallel()
+	status, output := cutOverAround(t, "SAVE")
+	if status != 0 {
+		t.Fatalf("the cut-over has failed:\n%s", output)
+	}
+	requireText(t, output, "Comparing all keys again")
 }

@@ -70,10 +70,17 @@ func (i *importer) verifyAgain(ctx context.Context) error {
 			return errors.New("the source is no longer frozen")
 		}
 	}
+	return i.compareAll(ctx)
+}
+
+var errDiffers = errors.New("the target differs from the source")
+
+// compareAll compares a source that takes no writes with the target.
+func (i *importer) compareAll(ctx context.Context) error {
 	both := servers{target: i.Options.Options, source: i.source, claims: i.claims, display: i.display}
 	var differs error
 	_, err := both.all(ctx, func(d compare.Difference) {
-		differs = fmt.Errorf("the target differs from the source in %s", d)
+		differs = fmt.Errorf("%w in %s", errDiffers, d)
 	})
 	if err != nil || differs != nil {
 		return errors.Join(err, differs)

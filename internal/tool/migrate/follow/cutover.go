@@ -43,8 +43,7 @@ type cutover struct {
 	frozenCommand string // with which the operator says that all writers have stopped
 
 	unverified bool      // whether the followed replicas have all writes is unknown
-	stillness  stillness // of a source that the operator calls frozen
-	afterwards stillness // of any source, once it is verified
+	stillness  stillness // since the source was first seen frozen
 
 	suspects suspects
 	compared int64        // keys in the last full comparison
@@ -65,14 +64,14 @@ func (c *cutover) verify(ctx context.Context) error {
 			c.frozenAt = began
 		}
 		frozen, err := c.isFrozen(ctx)
+		if err != nil {
+			return err
+		}
 		if frozen && !wasFrozen && c.feed.mayMissChanges() {
 			c.changes.reset()
 		}
 		wasFrozen = frozen
-		if err == nil {
-			err = c.compare(ctx, frozen)
-		}
-		if err != nil {
+		if err := c.compare(ctx, frozen); err != nil {
 			return err
 		}
 		if err := c.repair(ctx); err != nil {
@@ -83,7 +82,12 @@ func (c *cutover) verify(ctx context.Context) error {
 			return errors.New("the source has no keys to import: check that it is the right one, or start the " +
 				"importer again with --allow-empty")
 		case frozen && len(c.suspects) == 0:
-			return c.conclude(ctx)
+			err := c.conclude(ctx)
+			if !errors.Is(err, errUncounted) || frozenRounds == maxFrozenRounds {
+				return err
+			}
+			wasFrozen = false
+			frozenRounds++
 		case frozen && frozenRounds == maxFrozenRounds:
 			return fmt.Errorf("the source is still changing, so %w", differences(c.suspects))
 		case frozen:
@@ -126,45 +130,63 @@ func (c *cutover) freezeReplicas(ctx context.Context) *freezer {
 	return f
 }
 
-// conclude makes the last checks, once all keys are equal.
+// conclude makes the last checks, once all keys are equal. After errUncounted they must be compared again.
 func (c *cutover) conclude(ctx context.Context) error {
 	if err := c.comparer.libraries(ctx); err != nil {
 		return err
 	}
-	_ = c.afterwards.check(ctx, c.source) // a source that does not report its changes goes unchecked
 	limited, cancel := context.WithTimeout(ctx, frozenSettle)
 	defer cancel()
-	if err := c.settle(limited); err != nil {
+	switch err := c.settle(limited); {
+	case err != nil && limited.Err() != nil:
 		return fmt.Errorf("some nodes lack the last writes after %v: repeat it when they have caught up", frozenSettle)
+	case err != nil:
+		return err
 	}
 	switch request := c.request(); {
 	case request == Frozen && !c.unverified:
-		return c.stillness.await(ctx, c.source)
+		return adviseToStop(c.stillness.await(ctx, c.source))
 	case request == Freeze && c.thaw == nil: // the primaries were frozen before
 		c.freezeReplicas(ctx)
 	case request == AwaitFreeze && c.thaw == nil:
 		c.unfrozen = c.source.eachReplica(ctx, c.source.requireFrozenReplica)
 	}
+	return c.checkStill(ctx)
+}
+
+// checkStill returns errWritten, errUncounted or nil. A source that does not report its changes goes unchecked.
+func (c *cutover) checkStill(ctx context.Context) error {
+	if err := c.stillness.check(ctx, c.source); errors.Is(err, errWritten) || errors.Is(err, errUncounted) {
+		return err
+	}
 	return nil
 }
 
-// wasWrittenSince reports whether a client is known to have written to the source since it was verified.
-func (c *cutover) wasWrittenSince(ctx context.Context) bool {
-	return errors.Is(c.afterwards.check(ctx, c.source), errWritten)
+func adviseToStop(err error) error {
+	if errors.Is(err, errWritten) {
+		return fmt.Errorf("%w: stop it and repeat --finish --frozen, or use --freeze instead", err)
+	}
+	return err
 }
 
-// isFrozen ignores a source that does not report its state, until the importer has frozen it itself.
+// isFrozen ignores a source that does not report its state, until the importer has frozen it itself. The writes to a
+// frozen source are counted from here on, and the comparison that follows covers the earlier ones.
 func (c *cutover) isFrozen(ctx context.Context) (bool, error) {
 	if c.request() == Frozen {
 		if err := c.awaitReplicas(ctx); err != nil || c.unverified {
 			return true, err
 		}
-		if err := c.stillness.check(ctx, c.source); err != nil {
-			return true, err
+		if err := c.stillness.check(ctx, c.source); err != nil && !errors.Is(err, errUncounted) {
+			return true, adviseToStop(err)
 		}
 		return true, c.awaitReplicas(ctx) // for the writes before the first check
 	}
 	frozen, err := c.source.frozen(ctx)
+	if frozen {
+		_ = c.checkStill(ctx) // conclude reports a write
+	} else {
+		c.stillness = stillness{}
+	}
 	if c.thaw == nil {
 		return frozen, nil
 	}
@@ -255,7 +277,7 @@ func (c *cutover) repair(ctx context.Context) error {
 	return nil
 }
 
-func differences(s suspects) error { return fmt.Errorf("the target differs from the source %s", s) }
+func differences(s suspects) error { return fmt.Errorf("%w %s", errDiffers, s) }
 
 // String counts the keys, and lists the first ones.
 func (s suspects) String() string {

@@ -351,7 +351,14 @@ func (i *importer) finish(ctx context.Context, c *cutover) error {
 	if err == nil {
 		err = i.leave(ctx)
 	}
-	if err == nil && c != nil && c.wasWrittenSince(ctx) { // leave may have waited for the cluster
+	if err == nil && c != nil {
+		err = c.checkStill(ctx) // leave may have waited for the cluster
+	}
+	if errors.Is(err, errUncounted) {
+		i.display.say("Comparing all keys again, because %v.", err)
+		err = i.compareAll(ctx)
+	}
+	if errors.Is(err, errWritten) || errors.Is(err, errDiffers) {
 		const cause = "the source has taken writes since the comparison, which the cluster lacks"
 		err = i.store.update(func(s *state) { s.Broken = cause })
 		return errors.Join(fmt.Errorf("%s\nDo not switch the clients. To recover, %s", cause, i.startAgain()), err)

@@ -3,8 +3,10 @@ package follow
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -149,5 +151,45 @@ func TestCutoverDistinguishesChangingKeysFromDifferentOnes(t *testing.T) {
 				t.Errorf("%q: got %s, want %s", script, got, want)
 			}
 		})
+	}
+}
+
+func TestACutoverSaysWhyTheClusterDoesNotSettle(t *testing.T) {
+	for want, settle := range map[string]func(context.Context) error{
+		"some nodes lack the last writes after 15s": func(ctx context.Context) error {
+			<-ctx.Done()
+			return ctx.Err()
+		},
+		"NOPERM": func(context.Context) error { return errors.New("NOPERM") },
+	} {
+		bubble.Test(t, func(t *testing.T) {
+			c := cutover{comparer: &scripted{}, settle: settle}
+			if err := c.conclude(t.Context()); err == nil || !strings.HasPrefix(err.Error(), want) {
+				t.Errorf("got %v, want %s", err, want)
+			}
+		})
+	}
+}
+
+func TestWriteCounts(t *testing.T) {
+	const changes = "rdb_changes_since_last_save"
+	before := info{changes: "5", "run_id": "a", "rdb_saves": "1", "rdb_bgsave_in_progress": "1"}
+	for _, c := range []struct {
+		changed info
+		want    error
+	}{
+		{info{}, nil},
+		{info{changes: "6"}, errWritten},
+		{info{changes: "7", "expired_subkeys": "1"}, nil},
+		{info{changes: "4"}, errUncounted},
+		{info{"run_id": "b"}, errUncounted},
+		{info{"rdb_saves": "2"}, errUncounted},
+		{info{"rdb_bgsave_in_progress": "0"}, errUncounted},
+	} {
+		now := maps.Clone(before)
+		maps.Copy(now, c.changed)
+		if err := writeCountsOf(now).since(writeCountsOf(before)); !errors.Is(err, c.want) {
+			t.Errorf("%v: got %v, want %v", c.changed, err, c.want)
+		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"shoal/internal/sleep"
@@ -20,17 +21,43 @@ type stillness struct {
 }
 
 type writeCounts struct {
-	changes       int64 // since the last snapshot
+	snapshot      string // changes whenever a restart or a snapshot may have lowered the count of changes
+	changes       int64
 	expiredFields int64
 }
 
-var errWritten = errors.New("a client still writes to the source")
-
-// check fails if a client has written since the first call.
-func (w *stillness) check(ctx context.Context, s *source) error {
-	if w.last == nil {
-		w.last, w.since = map[string]writeCounts{}, time.Now()
+func writeCountsOf(fields info) writeCounts {
+	return writeCounts{
+		snapshot: strings.Join([]string{
+			fields["run_id"], fields["rdb_saves"], fields["rdb_last_save_time"], fields["rdb_bgsave_in_progress"],
+		}, " "),
+		changes:       fields.number("rdb_changes_since_last_save"),
+		expiredFields: fields.number("expired_subkeys") + fields.number("expired_fields"),
 	}
+}
+
+var (
+	errWritten   = errors.New("a client still writes to the source")
+	errUncounted = errors.New("a snapshot, restart or failover of the source has hidden whether it took writes")
+)
+
+// since returns nil if no client has written between two counts of a server.
+func (now writeCounts) since(before writeCounts) error {
+	switch {
+	case now.snapshot != before.snapshot || now.changes < before.changes:
+		return errUncounted
+	// A server may count the expiry of a hash field as a change, and that of the emptied hash as another.
+	case now.changes-before.changes > 2*(now.expiredFields-before.expiredFields):
+		return errWritten
+	}
+	return nil
+}
+
+// check fails if a client has written since the last call. If it cannot tell, it fails with errUncounted and begins
+// the period again.
+func (w *stillness) check(ctx context.Context, s *source) error {
+	counts := map[string]writeCounts{}
+	var uncounted error
 	for _, shard := range s.list() {
 		addr, _, err := s.primary(ctx, shard.Addr)
 		if err != nil {
@@ -40,19 +67,22 @@ func (w *stillness) check(ctx context.Context, s *source) error {
 		if err != nil {
 			return err
 		}
-		now := writeCounts{
-			changes:       fields.number("rdb_changes_since_last_save"),
-			expiredFields: fields.number("expired_subkeys") + fields.number("expired_fields"),
+		counts[addr] = writeCountsOf(fields)
+		if w.last == nil {
+			continue
 		}
-		before, seen := w.last[addr]
-		w.last[addr] = now
-		// A server may count the expiry of a hash field as a change, and that of the emptied hash as another.
-		if seen && now.changes-before.changes > 2*(now.expiredFields-before.expiredFields) {
-			return fmt.Errorf("%w at %s: stop it and repeat --finish --frozen, or use --freeze instead",
-				errWritten, addr)
+		switch err := counts[addr].since(w.last[addr]); {
+		case errors.Is(err, errWritten):
+			return fmt.Errorf("%w at %s", err, addr)
+		case err != nil:
+			uncounted = err
 		}
 	}
-	return nil
+	if w.last == nil || uncounted != nil {
+		w.since = time.Now()
+	}
+	w.last = counts
+	return uncounted
 }
 
 // await checks at least once more, and until stillPeriod has passed.
