@@ -62,7 +62,7 @@ func (l *links) endPacing(which func(*pacer) bool) {
 }
 
 // skipCommitted removes the entries up to a replica's commit index from an append that also has later ones. Raft would
-// ignore the whole append, and a leader on 0.3.0 would then keep repeating it, once a second.
+// ignore the whole append, and a leader on 0.3.0 would then spend a second on each repetition that it holds.
 func skipCommitted(m *pb.Message, commit uint64) {
 	if commit <= m.GetIndex() || commit >= lastIndexOf(m) {
 		return

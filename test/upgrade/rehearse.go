@@ -43,7 +43,8 @@ type pass struct {
 	program string
 	flags   []string
 	level   ring.Level // of the cluster afterwards
-	// earlyReady: the program's /readyz does not wait for the node's replicas.
+	// earlyReady: the program's /readyz does not wait for the node's replicas. That of 0.3.0 leaves out the strong
+	// ones, which can take a minute to catch up with a leader on 0.3.0.
 	earlyReady bool
 }
 
@@ -59,7 +60,7 @@ func (u rollingUpgrade) run(old, next string) error {
 	}
 	for _, p := range []pass{
 		{number: 0, program: next, level: held, flags: []string{"--feature-level", fmt.Sprint(held)}},
-		{number: 1, program: old, level: held, earlyReady: held < ring.Level3},
+		{number: 1, program: old, level: held, earlyReady: true},
 		{number: 2, program: next, level: ring.LatestLevel},
 	} {
 		if err := u.passUnderLoad(p); err != nil {
