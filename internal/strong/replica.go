@@ -216,6 +216,7 @@ func (r *replica) tick() {
 }
 
 func (r *replica) tickLeader() {
+	r.endTransfers(func(s *sender) bool { return r.disk.state.nodeOf(s.to.id) == 0 }) // a removed replica is silent
 	r.lead.tick(r.serving())
 	if r.lead.eval != nil {
 		r.disk.damaged = r.disk.damaged || r.lead.eval.corrupt != nil

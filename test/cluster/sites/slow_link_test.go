@@ -56,10 +56,36 @@ func TestASiteWithALargeValueIsAddedOverASlowLink(t *testing.T) {
 				limitLink(x, slowBandwidth)
 				Want(t, c, "OK", "SITE", "ADD", "us")
 				w.AwaitSettled(x.All[0])
-				wantCopies(t, x, db, int64(1+db)) // a strong database gets two voters there
+				// A strong database gets two voters there, and the third node may be chosen while partitions move.
+				wantCopies(t, x, db, int64(1+2*db))
 			})
 		})
 	}
+}
+
+func TestNoSnapshotIsRepeatedForARemovedLearner(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		x := w.ThreePerSite(oceanTrip, []string{"eu"})
+		x.MakeStrong(1, x.All[0])
+		c := x.All[0].Client(Database(1), Patient)
+		Do(t, c, "SET", "large", RandomValue(slowValue))
+		join(x, "us", 3)
+		limitLink(x, slowBandwidth)
+		Want(t, c, "OK", "SITE", "ADD", "us")
+		x.Eventually(time.Minute, "a snapshot is under way", func() string {
+			if bytesTo(x, "us") < slowValue/4 {
+				return "not yet"
+			}
+			return ""
+		})
+		Want(t, c, "OK", "RING", "REPLICAS", 0, "SITE", "us")
+		time.Sleep(30 * time.Second) // for the copies that have begun
+		before := bytesTo(x, "us")
+		time.Sleep(20 * time.Second)
+		if crossed := bytesTo(x, "us") - before; crossed > slowValue/4 {
+			t.Errorf("another %d bytes have crossed", crossed)
+		}
+	})
 }
 
 func TestASwitchEndsOnlyWhenTheOtherSiteHasTheCopy(t *testing.T) {
