@@ -24,6 +24,9 @@ type WAN struct {
 // retransmission is how long TCP waits for an acknowledgement, beyond the round trip.
 const retransmission = 200 * time.Millisecond
 
+// maxLosses is how often one segment can be lost. A third loss is longer than a distant peer may be silent.
+const maxLosses = 2
+
 // Distant gives a world a round trip between machines of different sites.
 func (w *World) Distant(roundTrip time.Duration) *WAN {
 	x := &WAN{World: w, Sites: map[string][]*Machine{}, RoundTrip: roundTrip}
@@ -34,8 +37,8 @@ func (w *World) Distant(roundTrip time.Duration) *WAN {
 			return 100 * time.Microsecond
 		}
 		delay := roundTrip / 2
-		for wait := roundTrip + retransmission; x.Loss.Load() > int64(Random()>>32%1000); wait *= 2 {
-			delay += wait
+		for losses := 0; losses < maxLosses && x.Loss.Load() > int64(Random()>>32%1000); losses++ {
+			delay += (roundTrip + retransmission) << losses
 		}
 		return delay
 	})
