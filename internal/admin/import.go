@@ -72,6 +72,49 @@ func (o *Operator) awaitMap(ctx context.Context, needed func(ring.Member) bool) 
 	}
 }
 
+// SettleImports is Settler.Settle, and then waits until the voters of the strong databases have those writes too.
+func (o *Operator) SettleImports(ctx context.Context, timeout time.Duration, fence Fence, wanted func() bool) error {
+	end := time.Now().Add(timeout)
+	if err := o.Settler.Settle(ctx, timeout, fence, wanted); err != nil {
+		return err
+	}
+	written := map[int]uint64{}
+	for {
+		waitsFor := o.laggingVoters(written)
+		if waitsFor == "" {
+			return nil
+		}
+		if !time.Now().Before(end) || ctx.Err() != nil || !wanted() {
+			return fmt.Errorf("%w some owners may lack earlier writes: %s", ErrTimeout, waitsFor)
+		}
+		pause(ctx)
+	}
+}
+
+// laggingVoters names a strong database whose voters lack a part of the log, or returns "". written keeps the end of
+// each log as it was first seen, so that later writes do not prolong the wait.
+func (o *Operator) laggingVoters(written map[int]uint64) string {
+	m := o.Membership.Map()
+	if m.RaftDatabases() == 0 {
+		return ""
+	}
+	s := o.survey(m)
+	var first string
+	for _, db := range m.RaftDatabases().List() {
+		g := s.group(db)
+		if g.Mode != ring.Strong {
+			continue
+		}
+		if last := g.leader().LastIndex; g.serving() && (written[db] == 0 || last < written[db]) {
+			written[db] = last
+		}
+		if why := g.lacking(written[db]); why != "" && first == "" {
+			first = fmt.Sprintf("database %d is strong, and %s", db, why)
+		}
+	}
+	return first
+}
+
 // SettleStep is a condition that a member is asked to wait for. The values are part of the peer protocol.
 type SettleStep uint8
 

@@ -125,7 +125,7 @@ func (g group) lacking(index uint64) string {
 	case !leader.Settled:
 		return "not all of its owners vote yet"
 	case leader.LastIndex-leader.Lag < index:
-		return "not all of its voters have the copy yet"
+		return "not all of its voters have caught up yet"
 	}
 	return ""
 }

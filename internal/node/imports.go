@@ -20,7 +20,7 @@ func (b *backend) EndImport(dbs ring.DatabaseSet) error {
 }
 
 func (b *backend) Settle(timeout time.Duration, name string, client int64, wanted func() bool) error {
-	return b.operator.Settler.Settle(
+	return b.operator.SettleImports(
 		b.tasks.Ctx, timeout, admin.Fence{Name: name, Node: b.self.ID, Client: client}, wanted)
 }
 

@@ -113,3 +113,22 @@ func TestASwitchEndsOnlyWhenTheOtherSiteHasTheCopy(t *testing.T) {
 		}
 	})
 }
+
+func TestImportSettleWaitsForTheOtherSite(t *testing.T) {
+	for name, db := range map[string]int{"merging": 0, "strong": 1} {
+		t.Run(name, func(t *testing.T) {
+			InTwoSites(t, func(t *testing.T, x *WAN) {
+				x.MakeStrong(1, x.All[0])
+				wantVoters(x, 1, "eu", "eu eu eu us us")
+				limitLink(x, slowBandwidth)
+				c := x.All[0].Client(Database(db), Patient)
+				Do(t, c, "SET", "large", RandomValue(slowValue))
+				WantError(t, c, "TIMEOUT", "IMPORT", "SETTLE", 5000)
+				Want(t, c, "OK", "IMPORT", "SETTLE", 60_000)
+				if crossed := bytesTo(x, "us"); crossed < int64(1+db)*slowValue {
+					t.Errorf("only %d bytes have crossed", crossed)
+				}
+			})
+		})
+	}
+}
