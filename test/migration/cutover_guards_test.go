@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -106,7 +107,7 @@ func cutOverAround(t *testing.T, commands string) (status int, output string) {
 	if own := l.wait(); own != status {
 		t.Errorf("the importer exits with %d, and --finish with %d:\n%s", own, status, l.Output())
 	}
-	return status, l.Output()
+	return status, finish.Output()
 }
 
 func TestACutoverFailsIfTheFreezeIsLiftedBeforeItEnds(t *testing.T) {
@@ -117,15 +118,33 @@ func TestACutoverFailsIfTheFreezeIsLiftedBeforeItEnds(t *testing.T) {
 		if status != 1 {
 			t.Fatalf("the cut-over has not failed after %q:\n%s", commands, output)
 		}
-		requireText(t, output, "the source has taken writes since the comparison")
+		requireText(t, output, "The import has stopped, because the source has taken a write at")
 	}
 }
 
 func TestASnapshotOfTheFrozenSourceDoesNotFailTheCutover(t *testing.T) {
 	t.Parallel()
-	status, output := cutOverAround(t, "SAVE")
-	if status != 0 {
+	if status, output := cutOverAround(t, "GET k\nEVAL return(1) 0\nSAVE"); status != 0 {
 		t.Fatalf("the cut-over has failed:\n%s", output)
 	}
-	requireText(t, output, "Comparing all keys again")
+}
+
+func TestTheImporterKnowsTheWriteCommandsOfRedis(t *testing.T) {
+	t.Parallel()
+	source := startRedis(t, redis74)
+	names := func(filter ...any) []string {
+		list, err := source.client(0).Do(t.Context(), append([]any{"COMMAND", "LIST"}, filter...)...).StringSlice()
+		if err != nil || len(list) == 0 {
+			t.Fatal(list, err)
+		}
+		return list
+	}
+	writes, blocking := names("FILTERBY", "ACLCAT", "write"), names("FILTERBY", "ACLCAT", "blocking")
+	internal := []string{"restore-asking", "pfdebug", "migrate"}
+	for _, name := range names() {
+		want := slices.Contains(writes, name) && !slices.Contains(blocking, name)
+		if rewrite.WritesAtOnce(name) != want && !slices.Contains(internal, name) {
+			t.Errorf("%s: want %t", name, want)
+		}
+	}
 }

@@ -32,7 +32,7 @@ func TestFrozenIsRefusedWhileAClientWrites(t *testing.T) {
 			out := runShoal(t, 1, "import", "--finish", "--frozen", "--state", l.state)
 			close(stop)
 			writer.Wait()
-			requireText(t, out, "a client still writes to the source")
+			requireText(t, out, "stop the client that still writes")
 
 			// What expires is no write.
 			for i := range 40 {

@@ -70,20 +70,15 @@ func (i *importer) verifyAgain(ctx context.Context) error {
 			return errors.New("the source is no longer frozen")
 		}
 	}
-	return i.compareAll(ctx)
-}
-
-var errDiffers = errors.New("the target differs from the source")
-
-// compareAll compares a source that takes no writes with the target.
-func (i *importer) compareAll(ctx context.Context) error {
+	var still stillness
+	_ = still.checkIfReported(ctx, i.source) // the first check only counts
 	both := servers{target: i.Options.Options, source: i.source, claims: i.claims, display: i.display}
 	var differs error
 	_, err := both.all(ctx, func(d compare.Difference) {
-		differs = fmt.Errorf("%w in %s", errDiffers, d)
+		differs = fmt.Errorf("the target differs from the source in %s", d)
 	})
 	if err != nil || differs != nil {
 		return errors.Join(err, differs)
 	}
-	return both.libraries(ctx)
+	return errors.Join(both.libraries(ctx), still.checkIfReported(ctx, i.source))
 }

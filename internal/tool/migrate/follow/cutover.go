@@ -82,12 +82,7 @@ func (c *cutover) verify(ctx context.Context) error {
 			return errors.New("the source has no keys to import: check that it is the right one, or start the " +
 				"importer again with --allow-empty")
 		case frozen && len(c.suspects) == 0:
-			err := c.conclude(ctx)
-			if !errors.Is(err, errUncounted) || frozenRounds == maxFrozenRounds {
-				return err
-			}
-			wasFrozen = false
-			frozenRounds++
+			return c.conclude(ctx)
 		case frozen && frozenRounds == maxFrozenRounds:
 			return fmt.Errorf("the source is still changing, so %w", differences(c.suspects))
 		case frozen:
@@ -130,7 +125,7 @@ func (c *cutover) freezeReplicas(ctx context.Context) *freezer {
 	return f
 }
 
-// conclude makes the last checks, once all keys are equal. After errUncounted they must be compared again.
+// conclude makes the last checks, once all keys are equal.
 func (c *cutover) conclude(ctx context.Context) error {
 	if err := c.comparer.libraries(ctx); err != nil {
 		return err
@@ -151,20 +146,12 @@ func (c *cutover) conclude(ctx context.Context) error {
 	case request == AwaitFreeze && c.thaw == nil:
 		c.unfrozen = c.source.eachReplica(ctx, c.source.requireFrozenReplica)
 	}
-	return c.checkStill(ctx)
-}
-
-// checkStill returns errWritten, errUncounted or nil. A source that does not report its changes goes unchecked.
-func (c *cutover) checkStill(ctx context.Context) error {
-	if err := c.stillness.check(ctx, c.source); errors.Is(err, errWritten) || errors.Is(err, errUncounted) {
-		return err
-	}
-	return nil
+	return c.stillness.checkIfReported(ctx, c.source)
 }
 
 func adviseToStop(err error) error {
 	if errors.Is(err, errWritten) {
-		return fmt.Errorf("%w: stop it and repeat --finish --frozen, or use --freeze instead", err)
+		return fmt.Errorf("%w: stop the client that still writes and repeat --finish --frozen, or use --freeze", err)
 	}
 	return err
 }
@@ -176,14 +163,14 @@ func (c *cutover) isFrozen(ctx context.Context) (bool, error) {
 		if err := c.awaitReplicas(ctx); err != nil || c.unverified {
 			return true, err
 		}
-		if err := c.stillness.check(ctx, c.source); err != nil && !errors.Is(err, errUncounted) {
+		if err := c.stillness.check(ctx, c.source); err != nil {
 			return true, adviseToStop(err)
 		}
 		return true, c.awaitReplicas(ctx) // for the writes before the first check
 	}
 	frozen, err := c.source.frozen(ctx)
 	if frozen {
-		_ = c.checkStill(ctx) // conclude reports a write
+		_ = c.stillness.checkIfReported(ctx, c.source) // conclude reports a write
 	} else {
 		c.stillness = stillness{}
 	}
@@ -277,7 +264,7 @@ func (c *cutover) repair(ctx context.Context) error {
 	return nil
 }
 
-func differences(s suspects) error { return fmt.Errorf("%w %s", errDiffers, s) }
+func differences(s suspects) error { return fmt.Errorf("the target differs from the source %s", s) }
 
 // String counts the keys, and lists the first ones.
 func (s suspects) String() string {

@@ -352,16 +352,11 @@ func (i *importer) finish(ctx context.Context, c *cutover) error {
 		err = i.leave(ctx)
 	}
 	if err == nil && c != nil {
-		err = c.checkStill(ctx) // leave may have waited for the cluster
-	}
-	if errors.Is(err, errUncounted) {
-		i.display.say("Comparing all keys again, because %v.", err)
-		err = i.compareAll(ctx)
-	}
-	if errors.Is(err, errWritten) || errors.Is(err, errDiffers) {
-		const cause = "the source has taken writes since the comparison, which the cluster lacks"
-		err = i.store.update(func(s *state) { s.Broken = cause })
-		return errors.Join(fmt.Errorf("%s\nDo not switch the clients. To recover, %s", cause, i.startAgain()), err)
+		if late := c.stillness.checkIfReported(ctx, i.source); late != nil { // leave may have waited for the cluster
+			cause := fmt.Sprintf("%v after the last comparison", late)
+			err = i.store.update(func(s *state) { s.Broken = cause })
+			return errors.Join(fmt.Errorf("%s\nDo not switch the clients. To recover, %s", cause, i.startAgain()), err)
+		}
 	}
 	if err == nil {
 		err = i.store.update(func(s *state) { s.Phase = finished })

@@ -172,19 +172,22 @@ func TestACutoverSaysWhyTheClusterDoesNotSettle(t *testing.T) {
 }
 
 func TestWriteCounts(t *testing.T) {
-	const changes = "rdb_changes_since_last_save"
-	before := info{changes: "5", "run_id": "a", "rdb_saves": "1", "rdb_bgsave_in_progress": "1"}
+	const changes, saves, twice = "rdb_changes_since_last_save", "rdb_saves", "calls=2,usec=9,rejected_calls=0"
+	before := info{changes: "5", "run_id": "a", saves: "1", "rdb_bgsave_in_progress": "1", "cmdstat_set": "calls=1,"}
 	for _, c := range []struct {
 		changed info
 		want    error
 	}{
 		{info{}, nil},
 		{info{changes: "6"}, errWritten},
+		{info{"cmdstat_set": twice}, nil},
 		{info{changes: "7", "expired_subkeys": "1"}, nil},
-		{info{changes: "4"}, errUncounted},
-		{info{"run_id": "b"}, errUncounted},
-		{info{"rdb_saves": "2"}, errUncounted},
-		{info{"rdb_bgsave_in_progress": "0"}, errUncounted},
+		{info{changes: "6", "cmdstat_pfcount": twice}, nil},
+		{info{"run_id": "b"}, errReplaced},
+		{info{saves: "2", changes: "0", "cmdstat_get": twice, "cmdstat_brpop": twice}, nil},
+		{info{saves: "2", "cmdstat_set": twice}, errWritten},
+		{info{"rdb_bgsave_in_progress": "0", "cmdstat_flushall": twice}, errWritten},
+		{info{changes: "4", "cmdstat_set": twice}, errWritten},
 	} {
 		now := maps.Clone(before)
 		maps.Copy(now, c.changed)

@@ -78,8 +78,12 @@ func RequestFinish(ctx context.Context, dir string, how Finish, out io.Writer) e
 			return err
 		}
 	}
-	if s, err := readState(dir); err != nil || s.Phase == finished {
+	s, err := readState(dir)
+	if err != nil || s.Phase == finished {
 		return err
+	}
+	if s.Broken != "" {
+		fmt.Fprintf(out, "The import has stopped, because %s.\n", s.Broken)
 	}
 	return errors.New("the cut-over did not finish, so do not switch clients to shoal. If the source still refuses " +
 		"writes, restore " + freezeSetting + " on its primaries and their replicas, usually to 0")

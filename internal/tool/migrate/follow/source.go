@@ -108,6 +108,16 @@ func (i info) number(field string) int64 {
 	return n
 }
 
+// commandStats begins the field that has the statistics of a command.
+const commandStats = "cmdstat_"
+
+// calls returns how often a command has run. A refused call does not count.
+func (i info) calls(command string) int64 {
+	count, _, _ := strings.Cut(strings.TrimPrefix(i[commandStats+command], "calls="), ",")
+	n, _ := strconv.ParseInt(count, 10, 64) // a missing field is 0
+	return n
+}
+
 func (s *source) info(ctx context.Context, addr, section string) (info, error) {
 	text, err := s.client(addr).Info(ctx, section).Result()
 	if err != nil {

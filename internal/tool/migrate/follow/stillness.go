@@ -8,81 +8,95 @@ import (
 	"time"
 
 	"shoal/internal/sleep"
+	"shoal/internal/tool/migrate/rewrite"
 )
 
 // stillPeriod is the least time for which the source must take no write after the operator has said that it takes none.
 const stillPeriod = time.Second
 
-// stillness checks that no client writes to the source. It reads the primaries' count of changes: in the stream, the
-// removal of an expired key looks like a client's DEL, but that count leaves it out.
+// stillness checks that no client writes to the source. It reads the primaries' statistics, because in the stream the
+// removal of an expired key looks like a client's DEL.
 type stillness struct {
 	since time.Time
 	last  map[string]writeCounts // by address
 }
 
+// writeCounts are the statistics of a server that show writes.
 type writeCounts struct {
-	snapshot      string // changes whenever a restart or a snapshot may have lowered the count of changes
-	changes       int64
-	expiredFields int64
+	process  string
+	snapshot string // changes whenever a snapshot may have lowered changes
+	changes  int64
+	harmless int64 // at least the changes that no write has made
+	writes   int64 // calls of write commands, also of those that changed nothing
 }
 
 func writeCountsOf(fields info) writeCounts {
-	return writeCounts{
-		snapshot: strings.Join([]string{
-			fields["run_id"], fields["rdb_saves"], fields["rdb_last_save_time"], fields["rdb_bgsave_in_progress"],
-		}, " "),
-		changes:       fields.number("rdb_changes_since_last_save"),
-		expiredFields: fields.number("expired_subkeys") + fields.number("expired_fields"),
+	c := writeCounts{
+		process:  fields["run_id"],
+		snapshot: fields["rdb_saves"] + " " + fields["rdb_last_save_time"] + " " + fields["rdb_bgsave_in_progress"],
+		changes:  fields.number("rdb_changes_since_last_save"),
 	}
+	// A server may count the expiry of a hash field as a change, and that of the emptied hash as another. PFCOUNT
+	// stores its result.
+	c.harmless = 2*(fields.number("expired_subkeys")+fields.number("expired_fields")) + fields.calls("pfcount")
+	for field := range fields {
+		if command, ok := strings.CutPrefix(field, commandStats); ok && rewrite.WritesAtOnce(command) {
+			c.writes += fields.calls(command)
+		}
+	}
+	return c
 }
 
 var (
-	errWritten   = errors.New("a client still writes to the source")
-	errUncounted = errors.New("a snapshot, restart or failover of the source has hidden whether it took writes")
+	errWritten  = errors.New("the source has taken a write")
+	errReplaced = errors.New("the source has restarted or failed over, and may have taken writes")
 )
 
 // since returns nil if no client has written between two counts of a server.
 func (now writeCounts) since(before writeCounts) error {
+	written := now.changes-before.changes > now.harmless-before.harmless
+	if now.snapshot != before.snapshot || now.changes < before.changes {
+		written = now.writes != before.writes
+	}
 	switch {
-	case now.snapshot != before.snapshot || now.changes < before.changes:
-		return errUncounted
-	// A server may count the expiry of a hash field as a change, and that of the emptied hash as another.
-	case now.changes-before.changes > 2*(now.expiredFields-before.expiredFields):
+	case now.process != before.process:
+		return errReplaced
+	case written:
 		return errWritten
 	}
 	return nil
 }
 
-// check fails if a client has written since the last call. If it cannot tell, it fails with errUncounted and begins
-// the period again.
+// check fails if a client may have written since the first call.
 func (w *stillness) check(ctx context.Context, s *source) error {
 	counts := map[string]writeCounts{}
-	var uncounted error
 	for _, shard := range s.list() {
 		addr, _, err := s.primary(ctx, shard.Addr)
 		if err != nil {
 			return err
 		}
-		fields, err := s.info(ctx, addr, "default")
+		fields, err := s.info(ctx, addr, "all")
 		if err != nil {
 			return err
 		}
 		counts[addr] = writeCountsOf(fields)
-		if w.last == nil {
-			continue
-		}
-		switch err := counts[addr].since(w.last[addr]); {
-		case errors.Is(err, errWritten):
+		if err := counts[addr].since(w.last[addr]); err != nil && w.last != nil {
 			return fmt.Errorf("%w at %s", err, addr)
-		case err != nil:
-			uncounted = err
 		}
 	}
-	if w.last == nil || uncounted != nil {
+	if w.last == nil {
 		w.since = time.Now()
 	}
 	w.last = counts
-	return uncounted
+	return nil
+}
+
+// checkIfReported is check, but a source that does not report its statistics passes.
+func (w *stillness) checkIfReported(ctx context.Context, s *source) error {
+	if err := w.check(ctx, s); errors.Is(err, errWritten) || errors.Is(err, errReplaced) {
+		return err
+	}
+	return nil
 }
 
 // await checks at least once more, and until stillPeriod has passed.

@@ -37,6 +37,20 @@ var table = func() map[string]*types.Command {
 	return byName
 }()
 
+// WritesAtOnce reports whether Redis regards a command as a write that never blocks. The name is in lower case, and
+// that of a subcommand is written as "xgroup|create".
+func WritesAtOnce(name string) bool {
+	switch name {
+	case "move", "swapdb", "flushall", "flushdb",
+		"function|load", "function|delete", "function|flush", "function|restore":
+		return true
+	case "eval", "evalsha", "fcall": // the commands that they call may write
+		return false
+	}
+	cmd := table[name]
+	return cmd != nil && cmd.Code.Write() && cmd.Wait == nil
+}
+
 // lookUp returns the data command of a call with a valid number of arguments, or nil.
 func lookUp(name string, args [][]byte) *types.Command {
 	if name == "xgroup" && len(args) > 1 {
