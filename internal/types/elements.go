@@ -362,6 +362,7 @@ func (c *Call) rewrite(e *elements) {
 	}
 	kept := c.Rules.Arena.Versions(len(rows) + len(fresh) + 1)
 	var memory []causal.Version
+	hidesValue := false
 	next := 0 // position in list, which follows the row's order unless an element has siblings
 	for i := range rows {
 		v := &rows[i]
@@ -377,11 +378,16 @@ func (c *Call) rewrite(e *elements) {
 				state == elementRetimed && !v.IsFieldTTLChange() {
 				kept = append(kept, *v)
 			}
-		case c.Row.Live(v, c.Now) || v.IsTTL():
-			kept = append(kept, *v) // a concurrent write of another type, or a version that holds the TTL
+		case v.IsTTL():
+			kept = append(kept, *v)
+		case c.Row.Live(v, c.Now): // a concurrent write of another type
+			kept, hidesValue = append(kept, *v), true
 		case v.Counts():
 			memory = append(memory, *v)
 		}
+	}
+	if hidesValue && len(fresh) == 0 {
+		kept, memory = dropUncovered(e, kept, memory)
 	}
 	if len(fresh) == 0 || len(memory) > 0 {
 		t := c.version(causal.KindTombstone)
@@ -389,6 +395,23 @@ func (c *Call) rewrite(e *elements) {
 		fresh = append(fresh, t)
 	}
 	c.compose(kept, fresh)
+}
+
+// dropUncovered removes the values of other types from kept if a removal of elements would make one of them visible.
+// It adds their counter state to memory.
+func dropUncovered(e *elements, kept, memory []causal.Version) (_, _ []causal.Version) {
+	if v := (causal.Row{Versions: kept}).Visible(e.call.Now); v == nil || v.Kind == e.kind {
+		return kept, memory
+	}
+	left := kept[:0]
+	for _, v := range kept {
+		if v.Kind == e.kind || v.IsTTL() {
+			left = append(left, v)
+		} else if v.Counts() {
+			memory = append(memory, v)
+		}
+	}
+	return left, memory
 }
 
 // newPayload returns the payload of v, the new version of the element at a position in list.
