@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"shoal/internal/causal"
@@ -56,6 +57,8 @@ type switchWorld struct {
 	lagging  bool // a voter lacks writes of the strong side
 	open     int  // snapshots
 	delayed  []wire.Op
+	lateMap  *ring.Map // decided at lateFrom, unless another is first
+	lateFrom time.Time
 
 	fault     switchFault
 	faultAt   int
@@ -120,7 +123,10 @@ func (w *switchWorld) call(kind string) switchFault {
 		return refusedOnce
 	case crash:
 		w.stop()
-		time.AfterFunc(time.Minute, w.start)
+		time.AfterFunc(time.Minute, func() {
+			synctest.Wait() // so that the race detector knows that the previous Switcher has ended
+			w.start()
+		})
 		return lostAnswer
 	case cancellation:
 		if x.Mode.Switching() {
@@ -174,7 +180,12 @@ func (w *switchWorld) check() {
 	}
 }
 
-func (w *switchWorld) Map() *ring.Map { return w.ring }
+func (w *switchWorld) Map() *ring.Map {
+	if m := w.lateMap; m != nil && m.Epoch == w.ring.Epoch+1 && !time.Now().Before(w.lateFrom) {
+		w.install(m)
+	}
+	return w.ring
+}
 
 func (w *switchWorld) Live(ring.NodeID) bool   { return true }
 func (w *switchWorld) Withdraw(*ring.Map) bool { return false }
@@ -191,11 +202,7 @@ func (w *switchWorld) Propose(m *ring.Map, plan Planner) error {
 	case err != nil:
 		return err
 	case fault == delayedWrite:
-		time.AfterFunc(agreeTimeout+time.Microsecond, func() {
-			if w.ring == m {
-				w.install(next)
-			}
-		})
+		w.lateMap, w.lateFrom = next, time.Now().Add(agreeTimeout+time.Microsecond)
 	default:
 		w.install(next)
 	}
@@ -333,6 +340,7 @@ func runSwitch(t *testing.T, mode ring.Mode, fault switchFault, at int) (calls [
 	bubble.Test(t, func(t *testing.T) {
 		w := newSwitchWorld(t, mode, fault, at)
 		time.Sleep(time.Hour)
+		synctest.Wait()
 		w.applyDelayed()
 		end, step := w.mode(), w.switcher.Progress()[switchedDB].Step
 		calls, cancelled = w.calls, end.Mode != goal(mode)
