@@ -245,10 +245,12 @@ const maxIntText = 20
 // version.
 func (c *Call) counted(v *causal.Version) *causal.Version {
 	var text *causal.Version
-	adds := false
+	adds, countLives := false, false
 	for i := range c.Row.Versions {
 		x := &c.Row.Versions[i]
-		adds = adds || x.Kind == causal.KindCount
+		if x.Kind == causal.KindCount {
+			adds, countLives = true, countLives || c.Row.Live(x, c.Now)
+		}
 		if isString(x) && x.Live(c.Now) && (text == nil || x.Compare(text) > 0) {
 			text = x
 		}
@@ -259,6 +261,10 @@ func (c *Call) counted(v *causal.Version) *causal.Version {
 	v.Expiry, _ = c.newestExpiry()
 	if text != nil {
 		v.Payload = causal.PlainText(text)
+		// A string keeps its own TTL, whatever was set for a sibling or a count. Only a count can outlast it.
+		if !countLives || text.Expiry == 0 || v.Expiry != 0 && v.Expiry < text.Expiry {
+			v.Expiry = text.Expiry
+		}
 	}
 	if !adds {
 		return v

@@ -16,3 +16,37 @@ func TestANewTTLKeepsTheVisibleType(t *testing.T) {
 		}
 	}
 }
+
+// The other side's change of the TTL is the newest command, but the value that it changes is hidden.
+func TestAStringDoesNotTakeAnotherVersionsTTL(t *testing.T) {
+	for _, c := range []struct{ hidden, visible, change, want string }{
+		{"set k 10", "set k 20", "expire k 25", "-1"},
+		{"set k 10", "set k 20 ex 500", "expire k 25", "500"},
+		{"set k 10 ex 25", "set k 20 ex 500", "persist k", "500"},
+		{"set k 10", "set k 20; incr k", "expire k 25", "-1"},
+		{"incr k", "set k 20", "expire k 25", "-1"},
+	} {
+		for _, next := range []string{"get k", "append k 0", "set k 30 keepttl", "incr k"} {
+			a, b := sides(t)
+			a.say(c.hidden)
+			b.now++
+			b.say(c.visible)
+			a.now += 2
+			a.say(c.change)
+			meet("k", a, b)
+			saved, _ := SaveRow(nil, b.rows["k"], b.now)
+			saved, _, _ = CollapseSaved(saved)
+			if kept, err := loadRow(saved); err != nil || (kept[0].Expiry == 0) != (c.want == "-1") {
+				t.Errorf("%+v: a switch to strong keeps %+v, %v", c, kept, err)
+			}
+			if got := b.say("ttl k"); got != c.want {
+				t.Errorf("%+v: the TTL is %s", c, got)
+			}
+			b.say(next)
+			b.now += 30_000
+			if b.say("exists k") != "1" {
+				t.Errorf("%+v: the key expires after %s", c, next)
+			}
+		}
+	}
+}
