@@ -3,6 +3,7 @@ package compare
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -252,12 +253,10 @@ func sameScore(a, b string) bool {
 	return errX == nil && errY == nil && x == y
 }
 
-// compareScanned passes the source's elements to check, which looks them up in the target. If the lengths are equal,
-// the target has no others.
-func compareScanned(p *pair, length, scan string, check func(page []any) string) string {
-	reason := compareLengths(p, length)
+// checkPages scans a collection on one side, and returns the first reason that check gives for a page.
+func checkPages(p *pair, read func(command) *redis.Cmd, scan string, check func(page []any) string) (reason string) {
 	for cursor, size := "0", minPage; reason == ""; {
-		cmd := p.fromSource(command{scan, p.name, cursor, "COUNT", size})
+		cmd := read(command{scan, p.name, cursor, "COUNT", size})
 		if !p.wait() || len(array(cmd.Val())) != 2 {
 			return changedMeanwhile
 		}
@@ -272,8 +271,12 @@ func compareScanned(p *pair, length, scan string, check func(page []any) string)
 	return reason
 }
 
+// compareSet looks up the source's members in the target. If the lengths are equal, the target has no others.
 func compareSet(p *pair) string {
-	return compareScanned(p, "SCARD", "SSCAN", func(members []any) string {
+	if reason := compareLengths(p, "SCARD"); reason != "" {
+		return reason
+	}
+	return checkPages(p, p.fromSource, "SSCAN", func(members []any) string {
 		found := p.fromTarget(append(command{"SMISMEMBER", p.name}, members...))
 		if !p.wait() {
 			return changedMeanwhile
@@ -287,12 +290,40 @@ func compareSet(p *pair) string {
 	})
 }
 
+// compareHash does not rely on the lengths if the source's may include expired fields that it has not removed yet.
 func compareHash(p *pair) string {
-	return compareScanned(p, "HLEN", "HSCAN", func(page []any) string {
-		var fields []any
-		for i := 1; i < len(page); i += 2 {
-			fields = append(fields, page[i-1])
+	reason := compareLengths(p, "HLEN")
+	if reason == "" {
+		return compareFields(p)
+	}
+	if reason != changedMeanwhile && p.source.fieldTTLs && !targetHasOtherFields(p) && compareFields(p) == "" {
+		return ""
+	}
+	return reason
+}
+
+// targetHasOtherFields is also true if the hash changes meanwhile.
+func targetHasOtherFields(p *pair) bool {
+	return checkPages(p, p.fromTarget, "HSCAN", func(page []any) string {
+		values := p.fromSource(append(command{"HMGET", p.name}, fieldsOf(page)...))
+		if !p.wait() || slices.Contains(array(values.Val()), nil) {
+			return "the source lacks a field"
 		}
+		return ""
+	}) != ""
+}
+
+func fieldsOf(page []any) (fields []any) {
+	for i := 1; i < len(page); i += 2 {
+		fields = append(fields, page[i-1])
+	}
+	return fields
+}
+
+// compareFields looks up the source's fields in the target.
+func compareFields(p *pair) string {
+	return checkPages(p, p.fromSource, "HSCAN", func(page []any) string {
+		fields := fieldsOf(page)
 		values := p.fromTarget(append(command{"HMGET", p.name}, fields...))
 		source := fieldDeadlines(p, p.source, p.fromSource, fields)
 		target := fieldDeadlines(p, p.target, p.fromTarget, fields)
