@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"shoal/internal/tool/migrate/compare"
 	"shoal/internal/tool/migrate/load"
@@ -142,9 +143,31 @@ func TestTheImporterKnowsTheWriteCommandsOfRedis(t *testing.T) {
 	writes, blocking := names("FILTERBY", "ACLCAT", "write"), names("FILTERBY", "ACLCAT", "blocking")
 	internal := []string{"restore-asking", "pfdebug", "migrate"}
 	for _, name := range names() {
-		want := slices.Contains(writes, name) && !slices.Contains(blocking, name)
-		if rewrite.WritesAtOnce(name) != want && !slices.Contains(internal, name) {
-			t.Errorf("%s: want %t", name, want)
+		isWrite, blocks := rewrite.IsWrite(name)
+		wrong := isWrite != slices.Contains(writes, name) || isWrite && blocks != slices.Contains(blocking, name)
+		if wrong && !slices.Contains(internal, name) {
+			t.Errorf("%s: it writes: %t, and blocks: %t", name, isWrite, blocks)
+		}
+	}
+}
+
+func TestAnExpiredFieldThatTheSourceStillCountsIsNoDifference(t *testing.T) {
+	t.Parallel()
+	for _, p := range []program{redis74, valkey} {
+		source, target := startRedis(t, p), startCluster(t, 1)
+		source.do(0, "DEBUG", "SET-ACTIVE-EXPIRE", 0)
+		for key, inTarget := range map[string]string{"same": "a 1 b 2", "fewer": "a 1", "other": "a 1 b 2 c 3 d 4"} {
+			runLines(source, 0, fmt.Sprintf("HSET %s a 1 b 2 expired 3\nHPEXPIRE %[1]s 1 FIELDS 1 expired", key))
+			runLines(target.instance, 0, "HSET "+key+" "+inTarget)
+		}
+		time.Sleep(5 * time.Millisecond)
+		requireReply(t, source, 0, "3", "HLEN", "same")
+		var differing []string
+		_, err := compare.All(t.Context(), comparisonOf(target, nil, source), func(d compare.Difference) {
+			differing = append(differing, d.Key.Name)
+		})
+		if slices.Sort(differing); err != nil || !slices.Equal(differing, []string{"fewer", "other"}) {
+			t.Errorf("%s: %v differ, %v", p.name, differing, err)
 		}
 	}
 }

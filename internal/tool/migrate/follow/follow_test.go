@@ -173,7 +173,10 @@ func TestACutoverSaysWhyTheClusterDoesNotSettle(t *testing.T) {
 
 func TestWriteCounts(t *testing.T) {
 	const changes, saves, twice = "rdb_changes_since_last_save", "rdb_saves", "calls=2,usec=9,rejected_calls=0"
-	before := info{changes: "5", "run_id": "a", saves: "1", "rdb_bgsave_in_progress": "1", "cmdstat_set": "calls=1,"}
+	before := info{
+		changes: "5", "run_id": "a", saves: "1", "rdb_bgsave_in_progress": "1", "cmdstat_set": "calls=1,",
+		"blocked_clients": "2",
+	}
 	for _, c := range []struct {
 		changed info
 		want    error
@@ -185,6 +188,7 @@ func TestWriteCounts(t *testing.T) {
 		{info{changes: "6", "cmdstat_pfcount": twice}, nil},
 		{info{"run_id": "b"}, errReplaced},
 		{info{saves: "2", changes: "0", "cmdstat_get": twice, "cmdstat_brpop": twice}, nil},
+		{info{saves: "2", "cmdstat_brpop": twice, "cmdstat_xreadgroup": "calls=1,"}, errWritten},
 		{info{saves: "2", "cmdstat_set": twice}, errWritten},
 		{info{"rdb_bgsave_in_progress": "0", "cmdstat_flushall": twice}, errWritten},
 		{info{changes: "4", "cmdstat_set": twice}, errWritten},

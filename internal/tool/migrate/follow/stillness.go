@@ -27,7 +27,9 @@ type writeCounts struct {
 	snapshot string // changes whenever a snapshot may have lowered changes
 	changes  int64
 	harmless int64 // at least the changes that no write has made
-	writes   int64 // calls of write commands, also of those that changed nothing
+
+	// The calls of write commands, also of those that changed nothing. One that was blocked counts when it times out.
+	writes, blockingWrites, blockedClients int64
 }
 
 func writeCountsOf(fields info) writeCounts {
@@ -35,12 +37,17 @@ func writeCountsOf(fields info) writeCounts {
 		process:  fields["run_id"],
 		snapshot: fields["rdb_saves"] + " " + fields["rdb_last_save_time"] + " " + fields["rdb_bgsave_in_progress"],
 		changes:  fields.number("rdb_changes_since_last_save"),
+
+		blockedClients: fields.number("blocked_clients"),
 	}
 	// A server may count the expiry of a hash field as a change, and that of the emptied hash as another. PFCOUNT
 	// stores its result.
 	c.harmless = 2*(fields.number("expired_subkeys")+fields.number("expired_fields")) + fields.calls("pfcount")
 	for field := range fields {
-		if command, ok := strings.CutPrefix(field, commandStats); ok && rewrite.WritesAtOnce(command) {
+		command := strings.TrimPrefix(field, commandStats)
+		if writes, blocks := rewrite.IsWrite(command); blocks {
+			c.blockingWrites += fields.calls(command)
+		} else if writes {
 			c.writes += fields.calls(command)
 		}
 	}
@@ -56,7 +63,7 @@ var (
 func (now writeCounts) since(before writeCounts) error {
 	written := now.changes-before.changes > now.harmless-before.harmless
 	if now.snapshot != before.snapshot || now.changes < before.changes {
-		written = now.writes != before.writes
+		written = now.writes != before.writes || now.blockingWrites-before.blockingWrites > before.blockedClients
 	}
 	switch {
 	case now.process != before.process:

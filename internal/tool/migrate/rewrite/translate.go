@@ -37,18 +37,19 @@ var table = func() map[string]*types.Command {
 	return byName
 }()
 
-// WritesAtOnce reports whether Redis regards a command as a write that never blocks. The name is in lower case, and
-// that of a subcommand is written as "xgroup|create".
-func WritesAtOnce(name string) bool {
+// IsWrite reports whether Redis regards a command as a write, and whether that write may block. The name is in lower
+// case, and that of a subcommand is written as "xgroup|create".
+func IsWrite(name string) (writes, blocks bool) {
 	switch name {
 	case "move", "swapdb", "flushall", "flushdb",
 		"function|load", "function|delete", "function|flush", "function|restore":
-		return true
+		return true, false
 	case "eval", "evalsha", "fcall": // the commands that they call may write
-		return false
+		return false, false
 	}
 	cmd := table[name]
-	return cmd != nil && cmd.Code.Write() && cmd.Wait == nil
+	writes = cmd != nil && cmd.Code.Write()
+	return writes, writes && cmd.Wait != nil
 }
 
 // lookUp returns the data command of a call with a valid number of arguments, or nil.
