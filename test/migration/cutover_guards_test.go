@@ -166,7 +166,8 @@ func TestAnExpiredFieldThatTheSourceStillCountsIsNoDifference(t *testing.T) {
 		_, err := compare.All(t.Context(), comparisonOf(target, nil, source), func(d compare.Difference) {
 			differing = append(differing, d.Key.Name)
 		})
-		if slices.Sort(differing); err != nil || !slices.Equal(differing, []string{"fewer", "other"}) {
+		slices.Sort(differing)
+		if err != nil || !slices.Equal(differing, []string{"fewer", "other"}) {
 			t.Errorf("%s: %v differ, %v", p.name, differing, err)
 		}
 	}
