@@ -156,7 +156,7 @@ func TestAnExpiredFieldThatTheSourceStillCountsIsNoDifference(t *testing.T) {
 	for _, p := range []program{redis74, valkey} {
 		source, target := startRedis(t, p), startCluster(t, 1)
 		source.do(0, "DEBUG", "SET-ACTIVE-EXPIRE", 0)
-		for key, inTarget := range map[string]string{"same": "a 1 b 2", "fewer": "a 1", "other": "a 1 b 2 c 3 d 4"} {
+		for key, inTarget := range map[string]string{"same": "a 1 b 2", "fewer": "a 1", "other": "a 1 b 2 c 3"} {
 			runLines(source, 0, fmt.Sprintf("HSET %s a 1 b 2 expired 3\nHPEXPIRE %[1]s 1 FIELDS 1 expired", key))
 			runLines(target.instance, 0, "HSET "+key+" "+inTarget)
 		}

@@ -290,27 +290,29 @@ func compareSet(p *pair) string {
 	})
 }
 
-// compareHash does not rely on the lengths if the source's may include expired fields that it has not removed yet.
+// compareHash does not rely on the source's length if that may include expired fields that it has not removed yet.
 func compareHash(p *pair) string {
-	reason := compareLengths(p, "HLEN")
-	if reason == "" {
-		return compareFields(p)
+	if !p.source.fieldTTLs {
+		if reason := compareLengths(p, "HLEN"); reason != "" {
+			return reason
+		}
 	}
-	if reason != changedMeanwhile && p.source.fieldTTLs && !targetHasOtherFields(p) && compareFields(p) == "" {
-		return ""
+	length := p.fromTarget(command{"HLEN", p.name})
+	scanned, reason := compareFields(p)
+	if reason != "" || scanned == integer(length) {
+		return reason
 	}
-	return reason
-}
-
-// targetHasOtherFields is also true if the hash changes meanwhile.
-func targetHasOtherFields(p *pair) bool {
 	return checkPages(p, p.fromTarget, "HSCAN", func(page []any) string {
-		values := p.fromSource(append(command{"HMGET", p.name}, fieldsOf(page)...))
-		if !p.wait() || slices.Contains(array(values.Val()), nil) {
-			return "the source lacks a field"
+		fields := fieldsOf(page)
+		values := p.fromSource(append(command{"HMGET", p.name}, fields...))
+		if !p.wait() {
+			return changedMeanwhile
+		}
+		if i := slices.Index(array(values.Val()), nil); i >= 0 {
+			return fmt.Sprintf("only the target has the field %.60q", fields[i])
 		}
 		return ""
-	}) != ""
+	})
 }
 
 func fieldsOf(page []any) (fields []any) {
@@ -320,10 +322,11 @@ func fieldsOf(page []any) (fields []any) {
 	return fields
 }
 
-// compareFields looks up the source's fields in the target.
-func compareFields(p *pair) string {
-	return checkPages(p, p.fromSource, "HSCAN", func(page []any) string {
+// compareFields looks up the source's fields in the target, and counts them.
+func compareFields(p *pair) (scanned int64, reason string) {
+	reason = checkPages(p, p.fromSource, "HSCAN", func(page []any) string {
 		fields := fieldsOf(page)
+		scanned += int64(len(fields))
 		values := p.fromTarget(append(command{"HMGET", p.name}, fields...))
 		source := fieldDeadlines(p, p.source, p.fromSource, fields)
 		target := fieldDeadlines(p, p.target, p.fromTarget, fields)
@@ -343,6 +346,7 @@ func compareFields(p *pair) string {
 		}
 		return ""
 	})
+	return scanned, reason
 }
 
 // fieldDeadlines queues a read, if the server has field TTLs. The result gives a field's deadline after the wait.
