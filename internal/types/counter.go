@@ -262,8 +262,10 @@ func (c *Call) counted(v *causal.Version) *causal.Version {
 	if text != nil {
 		v.Payload = causal.PlainText(text)
 		// A string keeps its own TTL, whatever was set for a sibling or a count. Only a count can outlast it.
-		if !countLives || text.Expiry == 0 || v.Expiry != 0 && v.Expiry < text.Expiry {
-			v.Expiry = text.Expiry
+		if end := lastCopyExpiry(c.Row, text); countLives {
+			v.Expiry = laterExpiry(v.Expiry, end)
+		} else {
+			v.Expiry = end
 		}
 	}
 	if !adds {
@@ -328,4 +330,23 @@ func (c *Call) payloadRoom(n int) []byte {
 		return make([]byte, 0, n)
 	}
 	return c.Rules.Bytes.Take(n)
+}
+
+// lastCopyExpiry returns when a string ends. Concurrent changes of its TTL leave a copy each, and it lasts with any.
+func lastCopyExpiry(row causal.Row, text *causal.Version) int64 {
+	end := text.Expiry
+	for i := range row.Versions {
+		if v := &row.Versions[i]; isString(v) && v.Source().Dot == text.Source().Dot {
+			end = laterExpiry(end, v.Expiry)
+		}
+	}
+	return end
+}
+
+// laterExpiry takes 0 for never.
+func laterExpiry(a, b int64) int64 {
+	if a == 0 || b == 0 {
+		return 0
+	}
+	return max(a, b)
 }

@@ -1,6 +1,10 @@
 package types
 
-import "testing"
+import (
+	"testing"
+
+	"shoal/internal/causal"
+)
 
 func TestANewTTLKeepsTheVisibleType(t *testing.T) {
 	for _, hidden := range []string{"set k v", "incr k", "set k 1; incr k"} {
@@ -47,6 +51,41 @@ func TestAStringDoesNotTakeAnotherVersionsTTL(t *testing.T) {
 			if b.say("exists k") != "1" {
 				t.Errorf("%+v: the key expires after %s", c, next)
 			}
+		}
+	}
+}
+
+func TestTTLShowsWhenAStringEndsAfterConcurrentChanges(t *testing.T) {
+	for longer, want := range map[string]string{"expire k 900": "900", "persist k": "-1"} {
+		a, b := sides(t)
+		a.say("set k v ex 100")
+		meet("k", a, b)
+		a.say(longer)
+		b.now++
+		b.say("expire k 7")
+		meet("k", a, b)
+		got := b.say("ttl k")
+		b.now += 8000
+		if exists := b.say("exists k"); got != want || exists != "1" {
+			t.Errorf("beside %s, the TTL is %s, and 8 s later EXISTS returns %s", longer, got, exists)
+		}
+	}
+}
+
+func TestASavedHashStaysVisibleByAFieldsTTL(t *testing.T) {
+	for _, hidden := range []string{"set k v", "rpush k x"} {
+		a, b := sides(t)
+		a.say("hset k f 1")
+		b.now++
+		b.say(hidden)
+		a.now += 2
+		a.say("hexpire k 900 fields 1 f")
+		meet("k", a, b)
+		saved, _ := SaveRow(nil, a.rows["k"], a.now)
+		saved, _, _ = CollapseSaved(saved)
+		kept, err := loadRow(saved)
+		if shown := a.say("hget k f"); shown != `"1"` || err != nil || kept[0].Kind != causal.KindHash {
+			t.Errorf("beside %s, HGET returns %s, and a switch to strong keeps %+v, %v", hidden, shown, kept, err)
 		}
 	}
 }

@@ -90,7 +90,18 @@ func savedVersions(row causal.Row, now int64) []causal.Version {
 	if len(strings) > 0 {
 		slices.SortFunc(saved, older)
 	}
-	return saved
+	return withKindLast(saved, row.Visible(now).Kind)
+}
+
+// withKindLast makes the collection of a kind the newest value. A hash can be visible by the change of a field's TTL,
+// which a saved row has no version for.
+func withKindLast(saved []causal.Version, k causal.Kind) []causal.Version {
+	if !k.Element() || len(saved) == 0 || saved[len(saved)-1].Kind == k {
+		return saved
+	}
+	shown := slices.DeleteFunc(slices.Clone(saved), func(v causal.Version) bool { return v.Kind != k })
+	hidden := slices.DeleteFunc(saved, func(v causal.Version) bool { return v.Kind == k })
+	return append(hidden, shown...)
 }
 
 // savedStrings returns the siblings of a row without elements, as VGET shows them.
