@@ -98,6 +98,11 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"./antientropy", "TestAQueuedRequestKeepsItsClock",
 	},
 	{
+		"a collection that another owner has collected is merged", "internal/causal/replica.go",
+		"case r.collectedBefore(&row, &in):", "case false:",
+		"./internal/types", "TestANewKeysTTLRevivesNothingOfItsLastLife",
+	},
+	{
 		"a shed string ends no count", "internal/causal/count.go",
 		" || x.Kind == KindShedString", "",
 		"./internal/causal", "TestAShedStringStillEndsACount",
