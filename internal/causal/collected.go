@@ -26,12 +26,12 @@ func (r *Replica) collectedBefore(row, in *Row) bool {
 	return row.Outline().Uncollectable(int64(began >> 16)).Empty()
 }
 
-// beganAfter returns the oldest timestamp of a flat row. ok is false if it has no version, or one that seen covers.
+// beganAfter returns the oldest timestamp of a flat row. ok is false if it has no version, or a value that seen covers.
 func beganAfter(c Row, seen Vector) (hlc uint64, ok bool) {
 	hlc = math.MaxUint64
 	for i := range c.Versions {
 		v := &c.Versions[i]
-		if seen.Covers(v.Dot) {
+		if seen.Covers(v.Source().Dot) {
 			return 0, false
 		}
 		hlc = min(hlc, v.HLC)
