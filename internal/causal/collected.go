@@ -26,7 +26,7 @@ func (r *Replica) collectedBefore(row, in *Row) bool {
 	return row.Outline().Uncollectable(int64(began >> 16)).Empty()
 }
 
-// beganAfter returns the oldest timestamp of a flat row. ok is false if it has no version, or a value that seen covers.
+// beganAfter returns a flat row's oldest timestamp. ok is false if it has no version, or a value that seen covers.
 func beganAfter(c Row, seen Vector) (hlc uint64, ok bool) {
 	hlc = math.MaxUint64
 	for i := range c.Versions {
