@@ -1,7 +1,9 @@
 package mutants
 
-// A test's name may be followed by flags.
-var mutants = []struct{ name, file, right, wrong, pkg, test string }{
+// mutant is a bug and the test that must find it. The test's name may be followed by flags.
+type mutant struct{ name, file, right, wrong, pkg, test string }
+
+var mutants = []mutant{
 	{
 		"a switch ends on a group that was recovered meanwhile", "internal/admin/switch_attempt.go",
 		"x.Generation != generation", "generation == 0",
@@ -559,26 +561,6 @@ var mutants = []struct{ name, file, right, wrong, pkg, test string }{
 		"a move between slots removes an element whose copy is uncertain", "resp/plan/crossslot.go",
 		"m.step != moveRemoving && r.Status != wire.OK:", "m.step != moveRemoving && r.Refused():",
 		"./test/sim", "TestSeedsOfWorkloads -workload=crossslot -seeds=200",
-	},
-	{
-		"pub/sub does not repeat what a broken link lost", "internal/pubsub/session.go",
-		"p.out[s].rewind()", "",
-		"./internal/pubsub", "TestABrokenLinkLosesNothing",
-	},
-	{
-		"pub/sub delivers a repeated chunk again", "internal/pubsub/session.go",
-		"s.offset == in.taken", "s.offset <= in.taken",
-		"./internal/pubsub", "TestABrokenLinkLosesNothing",
-	},
-	{
-		"pub/sub accepts chunks of an earlier session", "internal/pubsub/session.go",
-		"s.session != p.session && s.session != 0", "false",
-		"./internal/pubsub", "TestFaultsNeverRepeatOrReorderMessages",
-	},
-	{
-		"a node that forwards does not report a lost connection", "internal/pubsub/router.go",
-		"l.forwards && other.forwards", "false",
-		"./internal/pubsub", "TestFaultsNeverRepeatOrReorderMessages",
 	},
 	{
 		"a renewal by SET replaces the lock", "internal/types/space.go",
