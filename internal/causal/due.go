@@ -108,6 +108,16 @@ func (c Row) ExpiresAt() (last int64) {
 	return last
 }
 
+// HasExpiringElement reports whether an element that is live at now has the TTL of its collection.
+func (c Row) HasExpiringElement(now int64) bool {
+	if e := c.Elements; e != nil {
+		return len(e.expiries) > 0 && e.expiries[len(e.expiries)-1].at > now
+	}
+	return slices.ContainsFunc(c.Versions, func(v Version) bool {
+		return v.Kind.Element() && v.Expiry != 0 && v.Live(now)
+	})
+}
+
 // SkewBound is the maximum difference, in milliseconds, between the wall clock of a node that coordinates or collects
 // garbage and the clocks of most others. Twice this long after its expiry, a version has expired on every such node.
 const SkewBound = 500

@@ -63,26 +63,44 @@ func (c *Call) keepTTLVersion() {
 
 // adjustTTLVersion replaces a TTL version whose deadline lies ahead, if it would give the wrong expiry to the elements
 // of this write or of later ones.
+//
+// A version that repeats the old deadline gets the timestamp directly after the old one. With the current time it would
+// win over a concurrent EXPIRE or PERSIST, and elements would be lost at a deadline that a client has replaced.
 func adjustTTLVersion(c *Call, old *causal.Version) {
 	switch {
 	case !hasElements(c.After, c.Now):
 		if old.Reach() == causal.ReachOpen { // a key that is created again must not inherit the TTL
-			replaceTTLVersion(c, old, old.Expiry, causal.ReachClosed)
+			replaceTTLVersion(c, repeatedTTL(c, old, causal.ReachClosed))
 		}
 	case c.Replaces || !hasElements(c.Row, c.Now):
 		if old.Covers(c.Stamp) { // a new collection replaces one that was not deleted first
-			replaceTTLVersion(c, old, 0, causal.ReachOpen)
+			replaceTTLVersion(c, newestTTLVersion(c, old, 0))
 		}
-	case !old.Covers(c.Stamp) && c.Row.ExpiresAt() != 0:
-		// The key has outlived a concurrent DEL, or a node with a fast clock has pushed timestamps past the deadline.
-		replaceTTLVersion(c, old, old.Expiry, causal.ReachOpen)
+	case old.Covers(c.Stamp) || c.Row.ExpiresAt() == 0:
+	case int64(c.Stamp>>16) < old.Expiry: // the key and its TTL have outlived a concurrent DEL
+		replaceTTLVersion(c, repeatedTTL(c, old, causal.ReachOpen))
+	default: // a fast clock has pushed timestamps past the deadline, so only a newer version covers this write
+		replaceTTLVersion(c, newestTTLVersion(c, old, old.Expiry))
 	}
 }
 
-func replaceTTLVersion(c *Call, old *causal.Version, expiry int64, reach causal.Reach) {
+// repeatedTTL returns a version with the deadline of old, which wins over old and over nothing newer.
+func repeatedTTL(c *Call, old *causal.Version, reach causal.Reach) causal.Version {
+	v := c.version(causal.KindTombstone)
+	v.AsTTL(old.Expiry, reach)
+	v.HLC = old.HLC + 1
+	return v
+}
+
+// newestTTLVersion returns an open TTL version that is newer than old and than the elements of this write.
+func newestTTLVersion(c *Call, old *causal.Version, expiry int64) causal.Version {
 	c.Stamp = max(c.Stamp, old.HLC)
 	v := c.version(causal.KindTombstone)
-	v.AsTTL(expiry, reach)
+	v.AsTTL(expiry, causal.ReachOpen)
+	return v
+}
+
+func replaceTTLVersion(c *Call, v causal.Version) {
 	c.After.Versions = withVersion(withoutTTLVersions(c.After.Versions), v)
 	c.After.Vector = slices.Clone(c.After.Vector).With(v.Dot)
 }

@@ -190,9 +190,11 @@ func (c *Call) renew(expiry int64) {
 }
 
 // persist removes the TTL and replies whether the key had one. As for TTL, that refers to the visible value.
+// A merge can leave a collection of which only the older elements have a TTL.
 func persist(c *Call) {
 	c.int(0)
-	if v := c.shown(); v != nil && v.Expiry != 0 {
+	v := c.shown()
+	if v != nil && (v.Expiry != 0 || v.Kind.Element() && c.Row.HasExpiringElement(c.Now)) {
 		c.renew(0)
 		c.event(GenericEvents, "persist")
 		c.int(1)

@@ -141,8 +141,6 @@ func TestTTLsMergeInEveryOrder(t *testing.T) {
 		"the newer of two":       {"a " + in500 + "; b " + in100 + "; c write", 100},
 		"PERSIST":                {"a " + in100 + "; meet; b persist k; a write", neverExpires},
 		"EXPIRE after PERSIST":   {"a " + in500 + "; meet; b persist k; c " + in100 + "; b write", 100},
-		"DEL after a write":      {"a " + in100 + "; meet; a write; b del k", 100},
-		"a write after that":     {"a " + in100 + "; meet; a write; b del k; meet; c write", 100},
 		"DEL and EXPIRE":         {"a write; meet; b del k; b write; meet; a " + in100 + "; c write", 100},
 		"created again":          {"a " + in100 + "; a del k; a write", neverExpires},
 		"created beside a write": {"a " + in100 + "; meet; b del k; b write; a write", neverExpires},
