@@ -114,7 +114,7 @@ func (m *Comparer) outrun(p ring.Partition, owner ring.NodeID) bool {
 		return false
 	}
 	ahead := uint64(0)
-	for _, e := range theirs.Entries() {
+	for e := range theirs.Entries() {
 		ahead += e.Base - min(e.Base, rep.Clock.Max(e.Actor))
 	}
 	return ahead > outrunAfter

@@ -550,7 +550,7 @@ func (m *Collector) unreceived(p ring.Partition, rep *causal.Replica) causal.Dot
 		if c == nil || rep.Clock.Covers(c) {
 			continue
 		}
-		for _, e := range c.Entries() {
+		for e := range c.Entries() {
 			if base := rep.Clock.Base(e.Actor); base < c.Max(e.Actor) {
 				return causal.Dot{Actor: e.Actor, Seq: base + 1}
 			}

@@ -58,7 +58,7 @@ func (m *Collector) watermarkLags(p ring.Partition) bool {
 	if rep == nil || rep.Syncing {
 		return false
 	}
-	for _, e := range rep.Clock.Entries() {
+	for e := range rep.Clock.Entries() {
 		if e.Base > 0 && !rep.Watermark.Covers(causal.Dot{Actor: e.Actor, Seq: e.Base}) {
 			return true
 		}

@@ -25,7 +25,7 @@ const (
 // that answer. clock is the local replica's.
 func (x *Inflow) Room(peer ring.NodeID, p ring.Partition, clock *causal.Clock) int {
 	writes := uint64(0)
-	for _, e := range clock.Entries() {
+	for e := range clock.Entries() {
 		writes += clock.Max(e.Actor)
 	}
 	if x.writes == nil {

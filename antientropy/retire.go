@@ -218,7 +218,7 @@ func (m *Retirer) updateSuspects(now int64, p ring.Partition, rep *causal.Replic
 		}
 		list = append(list, suspect{a, now})
 	}
-	for _, e := range rep.Clock.Entries() {
+	for e := range rep.Clock.Entries() {
 		if len(e.Above) > 0 {
 			add(e.Actor)
 		}

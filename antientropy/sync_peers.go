@@ -187,7 +187,7 @@ func (m *PeerClocks) Stable(p ring.Partition) (v causal.Vector, known bool) {
 		}
 	}
 	counts := func(peer ring.NodeID) bool { return m.ring.Position(p, peer) >= 0 || m.up[peer] }
-	for _, e := range own.Entries() {
+	for e := range own.Entries() {
 		base := e.Base
 		for i := range m.known[p] {
 			if counts(m.known[p][i].peer) {

@@ -308,7 +308,7 @@ func TestACorruptRowKeepsItsDotsUnmarked(t *testing.T) {
 	x.settle()
 	c := &x.stores[1].replica.Clock
 	if c.Contains(d) || c.Contains(last) || !c.Contains(other) || x.syncers[1].InSync(0) {
-		t.Fatalf("%v, whole: %v", c.Entries(), x.syncers[1].InSync(0))
+		t.Fatalf("%v, whole: %v", slices.Collect(c.Entries()), x.syncers[1].InSync(0))
 	}
 }
 

@@ -91,7 +91,7 @@ func step(t *testing.T, s *Store, rng *rand.Rand, now int64) {
 		dropped := r.Clock.Clone()
 		if rng.IntN(2) == 0 { // the flush knew less than this replica
 			known := causal.Clock{}
-			for _, e := range dropped.Entries() {
+			for e := range dropped.Entries() {
 				for seq := uint64(1); seq <= e.Base/2; seq++ {
 					known.Add(causal.Dot{Actor: e.Actor, Seq: seq})
 				}

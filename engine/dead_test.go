@@ -26,7 +26,7 @@ func deadRound(t *testing.T, s *Store, expired int64, limit int) (keys map[strin
 	keys = map[string]int{}
 	round := 1 + deadRounds.Add(1) // the first, too, has the dot of waits
 	stable := causal.Vector{roundDot(round - 1)}
-	for _, e := range s.Replica(0).Clock.Entries() { // deletions wait for their own dots
+	for e := range s.Replica(0).Clock.Entries() { // deletions wait for their own dots
 		stable = stable.With(causal.Dot{Actor: e.Actor, Seq: e.Base + 1})
 	}
 	for more := true; more; calls++ {

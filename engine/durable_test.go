@@ -3,6 +3,7 @@ package engine
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -52,7 +53,8 @@ func TestTheDurableClockSurvivesAPowerFailure(t *testing.T) {
 		cuts++
 		cut := mustOpen(t, testOptions(fs.CrashClone(vfs.CrashCloneCfg{}), uint64(i), EverySec))
 		if !cut.Replica(0).Clock.Covers(d) {
-			t.Fatalf("step %d: told %v, a power cut leaves %v", i, d.Entries(), cut.Replica(0).Clock.Entries())
+			t.Fatalf("step %d: told %v, a power cut leaves %v",
+				i, slices.Collect(d.Entries()), slices.Collect(cut.Replica(0).Clock.Entries()))
 		}
 		if !cut.Durable(0).Equal(&cut.Replica(0).Clock) {
 			t.Fatal("what Open recovered is not durable")

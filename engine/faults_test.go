@@ -292,7 +292,7 @@ func (x *faultRun) back(owed promise) int {
 	if i < 0 {
 		x.t.Fatalf("clock %v, filling %v, is that of no state from %d to %d, nor of %v, which flipped bits left; "+
 			"there are %d",
-			r.Clock.Entries(), r.Syncing, owed.from, owed.to, owed.before, len(x.states))
+			slices.Collect(r.Clock.Entries()), r.Syncing, owed.from, owed.to, owed.before, len(x.states))
 	}
 	if i < owed.from {
 		x.met["went back"]++

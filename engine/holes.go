@@ -211,7 +211,7 @@ func (h *Holes) trimLostEntries(p ring.Partition, holes sorted.Spans) (all bool)
 	}
 	var to causal.Vector
 	all = true
-	for _, e := range r.logged.set.Entries() {
+	for e := range r.logged.set.Entries() {
 		last := lastInHoles(p, causal.Dot{Actor: e.Actor, Seq: r.logged.set.Max(e.Actor)}, holes)
 		for last.Seq > 0 && live.Contains(last) {
 			last.Seq--

@@ -171,7 +171,7 @@ func TestCorruptBlocksAreRemoved(t *testing.T) {
 }
 
 func stringRow(s *Store, p ring.Partition, value string) causal.Row {
-	dot := causal.Dot{Actor: s.Replica(p).Clock.Entries()[0].Actor, Seq: 1}
+	dot := causal.Dot{Actor: slices.Collect(s.Replica(p).Clock.Entries())[0].Actor, Seq: 1}
 	return causal.Row{
 		Versions: []causal.Version{{Dot: dot, Kind: causal.KindString, Payload: []byte(value)}},
 		Vector:   causal.Vector{dot},

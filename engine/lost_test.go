@@ -351,7 +351,7 @@ func TestCrashesWhileOpenExaminesCorruption(t *testing.T) {
 		o.FS = crashed
 		s := mustOpen(t, o)
 		if !s.TailMayBeLost() || !s.Replica(0).Clock.Equal(&clock) {
-			t.Fatalf("tail lost: %v, clock %v", s.TailMayBeLost(), s.Replica(0).Clock.Entries())
+			t.Fatalf("tail lost: %v, clock %v", s.TailMayBeLost(), slices.Collect(s.Replica(0).Clock.Entries()))
 		}
 		consistent(t, s, wrote)
 		must(t, s.Close())

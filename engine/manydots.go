@@ -13,7 +13,7 @@ const manyDots = 4096
 // entry. The caller must put the row in the same log record.
 func (t *tick) condense(r *replica, ref Ref, dots []causal.Dot) (newest []causal.Dot) {
 	all := causal.ClockOf(dots)
-	for _, e := range all.Entries() {
+	for e := range all.Entries() {
 		newest = append(newest, causal.Dot{Actor: e.Actor, Seq: all.Max(e.Actor)})
 	}
 	r.Clock.Union(&all)

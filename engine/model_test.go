@@ -106,7 +106,8 @@ func (m *model) stored(t testing.TB, s *Store, from int) int {
 	r := s.Replica(0)
 	i := m.find(r, from, len(m.states)-1)
 	if i < 0 {
-		t.Fatalf("clock %v is that of no state from tick %d to %d", r.Clock.Entries(), from, len(m.states)-1)
+		t.Fatalf("clock %v is that of no state from tick %d to %d",
+			slices.Collect(r.Clock.Entries()), from, len(m.states)-1)
 	}
 	m.agrees(t, s, &m.states[i])
 	return i

@@ -183,6 +183,6 @@ func TestALatePatchDoesNotLogTheStringAgain(t *testing.T) {
 	logged := x.wal.Bytes() - before
 	x.restart(true)
 	if logged > 10_000 || !x.Replica(0).Clock.CoversVector(causal.Vector{newest.Dot}) || x.Count(0, 0) != 1 {
-		t.Errorf("%d bytes are logged; clock %v", logged, x.Replica(0).Clock.Entries())
+		t.Errorf("%d bytes are logged; clock %v", logged, slices.Collect(x.Replica(0).Clock.Entries()))
 	}
 }

@@ -1,11 +1,19 @@
 package engine
 
+import "slices"
+
 // segmentEnd is the state at the moment the log moved past a segment: its last sequence, and snapshots of the replicas
 // that changed since the previous end. It is kept until a checkpoint covers the segment.
 type segmentEnd struct {
 	segment uint32
 	seq     uint64
-	states  []pair
+	states  []endState
+}
+
+// endState is a snapshotRow.
+type endState struct {
+	name  []byte
+	value interned
 }
 
 // noteEnd records the end of the newest full segment. No tick may be in progress.
@@ -13,7 +21,8 @@ func (s *checkpoints) noteEnd(segment uint32) {
 	end := segmentEnd{segment: segment, seq: s.wal.Seq()}
 	for p, rep := range s.replicas.all() {
 		if rep.changed {
-			end.states = append(end.states, snapshotRow(p, rep))
+			row := snapshotRow(p, rep)
+			end.states = append(end.states, endState{row.name, intern(row.value)})
 			rep.changed = false
 		}
 	}
@@ -39,18 +48,22 @@ func (s *checkpoints) endFor(through uint32) (segment uint32, ok bool) {
 // snapshot, as of then, of every replica that had changed.
 func (s *checkpoints) takeEnds(through uint32) (seq uint64, states []pair) {
 	at := map[string]int{}
+	var newest []endState
 	for len(s.ends) > 0 && s.ends[0].segment <= through {
 		end := &s.ends[0]
 		for _, st := range end.states {
 			if i, again := at[string(st.name)]; again {
-				states[i] = st
+				newest[i] = st
 				continue
 			}
-			at[string(st.name)] = len(states)
-			states = append(states, st)
+			at[string(st.name)] = len(newest)
+			newest = append(newest, st)
 		}
 		seq = end.seq
-		s.ends = s.ends[1:]
+		s.ends = slices.Delete(s.ends, 0, 1)
+	}
+	for _, st := range newest {
+		states = append(states, pair{st.name, st.value.bytes()})
 	}
 	return seq, states
 }

@@ -406,7 +406,7 @@ func (x *threaded) checkLog(p ring.Partition) {
 	x.t.Helper()
 	s, want := x.storeOf(p), 0
 	r := s.Replica(p)
-	for _, e := range r.Clock.Entries() {
+	for e := range r.Clock.Entries() {
 		want += int(r.Clock.Max(e.Actor) - r.Watermark.Of(e.Actor))
 	}
 	got := 0

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -290,6 +291,6 @@ func TestATrimWhileACheckpointMeetsCorruption(t *testing.T) {
 	must(t, s.Log(0, nil, 0, func(LogEntry) bool { entries++; return true }))
 	if r := s.Replica(0); entries != s.Logged(0) || !r.Syncing || !r.Clock.IsZero() {
 		t.Fatalf("%d log entries, counted %d; filling: %v, clock %v",
-			entries, s.Logged(0), r.Syncing, r.Clock.Entries())
+			entries, s.Logged(0), r.Syncing, slices.Collect(r.Clock.Entries()))
 	}
 }

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -41,7 +42,7 @@ func TestATrimmedLog(t *testing.T) {
 	if n := len(loggedSeqs(t, s)); n != 100 {
 		t.Fatalf("%d entries in the sorted store", n)
 	}
-	first := s.Replica(0).Clock.Entries()[0].Actor
+	first := slices.Collect(s.Replica(0).Clock.Entries())[0].Actor
 	for i := range 50 {
 		set(t, s, 0, fmt.Sprint("new", i), "v", 0)
 		if i == 25 {

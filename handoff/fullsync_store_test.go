@@ -125,7 +125,7 @@ func (s *logStore) replace(key string, v causal.Version) causal.Dot {
 // trim trims the log as if it had reached its cap.
 func (s *logStore) trim() {
 	var to causal.Vector
-	for _, e := range s.replica.Clock.Entries() {
+	for e := range s.replica.Clock.Entries() {
 		to = to.With(causal.Dot{Actor: e.Actor, Seq: e.Base})
 	}
 	s.replica.Watermark = s.replica.Watermark.Join(to)

@@ -326,7 +326,7 @@ func TestAFullSyncBringsTheFlushes(t *testing.T) {
 	if !s.replica.Flushed.Equal(&clock) || !slices.ContainsFunc(s.log, func(e wire.LogEntry) bool {
 		return e.Dot == dot && e.Dropped != nil
 	}) {
-		t.Fatalf("flushed %v, log %v", s.replica.Flushed.Entries(), s.log)
+		t.Fatalf("flushed %v, log %v", slices.Collect(s.replica.Flushed.Entries()), s.log)
 	}
 }
 

@@ -13,8 +13,7 @@ func Upto(a Actor, n uint64) (c Clock) {
 // Only returns the part of the clock that belongs to one actor.
 func (c *Clock) Only(a Actor) (out Clock) {
 	c.settle()
-	if i, ok := c.find(a); ok {
-		e := c.entries[i]
+	if e := c.of(a); e.Base > 0 || len(e.Above) > 0 {
 		out.entries = []Entry{{e.Actor, e.Base, append([]Range(nil), e.Above...)}}
 	}
 	return out
@@ -22,7 +21,7 @@ func (c *Clock) Only(a Actor) (out Clock) {
 
 // Len returns the number of dots in the clock.
 func (c *Clock) Len() (n uint64) {
-	for _, e := range c.Entries() {
+	for e := range c.Entries() {
 		n += e.Base
 		for _, r := range e.Above {
 			n += r.To - r.From + 1
@@ -35,6 +34,7 @@ func (c *Clock) Len() (n uint64) {
 // plain set of dots.
 func (c *Clock) RemoveUpTo(a Actor, seq uint64) (gone uint64) {
 	c.settle()
+	c.detach(a)
 	i, ok := c.find(a)
 	if !ok {
 		return 0

@@ -2,6 +2,7 @@ package causal
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 
 	"shoal/internal/invariant"
@@ -22,17 +23,17 @@ type Entry struct {
 // changed in place: copy it with Clone, not by assignment.
 type Clock struct {
 	entries  []Entry
-	buffered []Dot // processed dots that are not in entries yet: see clock_buffer.go
+	buffered []Dot  // processed dots that are not in entries yet: see clock_buffer.go
+	past     Vector // actors without gaps that have had no dot lately: see clock_past.go
 }
 
-// Entries returns the clock's entries sorted by actor. The caller must not change them.
-func (c *Clock) Entries() []Entry {
-	c.settle()
-	return c.entries
+// Entries returns the clock's entries sorted by actor. The caller must change neither them nor the clock.
+func (c *Clock) Entries() iter.Seq[Entry] {
+	return func(yield func(Entry) bool) { c.each(yield) } // a method value would make yield escape
 }
 
 // IsZero reports whether no dot is in the clock.
-func (c *Clock) IsZero() bool { return len(c.entries) == 0 }
+func (c *Clock) IsZero() bool { return len(c.entries) == 0 && len(c.past) == 0 }
 
 func (c *Clock) find(a Actor) (int, bool) {
 	if n := len(c.entries); n > 0 && c.entries[n-1].Actor == a { // the newest actor is the last and the busiest
@@ -44,17 +45,20 @@ func (c *Clock) find(a Actor) (int, bool) {
 // Contains reports whether the dot has been processed.
 func (c *Clock) Contains(d Dot) bool {
 	i, ok := c.find(d.Actor)
-	return ok && (c.entries[i].contains(d.Seq) || len(c.buffered) > 0 && c.isBuffered(d))
+	if !ok {
+		base := c.past.Of(d.Actor)
+		return base > 0 && d.Seq <= base
+	}
+	return c.entries[i].contains(d.Seq) || len(c.buffered) > 0 && c.isBuffered(d)
 }
 
 // Through returns the end of the gapless run of dots that contains d, or 0 if the clock lacks d.
 func (c *Clock) Through(d Dot) uint64 {
 	c.settle()
-	i, ok := c.find(d.Actor)
-	if !ok || !c.entries[i].contains(d.Seq) {
+	e := c.of(d.Actor)
+	if !e.contains(d.Seq) {
 		return 0
 	}
-	e := &c.entries[i]
 	if d.Seq <= e.Base {
 		return e.Base
 	}
@@ -83,17 +87,13 @@ func (c *Clock) Base(a Actor) uint64 {
 	if i, ok := c.find(a); ok {
 		return c.entries[i].Base
 	}
-	return 0
+	return c.past.Of(a)
 }
 
 // Max returns the highest seq of the actor in the clock, 0 when there is none.
 func (c *Clock) Max(a Actor) uint64 {
 	c.settle()
-	i, ok := c.find(a)
-	if !ok {
-		return 0
-	}
-	e := &c.entries[i]
+	e := c.of(a)
 	if n := len(e.Above); n > 0 {
 		return e.Above[n-1].To
 	}
@@ -105,11 +105,7 @@ func (c *Clock) Add(d Dot) bool {
 	if d.Seq == 0 {
 		return false
 	}
-	i, ok := c.find(d.Actor)
-	if !ok {
-		c.entries = slices.Insert(c.entries, i, Entry{Actor: d.Actor})
-	}
-	e := &c.entries[i]
+	e := c.edit(d.Actor)
 	if d.Seq == e.Base+1 && len(e.Above) == 0 { // the usual case
 		e.Base = d.Seq
 		return true
@@ -167,15 +163,9 @@ func (e *Entry) drop(i int) {
 // Union marks every dot of o as processed.
 func (c *Clock) Union(o *Clock) {
 	c.settle()
-	o.settle()
-	for _, e := range o.entries {
-		i, ok := c.find(e.Actor)
-		if !ok {
-			c.entries = slices.Insert(c.entries, i, Entry{e.Actor, e.Base, slices.Clone(e.Above)})
-			continue
-		}
-		if mine := &c.entries[i]; !mine.covers(&e) {
-			mine.union(&e)
+	for e := range o.Entries() {
+		if mine := c.of(e.Actor); !mine.covers(&e) {
+			c.edit(e.Actor).union(&e)
 		}
 	}
 }
@@ -213,9 +203,8 @@ func (e *Entry) union(o *Entry) {
 // Covers reports whether every dot of o is in c.
 func (c *Clock) Covers(o *Clock) bool {
 	c.settle()
-	o.settle()
-	for _, e := range o.entries {
-		if i, ok := c.find(e.Actor); !ok || !c.entries[i].covers(&e) {
+	for e := range o.Entries() {
+		if mine := c.of(e.Actor); !mine.covers(&e) {
 			return false
 		}
 	}
@@ -250,7 +239,7 @@ func (c *Clock) CoversVector(v Vector) bool {
 // Clone returns an independent copy.
 func (c *Clock) Clone() Clock {
 	c.settle()
-	out := Clock{entries: slices.Clone(c.entries)}
+	out := Clock{entries: slices.Clone(c.entries), past: c.past}
 	for i := range out.entries {
 		out.entries[i].Above = slices.Clone(out.entries[i].Above)
 	}
@@ -258,10 +247,4 @@ func (c *Clock) Clone() Clock {
 }
 
 // Equal reports whether both clocks hold the same dots.
-func (c *Clock) Equal(o *Clock) bool {
-	c.settle()
-	o.settle()
-	return slices.EqualFunc(c.entries, o.entries, func(x, y Entry) bool {
-		return x.Actor == y.Actor && x.Base == y.Base && slices.Equal(x.Above, y.Above)
-	})
-}
+func (c *Clock) Equal(o *Clock) bool { return c.Covers(o) && o.Covers(c) }

@@ -40,9 +40,9 @@ func TestDotsInRandomOrder(t *testing.T) {
 	if waited < 10 || waited > 100 {
 		t.Errorf("%d dots waited", waited)
 	}
-	if !slices.EqualFunc(c.Entries(), []Entry{{Actor: 1, Base: dots}, {Actor: 2, Base: dots}, {Actor: 3, Base: dots}},
+	if !slices.EqualFunc(c.list(), []Entry{{Actor: 1, Base: dots}, {Actor: 2, Base: dots}, {Actor: 3, Base: dots}},
 		func(a, b Entry) bool { return a.Actor == b.Actor && a.Base == b.Base && len(a.Above) == 0 }) {
-		t.Errorf("%v", c.Entries())
+		t.Errorf("%v", c.list())
 	}
 }
 

@@ -5,7 +5,7 @@ import "math/bits"
 // Digest returns a hash of the clock's dots, which is never 0. It is part of the peer protocol.
 func (c *Clock) Digest() uint64 {
 	var h uint64
-	for _, e := range c.Entries() {
+	for e := range c.Entries() {
 		if e.Base == 0 && len(e.Above) == 0 {
 			continue
 		}

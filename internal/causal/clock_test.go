@@ -34,8 +34,8 @@ func TestClockIsASetOfDots(t *testing.T) {
 				t.Fatalf("Add(%v) = %v, was there before: %v", d, added, ref[d])
 			}
 			ref[d] = true
-			if !sameEntries(c.Entries(), ref.clock()) {
-				t.Fatalf("after %v: entries %v, want %v", d, c.Entries(), ref.clock())
+			if !sameEntries(c.list(), ref.clock()) {
+				t.Fatalf("after %v: entries %v, want %v", d, c.list(), ref.clock())
 			}
 		}
 		checkClock(t, &c, ref)
@@ -45,8 +45,8 @@ func TestClockIsASetOfDots(t *testing.T) {
 // checkClock compares the result of every query with the reference.
 func checkClock(t *rapid.T, c *Clock, ref dots) {
 	t.Helper()
-	if !sameEntries(c.Entries(), ref.clock()) {
-		t.Fatalf("entries %v, want %v", c.Entries(), ref.clock())
+	if !sameEntries(c.list(), ref.clock()) {
+		t.Fatalf("entries %v, want %v", c.list(), ref.clock())
 	}
 	if c.IsZero() != (len(ref) == 0) {
 		t.Fatalf("IsZero = %v with %d dots", c.IsZero(), len(ref))
@@ -57,7 +57,7 @@ func checkClock(t *rapid.T, c *Clock, ref dots) {
 		}
 		for seq := uint64(1); seq <= 16; seq++ {
 			if d := (Dot{a, seq}); c.Contains(d) != ref[d] {
-				t.Fatalf("Contains(%v) = %v in %v", d, c.Contains(d), c.Entries())
+				t.Fatalf("Contains(%v) = %v in %v", d, c.Contains(d), c.list())
 			}
 		}
 	}
@@ -68,10 +68,10 @@ func TestClockUnionAndCovers(t *testing.T) {
 		a, refA := clockOf(genDots.Draw(t, "a"))
 		b, refB := clockOf(genDots.Draw(t, "b"))
 		if a.Covers(&b) != refB.within(refA) || b.Covers(&a) != refA.within(refB) {
-			t.Fatalf("Covers of %v and %v is wrong", a.Entries(), b.Entries())
+			t.Fatalf("Covers of %v and %v is wrong", a.list(), b.list())
 		}
 		if a.Equal(&b) != (refB.within(refA) && refA.within(refB)) {
-			t.Fatalf("Equal of %v and %v is wrong", a.Entries(), b.Entries())
+			t.Fatalf("Equal of %v and %v is wrong", a.list(), b.list())
 		}
 		left, right := a.Clone(), b.Clone()
 		left.Union(&b)
@@ -81,7 +81,7 @@ func TestClockUnionAndCovers(t *testing.T) {
 		both.add(refB)
 		checkClock(t, &left, both)
 		if !left.Equal(&right) || !left.Covers(&a) || !left.Covers(&b) {
-			t.Fatalf("union of %v and %v depends on the order: %v, %v", a.Entries(), b.Entries(), left, right)
+			t.Fatalf("union of %v and %v depends on the order: %v, %v", a.list(), b.list(), left, right)
 		}
 		left.Union(&left)
 		checkClock(t, &left, both)
@@ -98,7 +98,7 @@ func TestClockCoversVector(t *testing.T) {
 			v = v.With(d)
 		}
 		if c.CoversVector(v) != ref.coversVector(v) {
-			t.Fatalf("%v CoversVector(%v) = %v", c.Entries(), v, c.CoversVector(v))
+			t.Fatalf("%v CoversVector(%v) = %v", c.list(), v, c.CoversVector(v))
 		}
 	})
 }
@@ -124,7 +124,7 @@ func TestClockUnionDoesNotShare(t *testing.T) {
 	b.Add(Dot{1, 4})
 	b.Add(Dot{1, 6})
 	if a.Contains(Dot{1, 4}) || a.Contains(Dot{1, 6}) {
-		t.Fatalf("the operand of Union changed: %v", a.Entries())
+		t.Fatalf("the operand of Union changed: %v", a.list())
 	}
 }
 
@@ -132,7 +132,7 @@ func TestClockUnionDoesNotShare(t *testing.T) {
 func TestClockKnowsNoSeqZero(t *testing.T) {
 	var c Clock
 	if c.Add(Dot{1, 0}) || !c.IsZero() {
-		t.Fatalf("Add of seq 0 left %v", c.Entries())
+		t.Fatalf("Add of seq 0 left %v", c.list())
 	}
 	if _, err := DecodeClock(c.Append(nil)); err != nil {
 		t.Fatal(err)
@@ -144,18 +144,18 @@ func TestClockAtTheEndOfTheNumbers(t *testing.T) {
 	const last = math.MaxUint64
 	c := Clock{entries: []Entry{{Actor: 1, Base: 1, Above: []Range{{3, last}}}}}
 	c.Union(&Clock{entries: []Entry{{Actor: 1, Above: []Range{{10, 20}}}}})
-	if want := []Entry{{1, 1, []Range{{3, last}}}}; !sameEntries(c.Entries(), want) {
-		t.Fatalf("union with a part of the last run: %v", c.Entries())
+	if want := []Entry{{1, 1, []Range{{3, last}}}}; !sameEntries(c.list(), want) {
+		t.Fatalf("union with a part of the last run: %v", c.list())
 	}
 	if c.Add(Dot{1, last}) || !c.Contains(Dot{1, last}) || c.Max(1) != last {
 		t.Fatal("the last seq is in the clock")
 	}
 	if !c.Add(Dot{1, 2}) || c.Base(1) != last {
-		t.Fatalf("closing the hole: %v", c.Entries())
+		t.Fatalf("closing the hole: %v", c.list())
 	}
 	c.Union(&Clock{entries: []Entry{{Actor: 1, Base: 5}, {Actor: 2, Base: 5}}})
 	if c.Base(1) != last || c.Base(2) != 5 {
-		t.Fatalf("union below a full base: %v", c.Entries())
+		t.Fatalf("union below a full base: %v", c.list())
 	}
 }
 
@@ -169,7 +169,7 @@ func TestClockWithManyHoles(t *testing.T) {
 	}
 	a, b := Clock{entries: []Entry{odd}}, Clock{entries: []Entry{even}}
 	a.Union(&b)
-	if got := len(a.Entries()[0].Above); got != 2*n {
+	if got := len(a.list()[0].Above); got != 2*n {
 		t.Fatalf("%d runs, want %d", got, 2*n)
 	}
 	if !a.Covers(&b) || a.Contains(Dot{1, 4}) || !a.Contains(Dot{1, 4*(n-1) + 5}) {

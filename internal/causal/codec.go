@@ -245,10 +245,9 @@ func cutUvarint(b []byte) (x uint64, rest []byte, ok bool) {
 // Append encodes the clock: format, count, then per actor base, number of runs, and per run the gap to the previous
 // end and the length less one.
 func (c *Clock) Append(b []byte) []byte {
-	c.settle()
 	b = append(b, Format)
-	b = binary.AppendUvarint(b, uint64(len(c.entries)))
-	for _, e := range c.entries {
+	b = binary.AppendUvarint(b, uint64(c.Actors()))
+	for e := range c.Entries() {
 		b = binary.BigEndian.AppendUint64(b, uint64(e.Actor))
 		b = binary.AppendUvarint(b, e.Base)
 		b = binary.AppendUvarint(b, uint64(len(e.Above)))
@@ -268,10 +267,13 @@ func DecodeClock(b []byte) (Clock, error) {
 	d.format()
 	var c Clock
 	n := d.count(10)
-	if n > 0 {
+	if n > manyActors {
+		c.past = make(Vector, 0, n)
+	} else if n > 0 {
 		c.entries = make([]Entry, 0, n)
 	}
-	for range n {
+	var previous Actor
+	for i := range n {
 		e := Entry{Actor: Actor(d.uint64()), Base: d.uvarint()}
 		last := e.Base
 		runs := d.count(2)
@@ -292,13 +294,18 @@ func DecodeClock(b []byte) (Clock, error) {
 		if e.Base == 0 && len(e.Above) == 0 {
 			d.fail("empty clock entry")
 		}
-		if k := len(c.entries); k > 0 && c.entries[k-1].Actor >= e.Actor {
+		if i > 0 && previous >= e.Actor {
 			d.fail("clock out of order")
 		}
 		if d.err != nil {
 			break
 		}
-		c.entries = append(c.entries, e)
+		previous = e.Actor
+		if n > manyActors && len(e.Above) == 0 {
+			c.past = append(c.past, Dot{e.Actor, e.Base})
+		} else {
+			c.entries = append(c.entries, e)
+		}
 	}
 	if err := d.end(); err != nil {
 		return Clock{}, err

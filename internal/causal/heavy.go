@@ -118,11 +118,7 @@ func ClockOf(dots []Dot) (c Clock) {
 // AddRange marks a run of an actor's dots as processed.
 func (c *Clock) AddRange(a Actor, r Range) {
 	c.settle()
-	i, ok := c.find(a)
-	if !ok {
-		c.entries = slices.Insert(c.entries, i, Entry{Actor: a})
-	}
-	if e := &c.entries[i]; r.From-1 > c.Max(a) {
+	if e := c.edit(a); r.From-1 > c.Max(a) {
 		e.Above = append(e.Above, r)
 	} else {
 		e.union(&Entry{Above: []Range{r}})
@@ -132,8 +128,8 @@ func (c *Clock) AddRange(a Actor, r Range) {
 // Meets reports whether two clocks have a dot in common.
 func (c *Clock) Meets(o *Clock) bool {
 	c.settle()
-	for _, theirs := range o.Entries() {
-		if i, ok := c.find(theirs.Actor); ok && c.entries[i].meets(&theirs) {
+	for theirs := range o.Entries() {
+		if mine := c.of(theirs.Actor); mine.meets(&theirs) {
 			return true
 		}
 	}

@@ -65,7 +65,7 @@ func (c Row) Unpacked() Row {
 	v.Payload = nil
 	versions := append(slices.Delete(slices.Clone(c.Versions), i, i+1), v)
 	left := MaxShedElements
-	for _, e := range others.Entries() {
+	for e := range others.Entries() {
 		for _, run := range append([]Range{{1, e.Base}}, e.Above...) {
 			for seq := run.From; seq <= min(run.To, c.Vector.Of(e.Actor)) && left > 0; seq++ {
 				v.Dot, left = Dot{e.Actor, seq}, left-1

@@ -191,8 +191,8 @@ func (w *world) flush(p *peer, i int) {
 // check compares every peer with its reference.
 func (w *world) check(t *rapid.T) {
 	for i, p := range w.peers {
-		if !sameEntries(p.Clock.Entries(), p.clock.clock()) {
-			t.Fatalf("peer %d: clock %v, want %v", i, p.Clock.Entries(), p.clock.clock())
+		if !sameEntries(p.Clock.list(), p.clock.clock()) {
+			t.Fatalf("peer %d: clock %v, want %v", i, p.Clock.list(), p.clock.clock())
 		}
 		for key := range w.all {
 			row := p.view(key)

@@ -37,7 +37,7 @@ func (x *Executor) forgetLog() {
 	x.tick(func(int64) {
 		for _, p := range x.member.MergingPartitions(x.store.Partitions()) {
 			var to causal.Vector
-			for _, e := range x.store.Replica(p).Clock.Entries() {
+			for e := range x.store.Replica(p).Clock.Entries() {
 				if e.Base > 0 {
 					to = append(to, causal.Dot{Actor: e.Actor, Seq: e.Base})
 				}

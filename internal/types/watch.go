@@ -76,7 +76,7 @@ func markOf(c *Call, stored []byte) Mark {
 // pastOf returns the Past of a mark, for the actors that have written most.
 func pastOf(clock *causal.Clock) causal.Vector {
 	var past causal.Vector
-	for _, e := range clock.Entries() {
+	for e := range clock.Entries() {
 		if e.Base > 0 {
 			past = append(past, causal.Dot{Actor: e.Actor, Seq: e.Base})
 		}

@@ -141,7 +141,7 @@ func (w *World) trim() {
 func (w *World) trimAt(n *node, p ring.Partition, some func(causal.Actor) bool) {
 	var to causal.Vector
 	clock := &n.disk.live[p].Clock
-	for _, e := range clock.Entries() {
+	for e := range clock.Entries() {
 		if e.Base > 0 && some(e.Actor) {
 			to = to.With(causal.Dot{Actor: e.Actor, Seq: e.Base})
 		}

@@ -50,7 +50,7 @@ func init() {
 			}
 		})
 		after(as.remove, RemovedUnseen, func(c *types.Call) {
-			for _, e := range c.Clock.Entries() {
+			for e := range c.Clock.Entries() {
 				c.After.Vector = c.After.Vector.Join(causal.Vector{{Actor: e.Actor, Seq: c.Clock.Max(e.Actor)}})
 			}
 		})

@@ -33,7 +33,7 @@ func (d *disk) Collect(ref wire.Ref, left causal.Row, over causal.Vector) {
 func (d *disk) Trim(p ring.Partition, to causal.Vector) {
 	if bug(TrimAboveGaps) {
 		to = causal.Vector{}
-		for _, e := range d.live[p].Clock.Entries() {
+		for e := range d.live[p].Clock.Entries() {
 			to = to.With(causal.Dot{Actor: e.Actor, Seq: d.synced[p].Clock.Max(e.Actor)})
 		}
 	}

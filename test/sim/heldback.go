@@ -32,7 +32,7 @@ func (o *oracle) heldBack(soon int64) string {
 				continue
 			}
 			at := fmt.Sprintf("node %d partition %d", n.index, p)
-			for _, e := range r.Clock.Entries() {
+			for e := range r.Clock.Entries() {
 				if len(e.Above) > 0 {
 					return fmt.Sprintf("%s has a hole below %s",
 						at, o.name(causal.Dot{Actor: e.Actor, Seq: e.Above[0].From}))
@@ -58,7 +58,7 @@ func (o *oracle) heldBack(soon int64) string {
 					return fmt.Sprintf("%s has a tombstone or an expired version, key %s: %s", at, key, o.names(row))
 				}
 			}
-			for _, e := range r.Clock.Entries() {
+			for e := range r.Clock.Entries() {
 				if d := (causal.Dot{Actor: e.Actor, Seq: e.Base}); e.Base > 0 && !r.Watermark.Covers(d) {
 					return fmt.Sprintf("%s has a watermark below %s", at, o.name(d))
 				}

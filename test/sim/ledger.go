@@ -187,7 +187,7 @@ func (n *node) hideGaps(peer int, msg *wire.Message) {
 	if _, withRows := n.asked[question{peer, msg.ID}]; !withRows {
 		return
 	}
-	for _, e := range msg.Clock.Entries() {
+	for e := range msg.Clock.Entries() {
 		all := causal.Upto(e.Actor, math.MaxInt32)
 		msg.Clock.Union(&all)
 	}

@@ -148,7 +148,7 @@ func (n *node) writing(d causal.Dot) bool {
 
 func withoutHoles(c *causal.Clock) *causal.Clock {
 	var out causal.Clock
-	for _, e := range c.Entries() {
+	for e := range c.Entries() {
 		for seq := uint64(1); seq <= c.Max(e.Actor); seq++ {
 			out.Add(causal.Dot{Actor: e.Actor, Seq: seq})
 		}

@@ -69,7 +69,7 @@ func (n *node) describe(p ring.Partition, r *replica) string {
 }
 
 func (o *oracle) clockNames(c causal.Clock) (text string) {
-	for _, e := range c.Entries() {
+	for e := range c.Entries() {
 		text += " " + o.name(causal.Dot{Actor: e.Actor, Seq: e.Base})
 		if len(e.Above) > 0 {
 			text += fmt.Sprint(e.Above)

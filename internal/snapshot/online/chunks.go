@@ -71,7 +71,7 @@ func (c *chunker) gaps() (gaps causal.Clock) {
 	clock := c.rows.clock
 	for _, last := range c.uncovered {
 		next := clock.Base(last.Actor) + 1
-		for _, e := range clock.Entries() {
+		for e := range clock.Entries() {
 			for _, run := range e.Above {
 				if e.Actor == last.Actor && run.From <= last.Seq {
 					gaps.AddRange(last.Actor, causal.Range{From: next, To: run.From - 1})

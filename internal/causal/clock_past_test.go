@@ -1,0 +1,122 @@
+package causal
+
+import (
+	"bytes"
+	"math/rand"
+	"runtime"
+	"slices"
+	"testing"
+)
+
+func (c *Clock) list() []Entry { return slices.Collect(c.Entries()) }
+
+// modelledClock is a clock, and the set of dots that it must hold.
+type modelledClock struct {
+	Clock
+	want dots
+}
+
+const modelActors, modelSeqs = 60, 3
+
+func (m *modelledClock) check(t *testing.T, seed int64) {
+	t.Helper()
+	var plain Clock // has nothing in past
+	for a := Actor(1); a <= modelActors; a++ {
+		var one Clock
+		for seq := uint64(1); seq <= modelSeqs; seq++ {
+			d := Dot{a, seq}
+			if m.want[d] {
+				one.Add(d)
+			}
+			if m.Contains(d) != m.want[d] || m.Through(d) != one.Through(d) && !m.want[Dot{a, seq + 1}] {
+				t.Fatalf("seed %d: wrong about %v: %v", seed, d, m.list())
+			}
+		}
+		only := m.Only(a)
+		if m.Base(a) != one.Base(a) || m.Max(a) != one.Max(a) || !only.Equal(&one) {
+			t.Fatalf("seed %d: wrong about actor %d: %v", seed, a, m.list())
+		}
+		plain.entries = append(plain.entries, one.entries...)
+	}
+	if !bytes.Equal(m.Append(nil), plain.Append(nil)) || m.Digest() != plain.Digest() || !m.Equal(&plain) ||
+		m.Len() != uint64(len(m.want)) || m.IsZero() != (len(m.want) == 0) {
+		t.Fatalf("seed %d: %v, want %v", seed, m.list(), plain.list())
+	}
+}
+
+// Clocks that share ended actors stay independent sets of dots, with the encoding and digest of any equal clock.
+func TestClocksWithManyActorsAreSetsOfDots(t *testing.T) {
+	archived := 0
+	for seed := range int64(30) {
+		r := rand.New(rand.NewSource(seed))
+		clocks := [2]*modelledClock{{want: dots{}}, {want: dots{}}}
+		for range 300 {
+			i := r.Intn(2)
+			m, other := clocks[i], clocks[1-i]
+			m.step(t, r, other)
+			m.check(t, seed)
+			other.check(t, seed)
+			archived += len(m.past)
+		}
+	}
+	if archived == 0 {
+		t.Error("no actor was moved to past")
+	}
+}
+
+func (m *modelledClock) step(t *testing.T, r *rand.Rand, other *modelledClock) {
+	a := Actor(1 + r.Intn(modelActors))
+	d := Dot{a, uint64(1 + r.Intn(modelSeqs))}
+	switch r.Intn(40) {
+	case 0:
+		m.Clock, m.want = other.Clone(), dots{}
+		m.want.add(other.want)
+	case 1:
+		if m.Covers(&other.Clock) != other.want.within(m.want) {
+			t.Fatalf("Covers is wrong for %v and %v", m.list(), other.list())
+		}
+		m.Union(&other.Clock)
+		m.want.add(other.want)
+	case 2:
+		decoded, err := DecodeClock(m.Append(nil))
+		if err != nil {
+			t.Fatal(err)
+		}
+		m.Clock = decoded
+	case 3, 4, 5:
+		m.RemoveUpTo(a, d.Seq)
+		for seq := range d.Seq {
+			delete(m.want, Dot{a, seq + 1})
+		}
+	case 6, 7, 8:
+		m.AddRange(a, Range{d.Seq, d.Seq})
+		m.want[d] = true
+	default:
+		if r.Intn(4) > 0 {
+			d.Seq = min(m.Base(a)+1, modelSeqs)
+		}
+		if m.Add(d) == m.want[d] {
+			t.Fatalf("Add is wrong about %v", d)
+		}
+		m.want[d] = true
+	}
+}
+
+func TestACopyOfAClockSharesItsEndedActors(t *testing.T) {
+	const actors, copies = 4000, 100
+	var c Clock
+	for a := range Actor(actors) {
+		c.Add(Dot{a + 2, 1})
+		c.Add(Dot{1, uint64(a + 1)}) // a node that never restarts
+	}
+	var before, after runtime.MemStats
+	kept := make([]Clock, 0, copies)
+	runtime.ReadMemStats(&before)
+	for range copies {
+		kept = append(kept, c.Clone())
+	}
+	runtime.ReadMemStats(&after)
+	if perActor := float64(after.TotalAlloc-before.TotalAlloc) / copies / actors; perActor > 6 || !kept[0].Equal(&c) {
+		t.Errorf("a copy takes %.1f bytes for each actor", perActor)
+	}
+}
