@@ -55,15 +55,7 @@ func (m *Collector) trimOne(now int64, p ring.Partition) {
 // rows would omit different parts of their vectors in comparisons.
 func (m *Collector) watermarkLags(p ring.Partition) bool {
 	rep := m.store.Replica(p)
-	if rep == nil || rep.Syncing {
-		return false
-	}
-	for e := range rep.Clock.Entries() {
-		if e.Base > 0 && !rep.Watermark.Covers(causal.Dot{Actor: e.Actor, Seq: e.Base}) {
-			return true
-		}
-	}
-	return false
+	return rep != nil && !rep.Syncing && !rep.Watermark.CoversAll(rep.Clock.Bases())
 }
 
 // checkStable asserts that every owner is known to hold all dots up to stable durably.

@@ -186,16 +186,10 @@ func (m *PeerClocks) Stable(p ring.Partition) (v causal.Vector, known bool) {
 			return nil, false
 		}
 	}
-	counts := func(peer ring.NodeID) bool { return m.ring.Position(p, peer) >= 0 || m.up[peer] }
-	for e := range own.Entries() {
-		base := e.Base
-		for i := range m.known[p] {
-			if counts(m.known[p][i].peer) {
-				base = min(base, m.known[p][i].durable.Base(e.Actor))
-			}
-		}
-		if base > 0 {
-			v = append(v, causal.Dot{Actor: e.Actor, Seq: base})
+	v = own.Bases()
+	for i := range m.known[p] {
+		if x := &m.known[p][i]; m.ring.Position(p, x.peer) >= 0 || m.up[x.peer] {
+			v = x.durable.Limit(v)
 		}
 	}
 	return v, true

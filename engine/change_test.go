@@ -59,7 +59,7 @@ func (c *change) collect(t testing.TB, key string) {
 
 // trim removes the older part of the log.
 func (c *change) trim() {
-	to := bases(&c.s.Replica(0).Clock)
+	to := c.s.Replica(0).Clock.Bases()
 	for i := range to {
 		to[i].Seq = 1 + c.rng.Uint64N(to[i].Seq)
 	}

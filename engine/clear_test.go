@@ -23,7 +23,7 @@ func (x *pagedStore) fillStrings() {
 	x.write(0, 2000, 1, 0)
 	for i := range clearedKeys {
 		set(x.t, x.Store, 0, fmt.Sprint("key", i), noise(i, 1000), 0)
-		x.Trim(0, bases(&x.Replica(0).Clock))
+		x.Trim(0, x.Replica(0).Clock.Bases())
 		must(x.t, x.EndTick())
 	}
 	x.checkpointAll()

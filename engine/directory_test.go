@@ -157,7 +157,7 @@ func TestStoresShareOneDisk(t *testing.T) {
 						x.set(p, fmt.Sprint(keys[i]), noise(keys[i]*4+i, smallValue))
 						keys[i]++
 					}
-					s.Trim(p, bases(&s.Replica(p).Clock))
+					s.Trim(p, s.Replica(p).Clock.Bases())
 				}
 			})
 			x.idle(80)
@@ -217,7 +217,7 @@ func TestAHoleAcrossStoresIsClosedByEach(t *testing.T) {
 		x := newThreaded(t, disk).create(1)
 		for p := range ring.Partition(16) {
 			x.set(p, "key", "value")
-			x.stores[0].Trim(p, bases(&x.parts[p].clock))
+			x.stores[0].Trim(p, x.parts[p].clock.Bases())
 		}
 		x.close()
 		x.open(4) // all rows are in one block now

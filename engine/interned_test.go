@@ -21,7 +21,7 @@ func TestSnapshotsOfAReplicaShareTheirEndedActors(t *testing.T) {
 		if restart%250 != 249 {
 			continue
 		}
-		r.Watermark = bases(&r.Clock)
+		r.Watermark = r.Clock.Bases()
 		snapshot := snapshotRow(0, &r).value
 		x := intern(snapshot)
 		if !bytes.Equal(x.bytes(), snapshot) {

@@ -108,7 +108,7 @@ func (s *checkpoints) capLog() {
 		}
 		r := s.replicas.of(x.p)
 		before := r.logged.n
-		s.Trim(x.p, bases(&r.Clock))
+		s.Trim(x.p, r.Clock.Bases())
 		total -= int64(x.kept) * row
 		trimmed, entries = trimmed+1, entries+before-r.logged.n
 	}

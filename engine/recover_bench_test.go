@@ -44,7 +44,7 @@ func BenchmarkOpen(b *testing.B) {
 				must(b, s.EndTick())
 				s.Recycle()
 				if p := ps[i/250%256]; i > 0 { // else filling takes even longer
-					s.Trim(p, bases(&s.Replica(p).Clock))
+					s.Trim(p, s.Replica(p).Clock.Bases())
 				}
 			}
 			st := s.Stats()

@@ -91,7 +91,7 @@ func TestWritesLastAfterALogThatTheMarkNeededIsLost(t *testing.T) {
 	must(t, s.Create(0))
 	for s.Stats().Spills == 0 {
 		set(t, s, 0, "hot", strings.Repeat("v", 500), 0)
-		s.Trim(0, bases(&s.Replica(0).Clock))
+		s.Trim(0, s.Replica(0).Clock.Bases())
 		must(t, s.EndTick())
 		turned(t, s)
 	}

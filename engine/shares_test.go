@@ -40,7 +40,7 @@ func (x *threaded) load(p ring.Partition, bytes int, trim bool, observe func()) 
 			continue
 		}
 		if trim {
-			s.Trim(p, bases(&s.Replica(p).Clock))
+			s.Trim(p, s.Replica(p).Clock.Bases())
 		}
 		x.idle(1)
 		observe()

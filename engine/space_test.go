@@ -45,7 +45,7 @@ func noise(i, size int) string {
 
 func (x *smallStore) tick() {
 	x.t.Helper()
-	x.Trim(0, bases(&x.Replica(0).Clock))
+	x.Trim(0, x.Replica(0).Clock.Bases())
 	must(x.t, x.EndTick())
 	time.Sleep(20 * time.Millisecond)
 	_, err := x.Maintain(256)

@@ -224,7 +224,7 @@ func (x *threaded) act(p ring.Partition, rng *rand.Rand) {
 	case dice == 1:
 		x.recreate(p)
 	case dice < 20:
-		s.Trim(p, bases(&s.Replica(p).Clock))
+		s.Trim(p, s.Replica(p).Clock.Bases())
 	case dice < 40:
 		x.hint(p, key, value)
 	case dice < 50:

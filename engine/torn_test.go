@@ -276,7 +276,7 @@ func TestATrimWhileACheckpointMeetsCorruption(t *testing.T) {
 	if !s.checkpoint.needsSalvage {
 		t.Fatal("the checkpoint did not meet the corruption")
 	}
-	s.Trim(0, bases(&s.Replica(0).Clock))
+	s.Trim(0, s.Replica(0).Clock.Bases())
 	must(t, s.EndTick())
 	s.salvage(s.checkpoint)
 	must(t, w.spill(s.checkpoint))

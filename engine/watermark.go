@@ -63,14 +63,3 @@ func (r *replica) take(e *format.Entry) error {
 	}
 	return err
 }
-
-// bases returns the vector up to which a clock has no gaps.
-func bases(c *causal.Clock) causal.Vector {
-	v := make(causal.Vector, 0, c.Actors())
-	for e := range c.Entries() {
-		if e.Base > 0 {
-			v = append(v, causal.Dot{Actor: e.Actor, Seq: e.Base})
-		}
-	}
-	return v
-}

@@ -109,7 +109,7 @@ func TestTrimmedEntriesLeaveWithTheirSegment(t *testing.T) {
 	for i := range 20_000 {
 		set(t, s, 0, fmt.Sprint("key", i), strings.Repeat("v", 100), 0)
 		if i%100 == 99 {
-			s.Trim(0, bases(&s.Replica(0).Clock))
+			s.Trim(0, s.Replica(0).Clock.Bases())
 			must(t, s.EndTick())
 			turned(t, s)
 		}
@@ -126,7 +126,7 @@ func TestTrimmedEntriesLeaveWithTheirSegment(t *testing.T) {
 		for i := range 100 {
 			set(t, s, 0, fmt.Sprint("key", i), strings.Repeat("v", 100), 0)
 		}
-		s.Trim(0, bases(&s.Replica(0).Clock))
+		s.Trim(0, s.Replica(0).Clock.Bases())
 		must(t, s.EndTick())
 	}
 	if n := disk.segments.Load(); n != 1 || s.Logged(1) != 1 {
@@ -170,7 +170,7 @@ func TestTheIndexOfTheLogCountsAsMemory(t *testing.T) {
 	must(t, s.EndTick())
 	s.indexDots()
 	before := s.rows.Used()
-	s.Trim(0, bases(&s.Replica(0).Clock))
+	s.Trim(0, s.Replica(0).Clock.Bases())
 	if n := before - s.rows.Used(); n != 1000*dotAtSize {
 		t.Fatalf("%d bytes are free after a trim of 1000 entries", n)
 	}
@@ -311,10 +311,10 @@ func trimsLate(t *testing.T, segments uint32) {
 	written := map[uint32]causal.Vector{} // by the end of a segment
 	for i := 0; s.Stats().Spills < 5; i++ {
 		set(t, s, 0, fmt.Sprint("key", i), strings.Repeat("v", 100), 0)
-		written[s.wal.Segment()] = bases(&s.Replica(0).Clock)
+		written[s.wal.Segment()] = s.Replica(0).Clock.Bases()
 		s.Trim(0, written[s.wal.Segment()-segments])
 		set(t, s, 1, "early", "v", 0) // the other partitions can be trimmed already
-		s.Trim(1, bases(&s.Replica(1).Clock))
+		s.Trim(1, s.Replica(1).Clock.Bases())
 		must(t, s.EndTick())
 		turned(t, s)
 		settle(t, s, func() bool { return s.checkpoint == nil })

@@ -185,7 +185,8 @@ func (s *writer) AdoptClock(p ring.Partition, c *causal.Clock) {
 // tick. It does nothing if the watermark already covers the vector.
 func (s *writer) Trim(p ring.Partition, to causal.Vector) {
 	r := s.replicas.of(p)
-	if r.Watermark.CoversAll(to) {
+	to = to.Above(r.Watermark) // most entries are those of actors that ended long ago
+	if len(to) == 0 {
 		return
 	}
 	s.raise(r, to)

@@ -8,7 +8,7 @@ func TestClocksOfOneActor(t *testing.T) {
 		c.Add(d)
 	}
 	two := c.Only(2)
-	if two.Base(2) != 2 || two.Max(2) != 5 || two.Contains(Dot{1, 1}) || two.Actors() != 1 {
+	if two.Base(2) != 2 || two.Max(2) != 5 || two.Contains(Dot{1, 1}) || two.actors() != 1 {
 		t.Fatalf("%+v", two)
 	}
 	two.Add(Dot{2, 4})

@@ -203,12 +203,13 @@ func (e *Entry) union(o *Entry) {
 // Covers reports whether every dot of o is in c.
 func (c *Clock) Covers(o *Clock) bool {
 	c.settle()
-	for e := range o.Entries() {
+	o.settle()
+	for _, e := range o.entries {
 		if mine := c.of(e.Actor); !mine.covers(&e) {
 			return false
 		}
 	}
-	return true
+	return c.CoversVector(o.past)
 }
 
 func (e *Entry) covers(o *Entry) bool {
@@ -228,12 +229,38 @@ func (e *Entry) covers(o *Entry) bool {
 
 // CoversVector reports whether the clock has every dot up to each entry of v, that is, whether its bases reach v.
 func (c *Clock) CoversVector(v Vector) bool {
+	past := walk(c.past)
 	for _, d := range v {
-		if c.Base(d.Actor) < d.Seq {
+		if (len(past) == 0 || past.next(d.Actor) < d.Seq) && c.Base(d.Actor) < d.Seq {
 			return false
 		}
 	}
 	return true
+}
+
+// Bases returns the vector up to which the clock has no gaps, in a new slice.
+func (c *Clock) Bases() Vector {
+	v := make(Vector, 0, len(c.past)+len(c.entries))
+	for e := range c.Entries() {
+		if e.Base > 0 {
+			v = append(v, Dot{e.Actor, e.Base})
+		}
+	}
+	return v
+}
+
+// Limit lowers v to the clock's bases, in place, and returns what remains of it.
+func (c *Clock) Limit(v Vector) Vector {
+	past, kept := walk(c.past), v[:0]
+	for _, d := range v {
+		if past.next(d.Actor) < d.Seq {
+			d.Seq = min(d.Seq, c.Base(d.Actor))
+		}
+		if d.Seq > 0 {
+			kept = append(kept, d)
+		}
+	}
+	return kept
 }
 
 // Clone returns an independent copy.

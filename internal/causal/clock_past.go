@@ -79,8 +79,8 @@ func (c *Clock) each(yield func(Entry) bool) {
 	}
 }
 
-// Actors returns the number of actors that the clock has entries for.
-func (c *Clock) Actors() int {
+// actors returns the number of actors that the clock has entries for.
+func (c *Clock) actors() int {
 	n := len(c.past)
 	for i := range c.entries {
 		if c.past.Of(c.entries[i].Actor) == 0 {

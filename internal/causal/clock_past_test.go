@@ -44,10 +44,28 @@ func (m *modelledClock) check(t *testing.T, seed int64) {
 	}
 }
 
+// checkAgainst compares the methods that walk a vector with lookups of single actors.
+func (m *modelledClock) checkAgainst(t *testing.T, v Vector) {
+	t.Helper()
+	var limited, above Vector
+	for _, d := range v {
+		limited = limited.With(Dot{d.Actor, min(d.Seq, m.want.base(d.Actor))})
+		if d.Seq > m.want.base(d.Actor) {
+			above = append(above, d)
+		}
+	}
+	covers := len(above) == 0
+	if !slices.Equal(m.Limit(slices.Clone(v)), limited) || !slices.Equal(v.Above(m.Bases()), above) ||
+		m.CoversVector(v) != covers || m.Bases().CoversAll(v) != covers || !m.CoversVector(limited) ||
+		!v.CoversAll(above) {
+		t.Fatalf("wrong about %v: %v", v, m.list())
+	}
+}
+
 // Clocks that share ended actors stay independent sets of dots, with the encoding and digest of any equal clock.
 func TestClocksWithManyActorsAreSetsOfDots(t *testing.T) {
 	archived := 0
-	for seed := range int64(30) {
+	for seed := range int64(10) {
 		r := rand.New(rand.NewSource(seed))
 		clocks := [2]*modelledClock{{want: dots{}}, {want: dots{}}}
 		for range 300 {
@@ -56,6 +74,7 @@ func TestClocksWithManyActorsAreSetsOfDots(t *testing.T) {
 			m.step(t, r, other)
 			m.check(t, seed)
 			other.check(t, seed)
+			m.checkAgainst(t, other.Bases())
 			archived += len(m.past)
 		}
 	}

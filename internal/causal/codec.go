@@ -246,7 +246,7 @@ func cutUvarint(b []byte) (x uint64, rest []byte, ok bool) {
 // end and the length less one.
 func (c *Clock) Append(b []byte) []byte {
 	b = append(b, Format)
-	b = binary.AppendUvarint(b, uint64(c.Actors()))
+	b = binary.AppendUvarint(b, uint64(c.actors()))
 	for e := range c.Entries() {
 		b = binary.BigEndian.AppendUint64(b, uint64(e.Actor))
 		b = binary.AppendUvarint(b, e.Base)

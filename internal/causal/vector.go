@@ -35,13 +35,47 @@ func (v Vector) Covers(d Dot) bool { return d.Seq <= v.Of(d.Actor) }
 
 // CoversAll reports whether every entry of w is covered.
 func (v Vector) CoversAll(w Vector) bool {
+	rest := walk(v)
 	for _, d := range w {
-		if !v.Covers(d) {
+		if rest.next(d.Actor) < d.Seq {
 			return false
 		}
 	}
 	return true
 }
+
+// Above returns the entries of v that w does not cover, in a new slice.
+func (v Vector) Above(w Vector) (above Vector) {
+	rest := walk(w)
+	for _, d := range v {
+		if rest.next(d.Actor) < d.Seq {
+			above = append(above, d)
+		}
+	}
+	return above
+}
+
+// walk is the rest of a vector whose entries are looked up in ascending order. Vectors and clocks of one partition have
+// nearly the same actors, so a lookup usually takes one step instead of a search.
+type walk Vector
+
+// next is Vector.Of for an actor above all that it was called with.
+func (w *walk) next(a Actor) (seq uint64) {
+	v := *w
+	if len(v) > scannedEntries && v[1].Actor < a {
+		i, _ := slices.BinarySearchFunc(v, a, byActor)
+		v = v[i:]
+	}
+	for ; len(v) > 0 && v[0].Actor <= a; v = v[1:] {
+		if v[0].Actor == a {
+			seq = v[0].Seq
+		}
+	}
+	*w = v
+	return seq
+}
+
+func byActor(d Dot, a Actor) int { return cmp.Compare(d.Actor, a) }
 
 // Raise raises the entry of d's actor to cover d, if the vector has such an entry.
 func (v Vector) Raise(d Dot) {
@@ -57,7 +91,7 @@ func (v Vector) With(d Dot) Vector {
 	if d.Seq == 0 { // not a dot, and a zero entry cannot be encoded
 		return v
 	}
-	i, found := slices.BinarySearchFunc(v, d.Actor, func(e Dot, a Actor) int { return cmp.Compare(e.Actor, a) })
+	i, found := slices.BinarySearchFunc(v, d.Actor, byActor)
 	if found {
 		v[i].Seq = max(v[i].Seq, d.Seq)
 		return v

@@ -1,7 +1,6 @@
 package executor
 
 import (
-	"shoal/internal/causal"
 	"shoal/internal/wire"
 )
 
@@ -36,13 +35,7 @@ func (s *Set) ForgetLog() {
 func (x *Executor) forgetLog() {
 	x.tick(func(int64) {
 		for _, p := range x.member.MergingPartitions(x.store.Partitions()) {
-			var to causal.Vector
-			for e := range x.store.Replica(p).Clock.Entries() {
-				if e.Base > 0 {
-					to = append(to, causal.Dot{Actor: e.Actor, Seq: e.Base})
-				}
-			}
-			x.store.Trim(p, to)
+			x.store.Trim(p, x.store.Replica(p).Clock.Bases())
 		}
 	})
 }

@@ -75,12 +75,7 @@ func markOf(c *Call, stored []byte) Mark {
 
 // pastOf returns the Past of a mark, for the actors that have written most.
 func pastOf(clock *causal.Clock) causal.Vector {
-	var past causal.Vector
-	for e := range clock.Entries() {
-		if e.Base > 0 {
-			past = append(past, causal.Dot{Actor: e.Actor, Seq: e.Base})
-		}
-	}
+	past := clock.Bases()
 	if len(past) > maxPastActors {
 		slices.SortStableFunc(past, func(a, b causal.Dot) int { return cmp.Compare(b.Seq, a.Seq) })
 		past = past[:maxPastActors]
