@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -92,15 +93,17 @@ func (o *Operator) SettleImports(ctx context.Context, timeout time.Duration, fen
 }
 
 // laggingVoters names a strong database whose voters lack a part of the log, or returns "". written keeps the end of
-// each log as it was first seen, so that later writes do not prolong the wait.
+// each log as it was first seen, so that later writes do not prolong the wait. Importers write only to the databases
+// under import, if there are any, so the state of another database must not stop them.
 func (o *Operator) laggingVoters(written map[int]uint64) string {
 	m := o.Membership.Map()
-	if m.RaftDatabases() == 0 {
+	dbs := m.RaftDatabases() & cmp.Or(m.Imports(), ring.AllDatabases)
+	if dbs == 0 {
 		return ""
 	}
 	s := o.survey(m)
 	var first string
-	for _, db := range m.RaftDatabases().List() {
+	for _, db := range dbs.List() {
 		g := s.group(db)
 		if g.Mode != ring.Strong {
 			continue
