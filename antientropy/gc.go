@@ -459,7 +459,7 @@ func (m *Collector) waits(
 	}
 	extensions := m.extensionsUnknown(now, p, row, expired) // it starts its syncs while the row waits for a dot
 	if dot == (causal.Dot{}) {
-		return dot, max(recentTombstone(row, expired), extensions), row.Vector
+		return dot, max(recentTombstone(row, expired), extensions, m.awaitWatermarks(now, p, row, expired)), row.Vector
 	}
 	switch until = rep.RemovableAt(row); {
 	case until != 0 && until <= expired:

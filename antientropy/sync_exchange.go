@@ -156,7 +156,7 @@ func (m *Syncer) onSynced(now int64, from ring.NodeID, msg *wire.Message) {
 	if !rep.Clock.Covers(msg.Clock) {
 		m.store.AdoptClock(msg.Partition, msg.Clock)
 	}
-	e.caughtUp, e.more = !e.more, false
+	e.caughtUp, e.more, e.watermark = !e.more, false, slices.Clone(msg.Watermark)
 	if !e.caughtUp && m.ring.IsLearner(msg.Partition, m.cfg.Self) {
 		e.due = now // after a pause, the writes of that pause would again need several answers
 		m.followUp(now, e)

@@ -148,9 +148,7 @@ func (r *Replica) Admit(row, in Row) Admitted {
 	in = r.incoming(in)
 	switch {
 	case r.collectedBefore(&row, &in):
-		out := r.admit(Row{Vector: row.Vector}, in.Flat(), nil)
-		out.Changed = true
-		return out
+		return r.admitSuccessor(row, in)
 	case in.Delta != nil:
 		return r.admitDelta(row, in)
 	case row.Elements != nil && in.Elements == nil && in.Vector.CoversAll(row.Vector) &&

@@ -59,3 +59,26 @@ func TestALateWriteFromBeforeTheDeadlineMergesWithTheCollection(t *testing.T) {
 		t.Errorf("the set has %s members and the TTL %s", members, ttl)
 	}
 }
+
+// The writer may never have had the old key, and the newest TTL then decides, as for any concurrent keys.
+func TestACollectionThatAnOwnerMayLackMergesWithANewerOne(t *testing.T) {
+	a, b := sides(t)
+	b.say("sadd k old; expire k 10")
+	a.now += 12_000
+	a.say("sadd k new; expire k 100")
+	if got := b.r.Admit(b.rows["k"], a.rows["k"]).Row; got.LiveCount(a.now) != 2 || got.NeedsBurial() {
+		t.Errorf("the merged row is %+v", got)
+	}
+}
+
+// The write may only have been delayed, so that its writer has merged the two keys and must learn of the drop.
+func TestDroppingACollectionForItsSuccessorLeavesATombstone(t *testing.T) {
+	a, b := sides(t)
+	b.say("sadd k old; expire k 10")
+	b.r.Watermark = slices.Clone(b.rows["k"].Vector)
+	a.now += 12_000
+	a.say("sadd k new; expire k 100")
+	if got := b.r.Admit(b.rows["k"], a.rows["k"]).Row; got.LiveCount(a.now) != 1 || !got.NeedsBurial() {
+		t.Errorf("the merged row is %+v", got)
+	}
+}

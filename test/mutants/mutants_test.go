@@ -100,11 +100,6 @@ var mutants = []mutant{
 		"./antientropy", "TestAQueuedRequestKeepsItsClock",
 	},
 	{
-		"a collection that another owner has collected is merged", "internal/causal/replica.go",
-		"case r.collectedBefore(&row, &in):", "case false:",
-		"./internal/types", "TestANewKeysTTLRevivesNothingOfItsLastLife",
-	},
-	{
 		"a shed string ends no count", "internal/causal/count.go",
 		" || x.Kind == KindShedString", "",
 		"./internal/causal", "TestAShedStringStillEndsACount",

@@ -36,10 +36,7 @@ func (o *oracle) checkRow(d *disk, r *replica, key string, before, after causal.
 		if f == nil || after.Find(dot) != nil || f.collected || f.forgotten || outdated(&before.Versions[i], after) {
 			continue
 		}
-		// The repair of a corrupt row omits versions that have expired on all nodes, which removes them elsewhere too.
-		// This replica may not have had the TTL version that ended an element.
-		past := func(end int64) bool { return end != 0 && end <= o.w.now+epochMs-2*skewBound }
-		if o.w.cfg.corruptions > 0 && (past(before.Versions[i].Expiry) || f.kind.Element() && past(f.expiry)) {
+		if o.repairMayOmit(f, &before.Versions[i]) {
 			continue
 		}
 		if !o.seenByOneOf(f, after) && !o.flushed(f) && !o.overruled(f) {
@@ -62,6 +59,7 @@ func (o *oracle) checkRow(d *disk, r *replica, key string, before, after causal.
 				d.node, o.name(f.dot), key, f.value, o.names(after))
 		}
 		o.checkCopies(d, f, after)
+		o.checkStaysExpired(d, f, after)
 		o.checkWhole(d, f, after)
 		for j := range after.Versions[:i] {
 			g := o.byDot[after.Versions[j].Dot]
@@ -72,6 +70,13 @@ func (o *oracle) checkRow(d *disk, r *replica, key string, before, after causal.
 			}
 		}
 	}
+}
+
+// repairMayOmit reports whether a version has expired on all nodes, in a world with corruption. The repair of a corrupt
+// row omits it, which removes it elsewhere too. Its holder may not have had the TTL version that ended an element.
+func (o *oracle) repairMayOmit(f *fact, v *causal.Version) bool {
+	past := func(end int64) bool { return end != 0 && end <= o.w.now+epochMs-2*skewBound }
+	return o.w.cfg.corruptions > 0 && (past(v.Expiry) || f.kind.Element() && past(f.expiry))
 }
 
 // behind reports whether a disk's replica lacks a dot below another replica's GC watermark.
@@ -273,7 +278,8 @@ func (o *oracle) holds(row causal.Row, f *fact) bool {
 	row = row.Unpacked()
 	for i := range row.Versions {
 		if x := o.byDot[row.Versions[i].Dot]; x == f || x != nil && x.seen.has(f.n) ||
-			x != nil && row.Vector.Covers(f.dot) && (o.followsOverruling(x, f) || o.evicted(f) || o.lapsed(f)) {
+			x != nil && row.Vector.Covers(f.dot) &&
+				(o.followsOverruling(x, f) || o.evicted(f) || o.expiredAway(f, row.Vector)) {
 			return true
 		}
 	}

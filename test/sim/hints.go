@@ -178,6 +178,9 @@ func (o *oracle) putHint(d *disk, key string, before, after causal.Row) {
 		if o.holds(after, f) || o.removedWithoutTrace(f) { // a copy whose value was removed
 			continue
 		}
+		if o.repairMayOmit(f, &before.Versions[i]) {
+			continue
+		}
 		if !after.Empty() {
 			o.w.fail(
 				"hint dropped unseen: node %d kept %s of key %s (%s, op %d) and keeps %s, where nothing had seen it",

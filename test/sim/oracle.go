@@ -95,6 +95,7 @@ type fact struct {
 	lineage
 	heritage
 	shedding
+	succession
 }
 
 // gone reports whether the fact itself is the absence of a value.
@@ -212,6 +213,7 @@ func (o *oracle) contextSeen(key string, context []byte, listed []types.Sibling)
 func (o *oracle) put(d *disk, p ring.Partition, key []byte, before, after causal.Row, dots []causal.Dot) {
 	r := d.live[p]
 	before, after = before.Unpacked(), after.Unpacked()
+	o.noteSuccessor(r, before, after)
 	for _, dot := range dots {
 		op := o.w.nodes[d.node].opOf(key)
 		f := o.byDot[dot]
