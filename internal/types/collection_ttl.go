@@ -68,19 +68,16 @@ func (c *Call) keepTTLVersion() {
 // win over a concurrent EXPIRE or PERSIST, and elements would be lost at a deadline that a client has replaced.
 func adjustTTLVersion(c *Call, old *causal.Version) {
 	switch {
-	case !hasElements(c.After, c.Now):
-		if old.Reach() == causal.ReachOpen { // a key that is created again must not inherit the TTL
+	case c.Replaces || !hasElements(c.Row, c.Now) || !hasElements(c.After, c.Now):
+		if old.Reach() == causal.ReachOpen { // the collection has ended, and the next must not inherit its TTL
 			replaceTTLVersion(c, repeatedTTL(c, old, causal.ReachClosed))
-		}
-	case c.Replaces || !hasElements(c.Row, c.Now):
-		if old.Covers(c.Stamp) { // a new collection replaces one that was not deleted first
-			replaceTTLVersion(c, newestTTLVersion(c, old, 0))
 		}
 	case old.Covers(c.Stamp) || c.Row.ExpiresAt() == 0:
 	case int64(c.Stamp>>16) < old.Expiry: // the key and its TTL have outlived a concurrent DEL
 		replaceTTLVersion(c, repeatedTTL(c, old, causal.ReachOpen))
 	default: // a fast clock has pushed timestamps past the deadline, so only a newer version covers this write
-		replaceTTLVersion(c, newestTTLVersion(c, old, old.Expiry))
+		c.Stamp = max(c.Stamp, old.HLC)
+		replaceTTLVersion(c, c.collectionTTLVersion(old.Expiry))
 	}
 }
 
@@ -89,14 +86,6 @@ func repeatedTTL(c *Call, old *causal.Version, reach causal.Reach) causal.Versio
 	v := c.version(causal.KindTombstone)
 	v.AsTTL(old.Expiry, reach)
 	v.HLC = old.HLC + 1
-	return v
-}
-
-// newestTTLVersion returns an open TTL version that is newer than old and than the elements of this write.
-func newestTTLVersion(c *Call, old *causal.Version, expiry int64) causal.Version {
-	c.Stamp = max(c.Stamp, old.HLC)
-	v := c.version(causal.KindTombstone)
-	v.AsTTL(expiry, causal.ReachOpen)
 	return v
 }
 

@@ -37,6 +37,27 @@ func TestARemovalClearsOnlyTheTTLThatItHasSeen(t *testing.T) {
 	}
 }
 
+func TestAReplacementClearsOnlyTheTTLThatItHasSeen(t *testing.T) {
+	for _, replace := range []string{"rename {k}x k", "copy {k}x k replace", "sunionstore k {k}x"} {
+		for other, want := range map[string]string{"sadd k b": "-1", "sadd k b; expire k 300": "300"} {
+			for _, large := range []bool{false, true} {
+				a, b := sides(t)
+				a.large, b.large = large, large
+				a.say("sadd k old; expire k 600")
+				meet("k", a, b)
+				b.now += 2
+				b.say(other)
+				a.now += 4
+				alone := a.say("sadd {k}x a; " + replace + "; ttl k")
+				meet("k", a, b)
+				if ttl, members := a.say("ttl k"), a.say("scard k"); alone != "-1" || ttl != want || members != "2" {
+					t.Errorf("%s beside %s: TTL %s, then %s with %s members", replace, other, alone, ttl, members)
+				}
+			}
+		}
+	}
+}
+
 func TestACounterKeepsItsTTLBesideALaterRemoval(t *testing.T) {
 	forEachType(t, func(newOwners func() *owners) {
 		o := newOwners()
