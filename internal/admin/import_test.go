@@ -3,12 +3,12 @@ package admin
 import (
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"shoal/internal/member"
 	"shoal/internal/strong"
 	"shoal/ring"
+	"shoal/test/bubble"
 )
 
 // settleWorld is a cluster whose merging replicas are in sync. Its first node leads the strong databases in groups.
@@ -60,7 +60,7 @@ func TestSettleWaitsForTheVotersOfTheImportedDatabases(t *testing.T) {
 		"it is merging":         {ring.OneDatabase(0), secondHasNoLeader, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
+			bubble.Test(t, func(t *testing.T) {
 				err := settleWith(t, x.imports, x.groups)
 				if (err == nil) != (x.want == "") || err != nil && !strings.Contains(err.Error(), x.want) {
 					t.Errorf("got %v, want %q", err, x.want)
@@ -71,7 +71,7 @@ func TestSettleWaitsForTheVotersOfTheImportedDatabases(t *testing.T) {
 }
 
 func TestLaterWritesDoNotProlongSettle(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
 		last := uint64(100)
 		err := settleWith(t, 0, func() []strong.Status {
 			last++
