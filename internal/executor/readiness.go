@@ -25,12 +25,16 @@ func (s *Set) Refusal() string {
 // ms.
 func (s *Set) Backlog(uptime int64) (why string) {
 	var all member.Backlog
+	var behindSites string
 	for _, x := range s.all {
 		x.locked(func() {
 			b := x.member.Backlog(x.clock.Now())
 			all.Replicas += b.Replicas
 			all.Behind += b.Behind
 			all.Awaited = max(all.Awaited, b.Awaited)
+			if uptime < sitesPatience && x.member.BehindSites(x.clock.Now()) {
+				behindSites = `the writes of other sites are still arriving: see "shoal site status"`
+			}
 		})
 	}
 	x, statuses := s.first(), s.StrongStatuses()
@@ -38,10 +42,14 @@ func (s *Set) Backlog(uptime int64) (why string) {
 		m := x.member.Map()
 		syncing := describeBacklog(all, x.opts.NameOf, x.member.Roster.CheckMajority(m))
 		why = cmp.Or(syncing, x.missingQuorum(), x.missingLink(uptime),
-			describeStrongBacklog(m, x.self.ID, statuses, uptime))
+			describeStrongBacklog(m, x.self.ID, statuses, uptime), behindSites)
 	})
 	return why
 }
+
+// sitesPatience is for how many ms after its start a node is not ready while it lacks writes of other sites. A site that
+// was down would serve what it had back then. Without the limit, a slow link would stop every rollout.
+const sitesPatience = 60_000
 
 // linkPatience is for how many ms after its start a node is not ready while it reaches a member of its site only
 // through another. It outlasts the 30 s for which the DNS of Kubernetes gives the old address of a pod.

@@ -1,6 +1,10 @@
 package member
 
-import "shoal/ring"
+import (
+	"slices"
+
+	"shoal/ring"
+)
 
 // Backlog is what a member must still sync before another member may be stopped, or lose its disk, without harm.
 type Backlog struct {
@@ -38,4 +42,18 @@ func (m *Member) Backlog(now int64) (b Backlog) {
 		}
 	}
 	return b
+}
+
+// BehindSites reports whether this member may lack writes that other sites had when it started. It does not wait for
+// members that are away.
+func (m *Member) BehindSites(now int64) bool {
+	r := m.maps.ring
+	if !r.HasSites() {
+		return false
+	}
+	connecting := func(x ring.Member) bool {
+		return !r.Near(x.ID, m.cfg.Self) && x.State != ring.Lost && !m.Connected(x.ID) && !m.Roster.Away(now, x.ID)
+	}
+	const sinceStart = 1 // any complete exchange of this boot
+	return !m.Syncer.CatchUpWithSites(now, sinceStart) || slices.ContainsFunc(r.Members, connecting)
 }
