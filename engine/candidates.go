@@ -70,7 +70,8 @@ func (d *deadRows) shrink(most int) {
 // wait parks a row until the caller knows that all owners have the dot.
 func (d *deadRows) wait(name string, dot causal.Dot, most int) {
 	i := slices.IndexFunc(d.waits, func(w waitingRows) bool { return w.actor == dot.Actor })
-	if i < 0 {
+	if i < 0 { // an actor that has ended would keep its empty heap for good
+		d.waits = slices.DeleteFunc(d.waits, func(w waitingRows) bool { return len(w.rows) == 0 })
 		i, d.waits = len(d.waits), append(d.waits, waitingRows{actor: dot.Actor})
 	}
 	d.waits[i].rows.push(deadRow{int64(dot.Seq), name})
