@@ -230,6 +230,8 @@ func openRequest(syncs [][]peerSync, from ring.NodeID, msg *wire.Message) *peerS
 // whose rows could not be merged. missing reports that some of them are deltas whose predecessors are absent.
 func (m *Syncer) apply(rep *causal.Replica, msg *wire.Message) (left map[string]bool, missing bool) {
 	p := msg.Partition
+	rep.SourceWatermark = msg.Watermark
+	defer func() { rep.SourceWatermark = nil }()
 	left = map[string]bool{} // the dots of these keys must not be marked
 	rows, early := msg.Rows, []wire.KeyRow(nil)
 	for len(rows) > 0 {

@@ -23,7 +23,10 @@ func (c Row) MisleadsSuccessor() bool {
 // collectedBefore reports whether row is a dead collection that the writer of in had collected. All owners had the
 // row, it was garbage when the oldest version of in was written, and in does not know all of it.
 func (r *Replica) collectedBefore(row, in *Row) bool {
-	if in.Delta != nil || in.Vector.CoversAll(row.Vector) || !r.Watermark.CoversAll(row.Vector) {
+	if in.Delta != nil || in.Vector.CoversAll(row.Vector) {
+		return false
+	}
+	if !r.Watermark.CoversAll(row.Vector) && !r.SourceWatermark.CoversAll(row.Vector) {
 		return false
 	}
 	if !row.MisleadsSuccessor() || row.HasEviction() {

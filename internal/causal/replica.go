@@ -26,6 +26,9 @@ type Replica struct {
 	Watermark Vector // GC watermark: up to it, tombstones may be collected and the log trimmed
 
 	Prepared []*Prepared // merges of heavy collections; set only while their message is being processed
+	// SourceWatermark is the GC watermark of the replica whose rows are being admitted, while that is known. The
+	// replica's own lags in a ring change and after a power failure.
+	SourceWatermark Vector
 }
 
 // Learner is the state of a replica whose node does not own the partition, or does not serve it yet.

@@ -15,8 +15,13 @@ var expiryMutants = []mutant{
 	},
 	{
 		"a collection that an owner may lack is taken for collected", "internal/causal/collected.go",
-		" || !r.Watermark.CoversAll(row.Vector)", "",
+		"!r.Watermark.CoversAll(row.Vector)", "false",
 		"./test/sim", expirySeeds,
+	},
+	{
+		"a sync merges a collection that its source has collected", "antientropy/sync_exchange.go",
+		"rep.SourceWatermark = msg.Watermark", "",
+		"./antientropy", "TestASyncDropsACollectionThatItsSourceHasCollected",
 	},
 	{
 		"a live collection is taken for collected", "internal/causal/collected.go",

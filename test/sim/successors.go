@@ -13,6 +13,7 @@ import (
 type succession struct {
 	collectedAfter int  // the number of facts when a replica first collected this expired element, or 0
 	succeeded      bool // a replica has dropped it for a new key, as it may
+	mayReturn      bool // a replica whose watermark lagged has revived it
 }
 
 func (o *oracle) noteExpiredAndCollected(f *fact, v *causal.Version) {
@@ -22,12 +23,14 @@ func (o *oracle) noteExpiredAndCollected(f *fact, v *causal.Version) {
 }
 
 // checkStaysExpired proves that the TTL of a key that was created again revives no element that had been collected.
+// That is not promised if the replica's watermark may lag: in a ring change, or after it has lost writes.
 func (o *oracle) checkStaysExpired(d *disk, f *fact, row causal.Row) {
 	ttl := causal.NewestTTL(row.Versions)
 	if f.collectedAfter == 0 || ttl == nil || !row.Find(f.dot).Live(o.w.now+epochMs) {
 		return
 	}
-	if t := o.byDot[ttl.Dot]; t != nil && t.n >= f.collectedAfter {
+	f.mayReturn = f.mayReturn || o.w.cfg.moves > 0 || d.rolledBackAt > f.at
+	if t := o.byDot[ttl.Dot]; t != nil && t.n >= f.collectedAfter && !f.mayReturn {
 		o.w.fail("expired element revived: %s gives %s of key %s a new deadline on node %d: %s",
 			o.name(t.dot), o.name(f.dot), f.key, d.node, o.names(row))
 	}
@@ -35,7 +38,7 @@ func (o *oracle) checkStaysExpired(d *disk, f *fact, row causal.Row) {
 
 // noteSuccessor records that a dead row, which all owners had, has given way to a key that was written after its end.
 func (o *oracle) noteSuccessor(r *replica, before, after causal.Row) {
-	if causal.NewestTTL(before.Versions) == nil || !r.Watermark.CoversAll(before.Vector) {
+	if causal.NewestTTL(before.Versions) == nil || !r.Watermark.Join(r.SourceWatermark).CoversAll(before.Vector) {
 		return
 	}
 	overlaps := func(v causal.Version) bool {
