@@ -47,8 +47,8 @@ func (s *Set) Backlog(uptime int64) (why string) {
 	return why
 }
 
-// sitesPatience is for how many ms after its start a node is not ready while it lacks writes of other sites. A site that
-// was down would serve what it had back then. Without the limit, a slow link would stop every rollout.
+// sitesPatience is for how many ms after its start a node is not ready while it lacks writes of other sites. A site
+// that was down would serve what it had back then. Without the limit, a slow link would stop every rollout.
 const sitesPatience = 60_000
 
 // linkPatience is for how many ms after its start a node is not ready while it reaches a member of its site only
