@@ -13,6 +13,10 @@ type frameBuffer struct {
 	decoder wire.Decoder
 	chunk   []byte // bytes of frames, one after another
 	lasting bool   // a result handed to a client points into it
+
+	// What the decoder has detached shares arrays with what it decodes next, so the decoder keeps those frames alive.
+	detached bool
+	movedOn  bool // a frame of this tick is not in the previous chunk
 }
 
 // frameChunk is the size of a chunk in bytes. It fits the frames of most ticks, and any frame that is copied.
@@ -24,10 +28,13 @@ func (m *frameBuffer) take(frame []byte) (wire.Header, []wire.Message, error) {
 	if len(frame) <= tcp.FragmentSize {
 		if cap(m.chunk)-len(m.chunk) < len(frame) {
 			m.chunk = make([]byte, 0, frameChunk) // what is in the old one stays there
+			m.movedOn = true
 		}
 		at := len(m.chunk)
 		m.chunk = append(m.chunk, frame...)
 		frame = slices.Clip(m.chunk[at:])
+	} else {
+		m.movedOn = true
 	}
 	return m.decoder.Decode(frame)
 }
@@ -48,7 +55,12 @@ func (m *frameBuffer) release(retained bool) {
 	}
 	if retained {
 		m.decoder.Detach()
+		m.detached = true
 	}
+	if m.detached && m.movedOn {
+		m.decoder, m.detached = wire.Decoder{}, false
+	}
+	m.movedOn = false
 	if poison {
 		for i := range m.chunk {
 			m.chunk[i] = 0xdb
