@@ -42,6 +42,7 @@ type configReply struct {
 const (
 	announceEvery = time.Second     // how often a node checks whether a peer lacks its settings
 	configTimeout = 5 * time.Second // for a peer's reply, which may take an fsync
+	announceLag   = 3 * time.Second // a shorter difference is not logged, because the peers' news may be on its way
 	configFanOut  = 16              // peers that are asked at once
 )
 
@@ -222,6 +223,7 @@ type delivery struct {
 func (c *peerConfig) keepAnnouncing(ctx context.Context, boot uint64) {
 	current, delivered := announcement{Boot: boot, Sentinel: c.sentinel}, map[ring.NodeID]delivery{}
 	var logged []stats.SettingDifference
+	var agreedAt time.Time
 	t := time.NewTicker(announceEvery)
 	defer t.Stop()
 	for {
@@ -237,8 +239,13 @@ func (c *peerConfig) keepAnnouncing(ctx context.Context, boot uint64) {
 			continue
 		}
 		found := c.differences()
-		c.logChanges(logged, found)
-		logged = found
+		if len(found) == 0 {
+			agreedAt = time.Now()
+		}
+		if len(found) == 0 || time.Since(agreedAt) >= announceLag {
+			c.logChanges(logged, found)
+			logged = found
+		}
 		own, shared := c.own(), c.server.SharedConfig()
 		if !maps.Equal(own, current.Settings) || !shared.Equal(current.Shared) {
 			current.Settings, current.Shared, current.Revision = own, shared, current.Revision+1

@@ -62,6 +62,9 @@ func TestNGoesFromThreeToFiveAndBack(t *testing.T) {
 
 		resize(3)
 		load.End(nodes...)
+		if strings.Contains(w.Logs.String(), "a setting differs") {
+			t.Error("a node warns of different quorums, although all have the defaults")
+		}
 	})
 }
 

@@ -75,6 +75,7 @@ func TestDifferingSettingsAreReported(t *testing.T) {
 			fmt.Sprint(status.Differ) != "[{strict map[n1:no n2:no n3:yes]} {w map[n1:2 n2:2 n3:3]}]" {
 			t.Errorf("%v, %v", status, err)
 		}
+		time.Sleep(4 * time.Second) // a brief difference is not logged
 		n3.Stop()
 		awaitDifferences(w, 0, all[:2]...)
 		wantInText(t, w.Logs.String(), "a setting differs between nodes")
