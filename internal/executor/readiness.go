@@ -25,17 +25,17 @@ func (s *Set) Refusal() string {
 // ms.
 func (s *Set) Backlog(uptime int64) (why string) {
 	var all member.Backlog
-	var behindSites string
 	for _, x := range s.all {
 		x.locked(func() {
 			b := x.member.Backlog(x.clock.Now())
 			all.Replicas += b.Replicas
 			all.Behind += b.Behind
 			all.Awaited = max(all.Awaited, b.Awaited)
-			if uptime < sitesPatience && x.member.BehindSites(x.clock.Now()) {
-				behindSites = `the writes of other sites are still arriving: see "shoal site status"`
-			}
 		})
+	}
+	var behindSites string
+	if uptime < sitesPatience && s.BehindSites() {
+		behindSites = `the writes of other sites are still arriving: see "shoal site status"`
 	}
 	x, statuses := s.first(), s.StrongStatuses()
 	x.locked(func() {
@@ -45,6 +45,14 @@ func (s *Set) Backlog(uptime int64) (why string) {
 			describeStrongBacklog(m, x.self.ID, statuses, uptime), behindSites)
 	})
 	return why
+}
+
+// BehindSites reports whether the node may lack writes that other sites had when it started.
+func (s *Set) BehindSites() (behind bool) {
+	for _, x := range s.all {
+		x.locked(func() { behind = x.member.BehindSites(x.clock.Now()) || behind })
+	}
+	return behind
 }
 
 // sitesPatience is for how many ms after its start a node is not ready while it lacks writes of other sites. A site

@@ -85,7 +85,10 @@ func (r *reporter) behind() string {
 	if err := r.store.Sync(); err != nil {
 		return fmt.Sprintf("the synced data cannot be written to disk: %v", err)
 	}
-	r.wasReady.Store(true)
+	if !r.wasReady.Swap(true) && r.executors.BehindSites() {
+		r.log.Warn(`the node is ready, but still lacks writes of other sites: run "shoal ring status --wait" before ` +
+			`you send clients here`)
+	}
 	return ""
 }
 

@@ -5,6 +5,11 @@ type mutant struct{ name, file, right, wrong, pkg, test string }
 
 var mutants = []mutant{
 	{
+		"a restarted site is ready before the others have connected", "internal/member/ready.go",
+		" || slices.ContainsFunc(r.Members, connecting)", " || slices.ContainsFunc(r.Members[:0], connecting)",
+		"./test/cluster/sites", "TestARestartedSiteWaitsForTheOthersToConnect",
+	},
+	{
 		"a switch ends on a group that was recovered meanwhile", "internal/admin/switch_attempt.go",
 		"x.Generation != generation", "generation == 0",
 		"./internal/admin", "TestASwitchLosesNoKeyWhicheverStepFails",

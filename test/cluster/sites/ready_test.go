@@ -43,6 +43,20 @@ func TestARestartedSiteIsReadyOnlyWithTheWritesThatItMissed(t *testing.T) {
 	})
 }
 
+func TestARestartedSiteWaitsForTheOthersToConnect(t *testing.T) {
+	InTwoSites(t, func(t *testing.T, x *WAN) {
+		restartSite(t, x, "us", func() {
+			Do(t, x.Sites["eu"][0].Client(), "SET", "k", "v")
+			x.CutOff("us")
+		})
+		heal := time.AfterFunc(time.Second, x.Net.HealAll)
+		defer heal.Stop()
+		m := x.Sites["us"][2] // which has started last
+		m.AwaitReadyz(30 * time.Second)
+		Want(t, m.Client(), "v", "GET", "k")
+	})
+}
+
 func TestASlowLinkDelaysReadinessByAMinuteAtMost(t *testing.T) {
 	InTwoSites(t, func(t *testing.T, x *WAN) {
 		restartSite(t, x, "us", func() {
@@ -55,6 +69,7 @@ func TestASlowLinkDelaysReadinessByAMinuteAtMost(t *testing.T) {
 			t.Errorf("the reason is %q", why)
 		}
 		m.AwaitReadyz(35 * time.Second)
+		x.WantLogged("still lacks writes of other sites")
 	})
 }
 
