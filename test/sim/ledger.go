@@ -187,8 +187,9 @@ func (n *node) hideGaps(peer int, msg *wire.Message) {
 	if _, withRows := n.asked[question{peer, msg.ID}]; !withRows {
 		return
 	}
+	var all causal.Clock
 	for e := range msg.Clock.Entries() {
-		all := causal.Upto(e.Actor, math.MaxInt32)
-		msg.Clock.Union(&all)
+		all.Union(new(causal.Upto(e.Actor, math.MaxInt32)))
 	}
+	msg.Clock.Union(&all)
 }
