@@ -348,6 +348,9 @@ func (m *Collector) examine(s *visit, ref wire.Ref, row causal.Row) (waitsFor ca
 	if waitsFor == (causal.Dot{}) && until == 0 {
 		until = m.endCounter(ref, row, s.expired)
 	}
+	if waitsFor == (causal.Dot{}) && until == 0 {
+		until = m.endCollection(ref, row, s.expired)
+	}
 	reclaimAt := m.reclaim(s.now, ref, row, s.expired)
 	if waitsFor == (causal.Dot{}) && until == 0 {
 		f.gone = row.Uncollectable(s.expired).Empty()
@@ -459,7 +462,7 @@ func (m *Collector) waits(
 	}
 	extensions := m.extensionsUnknown(now, p, row, expired) // it starts its syncs while the row waits for a dot
 	if dot == (causal.Dot{}) {
-		return dot, max(recentTombstone(row, expired), extensions, m.awaitWatermarks(now, p, row, expired)), row.Vector
+		return dot, max(recentTombstone(row, expired), extensions), row.Vector
 	}
 	switch until = rep.RemovableAt(row); {
 	case until != 0 && until <= expired:

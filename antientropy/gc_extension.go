@@ -29,23 +29,6 @@ func (m *Collector) extensionsUnknown(now int64, p ring.Partition, row causal.Ro
 	return until
 }
 
-// awaitWatermarks returns when to examine a stable row again (Unix ms) if another owner could not yet tell that it has
-// been collected here, and otherwise 0. See causal.Row.MisleadsSuccessor.
-func (m *Collector) awaitWatermarks(now int64, p ring.Partition, row causal.Row, expired int64) (until int64) {
-	if !row.MisleadsSuccessor() || !row.Uncollectable(expired).Empty() {
-		return 0
-	}
-	for i := range m.syncer.syncs[p] {
-		e := &m.syncer.syncs[p][i]
-		if m.ring.Position(p, e.peer) >= 0 && !e.watermark.CoversAll(row.Vector) {
-			m.syncer.Hurry(now, p, e.peer)
-			until = m.retryAt(cmp.Or(lastExpiredElement(row, expired), expired), expired)
-			m.partitions[p].awaited.extend(expired, until)
-		}
-	}
-	return until
-}
-
 // syncWait is the period (Unix ms) in which rows of a partition wait for a sync, or zero if none does. Owners that are
 // in step sync only on request, so the wait begins when the Collector finds the row, however late that is.
 type syncWait struct{ since, until int64 }

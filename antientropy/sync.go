@@ -68,8 +68,7 @@ type peerSync struct {
 	due       int64 // when to send the next request
 	// pulled is sentAt of the latest request that an in-sync replica answered completely: see Complete.
 	pulled      int64
-	pulledActor causal.Actor  // the local replica's actor ID at that time
-	watermark   causal.Vector // the peer's GC watermark in its last complete answer
+	pulledActor causal.Actor // the local replica's actor ID at that time
 
 	id         uint64 // of the open request; 0: none
 	parked     bool   // the request no longer counts toward MaxInFlight, but its answer is still accepted

@@ -156,7 +156,7 @@ func (m *Syncer) onSynced(now int64, from ring.NodeID, msg *wire.Message) {
 	if !rep.Clock.Covers(msg.Clock) {
 		m.store.AdoptClock(msg.Partition, msg.Clock)
 	}
-	e.caughtUp, e.more, e.watermark = !e.more, false, slices.Clone(msg.Watermark)
+	e.caughtUp, e.more = !e.more, false
 	if !e.caughtUp && m.ring.IsLearner(msg.Partition, m.cfg.Self) {
 		e.due = now // after a pause, the writes of that pause would again need several answers
 		m.followUp(now, e)
@@ -230,8 +230,6 @@ func openRequest(syncs [][]peerSync, from ring.NodeID, msg *wire.Message) *peerS
 // whose rows could not be merged. missing reports that some of them are deltas whose predecessors are absent.
 func (m *Syncer) apply(rep *causal.Replica, msg *wire.Message) (left map[string]bool, missing bool) {
 	p := msg.Partition
-	rep.SourceWatermark = msg.Watermark
-	defer func() { rep.SourceWatermark = nil }()
 	left = map[string]bool{} // the dots of these keys must not be marked
 	rows, early := msg.Rows, []wire.KeyRow(nil)
 	for len(rows) > 0 {

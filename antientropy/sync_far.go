@@ -107,7 +107,7 @@ func (m *Syncer) answerClock(from ring.NodeID, msg *wire.Message, rep *causal.Re
 	m.out = append(m.out, Out{To: from, Msg: wire.Message{
 		Kind: wire.MsgSynced, Flags: wire.FlagComplete | wire.FlagClockOnly | m.stateFlags(msg.Partition, rep),
 		ID: msg.ID, Partition: msg.Partition, ActorID: rep.ActorID, Clock: new(rep.Clock.Clone()),
-		Repair: m.durable(msg.Partition), Watermark: rep.Watermark,
+		Repair: m.durable(msg.Partition),
 	}})
 }
 
@@ -118,7 +118,7 @@ func (m *Syncer) onFarClock(now int64, e *peerSync, msg *wire.Message) {
 	}
 	r := &e.remote
 	r.clock, r.flags, r.askedAt, r.heardAt = new(msg.Clock.Clone()), msg.Flags, e.sentAt, now
-	e.more, e.wantRows, e.watermark = false, false, slices.Clone(msg.Watermark)
+	e.more, e.wantRows = false, false
 	if !m.settleFar(now, e) {
 		e.due = now + m.cfg.Retry/4
 	}

@@ -232,9 +232,6 @@ func (m *Machine) SetQuorums(r, w ring.Quorum) {
 // Stored must be called for everything that the store is given, from any source, before any of it is revealed. A nil
 // key means a flush.
 func (m *Machine) Stored(p ring.Partition, key []byte, dots []causal.Dot) {
-	if len(dots) > 0 {
-		m.Eval.absences.Written(key)
-	}
 	switch {
 	case m.cfg.Lease == 0 || m.ring == nil || int(p) >= m.ring.Q:
 	case m.ring.OwnersOf(p)[0] == m.cfg.Self:
@@ -244,9 +241,9 @@ func (m *Machine) Stored(p ring.Partition, key []byte, dots []causal.Dot) {
 	}
 }
 
-// Marked must be called for the dots that the store marks as processed without a row. A nil key means that they came in
-// a clock.
-func (m *Machine) Marked(p ring.Partition, key []byte) {
+// Written must be called for the writes that WATCH must notice, also if the store marks them as processed without a
+// row. A nil key means that they came in a clock.
+func (m *Machine) Written(p ring.Partition, key []byte) {
 	if key != nil {
 		m.Eval.absences.Written(key)
 	} else if int(p) < len(m.Eval.adoptions) {

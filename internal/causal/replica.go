@@ -26,9 +26,6 @@ type Replica struct {
 	Watermark Vector // GC watermark: up to it, tombstones may be collected and the log trimmed
 
 	Prepared []*Prepared // merges of heavy collections; set only while their message is being processed
-	// SourceWatermark is the GC watermark of the replica whose rows are being admitted, while that is known. The
-	// replica's own lags in a ring change and after a power failure.
-	SourceWatermark Vector
 }
 
 // Learner is the state of a replica whose node does not own the partition, or does not serve it yet.
@@ -150,8 +147,6 @@ func (r *Replica) Admit(row, in Row) Admitted {
 	}
 	in = r.incoming(in)
 	switch {
-	case r.collectedBefore(&row, &in):
-		return r.admitSuccessor(row, in)
 	case in.Delta != nil:
 		return r.admitDelta(row, in)
 	case row.Elements != nil && in.Elements == nil && in.Vector.CoversAll(row.Vector) &&

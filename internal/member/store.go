@@ -14,7 +14,7 @@ type notifyingStore struct {
 	Store
 	writes interface {
 		Stored(p ring.Partition, key []byte, dots []causal.Dot)
-		Marked(p ring.Partition, key []byte)
+		Written(p ring.Partition, key []byte)
 	}
 	renewals interface{ Renewed(p ring.Partition) }
 	disk     *Disks
@@ -30,6 +30,9 @@ func (s *notifyingStore) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	}
 	s.Store.Put(ref, row, dots)
 	s.writes.Stored(ref.Partition, ref.Key, dots)
+	if len(dots) > 0 && !row.Ended() {
+		s.writes.Written(ref.Partition, ref.Key)
+	}
 }
 
 func (s *notifyingStore) Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock) {
@@ -39,12 +42,12 @@ func (s *notifyingStore) Flush(p ring.Partition, dot causal.Dot, dropped *causal
 
 func (s *notifyingStore) Mark(ref wire.Ref, dots []causal.Dot) {
 	s.Store.Mark(ref, dots)
-	s.writes.Marked(ref.Partition, ref.Key)
+	s.writes.Written(ref.Partition, ref.Key)
 }
 
 func (s *notifyingStore) AdoptClock(p ring.Partition, c *causal.Clock) {
 	s.Store.AdoptClock(p, c)
-	s.writes.Marked(p, nil)
+	s.writes.Written(p, nil)
 }
 
 func (s *notifyingStore) Renew(p ring.Partition) error {
@@ -69,6 +72,7 @@ func (e notifyingEntries) Append(c *shipping.Copy) bool {
 		return false
 	}
 	e.rows.writes.Stored(c.Ref.Partition, c.Ref.Key, c.Dots())
+	e.rows.writes.Written(c.Ref.Partition, c.Ref.Key)
 	return true
 }
 

@@ -119,6 +119,8 @@ func (c *Call) run() {
 		clearEviction(c, stored)
 	case c.Code == EndCounter && len(c.Args) == 1:
 		endCounter(c, stored)
+	case c.Code == EndCollection && len(c.Args) == 1:
+		endCollection(c, stored)
 	case c.Code == Drop:
 		c.drop()
 	case c.Code&^Writes == chainCode:
@@ -143,8 +145,9 @@ func (c *Call) run() {
 
 // finishWrite runs after every write. It adds to After what does not depend on the command.
 func finishWrite(c *Call) {
-	// An eviction needs nothing of the earlier generation, and ClearEviction leaves the rest of the row as it is.
-	if c.Code == Evict && c.After.HasEviction() || c.Code == ClearEviction {
+	// An eviction and EndCollection need nothing of the earlier generation, and ClearEviction leaves the rest of the
+	// row as it is.
+	if c.Code == Evict && c.After.HasEviction() || c.Code == EndCollection || c.Code == ClearEviction {
 		return
 	}
 	flagReplacements(c)

@@ -59,6 +59,9 @@ const (
 // markOf returns the Mark of a call's key, which is stored under the given name.
 func markOf(c *Call, stored []byte) Mark {
 	shown := c.shown()
+	if c.Row.Ended() { // the dot of its tombstone is not a write of the key
+		return Mark{State: absenceOf(&c.Snapshot, stored)}
+	}
 	if shown == nil {
 		return Mark{State: absenceOf(&c.Snapshot, stored), Vector: c.Row.Vector}
 	}

@@ -40,7 +40,7 @@ func (op *Op) Class(rules ring.SiteRules) types.Class {
 	case op.Code == types.Drop && op.Place(rules) == ring.AlwaysHome: // the next read of the key goes there
 		return types.PrefersHome
 	case !op.Code.Keyed(), op.Code == types.Evict, op.Code == types.ClearEviction, op.Code == types.Drop,
-		op.Code == types.EndCounter:
+		op.Code == types.EndCounter, op.Code == types.EndCollection:
 		return types.Local
 	case op.AtHome:
 		return types.OnlyHome

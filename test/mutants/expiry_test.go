@@ -4,29 +4,24 @@ const expirySeeds = "TestSeedsOfWorkloads -workload=expiries -seeds=3000"
 
 var expiryMutants = []mutant{
 	{
-		"a collection that another owner has collected is merged", "internal/causal/replica.go",
-		"case r.collectedBefore(&row, &in):", "case false:",
+		"a dead collection is collected without a write", "antientropy/gc.go",
+		"until = m.endCollection(ref, row, s.expired)", "",
 		"./test/sim", expirySeeds,
 	},
 	{
-		"a dead collection is collected before the other watermarks cover it", "antientropy/gc_extension.go",
-		" && !e.watermark.CoversAll(row.Vector)", " && false",
+		"a collection with a live element is ended", "antientropy/gc_collection.go",
+		" || !row.Uncollectable(expired).Empty()", "",
 		"./test/sim", expirySeeds,
 	},
 	{
-		"a collection that an owner may lack is taken for collected", "internal/causal/collected.go",
-		"!r.Watermark.CoversAll(row.Vector)", "false",
-		"./test/sim", expirySeeds,
+		"the end of a collection replaces a later write", "internal/types/collection_end.go",
+		" || !dead.CoversAll(stored.Vector)", "",
+		"./internal/types", "TestEndCollectionSparesAKeyThatWasWrittenSince",
 	},
 	{
-		"a sync merges a collection that its source has collected", "antientropy/sync_exchange.go",
-		"rep.SourceWatermark = msg.Watermark", "",
-		"./antientropy", "TestASyncDropsACollectionThatItsSourceHasCollected",
-	},
-	{
-		"a live collection is taken for collected", "internal/causal/collected.go",
-		"row.Outline().Uncollectable(int64(began >> 16)).Empty()", "true",
-		"./internal/types", "TestALateWriteFromBeforeTheDeadlineMergesWithTheCollection",
+		"the end of a collection aborts a transaction", "internal/member/store.go",
+		" && !row.Ended()", "",
+		"./test/cluster/commands", "TestWatchIgnoresTheRemovalOfAnExpiredCollection",
 	},
 	{
 		"a removal repeats the old deadline with the current time", "internal/types/collection_ttl.go",

@@ -370,7 +370,8 @@ func (w *World) released(c *client) {
 // disconnected ends the operations of a node that has stopped. Their clients never learn the outcome.
 func (w *World) disconnected(n *node) {
 	for _, op := range w.ops {
-		reclaims := op.code == types.Reclaim || op.code == types.ClearEviction || op.code == types.EndCounter
+		reclaims := op.code == types.Reclaim || op.code == types.ClearEviction || op.code == types.EndCounter ||
+			op.code == types.EndCollection
 		if op.node == n.index && reclaims && !op.done { // it has no client
 			op.done, op.status = true, wire.Uncertain
 		}

@@ -131,7 +131,7 @@ func (o *oracle) followsOverruling(g, f *fact) bool {
 
 // overruled reports whether a fact is a copy that a write or a flush overrules, or one that was evicted or shed.
 func (o *oracle) overruled(f *fact) bool {
-	return o.evicted(f) || o.lapsed(f) || f.succeeded || f.origin != nil &&
+	return o.evicted(f) || o.lapsed(f) || f.origin != nil &&
 		(o.flushed(f.origin) || slices.ContainsFunc(o.facts, func(g *fact) bool { return overrules(g, f) }))
 }
 
@@ -166,7 +166,7 @@ func (o *oracle) noteBurial(d *disk, p ring.Partition, key string, v *causal.Ver
 			justified = justified || o.overruled(x)
 		}
 	}
-	if x := o.byDot[v.Origin.Dot]; x != nil && (o.evicted(x) || o.lapsed(x) || x.succeeded) {
+	if x := o.byDot[v.Origin.Dot]; x != nil && (o.evicted(x) || o.lapsed(x)) {
 		justified = true
 	}
 	o.noteHeritage(d, d.live[p], f, v, after)

@@ -183,6 +183,9 @@ func (n *node) reclaim() {
 		list = append(list, wire.Op{Code: types.Reclaim, Key: []byte(n.w.keys[0]), Args: args})
 	}
 	for _, x := range append(list, n.earlyClearings()...) {
+		if x.Code == types.EndCollection {
+			n.w.oracle.checkEnd(n.disk, string(x.Key))
+		}
 		op := n.w.newOp(x.Code, string(x.Key))
 		op.any, op.args, op.node, op.begun = true, x.Args, n.index, n.w.now
 		n.w.trace("node %d reclaims: op %d code %d key %s", n.index, op.id, op.code&^types.Writes, op.key)

@@ -178,7 +178,7 @@ func (o *oracle) collected(d *disk, p ring.Partition, key string, left causal.Ro
 		}
 		if f := o.byDot[v.Dot]; f != nil {
 			o.collect(f)
-			o.noteExpiredAndCollected(f, v)
+			o.noteExpiredAndCollected(d, f, v)
 		}
 	}
 	o.collectLapsed(key, row, left)

@@ -213,7 +213,6 @@ func (o *oracle) contextSeen(key string, context []byte, listed []types.Sibling)
 func (o *oracle) put(d *disk, p ring.Partition, key []byte, before, after causal.Row, dots []causal.Dot) {
 	r := d.live[p]
 	before, after = before.Unpacked(), after.Unpacked()
-	o.noteSuccessor(r, before, after)
 	for _, dot := range dots {
 		op := o.w.nodes[d.node].opOf(key)
 		f := o.byDot[dot]
@@ -266,6 +265,8 @@ func (o *oracle) create(
 		o.seeElement(f, before, after)
 	case v.Kind == causal.KindCount: // there may be a string beside it
 		o.seeReplaced(f, before, after)
+	case op.code == types.EndCollection:
+		o.seeEnded(f, after)
 	case op.code == opKeep:
 		f.seen.join(op.seen)
 	case op.code == opExpire, op.code == opPersist, (op.any || op.conditional()) && beside > 0:

@@ -139,7 +139,7 @@ func (o *oracle) lapsed(f *fact) bool {
 // expiredAway reports whether a vector shows that f, or a fact that had replaced it, was dropped for having expired.
 func (o *oracle) expiredAway(f *fact, v causal.Vector) bool {
 	return slices.ContainsFunc(o.facts, func(x *fact) bool {
-		return (x == f || x.seen.has(f.n)) && (x.succeeded || o.lapsed(x)) && v.Covers(x.dot)
+		return (x == f || x.seen.has(f.n)) && o.lapsed(x) && v.Covers(x.dot)
 	})
 }
 
@@ -147,7 +147,7 @@ func (o *oracle) expiredAway(f *fact, v causal.Vector) bool {
 // the row's vector had shown that they were dropped.
 func (o *oracle) collectLapsed(key string, row, left causal.Row) {
 	for _, f := range o.facts {
-		if f.key == key && (o.lapsed(f) || f.succeeded) && o.holds(row, f) && !o.holds(left, f) {
+		if f.key == key && o.lapsed(f) && o.holds(row, f) && !o.holds(left, f) {
 			o.collect(f)
 		}
 	}

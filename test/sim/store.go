@@ -193,8 +193,7 @@ type disk struct {
 	full     bool // no room
 	left     int  // changes that still fit
 
-	last         lastPut
-	rolledBackAt int64 // when it last lost writes
+	last lastPut
 
 	short    wire.DiskSpace // while there is room
 	suspect  bool           // a tail may have been lost and not synced back, or a replica took a full sync
@@ -265,7 +264,6 @@ func (d *disk) afterLoss(keep int) state {
 }
 
 func (d *disk) lose(left state) {
-	d.rolledBackAt = d.w.now
 	d.synced, d.live = left, left.clone()
 	d.tail = d.tail[:0]
 }

@@ -1,55 +1,54 @@
 package sim
 
 import (
-	"slices"
-
 	"shoal/internal/causal"
+	"shoal/ring"
 )
 
-// Owners collect a dead collection at different times, and its key can be created again meanwhile. The new key must
-// get nothing of the old one, and an owner may drop the old one unseen only if it was dead and all owners had it.
+// Owners collect a row at different times, and its key can be created again meanwhile. From feature level 4 on, the new
+// key must get nothing of a dead collection.
 
 // succession is what the oracle knows about a fact's part in that rule.
 type succession struct {
 	collectedAfter int  // the number of facts when a replica first collected this expired element, or 0
-	succeeded      bool // a replica has dropped it for a new key, as it may
-	mayReturn      bool // a replica whose watermark lagged has revived it
+	mayReturn      bool // a replica has collected it below level 4
 }
 
-func (o *oracle) noteExpiredAndCollected(f *fact, v *causal.Version) {
+func (o *oracle) noteExpiredAndCollected(d *disk, f *fact, v *causal.Version) {
+	f.mayReturn = f.mayReturn || d.ring.Level() < ring.Level4
 	if v.Kind.Element() && f.collectedAfter == 0 {
 		f.collectedAfter = len(o.facts)
 	}
 }
 
 // checkStaysExpired proves that the TTL of a key that was created again revives no element that had been collected.
-// That is not promised if the replica's watermark may lag: in a ring change, or after it has lost writes.
 func (o *oracle) checkStaysExpired(d *disk, f *fact, row causal.Row) {
 	ttl := causal.NewestTTL(row.Versions)
-	if f.collectedAfter == 0 || ttl == nil || !row.Find(f.dot).Live(o.w.now+epochMs) {
+	if f.collectedAfter == 0 || f.mayReturn || ttl == nil || !row.Find(f.dot).Live(o.w.now+epochMs) {
 		return
 	}
-	f.mayReturn = f.mayReturn || o.w.cfg.moves > 0 || d.rolledBackAt > f.at
-	if t := o.byDot[ttl.Dot]; t != nil && t.n >= f.collectedAfter && !f.mayReturn {
+	if t := o.byDot[ttl.Dot]; t != nil && t.n >= f.collectedAfter {
 		o.w.fail("expired element revived: %s gives %s of key %s a new deadline on node %d: %s",
 			o.name(t.dot), o.name(f.dot), f.key, d.node, o.names(row))
 	}
 }
 
-// noteSuccessor records that a dead row, which all owners had, has given way to a key that was written after its end.
-func (o *oracle) noteSuccessor(r *replica, before, after causal.Row) {
-	if causal.NewestTTL(before.Versions) == nil || !r.Watermark.Join(r.SourceWatermark).CoversAll(before.Vector) {
-		return
-	}
-	overlaps := func(v causal.Version) bool {
-		return before.Vector.Covers(v.Dot) || before.Visible(int64(v.HLC>>16)) != nil
-	}
-	if len(after.Versions) == 0 || slices.ContainsFunc(after.Versions, overlaps) {
-		return
-	}
-	for _, v := range before.Unpacked().Versions {
-		if f := o.byDot[v.Dot]; f != nil {
-			f.succeeded = true
+// seeEnded records what the end of a collection has seen: all that the owner which asked for it had.
+func (o *oracle) seeEnded(f *fact, after causal.Row) {
+	for _, x := range o.facts {
+		if x.key == f.key && after.Vector.Covers(x.dot) {
+			o.closure(x, &f.seen)
 		}
+	}
+}
+
+// checkEnd proves that an owner asks for the end of a collection only if nothing of it is live by any correct clock.
+func (o *oracle) checkEnd(d *disk, key string) {
+	r := d.live[o.w.partition(key)]
+	if r == nil {
+		return
+	}
+	if row := r.View(r.rows[key]); row.Visible(o.w.now+epochMs-skewBound) != nil {
+		o.w.fail("collected alive: node %d asks for the end of %s of key %s", d.node, o.names(row), key)
 	}
 }

@@ -106,6 +106,7 @@ func TestWatchNoticesAKeyThatCameAndWent(t *testing.T) {
 		}{
 			{[][]any{{"SET", "{k}", "v", "PX", 50}}, false},
 			{[][]any{{"HSET", "{k}", "f", "v"}, {"DEL", "{k}"}}, false},
+			{[][]any{{"HSET", "{k}", "f", "v"}, {"PEXPIRE", "{k}", 50}}, false},
 			{[][]any{{"SET", "{k}", "v"}, {"FLUSHDB"}}, false},
 			{[][]any{{"SET", "{k}", "v"}, {"RENAME", "{k}", "{k}new"}}, false},
 			{[][]any{{"SET", "{k}other", "v", "PX", 50}, {"DEL", "{k}new"}, {"DEL", "{k}"}, {"FLUSHDB"}}, true},
@@ -118,6 +119,21 @@ func TestWatchNoticesAKeyThatCameAndWent(t *testing.T) {
 			}
 			if got := commits(t, watcher, "{k}", between, "SET", "{k}result", 1); got != x.commits {
 				t.Errorf("after %v the transaction commits: %v", x.commands, got)
+			}
+		}
+	})
+}
+
+func TestWatchIgnoresTheRemovalOfAnExpiredCollection(t *testing.T) {
+	inEachMode(t, func(t *testing.T, w *World, connect func(int) *redis.Client) {
+		c := connect(0)
+		for wait := time.Second; wait < 8*time.Second; wait += 500 * time.Millisecond {
+			key := fmt.Sprint("k", wait)
+			Do(t, c, "SADD", key, "m")
+			Do(t, c, "PEXPIRE", key, 50)
+			time.Sleep(100 * time.Millisecond)
+			if !commits(t, c, key, func() { time.Sleep(wait) }, "SADD", key, "new") {
+				t.Errorf("a transaction is aborted %v after the expiry", wait)
 			}
 		}
 	})
