@@ -61,15 +61,13 @@ func TestALaterWriteWinsWhateverItsClock(t *testing.T) {
 	}
 }
 
-// A node whose clock is an hour behind does not know that a collection has expired, and correctly keeps it with its TTL
-// version. It must collect the row once its clock is right, although the other owners never send it again.
+// A node whose clock is an hour behind does not know that a string has expired, and correctly keeps it. It must collect
+// the row once its clock is right, although the other owners never send it again.
 func TestANodeWithACorrectedClockCollectsExpiredRows(t *testing.T) {
 	h := newGCHistory(t, func(c *Config) { c.keys, c.expiry, c.jumps = 1, true, 1 })
 	a, c := h.owner(0), h.owner(2)
 	key := h.keys[0]
-	as := h.collectionAt(key)
-	op := h.onCollection(as.add, key)
-	h.finish(a, op.with(as.put("f", op.value)))
+	h.do(a, opSet)
 	expire := h.newOp(opExpire, key)
 	expire.ttl = 3000
 	h.finish(a, expire)
