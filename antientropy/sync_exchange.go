@@ -67,6 +67,9 @@ func (m *Syncer) stateFlags(p ring.Partition, rep *causal.Replica) (f wire.Flags
 
 // onSynced handles the answer to the request that is open under the current actor ID, and drops any other.
 func (m *Syncer) onSynced(now int64, from ring.NodeID, msg *wire.Message) {
+	if len(msg.Rows) > 0 && m.ring != nil && !m.ring.Near(from, m.cfg.Self) {
+		m.noteCrossing(now, from)
+	}
 	e := openRequest(m.syncs, from, msg)
 	if e == nil {
 		return

@@ -24,7 +24,8 @@ const (
 
 // farSync is the part of a peerSync with a node in another site.
 type farSync struct {
-	clockOnly bool // the open request asks for no rows
+	clockOnly bool  // the open request asks for no rows
+	crossedAt int64 // when rows of any partition last came from the peer
 
 	clock   *causal.Clock // from the last answer, while the replica is not known to cover it
 	flags   wire.Flags    // of that answer

@@ -102,7 +102,7 @@ func (m *Syncer) askDue(now int64, list []peerSync) (next int64) {
 		case now < e.due:
 		case !m.up[e.peer]:
 			continue
-		case e.far && m.awaitsCopies(now, e):
+		case e.far && (m.awaitsCopies(now, e) || m.awaitsLink(now, e)):
 		case m.needless(e):
 			e.due = math.MaxInt64
 		case m.shouldAsk(e) && (e.id != 0 && !e.parked || m.asked < m.maxOpen) && (e.id != 0 || !followingUp(list)):

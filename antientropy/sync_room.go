@@ -20,3 +20,27 @@ func (m *Syncer) answerLimit(peer ring.NodeID) int {
 	}
 	return min(m.cfg.MaxBytes, max(room, minFarAnswer))
 }
+
+// The answer to a request for rows may be queued behind many others on a slow link, and each repeated answer would
+// delay the next. So the request is repeated only when no rows have come from its peer for a while.
+const (
+	farRetry    = 8   // that while, in units of Retry
+	maxFarRetry = 256 // the longest wait for an answer while other rows arrive, in units of Retry
+)
+
+// noteCrossing records that rows have arrived from a peer in another site.
+func (m *Syncer) noteCrossing(now int64, from ring.NodeID) {
+	m.each(from, func(e *peerSync) { e.remote.crossedAt = now })
+}
+
+// awaitsLink reports whether a sync that is due is put off, because the answer to its open request may be queued.
+func (m *Syncer) awaitsLink(now int64, e *peerSync) bool {
+	quietAt := max(e.sentAt, e.remote.crossedAt) + farRetry*m.cfg.Retry
+	repeatAt := min(quietAt, e.sentAt+maxFarRetry*m.cfg.Retry)
+	if e.id == 0 || e.remote.clockOnly || now >= repeatAt {
+		return false
+	}
+	m.park(e)
+	e.due = repeatAt
+	return true
+}
