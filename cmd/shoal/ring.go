@@ -81,6 +81,7 @@ type ringRun struct {
 
 	preview  []any // the command whose warnings are printed after the reply; nil: none
 	restarts bool  // the command restarts the node
+	crossed  bool  // --wait also waits until earlier writes have crossed between the sites
 }
 
 func (r *ringRun) check(args []string) error {
@@ -163,7 +164,7 @@ func (r *ringRun) send(c *cobra.Command, words []any) error {
 		ctx, cancel = context.WithTimeout(ctx, r.timeout)
 		defer cancel()
 	}
-	w := ringWaiter{out: c.OutOrStdout(), ask: r.ask, want: r.nodes, timeout: r.timeout}
+	w := ringWaiter{out: c.OutOrStdout(), ask: r.ask, want: r.nodes, timeout: r.timeout, crossed: r.crossed}
 	if r.json {
 		w.out = c.ErrOrStderr()
 	}

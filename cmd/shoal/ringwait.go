@@ -16,6 +16,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/logging"
 
+	"shoal/internal/admin"
 	"shoal/internal/snapshot"
 )
 
@@ -25,6 +26,7 @@ type ringWaiter struct {
 	ask     *nodeClient
 	want    int           // nodes that the ring must have
 	timeout time.Duration // of the context, for the error message
+	crossed bool          // all owners in all sites must have the earlier writes too
 
 	nodes   []string // client addresses of the others, because the node that is asked may be the one that leaves
 	members int      // as of the last refresh
@@ -126,12 +128,27 @@ func (w *ringWaiter) progress(ctx context.Context) (map[string]int64, error) {
 	return fieldsOf(text), err
 }
 
+// backlog says which earlier writes have not reached all owners after a short wait; "" if all have.
+func (w *ringWaiter) backlog(ctx context.Context) (string, error) {
+	_, err := w.ask.do(ctx, "IMPORT", "SETTLE", admin.MaxSettleWait.Milliseconds())
+	if redis.HasErrorPrefix(err, "TIMEOUT") {
+		_, why, _ := strings.Cut(err.Error(), ": ")
+		return "writes are still crossing: " + why, nil
+	}
+	return "", err
+}
+
 // settled returns when the ring has enough nodes and has settled.
 func (w *ringWaiter) settled(ctx context.Context) error {
 	began, tries := time.Now(), 0
 	for turn := 0; ; turn++ {
 		var state string
-		switch now, err := w.progress(ctx); {
+		now, err := w.progress(ctx)
+		settled := err == nil && now["settled"] == 1 && w.members >= w.want
+		if settled && w.crossed {
+			state, err = w.backlog(ctx)
+		}
+		switch {
 		case err != nil:
 			tries++
 			if w.timeout == 0 && (tries > progressTries || len(w.nodes) == 0) {
@@ -139,7 +156,10 @@ func (w *ringWaiter) settled(ctx context.Context) error {
 			}
 			w.nodes = append(w.nodes, w.ask.at)
 			w.ask.at, w.nodes, state = w.nodes[0], w.nodes[1:], err.Error()
-		case now["settled"] == 1 && w.members >= w.want:
+		case state != "":
+			tries = 0
+			w.show(true, state)
+		case settled:
 			w.show(true, fmt.Sprintf("settled after %v", time.Since(began).Round(time.Second)))
 			if lost := now["lost"]; lost > 0 {
 				fmt.Fprintf(w.out, "DATA LOSS: every copy of %d partitions was lost: see shoal ring status\n", lost)

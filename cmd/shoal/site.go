@@ -25,7 +25,8 @@ func siteCommand() *cobra.Command {
 		Short: "Show or change the sites of a cluster in several data centers",
 		Long: "Show or change the sites of a cluster in several data centers. A site exists once a node has joined " +
 			"with shoal serve --site, and add gives it replicas. home moves the site that runs the commands which " +
-			"need one order. `plan` before another command shows what that would do.\n\nA rule says where all " +
+			"need one order. `plan` before another command shows what that would do. status --wait also " +
+			"waits until every site has the earlier writes of the others.\n\nA rule says where all " +
 			"commands on the keys with a prefix run: local, home, or default for where the command's class says. " +
 			"The place none removes the rule.",
 		Example: "  shoal site status\n  shoal site rename default eu\n  shoal site add us --replicas 3 --wait\n" +
@@ -65,6 +66,7 @@ func (r *siteRun) run(c *cobra.Command, args []string) error {
 	}
 	words := append(command("SITE", args...), options...)
 	plan := slices.Concat([]any{"RING", "PLAN"}, words)
+	r.crossed = verb == "status"
 	switch {
 	case planOnly:
 		words = plan

@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"strings"
 	"testing"
 )
 
@@ -32,5 +33,23 @@ func TestSiteSendsItsFlagsAsArguments(t *testing.T) {
 		if _, err := runAgainst(siteCommand(), addr, args); !errors.As(err, new(usageError)) {
 			t.Errorf("%s: %v", args, err)
 		}
+	}
+}
+
+func TestSiteStatusWaitsUntilWritesHaveCrossed(t *testing.T) {
+	replies := func(settle string) map[string]string {
+		return map[string]string{
+			"SITE STATUS": "+OK\r\n", "RING STATUS JSON": bulkReply("{}"), "RING PROGRESS": bulkReply("settled:1\n"),
+			"IMPORT SETTLE 3000": settle,
+		}
+	}
+	out, err := runAgainst(siteCommand(), scriptedNode(t, replies("+OK\r\n")), "status --wait")
+	if err != nil || !strings.Contains(out, "settled after") {
+		t.Errorf("without a backlog: %q, %v", out, err)
+	}
+	behind := replies("-TIMEOUT earlier writes may still appear: n4 has not caught up with n1\r\n")
+	_, err = runAgainst(siteCommand(), scriptedNode(t, behind), "status --wait --timeout 1500ms")
+	if err == nil || !strings.HasSuffix(err.Error(), "writes are still crossing: n4 has not caught up with n1") {
+		t.Errorf("with a backlog: %v", err)
 	}
 }

@@ -55,6 +55,13 @@ func (s *Set) BehindSites() (behind bool) {
 	return behind
 }
 
+// CutOffFromASite is member.Member.CutOffFromASite.
+func (s *Set) CutOffFromASite() (cutOff bool) {
+	x := s.first()
+	x.locked(func() { cutOff = x.member.CutOffFromASite(x.clock.Now()) })
+	return cutOff
+}
+
 // sitesPatience is for how many ms after its start a node is not ready while it lacks writes of other sites. A site
 // that was down would serve what it had back then. Without the limit, a slow link would stop every rollout.
 const sitesPatience = 60_000

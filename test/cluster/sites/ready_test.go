@@ -69,7 +69,7 @@ func TestASlowLinkDelaysReadinessByAMinuteAtMost(t *testing.T) {
 			t.Errorf("the reason is %q", why)
 		}
 		m.AwaitReadyz(35 * time.Second)
-		x.WantLogged("still lacks writes of other sites")
+		x.WantLogged("may lack writes of other sites")
 	})
 }
 
@@ -79,5 +79,6 @@ func TestASiteThatIsCutOffBecomesReady(t *testing.T) {
 		for _, m := range x.Sites["us"] {
 			m.AwaitReadyz(15 * time.Second)
 		}
+		x.WantLogged("may lack writes of other sites")
 	})
 }
