@@ -86,6 +86,10 @@ func (r *backupRun) run(c *cobra.Command, args []string) error {
 	if err = cluster.RecordBackup(ctx, b); err != nil {
 		err = fmt.Errorf("the backup is complete, but the cluster has not recorded it: %w", err)
 	}
+	if behind := b.BehindSites(); behind > 0 {
+		fmt.Fprintln(out, sitesWarning(behind), "No older backup was removed.")
+		return err
+	}
 	if len(cluster.Importing) > 0 {
 		fmt.Fprintf(out, "Warning: an import into database %d has not finished, so the backup has only a part of it. "+
 			"No older backup was removed.\n", cluster.Importing[0])
@@ -129,6 +133,11 @@ func partialWarning(b *backup.Backup) string {
 		len(b.Partitions), partial-missing, missing)
 }
 
+func sitesWarning(partitions int) string {
+	return fmt.Sprintf("Warning: %s may lack writes of other sites that had not crossed: see shoal site status.",
+		counted(int64(partitions), "partition", "partitions"))
+}
+
 func backupListCommand() *cobra.Command {
 	c := checked(&cobra.Command{
 		Use: "list DEST", Short: "List the backups in a destination, newest first",
@@ -164,6 +173,8 @@ func printBackups(out io.Writer, all []backup.Listed) error {
 			state := "complete"
 			if partial, _ := b.Partial(); partial > 0 {
 				state = "partial"
+			} else if b.BehindSites() > 0 {
+				state = "complete, but behind other sites"
 			}
 			fmt.Fprintf(table, "%s\t%s\t%d\t%s\t%s\n",
 				l.Name, b.Cluster.ID, b.Keys(), humanize.IBytes(uint64(b.Bytes())), state)

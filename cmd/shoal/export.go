@@ -131,4 +131,7 @@ func printExported(out io.Writer, x backup.Exported, flavor rdb.Flavor) {
 		fmt.Fprintf(out, "The file is partial: %s may lack acknowledged writes.\n",
 			counted(int64(x.Partial), "partition", "partitions"))
 	}
+	if x.BehindSites > 0 {
+		fmt.Fprintln(out, sitesWarning(x.BehindSites))
+	}
 }

@@ -103,12 +103,11 @@ type lockedReplica struct {
 	now       int64
 }
 
-func (r lockedReplica) CatchUp(since int64) (quorum, done bool) {
+func (r lockedReplica) CatchUp(since int64) online.CatchUp {
 	if r.Map().DatabasesIn(r.partition)&^online.KeptStrong(r.Map()) == 0 { // it has no merging keys to wait for
-		return true, true
+		return online.CatchUp{Quorum: true, Done: true}
 	}
-	c := r.exec.member.Syncer.CatchUpSince(r.now, r.partition, since)
-	return c.Quorum, c.Done
+	return online.CatchUp(r.exec.member.Syncer.CatchUpSince(r.now, r.partition, since))
 }
 
 func (r lockedReplica) Clock() *causal.Clock { return &r.exec.store.Replica(r.partition).Clock }

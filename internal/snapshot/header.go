@@ -23,4 +23,6 @@ type Header struct {
 	TakenAt   int64  `json:"taken_at"` // Unix ms. Keys that had expired by then are left out.
 	// Partial means that too few owners were reachable, so acknowledged writes may be missing.
 	Partial bool `json:"partial,omitempty"`
+	// BehindSite means that writes of another site may be missing, because they had not crossed.
+	BehindSite bool `json:"behind_site,omitempty"`
 }

@@ -5,6 +5,16 @@ type mutant struct{ name, file, right, wrong, pkg, test string }
 
 var mutants = []mutant{
 	{
+		"a snapshot does not wait for the backlog of another site", "internal/snapshot/online/owner.go",
+		" && !c.Crossing", "",
+		"./test/cluster/sites", "TestASnapshotHasTheBacklogOfAnotherSiteOrSaysThatItLacksIt",
+	},
+	{
+		"a request is repeated while its answer waits on a slow link", "antientropy/sync_exchange.go",
+		"m.noteCrossing(now, from)", "",
+		"./test/cluster/sites", "TestABacklogIsNotRepeatedOnASlowLink",
+	},
+	{
 		"a restarted site is ready before the others have connected", "internal/member/ready.go",
 		" || slices.ContainsFunc(r.Members, connecting)", " || slices.ContainsFunc(r.Members[:0], connecting)",
 		"./test/cluster/sites", "TestARestartedSiteWaitsForTheOthersToConnect",

@@ -51,7 +51,7 @@ type Node interface {
 // Replica is a replica during Node.WithReplica.
 type Replica interface {
 	// CatchUp is antientropy.Syncer.CatchUpSince.
-	CatchUp(since int64) (quorum, done bool)
+	CatchUp(since int64) CatchUp
 	Clock() *causal.Clock
 	Map() *ring.Map
 	// Freeze takes a snapshot, and returns it with the wall clock in Unix ms.
@@ -61,10 +61,13 @@ type Replica interface {
 	FreezeStrong(db int, partial bool) (Rows, error)
 }
 
+// CatchUp is antientropy.CatchUp.
+type CatchUp struct{ Quorum, Done, BehindSite, Crossing bool }
+
 const (
 	maxOpen     = 8                // snapshots of one node
 	idleTimeout = 2 * time.Minute  // releases a snapshot whose reader has gone
-	slowOwner   = time.Second      // after which a quorum of owners suffices
+	slowOwner   = time.Second      // after which a quorum of owners in each connected site suffices
 	syncTimeout = 10 * time.Second // for catching up
 	syncPoll    = time.Millisecond
 )
@@ -151,8 +154,9 @@ func (o *Owner) freeze(ctx context.Context, q Opening) (keys *Keys, h snapshot.H
 		return nil, h, behind
 	}
 	h = snapshot.Header{Partition: int(q.Partition), Node: o.name}
-	err = o.catchUp(ctx, q.Partition, func(r Replica, quorum bool) (err error) {
-		switch h.Partial = !quorum || behind != nil; {
+	err = o.catchUp(ctx, q.Partition, func(r Replica, c CatchUp) (err error) {
+		h.BehindSite = c.BehindSite
+		switch h.Partial = !c.Quorum || behind != nil; {
 		case h.Partial && !q.Partial:
 			return errNoQuorum
 		case r.Map().Modes() != m.Modes():
@@ -165,7 +169,7 @@ func (o *Owner) freeze(ctx context.Context, q Opening) (keys *Keys, h snapshot.H
 }
 
 // catchUp syncs a replica from the other owners, and calls then under the lock once there is nothing more to wait for.
-func (o *Owner) catchUp(ctx context.Context, p ring.Partition, then func(r Replica, quorum bool) error) (result error) {
+func (o *Owner) catchUp(ctx context.Context, p ring.Partition, then func(Replica, CatchUp) error) (result error) {
 	since := o.node.Now()
 	for ended := false; !ended; {
 		if !sleep.For(ctx, syncPoll) { // first, so that the syncs begin after since
@@ -173,9 +177,9 @@ func (o *Owner) catchUp(ctx context.Context, p ring.Partition, then func(r Repli
 		}
 		waited := time.Duration(o.node.Now()-since) * time.Millisecond
 		if err := o.node.WithReplica(p, func(r Replica) {
-			quorum, done := r.CatchUp(since)
-			if ended = done || quorum && waited >= slowOwner || waited >= syncTimeout; ended {
-				result = then(r, quorum)
+			c := r.CatchUp(since)
+			if ended = c.Done || c.Quorum && !c.Crossing && waited >= slowOwner || waited >= syncTimeout; ended {
+				result = then(r, c)
 			}
 		}); err != nil {
 			return err
@@ -214,7 +218,7 @@ func (o *Owner) checkGaps(ctx context.Context, s *openSnapshot) error {
 	if gaps.IsZero() {
 		return nil
 	}
-	return o.catchUp(ctx, s.partition, func(r Replica, _ bool) error {
+	return o.catchUp(ctx, s.partition, func(r Replica, _ CatchUp) error {
 		if r.Clock().Meets(&gaps) {
 			return errTorn
 		}

@@ -38,10 +38,13 @@ func newFakeNode(rows int, value string) *fakeNode {
 	return n
 }
 
-func (n *fakeNode) Now() int64                        { return time.Now().UnixMilli() }
-func (n *fakeNode) Rest(time.Duration) time.Duration  { return 0 }
-func (n *fakeNode) CatchUp(int64) (quorum, done bool) { return n.quorum, n.done }
-func (n *fakeNode) Clock() *causal.Clock              { return &n.clock }
+func (n *fakeNode) Now() int64                       { return time.Now().UnixMilli() }
+func (n *fakeNode) Rest(time.Duration) time.Duration { return 0 }
+func (n *fakeNode) Clock() *causal.Clock             { return &n.clock }
+
+func (n *fakeNode) CatchUp(int64) CatchUp {
+	return CatchUp{Quorum: n.quorum, Done: n.done}
+}
 
 func (n *fakeNode) Map() *ring.Map { return n.ring }
 

@@ -32,6 +32,7 @@ type Exported struct {
 	Files             []ExportedFile
 	Libraries         int
 	Partial           int // partitions that may lack acknowledged writes
+	BehindSites       int // partitions that may lack writes of other sites
 }
 
 // partitionReader passes the entries of a partition to visit.
@@ -109,6 +110,9 @@ func export(path string, o ExportOptions, saved catalog, partitions int, read pa
 			}
 			if p.Partial {
 				x.Partial++
+			}
+			if p.BehindSite {
+				x.BehindSites++
 			}
 		}
 		if o.Database != nil && !found && !o.AllowEmpty {

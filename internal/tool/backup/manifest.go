@@ -89,6 +89,16 @@ func (m *Manifest) Partial() (partial, missing int) {
 	return partial, missing
 }
 
+// BehindSites counts the partitions that may lack writes of other sites.
+func (m *Manifest) BehindSites() (n int) {
+	for _, p := range m.Partitions {
+		if p.BehindSite {
+			n++
+		}
+	}
+	return n
+}
+
 // envelope is the manifest's file. Every format keeps the field "format".
 type envelope struct {
 	Format int             `json:"format"`

@@ -1,6 +1,8 @@
 package sites
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -131,4 +133,70 @@ func TestImportSettleWaitsForTheOtherSite(t *testing.T) {
 			})
 		})
 	}
+}
+
+// healSlowly writes keys with a prefix in eu during a cut, and then connects the sites by a slow link.
+func healSlowly(t *testing.T, x *WAN, prefix string, keys, valueSize, bandwidth int) {
+	x.CutOff("us")
+	awaitCut(x)
+	c := x.Sites["eu"][0].Client()
+	for i := range keys {
+		Do(t, c, "SET", fmt.Sprint(prefix, i), RandomValue(valueSize))
+	}
+	limitLink(x, bandwidth)
+	x.Net.HealAll()
+	x.Eventually(10*time.Second, "the sites are connected", func() string {
+		for _, m := range x.Sites["us"] {
+			if !siteSeenBy(m, "eu").Connected {
+				return m.Name + " is not"
+			}
+		}
+		return ""
+	})
+}
+
+func TestASnapshotHasTheBacklogOfAnotherSiteOrSaysThatItLacksIt(t *testing.T) {
+	isBehind := func(t *testing.T, x *WAN) bool {
+		header := Do(t, x.Sites["us"][0].Client(Patient), "SNAPSHOT", "OPEN", 0).(string)
+		return strings.Contains(header, `"behind_site":true`)
+	}
+	const inFirstPartition = "{06S}" // slot 0
+	t.Run("short backlog", func(t *testing.T) {
+		InTwoSites(t, func(t *testing.T, x *WAN) {
+			healSlowly(t, x, inFirstPartition, 50, 20<<10, slowBandwidth)
+			entries, err := SnapshotOf(t, x.Sites["us"][0], inFirstPartition)
+			if err != nil || len(entries) != 50 || isBehind(t, x) {
+				t.Errorf("the snapshot has %d of 50 keys: %v", len(entries), err)
+			}
+		})
+	})
+	t.Run("long backlog", func(t *testing.T) {
+		InTwoSites(t, func(t *testing.T, x *WAN) {
+			healSlowly(t, x, inFirstPartition, 500, 20<<10, slowBandwidth)
+			if !isBehind(t, x) {
+				t.Error("the snapshot claims to be complete")
+			}
+		})
+	})
+	t.Run("cut", func(t *testing.T) {
+		InTwoSites(t, func(t *testing.T, x *WAN) {
+			x.CutOff("us")
+			awaitCut(x)
+			if !isBehind(t, x) {
+				t.Error("the snapshot claims to be complete")
+			}
+		})
+	})
+}
+
+func TestABacklogIsNotRepeatedOnASlowLink(t *testing.T) {
+	InTwoSites(t, func(t *testing.T, x *WAN) {
+		const keys, valueSize = 200, 20 << 10
+		healSlowly(t, x, "k", keys, valueSize, slowBandwidth/8)
+		before := bytesTo(x, "us")
+		awaitKeys(x, 10*time.Minute, keys)
+		if times := float64(bytesTo(x, "us")-before) / (keys * valueSize); times > 1.3 {
+			t.Errorf("the backlog crosses %.2f times", times)
+		}
+	})
 }
