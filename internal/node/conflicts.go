@@ -18,6 +18,7 @@ type conflictLog struct {
 	env
 	meta    metaStore
 	changed chan struct{} // the log is not saved
+	saving  sync.Mutex    // so that no older state is written last
 
 	mu  sync.Mutex
 	log conflict.Log
@@ -70,10 +71,19 @@ func (l *conflictLog) keepSaving() {
 			}
 			<-l.changed
 		}
-		if err := writeJSON(l.meta, metaConflictLog, new(l.last(conflict.MaxEntries))); err != nil {
-			l.env.log.Warn("the conflict log cannot be saved", "err", err)
-		}
+		l.save()
 	}
+}
+
+// save writes the log to the data directory, and reports whether that has succeeded.
+func (l *conflictLog) save() bool {
+	l.saving.Lock()
+	defer l.saving.Unlock()
+	err := writeJSON(l.meta, metaConflictLog, new(l.last(conflict.MaxEntries)))
+	if err != nil {
+		l.env.log.Warn("the conflict log cannot be saved", "err", err)
+	}
+	return err == nil
 }
 
 // conflictLogRequest asks a member for the end of its conflict log. Its JSON is a wire format.
@@ -82,11 +92,15 @@ type conflictLogRequest struct {
 	Clear bool `json:"Clear,omitempty"`
 }
 
-func (l *conflictLog) answer(q conflictLogRequest) []conflict.Entry {
+// answer returns a reply that names no node if the log is to be cleared, and may return after a crash.
+func (l *conflictLog) answer(q conflictLogRequest) reply {
 	if q.Clear {
 		l.edit(func(log *conflict.Log) { *log = conflict.Log{} })
+		if !l.save() {
+			return reply{}
+		}
 	}
-	return l.last(max(q.Last, 0))
+	return reply{Node: l.self.ID, ConflictLog: l.last(max(q.Last, 0))}
 }
 
 // conflictSearch implements resp.Conflicts.
@@ -115,8 +129,8 @@ func (s conflictSearch) ClearLog() (missed int) {
 
 // askAll returns the entries with which the members answer, and how many members have not answered.
 func (s conflictSearch) askAll(q conflictLogRequest) (entries []conflict.Entry, missed int) {
-	entries = s.own.answer(q)
-	answered := map[ring.NodeID]bool{s.keys.self.ID: true}
+	own := s.own.answer(q)
+	entries, answered := own.ConflictLog, map[ring.NodeID]bool{own.Node: true}
 	for _, r := range s.peers.sendTo(s.peers.Reachable(), s.keys.opts.Timeout, request{ConflictLog: &q}) {
 		entries, answered[r.Node] = append(entries, r.ConflictLog...), true
 	}

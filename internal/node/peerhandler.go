@@ -121,7 +121,7 @@ func (h *peerHandler) answer(from tcp.Identity, q request) reply {
 	case q.Snapshot != nil:
 		return reply{Snapshot: new(h.snapshots.Answer(h.tasks.Ctx, *q.Snapshot))}
 	case q.ConflictLog != nil:
-		return reply{Node: h.self.ID, ConflictLog: h.conflicts.answer(*q.ConflictLog)}
+		return h.conflicts.answer(*q.ConflictLog)
 	case q.TopKeys != nil:
 		return reply{TopKeys: new(h.topKeys.Answer(h.tasks.Ctx, *q.TopKeys))}
 	case q.Recover != nil:

@@ -113,6 +113,28 @@ func TestEveryKindOfConflictIsFoundOnEveryNode(t *testing.T) {
 	})
 }
 
+func TestAClearedConflictLogStaysEmptyAfterACrash(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		n1, n2, n3 := w.Three()
+		c := n1.Client()
+		Do(t, c, "SET", "k", "secret")
+		Do(t, c, "VSET", "k", "", "other")
+		time.Sleep(10 * time.Second)
+		if logged := Do(t, c, "CONFLICTS", "LOG").([]any); len(logged) != 1 {
+			t.Fatalf("the log has %v", logged)
+		}
+		Do(t, c, "DEL", "k")
+		Want(t, c, "OK", "CONFLICTS", "CLEARLOG")
+		for _, m := range []*Machine{n1, n2, n3} {
+			m.Kill()
+		}
+		n1.Up()
+		n2.Up()
+		w.Together(10*time.Second, n1, n2, n3.Up())
+		Want(t, n1.Client(), "[]", "CONFLICTS", "LOG")
+	})
+}
+
 func TestConflictsRespectKeyPatternsAndDatabases(t *testing.T) {
 	InBubble(t, func(t *testing.T, w *World) {
 		n1, n2, n3 := w.Three(WriteAlone)
