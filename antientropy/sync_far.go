@@ -239,6 +239,25 @@ func (m *Syncer) CatchUpWithSites(now, since int64) (done bool) {
 	return done
 }
 
+// LacksSite reports whether a replica may lack writes that another site had acknowledged when this node started: a
+// write quorum is left among the owners there that it has not synced from.
+func (m *Syncer) LacksSite() bool {
+	for p := range m.syncs {
+		unheard := map[ring.SiteID]int{}
+		for i := range m.syncs[p] {
+			e := &m.syncs[p][i]
+			if !e.far || e.remote.completeAt != 0 || m.ring.Position(e.partition, e.peer) < 0 {
+				continue
+			}
+			unheard[e.site]++
+			if unheard[e.site] >= m.cfg.W.Of(len(m.ring.InSite(e.site, m.ring.OwnersOf(e.partition)))) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 func (m *Syncer) exchangeSoon(now int64, e *peerSync) {
 	e.wanted = true
 	if e.id == 0 && e.remote.clock == nil {

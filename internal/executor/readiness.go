@@ -25,17 +25,17 @@ func (s *Set) Refusal() string {
 // ms.
 func (s *Set) Backlog(uptime int64) (why string) {
 	var all member.Backlog
+	var behindSites string
 	for _, x := range s.all {
 		x.locked(func() {
 			b := x.member.Backlog(x.clock.Now())
 			all.Replicas += b.Replicas
 			all.Behind += b.Behind
 			all.Awaited = max(all.Awaited, b.Awaited)
+			if uptime < sitesPatience && x.member.BehindSites(x.clock.Now()) {
+				behindSites = `the writes of other sites are still arriving: see "shoal site status"`
+			}
 		})
-	}
-	var behindSites string
-	if uptime < sitesPatience && s.BehindSites() {
-		behindSites = `the writes of other sites are still arriving: see "shoal site status"`
 	}
 	x, statuses := s.first(), s.StrongStatuses()
 	x.locked(func() {
@@ -47,19 +47,12 @@ func (s *Set) Backlog(uptime int64) (why string) {
 	return why
 }
 
-// BehindSites reports whether the node may lack writes that other sites had when it started.
-func (s *Set) BehindSites() (behind bool) {
+// LacksSite is antientropy.Syncer.LacksSite, for all executors.
+func (s *Set) LacksSite() (lacks bool) {
 	for _, x := range s.all {
-		x.locked(func() { behind = x.member.BehindSites(x.clock.Now()) || behind })
+		x.locked(func() { lacks = lacks || x.member.Syncer.LacksSite() })
 	}
-	return behind
-}
-
-// CutOffFromASite is member.Member.CutOffFromASite.
-func (s *Set) CutOffFromASite() (cutOff bool) {
-	x := s.first()
-	x.locked(func() { cutOff = x.member.CutOffFromASite(x.clock.Now()) })
-	return cutOff
+	return lacks
 }
 
 // sitesPatience is for how many ms after its start a node is not ready while it lacks writes of other sites. A site

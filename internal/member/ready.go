@@ -57,8 +57,3 @@ func (m *Member) BehindSites(now int64) bool {
 	const sinceStart = 1 // any complete exchange of this boot
 	return !m.Syncer.CatchUpWithSites(now, sinceStart) || slices.ContainsFunc(r.Members, connecting)
 }
-
-// CutOffFromASite reports whether another site has replicas, and this member is connected to none of its members.
-func (m *Member) CutOffFromASite(now int64) bool {
-	return slices.ContainsFunc(m.SiteLags(now), func(x SiteLag) bool { return x.Site.Replicas > 0 && !x.Connected })
-}

@@ -85,7 +85,7 @@ func (r *reporter) behind() string {
 	if err := r.store.Sync(); err != nil {
 		return fmt.Sprintf("the synced data cannot be written to disk: %v", err)
 	}
-	if !r.wasReady.Swap(true) && (r.executors.BehindSites() || r.executors.CutOffFromASite()) {
+	if !r.wasReady.Swap(true) && r.executors.LacksSite() {
 		r.log.Warn(`the node is ready, but may lack writes of other sites: run "shoal site status --wait" before ` +
 			`you send clients here`)
 	}

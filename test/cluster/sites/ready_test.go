@@ -82,3 +82,23 @@ func TestASiteThatIsCutOffBecomesReady(t *testing.T) {
 		x.WantLogged("may lack writes of other sites")
 	})
 }
+
+func TestASiteWarnsIfTooFewOwnersOfAnotherAreUp(t *testing.T) {
+	for down := range 3 {
+		t.Run(fmt.Sprint(down, " down"), func(t *testing.T) {
+			InTwoSites(t, func(t *testing.T, x *WAN) {
+				restartSite(t, x, "us", func() {
+					for _, m := range x.Sites["eu"][:down] {
+						m.Stop()
+					}
+				})
+				for _, m := range x.Sites["us"] {
+					m.AwaitReadyz(15 * time.Second)
+				}
+				if warns := strings.Contains(x.Logs.String(), "may lack writes of other sites"); warns != (down == 2) {
+					t.Errorf("a node warns: %t", warns)
+				}
+			})
+		})
+	}
+}

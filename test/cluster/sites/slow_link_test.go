@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"shoal/internal/node"
 	. "shoal/test/cluster"
 )
 
@@ -191,12 +192,12 @@ func TestASnapshotHasTheBacklogOfAnotherSiteOrSaysThatItLacksIt(t *testing.T) {
 
 func TestABacklogIsNotRepeatedOnASlowLink(t *testing.T) {
 	InTwoSites(t, func(t *testing.T, x *WAN) {
-		const keys, valueSize = 200, 20 << 10
+		const keys, valueSize = 400, 20 << 10
 		healSlowly(t, x, "k", keys, valueSize, slowBandwidth/8)
 		before := bytesTo(x, "us")
 		awaitKeys(x, 10*time.Minute, keys)
 		if times := float64(bytesTo(x, "us")-before) / (keys * valueSize); times > 1.3 {
 			t.Errorf("the backlog crosses %.2f times", times)
 		}
-	})
+	}, func(o *node.Options) { o.Partitions = 256 })
 }
