@@ -149,6 +149,8 @@ func (w *ringWaiter) settled(ctx context.Context) error {
 			state, err = w.backlog(ctx)
 		}
 		switch {
+		case settled && redis.HasErrorPrefix(err, "NOPERM"):
+			return err
 		case err != nil:
 			tries++
 			if w.timeout == 0 && (tries > progressTries || len(w.nodes) == 0) {
