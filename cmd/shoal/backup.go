@@ -86,10 +86,6 @@ func (r *backupRun) run(c *cobra.Command, args []string) error {
 	if err = cluster.RecordBackup(ctx, b); err != nil {
 		err = fmt.Errorf("the backup is complete, but the cluster has not recorded it: %w", err)
 	}
-	if behind := b.BehindSites(); behind > 0 {
-		fmt.Fprintln(out, sitesWarning(behind), "No older backup was removed.")
-		return err
-	}
 	if len(cluster.Importing) > 0 {
 		fmt.Fprintf(out, "Warning: an import into database %d has not finished, so the backup has only a part of it. "+
 			"No older backup was removed.\n", cluster.Importing[0])
@@ -126,15 +122,18 @@ func describeBackup(b *backup.Backup) string {
 // partialWarning says what a backup may lack; "" if nothing.
 func partialWarning(b *backup.Backup) string {
 	partial, missing := b.Partial()
-	if partial == 0 {
+	switch {
+	case b.IsGood():
 		return ""
+	case partial == 0:
+		return sitesWarning(b.BehindSites())
 	}
 	return fmt.Sprintf("The backup is partial: of %d partitions, %d may lack acknowledged writes and %d are missing.",
 		len(b.Partitions), partial-missing, missing)
 }
 
 func sitesWarning(partitions int) string {
-	return fmt.Sprintf("Warning: %s may lack writes of other sites that had not crossed: see shoal site status.",
+	return fmt.Sprintf("Warning: %s may lack writes of other sites that had not crossed.",
 		counted(int64(partitions), "partition", "partitions"))
 }
 

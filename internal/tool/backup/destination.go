@@ -91,10 +91,8 @@ func expendable(all []Listed, newest *Backup, keep int) (names []string) {
 		case keep <= 0:
 			names = append(names, l.Name)
 		case newest.Keys() > 0 && l.Backup.Keys() == 0: // it stays, but does not count
-		default:
-			if partial, _ := l.Backup.Partial(); partial == 0 {
-				keep--
-			}
+		case l.Backup.IsGood():
+			keep--
 		}
 	}
 	return names

@@ -99,6 +99,12 @@ func (m *Manifest) BehindSites() (n int) {
 	return n
 }
 
+// IsGood reports whether the backup is neither partial nor behind other sites.
+func (m *Manifest) IsGood() bool {
+	partial, _ := m.Partial()
+	return partial == 0 && m.BehindSites() == 0
+}
+
 // envelope is the manifest's file. Every format keeps the field "format".
 type envelope struct {
 	Format int             `json:"format"`

@@ -195,17 +195,19 @@ func TestPruneSelectsBackups(t *testing.T) {
 		removed bool
 	}{
 		{-hour, "good", false}, {0, "good", false}, {hour, "incomplete", false}, {2 * hour, "partial", false},
+		{3 * hour, "behind", false},
 		{day, "foreign", false}, {2 * day, "incomplete", true}, {3 * day, "good", false}, {4 * day, "good", true},
 		{5 * day, "partial", true}, {6 * day, "foreign", false}, {7 * day, "unreadable", false},
 	} {
 		l := Listed{Name: now.Add(-x.age).Format(nameLayout)}
 		m := &Manifest{Began: now.Add(-x.age), Partitions: []Partition{{}}}
 		m.Partitions[0].Partial = x.kind == "partial"
+		m.Partitions[0].BehindSite = x.kind == "behind"
 		switch x.kind {
 		case "foreign":
 			m.Cluster = snapshot.Cluster{ID: "other"}
 			fallthrough
-		case "good", "partial":
+		case "good", "partial", "behind":
 			l.Backup = &Backup{Manifest: m, dir: l.Name}
 		case "unreadable":
 			l.Err = errChecksum
