@@ -13,8 +13,8 @@ import (
 // coordinator for a write that replaces it, and the tombstone of that write is collected like any other.
 
 // endPatience is how long after the end of a collection an owner that does not coordinate asks for that write too, in
-// units of Every. The coordinator may not have the row.
-const endPatience = 20
+// units of Every. The coordinator may not have the row. If it is only behind, it must first report the expiry.
+const endPatience = 120
 
 // endCollection requests that write, if a row that could be collected whole needs it. It then returns when to examine
 // the row again (Unix ms), and otherwise 0.

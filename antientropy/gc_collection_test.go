@@ -35,7 +35,7 @@ func deadSetWorld(t *testing.T, level ring.Level) (x *gcWorld, ttl causal.Dot) {
 
 // awaitRequest runs the world until an owner asks for a write, and returns that write and how many ms have passed.
 func (x *gcWorld) awaitRequest(t *testing.T, owner int) (op wire.Op, after int64) {
-	for start := x.now; x.now < start+10_000; x.pass(1) {
+	for start := x.now; x.now < start+20_000; x.pass(1) {
 		x.sync()
 		if ops := x.collectors[owner].Reclaims(); len(ops) > 0 {
 			return ops[0], x.now - start
