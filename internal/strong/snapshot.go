@@ -38,6 +38,9 @@ type sender struct {
 	last    bool
 	resend  transit
 	giveUp  transit
+	// resends counts the repeated chunks of the whole transfer. Each doubles the wait for an answer, because on a slow
+	// link every copy delays the next chunk.
+	resends uint
 
 	ended, complete bool
 	err             error // of a row that cannot be read
@@ -65,8 +68,11 @@ func (s *sender) tick() {
 	case s.now >= s.giveUp.until:
 		s.ended = true
 	case s.now >= s.resend.until:
+		if s.resend.until != 0 && s.times(s.db).resendChunkAfter<<(s.resends+1) < transferTimeout/2 {
+			s.resends++
+		}
 		s.send(s.to.node, s.message)
-		s.resend = s.beginTransit(s.times(s.db).resendChunkAfter, len(s.message))
+		s.resend = s.beginTransit(s.times(s.db).resendChunkAfter<<s.resends, len(s.message))
 	}
 }
 
