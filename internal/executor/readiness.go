@@ -2,11 +2,14 @@ package executor
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"shoal/internal/member"
 	"shoal/internal/strong"
+	"shoal/internal/wire"
 	"shoal/ring"
 )
 
@@ -38,13 +41,44 @@ func (s *Set) Backlog(uptime int64) (why string) {
 		})
 	}
 	x, statuses := s.first(), s.StrongStatuses()
+	var mayLag bool // a full disk or a slow link between sites must not stop a rollout
 	x.locked(func() {
 		m := x.member.Map()
 		syncing := describeBacklog(all, x.opts.NameOf, x.member.Roster.CheckMajority(m))
 		why = cmp.Or(syncing, x.missingQuorum(), x.missingLink(uptime),
 			describeStrongBacklog(m, x.self.ID, statuses, uptime), behindSites)
+		mayLag = x.member.Disks.Own() > wire.SpaceAmple || m.HasSites() && uptime >= sitesPatience
 	})
+	if why == "" && !mayLag && !s.followersCatchUp(statuses) {
+		return `a replica of a strong database is still catching up: see "shoal strong status"`
+	}
 	return why
+}
+
+// followerLag is how far a replica of a strong database may be behind its leader when the node becomes ready.
+const followerLag = 500 * time.Millisecond
+
+// followersCatchUp reports whether the node's followers apply all acknowledged writes within followerLag.
+func (s *Set) followersCatchUp(statuses []strong.Status) bool {
+	var followed ring.DatabaseSet
+	for _, st := range statuses {
+		if st.Role == strong.Follower && st.Leader != 0 && s.Map().Modes()[st.DB].Mode == ring.Strong {
+			followed |= ring.OneDatabase(st.DB)
+		}
+	}
+	if followed == 0 {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), followerLag)
+	defer cancel()
+	applied := make(chan error, 1)
+	go func() { applied <- s.Snapshots().AwaitStrong(ctx, followed) }() // asking the leader may take a whole deadline
+	select {
+	case err := <-applied:
+		return err == nil
+	case <-ctx.Done():
+		return false
+	}
 }
 
 // LacksSite is antientropy.Syncer.LacksSite, for all executors.

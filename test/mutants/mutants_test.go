@@ -5,6 +5,16 @@ type mutant struct{ name, file, right, wrong, pkg, test string }
 
 var mutants = []mutant{
 	{
+		"a chunk is repeated faster than a slow link carries it", "internal/strong/snapshot.go",
+		"s.resends++", "",
+		"./test/cluster/strong", "TestASnapshotCrossesASlowLinkOnce",
+	},
+	{
+		"a follower is ready before it has caught up", "internal/executor/readiness.go",
+		"if followed == 0 {", "if true {",
+		"./test/cluster/strong", "TestAFollowerIsReadyOnlyWhenItHasCaughtUp",
+	},
+	{
 		"a snapshot does not wait for the backlog of another site", "internal/snapshot/online/owner.go",
 		" && !c.Crossing", "",
 		"./test/cluster/sites", "TestASnapshotHasTheBacklogOfAnotherSiteOrSaysThatItLacksIt",
