@@ -18,7 +18,7 @@ var boundaries = map[string][]string{
 		"internal/executor/alarm.go",
 		"internal/executor/postpone.go", "internal/node/imports.go", "internal/transport/tcp/accept.go",
 		"internal/transport/tcp/peer.go", "internal/transport/tcp/transport.go", "resp/database_merging.go",
-		"internal/transport/tcp/group.go",
+		"internal/transport/tcp/group.go", "internal/executor/readiness.go",
 	},
 	"the answer to a node's request": {
 		"internal/transport/tcp/request.go", "internal/node/cluster.go", "internal/node/request.go",

@@ -76,7 +76,10 @@ func startCluster(t *testing.T, standalone bool) *cluster {
 	}
 	c.pass(readyBy)
 	for i, n := range c.nodes {
-		if why := n.NotReady(); why != "" {
+		answer := make(chan string, 1)
+		go func() { answer <- n.NotReady() }() // a follower asks its leader
+		c.net.settle()
+		if why := <-answer; why != "" {
 			t.Fatalf("n%d is not ready after %v: %s", i+1, readyBy, why)
 		}
 	}

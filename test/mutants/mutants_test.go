@@ -5,31 +5,6 @@ type mutant struct{ name, file, right, wrong, pkg, test string }
 
 var mutants = []mutant{
 	{
-		"a chunk is repeated faster than a slow link carries it", "internal/strong/snapshot.go",
-		"s.resends++", "",
-		"./test/cluster/strong", "TestASnapshotCrossesASlowLinkOnce",
-	},
-	{
-		"a follower is ready before it has caught up", "internal/executor/readiness.go",
-		"if followed == 0 {", "if true {",
-		"./test/cluster/strong", "TestAFollowerIsReadyOnlyWhenItHasCaughtUp",
-	},
-	{
-		"a snapshot does not wait for the backlog of another site", "internal/snapshot/online/owner.go",
-		" && !c.Crossing", "",
-		"./test/cluster/sites", "TestASnapshotHasTheBacklogOfAnotherSiteOrSaysThatItLacksIt",
-	},
-	{
-		"a request is repeated while its answer waits on a slow link", "antientropy/sync_exchange.go",
-		"m.noteCrossing(now, from)", "",
-		"./test/cluster/sites", "TestABacklogIsNotRepeatedOnASlowLink",
-	},
-	{
-		"a restarted site is ready before the others have connected", "internal/member/ready.go",
-		" || slices.ContainsFunc(r.Members, connecting)", " || slices.ContainsFunc(r.Members[:0], connecting)",
-		"./test/cluster/sites", "TestARestartedSiteWaitsForTheOthersToConnect",
-	},
-	{
 		"a switch ends on a group that was recovered meanwhile", "internal/admin/switch_attempt.go",
 		"x.Generation != generation", "generation == 0",
 		"./internal/admin", "TestASwitchLosesNoKeyWhicheverStepFails",
@@ -442,8 +417,8 @@ var mutants = []mutant{
 		"./test/sim", "TestSeedsOfWorkloads -workload=renewals -seeds=200",
 	},
 	{
-		"a write leaves the ticket of a missing key", "coord/machine.go",
-		"if len(dots) > 0 {\n\t\tm.Eval.absences.Written(key)", "if len(dots) > 0 {\n\t\t_ = key",
+		"a write leaves the ticket of a missing key", "internal/member/store.go",
+		"len(dots) > 0 && !row.Ended()", "false",
 		"./test/sim", "TestSeedsOfWorkloads -workload=absences -seeds=200",
 	},
 	{

@@ -1,0 +1,30 @@
+package mutants
+
+// catchUpMutants are about nodes and sites that are behind.
+var catchUpMutants = []mutant{
+	{
+		"a chunk is repeated faster than a slow link carries it", "internal/strong/snapshot.go",
+		"s.resends++", "",
+		"./test/cluster/strong", "TestASnapshotCrossesASlowLinkOnce",
+	},
+	{
+		"a follower is ready before it has caught up", "internal/executor/readiness.go",
+		"if followed == 0 {", "if true {",
+		"./test/cluster/strong", "TestAFollowerIsReadyOnlyWhenItHasCaughtUp",
+	},
+	{
+		"a snapshot does not wait for the backlog of another site", "internal/snapshot/online/owner.go",
+		" && !c.Crossing", "",
+		"./test/cluster/sites", "TestASnapshotHasTheBacklogOfAnotherSiteOrSaysThatItLacksIt",
+	},
+	{
+		"a request is repeated while its answer waits on a slow link", "antientropy/sync_exchange.go",
+		"m.noteCrossing(now, from)", "",
+		"./test/cluster/sites", "TestABacklogIsNotRepeatedOnASlowLink",
+	},
+	{
+		"a restarted site is ready before the others have connected", "internal/member/ready.go",
+		" || slices.ContainsFunc(r.Members, connecting)", " || slices.ContainsFunc(r.Members[:0], connecting)",
+		"./test/cluster/sites", "TestARestartedSiteWaitsForTheOthersToConnect",
+	},
+}
