@@ -34,7 +34,7 @@ import (
 const (
 	countsDir = "expiries"
 	// countsVersion must be raised whenever a row gets another summary.
-	countsVersion = 1
+	countsVersion = 2
 	// oldCountsFile is where earlier releases save the counts at a clean stop.
 	oldCountsFile = "counts"
 )

@@ -49,7 +49,7 @@ func (x *faultRun) live() {
 // tick runs a few operations in one tick. A tick that met a full disk continues, and both end as one.
 func (x *faultRun) tick() {
 	c := x.change(x.s, x.rng)
-	if x.rng.IntN(200) == 0 {
+	if x.rng.IntN(x.flushEvery) == 0 {
 		// A flush gets its own tick. It may read the log to count the remaining rows, which writes out the tick so far.
 		x.flush(c)
 	} else {

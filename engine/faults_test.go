@@ -73,6 +73,7 @@ type faultRun struct {
 	durability Durability
 	size, keys int
 	rests      int                            // one in this many ticks waits for the store's goroutines
+	flushEvery int                            // one in this many ticks is a flush
 	flipping   bool                           // bits flip
 	syncing    bool                           // the disk is full now and then
 	offered    map[string]map[causal.Dot]bool // all hints ever put
@@ -127,6 +128,7 @@ func newFaultRun(t *testing.T, seed uint64, met map[string]int) *faultRun {
 		rests:      []int{1, 5, 40}[rng.IntN(3)],
 		flipping:   rng.IntN(2) == 0,
 		syncing:    rng.IntN(3) == 0,
+		flushEvery: []int{200, 12}[seed%2],
 		offered:    map[string]map[causal.Dot]bool{},
 	}
 	x.flushes = true

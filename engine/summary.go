@@ -75,6 +75,9 @@ func (r *replica) summarize(name []byte, row causal.Row, stored int) summary {
 		return plain(name, stored)
 	}
 	view := r.roughView(row)
+	if onlyFlattened(view, row) {
+		view = row
+	}
 	s := summarize(view)
 	s.database, _ = ring.DatabaseOf(name[format.KeyAt:])
 	if s.values > 0 {
@@ -97,4 +100,11 @@ func plain(name []byte, stored int) summary {
 // same reports whether the view of a row equals the stored row, that is, whether nothing of it was flushed.
 func same(view, row causal.Row) bool {
 	return view.Elements == row.Elements && len(view.Versions) == len(row.Versions)
+}
+
+// onlyFlattened reports whether a view has every version of a large collection, in a list. Whether View has to flatten
+// a collection to find that out depends on its history, which a summary must not.
+func onlyFlattened(view, row causal.Row) bool {
+	return row.Elements != nil && view.Elements == nil &&
+		len(view.Versions) == len(row.Versions)+row.Elements.Versions()
 }
