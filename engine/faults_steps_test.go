@@ -38,7 +38,7 @@ func (x *faultRun) live() {
 	x.rest()
 	if x.rng.IntN(10) == 0 {
 		must(x.t, x.s.Sync())
-		x.ended(true)
+		x.promise(func(p *promise) { p.ended, p.from = len(x.states)-1, len(x.states)-1 })
 	}
 	if x.rng.IntN(50) == 0 {
 		x.agrees(x.t, x.s, x.last())

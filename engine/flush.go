@@ -39,17 +39,26 @@ func (s *sweeper) flushed(p ring.Partition, r *replica, dropped *causal.Clock, a
 // recount counts the rows that survive a flush, by following the log entries that it did not drop. If the log was
 // trimmed or may have been compacted, entries are missing, so it scans the rows instead.
 func (s *sweeper) recount(p ring.Partition, r *replica) {
-	count := func(key []byte, c causal.Row) {
+	count := func(name []byte, stored causal.Row) {
 		size := 0
-		if c.HasTrees() {
-			size = rows.StoredSize(c, nil)
+		if stored.HasTrees() {
+			size = rows.StoredSize(stored, nil)
 		} else {
-			size = len(c.Append(nil))
+			size = len(stored.Append(nil))
 		}
-		r.counts.add(r.summarize(format.AppendRow(nil, Ref{Partition: p, Key: key}), c, size), &s.stats)
+		r.counts.add(r.summarize(name, stored, size), &s.stats)
 	}
 	scan := func() error {
-		return s.scan(p, 0, func(row Row) bool { count(row.Key, row.State); return true })
+		if err := s.writable(); err != nil {
+			return err
+		}
+		first := format.AppendSlot(nil, format.SpaceData, p, 0)
+		return s.rows.Scan(r.rows, first, endOf(p), func(name []byte, stored causal.Row, err error) bool {
+			if err == nil {
+				count(name, stored)
+			}
+			return true
+		})
 	}
 	var err error
 	complete := len(r.Watermark) == 0 && r.logged.n < compactFrom
@@ -62,9 +71,9 @@ func (s *sweeper) recount(p ring.Partition, r *replica) {
 				return true
 			}
 			seen[string(e.Key)] = true
-			var c causal.Row
-			if s.row(&c, e.In(p)) == nil {
-				count(e.Key, c)
+			name := format.AppendRow(nil, e.In(p))
+			if rec, err := s.rows.Find(r.rows, name); err == nil && rec.Present() {
+				r.counts.add(s.summaryOf(r, rec), &s.stats)
 			}
 			return true
 		})

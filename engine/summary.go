@@ -69,7 +69,7 @@ func summarize(view causal.Row) summary {
 // dataUntil returns when the row's bytes leave Data.
 func (s summary) dataUntil() int64 { return cmp.Or(s.emptyAt, s.until) }
 
-// summarize summarizes a row, given its name and stored size (rows.StoredSize).
+// summarize summarizes a stored row, not its view, given its name and stored size (rows.StoredSize).
 func (r *replica) summarize(name []byte, row causal.Row, stored int) summary {
 	if row.Elements == nil && r.Flushed.IsZero() && rows.IsPlain(row) {
 		return plain(name, stored)
