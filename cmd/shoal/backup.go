@@ -79,12 +79,16 @@ func (r *backupRun) run(c *cobra.Command, args []string) error {
 		return fmt.Errorf("no backup was made: %w", withPartialHint(interrupted(err)))
 	}
 	fmt.Fprintf(out, "Saved %s in %s: %s.\n", b, b.Ended.Sub(b.Began).Round(10*time.Millisecond), describeBackup(b))
-	if warning := partialWarning(b); warning != "" {
+	switch warning := partialWarning(b); {
+	case b.IsOnlyBehind():
+		fmt.Fprintf(out, "%s It does not count as the last good backup, and displaces no good one.\n", warning)
+	case warning != "":
 		fmt.Fprintf(out, "%s It does not count as the last good backup, and no older one was removed.\n", warning)
 		return nil
-	}
-	if err = cluster.RecordBackup(ctx, b); err != nil {
-		err = fmt.Errorf("the backup is complete, but the cluster has not recorded it: %w", err)
+	default:
+		if err = cluster.RecordBackup(ctx, b); err != nil {
+			err = fmt.Errorf("the backup is complete, but the cluster has not recorded it: %w", err)
+		}
 	}
 	if len(cluster.Importing) > 0 {
 		fmt.Fprintf(out, "Warning: an import into database %d has not finished, so the backup has only a part of it. "+
@@ -98,9 +102,12 @@ func (r *backupRun) prune(ctx context.Context, out io.Writer, b *backup.Backup) 
 	if r.keep == 0 {
 		return nil
 	}
-	removed, err := b.Prune(ctx, r.keep)
-	for _, name := range removed {
+	pruned, err := b.Prune(ctx, r.keep)
+	for _, name := range pruned.Removed {
 		fmt.Fprintf(out, "Removed %s.\n", name)
+	}
+	for _, name := range pruned.Held {
+		fmt.Fprintf(out, "Kept %s, because a restore is reading it.\n", name)
 	}
 	if err != nil {
 		return fmt.Errorf("the backup is complete, but older ones cannot be removed: %w", err)
@@ -125,7 +132,7 @@ func partialWarning(b *backup.Backup) string {
 	switch {
 	case b.IsGood():
 		return ""
-	case partial == 0:
+	case b.IsOnlyBehind():
 		return sitesWarning(b.BehindSites())
 	}
 	return fmt.Sprintf("The backup is partial: of %d partitions, %d may lack acknowledged writes and %d are missing.",

@@ -20,7 +20,8 @@ const abandonedAfter = 24 * time.Hour
 
 // ownFile matches the files that this package writes into a backup. It removes no others.
 var ownFile = regexp.MustCompile(
-	`^(manifest\.json|catalog\.zst|partition-\d+\.zst)(\.\d+` + regexp.QuoteMeta(store.TemporarySuffix) + `)?$`)
+	`^(manifest\.json|catalog\.zst|partition-\d+\.zst|` + holdPrefix + `[-.\dT]+Z)` +
+		`(\.\d+` + regexp.QuoteMeta(store.TemporarySuffix) + `)?$`)
 
 // Listed is a directory of a destination that has the name of a backup.
 type Listed struct {
@@ -62,21 +63,36 @@ func List(ctx context.Context, s store.Store) (all []Listed, err error) {
 	return all, errors.Join(err, ctx.Err())
 }
 
+// Pruned names the backups that Prune has chosen.
+type Pruned struct {
+	Removed []string
+	Held    []string // they stay, because a restore reads them
+}
+
 // Prune removes from b's destination what is older than the keep newest good backups of b's cluster, of which b is the
-// first, and backups that were interrupted long ago. It returns the names of the removed ones. Backups of other
-// clusters and unreadable ones stay. An empty backup displaces none that has keys.
-func (b *Backup) Prune(ctx context.Context, keep int) (removed []string, err error) {
+// first, and backups that were interrupted long ago. Backups of other clusters and unreadable ones stay. An empty
+// backup displaces none that has keys, and one that is behind other sites only those that are too. b must not be
+// partial.
+func (b *Backup) Prune(ctx context.Context, keep int) (pruned Pruned, err error) {
 	all, err := List(ctx, b.store)
 	if err != nil {
-		return nil, err
+		return pruned, err
 	}
 	for _, name := range expendable(all, b, keep) {
-		if err := remove(ctx, b.store, name); err != nil {
-			return removed, err
+		files, err := b.store.List(ctx, name)
+		if err != nil {
+			return pruned, err
 		}
-		removed = append(removed, name)
+		if isHeld(files, time.Now()) {
+			pruned.Held = append(pruned.Held, name)
+			continue
+		}
+		if err := remove(ctx, b.store, name); err != nil {
+			return pruned, err
+		}
+		pruned.Removed = append(pruned.Removed, name)
 	}
-	return removed, nil
+	return pruned, nil
 }
 
 // expendable chooses the backups that Prune removes from a list that has the newest first.
@@ -88,10 +104,11 @@ func expendable(all []Listed, newest *Backup, keep int) (names []string) {
 			names = append(names, l.Name)
 		case l.Name > newest.dir || l.Backup == nil || l.Backup.Cluster.ID != newest.Cluster.ID:
 		case newest.Keys() == 0 && l.Backup.Keys() > 0:
+		case newest.IsOnlyBehind() && !l.Backup.IsOnlyBehind():
 		case keep <= 0:
 			names = append(names, l.Name)
 		case newest.Keys() > 0 && l.Backup.Keys() == 0: // it stays, but does not count
-		case l.Backup.IsGood():
+		case l.Backup.IsGood() || newest.IsOnlyBehind():
 			keep--
 		}
 	}

@@ -105,6 +105,12 @@ func (m *Manifest) IsGood() bool {
 	return partial == 0 && m.BehindSites() == 0
 }
 
+// IsOnlyBehind reports whether the backup is behind other sites, and not partial.
+func (m *Manifest) IsOnlyBehind() bool {
+	partial, _ := m.Partial()
+	return partial == 0 && m.BehindSites() > 0
+}
+
 // envelope is the manifest's file. Every format keeps the field "format".
 type envelope struct {
 	Format int             `json:"format"`

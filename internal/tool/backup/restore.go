@@ -131,6 +131,8 @@ func (r Report) IsEmpty() bool {
 // Restore writes a backup into a cluster. It writes nothing before it has checked the checksums of all files that it
 // needs and the room in the cluster, and it ends by looking up the keys. The report is valid after an error too.
 func Restore(ctx context.Context, c *Cluster, b *Backup, o RestoreOptions) (Report, error) {
+	release := b.hold(ctx)
+	defer release()
 	r := &restorer{RestoreOptions: o, cluster: c, backup: b}
 	err := r.run(ctx)
 	return r.report, err

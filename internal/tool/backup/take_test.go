@@ -222,6 +222,19 @@ func TestPruneSelectsBackups(t *testing.T) {
 	}
 }
 
+func TestBackupsBehindOtherSitesDisplaceOnlyEachOther(t *testing.T) {
+	var all []Listed
+	behind, partial := snapshot.Header{BehindSite: true}, snapshot.Header{BehindSite: true, Partial: true}
+	for i, h := range []snapshot.Header{behind, behind, {}, behind, partial, {}, {}} {
+		m := &Manifest{Began: time.Date(2030, 1, 20-i, 0, 0, 0, 0, time.UTC), Partitions: []Partition{{Header: h}}}
+		name := m.Began.Format(nameLayout)
+		all = append(all, Listed{Name: name, Backup: &Backup{Manifest: m, dir: name}})
+	}
+	if got, want := expendable(all, all[0].Backup, 2), []string{all[3].Name}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
 func TestEmptyBackupsDisplaceNoneThatHasKeys(t *testing.T) {
 	var all []Listed
 	for i, keys := range []int64{1, 0, 0, 1000, 0, 900} {
