@@ -135,6 +135,10 @@ func (w *ringWaiter) backlog(ctx context.Context) (string, error) {
 		_, why, _ := strings.Cut(err.Error(), ": ")
 		return "writes are still crossing: " + why, nil
 	}
+	if redis.HasErrorPrefix(err, "NOPERM") { // the other conditions need no such permission
+		fmt.Fprintln(w.out, "\nWarning: without +import|settle, the wait does not cover writes that are still crossing")
+		return "", nil
+	}
 	return "", err
 }
 
@@ -149,8 +153,6 @@ func (w *ringWaiter) settled(ctx context.Context) error {
 			state, err = w.backlog(ctx)
 		}
 		switch {
-		case settled && redis.HasErrorPrefix(err, "NOPERM"):
-			return err
 		case err != nil:
 			tries++
 			if w.timeout == 0 && (tries > progressTries || len(w.nodes) == 0) {

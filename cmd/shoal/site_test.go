@@ -52,8 +52,8 @@ func TestSiteStatusWaitsUntilWritesHaveCrossed(t *testing.T) {
 	if err == nil || !strings.HasSuffix(err.Error(), "writes are still crossing: n4 has not caught up with n1") {
 		t.Errorf("with a backlog: %v", err)
 	}
-	_, err = runAgainst(siteCommand(), scriptedNode(t, replies("-NOPERM no import\r\n")), "status --wait --timeout 1m")
-	if err == nil || err.Error() != "NOPERM no import" {
-		t.Errorf("without the permission: %v", err)
+	out, err = runAgainst(siteCommand(), scriptedNode(t, replies("-NOPERM no\r\n")), "status --wait --timeout 1m")
+	if err != nil || !strings.Contains(out, "Warning: without +import|settle") {
+		t.Errorf("without the permission: %q, %v", out, err)
 	}
 }
