@@ -251,6 +251,9 @@ func (m *Machine) Written(p ring.Partition, key []byte) {
 	}
 }
 
+// WatchesAbsence reports whether a call of Written for a key would have an effect.
+func (m *Machine) WatchesAbsence(key []byte) bool { return m.Eval.absences.HasTicket(key) }
+
 // Drift sets how many ms the wall clock is ahead of the now that the machine is given. Deadlines and hedges use now,
 // which never jumps. Expiry and the hybrid logical clock use the wall clock, which may.
 func (m *Machine) Drift(ms int64) { m.drift = ms }

@@ -15,6 +15,7 @@ type notifyingStore struct {
 	writes interface {
 		Stored(p ring.Partition, key []byte, dots []causal.Dot)
 		Written(p ring.Partition, key []byte)
+		WatchesAbsence(key []byte) bool
 	}
 	renewals interface{ Renewed(p ring.Partition) }
 	disk     *Disks
@@ -72,8 +73,16 @@ func (e notifyingEntries) Append(c *shipping.Copy) bool {
 		return false
 	}
 	e.rows.writes.Stored(c.Ref.Partition, c.Ref.Key, c.Dots())
-	e.rows.writes.Written(c.Ref.Partition, c.Ref.Key)
+	if e.rows.writes.WatchesAbsence(c.Ref.Key) && !e.rows.hasEnded(c.Ref) {
+		e.rows.writes.Written(c.Ref.Partition, c.Ref.Key)
+	}
 	return true
+}
+
+// hasEnded is causal.Row.Ended for a stored row.
+func (s *notifyingStore) hasEnded(ref wire.Ref) bool {
+	row, err := s.Look(ref)
+	return err == nil && row.Ended()
 }
 
 // backgroundStore is the store of a background state machine, which finds it full from a given level on.

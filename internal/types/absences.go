@@ -41,6 +41,15 @@ func (a *Absences) Ticket(key []byte) uint64 {
 	return ticket
 }
 
+// HasTicket reports whether a write of the key would take a ticket away.
+func (a *Absences) HasTicket(key []byte) bool {
+	if len(a.recent)+len(a.older) == 0 {
+		return false
+	}
+	hash := xxhash.Sum64(key)
+	return a.recent[hash] != 0 || a.older[hash] != 0
+}
+
 // Written must be called for every write that the coordinator stores, or marks as processed.
 func (a *Absences) Written(key []byte) {
 	if len(a.recent)+len(a.older) == 0 {

@@ -1,9 +1,12 @@
 package types
 
 import (
+	"encoding/binary"
+	"slices"
 	"testing"
 
 	"shoal/internal/causal"
+	"shoal/test/golden"
 )
 
 // end runs EndCollection on the key k, for an owner that has a row with the given vector.
@@ -96,5 +99,22 @@ func TestTheEndsOfTwoSitesNeedNoThirdWrite(t *testing.T) {
 	meet("k", a, b)
 	if row := a.rows["k"]; len(row.Versions) != 2 || row.MisleadsSuccessor() || !row.Ended() {
 		t.Errorf("the merged row is %+v", row)
+	}
+}
+
+func TestEndCollectionOfAllVersionsIsUnderstood(t *testing.T) {
+	dead, dot := causal.Vector{{Actor: 7, Seq: 3}}, causal.Dot{Actor: 9, Seq: 1}
+	c := golden.Open(t, "testdata/collection-ends")
+	op := append(binary.BigEndian.AppendUint16(nil, uint16(EndCollection)), EndCollectionArgs(dead)[0]...)
+	for _, form := range c.Forms("operation", op) {
+		got, _, err := causal.DecodeVector(form[2:])
+		if binary.BigEndian.Uint16(form) != uint16(EndCollection) || err != nil || !slices.Equal(got, dead) {
+			t.Errorf("%x is read as %v, %v", form, got, err)
+		}
+	}
+	for _, form := range c.Forms("row", causal.End(dead, dot).Append(nil)) {
+		if row, err := causal.DecodeRow(form); err != nil || !row.Ended() || !row.Vector.CoversAll(dead) {
+			t.Errorf("%x is read as %+v, %v", form, row, err)
+		}
 	}
 }

@@ -199,3 +199,21 @@ func TestCommandsOverSeveralSlotsRunInOneSite(t *testing.T) {
 		Want(t, us[1], 1, "LLEN", "waiting")
 	})
 }
+
+func TestWatchIgnoresTheRemovalOfAnExpiredCollectionInAnySite(t *testing.T) {
+	InTwoSites(t, func(t *testing.T, x *WAN) {
+		for _, site := range TwoSites {
+			c, watcher := x.ClientsIn(site)[0], x.Sites[site][0].Line()
+			for wait := time.Second; wait < 12*time.Second; wait += time.Second {
+				key := fmt.Sprint(site, wait.Seconds())
+				Do(t, c, "SADD", key, "m")
+				Do(t, c, "PEXPIRE", key, 50)
+				time.Sleep(500 * time.Millisecond)
+				watcher.Want("WATCH "+key, "+")
+				time.Sleep(wait)
+				transact(watcher, "SADD "+key+" new")
+				watcher.Want("EXISTS "+key, ":1")
+			}
+		}
+	})
+}
