@@ -44,7 +44,7 @@ func (s *Set) Backlog(uptime int64) (why string) {
 	var mayLag bool // a full disk or a slow link between sites must not stop a rollout
 	x.locked(func() {
 		m := x.member.Map()
-		syncing := describeBacklog(all, x.opts.NameOf, x.member.Roster.CheckMajority(m))
+		syncing := describeBacklog(all, x.opts.NameOf, x.member.Roster.CheckMajority(m), uptime)
 		why = cmp.Or(syncing, x.missingQuorum(), x.missingLink(uptime),
 			describeStrongBacklog(m, x.self.ID, statuses, uptime), behindSites)
 		mayLag = x.member.Disks.Own() > wire.SpaceAmple || m.HasSites() && uptime >= sitesPatience
@@ -109,14 +109,20 @@ func (x *Executor) missingLink(uptime int64) string {
 	return ""
 }
 
+// startPatience is for how many ms after its start a node does not advise removing the members that it cannot reach.
+// They are probably starting too.
+const startPatience = 10_000
+
 // describeBacklog says what the replicas wait for; "" if nothing. noMajority is from member.CheckMajority.
-func describeBacklog(b member.Backlog, nameOf func(ring.NodeID) string, noMajority error) string {
+func describeBacklog(b member.Backlog, nameOf func(ring.NodeID) string, noMajority error, uptime int64) string {
 	if b.Behind == 0 {
 		return ""
 	}
 	why := fmt.Sprintf("%d of %d replicas are still syncing with the other nodes", b.Behind, b.Replicas)
 	switch {
 	case b.Awaited == 0:
+	case uptime < startPatience:
+		why += fmt.Sprintf("; %s cannot be reached yet", nameOf(b.Awaited))
 	case noMajority != nil:
 		why += fmt.Sprintf("; %s cannot be reached; %v", nameOf(b.Awaited), noMajority)
 	default:

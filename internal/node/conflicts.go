@@ -92,7 +92,7 @@ type conflictLogRequest struct {
 	Clear bool `json:"Clear,omitempty"`
 }
 
-// answer returns a reply that names no node if the log is to be cleared, and may return after a crash.
+// answer handles a request. If the cleared log cannot be saved, the reply names no node, so the request fails.
 func (l *conflictLog) answer(q conflictLogRequest) reply {
 	if q.Clear {
 		l.edit(func(log *conflict.Log) { *log = conflict.Log{} })

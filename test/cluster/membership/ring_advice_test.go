@@ -60,6 +60,10 @@ func TestTheAdviceAfterALostMajorityWorks(t *testing.T) {
 		if err := again.Start(); err != nil {
 			t.Fatal(err)
 		}
+		time.Sleep(time.Second)
+		if why := again.Life.Node.NotReady(); why == "" || strings.Contains(why, "ring force") {
+			t.Errorf("while the others may be starting, the new node says: %s", why)
+		}
 		time.Sleep(10 * time.Second)
 		if why := again.Life.Node.NotReady(); !strings.Contains(why, `"shoal ring force n2 n3"`) {
 			t.Errorf("the new node says: %s", why)
