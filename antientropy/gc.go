@@ -27,7 +27,7 @@ type GCStore interface {
 	// up to limit rows, and more reports whether others remain. fn must not write, and the row is valid only during the
 	// call. The first pass of an ordinary deletion may be put off until stable covers its dot
 	// (causal.Replica.AwaitedDeletion).
-	Dead(p ring.Partition, expired int64, stable causal.Vector, limit int, fn DeadRow) (more bool)
+	Dead(p ring.Partition, expired int64, stable causal.Frontier, limit int, fn DeadRow) (more bool)
 	// Waiting returns the approximate number of rows that wait for a dot.
 	Waiting(p ring.Partition) int
 	// Recheck makes Dead pass all dead rows of a partition again, whatever they wait for.
@@ -125,7 +125,7 @@ type visit struct {
 	expired   int64 // what had expired by then (Unix ms) is garbage; 0: nothing
 	partition ring.Partition
 	rep       *causal.Replica
-	stable    causal.Vector
+	stable    causal.Frontier
 	ended     int // the length of ExpiredKeys at the start
 }
 
@@ -311,7 +311,7 @@ func (t *partitionGC) block(now int64, d causal.Dot) {
 }
 
 func (m *Collector) collect(
-	now int64, p ring.Partition, t *partitionGC, rep *causal.Replica, stable causal.Vector, rows int,
+	now int64, p ring.Partition, t *partitionGC, rep *causal.Replica, stable causal.Frontier, rows int,
 ) (left int, more bool) {
 	s := &visit{now: now, partition: p, rep: rep, stable: stable, ended: len(m.expiredKeys)}
 	if !m.clockOff && !m.keepExpired {
@@ -433,7 +433,7 @@ func (m *Collector) remainder(ref wire.Ref, expired int64) (kept causal.Row, ok 
 // waits returns what a dead row waits for: a dot that not all owners have, and a time. If it waits for neither, it can
 // be collected, and the GC watermark must rise to cover over.
 func (m *Collector) waits(
-	now int64, ref wire.Ref, t *partitionGC, rep *causal.Replica, row causal.Row, stable causal.Vector, expired int64,
+	now int64, ref wire.Ref, t *partitionGC, rep *causal.Replica, row causal.Row, stable causal.Frontier, expired int64,
 ) (dot causal.Dot, until int64, over causal.Vector) {
 	p := ref.Partition
 	for _, d := range row.Vector {

@@ -16,7 +16,7 @@ import (
 // clearEviction requests that write for a row with an eviction, if it is safe. It returns what the row waits for, which
 // is never nothing.
 func (m *Collector) clearEviction(
-	now int64, ref wire.Ref, rep *causal.Replica, row causal.Row, stable causal.Vector, expired int64,
+	now int64, ref wire.Ref, rep *causal.Replica, row causal.Row, stable causal.Frontier, expired int64,
 ) (dot causal.Dot, until int64) {
 	p, evicted := ref.Partition, expired
 	for i := range row.Versions {

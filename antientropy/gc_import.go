@@ -11,7 +11,7 @@ import (
 
 // waitsInImport is waits for a row of a database under import.
 func (m *Collector) waitsInImport(
-	now int64, p ring.Partition, t *partitionGC, rep *causal.Replica, row causal.Row, stable causal.Vector,
+	now int64, p ring.Partition, t *partitionGC, rep *causal.Replica, row causal.Row, stable causal.Frontier,
 ) (dot causal.Dot, until int64, over causal.Vector) {
 	if row.GarbageAt() == 0 && !row.HasEviction() {
 		if dot, until, over = m.waits(now, wire.Ref{Partition: p}, t, rep, row, stable, 0); until == 0 {

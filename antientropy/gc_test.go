@@ -46,7 +46,7 @@ func (s *gcStore) Waiting(ring.Partition) int { return len(s.waits) }
 func (s *gcStore) Recheck(ring.Partition)     { clear(s.waits) }
 
 // Dead visits rows in order, and skips those that wait.
-func (s *gcStore) Dead(p ring.Partition, expired int64, stable causal.Vector, limit int, fn DeadRow) bool {
+func (s *gcStore) Dead(p ring.Partition, expired int64, stable causal.Frontier, limit int, fn DeadRow) bool {
 	var keys []string
 	for key, row := range s.rows {
 		x, waits := s.waits[key]

@@ -37,12 +37,13 @@ func (m *Collector) trimOne(now int64, p ring.Partition) {
 	if rep == nil {
 		return
 	}
-	if stable, known := m.syncer.peers.Stable(p); known && !rep.Watermark.CoversAll(stable) {
+	stable, _ := m.syncer.peers.Stable(p)
+	if to := stable.Above(rep.Watermark); len(to) > 0 {
 		// An owner below the GC watermark cannot catch up from the log, and needs a full sync.
 		if invariant.Enabled {
-			m.checkStable(p, stable)
+			m.checkStable(p, to)
 		}
-		m.store.Trim(p, stable)
+		m.store.Trim(p, to)
 		m.Stats.Trimmed += uint64(n - m.store.Logged(p))
 	}
 	if m.store.Logged(p) > 0 || m.watermarkLags(p) {
@@ -55,7 +56,7 @@ func (m *Collector) trimOne(now int64, p ring.Partition) {
 // rows would omit different parts of their vectors in comparisons.
 func (m *Collector) watermarkLags(p ring.Partition) bool {
 	rep := m.store.Replica(p)
-	return rep != nil && !rep.Syncing && !rep.Watermark.CoversAll(rep.Clock.Bases())
+	return rep != nil && !rep.Syncing && len(rep.Clock.Frontier().Above(rep.Watermark)) > 0
 }
 
 // checkStable asserts that every owner is known to hold all dots up to stable durably.

@@ -14,7 +14,7 @@ type endlessGarbage struct {
 	trimmed [2]int
 }
 
-func (s *endlessGarbage) Dead(_ ring.Partition, _ int64, _ causal.Vector, limit int, fn DeadRow) bool {
+func (s *endlessGarbage) Dead(_ ring.Partition, _ int64, _ causal.Frontier, limit int, fn DeadRow) bool {
 	for range limit {
 		// it waits for a dot that never comes
 		fn(0, []byte("k"), causal.Row{Vector: causal.Vector{{Actor: 99, Seq: 1}}})

@@ -419,7 +419,7 @@ func (m *Syncer) Step(now int64, from ring.NodeID, msgs []wire.Message) {
 		case wire.MsgLargeAnswer:
 			m.onComing(now, from, &msgs[i])
 		case wire.MsgDurables:
-			m.onReport(now, from, msgs[i].Blob)
+			m.onReport(now, from, &msgs[i])
 		case wire.MsgRetired:
 			m.quietUntil = 0
 			m.onRetired(now, from, &msgs[i])

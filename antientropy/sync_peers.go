@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
 )
 
@@ -34,7 +35,8 @@ type peerClock struct {
 	peer    ring.NodeID
 	actor   causal.Actor
 	durable causal.Clock
-	learner bool // the peer has not been promoted yet
+	whole   uint64 // digest of the last complete clock in a report under this actor ID; 0: none
+	learner bool   // the peer has not been promoted yet
 }
 
 func newPeerClocks(self ring.NodeID, store Clocks) *PeerClocks {
@@ -74,11 +76,45 @@ func (m *PeerClocks) Heard(
 	}
 	switch {
 	case x == nil:
-		m.known[p] = append(m.known[p], peerClock{peer, actor, durable.Clone(), learner})
+		m.known[p] = append(m.known[p], peerClock{peer: peer, actor: actor, durable: durable.Clone(), learner: learner})
+		x = m.of(p, peer)
 	case x.actor != actor:
-		x.actor, x.durable = actor, durable.Clone()
+		x.actor, x.durable, x.whole = actor, durable.Clone(), 0
 	case durable.Covers(&x.durable) && !x.durable.Covers(durable):
 		x.durable = durable.Clone()
+	}
+	m.sharePast(p, x)
+}
+
+// reported records a clock of a report, and returns the peer's durable clock. The result is nil if the report has only
+// the recent part of a clock whose rest this node did not receive.
+func (m *PeerClocks) reported(peer ring.NodeID, c *wire.DurableClock) *causal.Clock {
+	if c.Since == 0 {
+		m.Heard(c.Partition, peer, c.Actor, &c.Clock, false)
+	}
+	if int(c.Partition) >= len(m.known) {
+		return nil
+	}
+	x := m.of(c.Partition, peer)
+	switch {
+	case x == nil || x.actor != c.Actor:
+		return nil
+	case c.Since == 0:
+		x.whole = c.Clock.Digest()
+		return &c.Clock
+	case c.Since != x.whole:
+		return nil
+	}
+	x.learner = false
+	x.durable.Union(&c.Clock)
+	m.sharePast(c.Partition, x)
+	return &x.durable
+}
+
+// sharePast keeps the comparison of a peer's clock with the local ones cheap.
+func (m *PeerClocks) sharePast(p ring.Partition, x *peerClock) {
+	if rep := m.store.Replica(p); rep != nil {
+		x.durable.AdoptPast(&rep.Clock)
 	}
 }
 
@@ -168,28 +204,28 @@ func (m *PeerClocks) Durable(p ring.Partition, peer ring.NodeID) *causal.Clock {
 // holds all dots. It is unknown while an owner's clock is unknown or a replica is in a full sync. Below it, tombstones
 // may be collected and the log trimmed: no owner will request those entries again, and no power failure can bring back
 // what they deleted.
-func (m *PeerClocks) Stable(p ring.Partition) (v causal.Vector, known bool) {
+func (m *PeerClocks) Stable(p ring.Partition) (v causal.Frontier, known bool) {
 	if !m.Known(p) || m.ring.Position(p, m.self) < 0 {
-		return nil, false
+		return v, false
 	}
 	rep, own := m.store.Replica(p), m.store.Durable(p)
 	if rep == nil || rep.Syncing || own == nil {
-		return nil, false
+		return v, false
 	}
 	for i := range m.known[p] {
 		if peer := m.known[p][i].peer; m.inFullSync != nil && m.inFullSync(p, peer) {
-			return nil, false
+			return v, false
 		}
 	}
 	for _, x := range m.ring.NextOf(p) { // a connected learner must not be left behind
 		if m.ring.IsLearner(p, x) && m.up[x] && (m.of(p, x) == nil || m.inFullSync != nil && m.inFullSync(p, x)) {
-			return nil, false
+			return v, false
 		}
 	}
-	v = own.Bases()
+	v = own.Frontier()
 	for i := range m.known[p] {
 		if x := &m.known[p][i]; m.ring.Position(p, x.peer) >= 0 || m.up[x.peer] {
-			v = x.durable.Limit(v)
+			v.LimitTo(&x.durable)
 		}
 	}
 	return v, true

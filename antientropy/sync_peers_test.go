@@ -16,7 +16,7 @@ func (x *owners) stable(t *testing.T, known bool) causal.Vector {
 	if ok != known {
 		t.Fatalf("known: %v, %v", ok, v)
 	}
-	return v
+	return v.Vector()
 }
 
 func (x *owners) everyPull() {

@@ -11,22 +11,31 @@ import (
 // While nothing fails, a sync brings only the peer's durable clock. So each node reports its durable clocks to each
 // peer unasked: those that have changed, twice per Every. A replica whose clock covers the reported one is in step with
 // that peer, and does not sync from it. A write that it misses shows in the first report after the peer's next fsync.
+//
+// A clock gains an actor with every restart of an owner. So once a peer has been sent a complete clock, later reports
+// leave out its ended actors (causal.Clock.Past) and name it by its digest. A peer that did not receive it syncs
+// instead, until that clock is sent again.
 
 // reporter remembers what a peer has been told on its connection.
 type reporter struct {
 	peer   ring.NodeID
 	due    int64
 	fullAt int64       // when it is told everything again, in case it has dropped a report
+	round  int         // how often that has happened
 	told   []toldClock // by partition
 }
 
 type toldClock struct {
 	actor  causal.Actor
-	digest uint64
+	whole  uint64       // digest of the last complete clock
+	past   causal.Clock // its ended actors
+	recent uint64       // digest of the other actors in the last report; 0: send them again
 }
 
-// clocksPerReport bounds the size of a message.
-const clocksPerReport = 64
+const (
+	clocksPerReport = 64 // bounds the size of a message
+	wholeEvery      = 8  // a clock's ended actors are sent again in one of this many rounds
+)
 
 // connectReporter starts or stops the reports to a peer.
 func (m *Syncer) connectReporter(now int64, peer ring.NodeID, up bool) {
@@ -46,15 +55,48 @@ func (m *Syncer) report(now int64) {
 			}
 			r.due = now + every
 			if now >= r.fullAt || len(r.told) != m.ring.Q {
-				r.fullAt, r.told = now+fullEvery, make([]toldClock, m.ring.Q)
+				r.fullAt = now + fullEvery
+				r.beginRound(m.ring.Q)
 			}
 			m.reportTo(r)
 		}
 	}
 }
 
+// beginRound makes the next report include every partition.
+func (r *reporter) beginRound(partitions int) {
+	if len(r.told) != partitions {
+		r.told = make([]toldClock, partitions)
+	}
+	r.round++
+	for p := range r.told {
+		r.told[p].recent = 0
+		if (p+r.round)%wholeEvery == 0 {
+			r.told[p] = toldClock{}
+		}
+	}
+}
+
+// next returns what to report of a replica's durable clock, and records that. changed is false if it is nothing.
+func (t *toldClock) next(actor causal.Actor, durable *causal.Clock) (c wire.DurableClock, changed bool) {
+	recent, past := durable.Recent(), durable.Past()
+	digest := recent.Digest()
+	switch {
+	case actor != t.actor || !past.SharesPast(&t.past) && !(past.IsZero() && t.past.IsZero()):
+		*t = toldClock{actor: actor, whole: durable.Digest(), past: past, recent: digest}
+		return wire.DurableClock{Actor: actor, Clock: *durable}, true
+	case digest == t.recent:
+		return c, false
+	}
+	t.recent = digest
+	if past.IsZero() {
+		return wire.DurableClock{Actor: actor, Clock: *durable}, true
+	}
+	return wire.DurableClock{Actor: actor, Since: t.whole, Clock: recent}, true
+}
+
 func (m *Syncer) reportTo(r *reporter) {
-	var changed []wire.DurableClock
+	var whole, recent []wire.DurableClock
 	for p := range ring.Partition(m.ring.Q) {
 		if m.ring.Position(p, r.peer) < 0 || m.ring.Position(p, m.cfg.Self) < 0 {
 			continue
@@ -63,30 +105,38 @@ func (m *Syncer) reportTo(r *reporter) {
 		if rep == nil || rep.Syncing || durable == nil {
 			continue
 		}
-		if now := (toldClock{rep.ActorID, durable.Digest()}); now != r.told[p] {
-			r.told[p] = now
-			changed = append(changed, wire.DurableClock{Partition: p, Actor: rep.ActorID, Clock: *durable})
+		c, changed := r.told[p].next(rep.ActorID, durable)
+		c.Partition = p
+		if changed && c.Since == 0 {
+			whole = append(whole, c)
+		} else if changed {
+			recent = append(recent, c)
 		}
 	}
-	for part := range slices.Chunk(changed, clocksPerReport) {
-		m.out = append(m.out, Out{To: r.peer, Msg: wire.Message{
-			Kind: wire.MsgDurables, Blob: wire.AppendDurableClocks(nil, part),
+	m.sendReport(r.peer, whole, 0)
+	m.sendReport(r.peer, recent, wire.FlagRecent)
+}
+
+func (m *Syncer) sendReport(peer ring.NodeID, clocks []wire.DurableClock, flags wire.Flags) {
+	for part := range slices.Chunk(clocks, clocksPerReport) {
+		m.out = append(m.out, Out{To: peer, Msg: wire.Message{
+			Kind: wire.MsgDurables, Flags: flags, Blob: wire.AppendDurableClocks(nil, part, flags),
 		}})
 	}
 }
 
 // onReport takes a peer's durable clocks, and syncs where they show that this node lacks something.
-func (m *Syncer) onReport(now int64, from ring.NodeID, blob []byte) {
-	clocks, _ := wire.DecodeDurableClocks(blob) // a malformed report counts as lost
+func (m *Syncer) onReport(now int64, from ring.NodeID, msg *wire.Message) {
+	clocks, _ := wire.DecodeDurableClocks(msg.Blob, msg.Flags) // a malformed report counts as lost
 	for i := range clocks {
 		c := &clocks[i]
-		m.peers.Heard(c.Partition, from, c.Actor, &c.Clock, false)
+		durable := m.peers.reported(from, c)
 		e := m.syncWith(c.Partition, from)
 		if e == nil {
 			continue
 		}
 		rep, was := m.store.Replica(c.Partition), e.inStep
-		if e.inStep = rep != nil && rep.Clock.Covers(&c.Clock); was && !e.inStep {
+		if e.inStep = rep != nil && durable != nil && rep.Clock.Covers(durable); was && !e.inStep {
 			e.idle = 0
 			m.schedule(e, now)
 		}

@@ -108,7 +108,7 @@ func (d *deadRows) miss(dot causal.Dot) {
 }
 
 // ready returns the heap that holds the next candidate to examine, or nil if there is none.
-func (d *deadRows) ready(expired int64, stable causal.Vector) (h *deadHeap, bytes *int) {
+func (d *deadRows) ready(expired int64, stable causal.Frontier) (h *deadHeap, bytes *int) {
 	if len(d.rows) > 0 && d.rows[0].at <= expired {
 		return &d.rows, &d.bytes
 	}
@@ -122,7 +122,7 @@ func (d *deadRows) ready(expired int64, stable causal.Vector) (h *deadHeap, byte
 
 // next removes and returns the next candidate to examine. A row that died more than once may have several candidates;
 // those with the same time are returned once.
-func (d *deadRows) next(expired int64, stable causal.Vector) (name string, ok bool) {
+func (d *deadRows) next(expired int64, stable causal.Frontier) (name string, ok bool) {
 	h, bytes := d.ready(expired, stable)
 	if h == nil {
 		return "", false
@@ -137,7 +137,7 @@ func (d *deadRows) next(expired int64, stable causal.Vector) (name string, ok bo
 }
 
 // needsWalk reports whether a row without a candidate may need to be examined.
-func (d *deadRows) needsWalk(expired int64, stable causal.Vector) bool {
+func (d *deadRows) needsWalk(expired int64, stable causal.Frontier) bool {
 	return d.walkAt <= expired || slices.ContainsFunc(d.missed, stable.Covers)
 }
 

@@ -121,7 +121,7 @@ func (c *change) dropHint(key string) {
 // lookForDead asks for collectable rows, and checks that none of them has a visible value.
 func (c *change) lookForDead(t testing.TB) {
 	t.Helper()
-	c.s.Dead(0, 1<<60, nil, 3, func(_ ring.Slot, key []byte, row causal.Row) (causal.Dot, int64) {
+	c.s.Dead(0, 1<<60, causal.Frontier{}, 3, func(_ ring.Slot, key []byte, row causal.Row) (causal.Dot, int64) {
 		if d, shown := c.next.newest[string(key)]; shown && NeverExpires(row) {
 			t.Fatalf("%q is dead and shows %v", key, d)
 		}

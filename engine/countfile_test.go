@@ -285,8 +285,8 @@ func TestOpenAsksForNoWalkOfLastingRows(t *testing.T) {
 	must(t, closeSpilled(s))
 	s = mustOpen(t, o)
 	defer func() { must(t, s.Close()) }()
-	if lasting, expiring := &s.replicas.of(0).dead, &s.replicas.of(1).dead; lasting.needsWalk(3000, causal.Vector{}) ||
-		!expiring.needsWalk(3000, causal.Vector{}) {
+	lasting, expiring := &s.replicas.of(0).dead, &s.replicas.of(1).dead
+	if lasting.needsWalk(3000, causal.Frontier{}) || !expiring.needsWalk(3000, causal.Frontier{}) {
 		t.Errorf("walks are due at %d and %d", lasting.walkAt, expiring.walkAt)
 	}
 }

@@ -31,7 +31,7 @@ type deadBatch struct {
 const deadBatchRows, deadBatchBytes = 32, 16 << 10
 
 // take removes up to n candidates that are ready, and returns their names, which are valid until the next call.
-func (b *deadBatch) take(d *deadRows, expired int64, stable causal.Vector, n int) [][]byte {
+func (b *deadBatch) take(d *deadRows, expired int64, stable causal.Frontier, n int) [][]byte {
 	b.names, b.buf = b.names[:0], b.buf[:0]
 	for len(b.names) < n && len(b.buf) < deadBatchBytes {
 		name, ok := d.next(expired, stable)
@@ -56,7 +56,7 @@ type showRow = func(slot ring.Slot, key []byte, row causal.Row) (waitsFor causal
 // is valid until Recycle; its key is valid during the call. The cost is proportional to the number of dead rows, but
 // after Open, or when very many rows are dead or expiring, Dead may walk the whole partition. With a Loader, rows that
 // are not in memory are passed by a later call, in addition to its limit.
-func (s *collector) Dead(p ring.Partition, expired int64, stable causal.Vector, limit int, fn showRow) (more bool) {
+func (s *collector) Dead(p ring.Partition, expired int64, stable causal.Frontier, limit int, fn showRow) (more bool) {
 	r := s.replicas.of(p)
 	if r == nil || s.writable() != nil {
 		return false

@@ -31,7 +31,7 @@ func deadRound(t *testing.T, s *Store, expired int64, limit int) (keys map[strin
 	}
 	for more := true; more; calls++ {
 		shown := 0
-		more = s.Dead(0, expired, stable, limit,
+		more = s.Dead(0, expired, causal.FrontierOf(stable), limit,
 			func(slot ring.Slot, key []byte, row causal.Row) (causal.Dot, int64) {
 				shown++
 				keys[string(key)]++
@@ -113,7 +113,7 @@ func TestDeadRowsMatchAFullScan(t *testing.T) {
 				case 4:
 					collectOne(t, s, now)
 				case 5: // calls with writes between
-					s.Dead(0, now, nil, 1+rng.IntN(3),
+					s.Dead(0, now, causal.Frontier{}, 1+rng.IntN(3),
 						func(ring.Slot, []byte, causal.Row) (causal.Dot, int64) { return roundDot(1), 0 })
 				case 6: // so that the log goes round
 					set(t, s, 0, fmt.Sprint("large", rng.IntN(3)), string(make([]byte, 30_000)), 0)
@@ -147,7 +147,7 @@ func TestDeadRowsMatchAFullScan(t *testing.T) {
 func collectOne(t *testing.T, s *Store, now int64) {
 	t.Helper()
 	collect := func() {}
-	s.Dead(0, now, nil, 1, func(slot ring.Slot, key []byte, row causal.Row) (causal.Dot, int64) {
+	s.Dead(0, now, causal.Frontier{}, 1, func(slot ring.Slot, key []byte, row causal.Row) (causal.Dot, int64) {
 		key = slices.Clone(key)
 		collect = func() { s.Collect(Ref{Slot: slot, Key: key}, causal.Row{}, row.Vector) }
 		return causal.Dot{}, 0
@@ -266,7 +266,7 @@ func TestARowThatExpiresAgainIsACandidateAgain(t *testing.T) {
 			t.Fatalf("%v is shown before it ends at %d", keys, end)
 		}
 		shown := 0
-		s.Dead(0, end, nil, 10, func(ring.Slot, []byte, causal.Row) (causal.Dot, int64) {
+		s.Dead(0, end, causal.Frontier{}, 10, func(ring.Slot, []byte, causal.Row) (causal.Dot, int64) {
 			shown++
 			return causal.Dot{Actor: 1, Seq: 1}, 0
 		})
@@ -311,11 +311,11 @@ func TestDeletedWhileARoundGoesOn(t *testing.T) {
 	must(t, s.Create(0))
 	set(t, s, 0, "key", "v", 1000)
 	set(t, s, 0, "other", "v", 1001)
-	if !s.Dead(0, 2000, nil, 1, waits) {
+	if !s.Dead(0, 2000, causal.Frontier{}, 1, waits) {
 		t.Fatal("all was shown in a call for one row")
 	}
 	del(t, s, "key")
-	for s.Dead(0, 500, nil, 1, waits) {
+	for s.Dead(0, 500, causal.Frontier{}, 1, waits) {
 	}
 	if keys, _ := deadRound(t, s, 500, 10); keys["key"] == 0 {
 		t.Fatal("a tombstone is not shown")
@@ -334,12 +334,12 @@ func TestAnAbandonedWalk(t *testing.T) {
 	for _, p := range s.Partitions() {
 		s.replicas.of(p).dead.forget()
 	}
-	if !s.Dead(1, 0, nil, 1, waits) {
+	if !s.Dead(1, 0, causal.Frontier{}, 1, waits) {
 		t.Fatal("a walk of one row at a time is done at once")
 	}
 	shown := 0
 	for i := 0; shown == 0; i++ {
-		s.Dead(0, 0, nil, 10, func(ring.Slot, []byte, causal.Row) (causal.Dot, int64) {
+		s.Dead(0, 0, causal.Frontier{}, 10, func(ring.Slot, []byte, causal.Row) (causal.Dot, int64) {
 			shown++
 			return roundDot(1), 0
 		})
@@ -347,7 +347,7 @@ func TestAnAbandonedWalk(t *testing.T) {
 			t.Fatal("never shown")
 		}
 	}
-	for i := 0; s.Dead(1, 0, nil, 10, waits) || s.deadWalk.walk != nil; i++ {
+	for i := 0; s.Dead(1, 0, causal.Frontier{}, 10, waits) || s.deadWalk.walk != nil; i++ {
 		if i > 100 {
 			t.Fatal("a round without end")
 		}
@@ -370,7 +370,7 @@ func TestRowsThatWaitAreLeftAlone(t *testing.T) {
 	ask := func(upto uint64) (shown int) {
 		t.Helper()
 		stable := causal.Vector{{Actor: actorID, Seq: upto}}
-		for calls := 0; s.Dead(0, 0, stable, 100,
+		for calls := 0; s.Dead(0, 0, causal.FrontierOf(stable), 100,
 			func(_ ring.Slot, _ []byte, row causal.Row) (causal.Dot, int64) {
 				shown++
 				if stable.CoversAll(row.Vector) {
@@ -417,7 +417,8 @@ func TestDeletionsWaitWithoutBeingExamined(t *testing.T) {
 		} {
 			s.Put(refOf(0, key), causal.Row{}.Add(v), []causal.Dot{v.Dot})
 		}
-		examined := func(stable causal.Vector) (keys []string) {
+		examined := func(upTo causal.Vector) (keys []string) {
+			stable := causal.FrontierOf(upTo)
 			s.Dead(0, 0, stable, 1000, func(_ ring.Slot, key []byte, _ causal.Row) (causal.Dot, int64) {
 				keys = append(keys, string(key))
 				return roundDot(1), 0

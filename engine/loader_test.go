@@ -204,7 +204,7 @@ func TestBackgroundWorkDoesNotBlock(t *testing.T) {
 				seen[string(key)] = true
 				return roundDot(1), 0
 			}
-			for x.Dead(0, 2000, nil, 20, show) {
+			for x.Dead(0, 2000, causal.Frontier{}, 20, show) {
 				x.finish()
 			}
 			return len(seen)

@@ -136,7 +136,7 @@ func TestAPagedCollectionCostsWhatIsTouched(t *testing.T) {
 			_, _, err := x.List(0, 0, 10, 1<<20, 0, func(ring.Cursor, []byte, causal.Kind) {})
 			must(t, err)
 			x.Recheck(0)
-			x.Dead(0, 1<<50, nil, 10, nil)
+			x.Dead(0, 1<<50, causal.Frontier{}, 10, nil)
 		}); bytes > 0 {
 			t.Errorf("%d fields: the length, SCAN and garbage collection read %d bytes of pages", fields, bytes)
 		}

@@ -163,6 +163,9 @@ func (e *Entry) drop(i int) {
 // Union marks every dot of o as processed.
 func (c *Clock) Union(o *Clock) {
 	c.settle()
+	if c.SharesPast(o) {
+		o = new(o.Recent())
+	}
 	for e := range o.Entries() {
 		if mine := c.of(e.Actor); !mine.covers(&e) {
 			c.edit(e.Actor).union(&e)
@@ -209,7 +212,7 @@ func (c *Clock) Covers(o *Clock) bool {
 			return false
 		}
 	}
-	return c.CoversVector(o.past)
+	return c.SharesPast(o) || c.CoversVector(o.past)
 }
 
 func (e *Entry) covers(o *Entry) bool {
@@ -229,7 +232,8 @@ func (e *Entry) covers(o *Entry) bool {
 
 // CoversVector reports whether the clock has every dot up to each entry of v, that is, whether its bases reach v.
 func (c *Clock) CoversVector(v Vector) bool {
-	past := walk(c.past)
+	ended, v := afterCommonStart(c.past, v)
+	past := walk(ended)
 	for _, d := range v {
 		if (len(past) == 0 || past.next(d.Actor) < d.Seq) && c.Base(d.Actor) < d.Seq {
 			return false

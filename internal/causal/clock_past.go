@@ -5,6 +5,9 @@ import "slices"
 // A clock gains an actor with each restart of an owner, and a node holds many copies of each clock. Nearly all of
 // those actors have ended, and have no gaps. They are kept in Clock.past, which needs 16 bytes for each and is never
 // modified, so copies share it. An actor that gets another dot has an entry again, which overrides the one in past.
+//
+// Comparing or joining two clocks that share past skips it. So the clocks of a partition's other owners are made to
+// share the local one (AdoptPast), and the work of each second does not grow with the number of restarts.
 
 // manyActors is the least number of entries that are worth moving to past.
 const manyActors = 8
@@ -42,7 +45,7 @@ func (c *Clock) archive() {
 			gapless = append(gapless, Dot{e.Actor, e.Base})
 		}
 	}
-	if len(gapless) >= max(manyActors, len(c.past)/16) {
+	if len(gapless) >= max(manyActors, len(c.past)/64) {
 		c.entries, c.past = rest, slices.Clone(c.past.Join(gapless)) // without the spare capacity
 	}
 }
@@ -88,4 +91,35 @@ func (c *Clock) actors() int {
 		}
 	}
 	return n
+}
+
+// sameSlice reports whether two vectors are not empty, and are the same memory.
+func sameSlice(v, w Vector) bool { return len(v) > 0 && len(v) == len(w) && &v[0] == &w[0] }
+
+// SharesPast reports whether two clocks have ended actors, and share them.
+func (c *Clock) SharesPast(o *Clock) bool { return sameSlice(c.past, o.past) }
+
+// Past returns the dots that the clock shares with its copies.
+func (c *Clock) Past() Clock { return Clock{past: c.past} }
+
+// Recent returns the actors that are not only in Past, with all their dots. It is valid until the clock changes, and
+// must not be modified.
+func (c *Clock) Recent() Clock {
+	c.settle()
+	return Clock{entries: c.entries}
+}
+
+// AdoptPast makes the clock share the ended actors of o, if it has all their dots. Its own dots do not change.
+func (c *Clock) AdoptPast(o *Clock) {
+	if len(o.past) == 0 || c.SharesPast(o) || !c.CoversVector(o.past) {
+		return
+	}
+	var entries []Entry
+	past := walk(o.past)
+	for e := range c.Entries() {
+		if e.Base > past.next(e.Actor) || len(e.Above) > 0 {
+			entries = append(entries, e)
+		}
+	}
+	c.entries, c.past = entries, o.past
 }

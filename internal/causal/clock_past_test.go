@@ -62,9 +62,30 @@ func (m *modelledClock) checkAgainst(t *testing.T, v Vector) {
 	}
 }
 
+// checkShortcuts compares the methods that skip shared actors with those that do not.
+func (m *modelledClock) checkShortcuts(t *testing.T, other *modelledClock) {
+	t.Helper()
+	f, want := m.Frontier(), other.Limit(m.Bases())
+	f.LimitTo(&other.Clock)
+	if !slices.Equal(f.Vector(), want) || len(f.Above(want)) > 0 ||
+		!slices.Equal(m.Frontier().Above(other.Bases()), m.Bases().Above(other.Bases())) {
+		t.Fatalf("the frontier of %v and %v is %v", m.list(), other.list(), f.Vector())
+	}
+	for a := Actor(1); a <= modelActors; a++ {
+		if f.Of(a) != min(m.want.base(a), other.want.base(a)) {
+			t.Fatalf("the frontier of %v and %v has %d of actor %d", m.list(), other.list(), f.Of(a), a)
+		}
+	}
+	whole, recent := m.Past(), m.Recent()
+	whole.Union(&recent)
+	if whole.Digest() != m.Digest() || m.Covers(&other.Clock) != other.want.within(m.want) {
+		t.Fatalf("wrong about %v and %v", m.list(), other.list())
+	}
+}
+
 // Clocks that share ended actors stay independent sets of dots, with the encoding and digest of any equal clock.
 func TestClocksWithManyActorsAreSetsOfDots(t *testing.T) {
-	archived := 0
+	archived, shared := 0, 0
 	for seed := range int64(10) {
 		r := rand.New(rand.NewSource(seed))
 		clocks := [2]*modelledClock{{want: dots{}}, {want: dots{}}}
@@ -75,11 +96,15 @@ func TestClocksWithManyActorsAreSetsOfDots(t *testing.T) {
 			m.check(t, seed)
 			other.check(t, seed)
 			m.checkAgainst(t, other.Bases())
+			m.checkShortcuts(t, other)
 			archived += len(m.past)
+			if m.SharesPast(&other.Clock) {
+				shared++
+			}
 		}
 	}
-	if archived == 0 {
-		t.Error("no actor was moved to past")
+	if archived == 0 || shared == 0 {
+		t.Errorf("%d actors were in past, which was shared %d times", archived, shared)
 	}
 }
 
@@ -110,6 +135,8 @@ func (m *modelledClock) step(t *testing.T, r *rand.Rand, other *modelledClock) {
 	case 6, 7, 8:
 		m.AddRange(a, Range{d.Seq, d.Seq})
 		m.want[d] = true
+	case 9, 10, 11:
+		m.AdoptPast(&other.Clock)
 	default:
 		if r.Intn(4) > 0 {
 			d.Seq = min(m.Base(a)+1, modelSeqs)

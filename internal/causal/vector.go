@@ -35,6 +35,7 @@ func (v Vector) Covers(d Dot) bool { return d.Seq <= v.Of(d.Actor) }
 
 // CoversAll reports whether every entry of w is covered.
 func (v Vector) CoversAll(w Vector) bool {
+	v, w = afterCommonStart(v, w)
 	rest := walk(v)
 	for _, d := range w {
 		if rest.next(d.Actor) < d.Seq {
@@ -46,6 +47,7 @@ func (v Vector) CoversAll(w Vector) bool {
 
 // Above returns the entries of v that w does not cover, in a new slice.
 func (v Vector) Above(w Vector) (above Vector) {
+	v, w = afterCommonStart(v, w)
 	rest := walk(w)
 	for _, d := range v {
 		if rest.next(d.Actor) < d.Seq {
@@ -53,6 +55,16 @@ func (v Vector) Above(w Vector) (above Vector) {
 		}
 	}
 	return above
+}
+
+// afterCommonStart returns two vectors without the entries with which both begin. Actors sort by their start, so those
+// are the ones that ended long ago.
+func afterCommonStart(v, w Vector) (Vector, Vector) {
+	i, n := 0, min(len(v), len(w))
+	for i < n && v[i] == w[i] {
+		i++
+	}
+	return v[i:], w[i:]
 }
 
 // walk is the rest of a vector whose entries are looked up in ascending order. Vectors and clocks of one partition have
@@ -102,6 +114,10 @@ func (v Vector) With(d Dot) Vector {
 // Join returns the entry-wise maximum in a new slice.
 func (v Vector) Join(w Vector) Vector {
 	out := make(Vector, 0, max(len(v), len(w))+1)
+	if len(v) > scannedEntries && len(w) > 0 { // w often has only the newest actors
+		i, _ := slices.BinarySearchFunc(v, w[0].Actor, byActor)
+		out, v = append(out, v[:i]...), v[i:]
+	}
 	for len(v) > 0 && len(w) > 0 {
 		switch c := cmp.Compare(v[0].Actor, w[0].Actor); {
 		case c < 0:

@@ -44,7 +44,7 @@ func (x strongStore) Clear(p ring.Partition, dot causal.Dot, upTo causal.Vector)
 	x.s.Trim(p, causal.Vector{dot})
 }
 
-func (x strongStore) Dead(p ring.Partition, expired int64, stable causal.Vector, limit int,
+func (x strongStore) Dead(p ring.Partition, expired int64, stable causal.Frontier, limit int,
 	fn func(ring.Slot, []byte, causal.Row) (causal.Dot, int64),
 ) (more bool) {
 	return x.s.Dead(p, expired, stable, limit, fn)

@@ -105,7 +105,7 @@ func (e *evaluator) removeDue(now int64) (more bool) {
 		}
 		return causal.Dot{}, at
 	}
-	more = e.store.Dead(e.disk.rows(), now, nil, limit, examine)
+	more = e.store.Dead(e.disk.rows(), now, causal.Frontier{}, limit, examine)
 	for _, key := range due {
 		if row, err := e.reads.look(key); err == nil && !row.Empty() && removableAt(row, now) <= now {
 			e.remove(recordCollect, key)

@@ -13,7 +13,7 @@ type sweptStore struct {
 	limit int // of the last sweep
 }
 
-func (s *sweptStore) Dead(_ ring.Partition, _ int64, _ causal.Vector, limit int,
+func (s *sweptStore) Dead(_ ring.Partition, _ int64, _ causal.Frontier, limit int,
 	_ func(ring.Slot, []byte, causal.Row) (causal.Dot, int64),
 ) (more bool) {
 	s.limit = limit

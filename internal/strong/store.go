@@ -29,7 +29,7 @@ type Store interface {
 	Keep(ref wire.Ref, row causal.Row)
 	Delete(ref wire.Ref)
 
-	Dead(p ring.Partition, expired int64, stable causal.Vector, limit int,
+	Dead(p ring.Partition, expired int64, stable causal.Frontier, limit int,
 		fn func(slot ring.Slot, key []byte, row causal.Row) (waitsFor causal.Dot, until int64)) (more bool)
 	types.PartitionLister
 	Bytes(p ring.Partition) int64 // of its rows

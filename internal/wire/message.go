@@ -124,7 +124,7 @@ const (
 	// MsgCheck requests the digests of replica clocks, at feature level 4: ID, Blob (partitions, 2 bytes each).
 	MsgCheck
 	MsgChecked // its answer: ID, Blob (for each, causal.Clock.Digest in 8 bytes; 0: refused)
-	// MsgDurables reports durable clocks unasked, at feature level 4: Blob (AppendDurableClocks).
+	// MsgDurables reports durable clocks unasked, at feature level 4: Blob (AppendDurableClocks), FlagRecent.
 	MsgDurables
 	MsgUses // is MsgUsed for several keys: Blob (shipping.Keys)
 	// MsgFollows names the writes that precede the next MsgOp with its ID, or with FlagOfResult the next MsgResult. It

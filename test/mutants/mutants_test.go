@@ -508,6 +508,11 @@ var mutants = []mutant{
 		"./test/sim", "TestAReportRevealsAMissedWrite",
 	},
 	{
+		"part of a durable clock passes for all of it", "antientropy/sync_peers.go",
+		"case c.Since != x.whole:", "case false:",
+		"./antientropy", "TestARecentReportNeedsTheClockThatItFollows",
+	},
+	{
 		"a late check is not hedged", "coord/check_reads.go",
 		"m.now >= k.hedgeAt &&", "false &&",
 		"./test/sim", "TestAReadDoesNotWaitForAnUnansweredCheck",

@@ -86,6 +86,7 @@ type Config struct {
 	level       levelPlan
 	noElection  bool // nodes hold no election, so both ends of a broken link coordinate
 	polls       bool // nodes sync periodically, and report no durable clocks
+	endedActors int  // the founders' clocks begin with this many, as after as many restarts
 	noChecks    bool // every read asks for its row
 	latest      bool // the workload's guarantee needs levelOn and the election
 	later       bool // a node runs a later version of the program: see laterFrame
@@ -139,7 +140,7 @@ func configure(r *random) Config {
 		c.shapeAnything, c.shapeBulk,
 		c.shapeFull, c.shapeLocks, c.shapeCounts, c.shapeMoves, c.shapePairs, c.shapeElements, c.shapePace,
 		c.shapeSizes, c.shapeCaches, c.shapeLater,
-		c.shapeLeases, c.shapePostponing, c.shapeJudging, c.shapeSessions,
+		c.shapeLeases, c.shapePostponing, c.shapeJudging, c.shapeSessions, c.shapeAge,
 	} {
 		shape(r.apart(uint64(i + 1))) // each has its own generator, so it does not change the other worlds
 	}
@@ -261,6 +262,13 @@ func (c *Config) shapePostponing(r *random) {
 	c.postpone = 1
 	if r.percent(60) {
 		c.postpone = int64(r.between(0, 20))
+	}
+}
+
+// shapeAge gives clocks so many actors that their copies share them, and that reports leave them out.
+func (c *Config) shapeAge(r *random) {
+	if r.percent(15) {
+		c.endedActors = r.between(6, 16)
 	}
 }
 

@@ -55,7 +55,7 @@ func (n *node) earlyClearings() (list []wire.Op) {
 			continue
 		}
 		seen := r.rows[key].Vector
-		if stable, _ := n.Syncer.PeerClocks().Stable(p); bug(EvictionClearedEarly) || stable.CoversAll(seen) {
+		if stable, _ := n.Syncer.PeerClocks().Stable(p); bug(EvictionClearedEarly) || stable.Vector().CoversAll(seen) {
 			args := types.ClearEvictionArgs(seen)
 			list = append(list, wire.Op{Code: types.ClearEviction, Key: []byte(key), Args: args})
 		}

@@ -94,6 +94,19 @@ func (d *disk) Create(ps ...ring.Partition) error {
 	return nil
 }
 
+// age adds the ended actors of the world to a founder's clock. Their dots exist nowhere.
+func (d *disk) age(p ring.Partition) {
+	if d.w.cfg.endedActors == 0 || d.w.cfg.joins { // such joins need a cluster that was never written to
+		return
+	}
+	var ended causal.Clock
+	for i := range d.w.cfg.endedActors {
+		ended.Add(causal.Dot{Actor: causal.Actor(1 + i), Seq: 1})
+	}
+	d.AdoptClock(p, &ended)
+	d.sync()
+}
+
 // CreateSyncing creates replicas that need a full sync.
 func (d *disk) CreateSyncing(ps ...ring.Partition) error {
 	for _, p := range ps {

@@ -56,7 +56,7 @@ type deadWait struct {
 }
 
 // Dead reports rows as the engine does, and never more often than it must.
-func (d *disk) Dead(p ring.Partition, expired int64, stable causal.Vector, _ int, fn antientropy.DeadRow) bool {
+func (d *disk) Dead(p ring.Partition, expired int64, stable causal.Frontier, _ int, fn antientropy.DeadRow) bool {
 	r, endings := d.live[p], []string(nil)
 	for _, key := range d.w.keys {
 		row, ok := r.rows[key]
@@ -110,7 +110,7 @@ func (d *disk) Dead(p ring.Partition, expired int64, stable causal.Vector, _ int
 		left := r.View(r.rows[key])
 		left.Versions = slices.DeleteFunc(slices.Clone(left.Versions),
 			func(v causal.Version) bool { return v.IsTTL() })
-		if stable.CoversAll(left.Vector) && len(left.Versions) < len(r.View(r.rows[key]).Versions) {
+		if stable.Vector().CoversAll(left.Vector) && len(left.Versions) < len(r.View(r.rows[key]).Versions) {
 			d.Collect(refOf(p, key), left, left.Vector)
 		}
 	}

@@ -23,12 +23,13 @@ var (
 	watch    = flag.Bool("watch", false, "a trace shows all items that nodes take in, and all changes of replicas")
 	most     = flag.Int("failures", 1, "end after so many seeds that fail")
 	digest   = flag.Bool("digest", false, "print one hash of all events, frames and client replies of the seeds")
-	with     = flag.String("with", "", "only the seeds whose worlds have: corruption, counts, fulls or heavy")
+	with     = flag.String("with", "", "only the seeds whose worlds have: age, corruption, counts, fulls or heavy")
 )
 
 // worldsWith are the values of -with.
 var worldsWith = map[string]func(Config) bool{
 	"":           func(Config) bool { return true },
+	"age":        func(c Config) bool { return c.endedActors > 0 },
 	"corruption": func(c Config) bool { return c.corruptions > 0 },
 	"counts":     func(c Config) bool { return c.counts },
 	"fulls":      func(c Config) bool { return c.fulls },

@@ -244,6 +244,7 @@ func (w *World) bootstrap() {
 			for p := range m.Q { // a new cluster is empty, so there is nothing to lose
 				if m.Position(ring.Partition(p), n.id) >= 0 {
 					n.disk.begin(ring.Partition(p))
+					n.disk.age(ring.Partition(p))
 				}
 			}
 		}

@@ -283,7 +283,7 @@ func (d *disk) Clear(p ring.Partition, _ causal.Dot, upTo causal.Vector) {
 	}
 }
 
-func (d *disk) Dead(p ring.Partition, expired int64, _ causal.Vector, limit int,
+func (d *disk) Dead(p ring.Partition, expired int64, _ causal.Frontier, limit int,
 	fn func(ring.Slot, []byte, causal.Row) (causal.Dot, int64)) (more bool) {
 	var due []string
 	for key, x := range d.partitions[p].rows {

@@ -279,7 +279,7 @@ func (s *mergingStore) Collect(ref wire.Ref, left causal.Row, over causal.Vector
 }
 
 // Dead passes every row with garbage in each call, so no row waits and none needs a recheck.
-func (s *mergingStore) Dead(p ring.Partition, expired int64, _ causal.Vector, _ int, fn antientropy.DeadRow) bool {
+func (s *mergingStore) Dead(p ring.Partition, expired int64, _ causal.Frontier, _ int, fn antientropy.DeadRow) bool {
 	r := s.replicas[p]
 	for _, key := range r.keys() {
 		if row := r.View(r.rows[key]); row.GarbageAt() <= expired {
