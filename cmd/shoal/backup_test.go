@@ -1,17 +1,24 @@
 package main
 
 import (
+	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 )
 
 // The node refuses RING BACKED-UP, so only a backup that counts as good fails.
 func TestABackupThatIsBehindOtherSitesIsNotAGoodOne(t *testing.T) {
-	dir := t.TempDir()
+	dir, year := t.TempDir(), 2000
 	backUp := func(header string) (string, error) {
-		time.Sleep(2 * time.Millisecond) // the name has the time
+		if earlier, _ := os.ReadDir(dir); len(earlier) > 0 { // the next one may begin in the same millisecond
+			year++
+			last := filepath.Join(dir, earlier[len(earlier)-1].Name())
+			if err := os.Rename(last, filepath.Join(dir, fmt.Sprint(year, "-01-01T00-00-00.000Z"))); err != nil {
+				t.Fatal(err)
+			}
+		}
 		return runAgainst(backupCommand(), scriptedNode(t, map[string]string{
 			"SNAPSHOT INFO":   bulkReply(`{"id":"c","partitions":1,"nodes":1}`),
 			"SNAPSHOT OPEN 0": bulkReply(header), "SNAPSHOT READ": "$-1\r\n", "FUNCTION LIST WITHCODE": "*0\r\n",

@@ -25,15 +25,13 @@ func (s beforeGet) Get(ctx context.Context, name string) (io.ReadCloser, error) 
 
 func TestPruneSparesTheSourceOfARunningRestore(t *testing.T) {
 	f, to := newFakeCluster(t), store.Directory(t.TempDir())
-	take := func() *Backup {
-		time.Sleep(2 * time.Millisecond) // the name has the time
-		b, err := f.take(to, false)
-		must(t, err)
-		return b
-	}
-	source, newer := take(), take()
+	newer, err := f.take(to, false)
+	must(t, err)
+	const older = "2001-01-01T00-00-00.000Z"
+	must(t, os.CopyFS(to.Locate(older), os.DirFS(newer.String())))
+	source, err := load(t.Context(), to, older)
+	must(t, err)
 	var pruned Pruned
-	var err error
 	source.store = beforeGet{to, sync.OnceFunc(func() { pruned, err = newer.Prune(t.Context(), 1) })}
 	_, restoreErr := Restore(t.Context(), f.connect(), source, RestoreOptions{Connections: 1, Progress: io.Discard})
 	must(t, restoreErr)
