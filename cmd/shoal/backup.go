@@ -95,6 +95,11 @@ func (r *backupRun) run(c *cobra.Command, args []string) error {
 			"No older backup was removed.\n", cluster.Importing[0])
 		return err
 	}
+	if source := b.TakenDuringRestore(ctx); source != "" {
+		fmt.Fprintf(out, "Warning: the restore of %s has not finished, so the backup may have only a part of it. "+
+			"No older backup was removed.\n", source)
+		return err
+	}
 	return errors.Join(err, r.prune(ctx, out, b))
 }
 
@@ -107,7 +112,7 @@ func (r *backupRun) prune(ctx context.Context, out io.Writer, b *backup.Backup) 
 		fmt.Fprintf(out, "Removed %s.\n", name)
 	}
 	for _, name := range pruned.Held {
-		fmt.Fprintf(out, "Kept %s, because a restore is reading it.\n", name)
+		fmt.Fprintf(out, "Kept %s, because its restore has not finished.\n", name)
 	}
 	if err != nil {
 		return fmt.Errorf("the backup is complete, but older ones cannot be removed: %w", err)

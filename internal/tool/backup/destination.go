@@ -20,7 +20,7 @@ const abandonedAfter = 24 * time.Hour
 
 // ownFile matches the files that this package writes into a backup. It removes no others.
 var ownFile = regexp.MustCompile(
-	`^(manifest\.json|catalog\.zst|partition-\d+\.zst|` + holdPrefix + `[-.\dT]+Z)` +
+	`^(manifest\.json|catalog\.zst|partition-\d+\.zst|` + holdPrefix + `[-.\dT]+Z-[-\w]+)` +
 		`(\.\d+` + regexp.QuoteMeta(store.TemporarySuffix) + `)?$`)
 
 // Listed is a directory of a destination that has the name of a backup.
@@ -66,7 +66,7 @@ func List(ctx context.Context, s store.Store) (all []Listed, err error) {
 // Pruned names the backups that Prune has chosen.
 type Pruned struct {
 	Removed []string
-	Held    []string // they stay, because a restore reads them
+	Held    []string // they stay, because their restore has not finished
 }
 
 // Prune removes from b's destination what is older than the keep newest good backups of b's cluster, of which b is the
@@ -79,11 +79,11 @@ func (b *Backup) Prune(ctx context.Context, keep int) (pruned Pruned, err error)
 		return pruned, err
 	}
 	for _, name := range expendable(all, b, keep) {
-		files, err := b.store.List(ctx, name)
+		holds, err := b.listHolds(ctx, name)
 		if err != nil {
 			return pruned, err
 		}
-		if isHeld(files, time.Now()) {
+		if len(holds) > 0 {
 			pruned.Held = append(pruned.Held, name)
 			continue
 		}

@@ -1,48 +1,60 @@
 package backup
 
 import (
-	"context"
 	"io"
 	"os"
 	"path/filepath"
-	"sync"
 	"testing"
 	"time"
 
 	"shoal/internal/tool/backup/store"
 )
 
-// beforeGet is a store that calls a function before it opens a file.
-type beforeGet struct {
-	store.Store
-	call func()
+// takeLongAgo takes a backup, gives it an old name, and opens it by its path.
+func takeLongAgo(t *testing.T, f *fakeCluster, to store.Directory) *Backup {
+	b, err := f.take(to, false)
+	must(t, err)
+	dir := to.Locate("2001-01-01T00-00-00.000Z")
+	must(t, os.Rename(b.String(), dir))
+	b, err = Open(t.Context(), store.Directory(dir))
+	must(t, err)
+	return b
 }
 
-func (s beforeGet) Get(ctx context.Context, name string) (io.ReadCloser, error) {
-	s.call()
-	return s.Store.Get(ctx, name)
-}
-
-func TestPruneSparesTheSourceOfARunningRestore(t *testing.T) {
-	f, to := newFakeCluster(t), store.Directory(t.TempDir())
-	newer, err := f.take(to, false)
-	must(t, err)
-	const older = "2001-01-01T00-00-00.000Z"
-	must(t, os.CopyFS(to.Locate(older), os.DirFS(newer.String())))
-	source, err := load(t.Context(), to, older)
-	must(t, err)
-	var pruned Pruned
-	source.store = beforeGet{to, sync.OnceFunc(func() { pruned, err = newer.Prune(t.Context(), 1) })}
-	_, restoreErr := Restore(t.Context(), f.connect(), source, RestoreOptions{Connections: 1, Progress: io.Discard})
-	must(t, restoreErr)
-	if err != nil || len(pruned.Held) != 1 || len(pruned.Removed) > 0 {
-		t.Fatalf("during the restore: %+v, %v", pruned, err)
+func TestABackupOfAHalfRestoredClusterDoesNotReplaceTheSource(t *testing.T) {
+	ctx, f, to := t.Context(), newFakeCluster(t), store.Directory(t.TempDir())
+	restore := func(b *Backup) error {
+		_, err := Restore(ctx, f.connect(), b, RestoreOptions{Connections: 1, Replace: true, Progress: io.Discard})
+		return err
 	}
+	source := takeLongAgo(t, f, to)
+	f.plan(map[string][]string{"VRESTORE c": {"OOM no"}})
+	wantError(t, restore(source), "OOM")
 
-	abandoned := holdPrefix + time.Now().Add(-abandonedAfter-time.Minute).UTC().Format(nameLayout)
-	must(t, os.WriteFile(filepath.Join(source.String(), abandoned), nil, 0o600))
-	pruned, err = newer.Prune(t.Context(), 1)
+	half, err := f.take(to, false)
+	must(t, err)
+	if pruned, err := half.Prune(ctx, 1); err != nil || len(pruned.Held) != 1 || len(pruned.Removed) > 0 {
+		t.Fatalf("after the failed restore: %+v, %v", pruned, err)
+	}
+	wantError(t, restore(half), "the restore of "+source.String()+" has not finished")
+
+	must(t, restore(source))
+	abandoned := newHold(time.Now().Add(-abandonedAfter-time.Minute), f.id)
+	must(t, os.WriteFile(filepath.Join(source.String(), abandoned.file), nil, 0o600))
+	must(t, restore(half))
+	pruned, err := half.Prune(ctx, 1)
 	if _, statErr := os.Stat(source.String()); err != nil || len(pruned.Removed) != 1 || statErr == nil {
-		t.Errorf("afterwards: %+v, %v", pruned, err)
+		t.Errorf("after the finished restore: %+v, %v", pruned, err)
+	}
+}
+
+func TestARestoreThatHasWrittenNothingLeavesNoHold(t *testing.T) {
+	f := newFakeCluster(t)
+	b := f.newBackup()
+	must(t, os.Remove(filepath.Join(b.String(), partitionFile(0))))
+	_, err := Restore(t.Context(), f.connect(), b, RestoreOptions{Connections: 1, Progress: io.Discard})
+	wantError(t, err, "is missing")
+	if holds, err := b.listHolds(t.Context(), b.dir); err != nil || len(holds) > 0 {
+		t.Errorf("%v are left: %v", holds, err)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sync/semaphore"
@@ -131,10 +132,20 @@ func (r Report) IsEmpty() bool {
 // Restore writes a backup into a cluster. It writes nothing before it has checked the checksums of all files that it
 // needs and the room in the cluster, and it ends by looking up the keys. The report is valid after an error too.
 func Restore(ctx context.Context, c *Cluster, b *Backup, o RestoreOptions) (Report, error) {
-	release := b.hold(ctx)
-	defer release()
+	if source := b.TakenDuringRestore(ctx); source != "" {
+		return Report{}, fmt.Errorf("the restore of %s has not finished, so the newest backup may have only a part "+
+			"of its data: name the backup to restore by its path", source)
+	}
+	own := newHold(time.Now(), c.ID)
+	b.putHold(ctx, own)
 	r := &restorer{RestoreOptions: o, cluster: c, backup: b}
 	err := r.run(ctx)
+	switch {
+	case err == nil:
+		b.removeHolds(ctx, func(h hold) bool { return h.cluster == c.ID })
+	case !r.writing:
+		b.removeHolds(ctx, func(h hold) bool { return h.file == own.file })
+	}
 	return r.report, err
 }
 
@@ -142,6 +153,7 @@ type restorer struct {
 	RestoreOptions
 	cluster *Cluster
 	backup  *Backup
+	writing bool // the checks have passed
 
 	mu     sync.Mutex
 	report Report
@@ -165,6 +177,7 @@ func (r *restorer) run(ctx context.Context) (err error) {
 	if err := r.checkRoom(ctx, memory, partitions); err != nil {
 		return err
 	}
+	r.writing = true
 	if r.Functions && len(saved.Libraries) > 0 {
 		if r.report.Libraries, err = r.cluster.restoreLibraries(ctx, saved.Libraries, r.Replace); err != nil {
 			return fmt.Errorf("function libraries: %w", err)
