@@ -50,7 +50,8 @@ func (s *Set) Backlog(uptime int64) (why string) {
 		mayLag = x.member.Disks.Own() > wire.SpaceAmple || m.HasSites() && uptime >= sitesPatience
 	})
 	if why == "" && !mayLag && !s.followersCatchUp(statuses) {
-		return `a replica of a strong database is still catching up: see "shoal strong status"`
+		return `a replica of a strong database is still catching up: see "shoal strong status" for its lag, and ` +
+			`"shoal ring status" for broken links`
 	}
 	return why
 }
