@@ -148,7 +148,7 @@ func (r *reader) progress(p *operation) step {
 		return p.yield()
 	}
 	if q.reached() {
-		if inTime && r.seeksGap(p) {
+		if inTime && (r.seeksGap(p) || r.seeksOwnWrite(p)) {
 			return stepWait
 		}
 		return stepDecide
@@ -171,6 +171,18 @@ func (r *reader) progress(p *operation) step {
 		return p.finish(status(wire.ClusterDown))
 	}
 	return stepDecide
+}
+
+// seeksOwnWrite asks all owners for a conditional write that this node has forwarded and then refused to store, and
+// reports whether an answer is outstanding. Only its coordinator may have it, and a quorum without it would take it for
+// overwritten.
+func (r *reader) seeksOwnWrite(p *operation) bool {
+	rep, dot := r.replicaOf(p.op.Partition), p.attempt.dot
+	if !p.attempt.conditional || rep == nil || dot.Actor == rep.ActorID || dot.Seq == 0 || rep.Clock.Contains(dot) {
+		return false
+	}
+	r.askMore(p, len(p.owners))
+	return p.read.asked != 0
 }
 
 func (r *reader) hedge(p *operation) {

@@ -30,7 +30,7 @@ func (r *Replica) Snapshot() *Replica {
 func (r *Replica) Prepare(local, in, flat Row, strip func(local, in Row) Row) *Prepared {
 	p := &Prepared{In: in, actor: r.ActorID, local: local, flushed: r.Flushed}
 	own := local.Flat().Unpacked()
-	p.hasVoid = r.hasVoid(own, flat)
+	_, p.hasVoid = r.newestVoid(own, flat)
 	if strip != nil {
 		all := len(own.Versions)
 		own = strip(own, flat)

@@ -231,32 +231,6 @@ func (r *Replica) admitUnpacked(row, in Row, lost func(Dot) bool) Admitted {
 	return out
 }
 
-// Voids reports whether in would remove a version from the row on the authority of a void version: one whose dot is in
-// the clock only because its actor was retired, and that the row has never seen. Admit would keep neither version. This
-// can happen because retirement accounts for all stored versions, but not for one that a reader with a full disk has
-// received and writes back.
-//
-// A version that was garbage-collected here looks like a void one, and another owner may still have it, since a TTL
-// version is collected only while no element is live. A tombstone that all owners have is therefore not protected; the
-// vector has the same effect.
-func (r *Replica) Voids(row, in Row) bool {
-	if p := r.PreparedFor(row, in); in.Delta != nil || p != nil && !p.hasVoid {
-		return false
-	}
-	in = in.Flat().Unpacked()
-	replaced := func(v Version) bool {
-		return in.Vector.Covers(v.Dot) && in.Find(v.Dot) == nil &&
-			!(v.Kind == KindTombstone && r.Watermark.Covers(v.Dot))
-	}
-	return r.hasVoid(row, in) && slices.ContainsFunc(row.Flat().Versions, replaced)
-}
-
-func (r *Replica) hasVoid(row, in Row) bool {
-	return slices.ContainsFunc(in.Versions, func(v Version) bool {
-		return !row.Vector.Covers(v.Dot) && r.Clock.Contains(v.Dot) && !r.Flushed.Contains(v.Dot)
-	})
-}
-
 // sameValue compares what was written. It ignores an element's expiry, which a later TTL version may have changed.
 func sameValue(a, b *Version) bool {
 	return a.Kind == b.Kind && a.Flags == b.Flags && a.HLC == b.HLC && (a.Expiry == b.Expiry || a.Kind.Element()) &&

@@ -28,4 +28,14 @@ var expiryMutants = []mutant{
 		"v.HLC = old.HLC + 1", "",
 		"./internal/types", "TestNoElementKeepsAReplacedDeadline",
 	},
+	{
+		"a collected version passes for a void one", "internal/causal/void.go",
+		"v.HLC <= newest", "v.HLC <= max(newest, v.HLC)",
+		"./test/sim", "TestOwnersTakeARemovalThatCarriesACollectedTTL",
+	},
+	{
+		"a forwarded write is read without its coordinator", "coord/read.go",
+		" || r.seeksOwnWrite(p)", "",
+		"./test/sim", "TestAForwardedWriteVotesAgainAfterASlowCoordinator",
+	},
 }

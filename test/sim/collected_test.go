@@ -80,3 +80,44 @@ func TestAGroupVotesAgainOnLargeCollections(t *testing.T) {
 		}
 	}
 }
+
+// An owner that has collected a key sees its old TTL version in the next write of one that has not. It must not take
+// that for a void version, and refuse the write.
+func TestOwnersTakeARemovalThatCarriesACollectedTTL(t *testing.T) {
+	h := newHistoryWithTwoKeys(t, false)
+	a, b, c := h.owner(0), h.owner(1), h.owner(2)
+	h.finish(a, h.newCommand("hset", "{k}to", "old", "1"))
+	h.finish(a, h.newCommand("pexpire", "{k}to", "600000"))
+	h.finish(a, h.newCommand("del", "{k}to"))
+	h.collect("{k}to", b, c)
+	h.part(a, b, 1000)
+	h.advance(h.now + 600)
+	h.finish(b, h.newCommand("hset", "{k}to", "f", "1", "g", "2"))
+	h.advance(h.now + 2000)
+	if got := h.finish(a, h.newCommand("hdel", "{k}to", "f")).result.Int; got != 1 {
+		t.Errorf("HDEL answers %d", got)
+	}
+}
+
+// The owner that has forwarded a write refuses it for a tombstone that its coordinator has collected. Its next read
+// must include that coordinator, however slow, because no other owner has the write.
+func TestAForwardedWriteVotesAgainAfterASlowCoordinator(t *testing.T) {
+	h := newHistory(t, func(c *Config) { c.contexts, c.every, c.hedge = false, 100, 5 })
+	a, b := h.owner(0), h.owner(1)
+	key := h.keys[0]
+	h.part(a, b, 1000)
+	h.advance(h.now + 600)
+	h.finish(b, h.newCommand("set", key, "old"))
+	h.finish(b, h.newCommand("del", key))
+	h.collect(key, a)
+
+	lock := h.newCommand("setnx", key, "token")
+	h.slow(a, b, 10)
+	h.start(b, lock)
+	h.advance(h.now + 5) // the coordinator has written
+	h.slow(b, a, 100)
+	h.until("the write has ended", func() bool { return lock.done })
+	if lock.status != wire.OK || lock.result.Int != 1 || h.nodes[b].Coord.Stats.LostVotes != 1 {
+		t.Errorf("SETNX gets %+v after %d lost votes", lock.result, h.nodes[b].Coord.Stats.LostVotes)
+	}
+}
