@@ -18,6 +18,7 @@ func TestOwnersThatKeptDifferentTombstonesConfirmEachOther(t *testing.T) {
 	x.expect(x.do(a, op("expire", "1000")), wire.OK)
 	before := x.stores[a].rows["k"]
 	ending := before.Versions[slices.IndexFunc(before.Versions, func(v causal.Version) bool { return v.IsTTL() })]
+	ending.HLC += 100 << 16 // A's clock was ahead, so the version is not the older one
 	for _, s := range x.stores {
 		clear(s.rows)
 	}

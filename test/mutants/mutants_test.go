@@ -493,7 +493,7 @@ var mutants = []mutant{
 		"./coord", "TestAReadThatWaitsForLongIsHandedOver",
 	},
 	{
-		"a stable tombstone conflicts with one that was collected", "internal/causal/replica.go",
+		"a stable tombstone conflicts with one that was collected", "internal/causal/void.go",
 		"v.Kind == KindTombstone && r.Watermark.Covers(v.Dot)", "false",
 		"./coord", "TestOwnersThatKeptDifferentTombstonesConfirmEachOther",
 	},
