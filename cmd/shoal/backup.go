@@ -79,6 +79,10 @@ func (r *backupRun) run(c *cobra.Command, args []string) error {
 		return fmt.Errorf("no backup was made: %w", withPartialHint(interrupted(err)))
 	}
 	fmt.Fprintf(out, "Saved %s in %s: %s.\n", b, b.Ended.Sub(b.Began).Round(10*time.Millisecond), describeBackup(b))
+	if b.Restoring != "" {
+		fmt.Fprintf(out, "Warning: a restore into this cluster had not finished. Repeat it, or give it up by removing "+
+			"%s.\n", b.Restoring)
+	}
 	switch warning := partialWarning(b); {
 	case b.IsOnlyBehind():
 		fmt.Fprintf(out, "%s It does not count as the last good backup, and displaces no good one.\n", warning)
@@ -93,11 +97,6 @@ func (r *backupRun) run(c *cobra.Command, args []string) error {
 	if len(cluster.Importing) > 0 {
 		fmt.Fprintf(out, "Warning: an import into database %d has not finished, so the backup has only a part of it. "+
 			"No older backup was removed.\n", cluster.Importing[0])
-		return err
-	}
-	if source := b.TakenDuringRestore(ctx); source != "" {
-		fmt.Fprintf(out, "Warning: the restore of %s has not finished, so the backup may have only a part of it. "+
-			"No older backup was removed.\n", source)
 		return err
 	}
 	return errors.Join(err, r.prune(ctx, out, b))

@@ -23,6 +23,10 @@ const readers = 4
 // Backup is a backup in a store.
 type Backup struct {
 	*Manifest
+	// Restoring is the location of the file that shows an unfinished restore, if Take has made the backup partial for
+	// that reason.
+	Restoring string
+
 	store store.Store
 	dir   string
 }
@@ -49,7 +53,7 @@ func load(ctx context.Context, s store.Store, dir string) (*Backup, error) {
 	case err != nil:
 		return nil, corruptError{s.Locate(name), err}
 	}
-	return &Backup{m, s, dir}, nil
+	return &Backup{Manifest: m, store: s, dir: dir}, nil
 }
 
 // withFile passes one of the backup's files to use.

@@ -2,40 +2,57 @@ package backup
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
 )
 
-// A restore keeps an empty file in its source until it has succeeded: a hold. A backup that is taken meanwhile has only
-// a part of the data, so it must neither displace the source nor be restored in its place. The file's name has the time
-// at which the restore began, because an abandoned hold must end, and the ID of the target cluster.
+// A restore keeps an empty file in its source until it has succeeded: a hold. Prune spares a backup that has one, and a
+// backup of the target that is taken meanwhile counts as partial. The file's name has the time at which the restore
+// began, because an abandoned hold must end, the ID of the target cluster, and a hash of the selection.
 const (
 	holdPrefix  = "restoring-"
 	holdTimeout = 10 * time.Second // for writing or removing the file
 )
 
+var holdName = regexp.MustCompile(`^` + holdPrefix + `([-.\dT]+Z)-(\w+)-(\w+)$`)
+
 type hold struct {
-	file    string
-	began   time.Time
-	cluster string
+	file      string
+	cluster   string
+	selection string
 }
 
-func newHold(began time.Time, cluster string) hold {
-	return hold{holdPrefix + began.UTC().Format(nameLayout) + "-" + cluster, began, cluster}
+const wholeBackup = "all" // as hold.selection
+
+func newHold(began time.Time, cluster string, s Selection) hold {
+	selection := wholeBackup
+	if len(s.Databases)+len(s.Patterns) > 0 {
+		selection = checksum(fmt.Appendf(nil, "%v %q", s.Databases, s.Patterns))[:8]
+	}
+	file := holdPrefix + strings.Join([]string{began.UTC().Format(nameLayout), cluster, selection}, "-")
+	return hold{file: file, cluster: cluster, selection: selection}
+}
+
+// completes reports whether the success of h's restore makes up for the restore of another hold.
+func (h hold) completes(other hold) bool {
+	return h.cluster == other.cluster && (h.selection == wholeBackup || h.selection == other.selection)
 }
 
 // listHolds returns the holds of the backup in a directory that are not abandoned.
 func (b *Backup) listHolds(ctx context.Context, dir string) (holds []hold, err error) {
 	files, err := b.store.List(ctx, dir)
 	for _, file := range files {
-		rest, isHold := strings.CutPrefix(file, holdPrefix)
-		stamp, cluster, _ := strings.Cut(rest, "Z-")
-		began, malformed := time.Parse(nameLayout, stamp+"Z")
-		if isHold && malformed == nil && time.Since(began) < abandonedAfter {
-			holds = append(holds, hold{file, began, cluster})
+		parts := holdName.FindStringSubmatch(file)
+		if parts == nil {
+			continue
+		}
+		if began, err := time.Parse(nameLayout, parts[1]); err == nil && time.Since(began) < abandonedAfter {
+			holds = append(holds, hold{file: file, cluster: parts[2], selection: parts[3]})
 		}
 	}
 	return holds, err
@@ -60,20 +77,13 @@ func (b *Backup) removeHolds(ctx context.Context, match func(hold) bool) {
 	}
 }
 
-// TakenDuringRestore returns the location of an older backup in b's destination, whose restore into b's cluster began
-// before b ended and has not finished. It is "" if there is none, or if b was opened by its own path.
-func (b *Backup) TakenDuringRestore(ctx context.Context) (source string) {
-	if b.dir == "" {
-		return ""
-	}
-	overlaps := func(h hold) bool { return h.cluster == b.Cluster.ID && h.began.Before(b.Ended) }
-	names, _ := backupNames(ctx, b.store) // what cannot be listed must not prevent a restore
+// findRestore returns the location of a hold in b's destination whose target is b's cluster, or "".
+func (b *Backup) findRestore(ctx context.Context) string {
+	names, _ := backupNames(ctx, b.store) // what cannot be listed must not prevent a backup
 	for _, name := range names {
-		if name >= b.dir {
-			continue
-		}
-		if holds, _ := b.listHolds(ctx, name); slices.ContainsFunc(holds, overlaps) {
-			return b.store.Locate(name)
+		holds, _ := b.listHolds(ctx, name)
+		if i := slices.IndexFunc(holds, func(h hold) bool { return h.cluster == b.Cluster.ID }); i >= 0 {
+			return b.store.Locate(path.Join(name, holds[i].file))
 		}
 	}
 	return ""

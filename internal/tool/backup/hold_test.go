@@ -21,30 +21,53 @@ func takeLongAgo(t *testing.T, f *fakeCluster, to store.Directory) *Backup {
 	return b
 }
 
-func TestABackupOfAHalfRestoredClusterDoesNotReplaceTheSource(t *testing.T) {
-	ctx, f, to := t.Context(), newFakeCluster(t), store.Directory(t.TempDir())
-	restore := func(b *Backup) error {
-		_, err := Restore(ctx, f.connect(), b, RestoreOptions{Connections: 1, Replace: true, Progress: io.Discard})
+func TestABackupOfAHalfRestoredClusterIsPartial(t *testing.T) {
+	f, to := newFakeCluster(t), store.Directory(t.TempDir())
+	source := takeLongAgo(t, f, to)
+	restore := func(patterns ...string) error {
+		o := RestoreOptions{Connections: 1, Replace: true, Progress: io.Discard}
+		o.Patterns = patterns
+		_, err := Restore(t.Context(), f.connect(), source, o)
 		return err
 	}
-	source := takeLongAgo(t, f, to)
-	f.plan(map[string][]string{"VRESTORE c": {"OOM no"}})
-	wantError(t, restore(source), "OOM")
-
-	half, err := f.take(to, false)
-	must(t, err)
-	if pruned, err := half.Prune(ctx, 1); err != nil || len(pruned.Held) != 1 || len(pruned.Removed) > 0 {
-		t.Fatalf("after the failed restore: %+v, %v", pruned, err)
+	nextIsGood := func() bool {
+		b, err := f.take(to, false)
+		must(t, err)
+		stored, err := Open(t.Context(), to)
+		must(t, err)
+		must(t, os.RemoveAll(b.String()))
+		return stored.IsGood()
 	}
-	wantError(t, restore(half), "the restore of "+source.String()+" has not finished")
+	for _, patterns := range [][]string{nil, {"[bc]"}} {
+		f.plan(map[string][]string{"VRESTORE c": {"OOM no"}})
+		wantError(t, restore(patterns...), "OOM")
+		must(t, restore("a"))
+		if nextIsGood() {
+			t.Errorf("a backup is good while the restore of %q is unfinished", patterns)
+		}
+		must(t, restore(patterns...))
+		if !nextIsGood() {
+			t.Errorf("a backup is partial after the restore of %q", patterns)
+		}
+	}
+}
 
-	must(t, restore(source))
-	abandoned := newHold(time.Now().Add(-abandonedAfter-time.Minute), f.id)
-	must(t, os.WriteFile(filepath.Join(source.String(), abandoned.file), nil, 0o600))
-	must(t, restore(half))
-	pruned, err := half.Prune(ctx, 1)
+func TestPruneSparesTheSourceOfAnUnfinishedRestore(t *testing.T) {
+	f, to := newFakeCluster(t), store.Directory(t.TempDir())
+	source := takeLongAgo(t, f, to)
+	running := newHold(time.Now(), "another", Selection{})
+	source.putHold(t.Context(), running)
+	source.putHold(t.Context(), newHold(time.Now().Add(-abandonedAfter-time.Minute), f.id, Selection{}))
+	newer, err := f.take(to, false)
+	must(t, err)
+	pruned, err := newer.Prune(t.Context(), 1)
+	if err != nil || !newer.IsGood() || len(pruned.Held) != 1 || len(pruned.Removed) > 0 {
+		t.Fatalf("during the restore: %+v, %v", pruned, err)
+	}
+	source.removeHolds(t.Context(), running.completes)
+	pruned, err = newer.Prune(t.Context(), 1)
 	if _, statErr := os.Stat(source.String()); err != nil || len(pruned.Removed) != 1 || statErr == nil {
-		t.Errorf("after the finished restore: %+v, %v", pruned, err)
+		t.Errorf("afterwards: %+v, %v", pruned, err)
 	}
 }
 

@@ -132,17 +132,13 @@ func (r Report) IsEmpty() bool {
 // Restore writes a backup into a cluster. It writes nothing before it has checked the checksums of all files that it
 // needs and the room in the cluster, and it ends by looking up the keys. The report is valid after an error too.
 func Restore(ctx context.Context, c *Cluster, b *Backup, o RestoreOptions) (Report, error) {
-	if source := b.TakenDuringRestore(ctx); source != "" {
-		return Report{}, fmt.Errorf("the restore of %s has not finished, so the newest backup may have only a part "+
-			"of its data: name the backup to restore by its path", source)
-	}
-	own := newHold(time.Now(), c.ID)
+	own := newHold(time.Now(), c.ID, o.Selection)
 	b.putHold(ctx, own)
 	r := &restorer{RestoreOptions: o, cluster: c, backup: b}
 	err := r.run(ctx)
 	switch {
 	case err == nil:
-		b.removeHolds(ctx, func(h hold) bool { return h.cluster == c.ID })
+		b.removeHolds(ctx, own.completes)
 	case !r.writing:
 		b.removeHolds(ctx, func(h hold) bool { return h.file == own.file })
 	}

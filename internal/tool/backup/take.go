@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -57,11 +58,13 @@ func Take(ctx context.Context, c *Cluster, to store.Store, o TakeOptions) (*Back
 // write saves the catalog after the keys, because a node that has just started may have an outdated one until it has
 // met the owners. The first reading only reports a missing permission early.
 func (b *Backup) write(ctx context.Context, c *Cluster, o TakeOptions) error {
+	b.Restoring = b.findRestore(ctx)
 	saved, err := c.readWholeCatalog(ctx, o.Users)
 	if err == nil {
 		err = b.writePartitions(ctx, c, o)
 	}
 	if err == nil {
+		b.markIfRestoring(ctx)
 		saved, err = c.readWholeCatalog(ctx, o.Users)
 	}
 	if err == nil {
@@ -75,6 +78,17 @@ func (b *Backup) write(ctx context.Context, c *Cluster, o TakeOptions) error {
 		err = b.writeManifest(ctx)
 	}
 	return err
+}
+
+// markIfRestoring makes the backup partial if a restore into its cluster was unfinished when it began, or is now.
+func (b *Backup) markIfRestoring(ctx context.Context) {
+	b.Restoring = cmp.Or(b.Restoring, b.findRestore(ctx))
+	if b.Restoring == "" {
+		return
+	}
+	for i := range b.Partitions {
+		b.Partitions[i].Partial = true
+	}
 }
 
 func (b *Backup) writeCatalog(ctx context.Context, saved catalog) error {
