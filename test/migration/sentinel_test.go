@@ -28,7 +28,9 @@ func TestLiveImportFollowsASentinelsFailover(t *testing.T) {
 			t.Parallel()
 			old, target := startRedis(t, redis74), startCluster(t, 1)
 			host, port, _ := strings.Cut(old.Addr, ":")
-			promoted := startRedis(t, redis74, "--replicaof", host, port)
+			old.do(0, "ACL", "SETUSER", "replica", "on", ">secret", "+@all") // forbid must not break its link
+			promoted := startRedis(t, redis74, "--replicaof", host, port, "--masteruser", "replica",
+				"--masterauth", "secret")
 			old.do(0, "SET", "early", 1)
 			old.do(0, "WAIT", 1, 0)
 			if name == "scan" {
