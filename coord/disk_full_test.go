@@ -200,11 +200,17 @@ func TestAReaderWithoutSpaceRemembersFlushes(t *testing.T) {
 // A reader with a full disk stores nothing, so an actor can be retired without what it has merged. Its write-back must
 // not remove the acknowledged value that the void one had replaced.
 func TestAWriteBackOfAVoidValueIsRefused(t *testing.T) {
+	for _, void := range []wire.Op{plainSet("void"), op("set", "void", "ex", "100")} { // the second can be collected
+		refusesVoid(t, void)
+	}
+}
+
+func refusesVoid(t *testing.T, void wire.Op) {
 	for _, kind := range []wire.Kind{wire.MsgWrite, wire.MsgWriteAll} {
 		x := newCluster(t)
 		x.expect(x.do(a, plainSet("kept")), wire.OK)
 		x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
-		x.begin(a, plainSet("void"))
+		x.begin(a, void)
 		key, heard := []byte("k"), x.stores[a].rows["k"]
 		x.stores[b].Replica(0).Clock.Add(heard.Versions[0].Dot) // as retiring an actor does
 		x.machines[b].Step(x.now, x.ids[c], lasting([]wire.Message{{
