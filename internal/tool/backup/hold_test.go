@@ -1,8 +1,10 @@
 package backup
 
 import (
+	"context"
 	"io"
 	"os"
+	"path"
 	"path/filepath"
 	"testing"
 	"time"
@@ -48,6 +50,39 @@ func TestABackupOfAHalfRestoredClusterIsPartial(t *testing.T) {
 		must(t, restore(patterns...))
 		if !nextIsGood() {
 			t.Errorf("a backup is partial after the restore of %q", patterns)
+		}
+	}
+}
+
+// interruptedStore calls a function before it writes the second partition of a backup.
+type interruptedStore struct {
+	store.Directory
+	halfway func()
+}
+
+func (s interruptedStore) Put(ctx context.Context, name string, write func(io.Writer) error) error {
+	if path.Base(name) == partitionFile(1) {
+		s.halfway()
+	}
+	return s.Directory.Put(ctx, name, write)
+}
+
+func TestABackupDuringWhichARestoreBeginsOrEndsIsPartial(t *testing.T) {
+	f, to := newFakeCluster(t), store.Directory(t.TempDir())
+	source := takeLongAgo(t, f, to)
+	running := newHold(time.Now(), f.id, Selection{})
+	for _, step := range []struct {
+		name    string
+		halfway func()
+	}{
+		{"begins", func() { source.putHold(t.Context(), running) }},
+		{"ends", func() { source.removeHolds(t.Context(), running.completes) }},
+	} {
+		b, err := f.take(interruptedStore{to, step.halfway}, false)
+		must(t, err)
+		must(t, os.RemoveAll(b.String()))
+		if b.IsGood() {
+			t.Errorf("a backup is good although a restore %s during it", step.name)
 		}
 	}
 }
