@@ -178,6 +178,13 @@ func TestBackupAndRestoreThroughS3(t *testing.T) {
 	wantOutput(t, run(0, "restore", "--match", "co*", "--db", "0=7"), "Restored 2 keys, 0 libraries")
 	wantSaved(t, c.instance, 0, "43", "GET", "counter")
 	wantSaved(t, c.instance, 7, "42", "GET", "counter")
+	c.do(0, "FLUSHALL")
+	c.do(0, "CONFIG", "SET", "maxmemory", "1")
+	run(1, "restore", "--ignore-maxmemory")
+	c.do(0, "CONFIG", "SET", "maxmemory", "0")
+	if holds, err := filepath.Glob(filepath.Join(place.dir, "*", "restoring-*")); err != nil || len(holds) != 1 {
+		t.Errorf("a failed restore leaves %v: %v", holds, err)
+	}
 	run(0, "restore", "--replace")
 	data.check(t, c.instance)
 	checkSiblings(t, c.instance)

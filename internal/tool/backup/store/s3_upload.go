@@ -96,6 +96,8 @@ func (u *upload) sendPart() {
 
 func (u *upload) finish() error {
 	if u.id == "" {
+		// Over plain HTTP the library signs the content in chunks, and then gives an empty file no Content-Length.
+		u.options.DisableContentSha256 = len(u.unsent) == 0
 		u.request(func(core minio.Core, key string) error {
 			content := bytes.NewReader(u.unsent)
 			_, err := core.PutObject(u.ctx, u.bucket.name, key, content, content.Size(), u.contentMD5(), "", u.options)

@@ -92,6 +92,22 @@ func TestS3CredentialSources(t *testing.T) {
 	}
 }
 
+func TestAnEmptyUploadHasALength(t *testing.T) {
+	mockS3(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.ContentLength < 0 {
+			w.WriteHeader(http.StatusLengthRequired)
+		}
+	})
+	useStaticKeys(t)
+	s, err := Open("s3://bucket", S3Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := s.Put(t.Context(), "empty", writing("", nil)); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestABrokenDownloadContinues(t *testing.T) {
 	content := bytes.Repeat([]byte("0123456789"), 10_000)
 	mockS3(t, func(w http.ResponseWriter, r *http.Request) {
