@@ -113,6 +113,9 @@ func (r *backupRun) prune(ctx context.Context, out io.Writer, b *backup.Backup) 
 	for _, name := range pruned.Held {
 		fmt.Fprintf(out, "Kept %s, because its restore has not finished.\n", name)
 	}
+	for _, name := range pruned.Larger {
+		fmt.Fprintf(out, "Kept %s, because it has more than twice the keys of the newer backups.\n", name)
+	}
 	if err != nil {
 		return fmt.Errorf("the backup is complete, but older ones cannot be removed: %w", err)
 	}

@@ -74,6 +74,10 @@ func (r *restoreRun) run(c *cobra.Command, args []string) (err error) {
 	}
 	defer cluster.Close()
 	o.Progress = c.ErrOrStderr()
+	o.OnUnprotected = func(cause error) {
+		fmt.Fprintf(c.ErrOrStderr(), "Warning: --keep could remove this backup, because it cannot be marked as in use "+
+			"(%v). Stop scheduled backups until the restore is complete.\n", cause)
+	}
 	for _, db := range o.Absent(b) {
 		fmt.Fprintf(c.OutOrStdout(), "Warning: the backup has no keys of database %d, which --db selects.\n", db)
 	}

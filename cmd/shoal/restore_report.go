@@ -84,7 +84,7 @@ func missingError(c backup.Checked) error {
 		return fmt.Errorf("%s after its evictions: raise maxmemory, %s", missing, again)
 	case c.Missing.Keys > 0:
 		return fmt.Errorf("%s: stop the clients that delete keys or raise maxmemory, %s", missing, again)
-	case c.Evicted > 0 && c.KeysUnchecked != nil:
+	case c.MayLackKeys():
 		return fmt.Errorf("the cluster may have evicted restored keys: raise maxmemory, %s", again)
 	}
 	return nil

@@ -66,6 +66,31 @@ func TestRestoreThatLeavesAFileOutFails(t *testing.T) {
 	wantSaved(t, c.instance, 0, fmt.Sprint(2-b.Partitions[first].Keys[0]), "DBSIZE")
 }
 
+func TestAFunctionOfAnotherLibraryDoesNotStopARestore(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1)
+	load := func(library, function string) {
+		c.do(0, "FUNCTION", "LOAD", "REPLACE", fmt.Sprintf(
+			"#!lua name=%s\nredis.register_function('%s', function() return '%[1]s' end)", library, function))
+	}
+	load("a", "moved")
+	load("b", "stays")
+	load("old", "add")
+	c.do(0, "SET", "key", "value")
+	b := backUp(t, c, t.TempDir())
+	c.do(0, "FLUSHALL")
+	c.do(0, "FUNCTION", "FLUSH")
+	load("b", "moved")
+	load("new", "add")
+	output := runShoal(t, 1, "restore", b.String(), "--at", c.Addr, "--replace")
+	wantOutput(t, output, "Restored 1 key, 2 libraries", `Left out: the library "old" (ERR Function add already exists)`)
+	wantSaved(t, c.instance, 0, "value", "GET", "key")
+	wantSaved(t, c.instance, 0, "a", "FCALL", "moved", 0)
+	wantSaved(t, c.instance, 0, "new", "FCALL", "add", 0)
+	c.do(0, "FUNCTION", "DELETE", "new")
+	wantOutput(t, runShoal(t, 0, "restore", b.String(), "--at", c.Addr, "--replace"), "3 libraries")
+}
+
 func TestRestoreChecksTheTarget(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 1)

@@ -17,7 +17,7 @@ import (
 	"shoal/internal/types"
 )
 
-// settleTimeout is how long one IMPORT SETTLE waits.
+// settleTimeout is the longest wait of one IMPORT SETTLE.
 const settleTimeout = 15 * time.Second
 
 // batch is the entries of one pipeline.
@@ -87,7 +87,8 @@ func (c *Cluster) write(ctx context.Context, b batch, replace bool) (done writte
 	pending, unsettled := pendingEntries(b, strong), false
 	err = c.retry(ctx, func(node remote.Options) error {
 		if unsettled {
-			if err := c.client(node, 0).Do(ctx, "IMPORT", "SETTLE", settleTimeout.Milliseconds()).Err(); err != nil {
+			wait := min(max(c.patience, time.Second), settleTimeout)
+			if err := c.client(node, 0).Do(ctx, "IMPORT", "SETTLE", wait.Milliseconds()).Err(); err != nil {
 				return fmt.Errorf("a write with no clear result is repeated only when all nodes are up: %w", err)
 			}
 			unsettled = false

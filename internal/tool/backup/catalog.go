@@ -105,14 +105,39 @@ func restoreDefinitions(saved []definition, live definitions, replace bool, set 
 	return count, nil
 }
 
-func (c *Cluster) restoreLibraries(ctx context.Context, saved []definition, replace bool) (Count, error) {
+// restoreLibraries leaves out a library if another one has a function of the same name, and returns the reason for each
+// of those. It tries them again after the others, which may have replaced that one.
+func (c *Cluster) restoreLibraries(
+	ctx context.Context, saved []definition, replace bool,
+) (count Count, skipped []error, err error) {
 	live, err := c.libraries(ctx)
 	if err != nil {
-		return Count{}, err
+		return count, nil, err
 	}
-	return restoreDefinitions(saved, live, replace, func(d definition) error {
-		return c.do(ctx, "FUNCTION", "LOAD", "REPLACE", d.Text)
-	})
+	var clashing []definition
+	load := func(d definition) error {
+		err := c.do(ctx, "FUNCTION", "LOAD", "REPLACE", d.Text)
+		if !isFunctionClash(err) {
+			return err
+		}
+		clashing = append(clashing, d)
+		skipped = append(skipped, fmt.Errorf("the library %q (%w): remove the library that has that function with "+
+			"FUNCTION DELETE", d.Name, err))
+		return nil
+	}
+	count, err = restoreDefinitions(saved, live, replace, load)
+	count.Restored -= int64(len(clashing))
+	for tried := saved; err == nil && len(clashing) > 0 && len(clashing) < len(tried); {
+		tried, clashing, skipped = clashing, nil, nil
+		var again Count
+		again, err = restoreDefinitions(tried, live, replace, load)
+		count.Restored += again.Restored - int64(len(clashing))
+	}
+	return count, skipped, err
+}
+
+func isFunctionClash(err error) bool {
+	return redis.HasErrorPrefix(err, "Function ") && strings.HasSuffix(err.Error(), " already exists")
 }
 
 // restoreUsers changes the connection's own user last, because that may end its access.

@@ -63,58 +63,6 @@ func List(ctx context.Context, s store.Store) (all []Listed, err error) {
 	return all, errors.Join(err, ctx.Err())
 }
 
-// Pruned names the backups that Prune has chosen.
-type Pruned struct {
-	Removed []string
-	Held    []string // they stay, because their restore has not finished
-}
-
-// Prune removes from b's destination what is older than the keep newest good backups of b's cluster, of which b is the
-// first, and backups that were interrupted long ago. Backups of other clusters and unreadable ones stay. An empty
-// backup displaces none that has keys, and one that is behind other sites only those that are too. b must not be
-// partial.
-func (b *Backup) Prune(ctx context.Context, keep int) (pruned Pruned, err error) {
-	all, err := List(ctx, b.store)
-	if err != nil {
-		return pruned, err
-	}
-	for _, name := range expendable(all, b, keep) {
-		holds, err := b.listHolds(ctx, name)
-		if err != nil {
-			return pruned, err
-		}
-		if len(holds) > 0 {
-			pruned.Held = append(pruned.Held, name)
-			continue
-		}
-		if err := remove(ctx, b.store, name); err != nil {
-			return pruned, err
-		}
-		pruned.Removed = append(pruned.Removed, name)
-	}
-	return pruned, nil
-}
-
-// expendable chooses the backups that Prune removes from a list that has the newest first.
-func expendable(all []Listed, newest *Backup, keep int) (names []string) {
-	abandoned := newest.Began.Add(-abandonedAfter).UTC().Format(nameLayout)
-	for _, l := range all {
-		switch {
-		case l.Incomplete() && l.Name < abandoned:
-			names = append(names, l.Name)
-		case l.Name > newest.dir || l.Backup == nil || l.Backup.Cluster.ID != newest.Cluster.ID:
-		case newest.Keys() == 0 && l.Backup.Keys() > 0:
-		case newest.IsOnlyBehind() && !l.Backup.IsOnlyBehind():
-		case keep <= 0:
-			names = append(names, l.Name)
-		case newest.Keys() > 0 && l.Backup.Keys() == 0: // it stays, but does not count
-		case l.Backup.IsGood() || newest.IsOnlyBehind():
-			keep--
-		}
-	}
-	return names
-}
-
 // remove deletes a backup. The manifest goes first, so an interruption leaves an incomplete backup, not a corrupt one.
 func remove(ctx context.Context, s store.Store, dir string) error {
 	if err := s.Remove(ctx, path.Join(dir, manifestFile)); err != nil {

@@ -11,12 +11,15 @@ import (
 	"time"
 )
 
-// A restore keeps an empty file in its source until it has succeeded: a hold. Prune spares a backup that has one, and a
+// A restore keeps an empty file in its source until it is complete: a hold. Prune spares a backup that has one, and a
 // backup of the target that is taken meanwhile counts as partial. The file's name has the time at which the restore
 // began, because an abandoned hold must end, the ID of the target cluster, and a hash of the selection.
 const (
 	holdPrefix  = "restoring-"
 	holdTimeout = 10 * time.Second // for writing or removing the file
+	// maxRenamed is how many entries of a destination are searched although they lack the name of a backup. Each takes a
+	// request, and a bucket may hold many unrelated objects.
+	maxRenamed = 100
 )
 
 var holdName = regexp.MustCompile(`^` + holdPrefix + `([-.\dT]+Z)-(\w+)-(\w+)$`)
@@ -58,11 +61,10 @@ func (b *Backup) listHolds(ctx context.Context, dir string) (holds []hold, err e
 	return holds, err
 }
 
-// putHold writes a hold, if the store can be written to. A restore needs only read access.
-func (b *Backup) putHold(ctx context.Context, h hold) {
+func (b *Backup) putHold(ctx context.Context, h hold) error {
 	ctx, cancel := context.WithTimeout(ctx, holdTimeout)
 	defer cancel()
-	_ = b.store.Put(ctx, path.Join(b.dir, h.file), func(io.Writer) error { return nil })
+	return b.store.Put(ctx, path.Join(b.dir, h.file), func(io.Writer) error { return nil })
 }
 
 // removeHolds removes the holds that match. One that cannot be removed ends by itself.
@@ -79,8 +81,15 @@ func (b *Backup) removeHolds(ctx context.Context, match func(hold) bool) {
 
 // findRestore returns the location of a hold in b's destination whose target is b's cluster, or "".
 func (b *Backup) findRestore(ctx context.Context) string {
-	names, _ := backupNames(ctx, b.store) // what cannot be listed must not prevent a backup
+	names, _ := b.store.List(ctx, "") // what cannot be listed must not prevent a backup
+	others := 0
 	for _, name := range names {
+		if !isBackupName(name) {
+			others++
+			if others > maxRenamed {
+				continue
+			}
+		}
 		holds, _ := b.listHolds(ctx, name)
 		if i := slices.IndexFunc(holds, func(h hold) bool { return h.cluster == b.Cluster.ID }); i >= 0 {
 			return b.store.Locate(path.Join(name, holds[i].file))

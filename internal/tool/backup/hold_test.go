@@ -75,7 +75,7 @@ func TestABackupDuringWhichARestoreBeginsOrEndsIsPartial(t *testing.T) {
 		name    string
 		halfway func()
 	}{
-		{"begins", func() { source.putHold(t.Context(), running) }},
+		{"begins", func() { must(t, source.putHold(t.Context(), running)) }},
 		{"ends", func() { source.removeHolds(t.Context(), running.completes) }},
 	} {
 		b, err := f.take(interruptedStore{to, step.halfway}, false)
@@ -91,8 +91,8 @@ func TestPruneSparesTheSourceOfAnUnfinishedRestore(t *testing.T) {
 	f, to := newFakeCluster(t), store.Directory(t.TempDir())
 	source := takeLongAgo(t, f, to)
 	running := newHold(time.Now(), "another", Selection{})
-	source.putHold(t.Context(), running)
-	source.putHold(t.Context(), newHold(time.Now().Add(-abandonedAfter-time.Minute), f.id, Selection{}))
+	must(t, source.putHold(t.Context(), running))
+	must(t, source.putHold(t.Context(), newHold(time.Now().Add(-abandonedAfter-time.Minute), f.id, Selection{})))
 	newer, err := f.take(to, false)
 	must(t, err)
 	pruned, err := newer.Prune(t.Context(), 1)
@@ -114,5 +114,53 @@ func TestARestoreThatHasWrittenNothingLeavesNoHold(t *testing.T) {
 	wantError(t, err, "is missing")
 	if holds, err := b.listHolds(t.Context(), b.dir); err != nil || len(holds) > 0 {
 		t.Errorf("%v are left: %v", holds, err)
+	}
+}
+
+func TestARestoreThatLeavesKeysMissingKeepsItsHold(t *testing.T) {
+	f := newFakeCluster(t)
+	b := f.newBackup()
+	wantHolds := func(step string, o RestoreOptions, want int) {
+		t.Helper()
+		_, err := f.restore(b, o)
+		must(t, err)
+		if holds, err := b.listHolds(t.Context(), b.dir); err != nil || min(len(holds), 1) != want {
+			t.Errorf("%s: the holds are %v: %v", step, holds, err)
+		}
+	}
+	f.plan(map[string][]string{"VRESTORE c": {"BUSYKEY Target key name already exists."}}) // and is deleted then
+	wantHolds("a key is missing", RestoreOptions{}, 1)
+	wantHolds("the other keys exist already", RestoreOptions{}, 0)
+	must(t, os.Remove(filepath.Join(b.String(), partitionFile(0))))
+	wantHolds("a file is left out", RestoreOptions{SkipCorrupt: true}, 1)
+}
+
+func TestTheHoldOfARenamedBackupIsFound(t *testing.T) {
+	f, to := newFakeCluster(t), store.Directory(t.TempDir())
+	source := takeLongAgo(t, f, to)
+	must(t, source.putHold(t.Context(), newHold(time.Now(), f.id, Selection{})))
+	must(t, os.Rename(source.String(), to.Locate("before-upgrade")))
+	must(t, os.WriteFile(to.Locate("about.txt"), nil, 0o600))
+	b, err := f.take(to, false)
+	must(t, err)
+	if b.IsGood() {
+		t.Error("a backup is good during the restore")
+	}
+}
+
+type readOnlyStore struct{ store.Store }
+
+func (readOnlyStore) Put(context.Context, string, func(io.Writer) error) error {
+	return os.ErrPermission
+}
+
+func TestARestoreSaysThatItsSourceIsUnprotected(t *testing.T) {
+	f := newFakeCluster(t)
+	b := f.newBackup()
+	b.store = readOnlyStore{b.store}
+	var told error
+	report, err := f.restore(b, RestoreOptions{OnUnprotected: func(cause error) { told = cause }})
+	if err != nil || report.Keys.Restored != 4 || told != os.ErrPermission {
+		t.Errorf("%d keys are restored with the error %v and the warning %v", report.Keys.Restored, err, told)
 	}
 }

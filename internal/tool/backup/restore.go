@@ -96,6 +96,9 @@ type RestoreOptions struct {
 	IgnoreMaxMemory bool // begin although the keys do not fit
 	Connections     int
 	Progress        io.Writer
+	// OnUnprotected, if set, is told why the source cannot be protected from Prune. The restore goes on, because it
+	// needs only read access.
+	OnUnprotected func(cause error)
 }
 
 // Count is the outcome for the keys, the libraries, the policies or the users of a restore.
@@ -119,7 +122,7 @@ type Report struct {
 	// written them, or they were there before. They count as restored.
 	Found     int64
 	Collapsed int64   // keys that went to a strong database without their siblings
-	Skipped   []error // the corrupt files, the policies and the oversized keys that were left out
+	Skipped   []error // the corrupt files, libraries, policies and oversized keys that were left out
 	Checked   Checked
 }
 
@@ -129,15 +132,20 @@ func (r Report) IsEmpty() bool {
 	return len(r.Skipped) == 0 && !slices.ContainsFunc(counts, func(c Count) bool { return c.Restored+c.Kept > 0 })
 }
 
+// isComplete reports whether nothing was left out or found missing. Keys that existed already do not count.
+func (r Report) isComplete() bool { return len(r.Skipped) == 0 && !r.Checked.MayLackKeys() }
+
 // Restore writes a backup into a cluster. It writes nothing before it has checked the checksums of all files that it
 // needs and the room in the cluster, and it ends by looking up the keys. The report is valid after an error too.
 func Restore(ctx context.Context, c *Cluster, b *Backup, o RestoreOptions) (Report, error) {
 	own := newHold(time.Now(), c.ID, o.Selection)
-	b.putHold(ctx, own)
+	if err := b.putHold(ctx, own); err != nil && o.OnUnprotected != nil {
+		o.OnUnprotected(err)
+	}
 	r := &restorer{RestoreOptions: o, cluster: c, backup: b}
 	err := r.run(ctx)
 	switch {
-	case err == nil:
+	case err == nil && r.report.isComplete():
 		b.removeHolds(ctx, own.completes)
 	case !r.writing:
 		b.removeHolds(ctx, func(h hold) bool { return h.file == own.file })
@@ -175,7 +183,10 @@ func (r *restorer) run(ctx context.Context) (err error) {
 	}
 	r.writing = true
 	if r.Functions && len(saved.Libraries) > 0 {
-		if r.report.Libraries, err = r.cluster.restoreLibraries(ctx, saved.Libraries, r.Replace); err != nil {
+		var skipped []error
+		r.report.Libraries, skipped, err = r.cluster.restoreLibraries(ctx, saved.Libraries, r.Replace)
+		r.report.Skipped = append(r.report.Skipped, skipped...)
+		if err != nil {
 			return fmt.Errorf("function libraries: %w", err)
 		}
 	}

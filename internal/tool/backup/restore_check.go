@@ -18,6 +18,11 @@ type Checked struct {
 	KeysUnchecked, MemoryUnchecked error
 }
 
+// MayLackKeys reports whether a key is missing, or keys were evicted and could not be looked up.
+func (c Checked) MayLackKeys() bool {
+	return c.Missing.Keys > 0 || c.Evicted > 0 && c.KeysUnchecked != nil
+}
+
 // roomError means that the keys do not fit under the cluster's maxmemory.
 type roomError struct{ error }
 

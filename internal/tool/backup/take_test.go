@@ -13,9 +13,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
-	"shoal/internal/snapshot"
 	"shoal/internal/tool/backup/store"
 )
 
@@ -182,88 +180,6 @@ func TestOpenChoosesTheNewestCompleteBackup(t *testing.T) {
 	wantError(t, err, "has format 2, and this release reads only format 1")
 	_, err = f.take(store.Directory(b.String()), false)
 	wantError(t, err, "is a backup itself")
-}
-
-func TestPruneSelectsBackups(t *testing.T) {
-	now := time.Date(2030, 1, 20, 0, 0, 0, 0, time.UTC)
-	var all []Listed
-	var want []string
-	const hour, day = time.Hour, 24 * time.Hour
-	for _, x := range []struct {
-		age     time.Duration
-		kind    string
-		removed bool
-	}{
-		{-hour, "good", false}, {0, "good", false}, {hour, "incomplete", false}, {2 * hour, "partial", false},
-		{3 * hour, "behind", false},
-		{day, "foreign", false}, {2 * day, "incomplete", true}, {3 * day, "good", false}, {4 * day, "good", true},
-		{5 * day, "partial", true}, {6 * day, "foreign", false}, {7 * day, "unreadable", false},
-	} {
-		l := Listed{Name: now.Add(-x.age).Format(nameLayout)}
-		m := &Manifest{Began: now.Add(-x.age), Partitions: []Partition{{}}}
-		m.Partitions[0].Partial = x.kind == "partial"
-		m.Partitions[0].BehindSite = x.kind == "behind"
-		switch x.kind {
-		case "foreign":
-			m.Cluster = snapshot.Cluster{ID: "other"}
-			fallthrough
-		case "good", "partial", "behind":
-			l.Backup = &Backup{Manifest: m, dir: l.Name}
-		case "unreadable":
-			l.Err = errChecksum
-		}
-		all = append(all, l)
-		if x.removed {
-			want = append(want, l.Name)
-		}
-	}
-	if got := expendable(all, all[1].Backup, 2); !slices.Equal(got, want) {
-		t.Errorf("got %v, want %v", got, want)
-	}
-}
-
-func TestBackupsBehindOtherSitesDisplaceOnlyEachOther(t *testing.T) {
-	var all []Listed
-	behind, partial := snapshot.Header{BehindSite: true}, snapshot.Header{BehindSite: true, Partial: true}
-	for i, h := range []snapshot.Header{behind, behind, {}, behind, partial, {}, {}} {
-		m := &Manifest{Began: time.Date(2030, 1, 20-i, 0, 0, 0, 0, time.UTC), Partitions: []Partition{{Header: h}}}
-		name := m.Began.Format(nameLayout)
-		all = append(all, Listed{Name: name, Backup: &Backup{Manifest: m, dir: name}})
-	}
-	if got, want := expendable(all, all[0].Backup, 2), []string{all[3].Name}; !slices.Equal(got, want) {
-		t.Errorf("got %v, want %v", got, want)
-	}
-}
-
-func TestEmptyBackupsDisplaceNoneThatHasKeys(t *testing.T) {
-	var all []Listed
-	for i, keys := range []int64{1, 0, 0, 1000, 0, 900} {
-		began := time.Date(2030, 1, 20-i, 0, 0, 0, 0, time.UTC)
-		m := &Manifest{Began: began, Partitions: []Partition{{Keys: map[int]int64{0: keys}}}}
-		name := began.Format(nameLayout)
-		all = append(all, Listed{Name: name, Backup: &Backup{Manifest: m, dir: name}})
-	}
-	want := []string{all[4].Name, all[5].Name}
-	if got := expendable(all, all[0].Backup, 2); !slices.Equal(got, want) {
-		t.Errorf("got %v, want %v", got, want)
-	}
-}
-
-func TestPruneRemovesOnlyItsOwnFiles(t *testing.T) {
-	b := newFakeCluster(t).newBackup()
-	const plain, annotated = "2001-01-01T00-00-00.000Z", "2002-01-01T00-00-00.000Z"
-	for _, name := range []string{plain, annotated, "by-hand"} {
-		must(t, os.CopyFS(b.store.Locate(name), os.DirFS(b.String())))
-	}
-	must(t, os.WriteFile(b.store.Locate(annotated+"/notes.txt"), nil, 0o600))
-	must(t, os.WriteFile(b.store.Locate(plain+"/partition-00001.zst.123.tmp"), nil, 0o600))
-	_, err := b.Prune(t.Context(), 1)
-	must(t, err)
-	names, _ := b.store.List(t.Context(), "")
-	files, _ := b.store.List(t.Context(), annotated)
-	if !slices.Equal(names, []string{annotated, b.dir, "by-hand"}) || !slices.Equal(files, []string{"notes.txt"}) {
-		t.Errorf("left %v, and %v in the annotated backup", names, files)
-	}
 }
 
 func TestTheCatalogIsReadOnceTheOwnersHaveAnswered(t *testing.T) {
