@@ -8,6 +8,7 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
+	"shoal/ring"
 	. "shoal/test/cluster"
 )
 
@@ -48,6 +49,18 @@ func renewUnderWatch(c *redis.Client, key, alsoWritten string) error {
 	return renewal.Err()
 }
 
+const worldPartitions = 16
+
+// lockName returns a name such that each way of renewing gets one lock in every partition.
+func lockName(i int) string {
+	for n := 0; ; n++ {
+		name := fmt.Sprint("lock", i, "/", n)
+		if int(ring.SlotOf([]byte(name)))*worldPartitions/ring.Slots == i/len(renewalsOfALock) {
+			return name
+		}
+	}
+}
+
 // Four nodes split evenly, so each side has a majority of the owners of some keys, and one owner of the others.
 func TestARenewedLockNeverHasTwoHolders(t *testing.T) {
 	InBubble(t, func(t *testing.T, w *World) {
@@ -57,9 +70,9 @@ func TestARenewedLockNeverHasTwoHolders(t *testing.T) {
 		}
 		w.Together(30*time.Second, all...)
 		holder, rival := all[0].Client(), all[2].Client()
-		const locks = 64
+		locks := worldPartitions * len(renewalsOfALock)
 		for i := range locks {
-			Want(t, holder, "OK", "SET", fmt.Sprint("lock", i), "me", "NX", "PX", lockTTL.Milliseconds())
+			Want(t, holder, "OK", "SET", lockName(i), "me", "NX", "PX", lockTTL.Milliseconds())
 			Want(t, holder, 0, "EVAL", limiterScript, 1, fmt.Sprint("limit", i), 1)
 			Do(t, holder, "INCR", fmt.Sprint("{", i, "}fence"))
 		}
@@ -74,7 +87,7 @@ func TestARenewedLockNeverHasTwoHolders(t *testing.T) {
 		renewed, refusals := make([]bool, locks), make([]int, len(renewalsOfALock))
 		for i := range locks {
 			way := i % len(renewalsOfALock)
-			err := renewalsOfALock[way](holder, fmt.Sprint("lock", i))
+			err := renewalsOfALock[way](holder, lockName(i))
 			renewed[i] = err == nil
 			if err != nil && strings.Contains(err.Error(), "NOREPLICAS") {
 				refusals[way]++
@@ -95,7 +108,7 @@ func TestARenewedLockNeverHasTwoHolders(t *testing.T) {
 		}
 		time.Sleep(lockTTL)
 		for i := range locks {
-			taken := rival.SetNX(Background, fmt.Sprint("lock", i), "rival", lockTTL).Val()
+			taken := rival.SetNX(Background, lockName(i), "rival", lockTTL).Val()
 			if taken == renewed[i] {
 				t.Errorf("lock %d is renewed: %v, and taken by the other side: %v", i, renewed[i], taken)
 			}
