@@ -47,6 +47,7 @@ type socketConfig struct {
 	epoch                                  time.Time     // zero of uptime
 	stop                                   <-chan struct{}
 	outboxBytes                            atomic.Int64 // in all outboxes together
+	readAheadBytes                         atomic.Int64 // of all sockets together
 }
 
 // uptime reads the monotonic clock, at half the cost of time.Now.

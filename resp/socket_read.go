@@ -2,10 +2,7 @@ package resp
 
 import (
 	"cmp"
-	"errors"
 	"io"
-	"os"
-	"sync/atomic"
 	"time"
 
 	"shoal/resp/proto"
@@ -100,10 +97,11 @@ func (s *socket) readUnlessWoken() (int, error) {
 func (s *socket) read() (int, error) {
 	switch {
 	case len(s.readAhead) > 0:
-		n := copy(s.readSpace(), s.readAhead)
-		if s.readAhead = s.readAhead[n:]; len(s.readAhead) == 0 {
-			s.readAhead = nil
+		if s.task.Within() {
+			s.task.Yield() // as a read from the socket would
 		}
+		n := copy(s.readSpace(), s.readAhead)
+		s.dropReadAhead(n)
 		return n, nil
 	case s.task.Within():
 		return s.readInLoop()
@@ -259,43 +257,4 @@ func (s *socket) nextReadDeadline() (by time.Time) {
 		return auth
 	}
 	return by
-}
-
-// Limits of watchDisconnect, in bytes. A disconnect goes unnoticed once a client has sent more than maxReadAhead after
-// a blocked command.
-const (
-	readAheadChunk = 512
-	maxReadAhead   = 64 << 10
-)
-
-// watchDisconnect calls disconnected once if the client disconnects before stop is called. Nothing else reads the
-// socket while a command is blocked.
-func (s *socket) watchDisconnect(disconnected func()) (stop func()) {
-	if s.task != nil {
-		s.task.OnEnd(disconnected)
-		return func() { s.task.OnEnd(nil) }
-	}
-	_ = s.conn.SetReadDeadline(time.Time{})
-	done := make(chan struct{})
-	var stopped atomic.Bool
-	go func() {
-		defer close(done)
-		for len(s.readAhead) < maxReadAhead && !stopped.Load() {
-			var chunk [readAheadChunk]byte
-			n, err := s.conn.Read(chunk[:])
-			s.readAhead = append(s.readAhead, chunk[:n]...)
-			if errors.Is(err, os.ErrDeadlineExceeded) { // set by stop, or by wake
-				_ = s.conn.SetReadDeadline(time.Time{})
-			} else if err != nil {
-				disconnected()
-				return
-			}
-		}
-	}()
-	return func() {
-		stopped.Store(true)
-		_ = s.conn.SetReadDeadline(past)
-		<-done
-		_ = s.conn.SetReadDeadline(s.readDeadline)
-	}
 }

@@ -34,7 +34,7 @@ var boundaries = map[string][]string{
 		"engine/fsync.go", "engine/rowfiles/set.go", "engine/sorted/compactions.go", "internal/node/courier.go",
 		"internal/snapshot/online/owner.go", "internal/tool/migrate/load/writer.go",
 		"internal/tool/migrate/compare/batch.go", "internal/tool/migrate/compare/verify.go",
-		"resp/blocked.go", "resp/pause.go", "resp/server.go", "resp/socket_read.go", "resp/tracking_remote.go",
+		"resp/blocked.go", "resp/pause.go", "resp/server.go", "resp/socket_ahead.go", "resp/tracking_remote.go",
 		"resp/outbox.go",
 	},
 }

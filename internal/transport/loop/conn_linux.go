@@ -40,7 +40,7 @@ type Conn struct {
 	read    uint64         // the cycle of the last read
 	drained bool           // the last read emptied the socket, and there was no event since
 	ended   bool           // the peer closed, or an error occurred: a short read no longer means drained
-	onEnd   func()         // called when ended is set
+	watcher Watcher
 
 	writable chan struct{} // signals writers outside the loop that the socket may be writable
 }
@@ -99,10 +99,8 @@ func (c *Conn) event(e uint32) {
 	const over = syscall.EPOLLRDHUP | syscall.EPOLLHUP | syscall.EPOLLERR
 	if e&(syscall.EPOLLIN|over) != 0 {
 		c.drained = false
-		if e&over != 0 {
-			c.ended = true
-			c.setOnEnd(c.onEnd)
-		}
+		c.ended = c.ended || e&over != 0
+		c.tellWatcher()
 		if c.waits == forRead {
 			c.runTask()
 		}
@@ -118,21 +116,29 @@ func (c *Conn) event(e uint32) {
 	}
 }
 
-// OnEnd makes the loop call f once the peer has closed its side or the connection has failed, even if that has already
-// happened. A nil f cancels it. Only the task, or code that it runs with Outside, may call OnEnd.
-func (c *Conn) OnEnd(f func()) {
+// Watch makes the loop tell w what arrives while the task does not read, and what has arrived already. A nil w cancels
+// that. Only the task, or code that it runs with Outside, may call Watch.
+func (c *Conn) Watch(w Watcher) {
 	if !c.within {
-		c.loop.post(func() { c.setOnEnd(f) })
+		c.loop.post(func() { c.setWatcher(w) })
 		return
 	}
-	c.setOnEnd(f)
+	c.setWatcher(w)
 }
 
-func (c *Conn) setOnEnd(f func()) {
-	c.onEnd = f
-	if c.ended && f != nil {
-		c.onEnd = nil
-		f()
+func (c *Conn) setWatcher(w Watcher) {
+	c.watcher = w
+	c.tellWatcher()
+}
+
+func (c *Conn) tellWatcher() {
+	switch w := c.watcher; {
+	case w == nil:
+	case c.ended:
+		c.watcher = nil
+		w.Ended()
+	case !c.drained:
+		w.Readable()
 	}
 }
 
@@ -200,6 +206,11 @@ func (c *Conn) TryRead(b []byte) (int, error) {
 		c.Yield()
 	}
 	c.read = c.loop.cycle
+	return c.ReadNow(b)
+}
+
+// ReadNow is TryRead without the limit per cycle, for Watcher.Readable.
+func (c *Conn) ReadNow(b []byte) (int, error) {
 	if c.tls == nil {
 		return c.readSocket(b)
 	}

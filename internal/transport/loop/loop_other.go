@@ -42,7 +42,8 @@ func (c *Conn) Park()                        {}
 func (c *Conn) Resume()                      {}
 func (c *Conn) Yield()                       {}
 func (c *Conn) Outside(f func())             { f() }
-func (c *Conn) OnEnd(func())                 {}
+func (c *Conn) Watch(Watcher)                {}
+func (c *Conn) ReadNow([]byte) (int, error)  { panic("loop: none") }
 func (c *Conn) Ended() bool                  { return false }
 func (c *Conn) Abandoned(time.Duration) bool { return false }
 func (c *Conn) LimitUnsent(int) error        { return nil }

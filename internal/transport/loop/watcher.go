@@ -1,0 +1,10 @@
+package loop
+
+// Watcher follows a connection whose task is waiting for something else. The loop calls its methods, which must not
+// block.
+type Watcher interface {
+	// Readable means that there may be data. The peer's close arrives only once all its data fits into the socket.
+	Readable()
+	// Ended means that the peer has closed its side, or the connection has failed. No call follows.
+	Ended()
+}
