@@ -12,7 +12,7 @@ import (
 func newImportingCluster(t *testing.T) *cluster {
 	x := newCluster(t)
 	for _, m := range x.machines {
-		m.Install(x.now, m.ring.AtLevel(ring.Level3).WithImports(ring.OneDatabase(0)))
+		m.Install(x.now, m.ring.AtLevel(ring.Level3).WithImports(0, ring.OneDatabase(0)))
 	}
 	return x
 }

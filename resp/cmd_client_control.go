@@ -12,7 +12,7 @@ import (
 func clientControls() []*Command {
 	const own = FlagNoscript | FlagLoading | FlagStale
 	return []*Command{
-		{Name: "import-source", Arity: 3, Flags: own | FlagAdmin | FlagNoMulti, Run: runClientImportSource},
+		{Name: "import-source", Arity: -3, Flags: own | FlagAdmin | FlagNoMulti, Run: runClientImportSource},
 		{Name: "kill", Arity: -3, Flags: own | FlagAdmin, Run: runClientAction},
 		{Name: "no-evict", Arity: 3, Flags: own | FlagAdmin,
 			Run: clientSwitch(func(c *Conn) *atomic.Bool { return &c.noEvict })},

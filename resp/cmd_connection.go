@@ -64,7 +64,7 @@ func runReset(s *Server, c *Conn, _ [][]byte, w *Writer) {
 	c.SetReadOnly(false)
 	c.noEvict.Store(false)
 	c.noTouch.Store(false)
-	c.importer.on.Store(false)
+	c.importer.set(false, 0)
 	c.db.Store(0)
 	c.tx.reset()
 	if c.repliesOff { // CLIENT REPLY SKIP applies to RESET too

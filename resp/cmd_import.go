@@ -1,6 +1,8 @@
 package resp
 
 import (
+	"crypto/sha256"
+	"encoding/binary"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -13,8 +15,8 @@ import (
 // Imports is the part of a Backend that serves IMPORT. The text of its errors may begin with a prefix for clients.
 type Imports interface {
 	// BeginImport puts databases under import, and returns when all members have applied that change.
-	BeginImport(ring.DatabaseSet) error
-	EndImport(ring.DatabaseSet) error
+	BeginImport(ring.ImportID, ring.DatabaseSet) error
+	EndImport(ring.ImportID, ring.DatabaseSet) error
 	// Settle returns when no write that was sent earlier can still appear. It calls DrainImporters on every member for
 	// the client with the given name and ID, and gives up early if wanted returns false.
 	Settle(timeout time.Duration, name string, client int64, wanted func() bool) error
@@ -36,12 +38,12 @@ func importCommands() []*Command {
 		{Name: "begin", Arity: -3, Flags: flags, Run: changeImports(Imports.BeginImport)},
 		{Name: "end", Arity: -2, Flags: flags, Run: changeImports(Imports.EndImport)},
 		{Name: "settle", Arity: 3, Flags: flags, Run: runImportSettle},
-		{Name: "status", Arity: 2, Flags: FlagNoscript | FlagStale, Run: runImportStatus},
+		{Name: "status", Arity: -2, Flags: FlagNoscript | FlagStale, Run: runImportStatus},
 	}}}
 }
 
 // changeImports implements IMPORT BEGIN db [db ...] and IMPORT END [db ...].
-func changeImports(change func(Imports, ring.DatabaseSet) error) Handler {
+func changeImports(change func(Imports, ring.ImportID, ring.DatabaseSet) error) Handler {
 	return func(_ *Server, c *Conn, args [][]byte, w *Writer) {
 		var dbs ring.DatabaseSet
 		if len(args) == 2 {
@@ -55,7 +57,7 @@ func changeImports(change func(Imports, ring.DatabaseSet) error) Handler {
 			}
 			dbs |= ring.OneDatabase(db)
 		}
-		writeImportOutcome(w, change(c.backend, dbs))
+		writeImportOutcome(w, change(c.backend, c.importer.id, dbs))
 	}
 }
 
@@ -83,24 +85,71 @@ func runImportSettle(_ *Server, c *Conn, args [][]byte, w *Writer) {
 	writeImportOutcome(w, c.backend.Settle(time.Duration(ms)*time.Millisecond, c.Name(), c.id, wanted))
 }
 
-func runImportStatus(_ *Server, c *Conn, _ [][]byte, w *Writer) {
-	dbs := c.backend.Ring().Imports().List()
+// runImportStatus is IMPORT STATUS [OWN].
+func runImportStatus(_ *Server, c *Conn, args [][]byte, w *Writer) {
+	var id ring.ImportID
+	switch {
+	case len(args) == 3 && types.Is(args[2], "own"):
+		id = c.importer.id
+	case len(args) > 2:
+		w.Error(errSyntax)
+		return
+	}
+	dbs := c.backend.Ring().ImportsOf(id).List()
 	w.Array(len(dbs))
 	for _, db := range dbs {
 		w.Int(int64(db))
 	}
 }
 
-// runClientImportSource is CLIENT IMPORT-SOURCE ON | OFF.
-func runClientImportSource(s *Server, c *Conn, args [][]byte, w *Writer) {
-	clientSwitch(func(c *Conn) *atomic.Bool { return &c.importer.on })(s, c, args, w)
+// runClientImportSource is CLIENT IMPORT-SOURCE ON [name] | OFF.
+func runClientImportSource(_ *Server, c *Conn, args [][]byte, w *Writer) {
+	switch on := types.Is(args[2], "on"); {
+	case on && len(args) == 4:
+		c.importer.set(true, importIDOf(args[3]))
+	case (on || types.Is(args[2], "off")) && len(args) == 3:
+		c.importer.set(on, 0)
+	default:
+		w.Error(errSyntax)
+		return
+	}
 	c.importer.work()
+	w.OK()
+}
+
+// importIDOf returns the ID of the import with a name. Ring maps store it, so the hash must not change.
+func importIDOf(name []byte) ring.ImportID {
+	sum := sha256.Sum256(name)
+	return ring.ImportID(max(1, binary.BigEndian.Uint64(sum[:])))
+}
+
+// refuseEndedImport returns the error for a write of a named import to a database that is not under that import, or
+// "". The import may still delete the keys that it keeps for its own use, and libraries belong to no database.
+func refuseEndedImport(c *Conn, cmd *Command, args [][]byte) string {
+	if c.backend.Ring().ImportsOf(c.importer.id).Has(c.DB()) {
+		return ""
+	}
+	isUserKey := func(key []byte) bool { return !types.IsImportKey(key) }
+	switch {
+	case cmd.FullName() == "exec":
+	case !cmd.mayWrite(), cmd.parent != nil && cmd.parent.Name == "function":
+		return ""
+	case cmd.Name == "del" && !slices.ContainsFunc(args[1:], isUserKey):
+		return ""
+	}
+	return types.ErrImportEnded
 }
 
 // importerState is a connection's part in an import.
 type importerState struct {
 	on    atomic.Bool   // CLIENT IMPORT-SOURCE
 	phase atomic.Uint64 // odd while it runs commands or has an open transaction; it only grows
+	id    ring.ImportID // of the import that CLIENT IMPORT-SOURCE has named, or 0
+}
+
+func (x *importerState) set(on bool, id ring.ImportID) {
+	x.on.Store(on)
+	x.id = id
 }
 
 func (x *importerState) work() {
@@ -161,9 +210,10 @@ var importDocs = map[string]types.Help{
 		Group: groupServer, Complexity: "O(N) where N is the number of partitions",
 		Args: []types.Argument{{Name: "timeout-ms", Kind: "integer"}}},
 	"import|status": {Summary: "Lists the databases under import", Since: "0.3.0", Group: groupServer,
-		Complexity: constant},
+		Complexity: constant, Args: []types.Argument{{Name: "own", Kind: "pure-token", Token: "OWN", Flags: optional}}},
 	"client|import-source": {Summary: "Sets whether this client is the importer of the databases under import",
-		Since: "0.3.0", Group: groupConnection, Complexity: constant, ACL: aclConnection, Args: argOnOff},
+		Since: "0.3.0", Group: groupConnection, Complexity: constant, ACL: aclConnection,
+		Args: append(slices.Clip(argOnOff), types.Argument{Name: "name", Kind: "string", Flags: optional})},
 }
 
 const perMember = "O(N) where N is the number of members"

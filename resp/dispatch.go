@@ -267,6 +267,11 @@ func (s *Server) resolve(c *Conn, args [][]byte) (*Command, string) {
 			return cmd, moved
 		}
 	}
+	if c.importer.id != 0 {
+		if text := refuseEndedImport(c, cmd, args); text != "" {
+			return cmd, text
+		}
+	}
 	if text := s.lacksRoom(c, cmd, args); text != "" {
 		return cmd, text
 	}

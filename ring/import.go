@@ -3,7 +3,6 @@ package ring
 import (
 	"encoding/binary"
 	"errors"
-	"slices"
 )
 
 // DatabaseSet is a set of databases: bit n stands for database n.
@@ -65,16 +64,11 @@ func (m *Map) Imports() DatabaseSet {
 	return 0
 }
 
-// WithImports returns the map after m, with exactly the given databases under import.
-func (m *Map) WithImports(imports DatabaseSet) *Map {
-	next := m.successor().tidy()
-	next.Sections = slices.DeleteFunc(slices.Clone(m.Sections), func(s Section) bool { return s.Tag == importsTag })
-	if imports != 0 {
-		body := binary.BigEndian.AppendUint16(nil, uint16(imports))
-		next.Sections = append(next.Sections, Section{Tag: importsTag, Body: string(body)})
-		slices.SortFunc(next.Sections, func(a, b Section) int { return int(a.Tag) - int(b.Tag) })
+func (s DatabaseSet) body() string {
+	if s == 0 {
+		return ""
 	}
-	return next
+	return string(binary.BigEndian.AppendUint16(nil, uint16(s)))
 }
 
 func (m *Map) validateImports(s Section) error {

@@ -277,6 +277,9 @@ func (m *Map) validateSections() error {
 		if err := m.validateImports(s); err != nil {
 			return err
 		}
+		if err := m.validateImportOwners(s); err != nil {
+			return err
+		}
 		if err := m.validateModes(s); err != nil {
 			return err
 		}

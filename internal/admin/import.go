@@ -16,13 +16,16 @@ import (
 // prefix that clients see.
 var ErrTimeout = errors.New("TIMEOUT")
 
-// BeginImport puts databases under import, and returns when every member has applied that ring map.
-func (o *Operator) BeginImport(ctx context.Context, dbs ring.DatabaseSet) error {
+// BeginImport puts databases under import, and returns when every member has applied that ring map. It refuses a
+// database of another import.
+func (o *Operator) BeginImport(ctx context.Context, id ring.ImportID, dbs ring.DatabaseSet) error {
 	if level := o.Membership.Map().Level(); level < ring.Level3 {
 		return fmt.Errorf("an import needs feature level %d, and the cluster is at level %d: upgrade every member, "+
 			"and start none with a lower --feature-level", ring.Level3, level)
 	}
-	if err := o.changeImports(ctx, func(s ring.DatabaseSet) ring.DatabaseSet { return s | dbs }); err != nil {
+	done := func(m *ring.Map) bool { return dbs&^m.ImportsOf(id) == 0 }
+	plan := func(m *ring.Map, _ func(ring.NodeID) bool) (*ring.Map, error) { return planImport(m, id, dbs) }
+	if err := o.changeImports(ctx, change{done: done, plan: plan}); err != nil {
 		return err
 	}
 	if late := o.awaitMap(ctx, func(x ring.Member) bool { return x.State != ring.Lost }); len(late) > 0 {
@@ -32,9 +35,27 @@ func (o *Operator) BeginImport(ctx context.Context, dbs ring.DatabaseSet) error 
 	return nil
 }
 
-// EndImport ends the import of databases. Members that cannot be reached learn of it when they return.
-func (o *Operator) EndImport(ctx context.Context, dbs ring.DatabaseSet) error {
-	if err := o.changeImports(ctx, func(s ring.DatabaseSet) ring.DatabaseSet { return s &^ dbs }); err != nil {
+func planImport(m *ring.Map, id ring.ImportID, dbs ring.DatabaseSet) (*ring.Map, error) {
+	for _, db := range (dbs &^ m.ImportsOf(id)).List() {
+		switch {
+		case m.Imports().Has(db):
+			return nil, member.Refusal(fmt.Sprintf("another import is using database %d: wait until it ends", db))
+		case m.Modes()[db].Mode.Switching():
+			return nil, member.Refusal(fmt.Sprintf("database %d is switching modes: see STRONG STATUS", db))
+		}
+	}
+	return m.WithImports(id, m.Imports()|dbs), nil
+}
+
+// EndImport ends the import of databases, except those of another import. Members that cannot be reached learn of it
+// when they return.
+func (o *Operator) EndImport(ctx context.Context, id ring.ImportID, dbs ring.DatabaseSet) error {
+	ending := func(m *ring.Map) ring.DatabaseSet { return dbs & m.ImportsOf(id) }
+	done := func(m *ring.Map) bool { return ending(m) == 0 }
+	plan := func(m *ring.Map, _ func(ring.NodeID) bool) (*ring.Map, error) {
+		return m.WithImports(id, m.Imports()&^ending(m)), nil
+	}
+	if err := o.changeImports(ctx, change{done: done, plan: plan}); err != nil {
 		return err
 	}
 	o.awaitMap(ctx, func(x ring.Member) bool { return o.Membership.Live(x.ID) })
@@ -42,16 +63,8 @@ func (o *Operator) EndImport(ctx context.Context, dbs ring.DatabaseSet) error {
 }
 
 // changeImports asks for agreement even if this node's map needs no change, because that map may be outdated.
-func (o *Operator) changeImports(ctx context.Context, edit func(ring.DatabaseSet) ring.DatabaseSet) error {
-	done := func(m *ring.Map) bool { return edit(m.Imports()) == m.Imports() }
-	err := o.apply(ctx, change{done: done, plan: func(m *ring.Map, _ func(ring.NodeID) bool) (*ring.Map, error) {
-		for _, db := range (edit(m.Imports()) &^ m.Imports()).List() {
-			if m.Modes()[db].Mode.Switching() {
-				return nil, member.Refusal(fmt.Sprintf("database %d is switching modes: see STRONG STATUS", db))
-			}
-		}
-		return m.WithImports(edit(m.Imports())), nil
-	}})
+func (o *Operator) changeImports(ctx context.Context, c change) error {
+	err := o.apply(ctx, c)
 	if errors.Is(err, errNoAgreement) {
 		return fmt.Errorf("%w %w", ErrTimeout, err)
 	}

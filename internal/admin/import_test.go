@@ -32,7 +32,7 @@ func (w *settleWorld) ask([]ring.Member, SettleRequest) (map[ring.NodeID]member.
 // settleWith runs IMPORT SETTLE in a cluster whose databases 1 and 2 are strong.
 func settleWith(t *testing.T, imports ring.DatabaseSet, groups func() []strong.Status) error {
 	mode := ring.DatabaseMode{Mode: ring.Strong, Generation: 7}
-	m := threeMembers().AtLevel(ring.Level3).WithModes(ring.Modes{1: mode, 2: mode}).WithImports(imports)
+	m := threeMembers().AtLevel(ring.Level3).WithModes(ring.Modes{1: mode, 2: mode}).WithImports(0, imports)
 	w := &settleWorld{ring: m, groups: groups}
 	o := &Operator{Membership: w, Peers: w, Settler: Settler{Map: w.Map, Ask: w.ask}}
 	return o.SettleImports(t.Context(), time.Minute, Fence{}, func() bool { return true })

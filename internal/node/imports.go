@@ -11,12 +11,12 @@ import (
 	"shoal/ring"
 )
 
-func (b *backend) BeginImport(dbs ring.DatabaseSet) error {
-	return b.operator.BeginImport(b.tasks.Ctx, dbs)
+func (b *backend) BeginImport(id ring.ImportID, dbs ring.DatabaseSet) error {
+	return b.operator.BeginImport(b.tasks.Ctx, id, dbs)
 }
 
-func (b *backend) EndImport(dbs ring.DatabaseSet) error {
-	return b.operator.EndImport(b.tasks.Ctx, dbs)
+func (b *backend) EndImport(id ring.ImportID, dbs ring.DatabaseSet) error {
+	return b.operator.EndImport(b.tasks.Ctx, id, dbs)
 }
 
 func (b *backend) Settle(timeout time.Duration, name string, client int64, wanted func() bool) error {

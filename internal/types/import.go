@@ -15,6 +15,10 @@ import (
 const ErrImporting = "READONLY the database is being imported, and accepts no other writes: wait for the import " +
 	"to finish, or end it with IMPORT END"
 
+// ErrImportEnded refuses a write of an import to a database that has left it.
+const ErrImportEnded = "ERR IMPORT END has ended the import of this connection, so it may no longer write to the " +
+	"database: stop the importer"
+
 // ImportPrefix begins the name of every key that an import keeps in the target for its own use.
 const ImportPrefix = "shoal-import:"
 

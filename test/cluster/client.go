@@ -76,9 +76,7 @@ func Clients(machines ...*Machine) []*redis.Client {
 // Do runs a command that must succeed.
 func Do(t *testing.T, c redis.Cmdable, args ...any) any {
 	t.Helper()
-	v, err := c.(interface {
-		Do(context.Context, ...any) *redis.Cmd
-	}).Do(Background, args...).Result()
+	v, err := c.(commander).Do(Background, args...).Result()
 	if err != nil && err != redis.Nil {
 		t.Fatalf("%v: %v", args, err)
 	}
@@ -93,8 +91,13 @@ func Want(t *testing.T, c redis.Cmdable, answer any, args ...any) {
 	}
 }
 
+// commander is a client, or one of its connections.
+type commander interface {
+	Do(context.Context, ...any) *redis.Cmd
+}
+
 // WantError runs a command that must fail with an error that has the given prefix.
-func WantError(t *testing.T, c *redis.Client, prefix string, args ...any) {
+func WantError(t *testing.T, c commander, prefix string, args ...any) {
 	t.Helper()
 	v, err := c.Do(Background, args...).Result()
 	if err == nil || !strings.HasPrefix(err.Error(), prefix) {

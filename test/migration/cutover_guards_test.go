@@ -33,17 +33,6 @@ func TestASlotThatIsHalfMovedFailsTheCutover(t *testing.T) {
 	requireText(t, runShoal(t, 1, "import", "--finish", "--freeze", "--state", l.state), `"{a}moved" of slot 15495`)
 }
 
-func TestTheCutoverFailsIfTheImportModeHasEnded(t *testing.T) {
-	t.Parallel()
-	source, target := startRedis(t, redis74), startCluster(t, 1)
-	source.do(0, "SET", "k", "v")
-	l := startLiveImport(t, "redis://"+source.Addr, target)
-	l.await("Loaded the snapshot", 1)
-	target.do(0, "IMPORT", "END")
-	requireText(t, runShoal(t, 1, "import", "--finish", "--freeze", "--state", l.state), "is not in import mode")
-	source.do(0, "SET", "k", "thawed")
-}
-
 func TestARepeatedImportKeepsKeysThatPrecedeTheImportMode(t *testing.T) {
 	t.Parallel()
 	source, target := startRedis(t, redis74), startCluster(t, 1)

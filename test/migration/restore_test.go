@@ -83,7 +83,8 @@ func TestAFunctionOfAnotherLibraryDoesNotStopARestore(t *testing.T) {
 	load("b", "moved")
 	load("new", "add")
 	output := runShoal(t, 1, "restore", b.String(), "--at", c.Addr, "--replace")
-	wantOutput(t, output, "Restored 1 key, 2 libraries", `Left out: the library "old" (ERR Function add already exists)`)
+	wantOutput(t, output, "Restored 1 key, 2 libraries",
+		`Left out: the library "old" (ERR Function add already exists)`)
 	wantSaved(t, c.instance, 0, "value", "GET", "key")
 	wantSaved(t, c.instance, 0, "a", "FCALL", "moved", 0)
 	wantSaved(t, c.instance, 0, "new", "FCALL", "add", 0)

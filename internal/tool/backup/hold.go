@@ -17,8 +17,8 @@ import (
 const (
 	holdPrefix  = "restoring-"
 	holdTimeout = 10 * time.Second // for writing or removing the file
-	// maxRenamed is how many entries of a destination are searched although they lack the name of a backup. Each takes a
-	// request, and a bucket may hold many unrelated objects.
+	// maxRenamed is how many entries of a destination are searched although they lack the name of a backup. Each takes
+	// a request, and a bucket may hold many unrelated objects.
 	maxRenamed = 100
 )
 

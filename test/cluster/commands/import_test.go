@@ -254,6 +254,43 @@ func TestSettleWaitsForOtherImportersAndClosesNamesakes(t *testing.T) {
 	})
 }
 
+func TestANamedImportWritesOnlyToItsOwnDatabases(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		n1, n2, n3 := w.Three()
+		old, later, other := n1.Client().Conn(), n2.Client().Conn(), n3.Client()
+		Want(t, old, "OK", "CLIENT", "IMPORT-SOURCE", "ON", "old")
+		Want(t, later, "OK", "CLIENT", "IMPORT-SOURCE", "ON", "later")
+		const ended, mark = "ERR IMPORT END has ended the import", "shoal-import:abcdefghij-0:{1}"
+		Want(t, old, "OK", "IMPORT", "BEGIN", 0)
+		Want(t, old, "OK", "MSET", "k", "old", mark, 1)
+		WantError(t, later, "ERR another import is using database 0", "IMPORT", "BEGIN", 0)
+		WantError(t, later, ended, "SET", "k", "early")
+
+		Do(t, old, "MULTI")
+		Do(t, old, "SET", "k", "queued")
+		Want(t, other, "OK", "IMPORT", "END")
+		WantError(t, old, "EXECABORT", "EXEC")
+		refusesWrites := func() {
+			WantError(t, old, ended, "FLUSHDB")
+			WantError(t, old, ended, "DEL", mark, "k")
+			WantError(t, old, ended, "EVAL", "return redis.call('del', KEYS[1])", 1, "k")
+			Want(t, old, "old", "GET", "k")
+		}
+		refusesWrites()
+
+		Want(t, later, "OK", "IMPORT", "BEGIN", 0)
+		refusesWrites()
+		Want(t, old, 1, "DEL", mark)
+		Want(t, old, "OK", "IMPORT", "END")
+		Want(t, old, "[0]", "IMPORT", "STATUS")
+		Want(t, old, "[]", "IMPORT", "STATUS", "OWN")
+		Want(t, later, "[0]", "IMPORT", "STATUS", "OWN")
+		Want(t, later, "OK", "SET", "k", "later")
+		Want(t, later, "OK", "IMPORT", "END")
+		Want(t, other, "OK", "SET", "k", "other")
+	})
+}
+
 func TestImportCommandsRefuseBadInput(t *testing.T) {
 	InBubble(t, func(t *testing.T, w *World) {
 		n1, _, _ := w.Three(AtLevel2)
@@ -262,6 +299,8 @@ func TestImportCommandsRefuseBadInput(t *testing.T) {
 		WantError(t, c, "ERR DB index is out of range", "IMPORT", "BEGIN", 16)
 		WantError(t, c, "ERR the timeout must be", "IMPORT", "SETTLE", 0)
 		WantError(t, c, "ERR syntax error", "CLIENT", "IMPORT-SOURCE", "maybe")
+		WantError(t, c, "ERR syntax error", "CLIENT", "IMPORT-SOURCE", "OFF", "name")
+		WantError(t, c, "ERR syntax error", "IMPORT", "STATUS", "all")
 		Want(t, c, "OK", "IMPORT", "END")
 	})
 }

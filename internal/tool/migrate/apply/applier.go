@@ -307,7 +307,7 @@ func (a *Applier) do(ctx context.Context, db int, args [][]byte) ([]byte, error)
 		return fmt.Append([]byte{}, reply), nil
 	case errors.Is(err, redis.Nil), a.translator.Harmless(err.Error()):
 		return nil, nil
-	case transient(err):
+	case transient(err), HasEnded(err):
 		return nil, err
 	}
 	return nil, final{&rewrite.Refusal{Args: args, Reason: err.Error()}}

@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"shoal/internal/tool/remote"
+	"shoal/internal/types"
 	"shoal/ring"
 )
 
@@ -27,6 +28,9 @@ type Target struct {
 	Options remote.Options
 	// Name is given to the connections. IMPORT SETTLE closes those of that name which a killed importer has left.
 	Name string
+	// Import, if set, names the import to the cluster, which then lets it write only to the databases that it has put
+	// into import mode, and only until that ends. It is the same after a restart.
+	Import string
 	// Waiting, if set, is called when a step fails and will be retried.
 	Waiting func(cause error)
 
@@ -39,12 +43,36 @@ func (t *Target) Client(db int) *redis.Client {
 	if t.clients[db] == nil {
 		o := t.Options.Redis(db)
 		o.ClientName, o.DialerRetries = t.Name, 1
-		o.OnConnect = func(ctx context.Context, c *redis.Conn) error {
-			return c.Do(ctx, "CLIENT", "IMPORT-SOURCE", "ON").Err()
-		}
+		o.OnConnect = t.introduce
 		t.clients[db] = remote.NewClient(o)
 	}
 	return t.clients[db]
+}
+
+func (t *Target) introduce(ctx context.Context, c *redis.Conn) error {
+	if t.Import != "" {
+		if err := c.Do(ctx, "CLIENT", "IMPORT-SOURCE", "ON", t.Import).Err(); !isEarlierRelease(err) {
+			return err
+		}
+	}
+	return c.Do(ctx, "CLIENT", "IMPORT-SOURCE", "ON").Err()
+}
+
+// isEarlierRelease reports whether a node has refused an argument because it does not tell imports apart.
+func isEarlierRelease(err error) bool { return redis.HasErrorPrefix(err, "wrong number of arguments") }
+
+// Writable returns the databases under import, without those of other imports. It makes one attempt.
+func (t *Target) Writable(ctx context.Context) ([]int64, error) {
+	dbs, err := t.Client(0).Do(ctx, "IMPORT", "STATUS", "OWN").Int64Slice()
+	if isEarlierRelease(err) {
+		return t.Client(0).Do(ctx, "IMPORT", "STATUS").Int64Slice()
+	}
+	return dbs, err
+}
+
+// HasEnded reports whether an error includes the cluster's refusal of a write after IMPORT END.
+func HasEnded(err error) bool {
+	return err != nil && strings.Contains(err.Error(), strings.TrimPrefix(types.ErrImportEnded, "ERR "))
 }
 
 // Close closes the connections. The Target may be used again.

@@ -2,13 +2,18 @@ package follow
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
+	"shoal/internal/sleep"
 	"shoal/internal/tool/migrate/apply"
 	"shoal/internal/tool/migrate/load"
 )
+
+const watchInterval = time.Second
 
 // claims puts target databases into import mode as the source turns out to use them, so that other applications keep
 // the rest. It is safe for concurrent use.
@@ -73,18 +78,49 @@ func requireEmpty(ctx context.Context, target *apply.Target, db int) error {
 	return err
 }
 
-// check fails if a database has left import mode, so that its keys may have expired or changed.
+// check fails if a database has left this import, so that its keys may have expired or changed.
 func (c *claims) check(ctx context.Context) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	dbs, err := underImport(ctx, c.target)
-	for _, db := range c.list() {
-		if err == nil && !slices.Contains(dbs, int64(db)) {
-			return fmt.Errorf("database %d at %s is not in import mode: check --at, or run --abort and start again",
-				db, c.target.Options.Addr)
-		}
+	lost, err := c.lost(ctx)
+	if len(lost) > 0 {
+		return fmt.Errorf("database %d at %s is not in import mode for this import: check --at, or run --abort and "+
+			"start again", lost[0], c.target.Options.Addr)
 	}
 	return err
+}
+
+// lost returns the claimed databases that have left import mode, or that another import has claimed since.
+func (c *claims) lost(ctx context.Context) (dbs []int, _ error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	err := c.target.Retry(ctx, func() (err error) {
+		dbs, err = notWritable(ctx, c.target, c.list())
+		return err
+	})
+	return dbs, err
+}
+
+// notWritable returns those of some databases that an import may not write to.
+func notWritable(ctx context.Context, target *apply.Target, dbs []int) ([]int, error) {
+	own, err := target.Writable(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(dbs, func(db int) bool { return slices.Contains(own, int64(db)) }), nil
+}
+
+// errEnded means that a database has left the import while it was running.
+var errEnded = errors.New("IMPORT END has opened a target database for other clients, so the import has stopped")
+
+// watch returns errEnded once a database has left the import, which an idle importer would not notice. It uses a
+// connection of its own, and leaves outages to those who write.
+func (c *claims) watch(ctx context.Context, target *apply.Target) error {
+	defer target.Close()
+	for sleep.For(ctx, watchInterval) {
+		if lost, _ := notWritable(ctx, target, c.list()); len(lost) > 0 {
+			return errEnded
+		}
+	}
+	return nil
 }
 
 // release ends the import mode.

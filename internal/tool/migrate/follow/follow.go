@@ -73,18 +73,21 @@ func newImporter(o Options, s *store) *importer {
 	for _, stream := range s.get().Streams {
 		i.source.shards = append(i.source.shards, stream.shard)
 	}
-	i.KeepExpired, i.Name = true, "live-"+s.get().ID
+	i.KeepExpired, i.Name, i.Import = true, "live-"+s.get().ID, s.get().ID
 	i.Layout = rewrite.Layout{Unslotted: s.get().Unslotted}
 	i.Waiting = func(cause error) {
 		i.display.say("Waiting until all nodes are up and in sync: %v. The importer uses only the node at %s: if that "+
 			"has left the cluster, stop the importer and repeat its command with another --at.", cause, o.Target.Addr)
 	}
-	i.target = &apply.Target{Options: o.Target, Name: i.Name, Waiting: i.Waiting}
-	i.claims = &claims{store: s, target: &apply.Target{Options: o.Target, Name: i.Name + "-mode", Waiting: i.Waiting}}
-	i.libraries = &libraries{
-		store: s, target: &apply.Target{Options: o.Target, Name: i.Name + "-libraries", Waiting: i.Waiting},
-	}
+	i.target = i.connect("")
+	i.claims = &claims{store: s, target: i.connect("-mode")}
+	i.libraries = &libraries{store: s, target: i.connect("-libraries")}
 	return i
+}
+
+// connect returns a connection of the import, whose name ends with role.
+func (i *importer) connect(role string) *apply.Target {
+	return &apply.Target{Options: i.Target, Name: i.Name + role, Import: i.Import, Waiting: i.Waiting}
 }
 
 func (i *importer) close() {
@@ -139,9 +142,11 @@ func (i *importer) refuseToContinue() error {
 	case s.Source != i.Source.Addr:
 		return fmt.Errorf("%s belongs to an import from %s: choose another --state", i.Dir, s.Source)
 	case s.Mapping != i.Databases.String():
-		return fmt.Errorf("the import in %s began with --db %q, which cannot change", i.Dir, s.Mapping)
+		return fmt.Errorf("the import in %s began with --db %q, which cannot change: repeat that, or %s", i.Dir,
+			s.Mapping, i.startAgain())
 	case !slices.Equal(s.Match, i.Match):
-		return fmt.Errorf("the import in %s began with --match %q, which cannot change", i.Dir, s.Match)
+		return fmt.Errorf("the import in %s began with --match %q, which cannot change: repeat that, or %s", i.Dir,
+			s.Match, i.startAgain())
 	case s.Broken != "":
 		return fmt.Errorf("the import cannot continue: %s\nTo recover, %s", s.Broken, i.startAgain())
 	}
@@ -152,6 +157,8 @@ func (i *importer) refuseToContinue() error {
 func (i *importer) stopped(ctx context.Context, cause error) error {
 	var refusal *rewrite.Refusal
 	switch {
+	case errors.Is(cause, errEnded), apply.HasEnded(cause):
+		return fmt.Errorf("%w\nTo remove its state, run %s", errEnded, i.abortCommand())
 	case errors.Is(cause, apply.ErrDiverged), errors.Is(cause, errSlotsMoved):
 		err := i.store.update(func(s *state) { s.Broken = cause.Error() })
 		return errors.Join(fmt.Errorf("%w\nTo recover, %s", cause, i.startAgain()), err)
@@ -245,6 +252,7 @@ var errVerified = errors.New("the target is verified")
 func (i *importer) drive(ctx context.Context, f feed, answer io.Writer) (verifiedBy *cutover, _ error) {
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return f.run(ctx) })
+	group.Go(func() error { return i.claims.watch(ctx, i.connect("-watch")) })
 	group.Go(func() error {
 		for sleep.For(ctx, statusInterval) {
 			i.display.show(f.status())
@@ -305,7 +313,7 @@ func (i *importer) serveRequests(ctx context.Context, f feed, answer io.Writer) 
 
 // settle waits until all owners have the writes so far.
 func (i *importer) settle(ctx context.Context) error {
-	t := &apply.Target{Options: i.Target, Name: i.Name + "-settle", Waiting: i.Waiting}
+	t := i.connect("-settle")
 	defer t.Close()
 	return t.Retry(ctx, func() error { return nil })
 }
@@ -408,16 +416,23 @@ func Abort(ctx context.Context, o Options) error {
 	if err := s.get().Target.refuseOther(ctx, o.Dir, o.Target); err != nil && i.claims.check(ctx) != nil {
 		return err
 	}
+	lost, err := i.claims.lost(ctx)
+	if err != nil {
+		return err
+	}
 	if err := s.update(func(s *state) { s.Broken = "it is being aborted" }); err != nil {
 		return err
 	}
 	if err := i.leave(ctx); err != nil {
 		return err
 	}
-	if dbs := i.claims.list(); len(dbs) > 0 {
+	switch dbs := slices.DeleteFunc(i.claims.list(), func(db int) bool { return slices.Contains(lost, db) }); {
+	case len(dbs) > 0:
 		i.display.say("The import is aborted. The databases %v accept writes again, and keep the keys imported so "+
 			"far: remove them with FLUSHDB.", dbs)
-	} else {
+	case len(lost) > 0:
+		i.display.say("The import is aborted. Its databases %v had left it already, and stay as they are.", lost)
+	default:
 		i.display.say("The import is aborted. It had written no keys.")
 	}
 	for _, warning := range i.source.freezeWarnings(ctx) {

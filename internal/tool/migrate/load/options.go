@@ -19,6 +19,7 @@ import (
 type Options struct {
 	Target    remote.Options
 	Name      string // prefix of the connections' names, which no other running import may have
+	Import    string // see apply.Target.Import
 	Databases Databases
 	Match     []string // glob patterns of the keys that are imported; empty: all
 	Skip      Classes

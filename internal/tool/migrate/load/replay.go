@@ -18,6 +18,9 @@ import (
 // cleanupTimeout bounds each step after a failure or an interrupt: undoing the attempt, and ending the import mode.
 const cleanupTimeout = 30 * time.Second
 
+// fileImport names all imports of files to the cluster, because one may take over from another that was killed.
+const fileImport = "files"
+
 // eachCommand calls fn for the commands of all files, with offsets that increase from one file to the next.
 func (f *Files) eachCommand(ctx context.Context, o Options, fn func(args [][]byte, end int64) error) error {
 	before := int64(0)
@@ -144,6 +147,8 @@ func (r *Report) plan(a *rewrite.Action) {
 // replay loads the snapshot and applies the commands, in import mode: a key must not expire before the commands that
 // followed while it was alive.
 func (f *Files) replay(ctx context.Context, t *apply.Target, o Options, planned *Report) (report *Report, err error) {
+	t.Close()
+	t.Import, o.Import = fileImport, fileImport
 	targets := planned.Targets()
 	config := f.stream(o)
 	config.Target = t
@@ -216,12 +221,16 @@ func underImport(ctx context.Context, t *apply.Target) (dbs []int, _ error) {
 
 // requireImportMode fails if other clients can write to one of the databases.
 func requireImportMode(ctx context.Context, t *apply.Target, dbs []int) error {
-	importing, err := underImport(ctx, t)
+	var own []int64
+	err := t.Retry(ctx, func() (err error) {
+		own, err = t.Writable(ctx)
+		return err
+	})
 	if err != nil {
 		return err
 	}
 	for _, db := range dbs {
-		if !slices.Contains(importing, db) {
+		if !slices.Contains(own, int64(db)) {
 			return fmt.Errorf("database %d has left import mode, so other clients may have written to it", db)
 		}
 	}

@@ -47,7 +47,7 @@ type copier struct {
 
 func newCopier(c *Config) copier {
 	return copier{
-		Config: c, target: &apply.Target{Options: c.Target, Name: c.Name, Waiting: c.Waiting},
+		Config: c, target: &apply.Target{Options: c.Target, Name: c.Name, Import: c.Import, Waiting: c.Waiting},
 		streams: map[key]uint64{}, skipped: map[load.Class]bool{},
 	}
 }
