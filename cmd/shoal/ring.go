@@ -82,6 +82,7 @@ type ringRun struct {
 	preview  []any // the command whose warnings are printed after the reply; nil: none
 	restarts bool  // the command restarts the node
 	crossed  bool  // --wait also waits until earlier writes have crossed between the sites
+	goal     ringGoal
 }
 
 func (r *ringRun) check(args []string) error {
@@ -149,6 +150,7 @@ func (r *ringRun) run(c *cobra.Command, args []string) error {
 	if slices.Contains([]string{"replicas", "forget", "replace"}, strings.ToLower(args[0])) {
 		r.preview = slices.Insert(slices.Clone(words), 1, any("PLAN"))
 	}
+	r.goal = goalOfRing(args, r.site)
 	r.restarts = strings.EqualFold(args[0], "force")
 	return r.send(c, words)
 }
@@ -164,7 +166,9 @@ func (r *ringRun) send(c *cobra.Command, words []any) error {
 		ctx, cancel = context.WithTimeout(ctx, r.timeout)
 		defer cancel()
 	}
-	w := ringWaiter{out: c.OutOrStdout(), ask: r.ask, want: r.nodes, timeout: r.timeout, crossed: r.crossed}
+	w := ringWaiter{
+		out: c.OutOrStdout(), ask: r.ask, want: r.nodes, timeout: r.timeout, crossed: r.crossed, goal: r.goal,
+	}
 	if r.json {
 		w.out = c.ErrOrStderr()
 	}

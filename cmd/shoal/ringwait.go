@@ -27,6 +27,9 @@ type ringWaiter struct {
 	want    int           // nodes that the ring must have
 	timeout time.Duration // of the context, for the error message
 	crossed bool          // all owners in all sites must have the earlier writes too
+	goal    ringGoal
+
+	before, view ringView // at the beginning, and as of the last refresh
 
 	nodes   []string // client addresses of the others, because the node that is asked may be the one that leaves
 	members int      // as of the last refresh
@@ -49,6 +52,7 @@ func (w *ringWaiter) begin(ctx context.Context) error {
 	redis.SetLogger(&logging.VoidLogger{}) // a node that is down is no failure here
 	for tries := 0; ; tries++ {
 		err := w.refresh(ctx)
+		w.before = w.view
 		if err == nil || w.want == 0 && w.timeout == 0 || !w.worthRetrying(err, tries) {
 			return err
 		}
@@ -103,15 +107,11 @@ func (w *ringWaiter) memberAddresses(ctx context.Context) (addresses []string, _
 		}
 		return addresses, err
 	}
-	var status struct {
-		Nodes []struct {
-			Address string `json:"address"`
-		} `json:"nodes"`
-	}
+	w.view = ringView{}
 	if err == nil {
-		err = json.Unmarshal([]byte(text), &status)
+		err = json.Unmarshal([]byte(text), &w.view)
 	}
-	for _, node := range status.Nodes {
+	for _, node := range w.view.Nodes {
 		addresses = append(addresses, node.Address)
 	}
 	return addresses, err
@@ -142,15 +142,21 @@ func (w *ringWaiter) backlog(ctx context.Context) (string, error) {
 	return "", err
 }
 
-// settled returns when the ring has enough nodes and has settled.
+// settled returns when the ring has enough nodes and has settled. It fails if the goal is not met then.
 func (w *ringWaiter) settled(ctx context.Context) error {
 	began, tries := time.Now(), 0
 	for turn := 0; ; turn++ {
 		var state string
 		now, err := w.progress(ctx)
 		settled := err == nil && now["settled"] == 1 && w.members >= w.want
-		if settled && w.crossed {
+		switch {
+		case !settled:
+		case w.goal.allReplicas && now["short"] > 0:
+			state = counted(now["short"], "partition lacks", "partitions lack") + " replicas: run shoal ring commit"
+		case w.crossed:
 			state, err = w.backlog(ctx)
+		case w.goal.unmet != nil:
+			err = w.refresh(ctx)
 		}
 		switch {
 		case err != nil:
@@ -162,13 +168,9 @@ func (w *ringWaiter) settled(ctx context.Context) error {
 			w.ask.at, w.nodes, state = w.nodes[0], w.nodes[1:], err.Error()
 		case state != "":
 			tries = 0
-			w.show(true, state)
+			w.show(state != w.last || turn%progressLines == 0, state)
 		case settled:
-			w.show(true, fmt.Sprintf("settled after %v", time.Since(began).Round(time.Second)))
-			if lost := now["lost"]; lost > 0 {
-				fmt.Fprintf(w.out, "DATA LOSS: every copy of %d partitions was lost: see shoal ring status\n", lost)
-			}
-			return nil
+			return w.conclude(now, time.Since(began))
 		default:
 			tries, state = 0, w.line(now, turn < progressEarly)
 			w.show(turn%progressLines == 0, state)
@@ -177,6 +179,21 @@ func (w *ringWaiter) settled(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// conclude reports on a ring that has settled.
+func (w *ringWaiter) conclude(now map[string]int64, took time.Duration) error {
+	if w.goal.unmet != nil {
+		if unmet := w.goal.unmet(w.before, w.view, now["n"]); unmet != "" {
+			w.show(false, "")
+			return fmt.Errorf("another command has undone the change, and %s: see shoal ring status", unmet)
+		}
+	}
+	w.show(true, fmt.Sprintf("settled after %v", took.Round(time.Second)))
+	if lost := now["lost"]; lost > 0 {
+		fmt.Fprintf(w.out, "DATA LOSS: every copy of %d partitions was lost: see shoal ring status\n", lost)
+	}
+	return nil
 }
 
 // pause waits for the next poll. state says what the wait is blocked on.

@@ -66,10 +66,10 @@ func (r *siteRun) run(c *cobra.Command, args []string) error {
 	}
 	words := append(command("SITE", args...), options...)
 	plan := slices.Concat([]any{"RING", "PLAN"}, words)
-	r.crossed = verb == "status"
+	r.crossed, r.goal = verb == "status", goalOfSite(verb, args[1:], r.replicas)
 	switch {
 	case planOnly:
-		words = plan
+		words, r.goal = plan, ringGoal{}
 	case verb == "add" || r.switchedOff:
 		r.preview = plan
 	}

@@ -102,10 +102,11 @@ type progress struct {
 	// These are no work in progress.
 	full  []string // members with a full disk
 	short int      // partitions with too few replicas, which no move adds
+	n     int      // replicas of each key
 }
 
 func (s *survey) progress() progress {
-	x := progress{partitions: s.ring.Moving(), lost: len(s.lost()), links: len(s.brokenLinks())}
+	x := progress{partitions: s.ring.Moving(), lost: len(s.lost()), links: len(s.brokenLinks()), n: s.ring.N}
 	x.stranded, x.silentLeaving = strandedPartitions(s.ring), len(s.silentLeaving())
 	x.noMajority, x.handovers = len(s.withoutMajority().List()), len(s.ring.HomeMoveAwaits())
 	x.frozen = member.CheckMajority(s.ring, s.answers) != nil

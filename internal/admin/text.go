@@ -132,10 +132,11 @@ func (x progress) lines() string {
 	oneIf := map[bool]int{true: 1}
 	return fmt.Sprintf("settled:%d\npartitions:%d\nkeys:%d\nkeys_per_second:%d\nseconds:%d\nfills:%d\nformer:%d\n"+
 		"leaving:%d\nsilent:%d\nbehind:%d\nlost:%d\nbroken_links:%d\ndatabases:%d\n"+
-		"cancelled:%d\nsilent_leaving:%d\ndatabases_without_majority:%d\nhandovers:%d\nring_without_majority:%d\n",
+		"cancelled:%d\nsilent_leaving:%d\ndatabases_without_majority:%d\nhandovers:%d\nring_without_majority:%d\n"+
+		"short:%d\nn:%d\n",
 		oneIf[x.done()], x.partitions, x.keys, x.rate, x.secondsLeft(), x.fullSyncs, x.retired,
 		x.leaving, x.silent, x.behind, x.lost, x.links, x.databases, x.stranded, x.silentLeaving, x.noMajority,
-		x.handovers, oneIf[x.frozen])
+		x.handovers, oneIf[x.frozen], x.short, x.n)
 }
 
 // plural returns a number with its noun.
