@@ -1,6 +1,7 @@
 package resp
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"slices"
@@ -15,7 +16,7 @@ import (
 // Imports is the part of a Backend that serves IMPORT. The text of its errors may begin with a prefix for clients.
 type Imports interface {
 	// BeginImport puts databases under import, and returns when all members have applied that change.
-	BeginImport(ring.ImportID, ring.DatabaseSet) error
+	BeginImport(id ring.ImportID, dbs ring.DatabaseSet, takeOver bool) error
 	EndImport(ring.ImportID, ring.DatabaseSet) error
 	// Settle returns when no write that was sent earlier can still appear. It calls DrainImporters on every member for
 	// the client with the given name and ID, and gives up early if wanted returns false.
@@ -35,30 +36,47 @@ type Keyspace interface {
 func importCommands() []*Command {
 	const flags = FlagAdmin | FlagNoscript | FlagNoMulti | FlagStale
 	return []*Command{{Name: "import", Arity: -2, Subcommands: []*Command{
-		{Name: "begin", Arity: -3, Flags: flags, Run: changeImports(Imports.BeginImport)},
-		{Name: "end", Arity: -2, Flags: flags, Run: changeImports(Imports.EndImport)},
+		{Name: "begin", Arity: -3, Flags: flags, Run: runImportBegin},
+		{Name: "end", Arity: -2, Flags: flags, Run: runImportEnd},
 		{Name: "settle", Arity: 3, Flags: flags, Run: runImportSettle},
 		{Name: "status", Arity: -2, Flags: FlagNoscript | FlagStale, Run: runImportStatus},
 	}}}
 }
 
-// changeImports implements IMPORT BEGIN db [db ...] and IMPORT END [db ...].
-func changeImports(change func(Imports, ring.ImportID, ring.DatabaseSet) error) Handler {
-	return func(_ *Server, c *Conn, args [][]byte, w *Writer) {
-		var dbs ring.DatabaseSet
-		if len(args) == 2 {
-			dbs = ring.AllDatabases
-		}
-		for _, arg := range args[2:] {
-			db, errText := parseDB(arg)
-			if errText != "" {
-				w.Error(errText)
-				return
-			}
-			dbs |= ring.OneDatabase(db)
-		}
-		writeImportOutcome(w, change(c.backend, c.importer.id, dbs))
+// runImportBegin is IMPORT BEGIN db [db ...] [TAKEOVER].
+func runImportBegin(_ *Server, c *Conn, args [][]byte, w *Writer) {
+	numbers := args[2:]
+	takeOver := len(numbers) > 1 && types.Is(numbers[len(numbers)-1], "takeover")
+	if takeOver {
+		numbers = numbers[:len(numbers)-1]
 	}
+	dbs, errText := parseDatabases(numbers)
+	if errText != "" {
+		w.Error(errText)
+		return
+	}
+	writeImportOutcome(w, c.backend.BeginImport(c.importer.id, dbs, takeOver))
+}
+
+// runImportEnd is IMPORT END [db ...].
+func runImportEnd(_ *Server, c *Conn, args [][]byte, w *Writer) {
+	dbs, errText := parseDatabases(args[2:])
+	if errText != "" {
+		w.Error(errText)
+		return
+	}
+	writeImportOutcome(w, c.backend.EndImport(c.importer.id, cmp.Or(dbs, ring.AllDatabases)))
+}
+
+func parseDatabases(numbers [][]byte) (dbs ring.DatabaseSet, errText string) {
+	for _, number := range numbers {
+		db, errText := parseDB(number)
+		if errText != "" {
+			return 0, errText
+		}
+		dbs |= ring.OneDatabase(db)
+	}
+	return dbs, ""
 }
 
 func writeImportOutcome(w *Writer, err error) {
@@ -120,13 +138,15 @@ func runClientImportSource(_ *Server, c *Conn, args [][]byte, w *Writer) {
 // importIDOf returns the ID of the import with a name. Ring maps store it, so the hash must not change.
 func importIDOf(name []byte) ring.ImportID {
 	sum := sha256.Sum256(name)
-	return ring.ImportID(max(1, binary.BigEndian.Uint64(sum[:])))
+	return max(ring.FirstImportID, ring.ImportID(binary.BigEndian.Uint64(sum[:])))
 }
 
 // refuseEndedImport returns the error for a write of a named import to a database that is not under that import, or
-// "". The import may still delete the keys that it keeps for its own use, and libraries belong to no database.
+// "". Libraries belong to no database. The import may still delete the keys that imports keep for their own use, unless
+// those may be another's.
 func refuseEndedImport(c *Conn, cmd *Command, args [][]byte) string {
-	if c.backend.Ring().ImportsOf(c.importer.id).Has(c.DB()) {
+	m := c.backend.Ring()
+	if m.ImportsOf(c.importer.id).Has(c.DB()) {
 		return ""
 	}
 	isUserKey := func(key []byte) bool { return !types.IsImportKey(key) }
@@ -134,7 +154,7 @@ func refuseEndedImport(c *Conn, cmd *Command, args [][]byte) string {
 	case cmd.FullName() == "exec":
 	case !cmd.mayWrite(), cmd.parent != nil && cmd.parent.Name == "function":
 		return ""
-	case cmd.Name == "del" && !slices.ContainsFunc(args[1:], isUserKey):
+	case cmd.Name == "del" && !m.Imports().Has(c.DB()) && !slices.ContainsFunc(args[1:], isUserKey):
 		return ""
 	}
 	return types.ErrImportEnded
@@ -203,7 +223,10 @@ var importDocs = map[string]types.Help{
 		Complexity: "Depends on subcommand."},
 	"import|begin": {Summary: "Reserves databases for an importer, and stops collecting their expired keys",
 		Since: "0.3.0", Group: groupServer, Complexity: perMember,
-		Args: []types.Argument{{Name: "db", Kind: "integer", Flags: []string{"multiple"}}}},
+		Args: []types.Argument{
+			{Name: "db", Kind: "integer", Flags: []string{"multiple"}},
+			{Name: "takeover", Kind: "pure-token", Token: "TAKEOVER", Flags: optional},
+		}},
 	"import|end": {Summary: "Ends the import of the given databases, or of all", Since: "0.3.0", Group: groupServer,
 		Complexity: perMember, Args: []types.Argument{{Name: "db", Kind: "integer", Flags: optionalList}}},
 	"import|settle": {Summary: "Waits until all owners have every write that importers sent earlier", Since: "0.3.0",

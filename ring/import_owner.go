@@ -5,8 +5,16 @@ import (
 	"errors"
 )
 
-// ImportID names one import, so that it writes to no database that has left it. Zero stands for any import.
+// ImportID names one import, so that it writes to no database that has left it. An importer with the zero ID has no
+// name, and may write to all databases under import. A database with the zero ID was begun before owners were recorded,
+// and accepts all importers.
 type ImportID uint64
+
+const (
+	unnamedOwner ImportID = 1 // has the databases that an importer without a name has begun
+	// FirstImportID is the lowest ID of a name.
+	FirstImportID ImportID = 2
+)
 
 // ownersTag is the tag of the section that holds the ImportID of each database, in 8 big-endian bytes. It exists only
 // while one is not zero, and only from Level4 on. A release that does not know it leaves the ID of an ended import
@@ -57,16 +65,22 @@ func (m *Map) ImportsOf(id ImportID) DatabaseSet {
 // WithImports returns the map after m, with exactly the given databases under import. From Level4 on, those that it
 // adds belong to the import id.
 func (m *Map) WithImports(id ImportID, imports DatabaseSet) *Map {
-	if m.Level() < Level4 {
-		id = 0
-	}
+	return m.withImports(id, imports, imports&^m.Imports())
+}
+
+// WithImportsTakenOver returns the map after m, in which some databases are under the import id, whoever had them.
+func (m *Map) WithImportsTakenOver(id ImportID, dbs DatabaseSet) *Map {
+	return m.withImports(id, m.Imports()|dbs, dbs)
+}
+
+func (m *Map) withImports(id ImportID, imports, taken DatabaseSet) *Map {
 	owners := m.importOwners()
 	for db := range owners {
 		switch {
 		case !imports.Has(db):
 			owners[db] = 0
-		case !m.Imports().Has(db):
-			owners[db] = id
+		case taken.Has(db) && m.Level() >= Level4:
+			owners[db] = max(id, unnamedOwner)
 		}
 	}
 	next := m.successor().tidy()

@@ -34,7 +34,7 @@ func TestImportsAreStoredInTheMap(t *testing.T) {
 
 func TestADatabaseBelongsToTheImportThatAddedIt(t *testing.T) {
 	first := NewMap(ClusterID{1}, [32]byte{}, 1, 16, Member{ID: 1, Name: "n1", Client: "a:1", Peer: "a:2", Weight: 1})
-	if m := first.AtLevel(Level3).WithImports(7, 0b1); m.ImportsOf(8) != 0b1 {
+	if m := first.AtLevel(Level3).WithImports(7, 0b1); m.AtLevel(Level4).ImportsOf(8) != 0b1 {
 		t.Error("a map of level 3 has recorded an owner")
 	}
 	first = first.AtLevel(Level4)
@@ -48,10 +48,14 @@ func TestADatabaseBelongsToTheImportThatAddedIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	m = m.WithImports(8, 0b110).WithImports(0, 0b111)
-	for id, want := range map[ImportID]DatabaseSet{0: 0b111, 0x0102: 0b011, 8: 0b101, 9: 0b001} {
+	for id, want := range map[ImportID]DatabaseSet{0: 0b111, 0x0102: 0b010, 8: 0b100, 9: 0} {
 		if got := m.ImportsOf(id); got != want {
 			t.Errorf("import %d has the databases %v, want %v", id, got.List(), want.List())
 		}
+	}
+	if taken := m.WithImportsTakenOver(9, 0b1100); taken.ImportsOf(9) != 0b1100 || taken.ImportsOf(8) != 0 ||
+		taken.ImportsOf(0x0102) != 0b010 {
+		t.Errorf("after a takeover the owners are %v", taken.importOwners())
 	}
 	if ended := m.WithImports(0, 0); !slices.Equal(ended.Sections, first.Sections) {
 		t.Errorf("after the imports the sections are %v", ended.Sections)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -70,6 +71,10 @@ func (i *importFlags) connect(c *cobra.Command) (err error) {
 
 // decideLeftovers serves --set-aside without a source.
 func (i *importFlags) decideLeftovers(c *cobra.Command) error {
+	if len(i.options.Databases) > 0 || len(i.options.Match) > 0 {
+		return wrong(errors.New("--set-aside without a source applies to all databases and keys: leave out --db and " +
+			"--match"))
+	}
 	if err := i.connect(c); err != nil {
 		return err
 	}

@@ -17,14 +17,16 @@ import (
 var ErrTimeout = errors.New("TIMEOUT")
 
 // BeginImport puts databases under import, and returns when every member has applied that ring map. It refuses a
-// database of another import.
-func (o *Operator) BeginImport(ctx context.Context, id ring.ImportID, dbs ring.DatabaseSet) error {
+// database of another import, unless it is to take that over.
+func (o *Operator) BeginImport(ctx context.Context, id ring.ImportID, dbs ring.DatabaseSet, takeOver bool) error {
 	if level := o.Membership.Map().Level(); level < ring.Level3 {
 		return fmt.Errorf("an import needs feature level %d, and the cluster is at level %d: upgrade every member, "+
 			"and start none with a lower --feature-level", ring.Level3, level)
 	}
 	done := func(m *ring.Map) bool { return dbs&^m.ImportsOf(id) == 0 }
-	plan := func(m *ring.Map, _ func(ring.NodeID) bool) (*ring.Map, error) { return planImport(m, id, dbs) }
+	plan := func(m *ring.Map, _ func(ring.NodeID) bool) (*ring.Map, error) {
+		return planImport(m, id, dbs, takeOver)
+	}
 	if err := o.changeImports(ctx, change{done: done, plan: plan}); err != nil {
 		return err
 	}
@@ -35,14 +37,17 @@ func (o *Operator) BeginImport(ctx context.Context, id ring.ImportID, dbs ring.D
 	return nil
 }
 
-func planImport(m *ring.Map, id ring.ImportID, dbs ring.DatabaseSet) (*ring.Map, error) {
+func planImport(m *ring.Map, id ring.ImportID, dbs ring.DatabaseSet, takeOver bool) (*ring.Map, error) {
 	for _, db := range (dbs &^ m.ImportsOf(id)).List() {
 		switch {
-		case m.Imports().Has(db):
+		case m.Imports().Has(db) && !takeOver:
 			return nil, member.Refusal(fmt.Sprintf("another import is using database %d: wait until it ends", db))
 		case m.Modes()[db].Mode.Switching():
 			return nil, member.Refusal(fmt.Sprintf("database %d is switching modes: see STRONG STATUS", db))
 		}
+	}
+	if takeOver {
+		return m.WithImportsTakenOver(id, dbs), nil
 	}
 	return m.WithImports(id, m.Imports()|dbs), nil
 }

@@ -11,8 +11,8 @@ import (
 	"shoal/ring"
 )
 
-func (b *backend) BeginImport(id ring.ImportID, dbs ring.DatabaseSet) error {
-	return b.operator.BeginImport(b.tasks.Ctx, id, dbs)
+func (b *backend) BeginImport(id ring.ImportID, dbs ring.DatabaseSet, takeOver bool) error {
+	return b.operator.BeginImport(b.tasks.Ctx, id, dbs, takeOver)
 }
 
 func (b *backend) EndImport(id ring.ImportID, dbs ring.DatabaseSet) error {

@@ -16,8 +16,8 @@ const ErrImporting = "READONLY the database is being imported, and accepts no ot
 	"to finish, or end it with IMPORT END"
 
 // ErrImportEnded refuses a write of an import to a database that has left it.
-const ErrImportEnded = "ERR IMPORT END has ended the import of this connection, so it may no longer write to the " +
-	"database: stop the importer"
+const ErrImportEnded = "ERR IMPORT END or another import has taken the database from this import, which may no " +
+	"longer write to it"
 
 // ImportPrefix begins the name of every key that an import keeps in the target for its own use.
 const ImportPrefix = "shoal-import:"

@@ -1,8 +1,13 @@
 package migration
 
-import "testing"
+import (
+	"errors"
+	"path/filepath"
+	"syscall"
+	"testing"
+)
 
-// Tests of imports whose databases IMPORT END has opened for other clients.
+// Tests of imports that lose their databases, to IMPORT END or to another import.
 
 func TestAnImporterStopsAtImportEnd(t *testing.T) {
 	t.Parallel()
@@ -48,4 +53,62 @@ func TestAnEndedImportNeitherJoinsNorAbortsALaterOne(t *testing.T) {
 	requireReply(t, target.instance, 0, "[0]", "IMPORT", "STATUS")
 	l.catchUp(source.client(0), 0)
 	l.finish("--freeze")
+}
+
+// slowLog returns a log that increments n 2,000 times, and that takes a while to import.
+func slowLog(t *testing.T) string {
+	source := startLogging(t, redis74)
+	commands := [][]any{{"SET", "passing", 1}}
+	for range 1000 {
+		commands = append(commands, []any{"INCR", "n"}, []any{"RENAME", "passing", "on"})
+		commands = append(commands, []any{"INCR", "n"}, []any{"RENAME", "on", "passing"})
+	}
+	pipelined(t, source.client(0), commands)
+	return filepath.Join(source.Data, "appendonlydir")
+}
+
+// startCounting starts the import of a slowLog, and returns when n exists.
+func startCounting(t *testing.T, c *cluster, log string, args ...string) *process {
+	importer := startShoal(t, append([]string{"import", log, "--at", c.Addr}, args...)...)
+	eventually(t, "the log's first writes", func() error {
+		if n, _ := c.client(0).Get(t.Context(), "n").Int(); n < 1 {
+			return errors.New("they are missing")
+		}
+		return nil
+	})
+	return importer
+}
+
+func TestAPausedImporterOfALogCannotDisturbItsSuccessor(t *testing.T) {
+	t.Parallel()
+	c, log := startCluster(t, 1), slowLog(t)
+	paused := startCounting(t, c, log)
+	paused.signal(syscall.SIGSTOP)
+	importFile(t, c, 1, log+" --replace", "unless it is still running")
+	importFile(t, c, 0, "--set-aside put-back")
+	c.do(0, "FLUSHALL")
+	successor := startCounting(t, c, log)
+	successor.signal(syscall.SIGSTOP)
+
+	paused.signal(syscall.SIGCONT)
+	if status := paused.wait(); status != 1 {
+		t.Fatalf("the paused importer's exit status is %d", status)
+	}
+	requireText(t, paused.Output(), "has taken the database from this import")
+	requireReply(t, c.instance, 0, "[0]", "IMPORT", "STATUS")
+	successor.signal(syscall.SIGCONT)
+	if status := successor.wait(); status != 0 {
+		t.Fatalf("the successor's exit status is %d", status)
+	}
+	requireReply(t, c.instance, 0, "2000", "GET", "n")
+}
+
+func TestAnImporterOfALogIsTakenOverWhileItRuns(t *testing.T) {
+	t.Parallel()
+	c, log := startCluster(t, 1), slowLog(t)
+	first := startCounting(t, c, log)
+	importFile(t, c, 0, log+" --replace --set-aside put-back")
+	first.wait()
+	requireReply(t, c.instance, 0, "2000", "GET", "n")
+	requireReply(t, c.instance, 0, "[]", "KEYS", "shoal-import:*")
 }

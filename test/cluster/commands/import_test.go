@@ -260,7 +260,7 @@ func TestANamedImportWritesOnlyToItsOwnDatabases(t *testing.T) {
 		old, later, other := n1.Client().Conn(), n2.Client().Conn(), n3.Client()
 		Want(t, old, "OK", "CLIENT", "IMPORT-SOURCE", "ON", "old")
 		Want(t, later, "OK", "CLIENT", "IMPORT-SOURCE", "ON", "later")
-		const ended, mark = "ERR IMPORT END has ended the import", "shoal-import:abcdefghij-0:{1}"
+		const ended, mark = "ERR IMPORT END or another import has taken", "shoal-import:abcdefghij-0:{1}"
 		Want(t, old, "OK", "IMPORT", "BEGIN", 0)
 		Want(t, old, "OK", "MSET", "k", "old", mark, 1)
 		WantError(t, later, "ERR another import is using database 0", "IMPORT", "BEGIN", 0)
@@ -277,10 +277,15 @@ func TestANamedImportWritesOnlyToItsOwnDatabases(t *testing.T) {
 			Want(t, old, "old", "GET", "k")
 		}
 		refusesWrites()
-
-		Want(t, later, "OK", "IMPORT", "BEGIN", 0)
-		refusesWrites()
 		Want(t, old, 1, "DEL", mark)
+
+		Want(t, other, "OK", "IMPORT", "BEGIN", 0)
+		refusesWrites()
+		Want(t, old, "OK", "IMPORT", "BEGIN", 0, "TAKEOVER")
+		Want(t, old, "OK", "SET", mark, 2)
+		Want(t, later, "OK", "IMPORT", "BEGIN", 0, "TAKEOVER")
+		refusesWrites()
+		WantError(t, old, ended, "DEL", mark)
 		Want(t, old, "OK", "IMPORT", "END")
 		Want(t, old, "[0]", "IMPORT", "STATUS")
 		Want(t, old, "[]", "IMPORT", "STATUS", "OWN")

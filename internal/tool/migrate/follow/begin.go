@@ -47,7 +47,7 @@ func begin(ctx context.Context, o Options, s *store) error {
 	return s.update(func(s *state) {
 		*s = state{
 			Format: firstFormat, ID: id, Source: o.Source.Addr, Mapping: o.Databases.String(), Phase: following,
-			Match: o.Match, Unslotted: o.Layout.Unslotted, Master: src.masterName,
+			Match: o.Match, Unslotted: o.Layout.Unslotted, Master: src.masterName, Named: true,
 		}
 		if len(s.Match) > 0 || s.Unslotted {
 			s.Format = secondFormat

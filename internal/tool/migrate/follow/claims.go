@@ -56,6 +56,10 @@ func (c *claims) claim(ctx context.Context, db int) error {
 	if err := c.mode(ctx, "BEGIN", db); err != nil {
 		return err
 	}
+	c.target.Close() // so that the writes which others have sent until now settle first
+	if err := requireEmpty(ctx, c.target, db); err != nil {
+		return errors.Join(err, c.mode(ctx, "END", db))
+	}
 	return c.store.update(func(s *state) { s.Claims[db] = true })
 }
 
@@ -97,6 +101,19 @@ func (c *claims) lost(ctx context.Context) (dbs []int, _ error) {
 		return err
 	})
 	return dbs, err
+}
+
+// withoutOthers returns the claimed databases, except those that another import has now.
+func (c *claims) withoutOthers(ctx context.Context) ([]int, error) {
+	lost, err := c.lost(ctx)
+	if err != nil || len(lost) == 0 {
+		return c.list(), err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	importing, err := underImport(ctx, c.target)
+	isAnothers := func(db int) bool { return slices.Contains(lost, db) && slices.Contains(importing, int64(db)) }
+	return slices.DeleteFunc(c.list(), isAnothers), err
 }
 
 // notWritable returns those of some databases that an import may not write to.

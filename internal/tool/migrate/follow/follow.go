@@ -73,7 +73,10 @@ func newImporter(o Options, s *store) *importer {
 	for _, stream := range s.get().Streams {
 		i.source.shards = append(i.source.shards, stream.shard)
 	}
-	i.KeepExpired, i.Name, i.Import = true, "live-"+s.get().ID, s.get().ID
+	i.KeepExpired, i.Name = true, "live-"+s.get().ID
+	if s.get().Named {
+		i.Import = s.get().ID
+	}
 	i.Layout = rewrite.Layout{Unslotted: s.get().Unslotted}
 	i.Waiting = func(cause error) {
 		i.display.say("Waiting until all nodes are up and in sync: %v. The importer uses only the node at %s: if that "+
@@ -140,7 +143,8 @@ func Run(ctx context.Context, o Options) error {
 func (i *importer) refuseToContinue() error {
 	switch s := i.store.get(); {
 	case s.Source != i.Source.Addr:
-		return fmt.Errorf("%s belongs to an import from %s: choose another --state", i.Dir, s.Source)
+		return fmt.Errorf("%s belongs to an import from %s: repeat that address, or choose another --state", i.Dir,
+			s.Source)
 	case s.Mapping != i.Databases.String():
 		return fmt.Errorf("the import in %s began with --db %q, which cannot change: repeat that, or %s", i.Dir,
 			s.Mapping, i.startAgain())
@@ -388,8 +392,14 @@ func (i *importer) finish(ctx context.Context, c *cutover) error {
 
 // leave removes the marks and ends the import mode.
 func (i *importer) leave(ctx context.Context) error {
+	dbs, err := i.claims.withoutOthers(ctx)
+	if err != nil {
+		return err
+	}
 	for n := range i.store.get().Streams {
-		if err := apply.New(i.applyConfig(n), rewrite.Position{}).RemoveMarks(ctx); err != nil {
+		config := i.applyConfig(n)
+		config.Claimed = func() []int { return dbs }
+		if err := apply.New(config, rewrite.Position{}).RemoveMarks(ctx); err != nil {
 			return err
 		}
 	}

@@ -35,6 +35,8 @@ type state struct {
 	Master  string `json:"master,omitempty"` // its name, if Source is a Sentinel
 
 	Target destination `json:"target,omitzero"` // as of the last start
+	// Named says that the cluster knows the import by its ID. One that an earlier release began has no name there.
+	Named bool `json:"named,omitempty"`
 
 	// These fields need the second format.
 	Match     []string `json:"match,omitempty"`

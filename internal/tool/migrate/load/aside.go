@@ -27,7 +27,7 @@ func (f *Files) clearKeys(ctx context.Context, o Options, config apply.Config) e
 	t, names := config.Target, rewrite.NewNames(config.Name)
 	var occupied, unsaved []int
 	for _, db := range config.Claimed() {
-		has, err := HasKeys(ctx, t, db)
+		has, err := hasImportedKeys(ctx, t, db)
 		if err != nil {
 			return err
 		}

@@ -67,17 +67,34 @@ func (o *Options) connect(role string) *apply.Target {
 	return &apply.Target{Options: o.Target, Name: o.Name + "-" + role, Import: o.Import, Waiting: o.Waiting}
 }
 
-// HasKeys reports whether a database has any key. In import mode, an expired key counts.
-func HasKeys(ctx context.Context, t *apply.Target, db int) (bool, error) {
-	var keys []string
-	var cursor uint64
+// HasKeys reports whether a database has a key that has not expired, once all earlier writes have settled.
+func HasKeys(ctx context.Context, t *apply.Target, db int) (found bool, _ error) {
+	ordinary := t.Options.Client(db)
+	defer ordinary.Close()
 	err := t.Retry(ctx, func() (err error) {
-		for more := true; more; more = err == nil && len(keys) == 0 && cursor != 0 {
-			keys, cursor, err = t.Client(db).Scan(ctx, cursor, "", 1000).Result()
-		}
+		found, err = scansAnyKey(ctx, ordinary)
 		return err
 	})
-	return len(keys) > 0, err
+	return found, err
+}
+
+// hasImportedKeys is HasKeys for a database under import, in which an expired key counts.
+func hasImportedKeys(ctx context.Context, t *apply.Target, db int) (found bool, _ error) {
+	err := t.Retry(ctx, func() (err error) {
+		found, err = scansAnyKey(ctx, t.Client(db))
+		return err
+	})
+	return found, err
+}
+
+func scansAnyKey(ctx context.Context, c *redis.Client) (bool, error) {
+	for cursor := uint64(0); ; {
+		keys, next, err := c.Scan(ctx, cursor, "", 1000).Result()
+		if err != nil || len(keys) > 0 || next == 0 {
+			return len(keys) > 0, err
+		}
+		cursor = next
+	}
 }
 
 // refuseOverwrites fails if an import could overwrite or delete more than the user has allowed.

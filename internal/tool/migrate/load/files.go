@@ -169,25 +169,24 @@ func (f *Files) Import(ctx context.Context, o Options, planned *Report) (*Report
 		return nil, err
 	}
 	o.Name = f.name
+	prepare, write := f.clearUnfinished, f.writeSnapshot
+	if planned.Commands > 0 {
+		prepare, write, o.Import = f.reserve, f.replay, newImportName()
+	}
 	t := o.connect("commands")
 	defer t.Close()
-	if err := f.prepare(ctx, t, o, planned); err != nil {
+	leftovers, err := f.examine(ctx, t, o, planned)
+	if err != nil {
 		return nil, err
 	}
 	before := room.Measure(ctx, o.Target)
 	if err := before.Fits(planned.Bytes); err != nil && !o.Replace { // replaced keys make room
 		return nil, err
 	}
-	if err := PutLibraries(ctx, t, planned.Code); err != nil {
+	if err := prepare(ctx, t, o, planned, leftovers); err != nil {
 		return nil, err
 	}
-	var report *Report
-	var err error
-	if planned.Commands > 0 {
-		report, err = f.replay(ctx, t, o, planned)
-	} else {
-		report, err = f.loadSnapshot(ctx, o)
-	}
+	report, err := write(ctx, t, o, planned)
 	if err == nil {
 		report.Commands, report.Warnings = planned.Commands, planned.Warnings
 		err = confirm(ctx, t, before, report)
@@ -201,29 +200,14 @@ func (f *Files) Import(ctx context.Context, o Options, planned *Report) (*Report
 	return report, nil
 }
 
-// prepare refuses a target that the import must not write to, and clears away what unfinished imports have left.
-func (f *Files) prepare(ctx context.Context, t *apply.Target, o Options, planned *Report) error {
-	leftovers, err := findLeftovers(ctx, t, planned.Targets())
+// writeSnapshot loads files without commands. Other clients may write meanwhile, so it needs no import mode. An import
+// that has begun since would take its keys for strays.
+func (f *Files) writeSnapshot(ctx context.Context, t *apply.Target, o Options, planned *Report) (*Report, error) {
+	report, err := f.loadSnapshot(ctx, o)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	own := f.stream(o).Name
-	if err := refuseRepeat(leftovers, o.SetAside, f.name, own); err != nil {
-		return err
-	}
-	if err := refuseUnfinished(ctx, t, planned.Targets(), leftovers, o.SetAside); err != nil {
-		return err
-	}
-	if err := refuseOverwrites(ctx, t, planned, o.Replace); err != nil {
-		return err
-	}
-	if planned.Commands > 0 { // replay keeps the import mode that a killed importer has left, and ends it
-		return clearLeftovers(ctx, t, leftovers, o.SetAside, own)
-	}
-	if err := clearLeftovers(ctx, t, leftovers, o.SetAside, ""); err != nil {
-		return err
-	}
-	return setImportMode(ctx, t, "END", databasesOf(leftovers))
+	return report, refuseOtherImports(ctx, t, planned.Targets(), nil)
 }
 
 func (f *Files) loadSnapshot(ctx context.Context, o Options) (*Report, error) {

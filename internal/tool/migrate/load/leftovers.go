@@ -93,7 +93,7 @@ func refuseRepeat(leftovers []leftover, d Decision, source, own string) error {
 			return fmt.Errorf("the source, --match or --db have changed since an unfinished import into database %d, "+
 				"so the keys that it has written would stay even if the source has deleted them: unless it is still "+
 				"running, run shoal import --set-aside put-back without a source, and delete those keys", l.db)
-		case d == "" && l.copies == 0: // refuseUnfinished reports copies
+		case d == "" && l.copies == 0: // refuseUndecided reports copies
 			return fmt.Errorf("an unfinished import of this source has begun in database %d: unless it is still "+
 				"running, add --set-aside put-back, which also undoes what clients have since done to the keys of the "+
 				"log, or --set-aside discard, which keeps even those that the log deletes", l.db)
@@ -102,9 +102,8 @@ func refuseRepeat(leftovers []leftover, d Decision, source, own string) error {
 	return nil
 }
 
-// refuseUnfinished fails if another import is writing to one of the databases, or if one has left keys set aside. A
-// decision about those keys also says that their import is no longer running.
-func refuseUnfinished(ctx context.Context, t *apply.Target, dbs []int, leftovers []leftover, d Decision) error {
+// refuseUndecided fails if an unfinished import has left keys set aside, and the user has not decided about them.
+func refuseUndecided(leftovers []leftover, d Decision) error {
 	for _, l := range leftovers {
 		if l.copies > 0 && d == "" {
 			return fmt.Errorf("an unfinished import has set aside %s of database %d: unless it is still running, add "+
@@ -112,15 +111,7 @@ func refuseUnfinished(ctx context.Context, t *apply.Target, dbs []int, leftovers
 				counted(l.copies, "key", "keys"), l.db)
 		}
 	}
-	importing, err := underImport(ctx, t)
-	for _, db := range importing {
-		abandoned := d != "" && slices.Contains(databasesOf(leftovers), db)
-		if slices.Contains(dbs, db) && !abandoned {
-			return fmt.Errorf("another import is writing to database %d: wait for it, or send IMPORT END %[1]d if it "+
-				"was killed", db)
-		}
-	}
-	return err
+	return nil
 }
 
 func databasesOf(leftovers []leftover) (dbs []int) {
@@ -174,7 +165,11 @@ func DecideLeftovers(ctx context.Context, o Options) (keys int64, _ error) {
 	for db := range ring.Databases {
 		all = append(all, db)
 	}
-	leftovers, err := findLeftovers(ctx, t, all)
+	found, err := findLeftovers(ctx, t, all)
+	if err != nil {
+		return 0, err
+	}
+	leftovers, err := stopImports(ctx, o, t, found)
 	if err != nil {
 		return 0, err
 	}
@@ -184,5 +179,5 @@ func DecideLeftovers(ctx context.Context, o Options) (keys int64, _ error) {
 	if err := clearLeftovers(ctx, t, leftovers, o.SetAside, ""); err != nil {
 		return 0, err
 	}
-	return keys, setImportMode(ctx, t, "END", databasesOf(leftovers))
+	return keys, setImportMode(ctx, t, "END", databasesOf(found))
 }

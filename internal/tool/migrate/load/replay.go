@@ -18,9 +18,6 @@ import (
 // cleanupTimeout bounds each step after a failure or an interrupt: undoing the attempt, and ending the import mode.
 const cleanupTimeout = 30 * time.Second
 
-// fileImport names all imports of files to the cluster, because one may take over from another that was killed.
-const fileImport = "files"
-
 // eachCommand calls fn for the commands of all files, with offsets that increase from one file to the next.
 func (f *Files) eachCommand(ctx context.Context, o Options, fn func(args [][]byte, end int64) error) error {
 	before := int64(0)
@@ -144,11 +141,9 @@ func (r *Report) plan(a *rewrite.Action) {
 	r.Commands++
 }
 
-// replay loads the snapshot and applies the commands, in import mode: a key must not expire before the commands that
-// followed while it was alive.
+// replay loads the snapshot, applies the commands, and ends the import mode that reserve has begun. In that mode no key
+// expires before the commands that followed while it was alive.
 func (f *Files) replay(ctx context.Context, t *apply.Target, o Options, planned *Report) (report *Report, err error) {
-	t.Close()
-	t.Import, o.Import = fileImport, fileImport
 	targets := planned.Targets()
 	config := f.stream(o)
 	config.Target = t
@@ -166,14 +161,9 @@ func (f *Files) replay(ctx context.Context, t *apply.Target, o Options, planned 
 			t.Close() // so that writes in flight settle first
 			applier = apply.New(config, rewrite.Position{})
 		}
-		if failure := cmp.Or(applier.RemoveMarks(ctx), setImportMode(ctx, t, "END", targets)); failure != nil {
-			err = errors.Join(err, fmt.Errorf("the cluster may still refuse other clients' writes, until you send "+
-				"IMPORT END: %w", failure))
-		}
+		removal := applier.RemoveMarks(ctx)
+		err = errors.Join(cmp.Or(err, removal), release(ctx, t, targets))
 	}()
-	if err := setImportMode(ctx, t, "BEGIN", targets); err != nil {
-		return nil, err
-	}
 	if err := f.clearKeys(ctx, o, config); err != nil {
 		return nil, err
 	}
@@ -192,49 +182,6 @@ func (f *Files) replay(ctx context.Context, t *apply.Target, o Options, planned 
 		report.Skipped[class] += n
 	}
 	return report, err
-}
-
-// setImportMode sends IMPORT BEGIN or IMPORT END.
-func setImportMode(ctx context.Context, t *apply.Target, verb string, dbs []int) error {
-	if len(dbs) == 0 { // IMPORT END would apply to all
-		return nil
-	}
-	args := command{"IMPORT", verb}
-	for _, db := range dbs {
-		args = append(args, db)
-	}
-	return t.Retry(ctx, func() error { return t.Client(0).Do(ctx, args...).Err() })
-}
-
-// underImport returns the databases that are in import mode.
-func underImport(ctx context.Context, t *apply.Target) (dbs []int, _ error) {
-	var numbers []int64
-	err := t.Retry(ctx, func() (err error) {
-		numbers, err = t.Client(0).Do(ctx, "IMPORT", "STATUS").Int64Slice()
-		return err
-	})
-	for _, db := range numbers {
-		dbs = append(dbs, int(db))
-	}
-	return dbs, err
-}
-
-// requireImportMode fails if other clients can write to one of the databases.
-func requireImportMode(ctx context.Context, t *apply.Target, dbs []int) error {
-	var own []int64
-	err := t.Retry(ctx, func() (err error) {
-		own, err = t.Writable(ctx)
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	for _, db := range dbs {
-		if !slices.Contains(own, int64(db)) {
-			return fmt.Errorf("database %d has left import mode, so other clients may have written to it", db)
-		}
-	}
-	return nil
 }
 
 // abandon undoes a failed attempt while other clients still cannot write, as far as time allows.
