@@ -1,0 +1,73 @@
+package migration
+
+import (
+	"bytes"
+	"io"
+	"net"
+	"path/filepath"
+	"sync"
+	"testing"
+)
+
+// Tests of imports that another client overtakes between their check of the target and their first change.
+
+// interposed returns the address of a proxy for a node. It calls before once, when a request first has a word, and then
+// passes that request on.
+func interposed(t *testing.T, node *instance, word string, before func()) (addr string) {
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	t.Cleanup(func() { ln.Close() })
+	once := sync.OnceFunc(before)
+	serve := func(client net.Conn) {
+		defer client.Close()
+		server, err := net.Dial("tcp", node.Addr)
+		if err != nil {
+			return
+		}
+		defer server.Close()
+		go func() {
+			defer client.Close()
+			_, _ = io.Copy(client, server)
+		}()
+		for buffer := make([]byte, 64<<10); err == nil; {
+			var n int
+			n, err = client.Read(buffer)
+			if bytes.Contains(buffer[:n], []byte("\r\n"+word+"\r\n")) {
+				once()
+			}
+			_, _ = server.Write(buffer[:n])
+		}
+	}
+	go func() {
+		for client, err := ln.Accept(); err == nil; client, err = ln.Accept() {
+			go serve(client)
+		}
+	}()
+	return ln.Addr().String()
+}
+
+func TestAWriteJustBeforeTheImportModeStopsTheImport(t *testing.T) {
+	t.Parallel()
+	source, c := startLogging(t, redis74), startCluster(t, 1)
+	source.do(0, "SET", "k", "imported")
+	client := c.client(0)
+	for _, args := range [][]string{
+		{"import", "redis://" + source.Addr, "--state", t.TempDir()},
+		{"import", filepath.Join(source.Data, "appendonlydir")},
+	} {
+		c.do(0, "FLUSHALL")
+		at := interposed(t, c.instance, "BEGIN", func() { client.Set(t.Context(), "k", "client", 0) })
+		requireText(t, runShoal(t, 1, append(args, "--at", at)...), "database 0 of the cluster is not empty")
+		requireReply(t, c.instance, 0, "client", "GET", "k")
+		requireReply(t, c.instance, 0, "[]", "IMPORT", "STATUS")
+	}
+}
+
+func TestTheImportOfASnapshotFailsIfAnotherImportHasBegun(t *testing.T) {
+	t.Parallel()
+	source, c := startRedis(t, redis74), startCluster(t, 1)
+	source.do(0, "SET", "k", "imported")
+	client := c.client(0)
+	at := interposed(t, c.instance, "imported", func() { client.Do(t.Context(), "IMPORT", "BEGIN", 0) })
+	requireText(t, runShoal(t, 1, "import", saved(source), "--at", at), "another import is writing to database 0")
+}
