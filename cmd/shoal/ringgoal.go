@@ -20,6 +20,7 @@ type nodeView struct {
 	Name    string `json:"name"`
 	ID      string `json:"id"`
 	Address string `json:"address"`
+	Site    string `json:"site"`
 }
 
 type siteView struct {
@@ -33,6 +34,17 @@ func (v ringView) site(name string) (siteView, bool) {
 		return siteView{}, false
 	}
 	return v.Sites.List[i], true
+}
+
+// nameOf returns the name that a site of an earlier view has now, which a rename changes. It goes by the members.
+func (v ringView) nameOf(site string, before ringView) string {
+	for _, old := range before.Nodes {
+		i := slices.IndexFunc(v.Nodes, func(x nodeView) bool { return x.ID == old.ID })
+		if i >= 0 && old.Site == site {
+			return v.Nodes[i].Site
+		}
+	}
+	return site
 }
 
 // ringGoal is what --wait requires beyond a settled ring. A ring also settles when another command undoes a change, and
@@ -88,11 +100,12 @@ func nodeIsGone(nameOrID string) ringGoal {
 }
 
 func hasReplicas(site string, want int64) ringGoal {
-	return ringGoal{allReplicas: true, unmet: func(_, now ringView, n int64) string {
+	return ringGoal{allReplicas: true, unmet: func(before, now ringView, n int64) string {
 		subject := "the cluster"
 		if site != "" && now.Sites.List != nil {
-			s, _ := now.site(site)
-			subject, n = "the site "+site, s.Replicas
+			name := now.nameOf(site, before)
+			s, _ := now.site(name)
+			subject, n = "the site "+name, s.Replicas
 		} else if n == 0 { // an earlier release does not say
 			return ""
 		}
@@ -104,17 +117,17 @@ func hasReplicas(site string, want int64) ringGoal {
 }
 
 func siteIsGone(name string) ringGoal {
-	return ringGoal{unmet: func(_, now ringView, _ int64) string {
-		if _, remains := now.site(name); remains {
-			return "the site " + name + " still has members"
+	return ringGoal{unmet: func(before, now ringView, _ int64) string {
+		if s, remains := now.site(now.nameOf(name, before)); remains {
+			return "the site " + s.Name + " still has members"
 		}
 		return ""
 	}}
 }
 
 func isHome(name string) ringGoal {
-	return ringGoal{unmet: func(_, now ringView, _ int64) string {
-		if home := now.Sites.Home; home != "" && home != name {
+	return ringGoal{unmet: func(before, now ringView, _ int64) string {
+		if home := now.Sites.Home; home != "" && home != now.nameOf(name, before) {
 			return "the home site is " + home
 		}
 		return ""

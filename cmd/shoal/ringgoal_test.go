@@ -52,6 +52,18 @@ func TestANewNodeMayTakeTheNameOfARemovedOne(t *testing.T) {
 	}
 }
 
+func TestAGoalFollowsARenamedSite(t *testing.T) {
+	before := ringView{Nodes: []nodeView{{ID: "a1", Site: "eu"}, {ID: "b2", Site: "us"}}}
+	now := ringView{Nodes: []nodeView{{ID: "a1", Site: "eu"}, {ID: "b2", Site: "west"}}}
+	now.Sites.Home, now.Sites.List = "west", []siteView{{"west", 2}, {"eu", 3}}
+	if unmet := isHome("us").unmet(before, now, 5) + hasReplicas("us", 2).unmet(before, now, 5); unmet != "" {
+		t.Error(unmet)
+	}
+	if siteIsGone("us").unmet(before, now, 5) == "" {
+		t.Error("a renamed site counts as removed")
+	}
+}
+
 func TestWaitForASiteOutlastsItsCancelledMoves(t *testing.T) {
 	addr := scriptedNode(t, map[string]string{
 		"SITE ADD US": "+OK\r\n", "SITE STATUS": "+OK\r\n", "RING STATUS": "+OK\r\n",
