@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -10,11 +11,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"shoal/internal/tool/backup"
+	"shoal/internal/tool/backup/store"
 )
 
 const (
 	sourceHelp = "SOURCE is a directory or s3://bucket/prefix. It is either one backup, or a destination of shoal " +
-		"backup, in which case the newest complete backup is used."
+		"backup, in which case the newest finished backup is used."
 	clusterUsage = "use the newest backup of the cluster with this `ID`, which shoal backup list shows"
 )
 
@@ -45,11 +47,23 @@ func (s *sourceFlags) open(c *cobra.Command, source string, acceptPartial bool) 
 	printReading(c.OutOrStdout(), b)
 	switch partial, _ := b.Partial(); {
 	case partial > 0 && !acceptPartial:
-		return nil, errors.New("the backup is partial: add --partial, or name another one from shoal backup list")
+		return nil, partialError(c.Context(), opened, b)
 	case b.Keys() == 0 && !s.allowEmpty:
 		return nil, errors.New("the backup has no keys: name another one from shoal backup list, or add --allow-empty")
 	}
 	return b, nil
+}
+
+// partialError refuses a partial backup, and names a better one if its source has any.
+func partialError(ctx context.Context, source store.Store, partial *backup.Backup) error {
+	all, _ := backup.List(ctx, source) // only the advice depends on it
+	for _, l := range all {
+		if b := l.Backup; b != nil && b.IsGood() && b.Cluster.ID == partial.Cluster.ID {
+			return fmt.Errorf("the backup is partial: name %s, which is the newest good one and has %s, or add "+
+				"--partial", b, counted(b.Keys(), "key", "keys"))
+		}
+	}
+	return errors.New("the backup is partial: add --partial, or name another one from shoal backup list")
 }
 
 // withChoices lists the clusters if an error asks for one of them, and adds the remedy.

@@ -64,6 +64,11 @@ func TestRestoreThatLeavesAFileOutFails(t *testing.T) {
 	output := runShoal(t, 1, "restore", b.String(), "--at", c.Addr, "--partial")
 	wantOutput(t, output, file+" is missing", "the restore is incomplete")
 	wantSaved(t, c.instance, 0, fmt.Sprint(2-b.Partitions[first].Keys[0]), "DBSIZE")
+
+	destination := filepath.Dir(b.String())
+	wantOutput(t, runShoal(t, 0, "backup", destination, "--keep", "1", "--at", c.Addr), "had not finished")
+	output = runShoal(t, 1, "restore", destination, "--at", c.Addr)
+	wantOutput(t, output, "name "+b.String()+", which is the newest good")
 }
 
 func TestAFunctionOfAnotherLibraryDoesNotStopARestore(t *testing.T) {
