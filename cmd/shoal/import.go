@@ -78,16 +78,24 @@ func (i *importFlags) decideLeftovers(c *cobra.Command) error {
 	if err := i.connect(c); err != nil {
 		return err
 	}
-	keys, err := load.DecideLeftovers(c.Context(), i.options)
+	decided, err := load.DecideLeftovers(c.Context(), i.options)
 	if err != nil {
 		return err
+	}
+	stillImporting := fmt.Sprintf("the databases %v are still under import, and read-only: if no importer is running, "+
+		"send IMPORT END", decided.Importing)
+	if !decided.Found && len(decided.Importing) > 0 {
+		return errors.New("no keys are set aside, but " + stillImporting)
 	}
 	done := "Put back"
 	if i.options.SetAside == load.Discard {
 		done = "Discarded"
 	}
 	fmt.Fprintf(c.OutOrStdout(), "%s %s that an import had set aside. Other keys that it has written stay.\n", done,
-		counted(keys, "key", "keys"))
+		counted(decided.Keys, "key", "keys"))
+	if len(decided.Importing) > 0 {
+		fmt.Fprintf(c.OutOrStdout(), "Warning: %s.\n", stillImporting)
+	}
 	return nil
 }
 

@@ -112,3 +112,14 @@ func TestAnImporterOfALogIsTakenOverWhileItRuns(t *testing.T) {
 	requireReply(t, c.instance, 0, "2000", "GET", "n")
 	requireReply(t, c.instance, 0, "[]", "KEYS", "shoal-import:*")
 }
+
+// An importer that is killed at once has put its databases into import mode, but written nothing.
+func TestSetAsideNamesTheDatabasesThatStayReadOnly(t *testing.T) {
+	t.Parallel()
+	c, log := startCluster(t, 1), slowLog(t)
+	c.do(0, "IMPORT", "BEGIN", 3)
+	importFile(t, c, 1, "--set-aside put-back", "the databases [3] are still under import", "IMPORT END")
+	startCounting(t, c, log).Kill()
+	importFile(t, c, 0, "--set-aside put-back", "Warning: the databases [3] are still under import")
+	importFile(t, c, 2, "--set-aside discard --db 0=3", "applies to all databases")
+}

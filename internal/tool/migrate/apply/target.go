@@ -29,7 +29,7 @@ type Target struct {
 	// Name is given to the connections. IMPORT SETTLE closes those of that name which a killed importer has left.
 	Name string
 	// Import, if set, names the import to the cluster, which then lets it write only to the databases that it has put
-	// into import mode, and only until that ends. It is the same after a restart.
+	// into import mode, and only until that ends.
 	Import string
 	// Waiting, if set, is called when a step fails and will be retried.
 	Waiting func(cause error)

@@ -117,7 +117,8 @@ func (f *Files) forUsedKeys(ctx context.Context, o Options, dbs []int, on keySte
 }
 
 // putBack restores the keys that were set aside and that the log has not replaced. The copies are deleted last, so an
-// attempt that follows an interruption has all of them or begins anew.
+// attempt that follows an interruption has all of them or begins anew. All databases give up their record of the copies
+// in direct succession, so that an interruption rarely leaves only some to be rolled back.
 func putBack(ctx context.Context, config apply.Config) error {
 	t, aside := config.Target, rewrite.NewNames(config.Name).Aside()
 	if err := requireImportMode(ctx, t, config.Claimed()); err != nil {
@@ -128,7 +129,14 @@ func putBack(ctx context.Context, config apply.Config) error {
 		if err != nil {
 			return err
 		}
-		if err := removeKeys(ctx, t, db, aside, aside+"{*"); err != nil {
+	}
+	for _, db := range config.Claimed() {
+		if err := t.Retry(ctx, func() error { return t.Client(db).Del(ctx, aside).Err() }); err != nil {
+			return err
+		}
+	}
+	for _, db := range config.Claimed() {
+		if err := removeMatching(ctx, t, db, aside+"{*"); err != nil {
 			return err
 		}
 	}

@@ -155,9 +155,18 @@ func undo(ctx context.Context, t *apply.Target, db int, names rewrite.Names) err
 	return removeKeys(ctx, t, db, names.Aside(), names.Prefix()+"*")
 }
 
+// Decided is the outcome of DecideLeftovers.
+type Decided struct {
+	Found bool  // an unfinished import had left something
+	Keys  int64 // that were set aside
+	// Importing lists the databases that are still under import. They have no key of an import of files, so theirs may
+	// be a live one.
+	Importing []int
+}
+
 // DecideLeftovers carries out o.SetAside in all databases, and ends the import mode of those that an unfinished import
-// of files has used. It returns how many keys were set aside.
-func DecideLeftovers(ctx context.Context, o Options) (keys int64, _ error) {
+// of files has used.
+func DecideLeftovers(ctx context.Context, o Options) (d Decided, _ error) {
 	o.Name = "leftovers"
 	t := o.connect("commands")
 	defer t.Close()
@@ -167,17 +176,22 @@ func DecideLeftovers(ctx context.Context, o Options) (keys int64, _ error) {
 	}
 	found, err := findLeftovers(ctx, t, all)
 	if err != nil {
-		return 0, err
+		return d, err
 	}
 	leftovers, err := stopImports(ctx, o, t, found)
 	if err != nil {
-		return 0, err
+		return d, err
 	}
 	for _, l := range leftovers {
-		keys += l.copies
+		d.Keys += l.copies
 	}
 	if err := clearLeftovers(ctx, t, leftovers, o.SetAside, ""); err != nil {
-		return 0, err
+		return d, err
 	}
-	return keys, setImportMode(ctx, t, "END", databasesOf(found))
+	if err := setImportMode(ctx, t, "END", databasesOf(found)); err != nil {
+		return d, err
+	}
+	d.Found = len(found) > 0
+	d.Importing, err = underImport(ctx, t)
+	return d, err
 }
