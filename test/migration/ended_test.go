@@ -1,9 +1,10 @@
 package migration
 
 import (
+	"context"
 	"errors"
 	"path/filepath"
-	"syscall"
+	"sync/atomic"
 	"testing"
 )
 
@@ -55,71 +56,75 @@ func TestAnEndedImportNeitherJoinsNorAbortsALaterOne(t *testing.T) {
 	l.finish("--freeze")
 }
 
-// slowLog returns a log that increments n 2,000 times, and that takes a while to import.
-func slowLog(t *testing.T) string {
+// countingLog returns a log that increments n twice. The importer has applied the first increment when it sends the
+// word halfway, because a command across slots waits for all earlier ones.
+func countingLog(t *testing.T) string {
 	source := startLogging(t, redis74)
-	commands := [][]any{{"SET", "passing", 1}}
-	for range 1000 {
-		commands = append(commands, []any{"INCR", "n"}, []any{"RENAME", "passing", "on"})
-		commands = append(commands, []any{"INCR", "n"}, []any{"RENAME", "on", "passing"})
-	}
-	pipelined(t, source.client(0), commands)
+	runLines(source, 0, "INCR n\nSET a 1\nRENAME a b\nSET k halfway\nINCR n")
 	return filepath.Join(source.Data, "appendonlydir")
 }
 
-// startCounting starts the import of a slowLog, and returns when n exists.
-func startCounting(t *testing.T, c *cluster, log string, args ...string) *process {
-	importer := startShoal(t, append([]string{"import", log, "--at", c.Addr}, args...)...)
-	eventually(t, "the log's first writes", func() error {
-		if n, _ := c.client(0).Get(t.Context(), "n").Int(); n < 1 {
-			return errors.New("they are missing")
+// startHeld starts the import of a countingLog, and holds it halfway until resume is called.
+func startHeld(t *testing.T, c *cluster, log string) (_ *process, resume func()) {
+	var held atomic.Bool
+	resumed, resume := context.WithCancel(t.Context())
+	at := interposed(t, c.instance, "halfway", func() {
+		held.Store(true)
+		<-resumed.Done()
+	})
+	importer := startShoal(t, "import", log, "--at", at)
+	eventually(t, "the middle of the log", func() error {
+		if !held.Load() {
+			return errors.New("the importer has not reached it")
 		}
 		return nil
 	})
-	return importer
+	return importer, resume
 }
 
 func TestAPausedImporterOfALogCannotDisturbItsSuccessor(t *testing.T) {
 	t.Parallel()
-	c, log := startCluster(t, 1), slowLog(t)
-	paused := startCounting(t, c, log)
-	paused.signal(syscall.SIGSTOP)
+	c, log := startCluster(t, 1), countingLog(t)
+	paused, resumePaused := startHeld(t, c, log)
 	importFile(t, c, 1, log+" --replace", "unless it is still running")
 	importFile(t, c, 0, "--set-aside put-back")
 	c.do(0, "FLUSHALL")
-	successor := startCounting(t, c, log)
-	successor.signal(syscall.SIGSTOP)
+	successor, resumeSuccessor := startHeld(t, c, log)
 
-	paused.signal(syscall.SIGCONT)
+	resumePaused()
 	if status := paused.wait(); status != 1 {
 		t.Fatalf("the paused importer's exit status is %d", status)
 	}
 	requireText(t, paused.Output(), "has taken the database from this import")
 	requireReply(t, c.instance, 0, "[0]", "IMPORT", "STATUS")
-	successor.signal(syscall.SIGCONT)
+	resumeSuccessor()
 	if status := successor.wait(); status != 0 {
 		t.Fatalf("the successor's exit status is %d", status)
 	}
-	requireReply(t, c.instance, 0, "2000", "GET", "n")
+	requireReply(t, c.instance, 0, "2", "GET", "n")
 }
 
-func TestAnImporterOfALogIsTakenOverWhileItRuns(t *testing.T) {
+func TestARepeatedImportOfALogTakesOverFromOneThatStillRuns(t *testing.T) {
 	t.Parallel()
-	c, log := startCluster(t, 1), slowLog(t)
-	first := startCounting(t, c, log)
+	c, log := startCluster(t, 1), countingLog(t)
+	first, resume := startHeld(t, c, log)
 	importFile(t, c, 0, log+" --replace --set-aside put-back")
-	first.wait()
-	requireReply(t, c.instance, 0, "2000", "GET", "n")
+	resume()
+	if status := first.wait(); status != 1 {
+		t.Errorf("the first importer's exit status is %d", status)
+	}
+	requireReply(t, c.instance, 0, "2", "GET", "n")
 	requireReply(t, c.instance, 0, "[]", "KEYS", "shoal-import:*")
 }
 
 // An importer that is killed at once has put its databases into import mode, but written nothing.
 func TestSetAsideNamesTheDatabasesThatStayReadOnly(t *testing.T) {
 	t.Parallel()
-	c, log := startCluster(t, 1), slowLog(t)
+	c := startCluster(t, 1)
 	c.do(0, "IMPORT", "BEGIN", 3)
 	importFile(t, c, 1, "--set-aside put-back", "the databases [3] are still under import", "IMPORT END")
-	startCounting(t, c, log).Kill()
+	killed, _ := startHeld(t, c, countingLog(t))
+	killed.Kill()
 	importFile(t, c, 0, "--set-aside put-back", "Warning: the databases [3] are still under import")
 	importFile(t, c, 2, "--set-aside discard --db 0=3", "applies to all databases")
 }

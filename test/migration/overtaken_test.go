@@ -25,15 +25,20 @@ func interposed(t *testing.T, node *instance, word string, before func()) (addr 
 			return
 		}
 		defer server.Close()
+		var holding sync.Mutex // a client whose request is held does not learn that the node has closed its connection
 		go func() {
-			defer client.Close()
 			_, _ = io.Copy(client, server)
+			holding.Lock()
+			defer holding.Unlock()
+			client.Close()
 		}()
 		for buffer := make([]byte, 64<<10); err == nil; {
 			var n int
 			n, err = client.Read(buffer)
 			if bytes.Contains(buffer[:n], []byte("\r\n"+word+"\r\n")) {
+				holding.Lock()
 				once()
+				holding.Unlock()
 			}
 			_, _ = server.Write(buffer[:n])
 		}
