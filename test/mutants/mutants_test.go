@@ -404,7 +404,7 @@ var mutants = []mutant{
 	{
 		"a conditional write keeps the store's memory", "coord/conditional.go",
 		"detached(rows.at(i).Flat())", "rows.at(i).Flat()",
-		"./test/sim", "TestReusedMemoryChangesNoHistory",
+		"./test/sim", "TestReusedMemoryChangesNoHistory -seeds=2000",
 	},
 	{
 		"keys that were only watched are not read again", "coord/watch.go",

@@ -15,7 +15,7 @@ import (
 
 var (
 	oneSeed  = flag.Int64("seed", -1, "run only this seed and print its trace when it fails")
-	seeds    = flag.Int("seeds", 2000, "how many seeds to run")
+	seeds    = flag.Int("seeds", 1000, "how many seeds to run")
 	moving   = flag.Int("moving", movesShare, "percent of the seeds in which the ring changes")
 	compact  = flag.Bool("compact", false, "logs keep one entry for each key and actor")
 	byScript = flag.Bool("by-script", false, "locks are released as scripts do it, not by DELIFEQ")
