@@ -73,6 +73,12 @@ func (m *Map) WithImportsTakenOver(id ImportID, dbs DatabaseSet) *Map {
 	return m.withImports(id, m.Imports()|dbs, dbs)
 }
 
+// HasTakenOver reports whether WithImportsTakenOver would change nothing.
+func (m *Map) HasTakenOver(id ImportID, dbs DatabaseSet) bool {
+	next := m.WithImportsTakenOver(id, dbs)
+	return next.Imports() == m.Imports() && next.importOwners() == m.importOwners()
+}
+
 func (m *Map) withImports(id ImportID, imports, taken DatabaseSet) *Map {
 	owners := m.importOwners()
 	for db := range owners {

@@ -23,7 +23,12 @@ func (o *Operator) BeginImport(ctx context.Context, id ring.ImportID, dbs ring.D
 		return fmt.Errorf("an import needs feature level %d, and the cluster is at level %d: upgrade every member, "+
 			"and start none with a lower --feature-level", ring.Level3, level)
 	}
-	done := func(m *ring.Map) bool { return dbs&^m.ImportsOf(id) == 0 }
+	done := func(m *ring.Map) bool {
+		if takeOver {
+			return m.HasTakenOver(id, dbs)
+		}
+		return dbs&^m.ImportsOf(id) == 0
+	}
 	plan := func(m *ring.Map, _ func(ring.NodeID) bool) (*ring.Map, error) {
 		return planImport(m, id, dbs, takeOver)
 	}

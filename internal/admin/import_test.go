@@ -82,3 +82,45 @@ func TestLaterWritesDoNotProlongSettle(t *testing.T) {
 		}
 	})
 }
+
+// contestedRing decides another change instead of the first one that is proposed.
+type contestedRing struct {
+	Membership // for the methods that IMPORT BEGIN does not use
+	Peers      // likewise
+	ring       *ring.Map
+	proposals  int
+}
+
+func (c *contestedRing) Map() *ring.Map        { return c.ring }
+func (c *contestedRing) Live(ring.NodeID) bool { return true }
+
+func (c *contestedRing) Propose(m *ring.Map, plan Planner) error {
+	next, err := plan(m, nil)
+	if err != nil {
+		return err
+	}
+	c.proposals++
+	if c.proposals == 1 {
+		next = m.WithImports(0, m.Imports()|ring.OneDatabase(9))
+	}
+	c.ring = next
+	return nil
+}
+
+func (c *contestedRing) Reports(m *ring.Map) map[ring.NodeID]*Report {
+	return map[ring.NodeID]*Report{1: {Epoch: m.Epoch}, 2: {Epoch: m.Epoch}, 3: {Epoch: m.Epoch}}
+}
+
+func TestATakeoverIsRepeatedIfAnotherChangeWins(t *testing.T) {
+	const former, unnamed, named = ring.FirstImportID, 0, ring.FirstImportID + 1
+	for _, id := range []ring.ImportID{unnamed, named} {
+		c := &contestedRing{ring: threeMembers().AtLevel(ring.Level4).WithImports(former, ring.OneDatabase(1))}
+		o := &Operator{Membership: c, Peers: c}
+		if err := o.BeginImport(t.Context(), id, ring.OneDatabase(1), true); err != nil {
+			t.Fatal(err)
+		}
+		if c.ring.ImportsOf(former).Has(1) || !c.ring.ImportsOf(id).Has(1) {
+			t.Errorf("import %d got OK after %d proposals, but has not taken the database over", id, c.proposals)
+		}
+	}
+}
