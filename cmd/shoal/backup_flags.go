@@ -68,8 +68,8 @@ type storeFlags struct {
 
 func addStoreFlags(c *cobra.Command, retryFor *time.Duration) *storeFlags {
 	s, f := &storeFlags{retryFor: retryFor}, c.Flags()
-	s.s3.Waiting = func(err error) {
-		fmt.Fprintf(c.ErrOrStderr(), "S3 is unavailable, so the request is retried for %s: %v\n", *retryFor, err)
+	s.s3.Waiting = func(cause error, limit time.Duration) {
+		fmt.Fprintf(c.ErrOrStderr(), "S3 is unavailable, so the request is retried for up to %s: %v\n", limit, cause)
 	}
 	f.StringVar(&s.s3.Endpoint, "s3-endpoint", "", "`URL` of an S3-compatible service (default: AWS_ENDPOINT_URL_S3, "+
 		"AWS_ENDPOINT_URL, or Amazon S3)")

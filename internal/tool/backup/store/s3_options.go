@@ -33,7 +33,8 @@ type S3Options struct {
 	KMSKey     string // for "aws:kms"; "" is the service's default key
 
 	RetryFor time.Duration // how long a request is repeated during an outage
-	Waiting  func(error)   // if not nil, is told why a request begins to be repeated; it may be called concurrently
+	// Waiting, if not nil, is told why a request begins to be repeated, and for how long. Calls may be concurrent.
+	Waiting func(cause error, limit time.Duration)
 }
 
 func openS3(location string, o S3Options) (Store, error) {

@@ -24,7 +24,7 @@ const (
 // retrier repeats requests during an outage of the service.
 type retrier struct {
 	patience time.Duration
-	waiting  func(error) // may be nil
+	waiting  func(cause error, limit time.Duration) // may be nil
 }
 
 // do calls request until it succeeds, fails for a lasting cause, or has failed for longer than the patience.
@@ -34,7 +34,7 @@ func (r retrier) do(ctx context.Context, request func() error) error {
 		return err
 	}
 	if r.waiting != nil {
-		r.waiting(err)
+		r.waiting(err, r.limit(ctx))
 	}
 	deadline := time.Now().Add(r.patience)
 	for pause := firstPause; isOutage(err); pause = min(2*pause, maxPause) {
@@ -49,6 +49,14 @@ func (r retrier) do(ctx context.Context, request func() error) error {
 		err = request()
 	}
 	return err
+}
+
+// limit returns for how long a request is repeated from now on.
+func (r retrier) limit(ctx context.Context) time.Duration {
+	if end, ok := ctx.Deadline(); ok {
+		return min(r.patience, time.Until(end).Round(time.Second))
+	}
+	return r.patience
 }
 
 // isOutage reports whether a request that has failed may succeed later.
