@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	chartWidth             = 900
+	chartWidth             = 910
 	plotLeft, plotWidth    = 70, 810
 	plotHeight, panelPitch = 110, 160
 	firstPanel             = 80
