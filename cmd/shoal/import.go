@@ -91,8 +91,8 @@ func (i *importFlags) decideLeftovers(c *cobra.Command) error {
 	if i.options.SetAside == load.Discard {
 		done = "Discarded"
 	}
-	fmt.Fprintf(c.OutOrStdout(), "%s %s that an import had set aside. Other keys that it has written stay.\n", done,
-		counted(decided.Keys, "key", "keys"))
+	fmt.Fprintf(c.OutOrStdout(), "%s %s that an import had set aside. Other keys that it has written stay: for an "+
+		"exact copy, delete them before you import again.\n", done, counted(decided.Keys, "key", "keys"))
 	if len(decided.Importing) > 0 {
 		fmt.Fprintf(c.OutOrStdout(), "Warning: %s.\n", stillImporting)
 	}

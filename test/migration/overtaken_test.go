@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// Tests of imports that another client overtakes between their check of the target and their first change.
+// Tests of imports that another client overtakes between two of their steps.
 
 // interposed returns the address of a proxy for a node. It calls before once, when a request first has a word, and then
 // passes that request on.
@@ -75,4 +75,38 @@ func TestTheImportOfASnapshotFailsIfAnotherImportHasBegun(t *testing.T) {
 	client := c.client(0)
 	at := interposed(t, c.instance, "imported", func() { client.Do(t.Context(), "IMPORT", "BEGIN", 0) })
 	requireText(t, runShoal(t, 1, "import", saved(source), "--at", at), "another import is writing to database 0")
+}
+
+func TestADatabaseStaysReadOnlyUntilItsKeysArePutBack(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1)
+	c.do(0, "SET", "k", "old")
+	client := c.client(0)
+	at := interposed(t, c.instance, "imported", func() { client.Do(t.Context(), "ACL", "SETUSER", "default", "-copy") })
+	out := runShoal(t, 1, "import", logFile(t, "SET k imported\nDEL k"), "--replace", "--at", at)
+	requireText(t, out, "its databases stay read-only")
+	if err := client.Set(t.Context(), "k", "client", 0).Err(); err == nil {
+		t.Error("the database has accepted a write that --set-aside put-back would undo")
+	}
+	c.do(0, "ACL", "SETUSER", "default", "+copy")
+	importFile(t, c, 0, "--set-aside put-back", "Put back 1 key")
+	requireReply(t, c.instance, 0, "old", "GET", "k")
+	requireReply(t, c.instance, 0, "[]", "IMPORT", "STATUS")
+}
+
+func TestADatabaseThatLeavesAnImportDoesNotKeepTheOthersFromBeingPutBack(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1)
+	c.do(0, "SET", "k", "old")
+	c.do(1, "SET", "k", "old")
+	client := c.client(1)
+	at := interposed(t, c.instance, "imported", func() {
+		client.Do(t.Context(), "IMPORT", "END", 1)
+		client.Set(t.Context(), "k", "client", 0)
+	})
+	log := logFile(t, "SET k imported\nSELECT 1\nSET k imported")
+	requireText(t, runShoal(t, 1, "import", log, "--replace", "--at", at), "the databases [1] have left this import")
+	requireReply(t, c.instance, 0, "old", "GET", "k")
+	requireReply(t, c.instance, 1, "client", "GET", "k")
+	requireReply(t, c.instance, 0, "[]", "IMPORT", "STATUS")
 }

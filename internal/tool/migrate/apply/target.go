@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,7 +17,7 @@ import (
 )
 
 const (
-	patience      = 10 * time.Minute // how long a step is retried
+	usualPatience = 10 * time.Minute // how long a step is retried
 	retryPause    = 200 * time.Millisecond
 	fullPatience  = 15 * time.Second // the same while the cluster is at maxmemory, which rarely ends by itself
 	settleTimeout = 5 * time.Second  // of one IMPORT SETTLE
@@ -33,6 +34,8 @@ type Target struct {
 	Import string
 	// Waiting, if set, is called when a step fails and will be retried.
 	Waiting func(cause error)
+	// Patience, if set, is how long a step is retried, in place of ten minutes.
+	Patience time.Duration
 
 	clients [ring.Databases]*redis.Client
 	settled bool // the outcome of every earlier write is known, including those of an earlier process
@@ -90,6 +93,7 @@ func (t *Target) Close() {
 // that no earlier write can still take effect, which needs all nodes to be up.
 func (t *Target) Retry(ctx context.Context, step func() error) error {
 	var failedAt time.Time
+	patience := cmp.Or(t.Patience, usualPatience)
 	for {
 		err := t.settle(ctx)
 		if err == nil {

@@ -143,35 +143,6 @@ func putBack(ctx context.Context, config apply.Config) error {
 	return nil
 }
 
-// rollBack gives the keys that the log changes the values that they had before a failed attempt.
-func (f *Files) rollBack(ctx context.Context, o Options, config apply.Config) error {
-	t, names := config.Target, rewrite.NewNames(config.Name)
-	var replaced []int
-	for _, db := range config.Claimed() {
-		found, err := exists(ctx, t, db, names.Aside())
-		if err != nil {
-			return err
-		}
-		if found {
-			replaced = append(replaced, db)
-		} else if err := removeMatching(ctx, t, db, names.Aside()+"{*"); err != nil { // the keys are intact
-			return err
-		}
-	}
-	if err := requireImportMode(ctx, t, replaced); err != nil {
-		return err
-	}
-	if err := f.forUsedKeys(ctx, o, replaced, deleteKey); err != nil {
-		return err
-	}
-	for _, db := range replaced {
-		if err := undo(ctx, t, db, names); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 func deleteKey(_ int, key []byte) (command, error) { return command{"DEL", key}, nil }
 
 // removeKeys deletes one key, and then all that match a pattern.

@@ -64,7 +64,9 @@ func AskLayout(ctx context.Context, target remote.Options) rewrite.Layout {
 
 // connect returns a connection of the import, whose name ends with role.
 func (o *Options) connect(role string) *apply.Target {
-	return &apply.Target{Options: o.Target, Name: o.Name + "-" + role, Import: o.Import, Waiting: o.Waiting}
+	return &apply.Target{
+		Options: o.Target, Name: o.Name + "-" + role, Import: o.Import, Waiting: o.Waiting, Patience: o.patience,
+	}
 }
 
 // HasKeys reports whether a database has a key that has not expired, once all earlier writes have settled.

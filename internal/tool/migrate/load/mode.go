@@ -97,9 +97,10 @@ func stopImports(ctx context.Context, o Options, t *apply.Target, leftovers []le
 	return findLeftovers(ctx, t, databasesOf(leftovers))
 }
 
-// release ends the import mode of those databases that are still the target's own.
+// release ends the import mode of those databases that are still the target's own, even after an interrupt.
 func release(ctx context.Context, t *apply.Target, dbs []int) error {
-	if err := setImportMode(ctx, t, "END", dbs); err != nil {
+	t.Patience = cleanupPatience
+	if err := setImportMode(context.WithoutCancel(ctx), t, "END", dbs); err != nil {
 		return fmt.Errorf("the cluster may still refuse other clients' writes, until you send IMPORT END: %w", err)
 	}
 	return nil

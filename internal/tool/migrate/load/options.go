@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"shoal/internal/tool/migrate/apply"
 	"shoal/internal/tool/migrate/rewrite"
@@ -44,6 +45,8 @@ type Options struct {
 	Progress func(offset int64)
 	// Waiting is called, perhaps concurrently, when a write has failed and will be repeated.
 	Waiting func(cause error)
+
+	patience time.Duration // see apply.Target.Patience
 }
 
 func (o *Options) progress(offset int64) {

@@ -73,9 +73,7 @@ func (f *Files) reserve(
 	wereOpen := slices.DeleteFunc(planned.Targets(), func(db int) bool { return slices.Contains(importing, db) })
 	defer func() {
 		if err != nil {
-			cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
-			defer cancel()
-			err = errors.Join(err, release(cleanup, t, wereOpen))
+			err = errors.Join(err, release(ctx, t, wereOpen))
 		}
 	}()
 	if err := takeOver(ctx, t, abandoned(found, o.SetAside)); err != nil {

@@ -1,22 +1,17 @@
 package load
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"shoal/internal/tool/migrate/aof"
 	"shoal/internal/tool/migrate/apply"
 	"shoal/internal/tool/migrate/rewrite"
 	"shoal/internal/types"
 )
-
-// cleanupTimeout bounds each step after a failure or an interrupt: undoing the attempt, and ending the import mode.
-const cleanupTimeout = 30 * time.Second
 
 // eachCommand calls fn for the commands of all files, with offsets that increase from one file to the next.
 func (f *Files) eachCommand(ctx context.Context, o Options, fn func(args [][]byte, end int64) error) error {
@@ -143,7 +138,7 @@ func (r *Report) plan(a *rewrite.Action) {
 
 // replay loads the snapshot, applies the commands, and ends the import mode that reserve has begun. In that mode no key
 // expires before the commands that followed while it was alive.
-func (f *Files) replay(ctx context.Context, t *apply.Target, o Options, planned *Report) (report *Report, err error) {
+func (f *Files) replay(ctx context.Context, t *apply.Target, o Options, planned *Report) (*Report, error) {
 	targets := planned.Targets()
 	config := f.stream(o)
 	config.Target = t
@@ -152,23 +147,22 @@ func (f *Files) replay(ctx context.Context, t *apply.Target, o Options, planned 
 	// Import has loaded the libraries that the commands leave, so the cluster keeps those that they delete.
 	config.ChangeLibraries = func(context.Context, apply.LibraryChange) error { return nil }
 	applier := apply.New(config, rewrite.Position{})
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, f.abandon(ctx, o, config))
-			var cancel context.CancelFunc
-			ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
-			defer cancel()
-			t.Close() // so that writes in flight settle first
-			applier = apply.New(config, rewrite.Position{})
-		}
-		removal := applier.RemoveMarks(ctx)
-		err = errors.Join(cmp.Or(err, removal), release(ctx, t, targets))
-	}()
+	report, err := f.applyLog(ctx, o, config, applier)
+	if err != nil {
+		return nil, errors.Join(err, f.abandon(ctx, o, config))
+	}
+	removal := applier.RemoveMarks(ctx)
+	return report, errors.Join(removal, release(ctx, t, targets))
+}
+
+// applyLog is the part of replay that is undone if it fails.
+func (f *Files) applyLog(ctx context.Context, o Options, config apply.Config, applier *apply.Applier) (*Report, error) {
 	if err := f.clearKeys(ctx, o, config); err != nil {
 		return nil, err
 	}
 	o.KeepExpired = true
-	if report, err = f.loadSnapshot(ctx, o); err != nil {
+	report, err := f.loadSnapshot(ctx, o)
+	if err != nil {
 		return nil, err
 	}
 	err = f.eachCommand(ctx, o, func(args [][]byte, end int64) error { return applier.Add(ctx, args, end) })
@@ -182,17 +176,4 @@ func (f *Files) replay(ctx context.Context, t *apply.Target, o Options, planned 
 		report.Skipped[class] += n
 	}
 	return report, err
-}
-
-// abandon undoes a failed attempt while other clients still cannot write, as far as time allows.
-func (f *Files) abandon(ctx context.Context, o Options, config apply.Config) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
-	defer cancel()
-	config.Target.Close() // so that writes in flight settle first
-	err := f.rollBack(ctx, o, config)
-	if err != nil && o.Replace {
-		return fmt.Errorf("keys that the cluster had may still be set aside (%w): add --set-aside put-back or "+
-			"--set-aside discard to the next import", err)
-	}
-	return nil
 }
