@@ -98,6 +98,7 @@ type peerSync struct {
 
 // maxIdleShift bounds the backoff of syncs that bring nothing, as a power of two of Every. A connection loses messages
 // only by closing, which makes a sync due at once, so idle syncs only find writes that were dropped from a full queue.
+// A report that shows a missing write ends the backoff.
 const maxIdleShift = 3
 
 // maxRetryShift bounds the wait before a request is repeated, as a power of two of Retry. An answer may contain a row

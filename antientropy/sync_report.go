@@ -136,9 +136,14 @@ func (m *Syncer) onReport(now int64, from ring.NodeID, msg *wire.Message) {
 			continue
 		}
 		rep, was := m.store.Replica(c.Partition), e.inStep
-		if e.inStep = rep != nil && durable != nil && rep.Clock.Covers(durable); was && !e.inStep {
+		e.inStep = rep != nil && durable != nil && rep.Clock.Covers(durable)
+		switch {
+		case e.inStep:
+		case was:
 			e.idle = 0
 			m.schedule(e, now)
+		case e.id == 0:
+			m.hurry(now, e)
 		}
 	}
 }

@@ -84,3 +84,20 @@ func TestARecentReportNeedsTheClockThatItFollows(t *testing.T) {
 		t.Error("no sync has made up for the lost report")
 	}
 }
+
+// A peer gains writes without sending them when it fetches them from another site.
+func TestAReportOfAMissedWriteEndsTheBackoff(t *testing.T) {
+	x := newAgedOwners(t, 0)
+	x.nextReport()
+	m := x.syncers[0]
+	m.leaveStep(x.now) // as when another peer disconnects
+	e := m.syncWith(0, x.ids[1])
+	e.idle, e.due = maxIdleShift, x.now+m.cfg.Every<<maxIdleShift
+	d := x.stores[1].write("k")
+	for end := x.now + 2*m.cfg.Every; x.now < end; {
+		x.nextReport()
+	}
+	if !x.has(0, "k", d) {
+		t.Error("the write is still missing two intervals later")
+	}
+}

@@ -504,7 +504,7 @@ var mutants = []mutant{
 	},
 	{
 		"a report of a missed write starts no sync", "antientropy/sync_report.go",
-		"was && !e.inStep {", "was && false {",
+		"case e.inStep:", "case true:",
 		"./test/sim", "TestAReportRevealsAMissedWrite",
 	},
 	{
