@@ -81,6 +81,7 @@ type ringRun struct {
 
 	preview  []any // the command whose warnings are printed after the reply; nil: none
 	restarts bool  // the command restarts the node
+	status   bool  // the command only shows the state
 	crossed  bool  // --wait also waits until earlier writes have crossed between the sites
 	goal     ringGoal
 }
@@ -152,6 +153,7 @@ func (r *ringRun) run(c *cobra.Command, args []string) error {
 	}
 	r.goal = goalOfRing(args, r.site)
 	r.restarts = strings.EqualFold(args[0], "force")
+	r.status = strings.EqualFold(args[0], "status")
 	return r.send(c, words)
 }
 
@@ -180,10 +182,16 @@ func (r *ringRun) send(c *cobra.Command, words []any) error {
 			return w.explain(ctx, err)
 		}
 	}
-	if err := w.settled(ctx); err != nil || !r.json {
+	if err := w.settled(ctx); err != nil {
 		return err
 	}
-	return r.print(c.Context(), c.OutOrStdout(), words)
+	if r.json {
+		return r.print(c.Context(), c.OutOrStdout(), words)
+	}
+	if r.status && w.waited() { // the advice of the first status could do harm now
+		_ = r.print(ctx, c.OutOrStdout(), words) // the wait has succeeded, even if the node has just left
+	}
+	return nil
 }
 
 func (r *ringRun) print(ctx context.Context, out io.Writer, words []any) error {

@@ -3,6 +3,7 @@ package main
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -10,10 +11,12 @@ import (
 	"io"
 	"net"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/spf13/cobra"
 
+	"shoal/internal/admin"
 	"shoal/internal/transport/secure"
 )
 
@@ -27,6 +30,12 @@ func scriptedNode(t *testing.T, replies map[string]string) (addr string) {
 }
 
 func serveScript(t *testing.T, ln net.Listener, replies map[string]string) (addr string) {
+	return serveReplies(t, ln, func(command string) string {
+		return cmp.Or(replies[command], "-ERR unknown subcommand\r\n")
+	})
+}
+
+func serveReplies(t *testing.T, ln net.Listener, reply func(command string) string) (addr string) {
 	t.Cleanup(func() { _ = ln.Close() })
 	serve := func(c net.Conn) {
 		defer c.Close()
@@ -37,11 +46,7 @@ func serveScript(t *testing.T, ln net.Listener, replies map[string]string) (addr
 			for ; count > 0 && lines.Scan() && lines.Scan(); count-- {
 				words = append(words, strings.ToUpper(lines.Text()))
 			}
-			reply, ok := replies[strings.Join(words, " ")]
-			if !ok {
-				reply = "-ERR unknown subcommand\r\n"
-			}
-			fmt.Fprint(c, reply)
+			fmt.Fprint(c, reply(strings.Join(words, " ")))
 		}
 	}
 	go func() {
@@ -88,6 +93,38 @@ func TestRingWaitAndJSON(t *testing.T) {
 	for _, args := range []string{"status --nodes 3", "status --timeout 1s", "leave n1 --json", "status --nodes -1"} {
 		if _, err := runAgainst(ringCommand(), addr, args); !errors.As(err, new(usageError)) {
 			t.Errorf("%s: %v, want a usage error", args, err)
+		}
+	}
+}
+
+func TestAStatusIsShownAgainAfterAWait(t *testing.T) {
+	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var polls atomic.Int64
+	addr := serveReplies(t, ln, func(command string) string {
+		switch command {
+		case "RING STATUS JSON":
+			return bulkReply("{}")
+		case "RING PROGRESS":
+			return bulkReply(fmt.Sprintf("settled:%d\n", min(polls.Add(1)-1, 1)))
+		case "RING STATUS", "SITE STATUS":
+			return bulkReply(fmt.Sprintf("after %d polls", polls.Load()))
+		case fmt.Sprint("IMPORT SETTLE ", admin.MaxSettleWait.Milliseconds()):
+			return "+OK\r\n"
+		}
+		return "-ERR unknown subcommand\r\n"
+	})
+	for _, c := range []func() *cobra.Command{ringCommand, siteCommand} {
+		polls.Store(0)
+		out, err := runAgainst(c(), addr, "status --wait")
+		if err != nil || !strings.HasPrefix(out, "after 0 polls\n") || !strings.HasSuffix(out, "after 2 polls\n") {
+			t.Errorf("with a wait: %q, %v", out, err)
+		}
+		out, err = runAgainst(c(), addr, "status --wait")
+		if err != nil || strings.Count(out, "polls") != 1 {
+			t.Errorf("without a wait: %q, %v", out, err)
 		}
 	}
 }

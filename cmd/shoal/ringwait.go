@@ -181,6 +181,9 @@ func (w *ringWaiter) settled(ctx context.Context) error {
 	}
 }
 
+// waited reports whether anything has blocked the wait.
+func (w *ringWaiter) waited() bool { return w.last != "" }
+
 // conclude reports on a ring that has settled.
 func (w *ringWaiter) conclude(now map[string]int64, took time.Duration) error {
 	if w.goal.unmet != nil {

@@ -66,7 +66,8 @@ func (r *siteRun) run(c *cobra.Command, args []string) error {
 	}
 	words := append(command("SITE", args...), options...)
 	plan := slices.Concat([]any{"RING", "PLAN"}, words)
-	r.crossed, r.goal = verb == "status", goalOfSite(verb, args[1:], r.replicas)
+	r.status, r.crossed = verb == "status", verb == "status"
+	r.goal = goalOfSite(verb, args[1:], r.replicas)
 	switch {
 	case planOnly:
 		words, r.goal = plan, ringGoal{}
