@@ -22,8 +22,8 @@ func offerExit(ctx context.Context, notes io.Writer) (withdraw func()) {
 			return
 		}
 		signal.Reset(os.Interrupt)
-		fmt.Fprintln(notes, "Undoing the import. Press Ctrl-C again to exit now, which leaves its databases "+
-			"read-only until you run shoal import --set-aside put-back.")
+		fmt.Fprintln(notes, "Undoing the import, or finishing it if the log is fully applied. Press Ctrl-C again to "+
+			"exit now, which leaves its databases read-only until you run shoal import --set-aside put-back.")
 	})
 	return func() {
 		stop()

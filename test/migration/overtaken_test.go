@@ -2,22 +2,30 @@ package migration
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"io"
 	"net"
 	"path/filepath"
+	"strings"
 	"sync"
+	"sync/atomic"
+	"syscall"
 	"testing"
+	"time"
 )
 
 // Tests of imports that another client overtakes between two of their steps.
 
-// interposed returns the address of a proxy for a node. It calls before once, when a request first has a word, and then
-// passes that request on.
-func interposed(t *testing.T, node *instance, word string, before func()) (addr string) {
+// interposed returns the address of a proxy for a node. It calls before once, when requests have had some words in
+// their order, and then passes the last of those requests on.
+func interposed(t *testing.T, node *instance, words string, before func()) (addr string) {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	t.Cleanup(func() { ln.Close() })
 	once := sync.OnceFunc(before)
+	awaited := strings.Fields(words)
+	var seen atomic.Int32 // all but the last
 	serve := func(client net.Conn) {
 		defer client.Close()
 		server, err := net.Dial("tcp", node.Addr)
@@ -35,7 +43,11 @@ func interposed(t *testing.T, node *instance, word string, before func()) (addr 
 		for buffer := make([]byte, 64<<10); err == nil; {
 			var n int
 			n, err = client.Read(buffer)
-			if bytes.Contains(buffer[:n], []byte("\r\n"+word+"\r\n")) {
+			switch i := seen.Load(); {
+			case !bytes.Contains(buffer[:n], []byte("\r\n"+awaited[i]+"\r\n")):
+			case int(i) < len(awaited)-1:
+				seen.Store(i + 1)
+			default:
 				holding.Lock()
 				once()
 				holding.Unlock()
@@ -108,5 +120,52 @@ func TestADatabaseThatLeavesAnImportDoesNotKeepTheOthersFromBeingPutBack(t *test
 	requireText(t, runShoal(t, 1, "import", log, "--replace", "--at", at), "the databases [1] have left this import")
 	requireReply(t, c.instance, 0, "old", "GET", "k")
 	requireReply(t, c.instance, 1, "client", "GET", "k")
+	requireReply(t, c.instance, 0, "[]", "IMPORT", "STATUS")
+}
+
+func TestALogThatCausesEvictionsIsUndone(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1, "--maxmemory", "1mb", "--maxmemory-policy", "volatile-lru")
+	c.do(0, "SET", "k", "old")
+	client := c.client(1)
+	at := interposed(t, c.instance, "imported", func() {
+		client.Set(t.Context(), "cached", strings.Repeat("x", 2<<20), time.Hour)
+	})
+	out := runShoal(t, 1, "import", logFile(t, "SET k imported"), "--replace", "--at", at)
+	requireText(t, out, "the nodes have evicted")
+	requireReply(t, c.instance, 0, "old", "GET", "k")
+	requireReply(t, c.instance, 0, "[]", "IMPORT", "STATUS")
+}
+
+func TestAnInterruptDoesNotStopTheDeletionOfOldValues(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1)
+	c.do(0, "SET", "k", "old")
+	deleting, reached := context.WithCancel(t.Context())
+	resumed, resume := context.WithCancel(t.Context())
+	at := interposed(t, c.instance, "PEXPIRETIME del", func() {
+		reached()
+		<-resumed.Done()
+	})
+	importer := startShoal(t, "import", logFile(t, "SET k imported"), "--replace", "--at", at)
+	eventually(t, "the first deletion", func() error {
+		if deleting.Err() == nil {
+			return errors.New("the importer has not reached it")
+		}
+		return nil
+	})
+	importer.signal(syscall.SIGINT)
+	must(t, importer.Await(t.Context(), "its note on the interrupt", func() error {
+		if !strings.Contains(importer.Output(), "Ctrl-C again") {
+			return errors.New("it has not printed one")
+		}
+		return nil
+	}))
+	resume()
+	if status := importer.wait(); status != 0 {
+		t.Fatalf("the exit status is %d:\n%s", status, importer.Output())
+	}
+	requireReply(t, c.instance, 0, "[k]", "KEYS", "*")
+	requireReply(t, c.instance, 0, "imported", "GET", "k")
 	requireReply(t, c.instance, 0, "[]", "IMPORT", "STATUS")
 }

@@ -116,9 +116,8 @@ func (f *Files) forUsedKeys(ctx context.Context, o Options, dbs []int, on keySte
 	}))
 }
 
-// putBack restores the keys that were set aside and that the log has not replaced. The copies are deleted last, so an
-// attempt that follows an interruption has all of them or begins anew. All databases give up their record of the copies
-// in direct succession, so that an interruption rarely leaves only some to be rolled back.
+// putBack restores the keys that were set aside and that the log has not replaced. It keeps the copies, so the import
+// can still be undone.
 func putBack(ctx context.Context, config apply.Config) error {
 	t, aside := config.Target, rewrite.NewNames(config.Name).Aside()
 	if err := requireImportMode(ctx, t, config.Claimed()); err != nil {
@@ -130,6 +129,13 @@ func putBack(ctx context.Context, config apply.Config) error {
 			return err
 		}
 	}
+	return nil
+}
+
+// dropCopies deletes the keys that were set aside. All databases give up their record of the copies first, and in
+// direct succession, so that a kill rarely leaves only some to be rolled back.
+func dropCopies(ctx context.Context, config apply.Config) error {
+	t, aside := config.Target, rewrite.NewNames(config.Name).Aside()
 	for _, db := range config.Claimed() {
 		if err := t.Retry(ctx, func() error { return t.Client(db).Del(ctx, aside).Err() }); err != nil {
 			return err

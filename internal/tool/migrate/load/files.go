@@ -186,28 +186,26 @@ func (f *Files) Import(ctx context.Context, o Options, planned *Report) (*Report
 	if err := prepare(ctx, t, o, planned, leftovers); err != nil {
 		return nil, err
 	}
-	report, err := write(ctx, t, o, planned)
-	if err == nil {
-		report.Commands, report.Warnings = planned.Commands, planned.Warnings
-		err = confirm(ctx, t, before, report)
-	}
-	if _, refused := errors.AsType[*rewrite.Refusal](err); refused {
-		return nil, fmt.Errorf("%w\nThe import is incomplete. %s, with --replace", err, adviceForCommands)
-	}
+	report, err := write(ctx, t, o, planned, before)
 	if err != nil {
-		return nil, fmt.Errorf("%w\nThe import is incomplete. To start again, repeat the command with --replace", err)
+		return nil, withAdvice(err, o, planned)
 	}
 	return report, nil
 }
 
 // writeSnapshot loads files without commands. Other clients may write meanwhile, so it needs no import mode. An import
 // that has begun since would take its keys for strays.
-func (f *Files) writeSnapshot(ctx context.Context, t *apply.Target, o Options, planned *Report) (*Report, error) {
+func (f *Files) writeSnapshot(
+	ctx context.Context, t *apply.Target, o Options, planned *Report, before room.Reading,
+) (*Report, error) {
 	report, err := f.loadSnapshot(ctx, o)
 	if err != nil {
 		return nil, err
 	}
-	return report, refuseOtherImports(ctx, t, planned.Targets(), nil)
+	if err := refuseOtherImports(ctx, t, planned.Targets(), nil); err != nil {
+		return nil, err
+	}
+	return report, confirm(ctx, t, before, planned, report)
 }
 
 func (f *Files) loadSnapshot(ctx context.Context, o Options) (*Report, error) {

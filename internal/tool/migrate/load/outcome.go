@@ -2,20 +2,27 @@ package load
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"shoal/internal/sleep"
 	"shoal/internal/tool/migrate/apply"
+	"shoal/internal/tool/migrate/rewrite"
 	"shoal/internal/tool/room"
 )
 
 // DBSIZE may lag behind the acknowledged writes, so a count that is too low is asked for again.
 const countPatience, countPause = 10 * time.Second, 100 * time.Millisecond
 
-// confirm checks that the cluster still holds what an import has written. before was measured ahead of the first write.
-func confirm(ctx context.Context, t *apply.Target, before room.Reading, report *Report) error {
+// confirm checks that the cluster still holds what an import has written, and completes the report. before was measured
+// ahead of the first write.
+func confirm(ctx context.Context, t *apply.Target, before room.Reading, planned, report *Report) error {
+	report.Commands, report.Warnings = planned.Commands, planned.Warnings
 	evicted, unchecked := before.Evicted(ctx)
+	if err := ctx.Err(); err != nil {
+		return err
+	}
 	if evicted > 0 {
 		return fmt.Errorf("the nodes have evicted %s meanwhile: raise maxmemory on every node",
 			counted(evicted, "key", "keys"))
@@ -52,4 +59,19 @@ func awaitKeys(ctx context.Context, t *apply.Target, db int, least int64) error 
 				"deletes keys", db, counted(keys, "key", "keys"), counted(least, "key", "keys"))
 		}
 	}
+}
+
+// withAdvice adds to the error of an import that has begun to write what it leaves behind, and what to do next.
+func withAdvice(err error, o Options, planned *Report) error {
+	if errors.As(err, new(cleanupError)) {
+		return err
+	}
+	state, advice := "The import is incomplete", "To start again, repeat the command with --replace"
+	if o.Replace && planned.Bytes > 0 {
+		state += ", and the keys of its snapshot that have arrived keep the source's values"
+	}
+	if errors.As(err, new(*rewrite.Refusal)) {
+		advice = adviceForCommands + ", with --replace"
+	}
+	return fmt.Errorf("%w\n%s. %s", err, state, advice)
 }

@@ -2,143 +2,22 @@ package load
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"slices"
 
-	"shoal/internal/tool/migrate/aof"
 	"shoal/internal/tool/migrate/apply"
 	"shoal/internal/tool/migrate/rewrite"
-	"shoal/internal/types"
+	"shoal/internal/tool/room"
 )
 
-// eachCommand calls fn for the commands of all files, with offsets that increase from one file to the next.
-func (f *Files) eachCommand(ctx context.Context, o Options, fn func(args [][]byte, end int64) error) error {
-	before := int64(0)
-	for _, p := range f.parts {
-		if p.from < p.to { // as in Redis, each file begins in database 0
-			if err := fn([][]byte{[]byte("SELECT"), []byte("0")}, before+p.from+1); err != nil {
-				return err
-			}
-		}
-		err := aof.Each(p.in, p.from, p.to, func(args [][]byte, end int64) error {
-			if ctx.Err() != nil {
-				return context.Cause(ctx)
-			}
-			o.progress(before + end)
-			return fn(args, before+end)
-		})
-		if err != nil {
-			return err
-		}
-		before += p.in.Size()
-	}
-	return nil
-}
-
-// stream describes the commands of the files.
-func (f *Files) stream(o Options) apply.Config {
-	name := fmt.Sprint(f.name, "-", f.Size()) // a log that has grown changes other keys, and so do other options
-	if len(o.Match) > 0 || len(o.Databases) > 0 {
-		name += fmt.Sprintf("-%.4x", sha256.Sum256(fmt.Appendf(nil, "%q %v", o.Match, map[int]int(o.Databases))))
-	}
-	c := o.Stream(name)
-	c.Alone = true
-	return c
-}
-
-// checkCommands adds to the report what the commands would do.
-func (f *Files) checkCommands(ctx context.Context, o Options, report *Report) error {
-	translator := f.stream(o).Translator()
-	return f.eachCommand(ctx, o, func(args [][]byte, _ int64) error {
-		action, err := translator.Translate(args)
-		if action.Global != nil && types.Is(action.Global[0], "function") {
-			var change apply.LibraryChange
-			change, err = apply.LibraryChangeOf(action.Global)
-			change.ApplyTo(report.Code)
-		}
-		var refusal *rewrite.Refusal
-		if errors.As(err, &refusal) {
-			class := refusal.Class
-			refusal.Class = "" // the report gives the advice
-			report.refuse(class, refusal.Error())
-			return nil
-		}
-		if slices.ContainsFunc(args, func(arg []byte) bool { return len(arg) > o.Limits.argument() }) {
-			refusal = &rewrite.Refusal{Args: args, Reason: "an argument exceeds proto-max-bulk-len or the query buffer"}
-			report.refuse("", refusal.Error())
-		}
-		if report.usesOversized(&action) {
-			refusal = &rewrite.Refusal{Args: args, Reason: "it uses a key that --skip oversized leaves out"}
-			report.refuse("", refusal.Error())
-		}
-		db := o.Databases.Target(translator.DB)
-		for _, translated := range commandsOf(&action) {
-			reason := whatIsLacking(translated)
-			if reason != "" {
-				refusal = &rewrite.Refusal{Args: args, Reason: reason}
-				report.refuse("", refusal.Error())
-			}
-			if sortsByPattern(translated) {
-				report.unnamedReads[db] = "SORT with patterns"
-			}
-		}
-		complete := action.Changes(func(_ int, key []byte) { report.place(translator.DB, key) })
-		if !complete && action.Flush == nil {
-			report.unnamedReads[db] = "scripts"
-		}
-		report.plan(&action)
-		return err
-	})
-}
-
-// usesOversized reports whether an action would build on a key that is left out, and so leave a part of it or a wrong
-// result. It forgets a key that the action deletes or overwrites.
-func (r *Report) usesOversized(a *rewrite.Action) (uses bool) {
-	if len(r.oversized) == 0 {
-		return false
-	}
-	building := rewrite.Action{Barrier: a.Barrier}
-	var replaced []keyID
-	for _, w := range a.Writes {
-		switch name := w.Args[0]; {
-		case types.Is(name, "del"), types.Is(name, "set") && len(w.Args) == 3:
-			replaced = append(replaced, keyID{w.DB, string(w.Key)})
-		case types.Is(name, "pexpireat"), types.Is(name, "persist"): // the key stays missing
-		default:
-			building.Writes = append(building.Writes, w)
-		}
-	}
-	building.Uses(func(db int, key []byte) { uses = uses || r.oversized[keyID{db, string(key)}] })
-	for _, id := range replaced {
-		delete(r.oversized, id)
-	}
-	return uses
-}
-
-// plan records what an action would change.
-func (r *Report) plan(a *rewrite.Action) {
-	if a.Skipped != "" {
-		r.Skipped[a.Skipped]++
-	}
-	switch {
-	case a.Flush != nil:
-		r.flushes[*a.Flush] = true
-	case a.Barrier != nil:
-		r.include(a.Barrier.DB)
-	case a.Global == nil && len(a.Writes) == 0:
-		return
-	}
-	for _, w := range a.Writes {
-		r.include(w.DB)
-	}
-	r.Commands++
-}
+// cleanupError is a failure after a log has been applied for good, so the import need not be repeated.
+type cleanupError struct{ error }
 
 // replay loads the snapshot, applies the commands, and ends the import mode that reserve has begun. In that mode no key
 // expires before the commands that followed while it was alive.
-func (f *Files) replay(ctx context.Context, t *apply.Target, o Options, planned *Report) (*Report, error) {
+func (f *Files) replay(
+	ctx context.Context, t *apply.Target, o Options, planned *Report, before room.Reading,
+) (*Report, error) {
 	targets := planned.Targets()
 	config := f.stream(o)
 	config.Target = t
@@ -148,14 +27,19 @@ func (f *Files) replay(ctx context.Context, t *apply.Target, o Options, planned 
 	config.ChangeLibraries = func(context.Context, apply.LibraryChange) error { return nil }
 	applier := apply.New(config, rewrite.Position{})
 	report, err := f.applyLog(ctx, o, config, applier)
+	if err == nil {
+		err = confirm(ctx, t, before, planned, report)
+	}
 	if err != nil {
 		return nil, errors.Join(err, f.abandon(ctx, o, config))
 	}
-	removal := applier.RemoveMarks(ctx)
-	return report, errors.Join(removal, release(ctx, t, targets))
+	if err := conclude(context.WithoutCancel(ctx), config, applier); err != nil {
+		return nil, cleanupError{fmt.Errorf("the log is fully applied, but %w", err)}
+	}
+	return report, nil
 }
 
-// applyLog is the part of replay that is undone if it fails.
+// applyLog is the part of replay that can be undone.
 func (f *Files) applyLog(ctx context.Context, o Options, config apply.Config, applier *apply.Applier) (*Report, error) {
 	if err := f.clearKeys(ctx, o, config); err != nil {
 		return nil, err
@@ -176,4 +60,18 @@ func (f *Files) applyLog(ctx context.Context, o Options, config apply.Config, ap
 		report.Skipped[class] += n
 	}
 	return report, err
+}
+
+// conclude deletes the import's own keys, and ends the import mode. It cannot be undone, so an interrupt must not stop
+// it.
+func conclude(ctx context.Context, config apply.Config, applier *apply.Applier) error {
+	err := dropCopies(ctx, config)
+	if err == nil {
+		err = applier.RemoveMarks(ctx)
+	}
+	if err != nil {
+		return fmt.Errorf("the import's own keys remain (%w), and its databases stay read-only: run shoal import "+
+			"--set-aside discard", err)
+	}
+	return release(ctx, config.Target, config.Claimed())
 }
