@@ -30,7 +30,7 @@ var refusedDirectives = map[string]string{
 	"cluster-announce-client-ipv4":     "use announce HOST:PORT to set the address announced to clients",
 	"cluster-announce-client-ipv6":     "use announce HOST:PORT to set the address announced to clients",
 	"cluster-announce-client-port":     "use announce HOST:PORT to set the address announced to clients",
-	"cluster-announce-client-tls-port": "say cluster-announce-tls-port",
+	"cluster-announce-client-tls-port": "use cluster-announce-tls-port",
 
 	"tls-key-file-pass": plainKey, "tls-client-key-file-pass": plainKey,
 	"tls-ca-cert-dir":      "use tls-ca-cert-file, which may hold several certificates",

@@ -33,9 +33,14 @@ those of 'INFO' and '/status.json'. See [monitoring](../monitoring.md) for which
 func reference() string {
 	var b strings.Builder
 	b.WriteString(strings.ReplaceAll(referenceIntro, "'", "`"))
+	first := func(section string) int {
+		return slices.IndexFunc(table, func(x metric) bool { return x.section == section })
+	}
+	bySection := slices.Clone(table)
+	slices.SortStableFunc(bySection, func(x, y metric) int { return first(x.section) - first(y.section) })
 	section := ""
-	for i := range table {
-		x := &table[i]
+	for i := range bySection {
+		x := &bySection[i]
 		if x.section != section {
 			section = x.section
 			fmt.Fprintf(&b, "\n## %s\n\n| INFO field | Prometheus metric | type | meaning |\n", section)
