@@ -1,6 +1,7 @@
 package load
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -8,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"shoal/internal/tool/migrate/rewrite"
 	"shoal/ring"
 )
 
@@ -273,5 +275,24 @@ func TestShardsThatAreAloneOrOldNeedAFlag(t *testing.T) {
 			t.Errorf("with Partial: %v", err)
 		}
 		files.Close()
+	}
+}
+
+func TestTheAdviceAfterAFailureFitsTheImport(t *testing.T) {
+	failure := errors.New("cause")
+	plain, flushing, snapshot := newReport(), newReport(), newReport()
+	flushing.flushes[rewrite.Flush{All: true}] = true
+	snapshot.Bytes = 1
+	for planned, want := range map[*Report]string{
+		plain:    "The import is incomplete. To start again, repeat",
+		flushing: "To start again, delete the keys that it has written",
+		snapshot: "its snapshot may have overwritten keys",
+	} {
+		if err := withAdvice(failure, Options{Replace: true}, planned); !strings.Contains(err.Error(), want) {
+			t.Errorf("got %q, want %q", err, want)
+		}
+	}
+	if err := withAdvice(cleanupError{failure}, Options{}, plain); err.Error() != "cause" {
+		t.Errorf("a log that is fully applied gets the advice %q", err)
 	}
 }

@@ -68,10 +68,13 @@ func withAdvice(err error, o Options, planned *Report) error {
 	}
 	state, advice := "The import is incomplete", "To start again, repeat the command with --replace"
 	if o.Replace && planned.Bytes > 0 {
-		state += ", and the keys of its snapshot that have arrived keep the source's values"
+		state += ", and its snapshot may have overwritten keys for good, a large one only in part"
 	}
-	if errors.As(err, new(*rewrite.Refusal)) {
+	switch {
+	case errors.As(err, new(*rewrite.Refusal)):
 		advice = adviceForCommands + ", with --replace"
+	case len(planned.flushes) > 0 || len(planned.unnamedReads) > 0: // see refuseOverwrites
+		advice = "To start again, delete the keys that it has written, and repeat the command with --replace"
 	}
 	return fmt.Errorf("%w\n%s. %s", err, state, advice)
 }
