@@ -463,13 +463,16 @@ check_flags() {
 
 # check_cut types the network partition demo of README.md.
 check_cut() {
-	local a=$PORT b=$((PORT + 3)) line
+	local a=$PORT b=$((PORT + 3)) line port
 	mkfifo "$dir/typed"
 	TMPDIR=$dir/tmp input=$dir/typed spawn cut "$SHOAL" dev --nodes 4 --port "$a"
 	exec 3>"$dir/typed"
 	await_dev cut
 	echo cut >&3
 	await 5 "the network is cut" grep -q 'cut: network partition separates n1 and n2 from n3 and n4' "$dir/cut.log"
+	# A write that is forwarded across the cut before the node has noticed it gets UNCERTAIN.
+	halved() { cli "$1" INFO ring | grep -x ring_live:2 >/dev/null; }
+	for port in $(seq "$a" "$b"); do await 10 "the node on $port notices the cut" halved "$port"; done
 	is OK "$a" SET cart milk
 	is OK "$b" SET cart bread
 	is milk "$a" GET cart
