@@ -79,11 +79,23 @@ func RequestFinish(ctx context.Context, dir string, how Finish, out io.Writer) e
 		}
 	}
 	s, err := readState(dir)
-	if err != nil || s.Phase == finished {
+	if err != nil {
 		return err
 	}
-	if s.Broken != "" {
+	return reportCutover(s, out)
+}
+
+// reportCutover returns nil if the state shows a finished cut-over, and otherwise says what to do.
+func reportCutover(s state, out io.Writer) error {
+	switch {
+	case s.Phase == finished:
+		return nil
+	case s.Broken != "":
 		fmt.Fprintf(out, "The import has stopped, because %s.\n", s.Broken)
+	case s.Phase == verified:
+		return errors.New("the importer has stopped in the last step of the cut-over, so do not switch clients to " +
+			"shoal yet. Keep the source frozen, because a write to it fails the import for good, and repeat the " +
+			"command that started the importer")
 	}
 	return errors.New("the cut-over did not finish, so do not switch clients to shoal. If the source still refuses " +
 		"writes, restore " + freezeSetting + " on its primaries and their replicas, usually to 0")
