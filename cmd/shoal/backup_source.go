@@ -58,7 +58,7 @@ func (s *sourceFlags) open(c *cobra.Command, source string, acceptPartial bool) 
 func partialError(ctx context.Context, source store.Store, partial *backup.Backup) error {
 	all, _ := backup.List(ctx, source) // only the advice depends on it
 	for _, l := range all {
-		if b := l.Backup; b != nil && b.IsGood() && b.Cluster.ID == partial.Cluster.ID {
+		if b := l.Backup; b != nil && b.IsGood() && b.Keys() > 0 && b.Cluster.ID == partial.Cluster.ID {
 			return fmt.Errorf("the backup is partial: name %s, which is the newest good one and has %s, or add "+
 				"--partial", b, counted(b.Keys(), "key", "keys"))
 		}

@@ -71,6 +71,18 @@ func TestRestoreThatLeavesAFileOutFails(t *testing.T) {
 	wantOutput(t, output, "name "+b.String()+", which is the newest good")
 }
 
+func TestARestoreDoesNotRecommendAnEmptyBackup(t *testing.T) {
+	t.Parallel()
+	c, destination := startCluster(t, 1), t.TempDir()
+	c.do(0, "SET", "a", 1)
+	full := backUp(t, c, destination)
+	c.do(0, "FLUSHALL")
+	runShoal(t, 0, "backup", destination, "--at", c.Addr)
+	runLines(c.instance, 0, "SET a 2\nSET shoal-import:file-0123456789ab-1:aside:{1}b old")
+	runShoal(t, 0, "backup", destination, "--partial", "--at", c.Addr)
+	wantOutput(t, runShoal(t, 1, "restore", destination, "--at", c.Addr), "name "+full.String())
+}
+
 func TestAFunctionOfAnotherLibraryDoesNotStopARestore(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 1)
