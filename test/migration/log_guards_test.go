@@ -76,3 +76,18 @@ func TestACommandThatTheClusterRefusesIsNotToBeRepeated(t *testing.T) {
 	log := logFile(t, "SET k v\nGEOSEARCHSTORE {k}near {k}places BYPOLYGON 3 9 39 10 39 10 41")
 	importFile(t, startCluster(t, 1), 1, log, "cannot apply GEOSEARCHSTORE", "run BGREWRITEAOF")
 }
+
+func TestTheCheckNoticesThatALogEndsInAFlush(t *testing.T) {
+	t.Parallel()
+	const warning = "database 0 ends up empty"
+	for _, text := range []string{"SET a 1\nFLUSHDB", "SET a 1\nSELECT 1\nSET b 1\nFLUSHALL"} {
+		log := logFile(t, text)
+		wantOutput(t, runShoal(t, 1, "import", "--check", log), "has nothing to import", warning)
+		wantOutput(t, runShoal(t, 0, "import", "--check", "--allow-empty", log), warning)
+	}
+	wantOutput(t, runShoal(t, 0, "import", "--check", logFile(t, "SET a 1\nFLUSHALL\nSELECT 1\nSET b 1")), warning)
+	output := runShoal(t, 0, "import", "--check", logFile(t, "SET a 1\nFLUSHDB\nSET b 1"))
+	if strings.Contains(output, "warning") {
+		t.Errorf("a log that writes after its flush gets a warning:\n%s", output)
+	}
+}

@@ -1,11 +1,11 @@
 package load
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -16,7 +16,8 @@ import (
 
 // The commands of a log must not see the keys that the target already has: RPUSH would add to one, and DEL would remove
 // what another shard of the source has supplied. So those keys are set aside first, and each that the log does not
-// leave behind is put back.
+// leave behind is put back. The same goes for the names of the snapshot's expired keys, which are loaded because a
+// command may renew them.
 
 // maxRememberedBytes bounds the names that are remembered in order to handle each key once.
 const maxRememberedBytes, nameOverhead = 64 << 20, 64
@@ -48,10 +49,11 @@ func (f *Files) clearKeys(ctx context.Context, o Options, config apply.Config) e
 			return err
 		}
 	}
-	err := f.forUsedKeys(ctx, o, unsaved, func(db int, key []byte) (command, error) {
-		return setAside(ctx, t, db, key, names.AsideName(db, key))
-	})
-	if err != nil {
+	save := func(db int, key []byte) (command, error) { return setAside(ctx, t, db, key, names.AsideName(db, key)) }
+	if err := f.forExpiredKeys(ctx, o, unsaved, save); err != nil {
+		return err
+	}
+	if err := f.forUsedKeys(ctx, o, unsaved, save); err != nil {
 		return err
 	}
 	for _, db := range config.Claimed() {
@@ -116,6 +118,28 @@ func (f *Files) forUsedKeys(ctx context.Context, o Options, dbs []int, on keySte
 	}))
 }
 
+// forExpiredKeys takes a step on each key of the snapshot that has expired, in some databases.
+func (f *Files) forExpiredKeys(ctx context.Context, o Options, dbs []int, on keyStep) error {
+	first := f.parts[0]
+	if len(dbs) == 0 || first.from == 0 {
+		return nil
+	}
+	o.Progress, o.KeepExpired = nil, false
+	w := newWriter(ctx, &o)
+	s := snapshot{Options: o, report: newReport()}
+	s.onExpired = func(db int, key []byte) error {
+		if !slices.Contains(dbs, db) {
+			return nil
+		}
+		step, err := on(db, bytes.Clone(key))
+		if step == nil {
+			return err
+		}
+		return w.add(db, step, len(key))
+	}
+	return w.close(s.read(ctx, first.in))
+}
+
 // putBack restores the keys that were set aside and that the log has not replaced. It keeps the copies, so the import
 // can still be undone.
 func putBack(ctx context.Context, config apply.Config) error {
@@ -124,8 +148,7 @@ func putBack(ctx context.Context, config apply.Config) error {
 		return err
 	}
 	for _, db := range config.Claimed() {
-		err := forKeys(ctx, t, db, aside+"{*", func(copies []string) error { return restoreAbsent(ctx, t, db, copies) })
-		if err != nil {
+		if err := restoreAbsent(ctx, t, db, aside); err != nil {
 			return err
 		}
 	}
@@ -189,29 +212,26 @@ func forKeys(ctx context.Context, t *apply.Target, db int, pattern string, step 
 	return nil
 }
 
-// restoreAbsent counts a key as absent if it has expired, although the import mode still shows it.
-func restoreAbsent(ctx context.Context, t *apply.Target, db int, copies []string) error {
-	const missing, noTTL = -2, -1
-	keys := make([]string, len(copies))
-	reads := t.Client(db).Pipeline()
-	for i, name := range copies {
-		keys[i] = originalOf(name)
-		reads.Do(ctx, "PEXPIRETIME", keys[i])
-	}
-	deadlines, err := reads.Exec(ctx)
-	if err != nil {
-		return err
-	}
-	var restore []command
-	for i, reply := range deadlines {
-		at, err := reply.(*redis.Cmd).Int64()
-		if err != nil {
+// restoreAbsent copies back the keys that an ordinary client does not find. An importer also finds expired ones.
+func restoreAbsent(ctx context.Context, t *apply.Target, db int, aside string) error {
+	ordinary := t.Options.Client(db)
+	defer ordinary.Close()
+	return forKeys(ctx, t, db, aside+"{*", func(copies []string) error {
+		reads := ordinary.Pipeline()
+		found := make([]*redis.IntCmd, len(copies))
+		for i, name := range copies {
+			found[i] = reads.Exists(ctx, originalOf(name))
+		}
+		if _, err := reads.Exec(ctx); err != nil {
 			return err
 		}
-		if at == missing || at != noTTL && at <= time.Now().UnixMilli() {
-			restore = append(restore, command{"COPY", copies[i], keys[i], "REPLACE"})
+		var restore []command
+		for i, name := range copies {
+			if found[i].Val() == 0 {
+				restore = append(restore, command{"COPY", name, originalOf(name), "REPLACE"})
+			}
 		}
-	}
-	_, err = pipeline(ctx, t.Client(db), restore)
-	return err
+		_, err := pipeline(ctx, t.Client(db), restore)
+		return err
+	})
 }

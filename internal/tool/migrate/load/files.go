@@ -158,7 +158,9 @@ func (f *Files) checkServer(ctx context.Context, o Options) (report *Report, err
 				"as after a crash; its last %d bytes, from offset %d, are left out", p.name, torn, p.to))
 		}
 	}
-	return report, f.checkCommands(ctx, o, report)
+	err = f.checkCommands(ctx, o, report)
+	report.warnOfFlushes()
+	return report, err
 }
 
 // Import imports the files, for which Check has returned the given report. It writes nothing if that report has

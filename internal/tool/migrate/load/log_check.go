@@ -124,14 +124,38 @@ func (r *Report) plan(a *rewrite.Action) {
 	}
 	switch {
 	case a.Flush != nil:
-		r.flushes[*a.Flush] = true
+		r.planFlush(*a.Flush)
 	case a.Barrier != nil:
-		r.include(a.Barrier.DB)
+		r.planWrite(a.Barrier.DB)
 	case a.Global == nil && len(a.Writes) == 0:
 		return
 	}
 	for _, w := range a.Writes {
-		r.include(w.DB)
+		r.planWrite(w.DB)
 	}
 	r.Commands++
+}
+
+func (r *Report) planWrite(db int) {
+	r.include(db)
+	delete(r.flushed, db)
+}
+
+func (r *Report) planFlush(f rewrite.Flush) {
+	r.flushes[f] = true
+	for db := range r.Keys {
+		if f.All || db == f.DB {
+			r.flushed[db] = true
+		}
+	}
+}
+
+// warnOfFlushes names the databases whose keys the log deletes for good, which may have been an accident.
+func (r *Report) warnOfFlushes() {
+	for _, db := range r.Targets() {
+		if r.flushed[db] {
+			r.Warnings = append(r.Warnings, fmt.Sprintf("database %d ends up empty, because the log flushes it after "+
+				"its last write", db))
+		}
+	}
 }

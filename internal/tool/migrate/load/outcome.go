@@ -36,27 +36,28 @@ func confirm(ctx context.Context, t *apply.Target, before room.Reading, planned,
 		return nil
 	}
 	for _, db := range report.Targets() {
-		if err := awaitKeys(ctx, t, db, report.lasting[db]); err != nil {
+		if err := awaitKeys(ctx, t, db, report.lifetimes); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// awaitKeys fails unless a database has at least so many keys.
-func awaitKeys(ctx context.Context, t *apply.Target, db int, least int64) error {
+// awaitKeys fails if a database has fewer keys than expiry can explain.
+func awaitKeys(ctx context.Context, t *apply.Target, db int, written lifetimes) error {
 	for began := time.Now(); ; {
 		var keys int64
 		err := t.Retry(ctx, func() (err error) {
 			keys, err = t.Client(db).DBSize(ctx).Result()
 			return err
 		})
+		least := written.alive(db, time.Now().UnixMilli())
 		if err != nil || keys >= least {
 			return err
 		}
 		if time.Since(began) > countPatience || !sleep.For(ctx, countPause) {
-			return fmt.Errorf("database %d has %s, although %s without a TTL went into it: check that no client "+
-				"deletes keys", db, counted(keys, "key", "keys"), counted(least, "key", "keys"))
+			return fmt.Errorf("database %d has %s, although %s went into it and cannot have expired: check that no "+
+				"client deletes keys", db, counted(keys, "key", "keys"), counted(least, "key", "keys"))
 		}
 	}
 }

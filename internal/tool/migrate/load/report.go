@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/dustin/go-humanize"
 
@@ -35,12 +36,13 @@ type Report struct {
 	Aux map[string]string // facts about an RDB file, such as repl-stream-db
 	End int64             // the offset after an RDB file's checksum
 
-	lasting map[int]int64 // those of Keys that cannot expire
-	slots   slotSet       // of the keys of the source's database 0
+	lifetimes lifetimes // of Keys
+	slots     slotSet   // of the keys of the source's database 0
 
 	otherDatabases bool // of the source than database 0, have keys
 
 	flushes map[rewrite.Flush]bool // of the commands
+	flushed map[int]bool           // the databases of Keys that a flush leaves empty
 	// unnamedReads says, for a target database, which commands read keys that they do not name. Those keys cannot be
 	// set aside.
 	unnamedReads map[int]string
@@ -57,8 +59,9 @@ type Refusals struct {
 func newReport() *Report {
 	return &Report{
 		Keys: map[int]int64{}, Skipped: map[Class]int64{}, Refused: map[Class]*Refusals{},
-		Aux: map[string]string{}, flushes: map[rewrite.Flush]bool{}, lasting: map[int]int64{},
+		Aux: map[string]string{}, flushes: map[rewrite.Flush]bool{}, flushed: map[int]bool{},
 		Code: map[string]string{}, unnamedReads: map[int]string{}, oversized: map[keyID]bool{},
+		lifetimes: newLifetimes(time.Now().UnixMilli()),
 	}
 }
 
@@ -115,8 +118,8 @@ func (r *Report) Err() error {
 	return fmt.Errorf("some data cannot be imported:\n  %s%s", strings.Join(lines, "\n  "), advice)
 }
 
-// isEmpty reports whether the import writes nothing.
-func (r *Report) isEmpty() bool { return len(r.Keys) == 0 && r.Libraries == 0 && r.Commands == 0 }
+// isEmpty reports whether the import is known to leave nothing in the cluster.
+func (r *Report) isEmpty() bool { return len(r.Keys) == len(r.flushed) && len(r.Code) == 0 }
 
 // Total returns the keys of all databases.
 func (r *Report) Total() (keys int64) {

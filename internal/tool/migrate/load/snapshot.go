@@ -1,9 +1,12 @@
 package load
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
+	"math"
+	"slices"
 	"time"
 
 	"github.com/dustin/go-humanize"
@@ -38,6 +41,8 @@ type snapshot struct {
 	Options
 	report *Report
 	out    *writer // nil when the file is only checked
+
+	onExpired func(db int, key []byte) error // gets each key that is left out because it has expired; may be nil
 }
 
 func (s *snapshot) read(ctx context.Context, in *io.SectionReader) error {
@@ -112,12 +117,11 @@ func (s *snapshot) key(ctx context.Context, k *key) error {
 		s.report.Unmatched++
 		return nil
 	}
-	if k.Expiry != 0 && !s.KeepExpired && k.Expiry <= time.Now().UnixMilli() {
-		s.report.Expired++
-		return nil
-	}
 	if err := k.measure(); err != nil || k.isEmpty() {
 		return err
+	}
+	if !s.KeepExpired && k.deadline() <= time.Now().UnixMilli() {
+		return s.expired(k)
 	}
 	if class, reason := k.obstacle(s.Limits); class != "" {
 		if class == Oversized && s.Skip.Has(class) {
@@ -145,10 +149,16 @@ func (s *snapshot) key(ctx context.Context, k *key) error {
 	}
 	s.report.Keys[k.target]++
 	s.report.Bytes += int64(len(k.Name) + k.bytes)
-	if k.Expiry == 0 && len(k.last.Deadlines) == 0 {
-		s.report.lasting[k.target]++
-	}
+	s.report.lifetimes.add(k.target, k.deadline())
 	return nil
+}
+
+func (s *snapshot) expired(k *key) error {
+	s.report.Expired++
+	if s.onExpired == nil {
+		return nil
+	}
+	return s.onExpired(k.target, k.Name)
 }
 
 // keyID names a key of the target.
@@ -167,7 +177,22 @@ type key struct {
 	pieces  int
 	last    rdb.Value // the last piece, which is all of most keys
 	bytes   int
-	largest int // the bytes of the largest argument that writing the key takes
+	largest int   // the bytes of the largest argument that writing the key takes
+	emptyAt int64 // when its last element expires, or never
+}
+
+// never is the deadline of what has no TTL.
+const never = math.MaxInt64
+
+// deadline returns when a measured key disappears, by its own TTL or by those of all its fields.
+func (k *key) deadline() int64 { return min(cmp.Or(k.Expiry, never), k.emptyAt) }
+
+// lastDeadline returns when the last element of a piece expires.
+func lastDeadline(v *rdb.Value) int64 {
+	if len(v.Deadlines) == 0 || slices.Contains(v.Deadlines, 0) {
+		return never
+	}
+	return slices.Max(v.Deadlines)
 }
 
 func (k *key) String() string { return keyName(k.Name, k.DB) }
@@ -185,6 +210,7 @@ func (k *key) measure() error {
 	}
 	return k.file.Pieces(func(v rdb.Value) error {
 		k.pieces, k.last = k.pieces+1, v
+		k.emptyAt = max(k.emptyAt, lastDeadline(&v))
 		count(v.Items)
 		if v.Stream != nil {
 			for _, e := range v.Stream.Entries {
