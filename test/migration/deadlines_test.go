@@ -2,6 +2,7 @@ package migration
 
 import (
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 )
@@ -54,4 +55,42 @@ func TestAnImportNoticesThatKeysWithDistantDeadlinesAreMissing(t *testing.T) {
 	runShoal(t, 0, "import", dump, "--at", deleting("brief"))
 	output := runShoal(t, 1, "import", dump, "--replace", "--at", deleting("brief", "cart"))
 	requireText(t, output, "database 0 has 1 key, although 2 keys went into it")
+}
+
+// addPieces writes a key whose three pieces consist of the words first, second and third.
+func addPieces(source *instance, add func(word string) []any) {
+	var writes [][]any
+	for _, word := range []string{"first", "second", "third"} {
+		writes = append(writes, slices.Repeat([][]any{add(word)}, 1000)...)
+	}
+	pipelined(source.t, source.client(0), writes)
+}
+
+func TestAPartOfALargeKeyHasItsTTL(t *testing.T) {
+	t.Parallel()
+	source, c := startRedis(t, redis74), startCluster(t, 1)
+	deadline := time.Now().Add(time.Hour)
+	addPieces(source, func(word string) []any { return []any{"RPUSH", "large", word} })
+	source.do(0, "PEXPIREAT", "large", deadline.UnixMilli())
+	dump := saved(source)
+	client, seen := c.client(0), make(chan time.Duration, 1)
+	at := interposed(t, c.instance, "third", func() { seen <- client.PExpireTime(t.Context(), "large").Val() })
+	runShoal(t, 0, "import", dump, "--at", at)
+	if got := <-seen; got.Milliseconds() != deadline.UnixMilli() {
+		t.Errorf("before its last piece, the key expires at %d, want %d", got.Milliseconds(), deadline.UnixMilli())
+	}
+	requireReply(t, c.instance, 0, "3000", "LLEN", "large")
+}
+
+func TestALargeKeyMayExpireBetweenItsPieces(t *testing.T) {
+	t.Parallel()
+	source, c := startRedis(t, redis74), startCluster(t, 1)
+	addPieces(source, func(word string) []any { return []any{"XADD", "large", "*", "f", word} })
+	runLines(source, 0, "XGROUP CREATE large group 0\nSET lasting v")
+	deadline := time.Now().Add(3 * time.Second)
+	source.do(0, "PEXPIREAT", "large", deadline.UnixMilli())
+	dump := saved(source)
+	at := interposed(t, c.instance, "third", func() { time.Sleep(time.Until(deadline)) })
+	runShoal(t, 0, "import", dump, "--at", at)
+	requireReply(t, c.instance, 0, "0", "EXISTS", "large")
 }

@@ -84,10 +84,15 @@ func afterPieces(k *key) (list []command) {
 			list = append(list, command{"XGROUP", "SETID", k.Name, g.Name, streamID(g.Last), "ENTRIESREAD", g.Read})
 		}
 	}
-	if k.Expiry != 0 {
-		list = append(list, command{"PEXPIREAT", k.Name, k.Expiry})
+	return append(list, setExpiry(k)...)
+}
+
+// setExpiry returns the command that gives a key its TTL, if it has one.
+func setExpiry(k *key) []command {
+	if k.Expiry == 0 {
+		return nil
 	}
-	return list
+	return []command{{"PEXPIREAT", k.Name, k.Expiry}}
 }
 
 func (c command) with(items [][]byte) command {

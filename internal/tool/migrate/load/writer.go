@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strconv"
 	"sync"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -38,10 +39,12 @@ type writer struct {
 	filling batch
 	queue   chan batch
 	running sync.WaitGroup
+
+	keepExpired bool // see Options.KeepExpired
 }
 
 func newWriter(ctx context.Context, o *Options) *writer {
-	w := &writer{single: o.connect("large"), queue: make(chan batch)}
+	w := &writer{single: o.connect("large"), queue: make(chan batch), keepExpired: o.KeepExpired}
 	w.ctx, w.cancel = context.WithCancelCause(ctx)
 	for i := range senders {
 		t := o.connect(strconv.Itoa(i))
@@ -142,6 +145,9 @@ func (w *writer) key(k *key) (err error) {
 	default:
 		err = w.inPieces(k)
 	}
+	if errors.Is(err, errExpired) {
+		err = w.run(k.target, command{"DEL", k.Name})
+	}
 	if refusal.KeyTooLarge(err) {
 		err = cmp.Or(w.run(k.target, command{"DEL", k.Name}), err)
 	}
@@ -151,28 +157,44 @@ func (w *writer) key(k *key) (err error) {
 	return nil
 }
 
+// errExpired means that a key has expired while its pieces were written.
+var errExpired = errors.New("the key has expired")
+
 // inPieces builds up a large collection, and begins again after any failure: a piece of a list cannot be repeated.
 func (w *writer) inPieces(k *key) error {
+	var final error // another attempt would not help
+	err := w.single.Retry(w.ctx, func() error {
+		err := w.sendPieces(k)
+		if errors.Is(err, errExpired) || errors.As(err, new(*rdb.FileError)) {
+			final = err
+			return nil
+		}
+		return err
+	})
+	return cmp.Or(final, err)
+}
+
+// sendPieces sets the TTL with the first piece. The repeat of an interrupted import leaves out a key that has expired
+// by then, so a part without a TTL would stay for good.
+func (w *writer) sendPieces(k *key) error {
 	send := func(commands []command) error {
 		_, err := pipeline(w.ctx, w.single.Client(k.target), commands)
+		if !w.keepExpired && k.deadline() <= time.Now().UnixMilli() { // further pieces would create it again
+			return errExpired
+		}
 		return err
 	}
-	var unreadable *rdb.FileError
-	err := w.single.Retry(w.ctx, func() error {
-		err := send(beforePieces(k))
-		if err == nil {
-			err = k.file.Pieces(func(v rdb.Value) error { return send(addPiece(k.Name, v)) })
-		}
-		switch {
-		case errors.As(err, &unreadable):
-			return nil // another attempt would not help
-		case err != nil:
-			return err
-		}
-		return send(afterPieces(k))
-	})
-	if unreadable != nil {
-		return unreadable
+	if err := send(beforePieces(k)); err != nil {
+		return err
 	}
-	return err
+	expiry := setExpiry(k)
+	err := k.file.Pieces(func(v rdb.Value) error {
+		commands := append(addPiece(k.Name, v), expiry...)
+		expiry = nil
+		return send(commands)
+	})
+	if err != nil {
+		return err
+	}
+	return send(afterPieces(k))
 }
