@@ -69,17 +69,45 @@ func addPieces(source *instance, add func(word string) []any) {
 func TestAPartOfALargeKeyHasItsTTL(t *testing.T) {
 	t.Parallel()
 	source, c := startRedis(t, redis74), startCluster(t, 1)
-	deadline := time.Now().Add(time.Hour)
-	addPieces(source, func(word string) []any { return []any{"RPUSH", "large", word} })
-	source.do(0, "PEXPIREAT", "large", deadline.UnixMilli())
-	dump := saved(source)
-	client, seen := c.client(0), make(chan time.Duration, 1)
-	at := interposed(t, c.instance, "third", func() { seen <- client.PExpireTime(t.Context(), "large").Val() })
-	runShoal(t, 0, "import", dump, "--at", at)
-	if got := <-seen; got.Milliseconds() != deadline.UnixMilli() {
-		t.Errorf("before its last piece, the key expires at %d, want %d", got.Milliseconds(), deadline.UnixMilli())
+	client, deadline := c.client(0), time.Now().Add(time.Hour).UnixMilli()
+	for name, check := range map[string]struct {
+		add   func(word string) []any
+		until string // the request that is held back
+	}{
+		"list":   {func(word string) []any { return []any{"RPUSH", "large", word} }, "third"},
+		"stream": {func(word string) []any { return []any{"XADD", "large", "*", "f", word} }, "first"},
+	} {
+		source.do(0, "FLUSHALL")
+		addPieces(source, check.add)
+		source.do(0, "PEXPIREAT", "large", deadline)
+		seen := make(chan time.Duration, 1)
+		at := interposed(t, c.instance, check.until, func() { seen <- client.PExpireTime(t.Context(), "large").Val() })
+		runShoal(t, 0, "import", saved(source), "--replace", "--at", at)
+		if got := (<-seen).Milliseconds(); got != deadline {
+			t.Errorf("a part of a %s expires at %d, want %d", name, got, deadline)
+		}
 	}
-	requireReply(t, c.instance, 0, "3000", "LLEN", "large")
+}
+
+// The TTLs of a piece's fields take more than one read of the proxy, which holds back the second.
+func TestNoFieldOfALargeHashArrivesWithoutItsTTL(t *testing.T) {
+	t.Parallel()
+	source, c := startRedis(t, redis74), startCluster(t, 1)
+	var writes [][]any
+	for i := range 1500 {
+		writes = append(writes, []any{"HSET", "large", i, "v"}, []any{"HEXPIRE", "large", 3600, "FIELDS", 1, i})
+	}
+	pipelined(t, source.client(0), writes)
+	client, seen := c.client(0), make(chan int64, 1)
+	at := interposed(t, c.instance, "HSET HPEXPIREAT", func() {
+		time.Sleep(200 * time.Millisecond) // for the node to apply what it has
+		seen <- client.HLen(t.Context(), "large").Val()
+	})
+	runShoal(t, 0, "import", saved(source), "--at", at)
+	if got := <-seen; got != 0 {
+		t.Errorf("%d fields have arrived before their TTLs", got)
+	}
+	requireSameContent(t, source, 0, c, 0, true)
 }
 
 func TestALargeKeyMayExpireBetweenItsPieces(t *testing.T) {

@@ -32,7 +32,7 @@ func wholeKey(k *key) command {
 // beforePieces returns the commands that prepare a key for its pieces.
 func beforePieces(k *key) []command {
 	if k.Kind == rdb.Streams {
-		return []command{{"RESTORE", k.Name, 0, groupsOf(k.last.Stream), "REPLACE"}}
+		return []command{{"RESTORE", k.Name, k.Expiry, groupsOf(k.last.Stream), "REPLACE", "ABSTTL"}}
 	}
 	return []command{{"DEL", k.Name}}
 }

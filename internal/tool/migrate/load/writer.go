@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"strconv"
 	"sync"
-	"time"
 
 	"github.com/redis/go-redis/v9"
 
@@ -114,7 +113,11 @@ func (b batch) send(ctx context.Context, t *apply.Target) error {
 
 // pipeline runs commands, and returns those that failed with the error of the first.
 func pipeline(ctx context.Context, c *redis.Client, commands []command) (failed []command, first error) {
-	pipe := c.Pipeline()
+	return execute(ctx, c.Pipeline(), commands)
+}
+
+// execute is pipeline for a given pipe, which may be a transaction.
+func execute(ctx context.Context, pipe redis.Pipeliner, commands []command) (failed []command, first error) {
 	for _, args := range commands {
 		pipe.Do(ctx, args...)
 	}
@@ -155,46 +158,4 @@ func (w *writer) key(k *key) (err error) {
 		return fmt.Errorf("cannot write %s: %w", keyName(k.Name, k.target), err)
 	}
 	return nil
-}
-
-// errExpired means that a key has expired while its pieces were written.
-var errExpired = errors.New("the key has expired")
-
-// inPieces builds up a large collection, and begins again after any failure: a piece of a list cannot be repeated.
-func (w *writer) inPieces(k *key) error {
-	var final error // another attempt would not help
-	err := w.single.Retry(w.ctx, func() error {
-		err := w.sendPieces(k)
-		if errors.Is(err, errExpired) || errors.As(err, new(*rdb.FileError)) {
-			final = err
-			return nil
-		}
-		return err
-	})
-	return cmp.Or(final, err)
-}
-
-// sendPieces sets the TTL with the first piece. The repeat of an interrupted import leaves out a key that has expired
-// by then, so a part without a TTL would stay for good.
-func (w *writer) sendPieces(k *key) error {
-	send := func(commands []command) error {
-		_, err := pipeline(w.ctx, w.single.Client(k.target), commands)
-		if !w.keepExpired && k.deadline() <= time.Now().UnixMilli() { // further pieces would create it again
-			return errExpired
-		}
-		return err
-	}
-	if err := send(beforePieces(k)); err != nil {
-		return err
-	}
-	expiry := setExpiry(k)
-	err := k.file.Pieces(func(v rdb.Value) error {
-		commands := append(addPiece(k.Name, v), expiry...)
-		expiry = nil
-		return send(commands)
-	})
-	if err != nil {
-		return err
-	}
-	return send(afterPieces(k))
 }
