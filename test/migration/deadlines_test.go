@@ -3,6 +3,7 @@ package migration
 import (
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -121,4 +122,18 @@ func TestALargeKeyMayExpireBetweenItsPieces(t *testing.T) {
 	at := interposed(t, c.instance, "third", func() { time.Sleep(time.Until(deadline)) })
 	runShoal(t, 0, "import", dump, "--at", at)
 	requireReply(t, c.instance, 0, "0", "EXISTS", "large")
+}
+
+func TestAPieceWithTTLsThatATransactionCannotTake(t *testing.T) {
+	t.Parallel()
+	source, c := startRedis(t, redis74), startCluster(t, 1)
+	field := strings.Repeat("f", 1500<<10)
+	source.do(0, "HSET", "large", field, "v", "other", "v")
+	source.do(0, "HEXPIRE", "large", 3600, "FIELDS", 1, field)
+	dump := saved(source)
+	runLines(c.instance, 0, "ACL SETUSER importer on >secret ~* +@all -hpexpireat")
+	importFile(t, c, 1, dump+" --as importer --requirepass secret", "no permissions to run the 'hpexpireat' command")
+	runLines(c.instance, 0, "CONFIG SET client-query-buffer-limit 2mb")
+	importFile(t, c, 0, dump+" --replace")
+	requireSameContent(t, source, 0, c, 0, true)
 }

@@ -91,3 +91,15 @@ func TestTheCheckNoticesThatALogEndsInAFlush(t *testing.T) {
 		t.Errorf("a log that writes after its flush gets a warning:\n%s", output)
 	}
 }
+
+func TestAUserWithoutTheImportsOwnKeysLeavesTheDatabaseWritable(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1)
+	runLines(c.instance, 0, "ACL SETUSER importer on >secret ~app:* +@all")
+	args := logFile(t, "SET app:1 v") + " --as importer --requirepass secret"
+	importFile(t, c, 1, args, "~shoal-import:*")
+	requireReply(t, c.instance, 0, "[]", "IMPORT", "STATUS")
+	runLines(c.instance, 0, "ACL SETUSER importer ~shoal-import:*")
+	importFile(t, c, 0, args)
+	requireReply(t, c.instance, 0, "v", "GET", "app:1")
+}

@@ -169,3 +169,12 @@ func TestAnInterruptDoesNotStopTheDeletionOfOldValues(t *testing.T) {
 	requireReply(t, c.instance, 0, "imported", "GET", "k")
 	requireReply(t, c.instance, 0, "[]", "IMPORT", "STATUS")
 }
+
+func TestTheImportOfALargeKeyFailsIfAnotherClientChangesIt(t *testing.T) {
+	t.Parallel()
+	source, c := startRedis(t, redis74), startCluster(t, 1)
+	addPieces(source, func(word string) []any { return []any{"RPUSH", "large", word} })
+	client := c.client(0)
+	at := interposed(t, c.instance, "third", func() { client.RPush(t.Context(), "large", "first") })
+	requireText(t, runShoal(t, 1, "import", saved(source), "--at", at), "3001 elements instead of 3000")
+}

@@ -113,7 +113,7 @@ func (t *Target) Retry(ctx context.Context, step func() error) error {
 				t.Waiting(err)
 			}
 		case time.Since(failedAt) > fullPatience && strings.Contains(err.Error(), "OOM command not allowed"):
-			return fmt.Errorf("the data does not fit: raise maxmemory on every node (%w)", err)
+			return fmt.Errorf("the data does not fit: raise %s on every node (%w)", exceededSetting(err), err)
 		case time.Since(failedAt) > patience:
 			return fmt.Errorf("the cluster has not accepted writes for %v: %w", patience, err)
 		}
@@ -123,6 +123,14 @@ func (t *Target) Retry(ctx context.Context, step func() error) error {
 		case <-time.After(retryPause):
 		}
 	}
+}
+
+// exceededSetting returns the limit that an OOM error is about.
+func exceededSetting(err error) string {
+	if strings.Contains(err.Error(), "'maxmemory-clients'") {
+		return "maxmemory-clients"
+	}
+	return "maxmemory"
 }
 
 func (t *Target) settle(ctx context.Context) error {

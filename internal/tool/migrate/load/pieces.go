@@ -2,7 +2,9 @@ package load
 
 import (
 	"cmp"
+	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -10,15 +12,18 @@ import (
 	"shoal/internal/rdb"
 )
 
-// errExpired means that a key has expired while its pieces were written.
-var errExpired = errors.New("the key has expired")
+// What can happen to a key while its pieces are written.
+var (
+	errExpired = errors.New("the key has expired")
+	errChanged = errors.New("another client or importer has changed the key meanwhile")
+)
 
 // inPieces builds up a large collection, and begins again after any failure: a piece of a list cannot be repeated.
 func (w *writer) inPieces(k *key) error {
 	var final error // another attempt would not help
 	err := w.single.Retry(w.ctx, func() error {
 		err := w.sendPieces(k)
-		if errors.Is(err, errExpired) || errors.As(err, new(*rdb.FileError)) {
+		if errors.Is(err, errExpired) || errors.Is(err, errChanged) || errors.As(err, new(*rdb.FileError)) {
 			final = err
 			return nil
 		}
@@ -27,35 +32,88 @@ func (w *writer) inPieces(k *key) error {
 	return cmp.Or(final, err)
 }
 
-// sendPieces writes no element without its TTL. The repeat of an interrupted import leaves out a key that has expired
-// by then, so a part without a TTL would stay for good.
+// sendPieces writes no element without its TTL, unless a piece is too large for a transaction. The repeat of an
+// interrupted import leaves out a key that has expired by then, so a part without a TTL would stay for good.
 func (w *writer) sendPieces(k *key) error {
-	c := w.single.Client(k.target)
-	if err := w.sendPiece(k, c.Pipeline(), beforePieces(k)); err != nil {
+	if err := w.sendPiece(k, beforePieces(k), false); err != nil {
 		return err
 	}
 	expiry := setExpiry(k)
 	err := k.file.Pieces(func(v rdb.Value) error {
 		commands := append(addPiece(k.Name, v), expiry...)
-		pipe := c.Pipeline()
-		if len(expiry) > 0 || len(v.Deadlines) > 0 {
-			pipe = c.TxPipeline()
-		}
-		if lastDeadline(&v) > time.Now().UnixMilli()+clockMargin { // otherwise the next piece may create the key again
+		hasTTLs := len(expiry) > 0 || len(v.Deadlines) > 0
+		if !isNear(lastDeadline(&v)) { // otherwise the next piece may create the key again
 			expiry = nil
 		}
-		return w.sendPiece(k, pipe, commands)
+		return w.sendPiece(k, commands, hasTTLs && queuedBytes(commands) <= w.limits.argument())
 	})
 	if err != nil {
 		return err
 	}
-	return w.sendPiece(k, c.Pipeline(), afterPieces(k))
+	if err := w.sendPiece(k, afterPieces(k), false); err != nil {
+		return err
+	}
+	return w.checkLength(k)
 }
 
-func (w *writer) sendPiece(k *key, pipe redis.Pipeliner, commands []command) error {
-	_, err := execute(w.ctx, pipe, commands)
+// isNear reports whether the cluster may regard a deadline as passed.
+func isNear(deadline int64) bool { return deadline <= time.Now().UnixMilli()+clockMargin }
+
+func (w *writer) sendPiece(k *key, commands []command, atomically bool) (err error) {
+	if atomically {
+		err = transact(w.ctx, w.single.Client(k.target), commands)
+	} else {
+		_, err = pipeline(w.ctx, w.single.Client(k.target), commands)
+	}
 	if !w.keepExpired && k.deadline() <= time.Now().UnixMilli() { // further pieces would create it again
 		return errExpired
 	}
 	return err
+}
+
+var lengthCommands = map[rdb.Kind]string{
+	rdb.List: "LLEN", rdb.Set: "SCARD", rdb.SortedSet: "ZCARD", rdb.Hash: "HLEN", rdb.Streams: "XLEN",
+}
+
+// checkLength fails if another client, such as a second importer, has changed a key between its pieces.
+func (w *writer) checkLength(k *key) error {
+	length, err := w.single.Client(k.target).Do(w.ctx, lengthCommands[k.Kind], k.Name).Int()
+	if err != nil || length == k.elements || isNear(k.firstDeadline) {
+		return err
+	}
+	return fmt.Errorf("%w: it has %d elements instead of %d", errChanged, length, k.elements)
+}
+
+// transact runs commands in a transaction, and returns the first error. Unlike go-redis's TxPipeline, it does not hide
+// why a command was not queued.
+func transact(ctx context.Context, c *redis.Client, commands []command) error {
+	pipe := c.Pipeline()
+	pipe.Do(ctx, "MULTI")
+	for _, args := range commands {
+		pipe.Do(ctx, args...)
+	}
+	exec := pipe.Do(ctx, "EXEC")
+	if _, err := pipe.Exec(ctx); err != nil {
+		return err
+	}
+	replies, err := exec.Slice()
+	for _, reply := range replies {
+		if failure, failed := reply.(error); failed {
+			return failure
+		}
+	}
+	return err
+}
+
+// queuedBytes returns at least what commands count toward the limit of a transaction.
+func queuedBytes(commands []command) (n int) {
+	const perCommand, perArgument = 1 << 10, 64 // the second includes an argument that is a word or a number
+	for _, c := range commands {
+		n += perCommand + perArgument*len(c)
+		for _, arg := range c {
+			data, _ := arg.([]byte)
+			n += len(data)
+		}
+	}
+	return n
 }

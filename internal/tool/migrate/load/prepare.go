@@ -3,14 +3,24 @@ package load
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
+	"github.com/redis/go-redis/v9"
+
 	"shoal/internal/tool/migrate/apply"
+	"shoal/internal/tool/migrate/rewrite"
+	"shoal/internal/types"
 )
 
 // examine refuses a target that the import must not write to, and returns what unfinished imports have left there. It
 // changes nothing.
 func (f *Files) examine(ctx context.Context, t *apply.Target, o Options, planned *Report) ([]leftover, error) {
+	if planned.Commands > 0 {
+		if err := f.requireOwnKeys(ctx, t, o); err != nil {
+			return nil, err
+		}
+	}
 	leftovers, err := f.decidedLeftovers(ctx, t, o, planned)
 	if err != nil {
 		return nil, err
@@ -19,6 +29,16 @@ func (f *Files) examine(ctx context.Context, t *apply.Target, o Options, planned
 		return nil, err
 	}
 	return leftovers, refuseOverwrites(ctx, t, planned, o.Replace)
+}
+
+// requireOwnKeys fails if the user may not use the keys that the import of a log keeps for itself. Without them it
+// could not even be undone.
+func (f *Files) requireOwnKeys(ctx context.Context, t *apply.Target, o Options) error {
+	_, err := exists(ctx, t, 0, rewrite.NewNames(f.stream(o).Name).Aside())
+	if redis.HasErrorPrefix(err, "NOPERM") {
+		return fmt.Errorf("%w: to import a log, the user needs the ACL rules +exists and ~%s*", err, types.ImportPrefix)
+	}
+	return err
 }
 
 // decidedLeftovers returns what unfinished imports have left, unless the user must first decide about it.

@@ -40,10 +40,11 @@ type writer struct {
 	running sync.WaitGroup
 
 	keepExpired bool // see Options.KeepExpired
+	limits      Limits
 }
 
 func newWriter(ctx context.Context, o *Options) *writer {
-	w := &writer{single: o.connect("large"), queue: make(chan batch), keepExpired: o.KeepExpired}
+	w := &writer{single: o.connect("large"), queue: make(chan batch), keepExpired: o.KeepExpired, limits: o.Limits}
 	w.ctx, w.cancel = context.WithCancelCause(ctx)
 	for i := range senders {
 		t := o.connect(strconv.Itoa(i))
@@ -113,11 +114,7 @@ func (b batch) send(ctx context.Context, t *apply.Target) error {
 
 // pipeline runs commands, and returns those that failed with the error of the first.
 func pipeline(ctx context.Context, c *redis.Client, commands []command) (failed []command, first error) {
-	return execute(ctx, c.Pipeline(), commands)
-}
-
-// execute is pipeline for a given pipe, which may be a transaction.
-func execute(ctx context.Context, pipe redis.Pipeliner, commands []command) (failed []command, first error) {
+	pipe := c.Pipeline()
 	for _, args := range commands {
 		pipe.Do(ctx, args...)
 	}
