@@ -98,6 +98,8 @@ func TestAUserWithoutTheImportsOwnKeysLeavesTheDatabaseWritable(t *testing.T) {
 	runLines(c.instance, 0, "ACL SETUSER importer on >secret ~app:* +@all")
 	args := logFile(t, "SET app:1 v") + " --as importer --requirepass secret"
 	importFile(t, c, 1, args, "~shoal-import:*")
+	live := "redis://" + startRedis(t, redis74).Addr + " --state " + t.TempDir()
+	importFile(t, c, 1, live+" --as importer --requirepass secret", "~shoal-import:*")
 	requireReply(t, c.instance, 0, "[]", "IMPORT", "STATUS")
 	runLines(c.instance, 0, "ACL SETUSER importer ~shoal-import:*")
 	importFile(t, c, 0, args)

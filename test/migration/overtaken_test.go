@@ -173,8 +173,18 @@ func TestAnInterruptDoesNotStopTheDeletionOfOldValues(t *testing.T) {
 func TestTheImportOfALargeKeyFailsIfAnotherClientChangesIt(t *testing.T) {
 	t.Parallel()
 	source, c := startRedis(t, redis74), startCluster(t, 1)
-	addPieces(source, func(word string) []any { return []any{"RPUSH", "large", word} })
 	client := c.client(0)
-	at := interposed(t, c.instance, "third", func() { client.RPush(t.Context(), "large", "first") })
-	requireText(t, runShoal(t, 1, "import", saved(source), "--at", at), "3001 elements instead of 3000")
+	overtake := func(before, want string, args ...any) {
+		t.Helper()
+		at := interposed(t, c.instance, before, func() { client.Do(t.Context(), args...) })
+		requireText(t, runShoal(t, 1, "import", saved(source), "--replace", "--at", at), want)
+	}
+	addPieces(source, func(word string) []any { return []any{"RPUSH", "large", word} })
+	source.do(0, "EXPIRE", "large", 59) // a TTL that is about to pass excuses only a missing key
+	overtake("third", "3001 elements instead of 3000", "RPUSH", "large", "first")
+
+	source.do(0, "DEL", "large")
+	source.do(0, "EVAL", "for i = 1, 3000 do redis.call('HSET', KEYS[1], i, 'v') end return 0", 1, "large")
+	source.do(0, "HEXPIRE", "large", 59, "FIELDS", 1, 1)
+	overtake("HLEN", "2998 elements instead of 3000", "HDEL", "large", 2, 3)
 }

@@ -30,6 +30,9 @@ func begin(ctx context.Context, o Options, s *store) error {
 	id := strings.ToLower(rand.Text()[:10])
 	target := &apply.Target{Options: o.Target, Name: "live-" + id + "-mode", Waiting: o.Waiting}
 	defer target.Close()
+	if err := load.RequireOwnKeys(ctx, target, id); err != nil {
+		return err
+	}
 	for _, shard := range shards {
 		// Each database is checked again when it is claimed, but by then the source has sent its snapshot.
 		sizes, err := load.Keyspace(ctx, src.client(shard.Addr))

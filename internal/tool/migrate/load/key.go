@@ -26,9 +26,6 @@ type key struct {
 	bytes   int
 	largest int   // the bytes of the largest argument that writing the key takes
 	emptyAt int64 // when its last element expires, or never
-
-	elements      int
-	firstDeadline int64 // of the key and its elements, or never
 }
 
 // never is the deadline of what has no TTL.
@@ -36,17 +33,6 @@ const never = math.MaxInt64
 
 // deadline returns when a measured key disappears, by its own TTL or by those of all its fields.
 func (k *key) deadline() int64 { return min(cmp.Or(k.Expiry, never), k.emptyAt) }
-
-// lengthOf returns the elements of a piece.
-func lengthOf(v *rdb.Value) int {
-	switch v.Kind {
-	case rdb.Hash:
-		return len(v.Items) / 2
-	case rdb.Streams:
-		return len(v.Stream.Entries)
-	}
-	return len(v.Items)
-}
 
 // lastDeadline returns when the last element of a piece expires.
 func lastDeadline(v *rdb.Value) int64 {
@@ -69,12 +55,7 @@ func (k *key) measure() error {
 			k.bytes, k.largest = k.bytes+len(x), max(k.largest, len(x))
 		}
 	}
-	k.firstDeadline = cmp.Or(k.Expiry, never)
 	return k.file.Pieces(func(v rdb.Value) error {
-		k.elements += lengthOf(&v)
-		for _, at := range v.Deadlines {
-			k.firstDeadline = min(k.firstDeadline, cmp.Or(at, never))
-		}
 		k.pieces, k.last = k.pieces+1, v
 		k.emptyAt = max(k.emptyAt, lastDeadline(&v))
 		count(v.Items)

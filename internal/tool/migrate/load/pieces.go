@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -38,8 +37,9 @@ func (w *writer) sendPieces(k *key) error {
 	if err := w.sendPiece(k, beforePieces(k), false); err != nil {
 		return err
 	}
-	expiry := setExpiry(k)
+	expiry, sent := setExpiry(k), tally{timed: newLifetimes(time.Now().UnixMilli())}
 	err := k.file.Pieces(func(v rdb.Value) error {
+		sent.add(&v)
 		commands := append(addPiece(k.Name, v), expiry...)
 		hasTTLs := len(expiry) > 0 || len(v.Deadlines) > 0
 		if !isNear(lastDeadline(&v)) { // otherwise the next piece may create the key again
@@ -53,7 +53,7 @@ func (w *writer) sendPieces(k *key) error {
 	if err := w.sendPiece(k, afterPieces(k), false); err != nil {
 		return err
 	}
-	return w.checkLength(k)
+	return w.checkLength(k, sent)
 }
 
 // isNear reports whether the cluster may regard a deadline as passed.
@@ -69,19 +69,6 @@ func (w *writer) sendPiece(k *key, commands []command, atomically bool) (err err
 		return errExpired
 	}
 	return err
-}
-
-var lengthCommands = map[rdb.Kind]string{
-	rdb.List: "LLEN", rdb.Set: "SCARD", rdb.SortedSet: "ZCARD", rdb.Hash: "HLEN", rdb.Streams: "XLEN",
-}
-
-// checkLength fails if another client, such as a second importer, has changed a key between its pieces.
-func (w *writer) checkLength(k *key) error {
-	length, err := w.single.Client(k.target).Do(w.ctx, lengthCommands[k.Kind], k.Name).Int()
-	if err != nil || length == k.elements || isNear(k.firstDeadline) {
-		return err
-	}
-	return fmt.Errorf("%w: it has %d elements instead of %d", errChanged, length, k.elements)
 }
 
 // transact runs commands in a transaction, and returns the first error. Unlike go-redis's TxPipeline, it does not hide

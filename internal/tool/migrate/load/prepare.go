@@ -17,7 +17,7 @@ import (
 // changes nothing.
 func (f *Files) examine(ctx context.Context, t *apply.Target, o Options, planned *Report) ([]leftover, error) {
 	if planned.Commands > 0 {
-		if err := f.requireOwnKeys(ctx, t, o); err != nil {
+		if err := RequireOwnKeys(ctx, t, f.stream(o).Name); err != nil {
 			return nil, err
 		}
 	}
@@ -31,12 +31,12 @@ func (f *Files) examine(ctx context.Context, t *apply.Target, o Options, planned
 	return leftovers, refuseOverwrites(ctx, t, planned, o.Replace)
 }
 
-// requireOwnKeys fails if the user may not use the keys that the import of a log keeps for itself. Without them it
-// could not even be undone.
-func (f *Files) requireOwnKeys(ctx context.Context, t *apply.Target, o Options) error {
-	_, err := exists(ctx, t, 0, rewrite.NewNames(f.stream(o).Name).Aside())
+// RequireOwnKeys fails if the user may not use the keys that the import of a stream keeps for itself. Without them it
+// could neither finish nor be undone.
+func RequireOwnKeys(ctx context.Context, t *apply.Target, stream string) error {
+	_, err := exists(ctx, t, 0, rewrite.NewNames(stream).Aside())
 	if redis.HasErrorPrefix(err, "NOPERM") {
-		return fmt.Errorf("%w: to import a log, the user needs the ACL rules +exists and ~%s*", err, types.ImportPrefix)
+		return fmt.Errorf("%w: the importer's user needs the ACL rules +exists and ~%s*", err, types.ImportPrefix)
 	}
 	return err
 }

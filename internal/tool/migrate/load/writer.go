@@ -146,6 +146,7 @@ func (w *writer) key(k *key) (err error) {
 		err = w.inPieces(k)
 	}
 	if errors.Is(err, errExpired) {
+		w.single.Close() // so that a piece in flight settles first
 		err = w.run(k.target, command{"DEL", k.Name})
 	}
 	if refusal.KeyTooLarge(err) {
