@@ -143,7 +143,7 @@ func TestAnInterruptDoesNotStopTheDeletionOfOldValues(t *testing.T) {
 	c.do(0, "SET", "k", "old")
 	deleting, reached := context.WithCancel(t.Context())
 	resumed, resume := context.WithCancel(t.Context())
-	at := interposed(t, c.instance, "PEXPIRETIME del", func() {
+	at := interposed(t, c.instance, "EXEC exists del", func() {
 		reached()
 		<-resumed.Done()
 	})
