@@ -132,6 +132,15 @@ func TestEveryReaderOfPagesHandlesTheirFailure(t *testing.T) {
 		percent.Store(70)
 		work(n1, n2)
 		percent.Store(0)
+		// A strong database replaces a replica after its first failures, and then has its pages in memory.
+		const leastFailures = 20
+		for round := 0; round < 5 && failures.Load() < leastFailures; round++ {
+			time.Sleep(10 * time.Second)
+			w.PageOut(n1, n2, n3)
+			percent.Store(70)
+			work(n1, n2)
+			percent.Store(0)
+		}
 		n2.Stop()
 		time.Sleep(3 * time.Second)
 		percent.Store(70)
@@ -156,7 +165,7 @@ func TestEveryReaderOfPagesHandlesTheirFailure(t *testing.T) {
 		if log := w.Logs.String(); strings.Contains(log, unhandledFault) || strings.Contains(log, "panicked") {
 			t.Error("a part left a fault to the member")
 		}
-		if failures.Load() < 20 {
+		if failures.Load() < leastFailures {
 			t.Errorf("only %d reads failed", failures.Load())
 		}
 	})
