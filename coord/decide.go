@@ -1,8 +1,6 @@
 package coord
 
 import (
-	"shoal/internal/runner"
-	"shoal/internal/types"
 	"shoal/internal/wire"
 )
 
@@ -85,8 +83,8 @@ func (d *decider) write(p *operation) step {
 	switch {
 	case len(c.Dots) == 0: // it only read
 		return d.confirm(p, res, oneRow(row))
-	case !d.eval.runner.HasRoom(types.Change{After: c.After}):
-		return p.finish(wire.Result{Status: wire.Failed, Err: runner.ErrNoRoom})
+	case !d.eval.hasRoom(c):
+		return p.finish(noRoom())
 	case c.Conditional && !d.sites.decides(p.op, &p.origin, nil):
 		if next := d.remote.withoutVote(p, !c.Removes()); next != stepDecide {
 			return next

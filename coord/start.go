@@ -71,6 +71,10 @@ func (m *Machine) startWrite(op *wire.Op, o origin, owners []ring.NodeID) {
 	}
 	res := wire.Reply(c.Reply)
 	if len(c.Dots) > 0 {
+		if !m.Eval.hasRoom(c) {
+			m.deliver(o, noRoom())
+			return
+		}
 		m.Eval.commit(op, c)
 	}
 	if len(c.Dots) == 0 || !replicated {
