@@ -48,7 +48,8 @@ type link struct {
 	channels []*channel // in the order of their spans
 	queued   *backlog   // of all channels
 	remote   Identity
-	dialled  bool // by this node
+	dialled  bool      // by this node
+	arrivals *arrivals // nil unless the peer is in another site, and has several connections
 
 	spare    atomic.Pointer[spare]
 	reported atomic.Uint64 // the log position last sent to the peer, plus 1
@@ -132,6 +133,9 @@ func (t *Transport) serve(p *peer, l *link) {
 // exchange runs a link from OnUp to OnDown.
 func (t *Transport) exchange(p *peer, l *link) {
 	var writers, readers sync.WaitGroup
+	if p.far {
+		l.arrivals = newArrivals(len(l.channels))
+	}
 	for _, c := range l.channels {
 		if p.far {
 			c.flow = newFlow(&p.traffic, len(l.channels))
@@ -175,7 +179,7 @@ func (t *Transport) runReader(p *peer, l *link, c *channel) error {
 // read delivers frames until a connection ends, and returns the cause.
 func (t *Transport) read(p *peer, l *link, c *channel) error {
 	rd := newReader(c.conn, t.cfg.MaxFrame, t.silenceOf(p))
-	rd.flow = c.flow
+	rd.flow, rd.group = c.flow, l.arrivals
 	rd.parts.sizeOf = t.cfg.FrameSize
 	rd.onPing = t.beats.heard
 	if t.tracksProgress(l) {

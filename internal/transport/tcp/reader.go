@@ -28,6 +28,8 @@ type reader struct {
 
 	onPosition func(uint64) // nil: positions are ignored
 	flow       *flow        // nil: the peer is in this site
+	group      *arrivals    // nil: it is, or this is its only connection
+	mark       uint64       // from group.onBytes
 }
 
 func newReader(conn net.Conn, maxFrame int, silence time.Duration) *reader {
@@ -62,6 +64,9 @@ func (rd *reader) next() ([]byte, error) {
 		if h.kind == typeReceipt {
 			if rd.flow != nil {
 				rd.flow.onReceipt(payload)
+			}
+			if rd.group != nil {
+				rd.group.onHeartbeat()
 			}
 			continue
 		}
@@ -132,7 +137,7 @@ func (rd *reader) need(n int) error {
 		if err := rd.arm(); err != nil {
 			return err
 		}
-		got, err := rd.conn.Read(rd.buf[rd.w:])
+		got, err := rd.read(rd.buf[rd.w:])
 		rd.w += got
 		rd.filled = rd.w == len(rd.buf)
 		if got == 0 && err != nil {
@@ -140,6 +145,29 @@ func (rd *reader) need(n int) error {
 		}
 	}
 	return nil
+}
+
+// read reads from the connection, beyond its deadline while it is queued behind the peer's other connections.
+func (rd *reader) read(b []byte) (int, error) {
+	for {
+		got, err := rd.conn.Read(b)
+		switch {
+		case rd.group == nil:
+			return got, err
+		case got > 0:
+			rd.mark = rd.group.onBytes()
+			return got, err
+		case !errors.Is(err, os.ErrDeadlineExceeded):
+			return 0, err
+		}
+		deadline, queued := rd.group.queuedUntil(rd.mark, rd.silence)
+		if !queued {
+			return 0, err
+		}
+		if err := rd.conn.SetReadDeadline(deadline); err != nil {
+			return 0, err
+		}
+	}
 }
 
 // makeRoom moves the unread bytes to the front of the buffer. It grows the buffer if n bytes would not fit or the last

@@ -190,14 +190,32 @@ func TestASnapshotHasTheBacklogOfAnotherSiteOrSaysThatItLacksIt(t *testing.T) {
 	})
 }
 
+// crossBacklog lets a backlog cross a link with that many bytes per second, and returns how many times it has crossed.
+func crossBacklog(t *testing.T, x *WAN, bandwidth int) (times float64) {
+	const keys, valueSize = 400, 20 << 10
+	healSlowly(t, x, "k", keys, valueSize, bandwidth)
+	before := bytesTo(x, "us")
+	awaitKeys(x, 10*time.Minute, keys)
+	return float64(bytesTo(x, "us")-before) / (keys * valueSize)
+}
+
+func allPartitions(o *node.Options) { o.Partitions = 256 }
+
 func TestABacklogIsNotRepeatedOnASlowLink(t *testing.T) {
+	for _, threads := range []int{1, 4} {
+		t.Run(fmt.Sprint("threads=", threads), func(t *testing.T) {
+			InTwoSites(t, func(t *testing.T, x *WAN) {
+				if times := crossBacklog(t, x, threads*slowBandwidth/8); times > 1.3 {
+					t.Errorf("the backlog crosses %.2f times", times)
+				}
+			}, allPartitions, WithThreads(threads))
+		})
+	}
+}
+
+// The network queues half a minute of traffic here, so some connections time out and some rows are repeated.
+func TestABacklogCrossesALinkThatIsTooSlowForItsThreads(t *testing.T) {
 	InTwoSites(t, func(t *testing.T, x *WAN) {
-		const keys, valueSize = 400, 20 << 10
-		healSlowly(t, x, "k", keys, valueSize, slowBandwidth/8)
-		before := bytesTo(x, "us")
-		awaitKeys(x, 10*time.Minute, keys)
-		if times := float64(bytesTo(x, "us")-before) / (keys * valueSize); times > 1.3 {
-			t.Errorf("the backlog crosses %.2f times", times)
-		}
-	}, func(o *node.Options) { o.Partitions = 256 })
+		t.Logf("the backlog crosses %.2f times", crossBacklog(t, x, slowBandwidth/8))
+	}, allPartitions, WithThreads(4))
 }
