@@ -53,6 +53,13 @@ type block struct {
 
 func (b block) unit() unit { return unit{calls: []call{b.call}} }
 
+// losesConsumerTo reports whether a command deletes the consumer of a blocked XREADGROUP. The read creates it anew
+// whenever it runs again, and shoal runs it after more changes of the stream than Redis does.
+func (b block) losesConsumerTo(c call) bool {
+	return b.call.name() == "xreadgroup" &&
+		slices.Equal(c.args, []string{"xgroup", "delconsumer", b.call.keys()[0], b.call.args[2], b.call.args[3]})
+}
+
 func (b block) run(t *trial) error {
 	if err := t.unblock(); err != nil {
 		return err

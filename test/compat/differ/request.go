@@ -70,7 +70,9 @@ func (r request) run(t *trial) error {
 		}
 		return nil
 	}
-	if u := r.units[0]; u.wrapper == inMulti && !u.atomicIn(t.scenario) { // the client could be served in its middle
+	u := r.units[0]
+	inSteps := u.wrapper == inMulti && !u.atomicIn(t.scenario) // a blocked client could be served in its middle
+	if inSteps || t.blocked != nil && slices.ContainsFunc(u.calls, t.blocked.losesConsumerTo) {
 		if err := t.unblock(); err != nil {
 			return err
 		}
