@@ -27,23 +27,25 @@ var age = regexp.MustCompile(`("idle"|"inactive")\W+?:\d+`)
 // position matches the fields of XINFO STREAM and XINFO GROUPS that decide the replies of other commands.
 var position = regexp.MustCompile(`"(name|last-generated-id|last-delivered-id)" \$"[^"]*"`)
 
+// ordered sorts the parts of a reply whose order is not specified.
+func ordered(compare string, r resptest.Reply) resptest.Reply {
+	switch {
+	case compare == unsorted:
+		return r.Sorted(1)
+	case compare == pairs:
+		return r.Sorted(2)
+	case compare == cursor && len(r.Items) == 2:
+		r.Items = []resptest.Reply{r.Items[0], r.Items[1].Sorted(1)}
+	case compare == cursors && len(r.Items) == 2:
+		r.Items = []resptest.Reply{r.Items[0], r.Items[1].Sorted(2)}
+	}
+	return r
+}
+
 // same compares what both servers answered to a call.
 func same(compare string, theirs, ours resptest.Reply) bool {
+	theirs, ours = ordered(compare, theirs), ordered(compare, ours)
 	switch compare {
-	case unsorted:
-		theirs, ours = theirs.Sorted(1), ours.Sorted(1)
-	case pairs:
-		theirs, ours = theirs.Sorted(2), ours.Sorted(2)
-	case cursor, cursors:
-		n := 1
-		if compare == cursors {
-			n = 2
-		}
-		for _, r := range []*resptest.Reply{&theirs, &ours} {
-			if len(r.Items) == 2 {
-				r.Items = []resptest.Reply{r.Items[0], r.Items[1].Sorted(n)}
-			}
-		}
 	case aged:
 		return age.ReplaceAllString(theirs.String(), "$1") == age.ReplaceAllString(ours.String(), "$1")
 	case placed:

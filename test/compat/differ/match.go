@@ -79,7 +79,7 @@ func (m *match) send(p pipeline) (*mismatch, error) {
 		if same(c.compare, theirs[i], ours[i]) {
 			continue
 		}
-		switch d := explanation(m.reference, c, theirs[i].String(), ours[i].String()); {
+		switch d := explanation(m.reference, c, theirs[i], ours[i]); {
 		case d == nil:
 			return &mismatch{c, theirs[i].String(), ours[i].String()}, nil
 		case d.last:
@@ -90,7 +90,8 @@ func (m *match) send(p pipeline) (*mismatch, error) {
 }
 
 // explanation returns the intended difference that two replies show, or nil.
-func explanation(reference references, c call, theirs, ours string) *difference {
+func explanation(reference references, c call, theirReply, ourReply resptest.Reply) *difference {
+	theirs, ours := ordered(c.compare, theirReply).String(), ordered(c.compare, ourReply).String()
 	for _, d := range differences {
 		if d.references&reference != 0 && d.explains(c, theirs, ours) {
 			d.seen.Add(1)

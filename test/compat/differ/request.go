@@ -225,7 +225,7 @@ func (t *trial) compare(a answer, theirs []resptest.Reply) error {
 		if same(c.compare, want[i], got[i]) {
 			continue
 		}
-		d := explanation(t.reference, c, want[i].String(), got[i].String())
+		d := explanation(t.reference, c, want[i], got[i])
 		if d != nil && d.last {
 			return errParted
 		}
