@@ -146,6 +146,7 @@ func TestKeyspaceEvents(t *testing.T) {
 				t.Error(got)
 			}
 		}
+		time.Sleep(3 * time.Second) // a new coordinator may repeat a recent expired event
 		n2.Stop()
 		n2.Up()
 		w.Together(10*time.Second, n1, n2, n3)
