@@ -83,7 +83,7 @@ func (d *decider) write(p *operation) step {
 	switch {
 	case len(c.Dots) == 0: // it only read
 		return d.confirm(p, res, oneRow(row))
-	case !d.eval.hasRoom(c):
+	case !d.eval.claimRoom(p.op, c):
 		return p.finish(noRoom())
 	case c.Conditional && !d.sites.decides(p.op, &p.origin, nil):
 		if next := d.remote.withoutVote(p, !c.Removes()); next != stepDecide {

@@ -59,14 +59,14 @@ func (e *Evaluator) evalRead(now int64, op *wire.Op, row causal.Row) wire.Result
 	return wire.Reply(e.run(now, op, row).Reply)
 }
 
-// hasRoom reports whether the disk can hold what a command wrote. A tick whose writes do not fit cannot end.
-func (e *Evaluator) hasRoom(c *types.Call) bool {
-	return e.runner.HasRoom(types.Change{After: c.After})
+// claimRoom claims disk space for what a command wrote, and reports whether there is enough.
+func (e *Evaluator) claimRoom(op *wire.Op, c *types.Call) bool {
+	return e.runner.ClaimRoom(types.Change{Key: op.Key, After: c.After})
 }
 
 func noRoom() wire.Result { return wire.Result{Status: wire.Failed, Err: runner.ErrNoRoom} }
 
-// commit issues the dots of what a command wrote, and stores it. Before a first attempt, the caller checks hasRoom.
+// commit issues the dots of what a command wrote, and stores it. Before a first attempt, the caller calls claimRoom.
 func (e *Evaluator) commit(op *wire.Op, c *types.Call) {
 	rep := e.store.Replica(op.Partition)
 	for range c.Dots {
@@ -190,7 +190,7 @@ func (e *Evaluator) issueAll(op *wire.Op, g *group, res wire.Result) (wire.Resul
 	if text := e.runner.TooLarge(changes, nil); text != "" {
 		return wire.Result{Status: wire.Failed, Err: text}, nil
 	}
-	if len(g.dots) == 0 && !e.runner.HasRoom(changes...) { // after a first attempt, the error would be untrue
+	if len(g.dots) == 0 && !e.runner.ClaimRoom(changes...) { // after a first attempt, the error would be untrue
 		return noRoom(), nil
 	}
 	rep := e.store.Replica(op.Partition)

@@ -71,7 +71,7 @@ func (m *Machine) startWrite(op *wire.Op, o origin, owners []ring.NodeID) {
 	}
 	res := wire.Reply(c.Reply)
 	if len(c.Dots) > 0 {
-		if !m.Eval.hasRoom(c) {
+		if !m.Eval.claimRoom(op, c) {
 			m.deliver(o, noRoom())
 			return
 		}

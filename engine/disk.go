@@ -28,20 +28,26 @@ type disk struct {
 	tables    atomic.Int64 // bytes of the sorted store
 	uses      []diskUse    // by store
 
-	free     atomic.Int64 // bytes, without the workspace
+	free     atomic.Int64 // bytes for large writes: without the workspace, and what checkpoints need beyond it
 	measured atomic.Bool  // free is known
+	claimed  atomic.Int64 // bytes of free that large writes are about to take; see claims.go
 
 	judging sync.Mutex // guards the rest
 	lowAt   int64      // when the level was last above wire.SpaceAmple
 	ceiling int64      // bytes of data above which space is scarce; set when it becomes low
+	// lastCeiling is the same for wire.SpaceForRemovals, in unclaimed bytes. Large writes that were under way when space
+	// became low can pass any such limit on all owners at once, and then no owner would take a deletion.
+	lastCeiling int64
 }
 
 const cacheLine = 64
 
 // diskUse is what one store has last reported, in bytes.
 type diskUse struct {
-	surplus atomic.Int64 // what the disk gains when the log is in the sorted store, and is down to two files
-	data    atomic.Int64 // rows and hints
+	surplus   atomic.Int64 // what the disk gains when the log is in the sorted store, and is down to two files
+	logged    atomic.Int64 // the log's records, which checkpoints will write again
+	data      atomic.Int64 // rows and hints
+	unclaimed atomic.Int64 // data, less all that large writes have added to it
 }
 
 const (
@@ -55,27 +61,30 @@ func reserveOf(o *Options, tables int64) int64 { return o.ReserveBytes + tables/
 
 func (d *disk) space() wire.DiskSpace { return wire.DiskSpace(d.level.Load()) }
 
-// measure renews the verdict, unless another store is doing so.
-func (d *disk) measure(now int64) {
+// measure renews the verdict, unless another store is doing so. It reports whether it has.
+func (d *disk) measure(now int64) bool {
 	if !d.judging.TryLock() {
-		return
+		return false
 	}
 	defer d.judging.Unlock()
 	avail, known := d.reclaimer.available()
 	if !known {
-		return
+		return false
 	}
-	d.free.Store(avail - d.reclaimer.workspace.Held())
-	d.measured.Store(true)
 	// Unlike the current free space, this estimate changes smoothly, so equal nodes become low together.
-	free, data := avail, int64(0)
+	free := avail
+	var logged, data, unclaimed int64
 	for i := range d.uses {
 		free += d.uses[i].surplus.Load()
+		logged += d.uses[i].logged.Load()
 		data += d.uses[i].data.Load()
+		unclaimed += d.uses[i].unclaimed.Load()
 	}
+	d.free.Store(avail - max(logged, d.reclaimer.workspace.Held()))
+	d.measured.Store(true)
 	tables := d.tables.Load()
 	reserve := reserveOf(d.opt, tables)
-	level := d.judge(free-d.segments*4/5, avail, reserve, data)
+	level := d.judge(free-d.segments*4/5, avail, reserve, data, unclaimed)
 	if level != d.space() {
 		d.level.Store(uint32(level))
 	}
@@ -86,19 +95,21 @@ func (d *disk) measure(now int64) {
 	tight := min(free, avail) < reserve+margin || d.lowAt > 0 && now < d.lowAt+tightAfter
 	d.reclaimer.sorted.SetTight(tight, tight && avail < min(tables, largeCompaction)+reserve/2)
 	d.reclaimer.set(tight, level > wire.SpaceAmple)
+	return true
 }
 
-// judge returns the level. free excludes what the logs will need, avail does not, and data is the size of rows and
-// hints.
-func (d *disk) judge(free, avail, reserve, data int64) wire.DiskSpace {
+// judge returns the level. free excludes what the logs will need, avail does not, and data and unclaimed are those
+// of diskUse.
+func (d *disk) judge(free, avail, reserve, data, unclaimed int64) wire.DiskSpace {
 	if free >= reserve && avail >= reserve*3/4 {
 		return wire.SpaceAmple
 	}
 	if d.space() == wire.SpaceAmple {
-		d.ceiling = data + min(max(free-reserve*3/4, reserve/16), reserve/4)
+		slack := min(max(free-reserve*3/4, reserve/16), reserve/4)
+		d.ceiling, d.lastCeiling = data+slack, unclaimed+slack+reserve/4
 	}
 	switch {
-	case data > d.ceiling+reserve/4:
+	case unclaimed > d.lastCeiling:
 		return wire.SpaceForRemovals
 	case data > d.ceiling || avail < reserve/16:
 		return wire.SpaceScarce

@@ -77,7 +77,7 @@
 // Space reports a full disk while a reserve is still free, within which deletions free space (disk.go, reclaimer.go).
 // Full reports that the log cannot grow, while the current segment still holds the writes in progress. Reads continue,
 // nothing is lost, and both states clear when space is freed. Small files can be written even without free space
-// (engine/files). Fits reports whether a large write has room. A failed fsync, or any other failed write, stops all
+// (engine/files). A large write claims its room first (claims.go). A failed fsync, or any other failed write, stops all
 // stores.
 //
 // # Concurrency

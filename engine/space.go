@@ -19,6 +19,8 @@ type space struct {
 	measuredAt int64
 	tablesAt   int64 // when the sorted store was last measured; it also shrinks between checkpoints
 	logged     int64 // bytes in the log at that time
+	claimed    int64 // this store's part of disk.claimed
+	granted    int64 // how much the data has grown under claims, in all
 
 	stored      int64     // see storedBytes; at the last measurement
 	removed     []removal // that no checkpoint has covered, oldest first
@@ -47,29 +49,19 @@ func (s *Store) Space() wire.DiskSpace {
 	return s.disk.space()
 }
 
-// largeWrite is the size from which a write is compared with the free space. The reserve covers smaller ones.
-const largeWrite = 1 << 20
-
-// Fits reports whether the disk has room for that many more bytes. Callers check it before a large write, because a
-// tick that does not fit cannot end. It is cheap, and lags other users of the disk by a call of Maintain.
-func (s *Store) Fits(bytes int) bool {
-	if bytes < largeWrite || !s.disk.measured.Load() {
-		return true
-	}
-	unmeasured := max(0, s.wal.Bytes()-s.space.logged) + int64(s.tick.Len())
-	return int64(bytes)+unmeasured+leastFree <= s.disk.free.Load()
-}
-
-// watch measures the disk after every twentieth of a segment's file.
+// watch measures the disk after every twentieth of a segment's file, and after a large write.
 func (x *space) watch() {
-	if grown := x.wal.Bytes() - x.logged; grown < 0 || grown >= x.wal.SegmentSpace()/20 {
+	if grown := x.wal.Bytes() - x.logged; grown < 0 || grown >= x.wal.SegmentSpace()/20 || x.claimed > 0 {
 		x.measure()
 	}
 }
 
+// measure renews the verdict. No tick may be in progress.
 func (x *space) measure() {
 	x.report()
-	x.disk.measure(x.measuredAt)
+	if x.disk.measure(x.measuredAt) {
+		x.releaseClaims()
+	}
 	x.tight = x.disk.reclaimer.tight.Load()
 	x.wal.SetTight(x.tight)
 }
@@ -80,7 +72,11 @@ func (x *space) report() {
 	x.disk.reclaimer.owe(x.noteRemovals(x.storedBytes(), x.wal.Segment(), x.rows.SpilledTo()))
 	use := &x.disk.uses[x.id.index]
 	use.surplus.Store(x.wal.OnDisk() - 2*x.wal.SegmentSpace() - x.logged)
-	use.data.Store(x.stats.bytes.Load() + x.stats.hintBytes.Load())
+	use.logged.Store(x.logged)
+	data := x.stats.bytes.Load() + x.stats.hintBytes.Load()
+	grown := data - use.data.Swap(data)
+	x.granted += min(max(0, grown), x.claimed)
+	use.unclaimed.Store(data - x.granted)
 }
 
 // storedBytes estimates the size of everything that the sorted store has or will get, without garbage.

@@ -62,6 +62,17 @@ func (t *Text) changed() (list []span) {
 	return merged
 }
 
+// ChangedBytes returns at least the size of the ranges that a patch would hold, without making one.
+func (t *Text) ChangedBytes() (n int) {
+	if t.base == (Dot{}) {
+		return t.size
+	}
+	for s := t.changes; s != nil; s = s.before {
+		n += s.to - s.from
+	}
+	return min(n, t.size)
+}
+
 // settled returns the Text without a record of its changes.
 func (t *Text) settled() *Text {
 	if t.base == (Dot{}) {

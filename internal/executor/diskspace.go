@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"shoal/engine"
 	"shoal/internal/script"
 	"shoal/internal/strong"
 	"shoal/internal/wire"
@@ -12,15 +13,44 @@ import (
 type missedCopy struct {
 	bytes int
 	until int64 // when the member tries to catch up even without that room, because the rows may be gone
+	wait  int64 // that led to until
 }
 
-// missedCopyWait is the longest time, in ms, for which one such frame makes the member abstain.
-const missedCopyWait = 60_000
+// The times, in ms, for which the member abstains. The first is short, because several large writes at once can make a
+// quorum of the owners abstain. It doubles while frames keep being missed.
+const firstMissedWait, longestMissedWait = 4000, 60_000
+
+// note records a frame of which that many bytes did not fit.
+func (m *missedCopy) note(now int64, bytes int) {
+	m.bytes = bytes
+	switch {
+	case now < m.until:
+		return
+	case m.wait > 0 && now < m.until+longestMissedWait:
+		m.wait = min(2*m.wait, longestMissedWait)
+	default:
+		m.wait = firstMissedWait
+	}
+	m.until = now + m.wait
+}
+
+// claimRoom implements runner.Config.Claim. A write takes its size in the log and again in a checkpoint, and a strong
+// database also logs it as an entry. The other owners only need room in their logs: see copiedBytes.
+func (x *Executor) claimRoom(key []byte, bytes int, isStrong bool) bool {
+	logged := bytes
+	if isStrong {
+		logged += bytes
+	}
+	if logged >= engine.LargeWrite && x.member.TooLargeForOwners(x.member.HomeSlot(key), logged) {
+		return false
+	}
+	return x.store.Claim(logged + bytes)
+}
 
 // expectCopies is called before the member gets a frame of which it may store that many bytes.
 func (x *Executor) expectCopies(now int64, bytes int) {
-	if !x.store.Fits(bytes) {
-		x.ticks.missed = missedCopy{bytes: bytes, until: now + missedCopyWait}
+	if !x.store.Claim(bytes) {
+		x.ticks.missed.note(now, bytes)
 		x.checkDiskSpace(now)
 	}
 }
@@ -48,10 +78,14 @@ func (x *Executor) diskSpace(now int64) wire.DiskSpace {
 	return x.store.Space()
 }
 
-// checkDiskSpace tells the member how much room the disk has, and logs each change.
+// checkDiskSpace tells the member and its peers how much room the disk has, and logs each change of the level.
 func (x *Executor) checkDiskSpace(now int64) {
 	if x.service.closed {
 		return
+	}
+	if bits := wire.RoomBits(x.store.Room()); bits != x.ticks.roomBits {
+		x.ticks.roomBits = bits
+		x.sendHeader()
 	}
 	disks := &x.member.Disks
 	changed := x.member.CheckDiskSpace(now, x.diskSpace(now))

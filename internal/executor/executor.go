@@ -127,7 +127,7 @@ func (x *Executor) newMember(cfg member.Config, send func(ring.NodeID, ring.Span
 	cfg.Installed, cfg.Removed = x.onInstalled, x.onRemoved
 	cfg.Coord.Scripts, cfg.Coord.Keys, cfg.Coord.LongRuns = x.long.evaluator, x.store, maxLongRuns(x.span.Of())
 	cfg.Coord.Prewrite, cfg.Coord.Miscounts = x.store.Prewrite, x.store.Holes.Miscounts
-	cfg.Coord.Entries, cfg.Coord.Fits = x.store, x.store.Fits
+	cfg.Coord.Entries, cfg.Coord.Fits, cfg.Coord.Claim = x.store, x.store.Fits, x.claimRoom
 	cfg.StrongStore = strongStore{x.store}
 	cfg.Frames.Emit = func(to ring.NodeID, span ring.Span, frame []byte) {
 		x.ticks.framesSent++

@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"shoal/engine"
 	"shoal/internal/causal"
 	"shoal/internal/pubsub"
 	"shoal/internal/transport/tcp"
@@ -53,7 +54,7 @@ func (x *Executor) onFrame(source tcp.Source, frame []byte, more bool) {
 		if h.State&wire.StateBusy != 0 {
 			x.demand.peerIsBusy(now)
 		}
-		if !x.store.Fits(2 * len(frame)) { // no frame takes more, so most need no closer look
+		if 2*len(frame) >= engine.LargeWrite { // no frame takes more, so most need no closer look
 			x.expectCopies(now, copiedBytes(msgs))
 		}
 		if x.member.Admit(now, from, h.Epoch, msgs) {

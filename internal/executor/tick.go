@@ -20,6 +20,7 @@ type tickState struct {
 	diskShort bool         // as the clients were last told
 	events    types.Events // as the member was last told
 	missed    missedCopy
+	roomBits  uint32 // see wire.RoomBits
 	group     groupCommit
 	resumed   []*batch // a spare list that only the event loop uses, without the lock
 
@@ -183,7 +184,7 @@ func (x *Executor) keepLocks() {
 // header returns the header of this tick's frames.
 func (x *Executor) header() wire.Header {
 	h := x.member.Header(x.clock.Now())
-	h.State |= x.evictor.stateBits()
+	h.State |= x.evictor.stateBits() | x.ticks.roomBits
 	if x.demand.busy {
 		h.State |= wire.StateBusy
 	}

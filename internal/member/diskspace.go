@@ -27,6 +27,7 @@ type Disks struct {
 	abstains bool
 	judgedAt int64
 	peers    map[ring.NodeID]wire.DiskSpace // connected ones without ample space
+	rooms    map[ring.NodeID]int64          // connected ones whose room for large writes is limited, in bytes
 }
 
 // update records the disk's state. That can change with every tick, so an improvement counts only after a while: each
@@ -65,11 +66,17 @@ func (d *Disks) dispensable() bool {
 	return true
 }
 
-func (d *Disks) heard(peer ring.NodeID, space wire.DiskSpace) {
-	if space > wire.SpaceAmple {
+// heard takes a peer's Header.State, or 0 if it has disconnected.
+func (d *Disks) heard(peer ring.NodeID, state uint32) {
+	if space := wire.DiskSpaceOf(state); space > wire.SpaceAmple {
 		d.peers[peer] = space
 	} else if len(d.peers) > 0 {
 		delete(d.peers, peer)
+	}
+	if room, limited := wire.RoomOf(state); limited {
+		d.rooms[peer] = room
+	} else if len(d.rooms) > 0 {
+		delete(d.rooms, peer)
 	}
 }
 
@@ -93,10 +100,7 @@ func (d *Disks) Shortage(owners []ring.NodeID, strong bool) wire.DiskSpace {
 	if r == nil || !d.AnyShort() {
 		return wire.SpaceAmple
 	}
-	need := d.w.Of(len(owners))
-	if strong {
-		need = len(owners)/2 + 1
-	}
+	need := d.quorumOf(owners, strong)
 	var buffer [8]wire.DiskSpace
 	levels, short := buffer[:0], 0
 	for _, o := range owners {
@@ -125,6 +129,28 @@ func (d *Disks) Shortage(owners []ring.NodeID, strong bool) wire.DiskSpace {
 	}
 	slices.Sort(levels)
 	return levels[need-1]
+}
+
+func (d *Disks) quorumOf(owners []ring.NodeID, strong bool) int {
+	if strong {
+		return len(owners)/2 + 1
+	}
+	return d.w.Of(len(owners))
+}
+
+// tooLarge reports whether so many of the given nodes lack room for that many bytes that a write would miss its quorum.
+// They would abstain, and then take no deletions either.
+func (d *Disks) tooLarge(owners []ring.NodeID, strong bool, bytes int64) bool {
+	short, able := 0, 0
+	for _, o := range owners {
+		switch room, limited := d.rooms[o]; {
+		case limited && room < bytes:
+			short++
+		case o == d.self || d.isUp(o):
+			able++
+		}
+	}
+	return short > 0 && able < d.quorumOf(owners, strong)
 }
 
 func (d *Disks) spaceOf(id ring.NodeID) (space wire.DiskSpace, live bool) {

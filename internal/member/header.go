@@ -35,7 +35,7 @@ func (m *Member) OnHeader(now int64, from ring.NodeID, h wire.Header, quick bool
 	m.Coord.View.Heard(now, from, h.HLC)
 	m.Coord.View.SetSkewed(from, h.State&wire.StateNoCoordinate != 0)
 	m.Coord.View.Full(from, h.State&wire.StateDiskFull != 0)
-	m.Disks.heard(from, wire.DiskSpaceOf(h.State))
+	m.Disks.heard(from, h.State)
 }
 
 // Resign makes a member that is about to stop give up its leases and partitions: see coord.Election.HandedOver.

@@ -162,14 +162,28 @@ func (m *Member) SeesAllWrites(shard ring.Partition) bool {
 
 // DiskShortage is Disks.Shortage for the keys of a home slot.
 func (m *Member) DiskShortage(slot ring.Slot) wire.DiskSpace {
-	r := m.Map()
-	if r == nil || !m.Disks.AnyShort() {
+	if m.Map() == nil || !m.Disks.AnyShort() {
 		return wire.SpaceAmple
 	}
+	return m.Disks.Shortage(m.storersOf(slot))
+}
+
+// TooLargeForOwners reports whether too few owners of a home slot have room for a copy that takes that many bytes.
+func (m *Member) TooLargeForOwners(slot ring.Slot, bytes int) bool {
+	if m.Map() == nil {
+		return false
+	}
+	owners, isStrong := m.storersOf(slot)
+	return m.Disks.tooLarge(owners, isStrong, int64(bytes))
+}
+
+// storersOf returns the owners of a home slot in this site, or the voters if it is that of a strong database.
+func (m *Member) storersOf(slot ring.Slot) (_ []ring.NodeID, isStrong bool) {
+	r := m.Map()
 	for db := range ring.Databases {
 		if ring.SlotOfDatabase(db) == slot && r.RaftDatabases().Has(db) {
-			return m.Disks.Shortage(strong.Voters(r, db), true)
+			return strong.Voters(r, db), true
 		}
 	}
-	return m.Disks.Shortage(m.SiteMap().OwnersOf(r.PartitionOfSlot(slot)), false)
+	return m.SiteMap().OwnersOf(r.PartitionOfSlot(slot)), false
 }

@@ -141,6 +141,7 @@ func New(cfg Config, store Store) *Member {
 	m.Disks = Disks{
 		self: cfg.Self, after: cfg.SpaceAfter, w: cfg.Coord.W, sloppy: !cfg.Coord.Strict,
 		ringMap: m.SiteMap, isUp: m.Connected, peers: map[ring.NodeID]wire.DiskSpace{},
+		rooms: map[ring.NodeID]int64{},
 	}
 	m.store = &notifyingStore{Store: store, disk: &m.Disks}
 	store = backgroundStore{m.store, wire.SpaceScarce}
@@ -260,7 +261,7 @@ func (m *Member) Up(now int64, peer ring.NodeID, boot causal.Actor, level ring.L
 // Down records that a peer disconnected. No state of this connection may carry over to the next.
 func (m *Member) Down(now int64, peer ring.NodeID) {
 	m.Clock.forget(peer)
-	m.Disks.heard(peer, wire.SpaceAmple)
+	m.Disks.heard(peer, 0)
 	m.checkClock(now)
 	m.Coord.Down(now, peer)
 	m.forgetSiteState(now, peer)

@@ -30,31 +30,36 @@ func (r *Runner) TooLarge(changes []types.Change, before func(key []byte) causal
 	return ""
 }
 
-// ErrNoRoom is the error of a write for which HasRoom is false.
-const ErrNoRoom = "MISCONF the write is too large for the free disk space of the node that coordinates it: write " +
+// ErrNoRoom is the error of a write for which ClaimRoom is false.
+const ErrNoRoom = "MISCONF the write is too large for the free disk space of the key's owners: write " +
 	"less at once, delete keys, or free disk space"
 
-// HasRoom reports whether this node's disk can hold the changes of one operation. They take their size in the log and
-// again in a checkpoint. A strong database also logs them as an entry.
-func (r *Runner) HasRoom(changes ...types.Change) bool {
-	copies, whole, written := 2, 0, 0
-	if r.Rules.Strong {
-		copies++
-	}
-	for i := range changes {
-		whole += changes[i].After.Bytes()
-	}
-	if r.cfg.HasRoomFor(copies * whole) { // which spares the work for the deltas
+// smallChanges is the size of rows below which ClaimRoom does not ask how little of them has changed.
+const smallChanges = 256 << 10
+
+// ClaimRoom claims disk space for the changes of one operation, and reports whether there is enough.
+func (r *Runner) ClaimRoom(changes ...types.Change) bool {
+	if r.cfg.Claim == nil {
 		return true
 	}
+	bytes := 0
 	for i := range changes {
-		written += writtenBytes(changes[i].After)
+		bytes += changes[i].After.Bytes()
 	}
-	return r.cfg.HasRoomFor(copies * written)
+	if bytes >= smallChanges {
+		bytes = 0
+		for i := range changes {
+			bytes += writtenBytes(changes[i].After)
+		}
+	}
+	return r.cfg.Claim(changes[0].Key, bytes, r.Rules.Strong)
 }
 
 // writtenBytes returns how much of a changed row's values is logged.
 func writtenBytes(row causal.Row) int {
+	if row.Text != nil {
+		return row.Text.ChangedBytes()
+	}
 	if delta, ok := row.ToDelta(); ok {
 		return delta.Bytes()
 	}

@@ -49,3 +49,24 @@ const (
 	StateDiskLow    uint32 = 1 << 8
 	StateDiskScarce uint32 = 1 << 9
 )
+
+// Six bits of Header.State report the sender's room for large writes: one more than its whole units, or 0 for any
+// amount. Earlier releases send 0, and ignore the bits.
+const (
+	roomShift, roomMask = 10, 1<<6 - 1
+	roomUnit            = 16 << 20
+)
+
+// RoomBits returns the bits of Header.State for that many bytes of room.
+func RoomBits(bytes int64) uint32 {
+	if units := max(0, bytes) / roomUnit; units < roomMask {
+		return uint32(units+1) << roomShift
+	}
+	return 0
+}
+
+// RoomOf returns the least room that Header.State reports, in bytes; limited is false for any amount.
+func RoomOf(state uint32) (bytes int64, limited bool) {
+	code := int64(state >> roomShift & roomMask)
+	return (code - 1) * roomUnit, code > 0
+}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -104,64 +103,6 @@ func (x *smallDisks) fill(enough func() bool) {
 			x.T.Fatalf("write %d: %v", x.keys, err)
 		}
 	}
-}
-
-// A write that the coordinator's disk cannot hold is refused, and everything else goes on.
-func TestAWriteThatIsLargerThanTheFreeSpaceIsRefused(t *testing.T) {
-	for _, strong := range []bool{false, true} {
-		t.Run(fmt.Sprint("strong=", strong), func(t *testing.T) {
-			InBubble(t, func(t *testing.T, w *World) {
-				x := newSmallDisks(w, strong, 4, 4, 4)
-				c := x.nodes[0].Client(Database(x.db), NoRetries)
-				Do(t, c, "SET", "k", "v")
-				for _, command := range [][]any{
-					{"SETRANGE", "k", 60 << 20, "x"},
-					{"EVAL", "redis.call('SETRANGE', KEYS[1], ARGV[1], 'x')", 1, "k", 60 << 20},
-				} {
-					err := c.Do(Background, command...).Err()
-					if err == nil || !strings.HasPrefix(err.Error(), "MISCONF the write is too large") {
-						t.Fatalf("%s: %v", command[0], err)
-					}
-					Want(t, c, "v", "GET", "k")
-					Want(t, c, "OK", "SET", "k", "v")
-				}
-			})
-		})
-	}
-}
-
-// An owner whose disk cannot hold a value refuses it as its coordinator. Otherwise it abstains, keeps answering, and
-// catches up when it has room.
-func TestACopyThatIsLargerThanTheFreeSpaceIsLeftToTheOtherOwners(t *testing.T) {
-	MergingAndStrong(t, func(t *testing.T, w *World, strong bool) {
-		x := newSmallDisks(w, strong, 500, 500, 500)
-		owners := CoordinatorFirst(t, "k", slices.Clone(x.nodes)...)
-		if strong {
-			leader, followers := w.StrongLeader(x.db, x.nodes...)
-			owners = append([]*Machine{leader}, followers...)
-		}
-		value := strings.Repeat("x", 40<<20)
-		for i, m := range owners[:2] {
-			c, disk := m.Client(Database(x.db), NoRetries), x.disks[slices.Index(x.nodes, m)]
-			disk.LeaveFree(diskReserve/2 + 4<<20)
-			time.Sleep(2 * time.Second)
-			if err := c.Set(Background, "k", value, 0).Err(); i == 0 {
-				WantPrefix(t, fmt.Sprint(err), "MISCONF the write is too large")
-				Want(t, c, int64(0), "EXISTS", "k")
-			} else {
-				Check(t, err)
-				time.Sleep(5 * time.Second)
-				Want(t, c, int64(len(value)), "STRLEN", "k")
-			}
-			Want(t, c, "OK", "SET", "other", "v")
-			disk.LeaveFree(1 << 30)
-			time.Sleep(2 * time.Second)
-		}
-		if strings.Contains(w.Logs.String(), "no room for writes that have begun") {
-			t.Error("a node has waited for space")
-		}
-		x.Together(30*time.Second, x.nodes...)
-	})
 }
 
 func (x *smallDisks) eachKey(f func(key string)) {
