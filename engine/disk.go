@@ -28,7 +28,7 @@ type disk struct {
 	tables    atomic.Int64 // bytes of the sorted store
 	uses      []diskUse    // by store
 
-	free     atomic.Int64 // bytes for large writes: without the workspace, and what checkpoints need beyond it
+	free     atomic.Int64 // bytes for large writes, after the workspace or what checkpoints need
 	measured atomic.Bool  // free is known
 	claimed  atomic.Int64 // bytes of free that large writes are about to take; see claims.go
 

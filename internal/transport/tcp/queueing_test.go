@@ -78,7 +78,7 @@ func TestOneBrokenConnectionIsNoticedWhileTheOthersAreBusy(t *testing.T) {
 		defer a.Close()
 		defer b.Close()
 		last.Load().lost.Store(true)
-		for range (farSilence*DefaultDownAfter + DefaultPingEvery) / (10 * time.Millisecond) {
+		for range (queuedSilence*farSilence*DefaultDownAfter + DefaultPingEvery) / (10 * time.Millisecond) {
 			for i := range farExecutors {
 				a.Send(b.id, ring.SpanAt(i, farExecutors), unitOf([]byte("frame")))
 				b.Send(a.id, ring.SpanAt(i, farExecutors), unitOf([]byte("frame")))

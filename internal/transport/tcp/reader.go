@@ -26,10 +26,10 @@ type reader struct {
 	max     int
 	onPing  func() // may be nil
 
-	onPosition func(uint64) // nil: positions are ignored
-	flow       *flow        // nil: the peer is in this site
-	group      *arrivals    // nil: it is, or this is its only connection
-	mark       uint64       // from group.onBytes
+	onPosition func(uint64)  // nil: positions are ignored
+	flow       *flow         // nil: the peer is in this site
+	group      *arrivals     // nil: it is, or this is its only connection
+	heard      time.Duration // from group.onBytes
 }
 
 func newReader(conn net.Conn, maxFrame int, silence time.Duration) *reader {
@@ -64,9 +64,6 @@ func (rd *reader) next() ([]byte, error) {
 		if h.kind == typeReceipt {
 			if rd.flow != nil {
 				rd.flow.onReceipt(payload)
-			}
-			if rd.group != nil {
-				rd.group.onHeartbeat()
 			}
 			continue
 		}
@@ -147,7 +144,7 @@ func (rd *reader) need(n int) error {
 	return nil
 }
 
-// read reads from the connection, beyond its deadline while it is queued behind the peer's other connections.
+// read reads from the connection, beyond its deadline while the peer's other connections receive bytes.
 func (rd *reader) read(b []byte) (int, error) {
 	for {
 		got, err := rd.conn.Read(b)
@@ -155,13 +152,13 @@ func (rd *reader) read(b []byte) (int, error) {
 		case rd.group == nil:
 			return got, err
 		case got > 0:
-			rd.mark = rd.group.onBytes()
+			rd.heard = rd.group.onBytes()
 			return got, err
 		case !errors.Is(err, os.ErrDeadlineExceeded):
 			return 0, err
 		}
-		deadline, queued := rd.group.queuedUntil(rd.mark, rd.silence)
-		if !queued {
+		deadline := rd.group.deadline(rd.heard, rd.silence)
+		if !time.Now().Before(deadline) {
 			return 0, err
 		}
 		if err := rd.conn.SetReadDeadline(deadline); err != nil {
