@@ -36,6 +36,9 @@ func (r *responder) storeCopy(from ring.NodeID, it *wire.Message) {
 		case err != nil:
 			r.Stats.Unreadable++
 			result.refusal = wire.FlagRefused
+			if r.crossing.hasCrossed(from, it.ID) { // no other owner in this site gets it
+				r.crossing.passOn(it, wire.FlagMayDepend)
+			}
 		case it.Has(wire.FlagMayDepend) && rep.Voids(own, *in):
 			result.refusal = wire.FlagRefused
 		case !vote && r.bufferDelta(from, it, own, 0):

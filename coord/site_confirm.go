@@ -44,7 +44,7 @@ func (c *confirmer) start(p *operation) step {
 		x.dots = append(x.dots, row.Vector...)
 	}
 	x.dots = slices.DeleteFunc(x.dots, func(d causal.Dot) bool { return !rep.Clock.Contains(d) })
-	if w := p.far.awaited; w != nil && len(w.keys) > 0 && c.store.Full() { // it has only passed the copies on
+	if w := p.far.awaited; w != nil && len(w.keys) > 0 && !c.canStore(w) {
 		x.own = 0
 		for _, k := range w.keys {
 			x.dots = append(x.dots, k.Vector...)

@@ -40,6 +40,8 @@ type awaitedWrites struct {
 	keys  []wire.KeyVector
 	large bool // the rows should not be requested whole
 	until int64
+
+	unreadable bool // this node cannot store the writes to one of the keys, because its row is corrupt
 }
 
 // namedKeys is the keys that an operation names, in memory of their own.
@@ -111,10 +113,14 @@ func (f *follower) arrived(w *awaitedWrites) bool {
 		}
 		row, err := f.store.Look(w.slot.WithKey(k.Key))
 		missing := func(d causal.Dot) bool { return !row.Vector.Covers(d) && !rep.Clock.Contains(d) }
-		return err != nil || !slices.ContainsFunc(k.Vector, missing)
+		w.unreadable = w.unreadable || err != nil
+		return err == nil && !slices.ContainsFunc(k.Vector, missing)
 	})
 	return len(w.keys) == 0
 }
+
+// canStore reports whether this node can store the awaited writes. Otherwise it only passes their copies on.
+func (l *local) canStore(w *awaitedWrites) bool { return !w.unreadable && !l.store.Full() }
 
 // cannotFollow reports whether this node's disk is full, and another owner's is not. A request from another site must
 // then be sent to that one: handed over from here, it would arrive without the writes that it follows.
@@ -152,7 +158,7 @@ func (f *follower) start(p *operation) step {
 
 func (f *follower) progress(p *operation) step {
 	w := p.far.awaited
-	if f.now >= w.until || f.arrived(w) || f.store.Full() { // the confirmer asks the other owners for the rest
+	if f.now >= w.until || f.arrived(w) || !f.canStore(w) { // the confirmer asks the other owners for the rest
 		return f.expire(p)
 	}
 	if w.large && f.buffer.Fetch != nil {

@@ -133,6 +133,14 @@ func (h *history) command(name string, args ...string) *operation {
 
 // The disk of the owner that has sent a command home fills before the command's copy returns.
 func TestAHomeCommandIsSeenAlthoughItsRelayRunsOutOfDisk(t *testing.T) {
+	popThroughFailingRelay(t, func(h *history, relay int) { h.setFull(h.nodes[relay], true) })
+}
+
+func TestAHomeCommandIsSeenAlthoughItsRelayHasACorruptRow(t *testing.T) {
+	popThroughFailingRelay(t, func(h *history, relay int) { h.corruptAt(relay, h.keys[0]) })
+}
+
+func popThroughFailingRelay(t *testing.T, fail func(h *history, relay int)) {
 	h, _, away := twoSites(t, ring.ByCommand)
 	h.finish(away[1], h.command("rpush", "job"))
 	h.advance(h.now + 500)
@@ -140,7 +148,7 @@ func TestAHomeCommandIsSeenAlthoughItsRelayRunsOutOfDisk(t *testing.T) {
 		pop := h.command("lpop")
 		h.start(away[1], pop)
 		h.advance(h.now + 35)
-		h.setFull(h.nodes[away[0]], true)
+		fail(h, away[0])
 		h.until("the pop is answered", func() bool { return pop.done })
 		if left := h.finish(away[1], h.command("llen")); string(pop.result.Value) != "job" || left.result.Int != 0 {
 			t.Fatalf("LPOP returned %q, and the list then has %d elements", pop.result.Value, left.result.Int)
