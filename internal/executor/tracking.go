@@ -30,6 +30,13 @@ func (s *store) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	s.changed(ref.Key)
 }
 
+// Mark records writes that this node has missed, and whose values are gone. A client may have read them through another
+// owner.
+func (s *store) Mark(ref wire.Ref, dots []causal.Dot) {
+	s.Store.Mark(ref, dots)
+	s.changed(ref.Key)
+}
+
 // Append is Put for another owner's log entry.
 func (s *store) Append(c *shipping.Copy) bool {
 	stored := s.Store.Append(c)
