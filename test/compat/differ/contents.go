@@ -68,10 +68,11 @@ func readContents(c *resptest.Client) (contents, error) {
 		return nil, err
 	}
 	var calls []call
+	var subjects []string // the key of each call, which is not the first argument of XINFO
 	commands = nil
 	for i, key := range keys {
 		for _, c := range describe(key, types[i].Text) {
-			calls, commands = append(calls, c), append(commands, c.args)
+			calls, commands, subjects = append(calls, c), append(commands, c.args), append(subjects, key)
 		}
 	}
 	replies, err := c.Do(commands)
@@ -86,7 +87,7 @@ func readContents(c *resptest.Client) (contents, error) {
 		if strings.HasPrefix(reply.Text, "HYLL") && len(reply.Text) >= 16 {
 			reply.Text = reply.Text[:8] + reply.Text[16:] // without the cached estimate
 		}
-		all[calls[i].key()] = append(all[calls[i].key()], observation{calls[i], reply})
+		all[subjects[i]] = append(all[subjects[i]], observation{calls[i], reply})
 	}
 	return all, nil
 }

@@ -36,7 +36,10 @@ func (e expiring) run(t *trial) error {
 			return err
 		}
 	}
-	if err := e.request.run(t); err != nil {
+	t.expiring = true
+	err := e.request.run(t)
+	t.expiring = false
+	if err != nil {
 		return err
 	}
 	if e.probe[0] == "hexists" {
@@ -47,6 +50,13 @@ func (e expiring) run(t *trial) error {
 		return fmt.Errorf("redis-server: %w", err)
 	}
 	return t.checkOthers()
+}
+
+// awaitExpiry lets the TTL pass that the current request may have set, so that no key expires while it is read.
+func (t *trial) awaitExpiry() {
+	if t.expiring {
+		t.pause(2 * shortTTL)
+	}
 }
 
 // memoryLimit is an episode in which the nodes are above maxmemory and may not evict. Redis has no limit, and does not

@@ -26,6 +26,7 @@ type trial struct {
 
 	change        *change // nil while the cluster is healthy
 	memoryLimited bool
+	expiring      bool     // the current request sets a shortTTL
 	blocked       *block   // nil unless a client waits
 	flushed       []string // the keys that the last flush removed
 	expiredIn     []string // the hashes in which a field has expired

@@ -32,6 +32,7 @@ func (t *trial) resolve(c *client, answers []answer) error {
 	if err := t.reconnectAll(); err != nil { // the attempts would disturb watches and caches
 		return err
 	}
+	t.awaitExpiry()
 	ours, err := t.contentsAt(t.cluster.serving()[0])
 	if err != nil {
 		return err
@@ -53,6 +54,7 @@ func (t *trial) resolve(c *client, answers []answer) error {
 		if err != nil {
 			return err
 		}
+		t.awaitExpiry()
 		theirs, err := readContents(t.oracle)
 		if err != nil {
 			return err
