@@ -61,7 +61,7 @@ func (e *Evaluator) evalRead(now int64, op *wire.Op, row causal.Row) wire.Result
 
 // claimRoom claims disk space for what a command wrote, and reports whether there is enough.
 func (e *Evaluator) claimRoom(op *wire.Op, c *types.Call) bool {
-	return e.runner.ClaimRoom(types.Change{Key: op.Key, After: c.After})
+	return e.runner.ClaimRoom(0, types.Change{Key: op.Key, After: c.After})
 }
 
 func noRoom() wire.Result { return wire.Result{Status: wire.Failed, Err: runner.ErrNoRoom} }
@@ -190,7 +190,7 @@ func (e *Evaluator) issueAll(op *wire.Op, g *group, res wire.Result) (wire.Resul
 	if text := e.runner.TooLarge(changes, nil); text != "" {
 		return wire.Result{Status: wire.Failed, Err: text}, nil
 	}
-	if len(g.dots) == 0 && !e.runner.ClaimRoom(changes...) { // after a first attempt, the error would be untrue
+	if len(g.dots) == 0 && !e.runner.ClaimRoom(0, changes...) { // after a first attempt, the error would be untrue
 		return noRoom(), nil
 	}
 	rep := e.store.Replica(op.Partition)

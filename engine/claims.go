@@ -38,6 +38,7 @@ func (s *Store) Claim(bytes int) bool {
 		}
 		if s.disk.claimed.CompareAndSwap(claimed, claimed+int64(bytes)) {
 			s.space.claimed += int64(bytes)
+			s.space.grants.add(s.opt.Now(), int64(bytes))
 			return true
 		}
 	}
@@ -55,4 +56,29 @@ func (x *space) releaseClaims() {
 		x.disk.claimed.Add(-x.claimed)
 		x.claimed = 0
 	}
+}
+
+// grants attributes the growth of a store's data to its claims. A strong database stores rows some ticks after their
+// entry, so that lasts longer than the claims themselves.
+type grants struct {
+	left  int64 // bytes that recent claims have not used
+	until int64 // when those lapse
+	used  int64 // in all
+}
+
+// grantLasts is in ms.
+const grantLasts = 30_000
+
+func (g *grants) add(now, bytes int64) {
+	g.left += bytes
+	g.until = now + grantLasts
+}
+
+func (g *grants) noteGrowth(now, bytes int64) {
+	if now >= g.until {
+		g.left = 0
+	}
+	taken := min(max(0, bytes), g.left)
+	g.left -= taken
+	g.used += taken
 }

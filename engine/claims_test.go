@@ -46,6 +46,7 @@ func TestLargeWritesIntoTheReserveLeaveDeletionsPossible(t *testing.T) {
 		x.fill(wire.SpaceLow)
 		written := 0
 		for ; x.Claim(2 * LargeWrite); written++ {
+			x.wait(time.Second) // as a strong database does, between an entry and its rows
 			set(t, x.Store, 0, fmt.Sprint("large", written), noise(written, LargeWrite), 0)
 			x.tick()
 		}

@@ -20,7 +20,7 @@ type space struct {
 	tablesAt   int64 // when the sorted store was last measured; it also shrinks between checkpoints
 	logged     int64 // bytes in the log at that time
 	claimed    int64 // this store's part of disk.claimed
-	granted    int64 // how much the data has grown under claims, in all
+	grants     grants
 
 	stored      int64     // see storedBytes; at the last measurement
 	removed     []removal // that no checkpoint has covered, oldest first
@@ -74,9 +74,8 @@ func (x *space) report() {
 	use.surplus.Store(x.wal.OnDisk() - 2*x.wal.SegmentSpace() - x.logged)
 	use.logged.Store(x.logged)
 	data := x.stats.bytes.Load() + x.stats.hintBytes.Load()
-	grown := data - use.data.Swap(data)
-	x.granted += min(max(0, grown), x.claimed)
-	use.unclaimed.Store(data - x.granted)
+	x.grants.noteGrowth(x.measuredAt, data-use.data.Swap(data))
+	use.unclaimed.Store(data - x.grants.used)
 }
 
 // storedBytes estimates the size of everything that the sorted store has or will get, without garbage.

@@ -2,6 +2,7 @@ package executor
 
 import (
 	"shoal/engine"
+	"shoal/internal/runner"
 	"shoal/internal/script"
 	"shoal/internal/strong"
 	"shoal/internal/wire"
@@ -35,16 +36,17 @@ func (m *missedCopy) note(now int64, bytes int) {
 }
 
 // claimRoom implements runner.Config.Claim. A write takes its size in the log and again in a checkpoint, and a strong
-// database also logs it as an entry. The other owners only need room in their logs: see copiedBytes.
-func (x *Executor) claimRoom(key []byte, bytes int, isStrong bool) bool {
-	logged := bytes
-	if isStrong {
-		logged += bytes
+// database also logs it as an entry. The other owners of a merging database only need room in their logs. Voters need
+// all of it, because no deletion can pass an entry that a majority cannot store.
+func (x *Executor) claimRoom(c runner.Claim) bool {
+	own, others := 2*c.Bytes, c.Bytes
+	if c.Strong {
+		own, others = 3*c.Bytes, 3*(c.Bytes+c.Ahead)
 	}
-	if logged >= engine.LargeWrite && x.member.TooLargeForOwners(x.member.HomeSlot(key), logged) {
-		return false
+	if own < engine.LargeWrite {
+		return true
 	}
-	return x.store.Claim(logged + bytes)
+	return !x.member.TooLargeForOwners(x.member.HomeSlot(c.Key), others) && x.store.Claim(own)
 }
 
 // expectCopies is called before the member gets a frame of which it may store that many bytes.

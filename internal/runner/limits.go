@@ -34,11 +34,20 @@ func (r *Runner) TooLarge(changes []types.Change, before func(key []byte) causal
 const ErrNoRoom = "MISCONF the write is too large for the free disk space of the key's owners: write " +
 	"less at once, delete keys, or free disk space"
 
+// Claim describes a write that needs disk space.
+type Claim struct {
+	Key    []byte
+	Bytes  int
+	Ahead  int // bytes of earlier writes that the other owners may not have yet
+	Strong bool
+}
+
 // smallChanges is the size of rows below which ClaimRoom does not ask how little of them has changed.
 const smallChanges = 256 << 10
 
-// ClaimRoom claims disk space for the changes of one operation, and reports whether there is enough.
-func (r *Runner) ClaimRoom(changes ...types.Change) bool {
+// ClaimRoom claims disk space for the changes of one operation, and reports whether there is enough. ahead is
+// Claim.Ahead.
+func (r *Runner) ClaimRoom(ahead int, changes ...types.Change) bool {
 	if r.cfg.Claim == nil {
 		return true
 	}
@@ -52,7 +61,7 @@ func (r *Runner) ClaimRoom(changes ...types.Change) bool {
 			bytes += writtenBytes(changes[i].After)
 		}
 	}
-	return r.cfg.Claim(changes[0].Key, bytes, r.Rules.Strong)
+	return r.cfg.Claim(Claim{Key: changes[0].Key, Bytes: bytes, Ahead: ahead, Strong: r.Rules.Strong})
 }
 
 // writtenBytes returns how much of a changed row's values is logged.

@@ -18,9 +18,8 @@ type Config struct {
 	Miscounts func(p ring.Partition) bool
 	// Fits, if set, reports whether this node's disk has room for that many more bytes.
 	Fits func(bytes int) bool
-	// Claim, if set, reports whether this node and enough other owners of a key have room for a write of that many
-	// bytes. It keeps this node's room.
-	Claim func(key []byte, bytes int, strong bool) bool
+	// Claim, if set, reports whether this node and enough other owners have room for a write. It keeps this node's.
+	Claim func(Claim) bool
 	// Panicked is called on the panicking stack when a command panics; the command then returns an error. If it is
 	// nil, the panic propagates.
 	Panicked func(code types.Code, cause any)

@@ -231,7 +231,7 @@ func (e *evaluator) commit(op *wire.Op, changes []types.Change, hlc uint64) (err
 	if len(changes) == 0 {
 		return ""
 	}
-	if !e.runner.ClaimRoom(changes...) {
+	if !e.runner.ClaimRoom(e.pendingBytes(), changes...) {
 		return runner.ErrNoRoom
 	}
 	dots := 0

@@ -38,6 +38,7 @@ type overlay struct {
 	open    *proposal      // takes the changes
 	visited bool           // a lookup has found a pending row since the caller cleared this
 	sizes   int            // of the last entry, as a guess for the next
+	sealed  int            // bytes of the earlier entries that are not applied yet
 }
 
 // pendingRow is a row that an unapplied entry writes. The zero row is a removal.
@@ -138,14 +139,19 @@ func (o *overlay) emit(key []byte, e types.Event) {
 // maxGuessedKeys bounds the room for keys that an entry begins with, if the last one had as many.
 const maxGuessedKeys = 1 << 10
 
+// pendingBytes returns the size of the entries that are not applied yet.
+func (o *overlay) pendingBytes() int { return o.sealed + len(o.open.data) }
+
 // seal starts the next entry.
 func (o *overlay) seal() {
+	o.sealed += len(o.open.data)
 	o.sizes = min(len(o.open.data), o.disk.cfg.Limits.Entry)
 	o.open = &proposal{keys: make([]string, 0, min(len(o.open.keys), maxGuessedKeys))}
 }
 
 // applied forgets the rows of an entry that the store now has.
 func (o *overlay) applied(p *proposal) {
+	o.sealed -= len(p.data)
 	for _, key := range p.keys {
 		if o.rows[key].by == p {
 			delete(o.rows, key)

@@ -84,6 +84,26 @@ func TestAWriteThatFitsOnlyItsCoordinatorIsRefused(t *testing.T) {
 	})
 }
 
+// Each of these writes fits the followers, but not all of them together.
+func TestALeaderCountsItsEntriesInFlight(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		x := newSmallDisks(w, true, 500, 500, 500)
+		owners := x.coordinatorFirst("k")
+		for _, m := range owners[1:] {
+			x.diskOf(m).LeaveFree(diskReserve/2 + 20<<20)
+		}
+		c := owners[0].Client(Database(x.db), NoRetries)
+		time.Sleep(2 * time.Second)
+		pipeline := c.Pipeline()
+		first := pipeline.SetRange(Background, "a", 15<<20, "x")
+		second := pipeline.SetRange(Background, "b", 15<<20, "x")
+		_, _ = pipeline.Exec(Background) // each command has its error
+		Check(t, first.Err())
+		WantPrefix(t, fmt.Sprint(second.Err()), "MISCONF the write is too large")
+		Want(t, c, int64(1), "DEL", "a", "b")
+	})
+}
+
 func TestLargeWritesOnSeveralThreadsShareTheFreeSpace(t *testing.T) {
 	InBubble(t, func(t *testing.T, w *World) {
 		m := w.Machine("n1", SmallLog, Bootstrapping("n1"), WithThreads(4))
