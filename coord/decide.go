@@ -1,8 +1,6 @@
 package coord
 
-import (
-	"shoal/internal/wire"
-)
+import "shoal/internal/wire"
 
 // decider takes the steps between rounds: it evaluates the command on the rows that a read round has merged, stores
 // what the command writes, and chooses the next round.

@@ -35,8 +35,8 @@ type disk struct {
 	judging sync.Mutex // guards the rest
 	lowAt   int64      // when the level was last above wire.SpaceAmple
 	ceiling int64      // bytes of data above which space is scarce; set when it becomes low
-	// lastCeiling is the same for wire.SpaceForRemovals, in unclaimed bytes. Large writes that were under way when space
-	// became low can pass any such limit on all owners at once, and then no owner would take a deletion.
+	// lastCeiling is the same for wire.SpaceForRemovals, in unclaimed bytes. Large writes that were under way when
+	// space became low can pass any such limit on all owners at once, and then no owner would take a deletion.
 	lastCeiling int64
 }
 
