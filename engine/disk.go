@@ -28,7 +28,7 @@ type disk struct {
 	tables    atomic.Int64 // bytes of the sorted store
 	uses      []diskUse    // by store
 
-	free     atomic.Int64 // bytes for large writes, after the workspace or what checkpoints need
+	free     atomic.Int64 // bytes for large writes, after the workspace or what deletions need
 	measured atomic.Bool  // free is known
 	claimed  atomic.Int64 // bytes of free that large writes are about to take; see claims.go
 
@@ -80,10 +80,10 @@ func (d *disk) measure(now int64) bool {
 		data += d.uses[i].data.Load()
 		unclaimed += d.uses[i].unclaimed.Load()
 	}
-	d.free.Store(avail - max(logged, d.reclaimer.workspace.Held()))
-	d.measured.Store(true)
 	tables := d.tables.Load()
 	reserve := reserveOf(d.opt, tables)
+	d.free.Store(avail - max(logged+reserve/4, d.reclaimer.workspace.Held())) // that quarter is for reclaimer.room
+	d.measured.Store(true)
 	level := d.judge(free-d.segments*4/5, avail, reserve, data, unclaimed)
 	if level != d.space() {
 		d.level.Store(uint32(level))

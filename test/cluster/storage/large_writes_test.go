@@ -94,12 +94,17 @@ func TestALeaderCountsItsEntriesInFlight(t *testing.T) {
 		}
 		c := owners[0].Client(Database(x.db), NoRetries)
 		time.Sleep(2 * time.Second)
-		pipeline := c.Pipeline()
-		first := pipeline.SetRange(Background, "a", 15<<20, "x")
-		second := pipeline.SetRange(Background, "b", 15<<20, "x")
-		_, _ = pipeline.Exec(Background) // each command has its error
-		Check(t, first.Err())
-		WantPrefix(t, fmt.Sprint(second.Err()), "MISCONF the write is too large")
+		w.Net.SetLatency(func(from, to string) time.Duration {
+			if from == owners[1].IP || from == owners[2].IP { // the first entry stays uncommitted
+				return 50 * time.Millisecond
+			}
+			return 0
+		})
+		var first sync.WaitGroup
+		first.Go(func() { Want(t, c, int64(15<<20+1), "SETRANGE", "a", 15<<20, "x") })
+		time.Sleep(20 * time.Millisecond)
+		WantError(t, c, "MISCONF the write is too large", "SETRANGE", "b", 15<<20, "x")
+		first.Wait()
 		Want(t, c, int64(1), "DEL", "a", "b")
 	})
 }
