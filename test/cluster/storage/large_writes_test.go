@@ -106,6 +106,13 @@ func TestALeaderCountsItsEntriesInFlight(t *testing.T) {
 		WantError(t, c, "MISCONF the write is too large", "SETRANGE", "b", 15<<20, "x")
 		first.Wait()
 		Want(t, c, int64(1), "DEL", "a", "b")
+
+		for _, m := range owners[1:] { // room for one such write, but not for two
+			time.Sleep(10 * time.Second)
+			x.diskOf(m).LeaveFree(diskReserve/2 + 45<<20)
+		}
+		time.Sleep(5 * time.Second)
+		Want(t, c, int64(15<<20+1), "SETRANGE", "b", 15<<20, "x") // the applied entry no longer counts
 	})
 }
 
