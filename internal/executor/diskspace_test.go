@@ -14,7 +14,8 @@ func TestTheWaitAfterAMissedCopyGrowsAndIsBounded(t *testing.T) {
 		now = m.until
 	}
 	now += longestMissedWait
-	if m.note(now, 1<<20); m.until-now != firstMissedWait {
+	m.note(now, 1<<20)
+	if m.until-now != firstMissedWait {
 		t.Errorf("after a quiet minute, the wait is %d ms", m.until-now)
 	}
 }
