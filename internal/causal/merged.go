@@ -41,6 +41,9 @@ func (e *Elements) MergedAt(name []byte) Merged {
 // Dot returns the dot of the version whose value is shown.
 func (m *Merged) Dot() Dot { return m.shown.dot }
 
+// HLC returns the timestamp of the version whose value is shown.
+func (m *Merged) HLC() uint64 { return m.shown.hlc }
+
 // Value returns the visible value.
 func (m *Merged) Value() []byte { return m.shown.value }
 

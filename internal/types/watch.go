@@ -3,6 +3,7 @@ package types
 import (
 	"cmp"
 	"encoding/binary"
+	"math"
 	"slices"
 
 	"shoal/internal/causal"
@@ -104,10 +105,12 @@ func expiredFields(row causal.Row, now int64) int {
 	return fields
 }
 
-// streamState returns a hash of a stream without its consumer groups.
+// streamState returns a hash of a stream without its consumer groups. It omits a TTL version that covers no head. That
+// may be left from an earlier value of the key, and then only the owners that had not collected it still have it.
 func streamState(c *Call) uint64 {
 	s, _ := c.stream(true)
 	var dots uint64
+	oldest := uint64(math.MaxUint64) // the timestamp of a head
 	for _, name := range s.heads {
 		var head causal.Merged
 		if s.large {
@@ -116,9 +119,11 @@ func streamState(c *Call) uint64 {
 			head = storedElement(s.elements, name)
 		}
 		dots += hashDot(head.Dot())
+		oldest = min(oldest, head.HLC())
 	}
 	for i := range c.Row.Versions {
-		if v := &c.Row.Versions[i]; v.IsTTL() || v.Kind != causal.KindStream && c.Row.Live(v, c.Now) {
+		v := &c.Row.Versions[i]
+		if v.IsTTL() && v.Covers(oldest) || v.Kind != causal.KindStream && c.Row.Live(v, c.Now) {
 			dots += hashDot(v.Dot)
 		}
 	}

@@ -217,3 +217,40 @@ func TestWatchIgnoresTheRemovalOfAnExpiredCollectionInAnySite(t *testing.T) {
 		}
 	})
 }
+
+// A new value carries the TTL version of its key's earlier one, but only on the owners that have not collected that
+// yet. The sites can differ in this for as long as the key lives, and a client that retries would never commit.
+func TestWatchIgnoresTheTTLOfAnEarlierValue(t *testing.T) {
+	for name, create := range map[string]string{
+		"stream":         "XADD {%d} * f v",
+		"renamed stream": "RENAME {%d}old {%[1]d}",
+		"hash":           "HSET {%d} f v",
+		"string":         "SET {%d} v",
+	} {
+		t.Run(name, func(t *testing.T) {
+			InTwoSites(t, func(t *testing.T, x *WAN) {
+				const keys = 80
+				l := x.Sites["us"][0].Line()
+				for i := range keys {
+					l.Want(fmt.Sprintf("XADD {%d}old 1-1 f v", i), "$")
+				}
+				for i := range keys {
+					l.Want(fmt.Sprintf("HSET {%d} f v", i), ":1")
+					l.Want(fmt.Sprintf("EXPIRE {%d} 600", i), ":1")
+					l.Want(fmt.Sprintf("DEL {%d}", i), ":1")
+				}
+				for i := range keys { // some during garbage collection
+					time.Sleep(100 * time.Millisecond)
+					l.Want(fmt.Sprintf(create, i), "")
+				}
+				time.Sleep(time.Second)
+				for i := range keys {
+					l.Want(fmt.Sprintf("WATCH {%d}", i), "+")
+					if got := transact(l, fmt.Sprintf("DEL {%d}", i)); got != "*[:1]" {
+						t.Errorf("EXEC on key %d returns %s", i, got)
+					}
+				}
+			})
+		})
+	}
+}
