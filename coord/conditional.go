@@ -114,7 +114,8 @@ func (d *decider) reevaluate(p *operation, row, rest causal.Row) step {
 		c.Events = c.Events[:0]
 		d.withdraw(p, c)
 		return p.finish(status(wire.Uncertain)) // the key is free, so a refusal would be untrue
-	case len(rest.Versions) == 0, !removal && len(c.Dots) > 0 && sameReply(&res, &p.result):
+	case len(rest.Versions) == 0, removal && seenBy(p.attempt.rows.one.Vector, rest),
+		!removal && len(c.Dots) > 0 && sameReply(&res, &p.result):
 		return p.replicate(p.result, oneRow(row)) // no rival won: propose the same version, merged with what was read
 	case !removal && len(c.Dots) == 0:
 		d.withdraw(p, c)
@@ -125,6 +126,12 @@ func (d *decider) reevaluate(p *operation, row, rest causal.Row) step {
 		return d.propose(p, c)
 	}
 	return p.finish(status(wire.Uncertain)) // a rival's tombstone is there too, and either may have won the value
+}
+
+// seenBy reports whether a write with this vector had seen all versions of a row. The row's vector may be larger, by
+// writes that were garbage-collected at the writer but not yet elsewhere.
+func seenBy(vector causal.Vector, row causal.Row) bool {
+	return !slices.ContainsFunc(row.Versions, func(v causal.Version) bool { return !vector.Covers(v.Dot) })
 }
 
 // unchanged reports whether a row has nothing from other actors that a conditional write had not seen when it was

@@ -28,8 +28,8 @@ func (d *decider) answerWithRow(
 		d.view.preferredPeer(op.Partition, owners) >= 0 { // the preferred coordinator must be among the W
 		return false
 	}
-	if vote && d.cfg.Travel.Time(len(res.Value)) > 0 {
-		return false // the write's tombstone could be collected before a large result arrives, and the vote with it
+	if vote && hasDeletion(rows.one) {
+		return false
 	}
 	rows.one, _ = wireForm(rows.one, vote, d.cfg.HeavyFrom)
 	d.out.sendWritten(op, &o, res, &rows, f)
@@ -39,6 +39,13 @@ func (d *decider) answerWithRow(
 		}
 	}
 	return true
+}
+
+// hasDeletion reports whether a row holds a deletion. The forwarding owner cannot decide a vote on one. It may still
+// have the deletion of an earlier value, and would take that for a rival. Only the coordinator knows which deletions it
+// has seen and collected. The new one could also be collected before a large result has arrived.
+func hasDeletion(row causal.Row) bool {
+	return slices.ContainsFunc(row.Versions, func(v causal.Version) bool { return v.IsDeletion() })
 }
 
 // delegatesVote reports whether the vote on a group that has written only the given row may go through answerWithRow.

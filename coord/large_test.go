@@ -228,18 +228,20 @@ func TestAResumedNodeQueuesWritesWhileItReconnects(t *testing.T) {
 	x.ends(id, wire.OK)
 }
 
-// The coordinator collects the vote on a write with a large result, instead of sending the row along with that result.
-func TestAVoteDoesNotTravelWithALargeResult(t *testing.T) {
-	messages := func(size int) int {
-		x := newSlowCluster(t)
+// The coordinator collects the vote on a deletion, instead of sending the row along with the result.
+func TestTheVoteOnADeletionDoesNotTravelWithItsResult(t *testing.T) {
+	x := newSlowCluster(t)
+	start := x.sent
+	x.do(b, plainSet("v"))
+	delegated := x.sent - start
+	for _, size := range []int{50, 2000} {
 		x.do(a, plainSet(strings.Repeat("v", size)))
 		before := x.sent
 		if r := x.do(b, op("getdel")); len(r.Value) != size {
 			t.Fatalf("GETDEL returns %+v", r)
 		}
-		return x.sent - before
-	}
-	if small, large := messages(50), messages(2000); large <= small {
-		t.Fatalf("no vote came back: GETDEL takes %d messages for a small value and %d for a large one", small, large)
+		if sent := x.sent - before; sent <= delegated {
+			t.Errorf("GETDEL of %d bytes takes %d messages and SET takes %d, so no vote came back", size, sent, delegated)
+		}
 	}
 }

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"shoal/internal/causal"
@@ -119,5 +120,50 @@ func TestAForwardedWriteVotesAgainAfterASlowCoordinator(t *testing.T) {
 	h.until("the write has ended", func() bool { return lock.done })
 	if lock.status != wire.OK || lock.result.Int != 1 || h.nodes[b].Coord.Stats.LostVotes != 1 {
 		t.Errorf("SETNX gets %+v after %d lost votes", lock.result, h.nodes[b].Coord.Stats.LostVotes)
+	}
+}
+
+// An owner may still have the deletion of an earlier value, which looks like a rival of the next GETDEL. Beside a
+// counter it stays for as long as the key lives.
+func TestGetDelIgnoresTheDeletionOfAnEarlierValue(t *testing.T) {
+	for _, write := range []string{"incrby", "set"} {
+		for owner := range 3 {
+			h := newHistory(t, func(c *Config) { c.contexts, c.every = false, 100 })
+			a, b := h.owner(0), h.owner(1)
+			key := h.keys[0]
+			h.part(a, b, 1000)
+			h.advance(h.now + 600)
+			h.finish(b, h.newCommand(write, key, "1"))
+			h.finish(b, h.newCommand("del", key))
+			h.collect(key, a)
+			h.finish(a, h.newCommand(write, key, "7"))
+			h.advance(h.now + 2000)
+			if got := h.finish(h.owner(owner), h.newCommand("getdel", key)).result.Value; string(got) != "7" {
+				t.Errorf("after %s, GETDEL at owner %d answers %q", write, owner, got)
+			}
+		}
+	}
+}
+
+// A vote fails if an owner's vector has an actor whose writes the coordinator has collected. That is no rival.
+func TestHGetDelVotesAgainWithoutARival(t *testing.T) {
+	for _, large := range []bool{false, true} {
+		for owner := range 3 {
+			h := newHistoryWithTwoKeys(t, large)
+			a, b := h.owner(0), h.owner(1)
+			h.part(a, b, 1000)
+			h.advance(h.now + 600)
+			h.finish(b, h.newCommand("hset", "{k}to", "old", "1"))
+			h.finish(b, h.newCommand("del", "{k}to"))
+			h.collect("{k}to", a)
+			h.finish(a, h.newCommand("hset", "{k}to", "f", "1", "g", "2", "h", "3"))
+			removal := h.finish(h.owner(owner), h.newCommand("hgetdel", "{k}to", "fields", "1", "g"))
+			if got := linesOf(&removal.result); !slices.Equal(got, []string{"2"}) {
+				t.Errorf("large %v: HGETDEL at owner %d answers %q", large, owner, got)
+			}
+			if h.nodes[a].Coord.Stats.LostVotes == 0 {
+				t.Errorf("large %v: the first vote has not failed", large)
+			}
+		}
 	}
 }
