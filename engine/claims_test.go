@@ -62,3 +62,38 @@ func TestLargeWritesIntoTheReserveLeaveDeletionsPossible(t *testing.T) {
 		x.wantFreed(4 << 20)
 	})
 }
+
+// A checkpoint writes the log's records again, and the log cannot shrink before that.
+func TestLargeWritesLeaveRoomForTheCheckpointOfTheLog(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		const free, logged = 100 << 20, 40 << 20 // more than the workspace
+		disk := quotafs.New(vfs.NewMem(), 1<<30)
+		x := newThreaded(t, disk).create(1)
+		s := x.stores[0]
+		set(t, s, 0, "large", noise(1, logged), 0)
+		must(t, s.EndTick())
+		disk.LeaveFree(free)
+		s.space.measure()
+		usable := free + s.disk.reclaimer.workspace.Held()
+		if room := s.Room(); room > usable-logged || room < usable-2*logged {
+			t.Errorf("large writes may take %d of %d MiB", room>>20, usable>>20)
+		}
+	})
+}
+
+func TestGrowthIsAttributedOnlyToRecentClaims(t *testing.T) {
+	var g grants
+	g.add(0, 100)
+	g.noteGrowth(1, 30)
+	g.noteGrowth(2, -20)
+	g.noteGrowth(grantLasts-1, 10)
+	if g.used != 40 {
+		t.Fatalf("%d bytes of growth are attributed to a recent claim", g.used)
+	}
+	g.noteGrowth(grantLasts, 10)
+	g.add(grantLasts, 5)
+	g.noteGrowth(grantLasts, 10)
+	if g.used != 45 {
+		t.Errorf("%d bytes are attributed after the first claim has lapsed", g.used)
+	}
+}
