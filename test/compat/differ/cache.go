@@ -58,7 +58,11 @@ func (evictPages) run(t *trial) error {
 	if err != nil {
 		return err
 	}
-	if err := t.cluster.askEach("config", "set", "maxmemory", "0", "maxmemory-policy", "noeviction"); err != nil {
+	// The limits go first. An owner that is still evicting would turn to other keys once the pages' coordinator refuses.
+	if err := t.cluster.askEach("config", "set", "maxmemory", "0"); err != nil {
+		return err
+	}
+	if err := t.cluster.askEach("config", "set", "maxmemory-policy", "noeviction"); err != nil {
 		return err
 	}
 	return t.eventually("the pages are removed", func() error {
