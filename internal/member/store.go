@@ -1,6 +1,8 @@
 package member
 
 import (
+	"slices"
+
 	"shoal/coord"
 	"shoal/internal/causal"
 	"shoal/internal/shipping"
@@ -41,9 +43,13 @@ func (s *notifyingStore) Flush(p ring.Partition, dot causal.Dot, dropped *causal
 	s.writes.Stored(p, nil, []causal.Dot{dot})
 }
 
+// Mark reports no write for the replica's own dots. Those are of a proposal that no owner has stored.
 func (s *notifyingStore) Mark(ref wire.Ref, dots []causal.Dot) {
 	s.Store.Mark(ref, dots)
-	s.writes.Written(ref.Partition, ref.Key)
+	own := s.Replica(ref.Partition).ActorID
+	if slices.ContainsFunc(dots, func(d causal.Dot) bool { return d.Actor != own }) {
+		s.writes.Written(ref.Partition, ref.Key)
+	}
 }
 
 func (s *notifyingStore) AdoptClock(p ring.Partition, c *causal.Clock) {

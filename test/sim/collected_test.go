@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"shoal/internal/causal"
+	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -165,5 +166,30 @@ func TestHGetDelVotesAgainWithoutARival(t *testing.T) {
 				t.Errorf("large %v: the first vote has not failed", large)
 			}
 		}
+	}
+}
+
+// The other owners refuse the first vote, because the coordinator has collected a deletion that they still hold. That
+// attempt is stored nowhere, so it is not a write of the watched key.
+func TestARefusedAttemptDoesNotAbortItsOwnTransaction(t *testing.T) {
+	h := newHistory(t, func(c *Config) { c.contexts, c.every = false, 100 })
+	a, b := h.owner(0), h.owner(1)
+	key := h.keys[0]
+	h.part(a, b, 1000)
+	h.advance(h.now + 600)
+	h.finish(b, h.newCommand("set", key, "old"))
+	h.finish(b, h.newCommand("del", key))
+	h.collect(key, a)
+
+	watch := h.newOp(types.Watch, key)
+	watch.any = true
+	race := watchRace{history: h, mark: slices.Clone(h.finish(a, watch).result.Value)}
+	exec := race.exec(opSet)
+	h.finish(a, exec)
+	if lost := h.nodes[a].Coord.Stats.LostVotes; lost != 1 {
+		t.Errorf("%d votes were lost", lost)
+	}
+	if got := h.finish(b, h.newCommand("get", key)).result.Value; string(got) != exec.value {
+		t.Errorf("after the transaction the key holds %q", got)
 	}
 }
