@@ -164,9 +164,13 @@ func (t *fieldTTLs) settled() {
 	}
 }
 
-// unreclaimed returns an owner that stores an expired field, or nil.
+// unreclaimed returns an owner that stores an expired field, or nil. Owners whose clocks are all skewed must keep it.
 func (t *fieldTTLs) unreclaimed() *node {
-	for _, n := range t.w.ownersOf(timedHash) {
+	owners := t.w.ownersOf(timedHash)
+	if !slices.ContainsFunc(owners, func(n *node) bool { return !n.skewed() }) {
+		return nil
+	}
+	for _, n := range owners {
 		row := n.disk.live[t.w.partition(timedHash)].rows[timedHash]
 		if row.Deadlines().AnyBy(epochMs + t.w.now) {
 			return n
