@@ -43,7 +43,9 @@ func (s *notifyingStore) Flush(p ring.Partition, dot causal.Dot, dropped *causal
 	s.writes.Stored(p, nil, []causal.Dot{dot})
 }
 
-// Mark reports no write for the replica's own dots. Those are of a proposal that no owner has stored.
+// A replica stores every write of its own actor. So a dot of that actor that comes without a row is not a write: it is
+// of a proposal that no owner has stored, or was skipped for a long run.
+
 func (s *notifyingStore) Mark(ref wire.Ref, dots []causal.Dot) {
 	s.Store.Mark(ref, dots)
 	own := s.Replica(ref.Partition).ActorID
@@ -54,7 +56,13 @@ func (s *notifyingStore) Mark(ref wire.Ref, dots []causal.Dot) {
 
 func (s *notifyingStore) AdoptClock(p ring.Partition, c *causal.Clock) {
 	s.Store.AdoptClock(p, c)
-	s.writes.Written(p, nil)
+	own := s.Replica(p).ActorID
+	for e := range c.Entries() {
+		if e.Actor != own {
+			s.writes.Written(p, nil)
+			return
+		}
+	}
 }
 
 func (s *notifyingStore) Renew(p ring.Partition) error {

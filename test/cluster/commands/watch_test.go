@@ -124,6 +124,23 @@ func TestWatchNoticesAKeyThatCameAndWent(t *testing.T) {
 	})
 }
 
+// Such a command runs beside the executor, and its coordinator skips dots for it.
+func TestWatchOfAMissingKeyIgnoresALongCommandOnAnother(t *testing.T) {
+	inEachMode(t, func(t *testing.T, w *World, connect func(int) *redis.Client) {
+		watcher, other := connect(0), connect(1)
+		Do(t, other, "EVAL", "for i = 1, 20000 do redis.call('SADD', KEYS[1], i) end return 1", 1, "{k}large")
+		for _, command := range [][]any{{"RENAME", "{k}large", "{k}new"}, {"SUNIONSTORE", "{k}copy", "{k}new"}} {
+			between := func() {
+				Do(t, other, command...)
+				time.Sleep(5 * time.Second) // for anti-entropy
+			}
+			if !commits(t, watcher, "{k}", between, "SET", "{k}result", 1) {
+				t.Errorf("%s has aborted the transaction", command[0])
+			}
+		}
+	})
+}
+
 func TestWatchIgnoresTheRemovalOfAnExpiredCollection(t *testing.T) {
 	inEachMode(t, func(t *testing.T, w *World, connect func(int) *redis.Client) {
 		c := connect(0)
