@@ -241,7 +241,7 @@ func TestTheVoteOnADeletionDoesNotTravelWithItsResult(t *testing.T) {
 			t.Fatalf("GETDEL returns %+v", r)
 		}
 		if sent := x.sent - before; sent <= delegated {
-			t.Errorf("GETDEL of %d bytes takes %d messages and SET takes %d, so no vote came back", size, sent, delegated)
+			t.Errorf("GETDEL of %d bytes takes %d messages and SET %d, so no vote came back", size, sent, delegated)
 		}
 	}
 }

@@ -58,7 +58,7 @@ func (evictPages) run(t *trial) error {
 	if err != nil {
 		return err
 	}
-	// The limits go first. An owner that is still evicting would turn to other keys once the pages' coordinator refuses.
+	// The limits go first: an owner that still evicts would turn to other keys once the pages' coordinator refuses.
 	if err := t.cluster.askEach("config", "set", "maxmemory", "0"); err != nil {
 		return err
 	}
