@@ -71,7 +71,7 @@ func TestALossyLinkCostsNoConnectionAndNoLeader(t *testing.T) {
 		x, overTLS := w.Distant(250*time.Millisecond), peersOverTLS(w)
 		x.Loss.Store(10)
 		x.Bootstrap(ThreeSites, overTLS)
-		w.MakeStrong(1, x.All[0])
+		makeStrongOverALossyLink(x)
 		time.Sleep(6 * time.Second) // for the first owner to take over
 		leader := wantVoters(x, 1, "eu", "eu eu sa sa us")
 		term, us := strongSeenBy(leader, 1).Term, x.Sites["us"][2].Client(Database(1))
@@ -86,6 +86,21 @@ func TestALossyLinkCostsNoConnectionAndNoLeader(t *testing.T) {
 		if lasting := linksOlderThan(x, 2*time.Minute); lasting != links {
 			t.Errorf("%d of %d links have lasted", lasting, links)
 		}
+	})
+}
+
+// makeStrongOverALossyLink switches database 1. A step is repeated until all nodes complete it within three seconds,
+// so about one switch in a hundred takes longer than MakeStrong waits.
+func makeStrongOverALossyLink(x *WAN) {
+	x.T.Helper()
+	c := x.All[0].Client()
+	Want(x.T, c, "OK", "STRONG", "ON", 1, "YES")
+	x.Eventually(5*time.Minute, "database 1 is strong", func() string {
+		if d := DatabaseStatus(x.T, c, 1); d.Mode == "strong" && d.Settled {
+			return ""
+		}
+		time.Sleep(80 * time.Millisecond)
+		return fmt.Sprint(Do(x.T, c, "STRONG", "STATUS"))
 	})
 }
 
@@ -113,7 +128,7 @@ func TestJoiningAndOperatorCommandsWorkOverALossyLink(t *testing.T) {
 		x.Add("us", overTLS, Joining("n1")).Ready(time.Minute)
 		w.Together(time.Minute, x.All...)
 		c := x.All[0].Client()
-		w.MakeStrong(1, x.All[0])
+		makeStrongOverALossyLink(x)
 		wantVoters(x, 1, "eu", "eu eu eu us us")
 		for i := range 5 {
 			Want(t, c, "OK", "ACL", "SETUSER", fmt.Sprint("user", i), "on")
