@@ -37,6 +37,17 @@ func (h *history) collect(key string, nodes ...int) {
 	}
 }
 
+// collectAtCoordinator has the second owner write and delete a key. The first owner, which is the coordinator, then
+// garbage-collects the deletion, and the others keep it.
+func (h *history) collectAtCoordinator(write, key string, args ...string) {
+	a, b := h.owner(0), h.owner(1)
+	h.part(a, b, 1000)
+	h.advance(h.now + 600)
+	h.finish(b, h.newCommand(write, append([]string{key}, args...)...))
+	h.finish(b, h.newCommand("del", key))
+	h.collect(key, a)
+}
+
 // A write carries the key's TTL version along, even a closed one. Owners that have collected it must still vote for
 // that write, and for later ones.
 func TestOwnersVoteForAWriteThatCarriesACollectedTTL(t *testing.T) {
@@ -68,12 +79,8 @@ func TestOwnersVoteForAWriteThatCarriesACollectedTTL(t *testing.T) {
 func TestAGroupVotesAgainOnLargeCollections(t *testing.T) {
 	for _, large := range []bool{false, true} {
 		h := newHistoryWithTwoKeys(t, large)
-		a, b := h.owner(0), h.owner(1)
-		h.part(a, b, 1000)
-		h.advance(h.now + 600)
-		h.finish(b, h.newCommand("set", "{k}to", "v"))
-		h.finish(b, h.newCommand("del", "{k}to"))
-		h.collect("{k}to", a)
+		a := h.owner(0)
+		h.collectAtCoordinator("set", "{k}to", "v")
 		if got := h.finish(a, h.newCommand("renamenx", "{k}from", "{k}to")).result.Int; got != 1 {
 			t.Errorf("RENAMENX answers %d", got)
 		}
@@ -107,11 +114,7 @@ func TestAForwardedWriteVotesAgainAfterASlowCoordinator(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.contexts, c.every, c.hedge = false, 100, 5 })
 	a, b := h.owner(0), h.owner(1)
 	key := h.keys[0]
-	h.part(a, b, 1000)
-	h.advance(h.now + 600)
-	h.finish(b, h.newCommand("set", key, "old"))
-	h.finish(b, h.newCommand("del", key))
-	h.collect(key, a)
+	h.collectAtCoordinator("set", key, "old")
 
 	lock := h.newCommand("setnx", key, "token")
 	h.slow(a, b, 10)
@@ -130,14 +133,9 @@ func TestGetDelIgnoresTheDeletionOfAnEarlierValue(t *testing.T) {
 	for _, write := range []string{"incrby", "set"} {
 		for owner := range 3 {
 			h := newHistory(t, func(c *Config) { c.contexts, c.every = false, 100 })
-			a, b := h.owner(0), h.owner(1)
 			key := h.keys[0]
-			h.part(a, b, 1000)
-			h.advance(h.now + 600)
-			h.finish(b, h.newCommand(write, key, "1"))
-			h.finish(b, h.newCommand("del", key))
-			h.collect(key, a)
-			h.finish(a, h.newCommand(write, key, "7"))
+			h.collectAtCoordinator(write, key, "1")
+			h.finish(h.owner(0), h.newCommand(write, key, "7"))
 			h.advance(h.now + 2000)
 			if got := h.finish(h.owner(owner), h.newCommand("getdel", key)).result.Value; string(got) != "7" {
 				t.Errorf("after %s, GETDEL at owner %d answers %q", write, owner, got)
@@ -151,12 +149,8 @@ func TestHGetDelVotesAgainWithoutARival(t *testing.T) {
 	for _, large := range []bool{false, true} {
 		for owner := range 3 {
 			h := newHistoryWithTwoKeys(t, large)
-			a, b := h.owner(0), h.owner(1)
-			h.part(a, b, 1000)
-			h.advance(h.now + 600)
-			h.finish(b, h.newCommand("hset", "{k}to", "old", "1"))
-			h.finish(b, h.newCommand("del", "{k}to"))
-			h.collect("{k}to", a)
+			a := h.owner(0)
+			h.collectAtCoordinator("hset", "{k}to", "old", "1")
 			h.finish(a, h.newCommand("hset", "{k}to", "f", "1", "g", "2", "h", "3"))
 			removal := h.finish(h.owner(owner), h.newCommand("hgetdel", "{k}to", "fields", "1", "g"))
 			if got := linesOf(&removal.result); !slices.Equal(got, []string{"2"}) {
@@ -175,11 +169,7 @@ func TestARefusedAttemptDoesNotAbortItsOwnTransaction(t *testing.T) {
 	h := newHistory(t, func(c *Config) { c.contexts, c.every = false, 100 })
 	a, b := h.owner(0), h.owner(1)
 	key := h.keys[0]
-	h.part(a, b, 1000)
-	h.advance(h.now + 600)
-	h.finish(b, h.newCommand("set", key, "old"))
-	h.finish(b, h.newCommand("del", key))
-	h.collect(key, a)
+	h.collectAtCoordinator("set", key, "old")
 
 	watch := h.newOp(types.Watch, key)
 	watch.any = true
