@@ -55,6 +55,31 @@ func rivalConditionalWrites(t testing.TB) {
 	}
 }
 
+// The same race, for a value that two clients take. The second coordinator loses its vote, and then reads the first's
+// tombstone. It must not take that for the trace of an earlier value, and vote again.
+func TestAValueIsTakenOnceThroughTwoCoordinators(t *testing.T) {
+	h := newHistory(t, func(c *Config) { c.contexts = false })
+	a, b, c := h.owner(0), h.owner(1), h.owner(2)
+	key := h.keys[0]
+	h.finish(a, h.newCommand("set", key, "token"))
+	h.advance(h.now + 100)
+	h.part(a, b, 3000)
+	h.slow(c, b, 50)
+	second := h.newCommand("getdel", key)
+	h.start(b, second)
+	h.advance(h.now + 10)
+	if got := h.finish(a, h.newCommand("getdel", key)).result.Value; string(got) != "token" {
+		t.Fatalf("the first GETDEL answers %q", got)
+	}
+	h.until("the second GETDEL has ended", func() bool { return second.done })
+	if second.status == wire.OK && second.result.Found() {
+		t.Errorf("the second GETDEL answers %q too", second.result.Value)
+	}
+	if h.nodes[b].Coord.Stats.LostVotes == 0 {
+		t.Error("the second GETDEL has not lost a vote")
+	}
+}
+
 func (h *history) lock() *operation {
 	op := h.newOp(opSet, h.keys[0])
 	op.nx = true
