@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"shoal/engine/format"
+	"shoal/engine/sorted"
 	"shoal/internal/causal"
 	"shoal/ring"
 )
@@ -129,7 +130,7 @@ func TestBoundsHoldWhileTheFormatIsForgotten(t *testing.T) {
 func TestSnapshotsAndOldTreesOutliveAClear(t *testing.T) {
 	x := newFilledStore(t, ring.Level4)
 	x.restart(true)
-	hash := x.look()
+	full, hash := x.liveTableBytes(), x.look()
 	before, err := x.TakeSnapshot(0)
 	must(t, err)
 	x.flushAll()
@@ -147,6 +148,22 @@ func TestSnapshotsAndOldTreesOutliveAClear(t *testing.T) {
 	if got := snapshotValues(t, hidden); len(got) > 0 {
 		t.Errorf("the later snapshot has %d keys", len(got))
 	}
+	settle(t, x.Store, func() bool { return x.liveTableBytes() < full/20 }) // nothing reads the tables any more
+}
+
+// The stores of a node's threads erase their ranges one after another.
+func TestASecondFlushKeepsTheRangesThatTheFirstHasPostponed(t *testing.T) {
+	x := newFilledStore(t, ring.Level4)
+	x.restart(true)
+	full := x.liveTableBytes()
+	snapshot, err := x.TakeSnapshot(0)
+	must(t, err)
+	x.flushAll()
+	x.awaitFlushed()
+	x.reclaimer.beside(func() { x.reclaimer.purge(sorted.Spans{{From: []byte{0xFD}, To: []byte{0xFE}}}) })
+	x.awaitFlushed()
+	snapshot.Close()
+	settle(t, x.Store, func() bool { return x.liveTableBytes() < full/20 })
 }
 
 // flushingTick is randomTick, or sometimes a flush of everything or of all but the last few ticks.

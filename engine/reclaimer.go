@@ -35,19 +35,40 @@ type reclaimer struct {
 	// The rest belongs to whoever is alone inside the gate, or is inside it and holds mu.
 	gate     gate
 	mu       sync.Mutex
-	erased   *sorted.Rewrite
+	erased   resumable
 	cutting  bool        // erased has not reached the end of the erased ranges
+	waiting  bool        // erased has postponed ranges, each of which may keep a whole table on the disk
 	purging  atomic.Bool // erased has work
-	rewrite  *sorted.Rewrite
-	resumeAt time.Time // of the postponed ranges
-	backoff  time.Duration
+	rewrite  resumable
 	errorLog loglimit.Limit
+}
+
+// resumable is a rewrite that returns to its postponed ranges at growing intervals.
+type resumable struct {
+	*sorted.Rewrite
+	resumeAt            time.Time
+	backoff, maxBackoff time.Duration
+}
+
+func (p *resumable) resetBackoff() { p.resumeAt, p.backoff = time.Time{}, minBackoff }
+
+// resumeIfDue reports whether it has resumed any ranges.
+func (p *resumable) resumeIfDue() bool {
+	if !p.Postponed() || time.Now().Before(p.resumeAt) {
+		return false
+	}
+	runtime.GC() // only the Go collector can tell that a deleted collection is unreferenced
+	p.Resume()
+	p.resumeAt, p.backoff = time.Now().Add(p.backoff), min(2*p.backoff, p.maxBackoff)
+	return true
 }
 
 const (
 	maxSublevels = 12 // beyond which a pass is due even without garbage
 	minBackoff   = time.Second
 	maxBackoff   = 16 * time.Second
+	// A purge also runs on an ample disk. Its limit is the interval at which the runtime collects garbage anyway.
+	maxPurgeBackoff = 2 * time.Minute
 )
 
 func newReclaimer(o *Options, store *sorted.Store, paged []*pages.Store, workspace *files.Workspace) *reclaimer {
@@ -62,7 +83,8 @@ func newReclaimer(o *Options, store *sorted.Store, paged []*pages.Store, workspa
 		}
 		return spans
 	}
-	r.rewrite, r.erased = store.NewRewrite(frozen), store.NewRewrite(frozen)
+	r.rewrite = resumable{Rewrite: store.NewRewrite(frozen), maxBackoff: maxBackoff}
+	r.erased = resumable{Rewrite: store.NewRewrite(frozen), maxBackoff: maxPurgeBackoff}
 	r.tables.Store(store.DiskBytes())
 	r.garbage.Store(r.tables.Load()) // what earlier runs left is unknown
 	return r
@@ -111,6 +133,7 @@ func (r *reclaimer) purge(erased sorted.Spans) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.erased.Add(erased)
+		r.erased.resetBackoff()
 		r.cutting = true
 		r.purging.Store(true)
 		r.wakeUp()
@@ -118,14 +141,20 @@ func (r *reclaimer) purge(erased sorted.Spans) {
 }
 
 // purgeSome does one step of a purge. If the files that it has cut are mostly unused, it ends with a pass over the
-// whole store, which then copies less than it frees.
+// whole store, which then copies less than it frees. It checks that again after the last of the postponed ranges.
 func (r *reclaimer) purgeSome() {
-	r.step(r.erased)
-	if !r.erased.Busy() && r.cutting {
-		r.cutting = false
-		if r.sorted.MostlyCutOut() {
-			r.erased.Begin()
-		}
+	r.step(r.erased.Rewrite)
+	if r.erased.Busy() {
+		r.purging.Store(true)
+		return
+	}
+	finished := r.cutting || r.waiting && !r.erased.Postponed()
+	r.cutting, r.waiting = false, r.erased.Postponed()
+	switch {
+	case finished && r.sorted.MostlyCutOut():
+		r.erased.Begin()
+	case r.waiting:
+		time.AfterFunc(time.Until(r.erased.resumeAt), r.wakeUp)
 	}
 	r.purging.Store(r.erased.Busy())
 }
@@ -137,14 +166,14 @@ func (r *reclaimer) work() (more bool) {
 }
 
 func (r *reclaimer) workAlone() (more bool) {
-	if r.erased.Busy() {
+	if r.erased.Busy() || r.erased.resumeIfDue() {
 		r.purgeSome()
 		return true
 	}
 	more = r.due()
 	r.workspace.Hold(!more && !r.low.Load())
 	if more {
-		r.step(r.rewrite)
+		r.step(r.rewrite.Rewrite)
 	}
 	if r.tight.Load() {
 		r.tables.Store(r.sorted.DiskBytes())
@@ -164,15 +193,10 @@ func (r *reclaimer) due() (due bool) {
 		r.garbage.Load() > 0 && r.sorted.Sublevels() > maxSublevels:
 		r.garbage.Store(0)
 		r.rewrite.Begin()
-		r.resumeAt, r.backoff = time.Time{}, minBackoff
-		return true
-	case r.rewrite.Postponed() && !time.Now().Before(r.resumeAt):
-		runtime.GC() // only the Go collector can tell that a deleted collection is unreferenced
-		r.rewrite.Resume()
-		r.resumeAt, r.backoff = time.Now().Add(r.backoff), min(2*r.backoff, maxBackoff)
+		r.rewrite.resetBackoff()
 		return true
 	}
-	return false
+	return r.rewrite.resumeIfDue()
 }
 
 // leastFree is never taken by tables, so that Pebble can record that it has added or removed one.

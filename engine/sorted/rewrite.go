@@ -27,8 +27,8 @@ var everything = Span{[]byte{0}, []byte{0xFF}}
 type Rewrite struct {
 	store     *Store
 	frozen    func() []Span
-	todo      []Span
-	postponed []Span
+	todo      Spans
+	postponed Spans
 	peak      int64 // see Store.cutBytes; as of Begin
 	budget    int64 // the most that a step of this pass could invest
 }
@@ -38,16 +38,14 @@ func (x *Store) NewRewrite(frozen func() []Span) *Rewrite { return &Rewrite{stor
 
 // Begin starts a pass over the whole store.
 func (r *Rewrite) Begin() {
-	r.todo, r.postponed, r.peak, r.budget = []Span{everything}, nil, r.store.cutBytes(), 0
+	r.todo, r.postponed, r.peak, r.budget = Spans{everything}, nil, r.store.cutBytes(), 0
 }
 
-// Add has the pass rewrite some more ranges, whose rows are mostly deleted. It forgets the postponed ones, which Pebble
-// compacts when their snapshots end.
+// Add has the pass rewrite some more ranges, whose rows are mostly deleted.
 func (r *Rewrite) Add(spans Spans) {
 	for _, span := range spans {
-		r.todo = Spans(r.todo).With(span)
+		r.todo = r.todo.With(span)
 	}
-	r.postponed = nil
 }
 
 // MostlyCutOut reports whether less than half of the tables' files is still in use. A file stays whole for as long as
@@ -77,7 +75,10 @@ func (r *Rewrite) Busy() bool { return len(r.todo) > 0 }
 func (r *Rewrite) Postponed() bool { return len(r.postponed) > 0 }
 
 // Resume returns to the postponed ranges.
-func (r *Rewrite) Resume() { r.todo, r.postponed = append(r.todo, r.postponed...), nil }
+func (r *Rewrite) Resume() {
+	r.Add(r.postponed)
+	r.postponed = nil
+}
 
 // One step copies rows for a sixteenth of the free space, within these bounds.
 const (
@@ -95,7 +96,7 @@ func (r *Rewrite) Step(room, floor int64) error {
 	seen := x.sharing.changes.Load()
 	span, pinned := r.next(append(r.frozen(), x.sharing.pinned()...))
 	if pinned {
-		r.postponed = append(r.postponed, span)
+		r.postponed = r.postponed.With(span)
 		r.passed(span)
 		return nil
 	}

@@ -116,6 +116,7 @@ type Member struct {
 	parts       []wire.Part // all state machines except the coordinator, in calling order
 	driverParts int         // index of the first part added by AddPart
 	tickedAt    int64       // when the background state machines last ticked
+	droppedAt   int64       // see dropRows
 	origin      Origin
 	rate        rateLimit
 	fences      fences
@@ -349,11 +350,8 @@ func (m *Member) Tick(now int64) {
 			part.Tick(now)
 		}
 	})
-	if !idle && m.Disks.own > wire.SpaceAmple {
-		m.Coord.Eval.DropRows()
-		if m.Strong != nil {
-			m.Strong.DropRows()
-		}
+	if now-m.droppedAt >= dropRowsEvery || now < m.droppedAt {
+		m.dropRows(now)
 	}
 	m.followSites(now)
 	m.fences.tick(now)
@@ -361,6 +359,18 @@ func (m *Member) Tick(now int64) {
 	m.perform(now, m.maps.agree.Tick(now))
 	if now-m.Clock.checked >= checkEvery {
 		m.checkClock(now)
+	}
+}
+
+// dropRowsEvery is how long, in milliseconds, the memory that commands reuse may refer to the rows of the last one.
+const dropRowsEvery = 100
+
+// dropRows keeps a deleted collection from holding its memory and its disk space until the next command.
+func (m *Member) dropRows(now int64) {
+	m.droppedAt = now
+	m.Coord.Eval.DropRows()
+	if m.Strong != nil {
+		m.Strong.DropRows()
 	}
 }
 

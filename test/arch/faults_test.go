@@ -31,7 +31,8 @@ var boundaries = map[string][]string{
 	"engine.spiller.attempt":  {"engine/store.go"},
 	"engine.recount.run":      {"engine/recount.go"},
 	"none, because it reads no paged row": {
-		"engine/fsync.go", "engine/rowfiles/set.go", "engine/sorted/compactions.go", "internal/node/courier.go",
+		"engine/fsync.go", "engine/reclaimer.go", "engine/rowfiles/set.go", "engine/sorted/compactions.go",
+		"internal/node/courier.go",
 		"internal/snapshot/online/owner.go", "internal/tool/migrate/load/writer.go",
 		"internal/tool/migrate/compare/batch.go", "internal/tool/migrate/compare/verify.go",
 		"resp/blocked.go", "resp/pause.go", "resp/server.go", "resp/socket_ahead.go", "resp/tracking_remote.go",

@@ -16,7 +16,8 @@ const root = "../.."
 var plant = flag.Bool("plant", false, "compile each mutant and run the test that must find it")
 
 func TestMutantsAreFound(t *testing.T) {
-	for _, m := range slices.Concat(mutants, pubsubMutants, expiryMutants, catchUpMutants, conditionMutants) {
+	all := slices.Concat(mutants, pubsubMutants, expiryMutants, catchUpMutants, conditionMutants, diskSpaceMutants)
+	for _, m := range all {
 		t.Run(m.name, func(t *testing.T) {
 			planted := overlayOf(t, m.file, m.right, m.wrong)
 			test := strings.Fields(m.test)

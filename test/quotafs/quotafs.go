@@ -1,6 +1,7 @@
 package quotafs
 
 import (
+	"path/filepath"
 	"sync"
 	"syscall"
 
@@ -33,12 +34,12 @@ func (d *FS) Used() int64 {
 	return d.used
 }
 
-// UsedBy returns the bytes of the files with that name, in any directory.
-func (d *FS) UsedBy(name string) (bytes int64) {
+// UsedBy returns the bytes of the files whose names match a pattern of filepath.Match, in any directory.
+func (d *FS) UsedBy(pattern string) (bytes int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for path, e := range d.files {
-		if d.PathBase(path) == name {
+		if matches, _ := filepath.Match(pattern, d.PathBase(path)); matches {
 			bytes += e.bytes
 		}
 	}

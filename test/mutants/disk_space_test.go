@@ -1,0 +1,20 @@
+package mutants
+
+// diskSpaceMutants keep the tables of flushed data on the disk.
+var diskSpaceMutants = []mutant{
+	{
+		"a thread keeps the rows of its last command", "internal/member/member.go",
+		"\t\tm.dropRows(now)\n", "",
+		"./test/cluster/storage", "TestAFlushFreesTheTablesOfACollectionThatWasJustUsed",
+	},
+	{
+		"a purge does not return to its postponed ranges", "engine/reclaimer.go",
+		"time.AfterFunc(time.Until(r.erased.resumeAt), r.wakeUp)", "",
+		"./engine", "TestSnapshotsAndOldTreesOutliveAClear",
+	},
+	{
+		"a purge forgets the ranges that an earlier one has postponed", "engine/sorted/rewrite.go",
+		"r.todo = r.todo.With(span)", "r.todo, r.postponed = r.todo.With(span), nil",
+		"./engine", "TestASecondFlushKeepsTheRangesThatTheFirstHasPostponed",
+	},
+}
