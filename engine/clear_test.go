@@ -43,6 +43,13 @@ func (x *pagedStore) awaitFlushed() (logged int64) {
 	return x.wal.Bytes() - before
 }
 
+// purgeBacksOff reports whether the purge has resumed its postponed ranges, and has had to postpone them again.
+func (x *pagedStore) purgeBacksOff() (does bool) {
+	r := x.reclaimer
+	r.gate.pass(true, func() { does = r.waiting && !r.erased.Busy() && r.erased.backoff > minBackoff })
+	return does
+}
+
 // liveTableBytes returns the size of the tables that Pebble has not given up.
 func (x *pagedStore) liveTableBytes() int64 {
 	return int64(x.sorted.DB.Metrics().Table.Local.LiveSize)
@@ -139,6 +146,7 @@ func TestSnapshotsAndOldTreesOutliveAClear(t *testing.T) {
 	hidden, err := x.TakeSnapshot(0)
 	must(t, err)
 	x.awaitFlushed()
+	settle(t, x.Store, x.purgeBacksOff)
 	for i := range 2000 {
 		x.expect(hash, i, 0)
 	}
