@@ -174,6 +174,28 @@ func TestASecondFlushKeepsTheRangesThatTheFirstHasPostponed(t *testing.T) {
 	settle(t, x.Store, func() bool { return x.liveTableBytes() < full/20 })
 }
 
+// The rows of another replica keep the file of a flushed one on the disk, until they are copied out of it.
+func TestAPostponedPurgeFreesTablesThatHoldOtherRows(t *testing.T) {
+	x := newPagedStore(t, ring.Level4, 512<<10)
+	must(t, x.Create(1))
+	x.fillStrings()
+	set(t, x.Store, 1, "other", "kept", 0)
+	x.checkpointAll()
+	must(t, x.sorted.DB.Compact(t.Context(), []byte{0}, []byte{0xFF}, false))
+	x.restart(true)
+	full := x.liveTableBytes()
+	snapshot, err := x.TakeSnapshot(0)
+	must(t, err)
+	x.flushAll()
+	x.awaitFlushed()
+	settle(t, x.Store, x.purgeBacksOff)
+	snapshot.Close()
+	settle(t, x.Store, func() bool { return x.liveTableBytes() < full/20 })
+	if got := get(t, x.Store, 1, "other", 0); got != "kept" {
+		t.Errorf("the key of the other replica is %q", got)
+	}
+}
+
 // flushingTick is randomTick, or sometimes a flush of everything or of all but the last few ticks.
 func (m *model) flushingTick(t *testing.T, s *Store, rng *rand.Rand, size int) {
 	if rng.IntN(50) > 0 {

@@ -17,4 +17,9 @@ var diskSpaceMutants = []mutant{
 		"r.todo = r.todo.With(span)", "r.todo, r.postponed = r.todo.With(span), nil",
 		"./engine", "TestASecondFlushKeepsTheRangesThatTheFirstHasPostponed",
 	},
+	{
+		"a purge keeps the files that its postponed ranges leave mostly unused", "engine/reclaimer.go",
+		"finished := r.cutting || r.waiting && !r.erased.Postponed()", "finished := r.cutting",
+		"./engine", "TestAPostponedPurgeFreesTablesThatHoldOtherRows",
+	},
 }
