@@ -90,7 +90,7 @@ func measureCache(ctx context.Context, b *bench) (findings, error) {
 	if err := g.Wait(); err != nil {
 		return findings{}, err
 	}
-	return findings{table: cacheTable(cells, valkey, results), rounds: 1}, nil
+	return findings{tables: []table{cacheTable(cells, valkey, results)}, rounds: 1}, nil
 }
 
 func replayOnValkey(ctx context.Context, l *launcher, cell cacheCell) (cacheResult, error) {

@@ -44,7 +44,7 @@ func measureCliffs(ctx context.Context, b *bench) (findings, error) {
 	}
 	svg, err := chart([]group{growth}, "What ten times the data costs", "Three shoal nodes",
 		"1 means that the size does not matter. The red line is the goal.")
-	return findings{table: result, chart: svg}, err
+	return findings{tables: []table{result}, chart: svg}, err
 }
 
 // measure starts a system, fills it, and returns the median of each probe.

@@ -120,7 +120,7 @@ func measureCommands(ctx context.Context, b *bench) (findings, error) {
 	if len(rows) == 0 {
 		return findings{}, errors.New("the flags select no measurement of the suite valkey")
 	}
-	return findings{table: stockSummary(rows), details: stockDetails(rows)}, nil
+	return findings{tables: []table{stockSummary(rows)}, details: stockDetails(rows)}, nil
 }
 
 // measureSetup runs a set-up beside Valkey and the earlier build. Other set-ups do not run meanwhile, because even an

@@ -12,8 +12,8 @@ import (
 	"strings"
 )
 
-// comparison is a suite whose result is one table. Most measure three shoal nodes beside Valkey with two asynchronous
-// replicas, which also keeps three copies.
+// comparison is a suite whose result is a table or two. Most measure three shoal nodes beside Valkey with two
+// asynchronous replicas, which also keeps three copies.
 type comparison struct {
 	name    string
 	measure func(context.Context, *bench) (findings, error)
@@ -33,13 +33,13 @@ var (
 
 // findings is the result of a comparison.
 type findings struct {
-	table   table
-	details table  // follows table in the report, but not in the pages; nil: none
+	tables  []table
+	details table  // follows the tables in the report, but not in the pages; nil: none
 	chart   []byte // SVG; nil: none
 	rounds  int    // 0: as many as -rounds asks for
 }
 
-// publish measures, prints the table, and saves it in the directory out and in the pages. A chart is saved beside each.
+// publish measures, prints the tables, and saves them in the directory out and in the pages, with the chart.
 func (c comparison) publish(ctx context.Context, b *bench, stdout io.Writer, out string, pages []string) error {
 	f, err := c.measure(ctx, b)
 	if err != nil {
@@ -49,8 +49,12 @@ func (c comparison) publish(ctx context.Context, b *bench, stdout io.Writer, out
 	if c.valkey {
 		peer = ", Valkey " + serverVersion(ctx, b.launcher.valkey)
 	}
-	summary := fmt.Sprintf("\n%s\nRounds: %d.\nMeasured on %s, commit %s: %d processors (%s)%s.\n\n",
-		f.table.markdown(), cmp.Or(f.rounds, b.rounds), m.Date, m.Commit, m.Processors, m.CPU, peer)
+	summary := ""
+	for _, t := range f.tables {
+		summary += "\n" + t.markdown()
+	}
+	summary += fmt.Sprintf("\nRounds: %d.\nMeasured on %s, commit %s: %d processors (%s)%s.\n\n",
+		cmp.Or(f.rounds, b.rounds), m.Date, m.Commit, m.Processors, m.CPU, peer)
 	report := summary
 	if f.details != nil {
 		report += f.details.markdown()

@@ -12,18 +12,25 @@ import (
 	"testing"
 )
 
-func TestAComparisonReplacesOnlyItsTableAndSavesItsChart(t *testing.T) {
+func TestAComparisonReplacesOnlyItsTablesAndSavesItsChart(t *testing.T) {
 	const before, after = "intro\n<!-- begin cliffs -->\n", "<!-- end cliffs -->\nrest\n"
 	path, read := writePage(t, before+"stale\n"+after)
 	c := comparison{name: "cliffs", measure: func(context.Context, *bench) (findings, error) {
-		return findings{table: table{{"Operation"}, {"SETBIT"}}, chart: []byte("<svg/>")}, nil
+		tables := []table{{{"Operation"}, {"SETBIT"}}, {{"Traffic"}, {"Idle"}}}
+		return findings{tables: tables, chart: []byte("<svg/>")}, nil
 	}}
 	var printed bytes.Buffer
 	if err := c.publish(t.Context(), &bench{launcher: &launcher{}}, &printed, "", []string{path}); err != nil {
 		t.Fatal(err)
 	}
-	if page := read(); page != before+printed.String()+after || !strings.Contains(page, "| SETBIT") {
+	page := read()
+	if page != before+printed.String()+after {
 		t.Errorf("unexpected page:\n%s", page)
+	}
+	for _, want := range []string{"| SETBIT", "\n\n| Traffic", "| Idle"} {
+		if !strings.Contains(page, want) {
+			t.Errorf("the page lacks %q:\n%s", want, page)
+		}
 	}
 	if svg, err := os.ReadFile(filepath.Join(filepath.Dir(path), "cliffs.svg")); string(svg) != "<svg/>" {
 		t.Errorf("the chart is %q: %v", svg, err)

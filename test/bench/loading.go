@@ -69,7 +69,7 @@ func measureLoading(ctx context.Context, b *bench) (findings, error) {
 		result.add(way.name, significant(spreadOf(rates[i]).median),
 			fmt.Sprintf("%.2f [%.2f-%.2f]", ratio.median, ratio.min, ratio.max), significant(spreadOf(costs[i]).median))
 	}
-	return findings{table: result}, nil
+	return findings{tables: []table{result}}, nil
 }
 
 // measure returns keys per second, and the CPU µs per key of the nodes and the client while it fills the cluster.

@@ -111,11 +111,15 @@ func measureSites(ctx context.Context, b *bench) (f findings, err error) {
 	if err := double.setHomeRule(ctx); err != nil {
 		return f, err
 	}
-	f.table, err = b.siteLatencies(ctx, single.nodesOf(""), double.nodesOf(homeSite), double.nodesOf(otherSite))
+	latencies, err := b.siteLatencies(ctx, single.nodesOf(""), double.nodesOf(homeSite), double.nodesOf(otherSite))
 	if err != nil {
 		return f, err
 	}
-	f.details, err = b.siteTraffic(ctx, double)
+	f.tables = []table{latencies}
+	traffic, err := b.siteTraffic(ctx, double)
+	if traffic != nil {
+		f.tables = append(f.tables, traffic)
+	}
 	return f, err
 }
 

@@ -64,7 +64,7 @@ func measureStrong(ctx context.Context, b *bench) (findings, error) {
 			addStrongRows(&result, x, samples)
 		}
 	}
-	return findings{table: result}, nil
+	return findings{tables: []table{result}}, nil
 }
 
 // newScriptedMeter loads the data, and limiterScript.

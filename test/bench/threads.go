@@ -67,7 +67,7 @@ func measureThreads(ctx context.Context, b *bench) (findings, error) {
 			addThreadRows(&result, x, shoal, valkey)
 		}
 	}
-	return findings{table: result}, nil
+	return findings{tables: []table{result}}, nil
 }
 
 func (b *bench) measureThreadRun(ctx context.Context, run *threadRun, copies, round int) error {
