@@ -107,7 +107,7 @@ type survivor struct {
 // or depends on pages.
 func (s *sweeper) survivors(r *replica) (kept []survivor, ok bool) {
 	room := min(maxSurvivorBytes, r.counts.bytes/2)
-	for next := uint64(0); next < rows.AllSlices; {
+	for next := (rows.Position{}); !next.Done(); {
 		var some []rows.Record
 		some, next = s.rows.Slice(r.rows, next, maxClearedRows)
 		for _, rec := range some {

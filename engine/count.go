@@ -330,7 +330,7 @@ func (s *reader) CountSlot(p ring.Partition, slot ring.Slot, now int64) (n int64
 		}
 	}
 	plain := r.Flushed.IsZero()
-	for next := uint64(0); next < rows.AllSlices; {
+	for next := (rows.Position{}); !next.Done(); {
 		var some []rows.Record
 		some, next = s.rows.Slice(r.rows, next, 1024)
 		for _, rec := range some {

@@ -93,7 +93,7 @@ func (s *sweeper) recount(p ring.Partition, r *replica) {
 // Pebble.
 type sweep struct {
 	partition ring.Partition
-	next      uint64 // hash of the next row in memory
+	next      rows.Position // in memory
 	from      []byte
 	ahead     readAhead
 	mustSweep bool // the replica could not be cleared
@@ -117,7 +117,7 @@ func fullyFlushed(r *replica, view causal.Row) bool {
 }
 
 func (s *sweeper) sweepSome(w *sweep, r *replica, limit int) (done bool, err error) {
-	for limit > 0 && w.next < rows.AllSlices {
+	for limit > 0 && !w.next.Done() {
 		var some []rows.Record
 		some, w.next = s.rows.Slice(r.rows, w.next, limit)
 		for _, rec := range some {

@@ -23,7 +23,7 @@ type Holes struct {
 	s          *checkpoints
 	generation uint64           // of the holes that it has begun to make up for
 	relogging  []ring.Partition // whose rows in memory are still to be logged again
-	position   uint64           // in the first of them; see rows.Memory.Slice
+	position   rows.Position    // in the first of them
 	reviewAt   int64            // unix ms
 }
 
@@ -128,7 +128,8 @@ func (h *Holes) tend(limit int) (more bool, _ error) {
 // begin starts to make up for new holes.
 func (h *Holes) begin(spans sorted.Spans, generation uint64) {
 	s := h.s
-	h.generation, h.relogging, h.position, h.reviewAt = generation, h.partitionsIn(spans, format.SpaceData), 0, 0
+	h.generation, h.reviewAt = generation, 0
+	h.relogging, h.position = h.partitionsIn(spans, format.SpaceData), rows.Position{}
 	s.loader.rowsDropped() // a row that is being loaded may no longer be on disk
 	for _, p := range h.partitionsIn(spans, format.SpacePage) {
 		s.sorted.Corruption.Note(namesOf(format.SpaceData, p).From) // a deep walk finds the rows
@@ -153,8 +154,8 @@ func (h *Holes) relogSome(spans sorted.Spans, limit int) {
 	for _, name := range names {
 		h.relog(r, p, name)
 	}
-	if h.position == rows.AllSlices {
-		h.relogging, h.position = h.relogging[1:], 0
+	if h.position.Done() {
+		h.relogging, h.position = h.relogging[1:], rows.Position{}
 	}
 }
 

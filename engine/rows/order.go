@@ -13,9 +13,9 @@ import (
 type Order struct {
 	slabs *slabs // where the records are
 	tree  *btree.BTreeG[place]
-	from  []byte // search key, represented by the zero place
-	next  uint64 // rows whose hash is below it are in the tree
-	used  int64  // by the clock of Options.Now, ms
+	from  []byte   // search key, represented by the zero place
+	next  Position // the rows before it are in the tree
+	used  int64    // by the clock of Options.Now, ms
 }
 
 // place is the location of a record.
@@ -59,16 +59,16 @@ func (x *Orders) of(r *Part, records *slabs, now int64) *Order {
 		x.all = append(x.all, r)
 	}
 	o.used = now
-	for o.next < allHashes && x.sorting > 0 {
+	for !o.next.Done() && x.sorting > 0 {
 		var some []Cell
-		some, o.next = r.slice(o.next, min(x.sorting, walkAhead))
+		some, o.next = r.slice(nil, o.next, min(x.sorting, walkAhead))
 		x.sorting -= max(1, len(some))
 		records.touch(some)
 		for _, c := range some {
 			o.put(c)
 		}
 	}
-	if o.next < allHashes {
+	if !o.next.Done() {
 		return nil
 	}
 	return o

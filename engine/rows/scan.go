@@ -84,20 +84,6 @@ func (m *Memory) merge(memory []Record, from, to []byte, show func(name, value [
 	return err
 }
 
-// AllSlices is the position that Slice returns at the end.
-const AllSlices = allHashes
-
-// Slice returns about n records of a partition, starting at a position, and the next position (AllSlices at the end).
-// The partition may change between calls: a row that exists throughout is in one of the slices.
-func (m *Memory) Slice(r *Part, from uint64, n int) (out []Record, next uint64) {
-	cells, next := r.slice(from, min(n, walkAhead))
-	m.slabs.touch(cells)
-	for _, c := range cells {
-		out = append(out, m.slabs.at(c.slab, c.off))
-	}
-	return out, next
-}
-
 // From calls fn with a partition's records, starting at a random cell, until fn returns false or looks cells were
 // examined.
 func (m *Memory) From(r *Part, random uint64, looks int, fn func(rec Record) bool) {

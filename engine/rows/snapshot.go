@@ -5,79 +5,68 @@ import "shoal/internal/causal"
 // Snapshot is a fixed view of a partition's rows in memory. Records are immutable, so it does not copy them. It pins
 // their memory while it is referenced.
 type Snapshot struct {
-	m      *Memory
-	frame  slabs
-	table  table
-	at     int
-	stride uint64 // of NextUnlocked
+	m     *Memory
+	frame slabs
+	table table
+	next  Position
+	slice []Cell // the one before next
+	at    int    // in slice
 }
 
 // Snapshot takes a snapshot of a partition.
 func (m *Memory) Snapshot(r *Part) *Snapshot {
 	x := &Snapshot{m: m, table: table{cells: append([]Cell(nil), r.cells...), n: r.n}}
 	x.frame.all, x.frame.large = append(x.frame.all, m.slabs.all...), m.slabs.large.still()
-	x.stride = strideOver(len(r.cells))
 	return x
-}
-
-// strideOver returns a step that reaches each of size cells once, and spreads any number of steps evenly: the golden
-// section of size, or the next number that has no divisor in common with it.
-func strideOver(size int) uint64 {
-	for stride := uint64(size)*618_034/1_000_000 + 1; ; stride++ {
-		a, b := stride, uint64(size)
-		for b != 0 {
-			a, b = b, a%b
-		}
-		if a == 1 {
-			return stride
-		}
-	}
 }
 
 // Next returns the next record and its location, or a nil record at the end.
 func (x *Snapshot) Next() (rec Record, at Cell) {
-	for ; x.at < len(x.table.cells); x.at++ {
-		if x.at%walkAhead == 0 {
-			x.touch()
+	for {
+		if rec, at := x.nextOfSlice(); rec != nil || !x.nextSlice() {
+			return rec, at
 		}
-		c := x.table.cells[x.at]
-		if c.slab == 0 {
-			continue
+		x.touch()
+	}
+}
+
+// NextUnlocked is Next for a goroutine that runs beside the Memory's owner. It must not read the record's flags.
+func (x *Snapshot) NextUnlocked() Record {
+	for {
+		if rec, _ := x.nextOfSlice(); rec != nil || !x.nextSlice() {
+			return rec
 		}
+	}
+}
+
+// nextOfSlice returns the next present record of the current slice, or nil if it has no more.
+func (x *Snapshot) nextOfSlice() (Record, Cell) {
+	for x.at < len(x.slice) {
+		c := x.slice[x.at]
+		x.at++
 		if rec := x.frame.at(c.slab, c.off); rec.Present() {
-			x.at++
 			return rec, c
 		}
 	}
 	return nil, Cell{}
 }
 
-// NextUnlocked is Next for a goroutine that runs beside the Memory's owner. It must not read the record's flags.
-//
-// It jumps through the table, because the caller may write the rows to another partition. In the order of their hashes
-// they would crowd into one end of that partition's growing table, and take quadratic time.
-func (x *Snapshot) NextUnlocked() Record {
-	for size := len(x.table.cells); x.at < size; {
-		c := x.table.cells[uint64(x.at)*x.stride%uint64(size)]
-		x.at++
-		if c.slab == 0 {
-			continue
-		}
-		if rec := x.frame.at(c.slab, c.off); rec.Present() {
-			return rec
-		}
+// nextSlice moves on to the next slice, and reports whether there was one.
+func (x *Snapshot) nextSlice() bool {
+	if x.next.Done() {
+		return false
 	}
-	return nil
+	x.slice, x.next = x.table.slice(x.slice[:0], x.next, walkAhead)
+	x.at = 0
+	return true
 }
 
-// touch prefetches the next rows, so that their cache misses overlap.
+// touch prefetches the rows of the current slice, so that their cache misses overlap.
 func (x *Snapshot) touch() {
 	sink := x.m.slabs.sink
-	for _, c := range x.table.cells[x.at:min(len(x.table.cells), x.at+walkAhead)] {
-		if b := x.frame.all[c.slab].buf; c.slab != 0 {
-			b = b[c.off:]
-			sink += uint32(b[0]) + uint32(b[min(64, len(b)-1)]) + uint32(b[min(128, len(b)-1)])
-		}
+	for _, c := range x.slice {
+		b := x.frame.all[c.slab].buf[c.off:]
+		sink += uint32(b[0]) + uint32(b[min(64, len(b)-1)]) + uint32(b[min(128, len(b)-1)])
 	}
 	x.m.slabs.sink = sink
 }

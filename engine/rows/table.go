@@ -120,26 +120,6 @@ func (t *table) resize() {
 	}
 }
 
-// allHashes is above every hash.
-const allHashes = 1 << 32
-
-// slice returns about n cells, starting at hash from, and the hash at which the next slice starts. The table may change
-// between calls: a row that exists throughout is in exactly one of the slices.
-func (t *table) slice(from uint64, n int) (out []Cell, next uint64) {
-	if t.n == 0 || from >= allHashes {
-		return nil, allHashes
-	}
-	size, first := len(t.cells), t.home(uint32(from))
-	last := min(first+n, size) // homes in [first, last)
-	next = (uint64(last)<<32 + uint64(size) - 1) / uint64(size)
-	for i, seen := first, 0; seen < last-first || seen < size && t.cells[i].slab != 0; i, seen = t.next(i), seen+1 {
-		if c := t.cells[i]; c.slab != 0 && uint64(c.hash) >= from && uint64(c.hash) < next {
-			out = append(out, c)
-		}
-	}
-	return out, next
-}
-
 // remove empties a cell and shifts back the cells that it had displaced.
 func (t *table) remove(i int) {
 	t.n--

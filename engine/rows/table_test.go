@@ -30,9 +30,9 @@ func TestSlicesHaveEachRowOnceWhileTheTableChanges(t *testing.T) {
 		}
 		seen := map[Cell]int{}
 		var passing []Cell
-		for from := uint64(0); from < allHashes; {
+		for from := (Position{}); !from.Done(); {
 			var some []Cell
-			some, from = x.slice(from, 1+rng.IntN(40))
+			some, from = x.slice(nil, from, 1+rng.IntN(40))
 			for _, c := range some {
 				seen[c]++
 			}

@@ -75,6 +75,16 @@ var mutants = []mutant{
 		"./internal/causal", "TestAShedRowLacksWhatADeltaFollows",
 	},
 	{
+		"a pass visits a table in the order of its hashes", "engine/rows/slice.go",
+		"bits.Reverse32(uint32(at.covered >> at.width))", "at.covered >> at.width << at.width",
+		"./engine/rows", "TestFollowingAWalkDoesNotCrowdATable",
+	},
+	{
+		"a removed node keeps its outbox", "coord/outbox.go",
+		"!s.ring.Knows(o.To)", "o.To == 0",
+		"./coord", "TestARemovedNodeLeavesNoOutbox",
+	},
+	{
 		"the importer's write leaves an expired sibling", "coord/local.go",
 		"types.ExpiryTime(l.imports, key,", "types.ExpiryTime(0, key,",
 		"./coord", "TestTheImporterReplacesAnExpiredValueThatItsCoordinatorLacked",
