@@ -61,6 +61,8 @@ type sender struct {
 	Effects
 	results []wire.Result // that the messages in Peers point to
 
+	prunedFor *ring.Map // the map as of the last reset
+
 	unfinished *wire.Message // the last message of its outbox, while attach fills it
 
 	large, flattened causal.Row // the last row with trees that this tick sent in full, and its Flat form
@@ -83,11 +85,21 @@ func (s *sender) reset() {
 	for i := range s.Peers {
 		s.Peers[i].empty()
 	}
+	s.prune()
 	s.Effects.Reset()
 	s.LocksInUse = nil
 	clear(s.results)
 	s.large, s.flattened = causal.Row{}, causal.Row{}
 	s.results = s.results[:0]
+}
+
+// prune frees the outboxes of nodes that a new ring map does not list. They must be empty.
+func (s *sender) prune() {
+	if s.prunedFor == s.ring {
+		return
+	}
+	s.prunedFor = s.ring
+	s.Peers = slices.DeleteFunc(s.Peers, func(o Outbox) bool { return !s.ring.Knows(o.To) })
 }
 
 // send appends a message to a peer's outbox and returns it for the caller to fill in.

@@ -1,6 +1,7 @@
 package coord
 
 import (
+	"slices"
 	"testing"
 
 	"shoal/internal/wire"
@@ -58,6 +59,26 @@ func TestACopyThatWaitedCountsByTheNewestMap(t *testing.T) {
 		if r, ok := x.done[77]; ok == moves || ok && r.Status != wire.OK {
 			t.Errorf("moves: %v, ended: %v, status %d", moves, ok, r.Status)
 		}
+	}
+}
+
+func TestARemovedNodeLeavesNoOutbox(t *testing.T) {
+	x := newCluster(t)
+	x.expect(x.do(a, plainSet("v")), wire.OK)
+	m := x.machines[a]
+	hasOutbox := func(n int) bool {
+		return slices.ContainsFunc(m.Effects().Peers, func(o Outbox) bool { return o.To == x.ids[n] })
+	}
+	if !hasOutbox(b) || !hasOutbox(c) {
+		t.Fatal("the write has not used the outboxes of both other owners")
+	}
+	next := *m.ring
+	next.Owners = [][]ring.NodeID{{x.ids[a], x.ids[b], x.ids[d]}}
+	next.Members = slices.DeleteFunc(slices.Clone(next.Members), func(o ring.Member) bool { return o.ID == x.ids[c] })
+	m.Install(x.now, &next)
+	m.Reset()
+	if !hasOutbox(b) || hasOutbox(c) {
+		t.Errorf("the member has an outbox: %v, the removed node has one: %v", hasOutbox(b), hasOutbox(c))
 	}
 }
 
