@@ -130,6 +130,7 @@ type Stats struct {
 	SharedHits   atomic.Int64
 	SharedMisses atomic.Int64
 	CutOff       atomic.Int64 // connections closed for exceeding an output buffer limit
+	NotReading   atomic.Int64 // connections closed after Options.WriteTimeout
 	QueryTooLong atomic.Int64 // connections closed for exceeding client-query-buffer-limit
 	Abandoned    atomic.Int64 // connections whose requests were dropped; see abandonedAfter
 	Stranded     atomic.Int64 // connections closed because the node could not serve

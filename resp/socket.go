@@ -3,6 +3,7 @@ package resp
 import (
 	"errors"
 	"net"
+	"os"
 	"runtime"
 	"sync/atomic"
 	"time"
@@ -156,6 +157,9 @@ func (s *socket) send(b []byte) error {
 		if accounted {
 			s.memory.writing = 0
 			s.memory.settle()
+		}
+		if errors.Is(err, os.ErrDeadlineExceeded) {
+			s.config.stats.NotReading.Add(1)
 		}
 		if err != nil {
 			return err
