@@ -17,7 +17,7 @@ func (s *Server) serve(c *Conn) {
 	inCommand := false
 	defer s.forget(c)
 	defer c.socket.Close()
-	defer func() { c.socket.dropReadAhead(len(c.socket.readAhead)) }()
+	defer c.socket.ahead.discard()
 	defer func() {
 		p := recover()
 		if fault, ok := p.(causal.PageFault); ok { // a part of the reply may have been sent

@@ -253,8 +253,8 @@ type Usage struct {
 
 // Usage examines every connection.
 func (s *Server) Usage() Usage {
-	h := Usage{Blocked: int(s.blocked.Load()), Bytes: s.budgets.used() + s.sockets.outboxBytes.Load(),
-		SlowCalls: len(s.timer.slowLog.last(-1))}
+	h := Usage{Blocked: int(s.blocked.Load()), SlowCalls: len(s.timer.slowLog.last(-1))}
+	h.Bytes = s.budgets.used() + s.sockets.outboxBytes.Load() + s.sockets.readAheadBytes.Load()
 	h.Scripts, h.EvictedScripts = s.opts.Scripts.Count()
 	h.BlockedWithTimeout = int(s.blockedWithTimeout.Load())
 	h.TrackedKeys, h.TrackedItems, h.TrackedPrefix, h.Tracking = s.tracking.counts()

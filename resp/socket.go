@@ -54,6 +54,12 @@ type socketConfig struct {
 // uptime reads the monotonic clock, at half the cost of time.Now.
 func (c *socketConfig) uptime() time.Duration { return time.Since(c.epoch) }
 
+// writeDeadlineAt returns the deadline of a write that begins now, both in uptime. It adds half a timeout, so that a
+// busy connection rarely has to move the deadline.
+func (c *socketConfig) writeDeadlineAt(now time.Duration) time.Duration {
+	return now + c.writeTimeout + c.writeTimeout/2
+}
+
 // socketClient is what a socket needs to know about its client.
 type socketClient interface {
 	Authenticated() bool
@@ -74,9 +80,11 @@ type socket struct {
 
 	mayRestore func(proto.RowRequest) bool // by the client's permissions
 
-	readAhead []byte // read while a command was blocked; see watchDisconnect
-	closing   bool   // no further request is read
-	lingers   bool   // let the client read the last reply before closing
+	ahead          readAhead   // read while a command or a write was blocked
+	stall          *stallTimer // nil until a socket without an event loop writes
+	commandBlocked bool        // see watchDisconnect
+	closing        bool        // no further request is read
+	lingers        bool        // let the client read the last reply before closing
 
 	// These times are real, whatever Options.Now returns.
 	accepted      time.Time
@@ -98,6 +106,7 @@ type socket struct {
 // newSocket wraps a connection. If there is an event loop that can serve it, the loop takes it over.
 func newSocket(nc net.Conn, l *loop.Loop, config *socketConfig, client socketClient, memory *memoryAccount) *socket {
 	s := &socket{conn: nc, config: config, client: client, memory: memory, accepted: time.Now()}
+	s.ahead.all = &config.readAheadBytes
 	if task := l.Adopt(nc); task != nil {
 		s.conn, s.task = task, task
 	} else {
@@ -175,24 +184,23 @@ func (s *socket) send(b []byte) error {
 // write writes all of b and counts the bytes.
 func (s *socket) write(b []byte) (err error) {
 	var n int
-	if s.task.Within() {
-		n, err = s.task.Send(b)
+	if s.task != nil {
+		n, err = s.writeThroughLoop(b)
 	} else {
-		n, err = s.conn.Write(b)
+		n, err = s.writeWithoutLoop(b)
 	}
 	s.bytesOut.Add(int64(n))
 	s.config.stats.BytesOut.Add(int64(n))
 	return err
 }
 
-// extendWriteDeadline leaves at least the write timeout for the next write. It adds half a timeout, so that a busy
-// connection rarely has to move the deadline.
+// extendWriteDeadline leaves at least the write timeout for the next write.
 func (s *socket) extendWriteDeadline() error {
-	now, timeout := s.config.uptime(), s.config.writeTimeout
-	if s.writeDeadline-now >= timeout {
+	now := s.config.uptime()
+	if s.writeDeadline-now >= s.config.writeTimeout {
 		return nil
 	}
-	s.writeDeadline = now + timeout + timeout/2
+	s.writeDeadline = s.config.writeDeadlineAt(now)
 	return s.conn.SetWriteDeadline(s.config.epoch.Add(s.writeDeadline))
 }
 

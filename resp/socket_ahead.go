@@ -3,28 +3,94 @@ package resp
 import (
 	"errors"
 	"os"
-	"slices"
 	"sync/atomic"
 	"time"
 
 	"shoal/internal/transport/loop"
 )
 
-// A client's close arrives behind all that it has sent. So a socket keeps reading while a command is blocked, or that
-// command would pop an element for a client that has left.
+// A socket keeps reading, within aheadLimits, in two cases in which it cannot run the requests yet:
+//
+//   - A command is blocked. A client's close arrives behind all that it has sent, and the command must not pop an
+//     element for a client that has left. Beyond the limits, a disconnect goes unnoticed until the command ends.
+//   - A write is blocked. Many clients send a whole pipeline before they read a reply, so each side would wait for the
+//     other. Beyond the limits, the write times out.
 
-// Limits of reading ahead, in bytes. Beyond them, a disconnect goes unnoticed until the command ends.
-const (
-	readAheadChunk  = 512 // the least room for one read
-	maxReadAhead    = 16 << 20
-	maxAllReadAhead = 64 << 20 // of all sockets together
-)
+// writeStall is how long a write may take before a socket without an event loop starts to read ahead.
+const writeStall = 5 * time.Millisecond
 
 // watchDisconnect calls disconnected once if the client disconnects before stop is called. Nothing else reads the
 // socket while a command is blocked.
 func (s *socket) watchDisconnect(disconnected func()) (stop func()) {
+	s.commandBlocked = true
+	stopReading := s.keepReading(s.readMoreAhead, disconnected)
+	return func() {
+		stopReading()
+		s.commandBlocked = false
+	}
+}
+
+// readsAheadOfWrite reports whether a blocked write must start to read ahead.
+func (s *socket) readsAheadOfWrite() bool { return !s.commandBlocked && s.client.Authenticated() }
+
+// writeThroughLoop writes all of b to a connection of an event loop, from its task or outside it.
+func (s *socket) writeThroughLoop(b []byte) (int, error) {
+	n, err := s.task.TryWrite(b)
+	if err != nil || n == len(b) {
+		return n, err
+	}
+	if s.readsAheadOfWrite() {
+		stop := s.keepReadingDuringWrite()
+		defer stop()
+	}
+	write := s.task.Write
+	if s.task.Within() {
+		write = s.task.Send
+	}
+	rest, err := write(b[n:])
+	return n + rest, err
+}
+
+// writeWithoutLoop writes all of b to a connection that cannot tell whether a write will block.
+func (s *socket) writeWithoutLoop(b []byte) (int, error) {
+	if !s.readsAheadOfWrite() {
+		return s.conn.Write(b)
+	}
+	if s.stall == nil {
+		s.stall = newStallTimer(s.keepReadingDuringWrite)
+	}
+	s.stall.start()
+	defer s.stall.stop()
+	return s.conn.Write(b)
+}
+
+// keepReadingDuringWrite reads ahead until stop is called. A client that is still sending has not stopped reading, so
+// each chunk of requests renews the write's deadline.
+func (s *socket) keepReadingDuringWrite() (stop func()) {
+	timed := s.writeDeadline != 0
+	readMore := func(read func([]byte) (int, error)) error {
+		chunks := s.ahead.held / aheadChunk
+		err := s.readMoreAhead(read)
+		if timed && s.ahead.held/aheadChunk > chunks {
+			_ = s.conn.SetWriteDeadline(s.config.epoch.Add(s.config.writeDeadlineAt(s.config.uptime())))
+		}
+		return err
+	}
+	return s.keepReading(readMore, func() {})
+}
+
+// aheadReader reads ahead once with the given function.
+type aheadReader func(read func([]byte) (int, error)) error
+
+func (s *socket) readMoreAhead(read func([]byte) (int, error)) error {
+	return s.ahead.fill(aheadLimitsOf(s.config.settings), read)
+}
+
+// keepReading calls readMore whenever data arrives, and disconnected once if the client disconnects, until stop is
+// called.
+func (s *socket) keepReading(readMore aheadReader, disconnected func()) (stop func()) {
 	if s.task != nil {
-		s.task.Watch(loopWatcher{s.task, s.readMoreAhead, disconnected})
+		s.task.Watch(loopWatcher{s.task, readMore, disconnected})
 		return func() { s.task.Watch(nil) }
 	}
 	_ = s.conn.SetReadDeadline(time.Time{})
@@ -33,7 +99,7 @@ func (s *socket) watchDisconnect(disconnected func()) (stop func()) {
 	go func() {
 		defer close(done)
 		for !stopped.Load() {
-			switch err := s.readMoreAhead(s.conn.Read); {
+			switch err := readMore(s.conn.Read); {
 			case err == errReadAheadFull:
 				return
 			case errors.Is(err, os.ErrDeadlineExceeded): // set by stop, or by wake
@@ -52,10 +118,10 @@ func (s *socket) watchDisconnect(disconnected func()) (stop func()) {
 	}
 }
 
-// loopWatcher is watchDisconnect in an event loop, which reports the disconnect itself.
+// loopWatcher is keepReading in an event loop, which reports the disconnect itself.
 type loopWatcher struct {
 	task         *loop.Conn
-	readMore     func(read func([]byte) (int, error)) error
+	readMore     aheadReader
 	disconnected func()
 }
 
@@ -67,29 +133,29 @@ func (w loopWatcher) Readable() {
 	}
 }
 
-var errReadAheadFull = errors.New("resp: no room to read ahead")
-
-// readMoreAhead reads once, and keeps the bytes for the parser. A socket that holds none may always read, so that it
-// notices a close behind nothing.
-func (s *socket) readMoreAhead(read func([]byte) (int, error)) error {
-	had := len(s.readAhead)
-	if had >= maxReadAhead || had > 0 && s.config.readAheadBytes.Load() >= maxAllReadAhead {
-		return errReadAheadFull
-	}
-	buffer := slices.Grow(s.readAhead, readAheadChunk)
-	n, err := read(buffer[had:cap(buffer)])
-	if n > 0 {
-		s.readAhead = buffer[:had+n]
-		s.config.readAheadBytes.Add(int64(n))
-	}
-	return err
+// stallTimer begins an activity if writeStall passes between start and stop, and ends it in stop.
+type stallTimer struct {
+	timer *time.Timer
+	begun chan func() // passes the function that ends the activity
+	fire  func()
 }
 
-// dropReadAhead forgets the first n bytes that were read ahead.
-func (s *socket) dropReadAhead(n int) {
-	s.config.readAheadBytes.Add(-int64(n))
-	s.readAhead = s.readAhead[n:]
-	if len(s.readAhead) == 0 {
-		s.readAhead = nil
+func newStallTimer(begin func() (end func())) *stallTimer {
+	begun := make(chan func(), 1)
+	return &stallTimer{begun: begun, fire: func() { begun <- begin() }}
+}
+
+func (t *stallTimer) start() {
+	if t.timer == nil {
+		t.timer = time.AfterFunc(writeStall, t.fire)
+		return
+	}
+	t.timer.Reset(writeStall)
+}
+
+func (t *stallTimer) stop() {
+	if !t.timer.Stop() {
+		end := <-t.begun
+		end()
 	}
 }

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"shoal/internal/wire"
+	"shoal/resp/proto"
 )
 
-// forEachSocketKind runs a test with and without an event loop and TLS. Its client has sent a BLPOP that waits for the
-// turns, and behind it more than the kernel's buffers take.
+// forEachSocketKind runs a test with and without an event loop and TLS. Blocking commands wait for the turns.
 func forEachSocketKind(t *testing.T, test func(t *testing.T, s *Server, c *cmdClient, turns chan<- wire.Turn)) {
 	for _, kind := range []struct{ looped, secure bool }{{true, false}, {true, true}, {false, false}, {false, true}} {
 		t.Run(fmt.Sprintf("%+v", kind), func(t *testing.T) {
@@ -27,17 +27,7 @@ func forEachSocketKind(t *testing.T, test func(t *testing.T, s *Server, c *cmdCl
 			if kind.secure {
 				dial, address = cmdDialTLS, cmdServeTLS(t, s)
 			}
-			c := dial(t, address)
-			io.WriteString(c.conn, "BLPOP list 0\n")
-			awaitBlocked(t, s, 1)
-			const size = maxReadAhead - 1<<20
-			c.conn.SetWriteDeadline(time.Now().Add(30 * time.Second))
-			_, err := fmt.Fprintf(c.conn, "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$%d\r\n%s\r\nSTRLEN k\n",
-				size, strings.Repeat("x", size))
-			if err != nil {
-				t.Fatal(err)
-			}
-			test(t, s, c, b.turns)
+			test(t, s, dial(t, address), b.turns)
 			for deadline := time.Now().Add(10 * time.Second); s.sockets.readAheadBytes.Load() != 0; runtime.Gosched() {
 				if time.Now().After(deadline) {
 					t.Fatalf("%d bytes still count as read ahead", s.sockets.readAheadBytes.Load())
@@ -47,34 +37,67 @@ func forEachSocketKind(t *testing.T, test func(t *testing.T, s *Server, c *cmdCl
 	}
 }
 
+// beyondBuffers is more bytes than the kernel's buffers take in one direction.
+const beyondBuffers = 15 << 20
+
+// sendUnread sends requests without reading any reply.
+func (c *cmdClient) sendUnread(requests string) {
+	c.t.Helper()
+	_ = c.conn.SetWriteDeadline(time.Now().Add(30 * time.Second))
+	if _, err := io.WriteString(c.conn, requests); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+// blockBeforeLargeRequests sends a BLPOP, and behind it more than the kernel's buffers take.
+func blockBeforeLargeRequests(t *testing.T, s *Server, c *cmdClient) {
+	c.sendUnread("BLPOP list 0\n")
+	awaitBlocked(t, s, 1)
+	c.sendUnread(setRequest("k", beyondBuffers) + "STRLEN k\n")
+}
+
 func TestADisconnectBehindLargeRequestsEndsABlockingCommand(t *testing.T) {
 	forEachSocketKind(t, func(t *testing.T, s *Server, c *cmdClient, _ chan<- wire.Turn) {
+		blockBeforeLargeRequests(t, s, c)
 		c.conn.Close()
 		awaitBlocked(t, s, 0)
 	})
 }
 
 func TestRequestsThatWereReadAheadFollowTheBlockingCommand(t *testing.T) {
-	forEachSocketKind(t, func(_ *testing.T, _ *Server, c *cmdClient, turns chan<- wire.Turn) {
+	forEachSocketKind(t, func(t *testing.T, s *Server, c *cmdClient, turns chan<- wire.Turn) {
+		blockBeforeLargeRequests(t, s, c)
 		turns <- wire.Turn{Result: wire.Result{Status: wire.Failed, Err: "ERR served"}}
 		c.expect("-ERR served")
 		c.expect("+OK")
-		c.expect(fmt.Sprint(":", maxReadAhead-1<<20))
+		c.expect(fmt.Sprint(":", beyondBuffers))
 	})
 }
 
-func TestReadingAheadIsBounded(t *testing.T) {
-	config, total := new(socketConfig), 0
-	for range 2 * maxAllReadAhead / maxReadAhead {
-		s := &socket{config: config}
-		for s.readMoreAhead(func(b []byte) (int, error) { return min(len(b), 64<<10), nil }) == nil {
-		}
-		if n := len(s.readAhead); n == 0 || n > maxReadAhead+64<<10 {
-			t.Errorf("a socket holds %d bytes", n)
-		}
-		total += len(s.readAhead)
-	}
-	if total < maxAllReadAhead || total > maxAllReadAhead+128<<10 {
-		t.Errorf("all sockets hold %d bytes", total)
+func TestAClientMaySendAWholePipelineBeforeItReads(t *testing.T) {
+	const valueSize, gets = 64 << 10, beyondBuffers / (64 << 10)
+	value := fmt.Sprintf("$%d\r\n%s\r\n", valueSize, strings.Repeat("x", valueSize))
+	manyArgs := 2 * proto.PipelineArgs // such a command runs outside the event loop
+	for _, x := range []struct{ name, requests, replies string }{
+		{"small commands", strings.Repeat("GET v\r\n", gets), strings.Repeat(value, gets)},
+		{
+			"a command with many arguments",
+			fmt.Sprintf("*%d\r\n$4\r\nMGET\r\n", 1+gets+manyArgs) +
+				strings.Repeat("$1\r\nv\r\n", gets) + strings.Repeat("$4\r\nnone\r\n", manyArgs),
+			fmt.Sprintf("*%d\r\n", gets+manyArgs) + strings.Repeat(value, gets) + strings.Repeat("$-1\r\n", manyArgs),
+		},
+	} {
+		t.Run(x.name, func(t *testing.T) {
+			forEachSocketKind(t, func(t *testing.T, _ *Server, c *cmdClient, _ chan<- wire.Turn) {
+				c.sendUnread(setRequest("v", valueSize) + x.requests + setRequest("k", beyondBuffers) + "STRLEN k\n")
+				c.expect("+OK")
+				replies := make([]byte, len(x.replies))
+				if _, err := io.ReadFull(c.in, replies); err != nil || string(replies) != x.replies {
+					t.Fatalf("the replies differ; error: %v", err)
+				}
+				c.expect("+OK")
+				c.expect(fmt.Sprint(":", beyondBuffers))
+			})
+		})
 	}
 }

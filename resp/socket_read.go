@@ -96,13 +96,11 @@ func (s *socket) readUnlessWoken() (int, error) {
 // read reads into the parser's buffer. Where the platform allows it, an idle client holds no buffer while read waits.
 func (s *socket) read() (int, error) {
 	switch {
-	case len(s.readAhead) > 0:
+	case !s.ahead.empty():
 		if s.task.Within() {
 			s.task.Yield() // as a read from the socket would
 		}
-		n := copy(s.readSpace(), s.readAhead)
-		s.dropReadAhead(n)
-		return n, nil
+		return s.ahead.take(s.readSpace()), nil
 	case s.task.Within():
 		return s.readInLoop()
 	case s.poller != nil:

@@ -25,3 +25,20 @@ func TestAClientThatStopsReadingIsDisconnectedAndCounted(t *testing.T) {
 		t.Errorf("%d connections are counted, want 1", n)
 	}
 }
+
+func TestAClientThatIsStillSendingDoesNotTimeOut(t *testing.T) {
+	const timeout = time.Second
+	s, address := cmdServe(t, newCmdBackend(), func(o *Options) { o.WriteTimeout = timeout })
+	c := cmdDial(t, address)
+	c.sendUnread(setRequest("k", beyondBuffers) + "GET k\r\n")
+	pace := time.NewTicker(timeout / 20)
+	defer pace.Stop()
+	for range 50 {
+		<-pace.C
+		c.sendUnread(setRequest("other", aheadChunk))
+	}
+	if n := s.Stats().NotReading.Load(); n != 0 {
+		t.Errorf("%d connections have timed out", n)
+	}
+	c.conn.Close()
+}

@@ -80,6 +80,11 @@ var mutants = []mutant{
 		"./engine/rows", "TestFollowingAWalkDoesNotCrowdATable",
 	},
 	{
+		"a socket does not read while its write is blocked", "resp/socket_ahead.go",
+		"return !s.commandBlocked && ", "return false && ",
+		"./resp", "TestAClientMaySendAWholePipelineBeforeItReads/small/looped:true_secure:false",
+	},
+	{
 		"a removed node keeps its outbox", "coord/outbox.go",
 		"!s.ring.Knows(o.To)", "o.To == 0",
 		"./coord", "TestARemovedNodeLeavesNoOutbox",

@@ -300,7 +300,8 @@ func (c *Conn) write(b []byte, wait func() error) (done int, err error) {
 // waitWritable blocks, outside the loop, until the socket may be writable.
 func (c *Conn) waitWritable() error {
 	var end <-chan time.Time
-	if by := c.writeBy.Load(); by != 0 {
+	by := c.writeBy.Load()
+	if by != 0 {
 		timer := time.NewTimer(time.Duration(by - c.loop.now()))
 		defer timer.Stop()
 		end = timer.C
@@ -309,6 +310,9 @@ func (c *Conn) waitWritable() error {
 	case <-c.writable: // may be stale, which the next write reveals
 		return nil
 	case <-end:
+		if c.writeBy.Load() != by { // the next wait has the new deadline
+			return nil
+		}
 		return os.ErrDeadlineExceeded
 	}
 }
