@@ -6,7 +6,7 @@ import (
 	"shoal/ring"
 )
 
-// deadWalk is a walk started by Dead. The store runs one at a time, because a walk pins memory.
+// deadWalk is a walk started by Dead. The store runs one at a time, because a walk takes memory.
 type deadWalk struct {
 	p       ring.Partition
 	walk    *Walk    // nil: none
@@ -168,7 +168,7 @@ func (s *collector) walkDead(p ring.Partition, r *replica, expired int64, limit 
 	}
 	w.skipped = 0
 	if len(w.found) == 0 {
-		w.over = w.walk.Next(walkedPerLook*limit, func(row Row) { // as it was when the walk began
+		w.over = w.walk.Next(walkedPerLook*limit, func(row Row) {
 			if row.Err == nil {
 				s.noteWalked(r, Ref{Partition: p, Slot: row.Slot, Key: row.Key}, row.State.GarbageAt(), expired)
 			}

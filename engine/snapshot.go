@@ -13,12 +13,12 @@ import (
 )
 
 // Snapshot is a replica as it was at one moment. It is independent of the store's caller: any one goroutine may read it
-// while the store goes on. Until Close, it pins the memory of the rows that were in memory, and the disk space of the
-// others.
+// while the store goes on. Until Close, it pins the memory of the rows that it reads from memory, and the disk space of
+// the others.
 type Snapshot struct {
 	replica causal.Replica // only Clock and Flushed
 	memory  *rows.Snapshot
-	disk    *sorted.Snapshot // nil: every row was in memory
+	disk    *sorted.Snapshot // nil: memory has every row
 
 	from, to []byte        // the names that remain in disk
 	pairs    []sorted.Pair // read ahead
@@ -31,17 +31,22 @@ type Snapshot struct {
 // snapshotReadAhead is how many bytes a Snapshot reads from the sorted store at once.
 const snapshotReadAhead = 256 << 10
 
-// TakeSnapshot takes a snapshot of a replica, which must exist. It copies only the index of the rows in memory.
+// TakeSnapshot takes a snapshot of a replica, which must exist. It copies only the index of the rows in memory. If the
+// budget has no room to pin them all, it reads those that the sorted store has from there.
 func (s *Store) TakeSnapshot(p ring.Partition) (*Snapshot, error) {
 	if err := s.writable(); err != nil {
 		return nil, err
 	}
 	r := s.replicas.of(p)
 	x := &Snapshot{
-		replica: causal.Replica{Clock: r.Clock.Clone(), Flushed: r.Flushed.Clone()}, memory: s.rows.Snapshot(r.rows),
-		from: format.AppendSlot(nil, format.SpaceData, p, 0), to: endOf(p),
+		replica: causal.Replica{Clock: r.Clock.Clone(), Flushed: r.Flushed.Clone()},
+		from:    format.AppendSlot(nil, format.SpaceData, p, 0), to: endOf(p),
 	}
-	if !s.rows.Complete() && !s.sorted.Hidden.Has(p) {
+	hidden := s.sorted.Hidden.Has(p)
+	if hidden || s.rows.Complete() && (s.rows.FitsTwice() || !s.Holes.Intact(p)) {
+		x.memory = s.rows.Snapshot(r.rows)
+	} else {
+		x.memory = s.rows.DirtySnapshot(r.rows)
 		x.disk = new(s.sorted.Snapshot(rowSpans(p)...))
 	}
 	return x, nil
@@ -79,7 +84,7 @@ func (x *Snapshot) Next() (key []byte, row causal.Row, err error) {
 }
 
 func (x *Snapshot) nextStored() (stored sorted.Pair, row causal.Row, err error) {
-	if rec := x.memory.NextUnlocked(); rec != nil {
+	if rec := x.memory.Next(); rec != nil {
 		if !x.memory.IsLarge(rec.Value()) { // in memory it has no checksum
 			_, err = format.Unseal(rec.Name(), rec.Value())
 		}

@@ -11,6 +11,8 @@ import (
 	"shoal/engine/format"
 	"shoal/internal/causal"
 	"shoal/ring"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
 // snapshotValues reads the strings of a snapshot, and closes it.
@@ -75,10 +77,40 @@ func TestASnapshotShowsNoLaterWrite(t *testing.T) {
 	}
 }
 
+// All rows are in memory, but the budget has no room to pin them.
+func TestASnapshotOfAFullMemoryReadsTheSortedStore(t *testing.T) {
+	o := testOptions(vfs.NewMem(), 1, EverySec)
+	o.MemoryBytes, o.LogBytes = 8<<20, 1<<20
+	s, want := mustOpen(t, o), map[string]string{}
+	defer func() { must(t, s.Close()) }()
+	must(t, s.Create(0))
+	writeAll := func(value string) {
+		for i := range 1000 {
+			set(t, s, 0, fmt.Sprint("key", i), value, 0)
+			want[fmt.Sprint("key", i)] = value
+			must(t, s.EndTick())
+			turned(t, s)
+		}
+	}
+	writeAll(strings.Repeat("v", 4500))
+	old := maps.Clone(want)
+	x, err := s.TakeSnapshot(0)
+	must(t, err)
+	if pinsOldest := x.memory.Has(format.AppendRow(nil, refOf(0, "key0"))); pinsOldest || !s.rows.Complete() {
+		t.Errorf("a clean row is pinned: %v; all rows are in memory: %v", pinsOldest, s.rows.Complete())
+	}
+	writeAll(strings.Repeat("w", 4500))
+	if got := snapshotValues(t, x); !maps.Equal(got, old) {
+		t.Errorf("the snapshot has %d keys instead of %d, or other values", len(got), len(old))
+	}
+}
+
 // evictHash leaves the only row, which a checkpoint has stored, on disk alone.
 func (x *pagedStore) evictHash() {
 	part := x.replicas.of(0).rows
-	if rec, at := x.rows.Snapshot(part).Next(); !x.rows.Discard(part, at, rec) {
+	pass := x.rows.Pass(part)
+	pass.Resume(part)
+	if rec, at := pass.Next(); !x.rows.Discard(part, at, rec) {
 		x.t.Fatal("the hash is not in memory")
 	}
 }

@@ -11,9 +11,9 @@ import (
 	"shoal/ring"
 )
 
-// Walk visits each row of a partition once, in no particular order, a few at a time, with ticks in between. Rows in
-// memory appear as they were when the walk began. A row that was only in the sorted store then, and has changed since,
-// may appear in its current state. A Walk need not be closed, but it pins memory while it is referenced.
+// Walk visits each row of a partition once, in no particular order, a few at a time, with ticks in between. A row appears
+// as it was when the walk began, or in a later state. Rows in memory appear in the former while the budget has room for
+// that: see rows.Pass. A Walk need not be closed.
 //
 // It verifies every checksum, including those in memory. A corrupt row in memory is evicted. The sorted store's copy
 // then becomes the row, and the walk reports that copy or an Err.
@@ -21,8 +21,8 @@ type Walk struct {
 	s     *writer
 	p     ring.Partition
 	deep  bool
-	still *rows.Snapshot // snapshot of memory at the start
-	from  []byte         // next name in the sorted store; nil: not started
+	pass  *rows.Pass // over memory
+	from  []byte     // next name in the sorted store; nil: not started
 	ahead readAhead
 	done  bool
 	key   []byte       // scratch
@@ -45,7 +45,7 @@ func (s *writer) Walk(p ring.Partition, deep bool) *Walk {
 		w.done = true
 		return w
 	}
-	w.still = s.rows.Snapshot(r.rows)
+	w.pass = s.rows.Pass(r.rows)
 	return w
 }
 
@@ -68,14 +68,15 @@ func (w *Walk) Next(limit int, fn func(Row)) (done bool) {
 		return w.done
 	}
 	r, size := w.s.replicas.of(w.p), 0
+	w.pass.Resume(r.rows)
 	for limit > 0 && size < walkBytes {
-		rec, at := w.still.Next()
+		rec, at := w.pass.Next()
 		if rec == nil {
 			break
 		}
 		limit--
-		size += len(rec) - len(rec.Value()) + w.still.Size(rec.Value())
-		if w.still.IsLarge(rec.Value()) { // in memory it has no checksum
+		size += len(rec) - len(rec.Value()) + w.pass.Size(rec.Value())
+		if w.pass.IsLarge(rec.Value()) { // in memory it has no checksum
 			w.show(r, rec.Name(), rec.Value(), nil, fn)
 			continue
 		}
@@ -117,12 +118,12 @@ func (w *Walk) sorted(r *replica, limit int, fn func(Row)) (done bool) {
 				return false
 			}
 			limit--
-			size += len(name) + w.still.Size(value)
+			size += len(name) + w.pass.Size(value)
 			if w.deep && err == nil && format.IsHead(value) {
-				head, _ := w.still.Decode(nil, value) // show reports a malformed one
+				head, _ := w.pass.Decode(nil, value) // show reports a malformed one
 				w.check.Add(head)
 			}
-			if w.still.Has(name) { // shown already
+			if w.pass.Has(name) { // shown already
 				if err != nil && w.deep {
 					rewrite = append(rewrite, bytes.Clone(name))
 				}
@@ -151,7 +152,7 @@ func (w *Walk) show(r *replica, name, value []byte, err error, fn func(Row)) {
 	if err == nil {
 		var c causal.Row
 		w.arena.Reset()
-		if c, row.Err = w.still.Decode(&w.arena, value); row.Err == nil {
+		if c, row.Err = w.pass.Decode(&w.arena, value); row.Err == nil {
 			row.State, row.Err = r.view(c)
 			if !w.asKept {
 				row.State, row.Err = flatten(row.State, row.Err)

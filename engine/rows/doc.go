@@ -5,7 +5,8 @@
 //     partition (table.go). A large collection lives outside the slabs, and a record refers to it (large.go).
 //   - Garbage is reclaimed, and unused rows are evicted, in proportion to the write rate (reclaim.go, uses.go).
 //   - Scans merge memory with the sorted store in order (scan.go), resume range by range (order.go), or read a snapshot
-//     (snapshot.go). A pass that needs no order reads a table in slices (slice.go).
+//     (snapshot.go). A reader that needs no order takes a table in slices (slice.go), or visits each row once
+//     (pass.go, nameset.go).
 //   - Checkpoints collect, per log segment, the rows that the sorted store lacks (spill.go).
 //
 // Memory is not safe for concurrent use, except for Evicted and the rows collected for a checkpoint. It writes nothing

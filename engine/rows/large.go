@@ -23,11 +23,12 @@ import (
 //
 // Indexes are reused but objects never are, so a copy of the list is a snapshot.
 type largeRows struct {
-	list   []*largeRow
-	free   []uint32
-	memory int64 // bytes
-	stand  [format.SealSize]byte
-	pages  *pages.Store // decodes heads
+	list     []*largeRow
+	free     []uint32
+	memory   int64 // bytes
+	released int64 // bytes of all that were ever dropped
+	stand    [format.SealSize]byte
+	pages    *pages.Store // decodes heads
 }
 
 type largeRow struct {
@@ -82,7 +83,8 @@ func (x *largeRows) of(value []byte) *largeRow {
 func (x *largeRows) drop(value []byte) {
 	if l := x.of(value); l != nil {
 		n := binary.BigEndian.Uint32(value[1:])
-		x.memory -= treeMemory(l.row)
+		bytes := treeMemory(l.row)
+		x.memory, x.released = x.memory-bytes, x.released+bytes
 		x.list[n], x.free = nil, append(x.free, n)
 	}
 }
@@ -96,6 +98,13 @@ func (x *largeRows) replace(value []byte, row causal.Row) {
 
 // still returns a snapshot of the rows, for resolving placeholders later.
 func (x *largeRows) still() largeRows { return largeRows{list: slices.Clone(x.list), pages: x.pages} }
+
+// share adds the row that a value refers to in another list of the same length, if any.
+func (x *largeRows) share(from *largeRows, value []byte) {
+	if l := from.of(value); l != nil {
+		x.list[binary.BigEndian.Uint32(value[1:])] = l
+	}
+}
 
 // decode returns the row for a value from the slabs or from Pebble. Without an arena, the caller may keep it.
 func (x *largeRows) decode(a *causal.Arena, value []byte) (causal.Row, error) {

@@ -34,6 +34,8 @@ type Memory struct {
 	dirtied   int64        // bytes; see TakeDirtied
 	activity  activity
 
+	fixedPasses []*Pass // those with a fixed index, the oldest first
+
 	evictedAtTend int64 // evicted, as of the last call of Tend
 	evictedBytes  int64
 

@@ -41,12 +41,13 @@ func (m *Memory) Used() int64 {
 		m.unspilled.bytes() + m.external
 }
 
-// Tend must be called periodically. It reads the clock, lets orders be built and expire, and compacts the slabs a
-// little if hardly anything is being written. It reports whether more compaction remains.
+// Tend must be called periodically. It reads the clock, lets orders be built and expire, limits what passes pin, and
+// compacts the slabs a little if hardly anything is being written. It reports whether more compaction remains.
 func (m *Memory) Tend() (more bool) {
 	now := m.now()
 	m.uses.setTime(now)
 	m.Orders.tend(now)
+	m.tendPasses(now)
 	pageBudget{m}.tend()
 	return reclaimer{m}.tidy(m.activity.quiet(now, m.slabs.added))
 }

@@ -89,10 +89,11 @@ type slabs struct {
 
 	sink uint32 // keeps the compiler from eliminating prefetch reads
 
-	held    int64 // bytes allocated
-	live    int64 // bytes of live records
-	garbage int64 // bytes of the other records
-	added   int64 // bytes of all records ever added, without copies
+	held     int64 // bytes allocated
+	live     int64 // bytes of live records
+	garbage  int64 // bytes of the other records
+	released int64 // bytes of all slabs that were ever dropped
+	added    int64 // bytes of all records ever added, without copies
 
 	hand      uint32   // CLOCK hand: where eviction continues
 	emptying  uint32   // the slab being emptied, 0: none
@@ -198,6 +199,7 @@ func (m *slabs) unlive(id uint32, size int) {
 // drop frees a slab. Only data returned by earlier reads may still point into it.
 func (m *slabs) drop(id uint32) {
 	m.held -= int64(cap(m.all[id].buf))
+	m.released += int64(cap(m.all[id].buf))
 	m.garbage -= int64(len(m.all[id].buf) - m.all[id].live)
 	m.live -= int64(m.all[id].live) // records with corrupt names
 	m.all[id] = slab{}

@@ -29,15 +29,16 @@ func TestFollowingAWalkDoesNotCrowdATable(t *testing.T) {
 				}
 			}
 		},
-		"snapshot": func(b *bench, visit func(Record)) {
-			x := b.Snapshot(b.part)
+		"pass": func(b *bench, visit func(Record)) {
+			x := b.Pass(b.part)
+			x.Resume(b.part)
 			for rec, _ := x.Next(); rec != nil; rec, _ = x.Next() {
 				visit(rec)
 			}
 		},
-		"unlocked snapshot": func(b *bench, visit func(Record)) {
+		"snapshot": func(b *bench, visit func(Record)) {
 			x := b.Snapshot(b.part)
-			for rec := x.NextUnlocked(); rec != nil; rec = x.NextUnlocked() {
+			for rec := x.Next(); rec != nil; rec = x.Next() {
 				visit(rec)
 			}
 		},
