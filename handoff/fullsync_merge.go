@@ -97,6 +97,20 @@ func (m *FullSyncer) onRange(now int64, from ring.NodeID, msg *wire.Message) {
 		m.budget += n
 	}
 	m.continueSweep(now, f)
+	if f.source != 0 && m.spareBudget() >= m.cfg.MaxRows { // or one large partition would get one range per Tick
+		m.ask(now, f)
+	}
+}
+
+// spareBudget returns the rows of the budget that no open request will take.
+func (m *FullSyncer) spareBudget() int {
+	spare := m.budget
+	for _, f := range m.syncs {
+		if f.id != 0 {
+			spare -= m.cfg.MaxRows
+		}
+	}
+	return spare
 }
 
 func (m *FullSyncer) takeFlushes(rep *causal.Replica, msg *wire.Message) {
@@ -171,7 +185,7 @@ func (m *FullSyncer) continueSweep(now int64, f *fullSync) {
 	s := f.sweep
 	for left := 0; m.budget > 0 && m.budget != left; { // an unchanged budget means that the store is still preparing
 		left = m.budget
-		done, ok := m.sweepSome(f, s, m.budget)
+		done, ok := m.sweepSome(f, s, min(m.budget, max(len(s.keys), m.cfg.MaxRows)+1)) // rarely far beyond the range
 		if !ok {
 			f.refused = append(f.refused, f.source)
 			f.drop(now)

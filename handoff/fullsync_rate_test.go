@@ -31,6 +31,28 @@ func TestAFullSyncKeepsItsRateLimit(t *testing.T) {
 	x.equal()
 }
 
+// One partition can use the whole budget, also on top of a replica that has most rows already.
+func TestAFullSyncTakesSeveralRangesInOneTick(t *testing.T) {
+	for _, wiped := range []bool{true, false} {
+		x := newSyncWorld(t, 2, func(c *FullSyncConfig) { c.MaxRows, c.TickRows = 4, 40 })
+		x.stores[0].alwaysReady, x.stores[1].alwaysReady = true, true
+		for i := range 1000 {
+			x.stores[0].write(fmt.Sprintf("k%03d", i))
+		}
+		x.pass(5000)
+		if wiped {
+			x.wipe(1)
+		} else {
+			x.refillers[1].Behind(x.now, 0, x.ids[0])
+		}
+		x.pass(200)
+		// Each row is merged, and then scanned.
+		if rows := x.refillers[1].Progress().Rows; rows < 20*40/3 || rows > 20*40/2+4 {
+			t.Errorf("wiped %v: %d rows after 20 ticks", wiped, rows)
+		}
+	}
+}
+
 // A source that does not answer is replaced by another.
 func TestASilentSourceIsReplaced(t *testing.T) {
 	x := newSyncWorld(t, 3, nil)

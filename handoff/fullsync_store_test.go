@@ -11,11 +11,12 @@ import (
 // logStore is an in-memory store with the log that incremental and full syncs need. All keys are in slot 0.
 type logStore struct {
 	memory
-	log    []wire.LogEntry
-	syncs  []bool
-	peers  causal.Actor
-	adopts int
-	ranges int
+	log         []wire.LogEntry
+	syncs       []bool
+	peers       causal.Actor
+	adopts      int
+	ranges      int
+	alwaysReady bool // for a Range
 }
 
 func newLogStore(actor causal.Actor) *logStore {
@@ -29,7 +30,7 @@ func (s *logStore) Range(
 	fn func(ring.Slot, []byte, causal.Row, error),
 ) (bool, error) {
 	s.ranges++
-	if s.ranges%3 == 1 { // it is getting ready
+	if s.ranges%3 == 1 && !s.alwaysReady { // it is getting ready
 		return false, nil
 	}
 	var keys []string

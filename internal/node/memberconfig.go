@@ -34,7 +34,7 @@ const (
 
 	fullSyncRetry, fullSyncRepeat   = 1000, 2000
 	fullSyncsAtOnce, fullSyncRows   = 8, 256
-	fullSyncBytes, fullSyncTickRows = 256 << 10, 512
+	fullSyncBytes, fullSyncTickRows = 256 << 10, 1024
 
 	hintEvery, hintRetry           = 2000, 1500 // an acknowledged hint normally reaches the disk within a second
 	hintTimeout, hintWindow        = 1000, 64
