@@ -243,6 +243,9 @@ func (w *switchWatch) observe(d admin.DatabaseStatus) (waitsFor string, _ error)
 			w.meter = progress.New(w.out, "Copying", p.Keys, "keys")
 		}
 		w.meter.Set(p.Copied)
+	case w.meter != nil && p.Step == admin.StepDeleting && w.last.Step != p.Step:
+		w.meter.Clear()
+		fmt.Fprintf(w.out, "Database %d serves clients again. Deleting the merging copy of its keys...\n", d.DB)
 	}
 	waitsFor = "database " + strconv.Itoa(d.DB) + " " + p.Describe()
 	if p.Problem != "" && p.Problem != w.last.Problem && p.Step != admin.StepFailed {
