@@ -41,7 +41,7 @@ type CompareConfig struct {
 	Every      int64 // interval between comparisons of a partition with each other owner; 0: on request only
 	First      int64 // delay of the first comparison after startup
 	Retry      int64 // delay before retrying a comparison that failed or left rows unrepaired
-	Timeout    int64 // for one request; an answer may require a scan of the partition
+	Timeout    int64 // for one request, besides the time of the scan that it may require
 	TickRows   int   // rows scanned per Tick
 	MaxKeys    int   // keys per message
 	MaxBytes   int   // approximate bytes of keys or rows per message
@@ -388,6 +388,7 @@ func (m *Comparer) work(now int64) {
 	}
 	if x := m.active; x != nil && x.own != nil && !x.own.done {
 		m.left = m.walk(x.own, m.left)
+		x.deadline = scanDeadline(x.asked, now, m.cfg.Timeout)
 		m.progress(now)
 	}
 	for m.left > 0 && len(m.jobs) > 0 {

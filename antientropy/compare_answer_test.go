@@ -55,3 +55,19 @@ func TestAScanOfAReplicaThatIsGoneIsRefused(t *testing.T) {
 		t.Errorf("want a refusal, got %+v", out)
 	}
 }
+
+// All owners compare at once, and each scan takes several times the timeout of a request.
+func TestALargePartitionIsCompared(t *testing.T) {
+	x := newCompareWorld(t, 3, func(c *CompareConfig) { c.TickRows, c.Timeout = 1, 500 })
+	lost := x.fill(200)[0]
+	delete(x.stores[0].rows, lost)
+	x.pass(90_000)
+	for i, c := range x.comparers {
+		if c.Age(x.now) < 0 {
+			t.Errorf("owner %d has not compared its replica with each other owner", i)
+		}
+	}
+	if x.stores[0].rows[lost].Empty() {
+		t.Error("the lost row is not restored")
+	}
+}

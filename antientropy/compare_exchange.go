@@ -17,6 +17,7 @@ type exchange struct {
 	refill    *refill // not nil: only the keys that are unreadable here are fetched
 	learner   bool    // the suspicion's peer is a learner, which may be partial: see OnCorruptRows
 	id        uint64
+	asked     int64 // when the open request was sent
 	deadline  int64
 	at        int64
 	watermark causal.Vector
@@ -101,7 +102,8 @@ func (m *Comparer) ask(now int64) {
 		x.leaves, x.split, x.incomplete = nil, nil, true
 	}
 	m.nextID++
-	x.id, x.deadline, x.own, x.theirs, x.asking = m.nextID, now+m.cfg.Timeout, nil, nil, 0
+	x.id, x.asked, x.deadline = m.nextID, now, now+m.cfg.Timeout
+	x.own, x.theirs, x.asking = nil, nil, 0
 	msg := wire.Message{ID: x.id, Partition: x.partition, Compare: &wire.Compare{At: x.at}}
 	switch {
 	case len(x.fetch) > 0 && (len(x.fetch) >= m.cfg.Batch || len(x.split) == 0 && len(x.leaves) == 0):

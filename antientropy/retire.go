@@ -24,7 +24,7 @@ type RetireConfig struct {
 	Incarnation causal.Actor // of this process, as sent to peers in the handshake
 	Every       int64        // interval between searches for actors to retire
 	After       int64        // how long an actor must block GC first; multiplied by replica position + 1
-	Timeout     int64        // for one survey; an answer requires a scan of the partition
+	Timeout     int64        // for one survey, besides the time of its scans
 	Rows        int          // rows scanned per Tick
 	Partitions  int          // partitions examined per Tick
 	Actors      int          // maximum number of actors in one survey
@@ -89,6 +89,7 @@ type suspect struct {
 // survey is the survey in progress.
 type survey struct {
 	partition ring.Partition
+	asked     int64
 	deadline  int64
 	actors    []surveyedActor
 }
@@ -159,6 +160,9 @@ func (m *Retirer) Busy() bool { return m.survey != nil || len(m.jobs) > 0 }
 
 // Tick searches for actors to retire and continues the scans that pending answers need.
 func (m *Retirer) Tick(now int64) {
+	if m.survey != nil && m.scansForItself() {
+		m.survey.deadline = scanDeadline(m.survey.asked, now, m.cfg.Timeout)
+	}
 	if m.survey != nil && now >= m.survey.deadline {
 		m.survey = nil
 	}
@@ -242,7 +246,7 @@ func (m *Retirer) allReachable() bool {
 }
 
 func (m *Retirer) startSurvey(now int64, p ring.Partition, actors []causal.Actor) {
-	m.survey = &survey{partition: p, deadline: now + m.cfg.Timeout}
+	m.survey = &survey{partition: p, asked: now, deadline: now + m.cfg.Timeout}
 	m.Stats.Surveys++
 	var members []ring.NodeID
 	var boots []wire.Boot

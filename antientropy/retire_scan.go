@@ -57,6 +57,11 @@ func (m *Retirer) jobOf(from ring.NodeID, span ring.Span, p ring.Partition) *sca
 	return j
 }
 
+// scansForItself reports whether this node has yet to answer its own survey.
+func (m *Retirer) scansForItself() bool {
+	return slices.ContainsFunc(m.jobs, func(j *scanJob) bool { return j.from == m.cfg.Self })
+}
+
 // sameBoots reports whether every member that this node is connected to has the given incarnation.
 func (m *Retirer) sameBoots(boots []wire.Boot) bool {
 	for _, b := range boots {

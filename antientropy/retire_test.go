@@ -1,6 +1,7 @@
 package antientropy
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 
@@ -110,6 +111,19 @@ func (x *retireWorld) bases(want ...uint64) {
 			x.t.Errorf("owner %d: base %d, want %d", i, got, n)
 		}
 	}
+}
+
+// Each scan takes several times the timeout of a survey.
+func TestAnActorIsRetiredInALargePartition(t *testing.T) {
+	x := newRetireWorld(t, 3)
+	for owner := range 2 {
+		x.hold(owner, 1, 4)
+		for i := range 1000 * (owner + 1) {
+			x.stores[owner].rows[fmt.Sprint("key", i)] = causal.Row{}
+		}
+	}
+	x.pass(20_000)
+	x.bases(4, 4)
 }
 
 func TestAnActorWithAPermanentGapIsRetired(t *testing.T) {
