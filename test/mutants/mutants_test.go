@@ -82,7 +82,7 @@ var mutants = []mutant{
 	{
 		"a socket does not read while its write is blocked", "resp/socket_ahead.go",
 		"return !s.commandBlocked && ", "return false && ",
-		"./resp", "TestAClientMaySendAWholePipelineBeforeItReads/small/looped:true_secure:false",
+		"./resp", "TestAClientMaySendAWholePipelineBeforeItReads",
 	},
 	{
 		"a pass pins the rows of its start without a bound", "engine/rows/pass.go",
