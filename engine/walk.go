@@ -11,9 +11,9 @@ import (
 	"shoal/ring"
 )
 
-// Walk visits each row of a partition once, in no particular order, a few at a time, with ticks in between. A row appears
-// as it was when the walk began, or in a later state. Rows in memory appear in the former while the budget has room for
-// that: see rows.Pass. A Walk need not be closed.
+// Walk visits each row of a partition once, in no particular order, a few at a time, with ticks in between. A row
+// appears as it was when the walk began, or in a later state. For rows in memory it is the former, while the budget has
+// room for that: see rows.Pass. A Walk need not be closed.
 //
 // It verifies every checksum, including those in memory. A corrupt row in memory is evicted. The sorted store's copy
 // then becomes the row, and the walk reports that copy or an Err.

@@ -16,7 +16,9 @@ const root = "../.."
 var plant = flag.Bool("plant", false, "compile each mutant and run the test that must find it")
 
 func TestMutantsAreFound(t *testing.T) {
-	all := slices.Concat(mutants, pubsubMutants, expiryMutants, catchUpMutants, conditionMutants, diskSpaceMutants)
+	all := slices.Concat(
+		mutants, pubsubMutants, expiryMutants, catchUpMutants, conditionMutants, diskSpaceMutants, scaleMutants,
+	)
 	for _, m := range all {
 		t.Run(m.name, func(t *testing.T) {
 			planted := overlayOf(t, m.file, m.right, m.wrong)

@@ -1,0 +1,50 @@
+package mutants
+
+// scaleMutants are bugs that show only with many keys in one partition or pipeline.
+var scaleMutants = []mutant{
+	{
+		"a pass visits a table in the order of its hashes", "engine/rows/slice.go",
+		"bits.Reverse32(uint32(at.covered >> at.width))", "at.covered >> at.width << at.width",
+		"./engine/rows", "TestFollowingAWalkDoesNotCrowdATable",
+	},
+	{
+		"a socket does not read while its write is blocked", "resp/socket_ahead.go",
+		"return !s.commandBlocked && ", "return false && ",
+		"./resp", "TestAClientMaySendAWholePipelineBeforeItReads",
+	},
+	{
+		"a pass pins the rows of its start without a bound", "engine/rows/pass.go",
+		"pinned > m.mayPin() ||", "pinned < 0 ||",
+		"./engine/rows", "TestAPassPinsOnlyWhatTheBudgetCanSpare",
+	},
+	{
+		"a pass resumes among records that have moved", "engine/rows/pass.go",
+		"x.slice, x.read, x.next = x.slice[:0], 0, x.at", "x.slice, x.read = x.slice[:0], 0",
+		"./engine/rows", "TestAPassPinsOnlyWhatTheBudgetCanSpare",
+	},
+	{
+		"a snapshot pins a full memory", "engine/snapshot.go",
+		"(s.rows.FitsTwice() || !s.Holes.Intact(p))", "true",
+		"./engine", "TestASnapshotOfAFullMemoryReadsTheSortedStore",
+	},
+	{
+		"a full sync takes one range per tick", "handoff/fullsync_merge.go",
+		"m.spareBudget() >= m.cfg.MaxRows", "false",
+		"./handoff", "TestAFullSyncTakesSeveralRangesInOneTick",
+	},
+	{
+		"a sweep spends the budget beyond its range", "handoff/fullsync_merge.go",
+		"min(m.budget, max(len(s.keys), m.cfg.MaxRows)+1)", "m.budget",
+		"./handoff", "TestAFullSyncTakesSeveralRangesInOneTick",
+	},
+	{
+		"a comparison times out during the scan of a large partition", "antientropy/compare.go",
+		"scanDeadline(x.asked, now, m.cfg.Timeout)", "now + m.cfg.Timeout",
+		"./antientropy", "TestALargePartitionIsCompared",
+	},
+	{
+		"a survey times out during the scan of a large partition", "antientropy/retire.go",
+		"m.survey != nil && m.scansForItself()", "false",
+		"./antientropy", "TestAnActorIsRetiredInALargePartition",
+	},
+}
