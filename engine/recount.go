@@ -106,7 +106,7 @@ func (s *Store) beginRecount() {
 		if r == nil || !r.counts.stale || s.Holes.has(p) || r.counts.wrong && !s.sorted.Repaired() {
 			continue
 		}
-		snapshot, err := s.TakeSnapshot(p)
+		snapshot, err := s.takeSnapshot(p, true) // a row in memory counts even if its copy on disk is corrupt
 		if err != nil { // the store has failed
 			return
 		}

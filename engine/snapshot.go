@@ -34,6 +34,11 @@ const snapshotReadAhead = 256 << 10
 // TakeSnapshot takes a snapshot of a replica, which must exist. It copies only the index of the rows in memory. If the
 // budget has no room to pin them all, it reads those that the sorted store has from there.
 func (s *Store) TakeSnapshot(p ring.Partition) (*Snapshot, error) {
+	return s.takeSnapshot(p, s.rows.Complete() && (s.rows.FitsTwice() || !s.Holes.Intact(p)))
+}
+
+// takeSnapshot pins all rows in memory, or only those that the sorted store lacks.
+func (s *Store) takeSnapshot(p ring.Partition, pinsAll bool) (*Snapshot, error) {
 	if err := s.writable(); err != nil {
 		return nil, err
 	}
@@ -43,10 +48,12 @@ func (s *Store) TakeSnapshot(p ring.Partition) (*Snapshot, error) {
 		from:    format.AppendSlot(nil, format.SpaceData, p, 0), to: endOf(p),
 	}
 	hidden := s.sorted.Hidden.Has(p)
-	if hidden || s.rows.Complete() && (s.rows.FitsTwice() || !s.Holes.Intact(p)) {
+	if pinsAll || hidden {
 		x.memory = s.rows.Snapshot(r.rows)
 	} else {
 		x.memory = s.rows.DirtySnapshot(r.rows)
+	}
+	if !hidden && !(pinsAll && s.rows.Complete()) {
 		x.disk = new(s.sorted.Snapshot(rowSpans(p)...))
 	}
 	return x, nil

@@ -99,6 +99,8 @@ func (x *largeRows) replace(value []byte, row causal.Row) {
 // still returns a snapshot of the rows, for resolving placeholders later.
 func (x *largeRows) still() largeRows { return largeRows{list: slices.Clone(x.list), pages: x.pages} }
 
+func (x *largeRows) empty() bool { return len(x.list) == len(x.free) }
+
 // share adds the row that a value refers to in another list of the same length, if any.
 func (x *largeRows) share(from *largeRows, value []byte) {
 	if l := from.of(value); l != nil {

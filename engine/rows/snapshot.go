@@ -39,7 +39,7 @@ func (m *Memory) dirtyIndex(r *Part) index {
 		}
 		t.place(c)
 		kept.all[c.slab] = m.slabs.all[c.slab]
-		if m.slabs.large.memory > 0 { // saves reading the record
+		if !m.slabs.large.empty() { // saves reading the record
 			kept.large.share(&m.slabs.large, m.slabs.at(c.slab, c.off).Value())
 		}
 	}
