@@ -15,7 +15,10 @@ const (
 	minAllAheadLimit = 64 << 20
 )
 
-var errReadAheadFull = errors.New("resp: no room to read ahead")
+var (
+	errReadAheadFull    = errors.New("resp: no room to read ahead")
+	errAllReadAheadFull = errors.New("resp: no room to read ahead until other sockets hold less")
+)
 
 // aheadLimits are the bytes that one socket and all sockets may read ahead. 0 means no limit.
 type aheadLimits struct{ one, all int64 }
@@ -42,8 +45,11 @@ func (q *readAhead) empty() bool { return q.held == 0 }
 
 // fill reads once. An empty queue may always read, so that a socket notices a close behind nothing.
 func (q *readAhead) fill(limits aheadLimits, read func([]byte) (int, error)) error {
-	if !q.empty() && (q.held >= limits.one || limits.all != 0 && q.all.Load() >= limits.all) {
+	switch {
+	case q.held >= limits.one:
 		return errReadAheadFull
+	case !q.empty() && limits.all != 0 && q.all.Load() >= limits.all:
+		return errAllReadAheadFull
 	}
 	last := len(q.chunks) - 1
 	var chunk []byte

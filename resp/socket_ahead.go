@@ -1,11 +1,12 @@
 package resp
 
 import (
+	"context"
 	"errors"
 	"os"
-	"sync/atomic"
 	"time"
 
+	"shoal/internal/sleep"
 	"shoal/internal/transport/loop"
 )
 
@@ -16,8 +17,10 @@ import (
 //   - A write is blocked. Many clients send a whole pipeline before they read a reply, so each side would wait for the
 //     other. Beyond the limits, the write times out.
 
-// writeStall is how long a write may take before a socket without an event loop starts to read ahead.
-const writeStall = 5 * time.Millisecond
+const (
+	writeStall   = 5 * time.Millisecond  // until a blocked write without an event loop starts to read ahead
+	roomInterval = 50 * time.Millisecond // between checks whether other sockets have made room
+)
 
 // watchDisconnect calls disconnected once if the client disconnects before stop is called. Nothing else reads the
 // socket while a command is blocked.
@@ -90,18 +93,20 @@ func (s *socket) readMoreAhead(read func([]byte) (int, error)) error {
 // called.
 func (s *socket) keepReading(readMore aheadReader, disconnected func()) (stop func()) {
 	if s.task != nil {
-		s.task.Watch(loopWatcher{s.task, readMore, disconnected})
+		s.task.Watch(&loopWatcher{task: s.task, readMore: readMore, disconnected: disconnected})
 		return func() { s.task.Watch(nil) }
 	}
 	_ = s.conn.SetReadDeadline(time.Time{})
 	done := make(chan struct{})
-	var stopped atomic.Bool
+	ctx, cancel := context.WithCancel(context.Background())
 	go func() {
 		defer close(done)
-		for !stopped.Load() {
+		for ctx.Err() == nil {
 			switch err := readMore(s.conn.Read); {
 			case err == errReadAheadFull:
 				return
+			case err == errAllReadAheadFull:
+				sleep.For(ctx, roomInterval)
 			case errors.Is(err, os.ErrDeadlineExceeded): // set by stop, or by wake
 				_ = s.conn.SetReadDeadline(time.Time{})
 			case err != nil:
@@ -111,7 +116,7 @@ func (s *socket) keepReading(readMore aheadReader, disconnected func()) (stop fu
 		}
 	}()
 	return func() {
-		stopped.Store(true)
+		cancel()
 		_ = s.conn.SetReadDeadline(past)
 		<-done
 		_ = s.conn.SetReadDeadline(s.readDeadline)
@@ -123,13 +128,22 @@ type loopWatcher struct {
 	task         *loop.Conn
 	readMore     aheadReader
 	disconnected func()
+	retry        *time.Timer // nil until the room for all sockets runs out
 }
 
-func (w loopWatcher) Ended() { w.disconnected() }
+func (w *loopWatcher) Ended() { w.disconnected() }
 
-func (w loopWatcher) Readable() {
-	for err := error(nil); err == nil && w.task.MayRead(); {
+func (w *loopWatcher) Readable() {
+	var err error
+	for err == nil && w.task.MayRead() {
 		err = w.readMore(w.task.ReadNow)
+	}
+	switch {
+	case err != errAllReadAheadFull:
+	case w.retry == nil:
+		w.retry = time.AfterFunc(roomInterval, w.task.RemindWatcher)
+	default:
+		w.retry.Reset(roomInterval)
 	}
 }
 

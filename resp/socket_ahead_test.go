@@ -28,12 +28,18 @@ func forEachSocketKind(t *testing.T, test func(t *testing.T, s *Server, c *cmdCl
 				dial, address = cmdDialTLS, cmdServeTLS(t, s)
 			}
 			test(t, s, dial(t, address), b.turns)
-			for deadline := time.Now().Add(10 * time.Second); s.sockets.readAheadBytes.Load() != 0; runtime.Gosched() {
-				if time.Now().After(deadline) {
-					t.Fatalf("%d bytes still count as read ahead", s.sockets.readAheadBytes.Load())
-				}
-			}
+			awaitReadAhead(t, s, func(bytes int64) bool { return bytes == 0 })
 		})
+	}
+}
+
+// awaitReadAhead waits until the bytes that all sockets have read ahead meet a condition.
+func awaitReadAhead(t *testing.T, s *Server, ok func(bytes int64) bool) {
+	t.Helper()
+	for deadline := time.Now().Add(10 * time.Second); !ok(s.sockets.readAheadBytes.Load()); runtime.Gosched() {
+		if time.Now().After(deadline) {
+			t.Fatalf("%d bytes count as read ahead", s.sockets.readAheadBytes.Load())
+		}
 	}
 }
 
@@ -76,7 +82,7 @@ func TestRequestsThatWereReadAheadFollowTheBlockingCommand(t *testing.T) {
 
 func TestAClientMaySendAWholePipelineBeforeItReads(t *testing.T) {
 	const valueSize, gets = 64 << 10, beyondBuffers / (64 << 10)
-	value := fmt.Sprintf("$%d\r\n%s\r\n", valueSize, strings.Repeat("x", valueSize))
+	value := fmt.Sprintf("$%d\r\n%s\r\n", valueSize, strings.Repeat("v", valueSize))
 	manyArgs := 2 * proto.PipelineArgs // such a command runs outside the event loop
 	for _, x := range []struct{ name, requests, replies string }{
 		{"small commands", strings.Repeat("GET v\r\n", gets), strings.Repeat(value, gets)},
@@ -100,4 +106,20 @@ func TestAClientMaySendAWholePipelineBeforeItReads(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestReadingAheadResumesWhenOtherClientsMakeRoom(t *testing.T) {
+	forEachSocketKind(t, func(t *testing.T, s *Server, c *cmdClient, _ chan<- wire.Turn) {
+		others := aheadLimitsOf(s.Settings()).all
+		s.sockets.readAheadBytes.Add(others)
+		c.sendUnread("BLPOP list 0\n")
+		awaitBlocked(t, s, 1)
+		const size = 8 * firstAheadChunk // it arrives at once, so no later event wakes the socket
+		c.sendUnread(setRequest("k", size))
+		awaitReadAhead(t, s, func(bytes int64) bool { return bytes > others })
+		room := time.AfterFunc(2*roomInterval, func() { s.sockets.readAheadBytes.Add(-others) })
+		defer room.Stop()
+		awaitReadAhead(t, s, func(bytes int64) bool { return bytes > size && bytes < others })
+		c.conn.Close()
+	})
 }

@@ -13,6 +13,11 @@ var scaleMutants = []mutant{
 		"./resp", "TestAClientMaySendAWholePipelineBeforeItReads",
 	},
 	{
+		"a socket does not notice that others have made room", "resp/socket_ahead.go",
+		"case err != errAllReadAheadFull:", "case true:",
+		"./resp", "TestReadingAheadResumesWhenOtherClientsMakeRoom",
+	},
+	{
 		"a pass pins the rows of its start without a bound", "engine/rows/pass.go",
 		"pinned > m.mayPin() ||", "pinned < 0 ||",
 		"./engine/rows", "TestAPassPinsOnlyWhatTheBudgetCanSpare",

@@ -126,6 +126,9 @@ func (c *Conn) Watch(w Watcher) {
 	c.setWatcher(w)
 }
 
+// RemindWatcher makes the loop tell the Watcher again of data that it has left unread. Any goroutine may call it.
+func (c *Conn) RemindWatcher() { c.loop.post(c.tellWatcher) }
+
 func (c *Conn) setWatcher(w Watcher) {
 	c.watcher = w
 	c.tellWatcher()

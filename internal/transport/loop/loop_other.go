@@ -43,6 +43,7 @@ func (c *Conn) Resume()                      {}
 func (c *Conn) Yield()                       {}
 func (c *Conn) Outside(f func())             { f() }
 func (c *Conn) Watch(Watcher)                {}
+func (c *Conn) RemindWatcher()               {}
 func (c *Conn) ReadNow([]byte) (int, error)  { panic("loop: none") }
 func (c *Conn) Ended() bool                  { return false }
 func (c *Conn) Abandoned(time.Duration) bool { return false }
