@@ -15,10 +15,7 @@ const (
 	minAllAheadLimit = 64 << 20
 )
 
-var (
-	errReadAheadFull    = errors.New("resp: no room to read ahead")
-	errAllReadAheadFull = errors.New("resp: no room to read ahead until other sockets hold less")
-)
+var errReadAheadFull = errors.New("resp: no room to read ahead")
 
 // aheadLimits are the bytes that one socket and all sockets may read ahead. 0 means no limit.
 type aheadLimits struct{ one, all int64 }
@@ -45,11 +42,8 @@ func (q *readAhead) empty() bool { return q.held == 0 }
 
 // fill reads once. An empty queue may always read, so that a socket notices a close behind nothing.
 func (q *readAhead) fill(limits aheadLimits, read func([]byte) (int, error)) error {
-	switch {
-	case q.held >= limits.one:
+	if !q.empty() && (q.held >= limits.one || limits.all != 0 && q.all.Load() >= limits.all) {
 		return errReadAheadFull
-	case !q.empty() && limits.all != 0 && q.all.Load() >= limits.all:
-		return errAllReadAheadFull
 	}
 	last := len(q.chunks) - 1
 	var chunk []byte

@@ -19,7 +19,7 @@ import (
 
 const (
 	writeStall   = 5 * time.Millisecond  // until a blocked write without an event loop starts to read ahead
-	roomInterval = 50 * time.Millisecond // between checks whether other sockets have made room
+	roomInterval = 50 * time.Millisecond // between checks whether other sockets or settings have made room
 )
 
 // watchDisconnect calls disconnected once if the client disconnects before stop is called. Nothing else reads the
@@ -104,8 +104,6 @@ func (s *socket) keepReading(readMore aheadReader, disconnected func()) (stop fu
 		for ctx.Err() == nil {
 			switch err := readMore(s.conn.Read); {
 			case err == errReadAheadFull:
-				return
-			case err == errAllReadAheadFull:
 				sleep.For(ctx, roomInterval)
 			case errors.Is(err, os.ErrDeadlineExceeded): // set by stop, or by wake
 				_ = s.conn.SetReadDeadline(time.Time{})
@@ -128,7 +126,7 @@ type loopWatcher struct {
 	task         *loop.Conn
 	readMore     aheadReader
 	disconnected func()
-	retry        *time.Timer // nil until the room for all sockets runs out
+	retry        *time.Timer // nil until there is no room
 }
 
 func (w *loopWatcher) Ended() { w.disconnected() }
@@ -139,7 +137,7 @@ func (w *loopWatcher) Readable() {
 		err = w.readMore(w.task.ReadNow)
 	}
 	switch {
-	case err != errAllReadAheadFull:
+	case err != errReadAheadFull:
 	case w.retry == nil:
 		w.retry = time.AfterFunc(roomInterval, w.task.RemindWatcher)
 	default:
