@@ -33,7 +33,7 @@ type Backend interface {
 	// List returns keys of the cluster in cursor order, from from up to to, after examining about count keys. Page.Next
 	// may equal from.
 	List(from, to ring.Cursor, count int) (Page, wire.Result)
-	// Sample returns some keys from a random position. It returns none only if the database is empty.
+	// Sample returns some keys from a random position. Its search is bounded, so it may miss rare ones.
 	Sample(db int) (Page, wire.Result)
 
 	Ring() *ring.Map // nil until the node has one

@@ -119,6 +119,18 @@ func TestKeysAndRandomKey(t *testing.T) {
 	}
 }
 
+// emptySamples is a backend whose keys are too rare among its rows to be found by sampling.
+type emptySamples struct{ Backend }
+
+func (emptySamples) Sample(int) (Page, wire.Result) { return Page{}, wire.Result{} }
+
+func TestRandomKeyFindsAKeyThatSamplesMiss(t *testing.T) {
+	_, address := cmdServe(t, newCmdBackend(), func(o *Options) { o.Backend = emptySamples{o.Backend} })
+	cmdDial(t, address).dialogue([]cmdCase{
+		{"RANDOMKEY", "nil"}, {"SET rare 1", "+OK"}, {"RANDOMKEY", `"rare"`},
+	})
+}
+
 func TestSlotOfAScanPattern(t *testing.T) {
 	for pattern, key := range map[string]string{
 		"foo": "foo", "{a}*": "{a}", "x{a}?[b]": "{a}", "{a*": "", "*{a}": "", "{}*": "", "f*": "", `{a\}b`: "",

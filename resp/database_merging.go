@@ -86,20 +86,24 @@ func (d mergingDatabase) writeKeys(w *Writer, pattern []byte) {
 
 const sliceBytes = 24 // of a slice's header
 
-const randomTries = 10 // sampled keys may be removed before they are checked
+const randomTries = 10 // a sample may be empty, or its keys removed before they are checked
 
-// randomKey samples the cluster. It falls back to a scan, which finds a few keys among many of other databases.
+// randomKey samples the cluster. It falls back to a scan, which finds a few keys among many that are deleted, have
+// expired or belong to other databases.
 func (d mergingDatabase) randomKey() wire.Result {
 	for range randomTries {
 		page, res := d.c.backend.Sample(d.c.DB())
 		if res.Status != wire.OK {
 			return res
 		}
-		if len(page.Keys) == 0 {
-			return wire.Result{Form: types.Null}
-		}
 		if r, done := d.pickKey(page.Keys); done {
 			return r
+		}
+		switch keys, res := d.c.backend.DBSize(d.c.DB()); {
+		case res.Status != wire.OK:
+			return res
+		case keys == 0:
+			return wire.Result{Form: types.Null}
 		}
 	}
 	var all types.KeyScan

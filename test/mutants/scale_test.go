@@ -14,8 +14,13 @@ var scaleMutants = []mutant{
 	},
 	{
 		"a socket does not notice that others have made room", "resp/socket_ahead.go",
-		"case err != errAllReadAheadFull:", "case true:",
+		"case err != errReadAheadFull:", "case true:",
 		"./resp", "TestReadingAheadResumesWhenOtherClientsMakeRoom",
+	},
+	{
+		"an empty sample is taken for an empty database", "resp/database_merging.go",
+		"case keys == 0:", "case keys == 0 || len(page.Keys) == 0:",
+		"./resp", "TestRandomKeyFindsAKeyThatSamplesMiss",
 	},
 	{
 		"a pass pins the rows of its start without a bound", "engine/rows/pass.go",
