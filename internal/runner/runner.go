@@ -95,7 +95,9 @@ func (r *Runner) RunGroup(op *wire.Op) {
 	contain(r.cfg.Panicked, op.Code, func() { r.Space.Run(op.Code, op.Key, op.Args) }, r.Space.Abandon)
 }
 
-// DropRows forgets the rows of the last commands. A large one would keep its disk space after its deletion.
+// DropRows forgets the rows of the last commands. A large one would keep its disk space after its deletion, and the
+// arena's current chunk would keep the buffers of their requests.
 func (r *Runner) DropRows() {
+	*r.Rules.Arena = causal.Arena{}
 	r.call, r.Space = types.Call{Rules: r.Rules}, types.Space{Rules: r.Rules}
 }

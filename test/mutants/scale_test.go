@@ -1,6 +1,6 @@
 package mutants
 
-// scaleMutants are bugs that show only with many keys in one partition or pipeline.
+// scaleMutants are bugs that show only with many keys in one partition, long pipelines or large values.
 var scaleMutants = []mutant{
 	{
 		"a pass visits a table in the order of its hashes", "engine/rows/slice.go",
@@ -21,6 +21,11 @@ var scaleMutants = []mutant{
 		"an empty sample is taken for an empty database", "resp/database_merging.go",
 		"case keys == 0:", "case keys == 0 || len(page.Keys) == 0:",
 		"./resp", "TestRandomKeyFindsAKeyThatSamplesMiss",
+	},
+	{
+		"an arena keeps the buffers of finished requests", "internal/runner/runner.go",
+		"*r.Rules.Arena = causal.Arena{}", "",
+		"./internal/runner", "TestDropRowsFreesTheBuffersOfRequests",
 	},
 	{
 		"a pass pins the rows of its start without a bound", "engine/rows/pass.go",
