@@ -106,7 +106,8 @@ func (s *Store) beginRecount() {
 		if r == nil || !r.counts.stale || s.Holes.has(p) || r.counts.wrong && !s.sorted.Repaired() {
 			continue
 		}
-		snapshot, err := s.takeSnapshot(p, true) // a row in memory counts even if its copy on disk is corrupt
+		// A row in memory counts even if its copy on disk is corrupt.
+		snapshot, err := s.takeSnapshot(p, true)
 		if err != nil { // the store has failed
 			return
 		}
