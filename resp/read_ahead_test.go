@@ -56,3 +56,15 @@ func TestBytesThatWereReadAheadKeepTheirOrder(t *testing.T) {
 		t.Errorf("%d of %d bytes arrived, or they differ; %d still count", len(received), len(sent), q.all.Load())
 	}
 }
+
+type anonymousClient struct{ socketClient }
+
+func (anonymousClient) Authenticated() bool { return false }
+
+// Such a client could otherwise hold megabytes by not reading its errors.
+func TestAWriteToAnUnauthenticatedClientDoesNotReadAhead(t *testing.T) {
+	s := socket{client: anonymousClient{}}
+	if s.readsAheadOfWrite() {
+		t.Error("the socket reads ahead")
+	}
+}

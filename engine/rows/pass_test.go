@@ -79,6 +79,19 @@ func TestAPassPinsOnlyWhatTheBudgetCanSpare(t *testing.T) {
 	}
 }
 
+// Otherwise a walk would go on to show the sorted store's copy of the row.
+func TestAPassRemembersADeletion(t *testing.T) {
+	b := newBench(100 << 20)
+	b.set(1, 1)
+	b.checkpoint()
+	b.Remove(b.part, nameOfKey(1))
+	x := b.Pass(b.part)
+	b.step(x, 1, func(Record) { t.Error("the deleted row is shown") })
+	if !x.Has(nameOfKey(1)) {
+		t.Error("the pass has not met the deletion")
+	}
+}
+
 func TestAnAbandonedPassIsReleased(t *testing.T) {
 	b := newBench(100 << 20)
 	b.set(1, 1)
