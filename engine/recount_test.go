@@ -122,6 +122,18 @@ func TestReplacingAnUnreadableRowKeepsTheCounts(t *testing.T) {
 	}
 }
 
+func TestARecountPrefersARowInMemoryToItsCorruptCopy(t *testing.T) {
+	x := newPagedStore(t, ring.Level3, 64<<20)
+	set(t, x.Store, 0, "key", "v", 0)
+	x.checkpointAll()
+	x.spoil(string(format.AppendRow(nil, refOf(0, "key"))))
+	x.replicas.of(0).counts.doubt()
+	awaitRecounts(t, x.Store)
+	if n := x.Count(0, 0); n != 1 {
+		t.Errorf("%d keys", n)
+	}
+}
+
 // A clock that was wrong for a moment must not keep keys with a TTL out of the counts, nor out of maxmemory.
 func TestCountsFollowAClockThatIsSetBack(t *testing.T) {
 	for _, restart := range []bool{false, true} {

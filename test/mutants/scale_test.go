@@ -43,6 +43,11 @@ var scaleMutants = []mutant{
 		"./engine", "TestASnapshotOfAFullMemoryReadsTheSortedStore",
 	},
 	{
+		"a recount reads the rows of a full memory from disk", "engine/recount.go",
+		"s.takeSnapshot(p, true)", "s.takeSnapshot(p, false)",
+		"./engine", "TestARecountPrefersARowInMemoryToItsCorruptCopy",
+	},
+	{
 		"a full sync takes one range per tick", "handoff/fullsync_merge.go",
 		"m.spareBudget() >= m.cfg.MaxRows", "false",
 		"./handoff", "TestAFullSyncTakesSeveralRangesInOneTick",
