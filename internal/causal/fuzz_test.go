@@ -47,8 +47,37 @@ func someContainer() Row {
 	return c
 }
 
+// someShedHash returns the placeholders of a hash with this deadline.
+func someShedHash(deadline int64) Row {
+	var c Row
+	for i, d := range []Dot{{1, 1}, {1, 3}, {2, 1}} {
+		payload := ElementPayload([]byte{byte(i)}, []byte("value"))
+		c = c.Add(Version{Dot: d, Kind: KindHash, HLC: uint64(1 + i), Expiry: deadline, Payload: payload})
+	}
+	return c.Shed()
+}
+
+// withoutLapsed lists each dot of a row, except those of placeholders that have no deadline, or whose deadline the
+// row's own TTL version puts off. No replica writes those, but they can be decoded, and any merge drops them.
+func withoutLapsed(c Row) (out Row, dropped bool) {
+	all := c.Unpacked().Versions
+	out.Vector = c.Vector
+	for i, v := range applyTTL(all) {
+		if v.Kind != KindShedElements || v.Expiry != 0 && v.Expiry <= all[i].Expiry {
+			out.Versions = append(out.Versions, v)
+		}
+	}
+	return out, len(out.Versions) < len(all)
+}
+
 func FuzzDecodeContainer(f *testing.F) {
 	seeds(f, Row{}.Append(nil), someContainer().Append(nil))
+	f.Add(someShedHash(1000).Append(nil))
+	f.Add(someShedHash(0).Append(nil))
+	f.Add(withTTL(someShedHash(1000), Dot{3, 1}, 1000).Append(nil))
+	later := Version{Dot: Dot{3, 1}, HLC: 100}
+	later.AsTTL(2000, ReachOpen)
+	f.Add(someShedHash(1000).Add(later).Append(nil))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		c, err := DecodeRow(b)
 		checkMemory(t, b, func() { _, _ = DecodeRow(b) })
@@ -61,8 +90,15 @@ func FuzzDecodeContainer(f *testing.F) {
 		if again := c.Append(nil); !bytes.Equal(again, b) {
 			t.Fatalf("%x encodes again as %x", b, again)
 		}
-		if !Same(Merge(c, c), c) || !Same(Merge(c, Row{Vector: c.Vector}), Row{Vector: c.Vector}) {
-			t.Fatalf("%v does not merge", c)
+		if !Same(c.Flat(), c) {
+			t.Fatalf("%v has other dots than its flat form", c)
+		}
+		want, dropped := withoutLapsed(c.Flat())
+		if got := Merge(c, c); !Same(got.Unpacked(), want) || got.NeedsBurial() != dropped {
+			t.Fatalf("%v merges with itself to %v", c, got)
+		}
+		if got := Merge(c, Row{Vector: c.Vector}); !Same(got, Row{Vector: c.Vector}) {
+			t.Fatalf("%v merges with its removal to %v", c, got)
 		}
 	})
 }

@@ -38,4 +38,19 @@ var expiryMutants = []mutant{
 		" || r.seeksOwnWrite(p)", "",
 		"./test/sim", "TestAForwardedWriteVotesAgainAfterASlowCoordinator",
 	},
+	{
+		"a merge drops a placeholder whose deadline has not changed", "internal/causal/shed.go",
+		"v.Expiry > was.Expiry", "v.Expiry >= was.Expiry",
+		"./internal/causal", "FuzzDecodeContainer",
+	},
+	{
+		"a merge keeps a placeholder without a deadline", "internal/causal/shed.go",
+		"gone := v.Expiry == 0 || ", "gone := ",
+		"./internal/causal", "FuzzDecodeContainer",
+	},
+	{
+		"a merge keeps a placeholder whose deadline was put off", "internal/causal/shed.go",
+		"v.Expiry > was.Expiry", "was == nil",
+		"./internal/causal", "FuzzDecodeContainer",
+	},
 }
