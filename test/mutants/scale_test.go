@@ -3,6 +3,11 @@ package mutants
 // scaleMutants are bugs that show only with many keys in one partition, long pipelines or large values.
 var scaleMutants = []mutant{
 	{
+		"a patch does not pad a string to its new length", "internal/causal/patch.go",
+		"if size > t.size {", "if size < 0 {",
+		"./internal/causal", "FuzzDecodePatch",
+	},
+	{
 		"a pass visits a table in the order of its hashes", "engine/rows/slice.go",
 		"bits.Reverse32(uint32(at.covered >> at.width))", "at.covered >> at.width << at.width",
 		"./engine/rows", "TestFollowingAWalkDoesNotCrowdATable",
