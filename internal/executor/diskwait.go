@@ -6,6 +6,7 @@ import (
 	"shoal/coord"
 	"shoal/engine"
 	"shoal/handoff"
+	"shoal/internal/causal"
 	"shoal/internal/member"
 	"shoal/internal/types"
 	"shoal/internal/wire"
@@ -31,6 +32,7 @@ type diskWaits struct {
 	finished int64        // reads, at the last call of active
 
 	paging rehearsalPolicy
+	heavy  causal.HeavyFrom
 
 	peers map[ring.NodeID]*peerBacklog
 	bytes int // of the frames that have waiting messages
@@ -142,7 +144,7 @@ func (d *diskWaits) prefetchOp(w *engine.Wait, op *wire.Op) {
 			}
 			d.loader.Prefetch(w, ref)
 			if code != 0 {
-				d.rehearseCommand(w, ref, code, args)
+				d.rehearseCommand(w, ref, code, args, op.Lock != 0)
 			}
 		})
 	}

@@ -58,10 +58,15 @@ func (d *diskWaits) pagedRow(ref wire.Ref) (causal.Row, *causal.Replica) {
 	return d.loader.PagedRow(ref)
 }
 
-// rehearseCommand requests the pages that a command on one key needs.
-func (d *diskWaits) rehearseCommand(w *engine.Wait, ref wire.Ref, code types.Code, args [][]byte) {
+// rehearseCommand requests the pages that a command on one key needs. locked says that its client holds key locks.
+func (d *diskWaits) rehearseCommand(w *engine.Wait, ref wire.Ref, code types.Code, args [][]byte, locked bool) {
 	row, rep := d.pagedRow(ref)
 	if rep == nil {
+		return
+	}
+	// A long run carries a heavy collection, and loads the pages itself. A rehearsal would do the same work under the
+	// executor's lock, while the deadline runs on the node that forwarded the operation.
+	if locked && types.CarriesHeavy(code, args, d.heavy, func() causal.Row { return row }) {
 		return
 	}
 	call := types.Call{

@@ -141,7 +141,7 @@ func (x *Executor) attachDisk(cfg *member.Config) {
 	x.disk = diskWaits{
 		member: x.member, batches: &x.batches, service: &x.service,
 		maxWait:  diskWaitTimeouts * x.opts.Timeout.Milliseconds(),
-		fullSync: cfg.FullSync, syncEntries: cfg.Sync.MaxEntries,
+		fullSync: cfg.FullSync, syncEntries: cfg.Sync.MaxEntries, heavy: cfg.Coord.HeavyFrom,
 		spare: new(engine.Wait), peers: map[ring.NodeID]*peerBacklog{},
 	}
 	x.disk.loader = x.store.StartLoader(func() {

@@ -8,6 +8,11 @@ var scaleMutants = []mutant{
 		"./internal/causal", "FuzzDecodePatch",
 	},
 	{
+		"the copy of a heavy collection is rehearsed", "internal/executor/diskwait_pages.go",
+		"if locked && types", "if false && types",
+		"./test/cluster/storage", "TestOnlyOneNodeReadsAHeavyCollectionThatIsCopiedAcrossSlots",
+	},
+	{
 		"a pass visits a table in the order of its hashes", "engine/rows/slice.go",
 		"bits.Reverse32(uint32(at.covered >> at.width))", "at.covered >> at.width << at.width",
 		"./engine/rows", "TestFollowingAWalkDoesNotCrowdATable",

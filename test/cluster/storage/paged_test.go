@@ -71,6 +71,35 @@ func TestCommandsReadOnlyTheirPages(t *testing.T) {
 	})
 }
 
+// A node that only forwards the read of a heavy collection does not rehearse it, which would read all of its pages.
+func TestOnlyOneNodeReadsAHeavyCollectionThatIsCopiedAcrossSlots(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		n1, n2, n3 := w.Three(LeastMemory)
+		const fields = 2 * PagedElements // more than causal.DefaultHeavyFrom
+		AddElements(t, n1, "HSET", "h", HashField)
+		AddElements(t, n1, "HSET", "h", func(i int) []any { return HashField(PagedElements + i) })
+		for _, via := range w.All {
+			w.PageOut(n1, n2, n3)
+			var before [3]int64
+			for i, m := range w.All {
+				before[i] = m.Status().PageReads
+			}
+			Want(t, via.Client(), 1, "COPY", "h", via.Name)
+			var readers []string
+			for i, m := range w.All {
+				if m.Status().PageReads > before[i] {
+					readers = append(readers, m.Name)
+				}
+			}
+			if len(readers) != 1 {
+				t.Errorf("COPY through %s read pages on %v, want one node", via.Name, readers)
+			}
+			Want(t, via.Client(), fields, "HLEN", via.Name)
+			Want(t, via.Client(), Opaque(7), "HGET", via.Name, "f7")
+		}
+	})
+}
+
 // flipIn flips a bit wherever the sorted store has some bytes.
 func flipIn(m *Machine, text string) (found bool) {
 	t := m.W.T
