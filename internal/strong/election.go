@@ -22,8 +22,8 @@ func (t *electionTimer) tick(now int64) {
 }
 
 // expired reports whether the leader has just been silent for too long.
-func (t *electionTimer) expired(now int64, times *timing) bool {
-	return t.campaignAt == 0 && now-t.heardAt >= times.silence
+func (t *electionTimer) expired(now int64, times *timing, longer tolerance) bool {
+	return t.campaignAt == 0 && now-t.heardAt >= max(times.silence, longer.from(t.heardAt))
 }
 
 // start plans the first campaign.

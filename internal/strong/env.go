@@ -37,7 +37,8 @@ type env struct {
 	slowUntil int64            // a large entry may hold up this node and its peers until then
 	writer    int64            // see Machine.Writer
 
-	wakeAt [ring.Databases]int64 // see Machine.WakeAt
+	wakeAt     [ring.Databases]int64 // see Machine.WakeAt
+	tolerances [ring.Databases]tolerance
 
 	waiting   [ring.Databases][]*request // for a leader
 	forwarded forwards

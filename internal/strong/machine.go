@@ -245,6 +245,8 @@ func (m *Machine) step(from *peer, connection ring.Span, k kind, db int, generat
 		m.router.onApplied(from.id, body)
 	case msgWait:
 		m.router.onWait(from.id, body)
+	case msgTolerate:
+		m.router.onTolerate(db, body)
 	default:
 		if g := m.groups[db]; g != nil && generation == m.env.modes[db].Generation {
 			m.env.touch(db)

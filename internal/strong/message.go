@@ -22,6 +22,7 @@ const (
 	msgApplied                  // ID, the leader's applied index; precedes msgResults if the receiver is caching
 	msgNewTerm                  // asks the leader of a term to hand over: the term, whether it was relayed
 	msgWantRows                 // asks for a refresh, from level 4 on: the sender's replica, its applied index
+	msgTolerate                 // from level 4 on: ms for which the leader may be silent; see tolerance.go
 )
 
 func newMessage(k kind, db int, generation uint64, bodyBytes int) []byte {

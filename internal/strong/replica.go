@@ -205,7 +205,7 @@ func (r *replica) tick() {
 	switch {
 	case r.lead != nil:
 		r.tickLeader()
-	case r.election.expired(r.now, r.times(r.disk.db)):
+	case r.election.expired(r.now, r.times(r.disk.db), r.tolerances[r.disk.db]):
 		r.forgetLeader()
 	case r.election.due(r.now) && len(r.unsynced) == 0: // or else the last campaign may still wait for the disk
 		r.election.postpone(r.env, r.times(r.disk.db))

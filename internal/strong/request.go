@@ -22,6 +22,7 @@ type request struct {
 	deadline int64
 	retryAt  int64  // it is not forwarded again before then
 	applied  uint64 // the index that the results depend on, if the leader has said: see msgApplied
+	attempts attempts
 
 	token uint64      // of Machine.Exec, or the peer's ID of the request
 	first int         // the index of ops[0] in that call

@@ -23,6 +23,7 @@ type router struct {
 	requests []*request // all in progress, and some that have ended
 	lastID   uint64
 	askAt    [ring.Databases]int64 // for a new term, at the earliest
+	renewAt  int64                 // see renewTolerances
 	tickedAt int64
 }
 
@@ -76,6 +77,7 @@ func (r *router) dispatch(db int, local *replica) {
 	left := waiting[:0]
 	for _, x := range waiting {
 		r.notePause(x)
+		r.prepareAttempt(x, to.term)
 		switch {
 		case x.ended:
 		case x.paused && x.writes():
@@ -84,6 +86,8 @@ func (r *router) dispatch(db int, local *replica) {
 			r.end(x)
 		case r.modes[db].Mode == ring.Merging:
 			r.fail(x, wire.Result{Status: wire.TryAgain, Err: "the mode of the database has just changed"})
+		case x.attempts.tolerance != 0 && r.now < x.retryAt:
+			left = append(left, x)
 		case to.leader == r.cfg.Self:
 			local.lead.enqueue(x)
 		case to.leader == 0 || r.now < x.retryAt || x.deadline-r.now <= r.transit(x.db):
@@ -190,13 +194,14 @@ func (r *router) tick() {
 		if x.deadline-r.now < r.timeout(x.db)/2 && r.deservesTime(x, stalled) {
 			r.extend(x, r.now+r.timeout(x.db))
 		}
-		if r.now >= x.deadline && !x.running {
+		if r.now >= x.deadline+x.attempts.tolerance && !x.running { // a silent leader cannot extend the deadline
 			r.abandon(x)
 		}
 	}
 	r.tickedAt = r.now
 	r.requests = slices.DeleteFunc(r.requests, hasEnded)
 	r.forwarded = slices.DeleteFunc(r.forwarded, func(f forwarded) bool { return f.ended() })
+	r.renewTolerances()
 	for db := range r.waiting {
 		if len(r.waiting[db]) > 0 {
 			r.touch(db)

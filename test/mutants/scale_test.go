@@ -13,6 +13,21 @@ var scaleMutants = []mutant{
 		"./test/cluster/storage", "TestOnlyOneNodeReadsAHeavyCollectionThatIsCopiedAcrossSlots",
 	},
 	{
+		"a follower tolerates no stall of its leader", "internal/strong/election.go",
+		"max(times.silence, longer.from(t.heardAt))", "times.silence",
+		"./test/strongsim", "TestACommandThatStallsEveryLeaderIsApplied",
+	},
+	{
+		"a tolerance is not renewed during a long run", "internal/strong/router.go",
+		"r.renewTolerances()", "",
+		"./test/strongsim", "TestACommandThatStallsEveryLeaderIsApplied",
+	},
+	{
+		"a tolerance never ends", "internal/strong/tolerance.go",
+		"if began >= t.until {", "if false {",
+		"./test/strongsim", "TestFailoverIsFastAgainAfterACommandThatStalledTheLeader",
+	},
+	{
 		"a pass visits a table in the order of its hashes", "engine/rows/slice.go",
 		"bits.Reverse32(uint32(at.covered >> at.width))", "at.covered >> at.width << at.width",
 		"./engine/rows", "TestFollowingAWalkDoesNotCrowdATable",

@@ -8,9 +8,28 @@ import (
 	"shoal/internal/wire"
 )
 
+// heavyRun is the cost, in ms, of a long script that writes very much.
+type heavyRun struct {
+	takes  int64 // in the background
+	stalls int64 // its node afterwards
+}
+
+// runHeavy executes a long script at the cost that the test has chosen.
+func (n *node) runHeavy(run *runner.LongRun, cost heavyRun) {
+	n.later(cost.takes, func() {
+		run.Execute(n.w.newScripts(false), longRunHost{})
+		n.pausedUntil = n.w.now + cost.stalls
+		n.post(func(now int64) { run.Finish(now, false) })
+	})
+}
+
 // runLong executes a long script at one moment, with some time before and after it.
 func (n *node) runLong(run *runner.LongRun) {
 	w := n.w
+	if w.heavyRun != (heavyRun{}) {
+		n.runHeavy(run, w.heavyRun)
+		return
+	}
 	n.later(w.random.delay(10), func() {
 		run.Execute(w.newScripts(false), longRunHost{})
 		n.later(w.random.ms(0, pick(w.random, 20, 20, 20, 1500)), func() {

@@ -130,6 +130,7 @@ type world struct {
 	actors      uint32
 	skew        skew
 	interpreter *interpreter
+	heavyRun    heavyRun // of every long script; zero: it is drawn at random
 
 	databases  []*database
 	clients    []*client
