@@ -72,6 +72,34 @@ func TestOneFailoverAsksForNoTolerance(t *testing.T) {
 	}
 }
 
+// slowWrite returns a router whose write has passed its deadline, and needs a tolerance for the next attempt.
+func slowWrite() *failingLeaders {
+	f := newFailingLeaders(ring.Level4)
+	f.attempt(3000)
+	f.now = f.write.deadline + 1
+	f.tickedAt = f.now
+	return f
+}
+
+// The leader may stall as soon as it has the write, and would then send none of the messages that it has queued.
+func TestALeaderAsksForToleranceBeforeItRunsTheWrite(t *testing.T) {
+	f := slowWrite()
+	f.cfg.Self = 1
+	f.routes[0] = route{leader: 1, via: 1, term: f.routes[0].term + 1}
+	f.dispatch(0, nil) // without a replica, an attempt to run the write would panic
+	if len(f.waiting[0]) != 1 || f.toleranceMessages() != 1 {
+		t.Errorf("%d requests wait, after %d messages", len(f.waiting[0]), f.toleranceMessages())
+	}
+}
+
+func TestASlowAttemptGetsANewDeadline(t *testing.T) {
+	f := slowWrite()
+	f.attempt(1)
+	if f.stats.Forwarded != 2 {
+		t.Errorf("%d attempts", f.stats.Forwarded)
+	}
+}
+
 func TestAToleranceIsReadAndBounded(t *testing.T) {
 	const db, now = 3, 1_000_000
 	read := func(message []byte) int64 {

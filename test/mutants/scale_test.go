@@ -23,6 +23,16 @@ var scaleMutants = []mutant{
 		"./test/strongsim", "TestACommandThatStallsEveryLeaderIsApplied",
 	},
 	{
+		"a leader runs a slow write before its messages have left", "internal/strong/router.go",
+		"case x.attempts.tolerance != 0 && r.now < x.retryAt:", "case false:",
+		"./internal/strong", "TestALeaderAsksForToleranceBeforeItRunsTheWrite",
+	},
+	{
+		"a slow attempt keeps a deadline that has passed", "internal/strong/tolerance.go",
+		"r.extend(x, r.now+r.timeout(x.db))", "",
+		"./internal/strong", "TestASlowAttemptGetsANewDeadline",
+	},
+	{
 		"a tolerance never ends", "internal/strong/tolerance.go",
 		"if began >= t.until {", "if false {",
 		"./test/strongsim", "TestFailoverIsFastAgainAfterACommandThatStalledTheLeader",
