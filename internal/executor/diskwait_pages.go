@@ -65,7 +65,8 @@ func (d *diskWaits) rehearseCommand(w *engine.Wait, ref wire.Ref, code types.Cod
 		return
 	}
 	// A long run carries a heavy collection, and loads the pages itself. A rehearsal would do the same work under the
-	// executor's lock, while the deadline runs on the node that forwarded the operation.
+	// executor's lock, while the deadline runs on the node that forwarded the operation. A strong database has no long
+	// runs, but its leader stalls for the copy either way, so a rehearsal would only use up the deadline there too.
 	if locked && types.CarriesHeavy(code, args, d.heavy, func() causal.Row { return row }) {
 		return
 	}
