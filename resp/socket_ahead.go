@@ -131,11 +131,9 @@ type loopWatcher struct {
 
 func (w *loopWatcher) Ended() { w.disconnected() }
 
-func (w *loopWatcher) Readable() {
-	var err error
-	for err == nil && w.task.MayRead() {
-		err = w.readMore(w.task.ReadNow)
-	}
+// Readable reads one chunk, so that a client that sends without pause does not hold up the loop.
+func (w *loopWatcher) Readable() (more bool) {
+	err := w.readMore(w.task.ReadNow)
 	switch {
 	case err != errReadAheadFull:
 	case w.retry == nil:
@@ -143,6 +141,7 @@ func (w *loopWatcher) Readable() {
 	default:
 		w.retry.Reset(roomInterval)
 	}
+	return err == nil
 }
 
 // stallTimer begins an activity if writeStall passes between start and stop, and ends it in stop.

@@ -123,3 +123,18 @@ func TestReadingAheadResumesWhenOtherClientsMakeRoom(t *testing.T) {
 		c.conn.Close()
 	})
 }
+
+func TestAClientThatSendsWithoutPauseDoesNotHoldUpTheEventLoop(t *testing.T) {
+	reads := 0
+	readMore := func(func([]byte) (int, error)) error {
+		reads++
+		if reads == 100 {
+			return io.EOF
+		}
+		return nil
+	}
+	w := &loopWatcher{readMore: readMore}
+	if more := w.Readable(); reads != 1 || !more {
+		t.Errorf("the watcher read %d times and returned %t, want once and true", reads, more)
+	}
+}

@@ -53,6 +53,21 @@ var scaleMutants = []mutant{
 		"./resp", "TestReadingAheadResumesWhenOtherClientsMakeRoom",
 	},
 	{
+		"reading ahead holds up the event loop", "resp/socket_ahead.go",
+		"err := w.readMore(w.task.ReadNow)", "var err error\nfor err == nil {\nerr = w.readMore(w.task.ReadNow)\n}",
+		"./resp", "TestAClientThatSendsWithoutPauseDoesNotHoldUpTheEventLoop",
+	},
+	{
+		"every event gives a watcher another read", "internal/transport/loop/conn_linux.go",
+		"case !c.drained && !c.unread:", "case !c.drained:",
+		"./internal/transport/loop", "TestAWatcherReadsOncePerCycle",
+	},
+	{
+		"the event loop sleeps while a watcher has data to read", "internal/transport/loop/loop_linux.go",
+		"len(l.turns) > 0 || len(l.unread) > 0", "len(l.turns) > 0",
+		"./internal/transport/loop", "TestAWatcherReadsOncePerCycle",
+	},
+	{
 		"an empty sample is taken for an empty database", "resp/database_merging.go",
 		"case keys == 0:", "case keys == 0 || len(page.Keys) == 0:",
 		"./resp", "TestRandomKeyFindsAKeyThatSamplesMiss",

@@ -41,6 +41,7 @@ type Conn struct {
 	drained bool           // the last read emptied the socket, and there was no event since
 	ended   bool           // the peer closed, or an error occurred: a short read no longer means drained
 	watcher Watcher
+	unread  bool // in Loop.unread
 
 	writable chan struct{} // signals writers outside the loop that the socket may be writable
 }
@@ -140,8 +141,12 @@ func (c *Conn) tellWatcher() {
 	case c.ended:
 		c.watcher = nil
 		w.Ended()
-	case !c.drained:
-		w.Readable()
+	case !c.drained && !c.unread:
+		more := w.Readable()
+		if more && !c.drained {
+			c.unread = true
+			c.loop.unread = append(c.loop.unread, c)
+		}
 	}
 }
 

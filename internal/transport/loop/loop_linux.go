@@ -34,6 +34,7 @@ type Loop struct {
 	free    []int32
 	vacated []int32 // slots that become free at the next poll: until then, events may be for their last connections
 	turns   []*Conn // tasks that yielded, and resume in the next cycle
+	unread  []*Conn // connections whose watchers read on in the next cycle
 	spare   []*Conn
 	times   deadlines
 	seen    int64 // when the last poll returned; all earlier events have been handled
@@ -130,7 +131,7 @@ func (l *Loop) run() {
 	defer loops.Add(-1)
 	rest := time.Duration(-1)
 	for !l.closing || l.tasks > 0 {
-		if len(l.turns) > 0 {
+		if len(l.turns) > 0 || len(l.unread) > 0 {
 			rest = 0
 		}
 		l.free = append(l.free, l.vacated...)
@@ -139,6 +140,9 @@ func (l *Loop) run() {
 		l.cycle++
 		if n < maxEvents {
 			l.seen = l.now()
+		}
+		if len(l.unread) > 0 {
+			l.takeUnread()
 		}
 		if l.kicked.Load() && l.kicked.Swap(false) {
 			l.takePosts()
@@ -244,6 +248,15 @@ func (l *Loop) takeTurns() {
 	}
 	clear(turns)
 	l.spare = turns
+}
+
+func (l *Loop) takeUnread() {
+	unread := l.unread
+	l.unread = nil
+	for _, c := range unread {
+		c.unread = false
+		c.tellWatcher()
+	}
 }
 
 // now returns the time since the loop was created, which is never 0.
