@@ -254,7 +254,7 @@ type Usage struct {
 // Usage examines every connection.
 func (s *Server) Usage() Usage {
 	h := Usage{Blocked: int(s.blocked.Load()), SlowCalls: len(s.timer.slowLog.last(-1))}
-	h.Bytes = s.budgets.used() + s.sockets.outboxBytes.Load() + s.sockets.readAheadBytes.Load()
+	h.Bytes = s.budgets.used() + s.sockets.outboxBytes.Load() + s.sockets.aheadPool.bytes.Load()
 	h.Scripts, h.EvictedScripts = s.opts.Scripts.Count()
 	h.BlockedWithTimeout = int(s.blockedWithTimeout.Load())
 	h.TrackedKeys, h.TrackedItems, h.TrackedPrefix, h.Tracking = s.tracking.counts()

@@ -48,7 +48,7 @@ type socketConfig struct {
 	epoch                                  time.Time     // zero of uptime
 	stop                                   <-chan struct{}
 	outboxBytes                            atomic.Int64 // in all outboxes together
-	readAheadBytes                         atomic.Int64 // of all sockets together
+	aheadPool                              aheadPool
 }
 
 // uptime reads the monotonic clock, at half the cost of time.Now.
@@ -106,7 +106,7 @@ type socket struct {
 // newSocket wraps a connection. If there is an event loop that can serve it, the loop takes it over.
 func newSocket(nc net.Conn, l *loop.Loop, config *socketConfig, client socketClient, memory *memoryAccount) *socket {
 	s := &socket{conn: nc, config: config, client: client, memory: memory, accepted: time.Now()}
-	s.ahead.all = &config.readAheadBytes
+	s.ahead.pool = &config.aheadPool
 	if task := l.Adopt(nc); task != nil {
 		s.conn, s.task = task, task
 	} else {

@@ -26,7 +26,10 @@ const (
 // socket while a command is blocked.
 func (s *socket) watchDisconnect(disconnected func()) (stop func()) {
 	s.commandBlocked = true
-	stopReading := s.keepReading(s.readMoreAhead, disconnected)
+	readMore := func(read func([]byte) (int, error)) error {
+		return s.ahead.fill(aheadLimitsOf(s.config.settings), read)
+	}
+	stopReading := s.keepReading(readMore, disconnected)
 	return func() {
 		stopReading()
 		s.commandBlocked = false
@@ -73,7 +76,9 @@ func (s *socket) keepReadingDuringWrite() (stop func()) {
 	timed := s.writeDeadline != 0
 	readMore := func(read func([]byte) (int, error)) error {
 		chunks := s.ahead.held / aheadChunk
-		err := s.readMoreAhead(read)
+		limits := aheadLimitsOf(s.config.settings)
+		limits.mayBorrow = timed // without a deadline, a client could remain the borrower forever
+		err := s.ahead.fill(limits, read)
 		if timed && s.ahead.held/aheadChunk > chunks {
 			_ = s.conn.SetWriteDeadline(s.config.epoch.Add(s.config.writeDeadlineAt(s.config.uptime())))
 		}
@@ -84,10 +89,6 @@ func (s *socket) keepReadingDuringWrite() (stop func()) {
 
 // aheadReader reads ahead once with the given function.
 type aheadReader func(read func([]byte) (int, error)) error
-
-func (s *socket) readMoreAhead(read func([]byte) (int, error)) error {
-	return s.ahead.fill(aheadLimitsOf(s.config.settings), read)
-}
 
 // keepReading calls readMore whenever data arrives, and disconnected once if the client disconnects, until stop is
 // called.

@@ -36,9 +36,9 @@ func forEachSocketKind(t *testing.T, test func(t *testing.T, s *Server, c *cmdCl
 // awaitReadAhead waits until the bytes that all sockets have read ahead meet a condition.
 func awaitReadAhead(t *testing.T, s *Server, ok func(bytes int64) bool) {
 	t.Helper()
-	for deadline := time.Now().Add(10 * time.Second); !ok(s.sockets.readAheadBytes.Load()); runtime.Gosched() {
+	for deadline := time.Now().Add(10 * time.Second); !ok(s.sockets.aheadPool.bytes.Load()); runtime.Gosched() {
 		if time.Now().After(deadline) {
-			t.Fatalf("%d bytes count as read ahead", s.sockets.readAheadBytes.Load())
+			t.Fatalf("%d bytes count as read ahead", s.sockets.aheadPool.bytes.Load())
 		}
 	}
 }
@@ -108,16 +108,31 @@ func TestAClientMaySendAWholePipelineBeforeItReads(t *testing.T) {
 	}
 }
 
+func TestAPipelineFinishesWhileOtherClientsFillThePool(t *testing.T) {
+	const valueSize, gets = 64 << 10, beyondBuffers / (64 << 10)
+	forEachSocketKind(t, func(t *testing.T, s *Server, c *cmdClient, _ chan<- wire.Turn) {
+		others := aheadLimitsOf(s.Settings()).all
+		s.sockets.aheadPool.bytes.Add(others)
+		defer s.sockets.aheadPool.bytes.Add(-others)
+		c.sendUnread(setRequest("v", valueSize) + strings.Repeat("GET v\r\n", gets) + setRequest("k", beyondBuffers))
+		c.expect("+OK")
+		if _, err := c.in.Discard(gets * (len(fmt.Sprintf("$%d\r\n\r\n", valueSize)) + valueSize)); err != nil {
+			t.Fatal(err)
+		}
+		c.expect("+OK")
+	})
+}
+
 func TestReadingAheadResumesWhenOtherClientsMakeRoom(t *testing.T) {
 	forEachSocketKind(t, func(t *testing.T, s *Server, c *cmdClient, _ chan<- wire.Turn) {
 		others := aheadLimitsOf(s.Settings()).all
-		s.sockets.readAheadBytes.Add(others)
+		s.sockets.aheadPool.bytes.Add(others)
 		c.sendUnread("BLPOP list 0\n")
 		awaitBlocked(t, s, 1)
 		const size = 8 * firstAheadChunk // it arrives at once, so no later event wakes the socket
 		c.sendUnread(setRequest("k", size))
 		awaitReadAhead(t, s, func(bytes int64) bool { return bytes > others })
-		room := time.AfterFunc(2*roomInterval, func() { s.sockets.readAheadBytes.Add(-others) })
+		room := time.AfterFunc(2*roomInterval, func() { s.sockets.aheadPool.bytes.Add(-others) })
 		defer room.Stop()
 		awaitReadAhead(t, s, func(bytes int64) bool { return bytes > size && bytes < others })
 		c.conn.Close()

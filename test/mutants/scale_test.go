@@ -53,6 +53,26 @@ var scaleMutants = []mutant{
 		"./resp", "TestReadingAheadResumesWhenOtherClientsMakeRoom",
 	},
 	{
+		"no pipeline may borrow from a full pool", "resp/socket_ahead.go",
+		"limits.mayBorrow = timed", "limits.mayBorrow = false",
+		"./resp", "TestAPipelineFinishesWhileOtherClientsFillThePool",
+	},
+	{
+		"every pipeline may borrow from a full pool", "resp/read_ahead.go",
+		"q.pool.borrower.Load() == q ||", "true ||",
+		"./resp", "TestPipelinesThatTogetherExceedThePoolAllFinish",
+	},
+	{
+		"a borrower remains one while the pool has room", "resp/read_ahead.go",
+		"q.pool.borrower.Store(nil)", "",
+		"./resp", "TestABorrowerGivesWayOnceItsLoanIsRepaid",
+	},
+	{
+		"a borrower remains one with an empty queue", "resp/read_ahead.go",
+		"q.pool.borrower.CompareAndSwap(q, nil)", "",
+		"./resp", "TestABorrowerGivesWayOnceItsLoanIsRepaid",
+	},
+	{
 		"reading ahead holds up the event loop", "resp/socket_ahead.go",
 		"err := w.readMore(w.task.ReadNow)", "var err error\nfor err == nil {\nerr = w.readMore(w.task.ReadNow)\n}",
 		"./resp", "TestAClientThatSendsWithoutPauseDoesNotHoldUpTheEventLoop",
