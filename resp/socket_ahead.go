@@ -20,6 +20,7 @@ import (
 const (
 	writeStall   = 5 * time.Millisecond  // until a blocked write without an event loop starts to read ahead
 	roomInterval = 50 * time.Millisecond // between checks whether other sockets or settings have made room
+	roomTimeouts = 5                     // see readerDuringWrite
 )
 
 // watchDisconnect calls disconnected once if the client disconnects before stop is called. Nothing else reads the
@@ -70,21 +71,33 @@ func (s *socket) writeWithoutLoop(b []byte) (int, error) {
 	return s.conn.Write(b)
 }
 
-// keepReadingDuringWrite reads ahead until stop is called. A client that is still sending has not stopped reading, so
-// each chunk of requests renews the write's deadline.
+// keepReadingDuringWrite reads ahead until stop is called.
 func (s *socket) keepReadingDuringWrite() (stop func()) {
+	return s.keepReading(s.readerDuringWrite(), func() {})
+}
+
+// readerDuringWrite returns a reader for the write that is blocked now. A client that is still sending has not stopped
+// reading, so each chunk of requests renews the write's deadline. So does waiting for room that other clients hold,
+// for up to roomTimeouts write timeouts.
+func (s *socket) readerDuringWrite() aheadReader {
 	timed := s.writeDeadline != 0
-	readMore := func(read func([]byte) (int, error)) error {
-		chunks := s.ahead.held / aheadChunk
+	lastChunkAt := s.config.uptime()
+	return func(read func([]byte) (int, error)) error {
 		limits := aheadLimitsOf(s.config.settings)
 		limits.mayBorrow = timed // without a deadline, a client could remain the borrower forever
+		chunks := s.ahead.held / aheadChunk
 		err := s.ahead.fill(limits, read)
-		if timed && s.ahead.held/aheadChunk > chunks {
-			_ = s.conn.SetWriteDeadline(s.config.epoch.Add(s.config.writeDeadlineAt(s.config.uptime())))
+		now := s.config.uptime()
+		sending := s.ahead.held/aheadChunk > chunks
+		if sending {
+			lastChunkAt = now
+		}
+		waiting := err == errReadAheadFull && s.ahead.held < limits.one
+		if timed && (sending || waiting && now-lastChunkAt < roomTimeouts*s.config.writeTimeout) {
+			_ = s.conn.SetWriteDeadline(s.config.epoch.Add(s.config.writeDeadlineAt(now)))
 		}
 		return err
 	}
-	return s.keepReading(readMore, func() {})
 }
 
 // aheadReader reads ahead once with the given function.

@@ -3,6 +3,7 @@ package resp
 import (
 	"fmt"
 	"io"
+	"net"
 	"runtime"
 	"strings"
 	"testing"
@@ -121,6 +122,44 @@ func TestAPipelineFinishesWhileOtherClientsFillThePool(t *testing.T) {
 		}
 		c.expect("+OK")
 	})
+}
+
+// renewalCounter is a connection that counts how often its write deadline is set.
+type renewalCounter struct {
+	net.Conn
+	renewals int
+}
+
+func (c *renewalCounter) SetWriteDeadline(time.Time) error {
+	c.renewals++
+	return nil
+}
+
+func TestWaitingForOtherClientsRenewsTheWriteDeadline(t *testing.T) {
+	const timeout = time.Hour
+	limits := aheadLimitsOf(NewSettings())
+	for _, x := range []struct {
+		name     string
+		held     int64
+		waited   time.Duration
+		renewals int
+	}{
+		{"other clients hold the room", 1, (roomTimeouts - 1) * timeout, 1},
+		{"the wait has lasted too long", 1, roomTimeouts * timeout, 0},
+		{"the client is at its own limit", limits.one, 0, 0},
+	} {
+		conn := &renewalCounter{}
+		config := &socketConfig{settings: NewSettings(), writeTimeout: timeout, epoch: time.Now()}
+		config.aheadPool.bytes.Store(limits.all)
+		config.aheadPool.borrower.Store(&readAhead{})
+		s := &socket{conn: conn, config: config, writeDeadline: timeout}
+		s.ahead = readAhead{held: x.held, pool: &config.aheadPool}
+		readMore := s.readerDuringWrite()
+		config.epoch = config.epoch.Add(-x.waited)
+		if err := readMore(nil); err != errReadAheadFull || conn.renewals != x.renewals {
+			t.Errorf("%s: %d renewals, want %d; error: %v", x.name, conn.renewals, x.renewals, err)
+		}
+	}
 }
 
 func TestReadingAheadResumesWhenOtherClientsMakeRoom(t *testing.T) {

@@ -73,6 +73,11 @@ var scaleMutants = []mutant{
 		"./resp", "TestABorrowerGivesWayOnceItsLoanIsRepaid",
 	},
 	{
+		"a pipeline times out while it waits for its turn", "resp/socket_ahead.go",
+		"waiting := err == errReadAheadFull &&", "waiting := false &&",
+		"./resp", "TestWaitingForOtherClientsRenewsTheWriteDeadline",
+	},
+	{
 		"reading ahead holds up the event loop", "resp/socket_ahead.go",
 		"err := w.readMore(w.task.ReadNow)", "var err error\nfor err == nil {\nerr = w.readMore(w.task.ReadNow)\n}",
 		"./resp", "TestAClientThatSendsWithoutPauseDoesNotHoldUpTheEventLoop",
