@@ -104,6 +104,9 @@ func (b *bench) try(ctx context.Context, s *scenario, steps []step) result {
 	if r.err == nil {
 		r.err = t.play(steps)
 	}
+	if r.kind() == "connection" {
+		b.cluster.keepEvidence()
+	}
 	r.logs = b.cluster.dir
 	if r.err != nil || t.spoiled {
 		b.stopCluster(r.err != nil)
