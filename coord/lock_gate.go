@@ -101,11 +101,12 @@ func (g *lockGate) coordinateUnderClaim(op *wire.Op, o origin) {
 	g.locks.leave(o.claim)
 }
 
-// overtaken reports whether a write must not be evaluated, because a lock was granted during its read round.
+// overtaken reports whether a write must not be evaluated, because a lock was granted during its read round. A write
+// gives up its claim when it is replicated, so after a lost vote only its token shows that the lock is its own.
 func (g *lockGate) overtaken(p *operation) bool {
 	a, key := accessOf(p.op)
 	return a == plainWrite && !ignoresLocks(p.op) && !p.early && !p.wrote() && !p.origin.claim.held() &&
-		g.locks.stops(a, p.op.Slot, key, true)
+		g.keeper.claimOf(p.op.Lock, p.op.Slot) == nil && g.locks.stops(a, p.op.Slot, key, true)
 }
 
 // dropClaim is called when an operation has been evaluated, or ends.

@@ -171,6 +171,29 @@ func TestALockThatIsGrantedDuringTheReadRoundOfAWriteStopsIt(t *testing.T) {
 	x.ends(100, wire.OK)
 }
 
+// The vote is lost because only the coordinator has garbage-collected a tombstone.
+func TestAWriteThatLosesAVoteDoesNotWaitForItsOwnLock(t *testing.T) {
+	for _, at := range []int{a, d} {
+		x := newLockCluster(t)
+		x.group(a, "OK", "set {k}a 0")
+		x.group(a, "1", "del {k}a")
+		delete(x.stores[a].rows, "{k}a")
+		_ = x.stores[a].Renew(0)
+		write := x.watchingA("set {k}a 1")
+		token := x.lock(at, slotLock(wire.LockExclusive))
+		other := x.begin(b, withKey("{k}a", op("append", "2")))
+		own := x.begin(at, withToken(token, write))
+		x.ends(own, wire.OK)
+		if got, lost := replies(x.done[own]), x.machines[a].Stats.LostVotes; got != "OK" || lost != 1 {
+			t.Fatalf("%s after %d lost votes", got, lost)
+		}
+		x.waiting(other)
+		x.do(at, wire.Op{Code: wire.OpUnlock, Lock: token})
+		x.ends(other, wire.OK)
+		x.group(c, "12", "get {k}a")
+	}
+}
+
 func TestALockEndsWhenItsHolderFails(t *testing.T) {
 	for name, fail := range map[string]func(*cluster){
 		"it disconnects": func(x *cluster) { x.down(d) },

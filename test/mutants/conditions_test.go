@@ -17,4 +17,9 @@ var conditionMutants = []mutant{
 		"if e.Actor != own {", "if e.Actor != own && false {",
 		"./internal/member", "TestWatchIsToldOfTheDotsOfOtherActorsOnly",
 	},
+	{
+		"a write that has lost a vote waits for its own lock", "coord/lock_gate.go",
+		"g.keeper.claimOf(p.op.Lock, p.op.Slot) == nil &&", "",
+		"./coord", "TestAWriteThatLosesAVoteDoesNotWaitForItsOwnLock",
+	},
 }
