@@ -162,6 +162,19 @@ func TestWaitingForOtherClientsRenewsTheWriteDeadline(t *testing.T) {
 	}
 }
 
+func TestOnlyAWriteWithADeadlineBorrowsFromThePool(t *testing.T) {
+	for deadline, want := range map[time.Duration]error{0: errReadAheadFull, time.Hour: nil} {
+		config := &socketConfig{settings: NewSettings(), writeTimeout: time.Hour, epoch: time.Now()}
+		config.aheadPool.bytes.Store(aheadLimitsOf(config.settings).all)
+		s := &socket{conn: &renewalCounter{}, config: config, writeDeadline: deadline}
+		s.ahead = readAhead{held: 1, pool: &config.aheadPool}
+		readMore := s.readerDuringWrite()
+		if err := readMore(strings.NewReader("PING\r\n").Read); err != want {
+			t.Errorf("with the deadline %v, reading ahead returned %v, want %v", deadline, err, want)
+		}
+	}
+}
+
 func TestReadingAheadResumesWhenOtherClientsMakeRoom(t *testing.T) {
 	forEachSocketKind(t, func(t *testing.T, s *Server, c *cmdClient, _ chan<- wire.Turn) {
 		others := aheadLimitsOf(s.Settings()).all

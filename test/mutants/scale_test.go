@@ -78,6 +78,11 @@ var scaleMutants = []mutant{
 		"./resp", "TestWaitingForOtherClientsRenewsTheWriteDeadline",
 	},
 	{
+		"a subscriber that does not read remains the borrower", "resp/socket_ahead.go",
+		"limits.mayBorrow = timed", "limits.mayBorrow = true",
+		"./resp", "TestOnlyAWriteWithADeadlineBorrowsFromThePool",
+	},
+	{
 		"reading ahead holds up the event loop", "resp/socket_ahead.go",
 		"err := w.readMore(w.task.ReadNow)", "var err error\nfor err == nil {\nerr = w.readMore(w.task.ReadNow)\n}",
 		"./resp", "TestAClientThatSendsWithoutPauseDoesNotHoldUpTheEventLoop",
