@@ -260,6 +260,11 @@ func (e *Election) Leads(p ring.Partition) bool {
 	return preferred == e.cfg.Self
 }
 
+// hasSuccessor reports whether this node passes the writes of a partition on to another.
+func (e *Election) hasSuccessor(p ring.Partition) bool {
+	return e.seats[p].route.kind != routeWait && !e.Leads(p)
+}
+
 // Nearest returns the coordinator of a partition or, if the link to it is broken, the owner through which it is
 // reached. Either gets every write at once. ok is false if no owner is live.
 func (e *Election) Nearest(p ring.Partition) (_ ring.NodeID, ok bool) {

@@ -20,6 +20,8 @@ import (
 // If a coordinator hands over, disconnects or falls silent before the transaction has all its locks, the transaction
 // releases them and starts again. But locks only add isolation. So after electionPatience, and where the election has
 // no result, such a coordinator is skipped, and the transaction is counted in Stats.UnlockedTransactions.
+//
+// With several executors, a session is one part of a transaction, and plan.Locks keeps the parts in order.
 type lockAcquirer struct {
 	*local
 	view     *View
@@ -48,10 +50,12 @@ type lockSession struct {
 	giveUp   int64        // when it stops starting again; 0: it has not done so yet
 	ordered  bool         // see wire.FlagAtHome
 	isPart   bool         // see wire.LockPart
+	spans    int          // likewise
 	waits    bool         // likewise
 	holds    bool         // likewise
 	acquired bool         // the client has the token
 	lacking  bool         // some locks were never granted, or have ended
+	broken   bool         // a lock has ended after the client got the token
 	renewAt  int64
 	usedAt   int64 // when an operation with the token was last seen
 	keptAt   int64 // when another part of the transaction was last in use
@@ -88,9 +92,16 @@ func (a *lockAcquirer) lock(op *wire.Op, o origin) {
 		return
 	}
 	part := wire.PartOfLocks(op)
+	if held := a.sessions[part.Token]; held != nil {
+		if !held.broken {
+			a.reply(o, wire.Result{Form: types.Int, Int: int64(held.token)})
+			return
+		}
+		a.withdrawAll(held)
+	}
 	s := &lockSession{
-		token: part.Token, isPart: part.Token != 0, waits: part.Waits, holds: part.Holds, client: o, locks: locks,
-		class: wire.ClassOfLocks(op),
+		token: part.Token, isPart: part.Token != 0, spans: part.Spans, waits: part.Waits, holds: part.Holds,
+		client: o, locks: locks, class: wire.ClassOfLocks(op),
 	}
 	if !s.isPart {
 		a.issued++
@@ -149,23 +160,40 @@ func (a *lockAcquirer) goesHome(s *lockSession) bool {
 func (a *lockAcquirer) awaitMove(s *lockSession) {
 	switch {
 	case !s.waits:
-		a.end(s)
-		a.reply(s.client, wire.Result{Form: types.Int})
+		a.refuse(s)
 	case s.holds:
-		a.end(s)
-		a.reply(s.client, wire.Result{Form: types.Null})
+		a.yield(s)
 	default:
 		s.giveUp, a.stalled = 0, append(a.stalled, s.token)
 	}
 }
 
-// stall releases a session's locks so that it starts again on the next tick, and reports whether it did.
+// refuse ends a part that must not wait.
+func (a *lockAcquirer) refuse(s *lockSession) {
+	a.end(s)
+	a.reply(s.client, wire.Result{Form: types.Int})
+}
+
+// yield ends a session that waits, and has its transaction release all parts and begin again.
+func (a *lockAcquirer) yield(s *lockSession) {
+	a.end(s)
+	a.stalled = slices.DeleteFunc(a.stalled, func(token uint64) bool { return token == s.token })
+	a.reply(s.client, wire.Result{Form: types.Null})
+}
+
+// stall releases a session's locks so that it starts again, and reports whether it did. A handover waits for the
+// holders of locks, so a part that must not wait for those is refused.
 func (a *lockAcquirer) stall(s *lockSession) bool {
 	if s.giveUp = cmp.Or(s.giveUp, a.now+electionPatience*a.cfg.Timeout); s.acquired || a.now >= s.giveUp {
 		return false
 	}
 	a.withdrawAll(s)
-	s.targets, a.stalled = nil, append(a.stalled, s.token)
+	s.targets = nil
+	if s.waits {
+		a.stalled = append(a.stalled, s.token)
+	} else {
+		a.refuse(s)
+	}
 	return true
 }
 
@@ -232,7 +260,7 @@ func (a *lockAcquirer) withdraw(s *lockSession, t *lockTarget, next targetState)
 func (a *lockAcquirer) lost(s *lockSession, t *lockTarget) {
 	t.state = targetSkipped
 	if !t.elected || !a.stall(s) {
-		s.lacking = true
+		s.lacking, s.broken = true, s.acquired
 		a.progress(s)
 	}
 }
@@ -265,8 +293,7 @@ func (a *lockAcquirer) onLocked(from path, it *wire.Message) {
 		a.progress(s)
 	case t.state == targetGranted && state != wire.LockUnknown: // overtaken by the grant
 	case state == wire.LockQueued && !s.waits && !s.acquired:
-		a.end(s)
-		a.reply(s.client, wire.Result{Form: types.Int})
+		a.refuse(s)
 	case state == wire.LockQueued:
 		t.state, t.heard = targetQueued, a.now
 		a.progress(s)
@@ -359,8 +386,11 @@ func (a *lockAcquirer) tick() {
 	}
 	a.reportUse()
 	a.sweptAt = a.now
+	spans := a.cfg.lockSpans()
 	a.each(func(s *lockSession) {
 		switch {
+		case !s.acquired && s.spans != spans: // it waits in another order than new transactions do
+			a.yield(s)
 		case s.acquired && a.now >= max(s.usedAt, s.keptAt)+a.cfg.Timeout: // such as a client that reads no replies
 			s.lacking = true
 			a.end(s)

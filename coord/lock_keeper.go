@@ -179,12 +179,36 @@ func (k *lockKeeper) tick() {
 		return
 	}
 	k.sweepAt = k.now + k.cfg.Timeout/16
+	k.endHandedOver()
 	k.endIf(func(h *lockHolder) bool {
 		tired := !h.ticket.granted && k.now >= h.giveUp
 		if tired {
 			k.mail.send(h.from, wire.LockAnswer(h.ticket.id, h.attempt, wire.LockBusy))
 		}
 		return tired || k.now >= h.expires
+	})
+}
+
+// endHandedOver ends the locks that include a slot which another node now coordinates. They stop no write, and their
+// transactions may be waiting there for others that wait for them.
+func (k *lockKeeper) endHandedOver() {
+	handedOver := func(slot ring.Slot) bool { return k.election.hasSuccessor(k.ring.PartitionOfSlot(slot)) }
+	for slot := range k.locks.slots { // order-free: a disjunction
+		if handedOver(slot) {
+			k.revoke(func(c slotClaim) bool { return c.queue != nil && handedOver(c.slot) })
+			return
+		}
+	}
+}
+
+// revoke ends the holders with a claim for which f returns true, and tells them.
+func (k *lockKeeper) revoke(f func(c slotClaim) bool) {
+	k.endIf(func(h *lockHolder) bool {
+		if !slices.ContainsFunc(h.ticket.claims, f) {
+			return false
+		}
+		k.mail.send(h.from, wire.LockAnswer(h.ticket.id, h.attempt, wire.LockUnknown))
+		return true
 	})
 }
 
@@ -208,11 +232,5 @@ func (k *lockKeeper) install(was *ring.Map) {
 			k.locks.endAll(l.ticket)
 		}
 	}
-	k.endIf(func(h *lockHolder) bool {
-		if !slices.ContainsFunc(h.ticket.claims, moved) {
-			return false
-		}
-		k.mail.send(h.from, wire.LockAnswer(h.ticket.id, h.attempt, wire.LockUnknown))
-		return true
-	})
+	k.revoke(moved)
 }

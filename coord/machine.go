@@ -76,11 +76,20 @@ type Config struct {
 	Congested func(peer ring.NodeID) bool
 	// Heard, if set, reports whether bytes still arrive from a peer in another site, if only heartbeats or fragments.
 	Heard func(peer ring.NodeID) bool
+	// LockSpans, if set, returns into how many spans transactions now divide their locks; see wire.LockPart.
+	LockSpans func() int
 	// Prewrite, if set, is told of a heavy collection that will probably be stored, so that Store.Put has less to do.
 	// It is called outside the tick, and changes no outcome.
 	Prewrite func(ref wire.Ref, row causal.Row)
 	// Proposed, if set, is told of each row that is sent to a vote before it is stored, with its new dots.
 	Proposed func(ref wire.Ref, row causal.Row, dots []causal.Dot)
+}
+
+func (c *Config) lockSpans() int {
+	if c.LockSpans == nil {
+		return 1
+	}
+	return c.LockSpans()
 }
 
 // Stats counts events since the machine was created.

@@ -54,31 +54,43 @@ func (c *Conn) withLocks(locks *wire.LockSet, class types.Class, run func() wire
 }
 
 // lock waits for the locks, in the site that the class decides. Conn.exec adds their token to every operation until
-// unlock.
-func (c *Conn) lock(locks wire.LockSet, class types.Class) wire.Result {
-	if spans := c.backend.LockSpans(); spans > 1 {
-		return c.lockParts(locks, class, spans)
-	}
-	r := c.execOne(locks.OpOfClass(class))
-	if r.Status == wire.OK {
-		c.locks.token = uint64(r.Int)
+// unlock. It begins again if the number of spans changes meanwhile, because that decides the order of the locks.
+func (c *Conn) lock(locks wire.LockSet, class types.Class) (r wire.Result) {
+	for again := true; again; {
+		if spans := c.backend.LockSpans(); spans > 1 {
+			r, again = c.lockParts(locks, class, spans)
+		} else {
+			r, again = c.lockWhole(locks, class)
+		}
 	}
 	return r
 }
 
-func (c *Conn) lockParts(locks wire.LockSet, class types.Class, spans int) wire.Result {
+func (c *Conn) lockWhole(locks wire.LockSet, class types.Class) (r wire.Result, again bool) {
+	r = c.execOne(locks.OpOfClass(class))
+	if r.Status != wire.OK {
+		return r, false
+	}
+	c.locks.token = uint64(r.Int)
+	return r, r.Form == types.Null
+}
+
+func (c *Conn) lockParts(locks wire.LockSet, class types.Class, spans int) (r wire.Result, again bool) {
 	token := wire.LockToken(c.backend.Self(), firstPartsToken+c.locks.issued.Add(1), 0)
 	parts := plan.NewLocks(locks, class, token, spans)
 	for ops := parts.Next(); len(ops) > 0; ops = parts.Next() {
 		results := make([]wire.Result, len(ops))
 		c.send(ops, results)
 		parts.Took(results)
+		if again = parts.Yields() && c.backend.LockSpans() != spans; again {
+			break
+		}
 	}
 	c.locks.parts = parts
-	if parts.Refusal().Status != wire.OK {
+	if again || parts.Refusal().Status != wire.OK {
 		c.unlock()
 	}
-	return parts.Refusal()
+	return parts.Refusal(), again
 }
 
 // unlock releases the connection's locks, if it has any.

@@ -59,7 +59,7 @@ func (n *Node) assemble() (requester, error) {
 	n.server = resp.NewServer(options)
 	n.config.peers.server = n.server
 	n.resolver = newResolver(n.env, back, search, n.catalog)
-	events := n.attachExecutors()
+	events := n.attachExecutors(back.LockSpans)
 
 	members := &membership{
 		env: n.env, executors: n.executors, book: n.book, ask: ask, users: n.catalog.Users,
@@ -106,7 +106,7 @@ func (n *Node) assemble() (requester, error) {
 }
 
 // attachExecutors connects the executors to the server, to the transport and to the parts that observe them.
-func (n *Node) attachExecutors() *observer {
+func (n *Node) attachExecutors(lockSpans func() int) *observer {
 	events := &observer{
 		quorums: &n.config.tunables.quorums,
 		env:     n.env, transport: n.transport, book: n.book, conflicts: n.conflicts,
@@ -118,6 +118,7 @@ func (n *Node) attachExecutors() *observer {
 		cfg.Coord.Panicked = panicLogger(own, n.server.Stats())
 		cfg.Coord.Congested = func(peer ring.NodeID) bool { return n.transport.Congested(peer, span) }
 		cfg.Coord.Heard = func(peer ring.NodeID) bool { return n.transport.Heard(peer, span) }
+		cfg.Coord.LockSpans = lockSpans
 		cfg.Receiving = func(peer ring.NodeID) bool { return n.transport.Receiving(peer, span) }
 		cfg.Strong.Sending = func(peer ring.NodeID) bool { return n.transport.Sending(peer, span) }
 		cfg.Sync.Room = func(peer ring.NodeID) int { return n.transport.Room(peer, span) }

@@ -16,6 +16,7 @@ import (
 const (
 	// OpLock takes the locks in Args[0]; see LockSet.Op. Result.Int is the token for Op.Lock and OpUnlock, or 0 if a
 	// LockPart has not waited. A Null result asks the transaction to release its earlier parts, and to begin again.
+	// Asking again for a part that is still held takes nothing, and returns its token.
 	OpLock types.Code = 5
 	// OpUnlock releases all locks of the token in Op.Lock. It does not wait for other nodes.
 	OpUnlock types.Code = 6
@@ -87,14 +88,16 @@ func (s LockSet) OpOfClass(class types.Class) Op {
 // its locks part by part: see plan.Locks.
 type LockPart struct {
 	Token  uint64 // names the span; the parts of a transaction differ in nothing else. See IDAt
-	Waits  bool   // otherwise it takes nothing if another transaction is in its way
+	Spans  int    // into how many the transaction has divided the ring
+	Waits  bool   // otherwise it takes nothing if another transaction or a change of coordinator is in its way
 	Begins bool   // it is the transaction's first request
 	Holds  bool   // the transaction holds earlier parts
 }
 
 // OpOfPart is OpOfClass for a part.
 func (s LockSet) OpOfPart(class types.Class, part LockPart) Op {
-	args := [][]byte{s.Encode(), {byte(class)}, {flag(part.Waits), flag(part.Begins), flag(part.Holds)}}
+	fields := []byte{byte(part.Spans), flag(part.Waits), flag(part.Begins), flag(part.Holds)}
+	args := [][]byte{s.Encode(), {byte(class)}, fields}
 	return Op{Code: OpLock, Slot: SlotOfID(part.Token), Lock: part.Token, Args: args}
 }
 
@@ -107,11 +110,13 @@ func flag(set bool) byte {
 
 // PartOfLocks returns the part that OpOfPart was given. The locks of a whole transaction have no token yet.
 func PartOfLocks(op *Op) LockPart {
-	if len(op.Args) < 3 || len(op.Args[2]) != 3 {
-		return LockPart{Waits: true, Begins: true}
+	if len(op.Args) < 3 || len(op.Args[2]) != 4 {
+		return LockPart{Spans: 1, Waits: true, Begins: true}
 	}
-	flags := op.Args[2]
-	return LockPart{Token: op.Lock, Waits: flags[0] != 0, Begins: flags[1] != 0, Holds: flags[2] != 0}
+	fields := op.Args[2]
+	return LockPart{
+		Token: op.Lock, Spans: int(fields[0]), Waits: fields[1] != 0, Begins: fields[2] != 0, Holds: fields[3] != 0,
+	}
 }
 
 // tokenSpread keeps the tokens of different nodes far apart, whatever their IDs.

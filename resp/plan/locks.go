@@ -14,7 +14,8 @@ import (
 // All nodes divide the ring alike, by the most executors that any has. A transaction asks for all parts at once without
 // waiting. If one is refused, it releases the later ones, waits for that one, and asks for the rest again. It thus
 // never waits for a part while it holds a later one, which excludes deadlock. Nor does it wait with any part for a move
-// of the home site, because that waits for its locks.
+// of the home site, because that waits for its locks. A part may lose its coordinator during a wait for a later one, so
+// the transaction finally asks for those parts again.
 //
 // The caller executes the operations of Next, and passes their results to Took, until Next returns none.
 type Locks struct {
@@ -26,6 +27,7 @@ type Locks struct {
 	begun   bool
 	waiting bool  // the first part that is not held has been refused
 	yields  bool  // all parts are to be released
+	unsure  int   // how many of the first parts were held during a wait
 	asked   []int // for each operation of the last Next, the index of the part that it takes, or -1
 	refusal wire.Result
 }
@@ -60,10 +62,12 @@ func (l *Locks) TokenAt(slot ring.Slot) uint64 {
 // Next returns the operations to execute as one batch. It returns none once all locks are held, or a part has failed.
 func (l *Locks) Next() (ops []wire.Op) {
 	first := slices.IndexFunc(l.parts, func(p lockPart) bool { return !p.held })
-	if first < 0 || l.refusal.Status != wire.OK {
+	switch {
+	case l.refusal.Status != wire.OK:
 		return nil
-	}
-	if l.yields {
+	case first < 0:
+		return l.confirm()
+	case l.yields:
 		first = 0
 	}
 	ops, l.asked = l.release(first), l.asked[:0]
@@ -74,11 +78,31 @@ func (l *Locks) Next() (ops []wire.Op) {
 	if l.waiting {
 		end = first + 1
 	}
+	waits := end == first+1
+	if waits {
+		l.unsure = first
+	}
 	for i := first; i < end; i++ {
-		part := wire.LockPart{Token: l.parts[i].token, Waits: end == first+1, Begins: !l.begun, Holds: first > 0}
-		ops, l.asked, l.begun = append(ops, l.parts[i].locks.OpOfPart(l.class, part)), append(l.asked, i), true
+		ops = append(ops, l.ask(i, wire.LockPart{Waits: waits, Holds: first > 0}))
 	}
 	return ops
+}
+
+// confirm returns the operations that ask again for the parts that were held during a wait.
+func (l *Locks) confirm() (ops []wire.Op) {
+	l.asked = l.asked[:0]
+	for i := range l.unsure {
+		ops = append(ops, l.ask(i, wire.LockPart{}))
+	}
+	l.unsure = 0
+	return ops
+}
+
+// ask returns the operation that takes a part.
+func (l *Locks) ask(i int, part wire.LockPart) wire.Op {
+	part.Token, part.Spans, part.Begins = l.parts[i].token, l.spans, !l.begun
+	l.asked, l.begun = append(l.asked, i), true
+	return l.parts[i].locks.OpOfPart(l.class, part)
 }
 
 // Took takes the results of the last Next.
@@ -92,12 +116,15 @@ func (l *Locks) Took(results []wire.Result) {
 		case r.Form == types.Null:
 			l.waiting, l.yields = true, true
 		case r.Int == 0:
-			l.waiting = true
+			l.waiting, l.parts[part].held = true, false
 		default:
 			l.parts[part].held = true
 		}
 	}
 }
+
+// Yields reports whether the last results have asked the transaction to begin again.
+func (l *Locks) Yields() bool { return l.yields }
 
 // Refusal returns the result of a part that has failed, or the zero Result. Release must follow either way.
 func (l *Locks) Refusal() wire.Result { return l.refusal }

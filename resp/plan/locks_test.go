@@ -27,7 +27,17 @@ func TestATransactionWaitsOnlyWhileItHoldsNoLaterPart(t *testing.T) {
 	takeThreeParts(t,
 		lockStep{"[try 0 try 1 try 2]", []wire.Result{granted, refused, granted}},
 		lockStep{"[release 2 await 1]", []wire.Result{freed, granted}},
-		lockStep{"[await 2]", []wire.Result{granted}})
+		lockStep{"[await 2]", []wire.Result{granted}},
+		lockStep{"[try 0 try 1]", []wire.Result{granted, granted}})
+}
+
+func TestATransactionTakesAgainAPartThatItLostWhileItWaited(t *testing.T) {
+	takeThreeParts(t,
+		lockStep{"[try 0 try 1 try 2]", []wire.Result{granted, granted, refused}},
+		lockStep{"[await 2]", []wire.Result{granted}},
+		lockStep{"[try 0 try 1]", []wire.Result{refused, granted}},
+		lockStep{"[release 1 release 2 await 0]", []wire.Result{freed, freed, granted}},
+		lockStep{"[try 1 try 2]", []wire.Result{granted, granted}})
 }
 
 func TestATransactionThatYieldsWaitsWithoutAnyPart(t *testing.T) {

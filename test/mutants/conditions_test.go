@@ -18,6 +18,26 @@ var conditionMutants = []mutant{
 		"./internal/member", "TestWatchIsToldOfTheDotsOfOtherActorsOnly",
 	},
 	{
+		"a part that must not wait waits for a handover", "coord/lock_acquirer.go",
+		"if s.waits {\n\t\ta.stalled =", "if true {\n\t\ta.stalled =",
+		"./coord", "TestAPartThatMustNotWaitIsRefusedDuringAHandover",
+	},
+	{
+		"a former coordinator keeps its locks", "coord/lock_keeper.go",
+		"\tk.endHandedOver()\n", "",
+		"./coord", "TestALockEndsWhenItsCoordinatorHasASuccessor",
+	},
+	{
+		"a part that was lost counts as held", "coord/lock_acquirer.go",
+		"if !held.broken {", "if true {",
+		"./coord", "TestAskingAgainForAPartTakesItOnlyIfItWasLost",
+	},
+	{
+		"transactions with different numbers of spans wait for each other", "resp/transaction_locks.go",
+		"parts.Yields() && c.backend.LockSpans() != spans", "false",
+		"./test/cluster/membership", "TestACleanRestartOfANodeWithThreadsHardlyDelaysTransactions",
+	},
+	{
 		"a write that has lost a vote waits for its own lock", "coord/lock_gate.go",
 		"g.keeper.claimOf(p.op.Lock, p.op.Slot) == nil &&", "",
 		"./coord", "TestAWriteThatLosesAVoteDoesNotWaitForItsOwnLock",
