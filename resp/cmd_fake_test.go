@@ -126,7 +126,7 @@ func (b *cmdBackend) Exec(ops []wire.Op, out []wire.Result) {
 		op := &ops[i]
 		if op.Code == wire.OpLock || op.Code == wire.OpUnlock {
 			out[i] = b.fails["lock"]
-			out[i].Int = 1
+			out[i].Form, out[i].Int = types.Int, 1
 			continue
 		}
 		b.seen = append(b.seen, wire.Op{Code: op.Code, Key: bytes.Clone(op.Key), ReadOne: op.ReadOne, Lock: op.Lock})
