@@ -320,6 +320,9 @@ func (a *lockAcquirer) use(op *wire.Op) (hop ring.NodeID, ok bool) {
 		op.AtHome = true
 		return 0, false
 	}
+	if ignoresLocks(op) {
+		return 0, false
+	}
 	for i := range s.targets {
 		t := &s.targets[i]
 		_, locked := slices.BinarySearchFunc(t.locks, op.Slot, func(l wire.Lock, slot ring.Slot) int {
@@ -334,7 +337,7 @@ func (a *lockAcquirer) use(op *wire.Op) (hop ring.NodeID, ok bool) {
 			return 0, false
 		}
 	}
-	s.lacking = true
+	s.lacking = s.lacking || op.Code.Write() // a read of another key, as by RANDOMKEY, needs no lock
 	return 0, false
 }
 

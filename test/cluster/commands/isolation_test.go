@@ -184,3 +184,21 @@ func TestAScriptIsLoadedAndCalledInOneTransaction(t *testing.T) {
 		}
 	})
 }
+
+func TestReadingTheKeyspaceInATransactionLosesNoLock(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		nodes := threeClients(w)
+		SetMany(t, nodes[0], "other")
+		onEachNode(t, nodes, 6, func(c *redis.Client, _ int) error {
+			_, err := c.TxPipelined(Background, func(p redis.Pipeliner) error {
+				p.Incr(Background, "a")
+				p.RandomKey(Background)
+				p.Keys(Background, "*")
+				p.DBSize(Background)
+				p.Incr(Background, "b")
+				return nil
+			})
+			return err
+		})
+	})
+}
