@@ -88,9 +88,15 @@ func (g *lockGate) meet(op *wire.Op, o origin) bool {
 	return true
 }
 
-// admitted reports whether a request has a lock here, or has waited for one.
+// admitted reports whether a coordinator that drains still serves a request. It does if the request has a lock here, or
+// has waited for one. While its replica is current, it also serves the reads that never wait for locks, because the
+// handover may be waiting for their transaction.
 func (g *lockGate) admitted(op *wire.Op, o origin) bool {
-	return o.claim != nil || g.keeper.claimOf(op.Lock, op.Slot) != nil
+	if o.claim != nil || g.keeper.claimOf(op.Lock, op.Slot) != nil {
+		return true
+	}
+	current := g.inSync(op.Partition) && g.replicaOf(op.Partition) != nil
+	return !op.Code.Write() && (op.Lock != 0 || ignoresLocks(op)) && current
 }
 
 // coordinateUnderClaim coordinates a request that may pass the locks. If that begins an operation, the operation keeps

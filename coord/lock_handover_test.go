@@ -49,6 +49,17 @@ func TestAPartThatMustNotWaitIsRefusedDuringAHandover(t *testing.T) {
 	}
 }
 
+func TestACoordinatorThatDrainsServesTheReadsOfTransactions(t *testing.T) {
+	x := newElectingCluster(t)
+	token := x.lock(c, keyLocks(wire.LockExclusive, "other"))
+	x.resign(a)
+	x.expect(x.do(c, withToken(token, op("get"))), wire.OK)
+	x.expect(x.do(c, wire.Op{Code: wire.OpCount}), wire.OK)
+	x.waiting(x.begin(c, plainSet("v")), x.begin(c, withToken(token, plainSet("v"))))
+	x.inSync[a] = false
+	x.waiting(x.begin(c, wire.Op{Code: wire.OpCount}))
+}
+
 func TestALockEndsWhenItsCoordinatorHasASuccessor(t *testing.T) {
 	x := newElectingCluster(t)
 	token := x.lock(c, keyLocks(wire.LockExclusive, "k"))

@@ -23,6 +23,11 @@ var conditionMutants = []mutant{
 		"./coord", "TestAPartThatMustNotWaitIsRefusedDuringAHandover",
 	},
 	{
+		"a transaction's read of another key waits for a handover", "coord/lock_gate.go",
+		"(op.Lock != 0 || ignoresLocks(op)) &&", "ignoresLocks(op) &&",
+		"./coord", "TestACoordinatorThatDrainsServesTheReadsOfTransactions",
+	},
+	{
 		"a former coordinator keeps its locks", "coord/lock_keeper.go",
 		"\tk.endHandedOver()\n", "",
 		"./coord", "TestALockEndsWhenItsCoordinatorHasASuccessor",

@@ -13,9 +13,9 @@ import (
 	. "shoal/test/cluster"
 )
 
-// transfers keeps clients of some nodes competing for a few keys of different threads while event runs. It returns
-// how long the slowest transaction took, and the errors.
-func transfers(t *testing.T, at []*Machine, event func()) (slowest time.Duration, failures []error) {
+// contend keeps clients of some nodes competing for a few keys of different threads while event runs. Each transaction
+// also has the command within, unless that is nil. contend returns how long the slowest one took, and the errors.
+func contend(t *testing.T, at []*Machine, within []any, event func()) (slowest time.Duration, failures []error) {
 	keys := KeyOfEachThread("account")
 	running, stop := context.WithCancel(t.Context())
 	var clients sync.WaitGroup
@@ -26,8 +26,11 @@ func transfers(t *testing.T, at []*Machine, event func()) (slowest time.Duration
 			for running.Err() == nil {
 				began := time.Now()
 				_, err := c.TxPipelined(Background, func(p redis.Pipeliner) error {
-					for _, account := range random.Perm(len(keys) / 2)[:3] {
+					for n, account := range random.Perm(len(keys) / 2)[:3] {
 						p.Incr(Background, keys[2*account])
+						if n == 0 && within != nil {
+							p.Do(Background, within...)
+						}
 					}
 					return nil
 				})
@@ -75,22 +78,44 @@ func restartRepeatedly(m *Machine, end func()) {
 	time.Sleep(700 * time.Millisecond)
 }
 
+// contendThroughCleanRestarts requires that no transaction fails, loses a lock or waits for a deadline.
+func contendThroughCleanRestarts(t *testing.T, restarted *Machine, others []*Machine, within ...any) {
+	slowest, failures := contend(t, others, within, func() { restartRepeatedly(restarted, restarted.Stop) })
+	if slowest > 900*time.Millisecond || len(failures) > 0 {
+		t.Errorf("a transaction took %v; errors: %v", slowest, failures)
+	}
+	for _, m := range others {
+		if got := InfoField(t, m.Client(), "stats", "transactions_without_locks"); got != "0" {
+			t.Errorf("%s ran %s transactions without locks", m.Name, got)
+		}
+	}
+}
+
 func TestACleanRestartOfANodeWithThreadsHardlyDelaysTransactions(t *testing.T) {
 	forEachThreadCount(t, func(t *testing.T, first *Machine, others []*Machine) {
-		slowest, failures := transfers(t, others, func() { restartRepeatedly(first, first.Stop) })
-		if slowest > 900*time.Millisecond || len(failures) > 0 {
-			t.Errorf("a transaction took %v; errors: %v", slowest, failures)
-		}
-		for _, m := range others {
-			WantText(t, m.Client(), "transactions_without_locks:0\r\n", "INFO", "everything")
-		}
+		contendThroughCleanRestarts(t, first, others)
 	})
+}
+
+// A handover waits for transactions, so these must not wait for it when they read keys that they have not locked.
+func TestATransactionReadsOtherKeysDuringAHandover(t *testing.T) {
+	for _, command := range [][]any{{"RANDOMKEY"}, {"DBSIZE"}} {
+		t.Run(command[0].(string), func(t *testing.T) {
+			InBubble(t, func(t *testing.T, w *World) {
+				n1, n2, n3 := w.Three()
+				w.AwaitReadiness(n1, n2, n3)
+				SetMany(t, n1.Client(), "other")
+				w.Net.SetLatency(func(_, _ string) time.Duration { return 2 * time.Millisecond })
+				contendThroughCleanRestarts(t, n1, []*Machine{n2, n3}, command...)
+			})
+		})
+	}
 }
 
 // A transaction that is running when a coordinator crashes can hold up the others for one deadline.
 func TestACrashOfANodeWithThreadsCausesNoDeadlock(t *testing.T) {
 	forEachThreadCount(t, func(t *testing.T, first *Machine, others []*Machine) {
-		slowest, _ := transfers(t, others, func() { restartRepeatedly(first, first.Kill) })
+		slowest, _ := contend(t, others, nil, func() { restartRepeatedly(first, first.Kill) })
 		if slowest > 1900*time.Millisecond {
 			t.Errorf("a transaction took %v", slowest)
 		}
