@@ -31,6 +31,9 @@ func (h *Hidden) Has(p ring.Partition) bool {
 
 // Set hides a partition's rows, or shows them.
 func (h *Hidden) Set(p ring.Partition, hidden bool) {
+	if h.Has(p) == hidden { // a log may repeat thousands of flushes
+		return
+	}
 	set := map[ring.Partition]bool{}
 	if old := h.partitions.Load(); old != nil {
 		maps.Copy(set, *old)
