@@ -136,6 +136,29 @@ func TestATransactionIsOneOperationPerSlot(t *testing.T) {
 	}
 }
 
+func TestSortInATransactionReadsPatternsInOtherSlots(t *testing.T) {
+	cmdConnect(t, newCmdBackend()).dialogue([]cmdCase{
+		{"RPUSH ids 1 2", ":2"}, {"MSET w1 9 w2 5 {u}1 a {u}2 b", "+OK"},
+		{"MULTI", "+OK"}, {"SORT ids BY w*", "+QUEUED"}, {"SET w1 0", "+QUEUED"},
+		{"SORT_RO ids BY w* GET # GET {u}*", "+QUEUED"}, {"SORT ids BY w* DESC STORE {ids}d", "+QUEUED"},
+		{"LRANGE {ids}d 0 -1", "+QUEUED"},
+		{"EXEC", `[["2" "1"] +OK ["1" "a" "2" "b"] :2 ["2" "1"]]`},
+	})
+}
+
+func TestSortWithinOneSlotDoesNotSplitATransaction(t *testing.T) {
+	for _, options := range []string{"", "BY nosort GET #", "BY {k}w*", "BY w*{k} GET {k}*->f"} {
+		b := newCmdBackend()
+		cmdConnect(t, b).dialogue([]cmdCase{
+			{"MULTI", "+OK"}, {"RPUSH {k}ids 1", "+QUEUED"}, {"SORT {k}ids STORE {k}d " + options, "+QUEUED"},
+			{"EXEC", "[:1 :1]"},
+		})
+		if len(b.seen) != 1 {
+			t.Errorf("%q takes %d operations", options, len(b.seen))
+		}
+	}
+}
+
 // A group is never given an entry twice, so the entries that it took are returned, and the next call reports the error.
 func TestDeliveredEntriesAreReturnedWhenAnotherStreamFails(t *testing.T) {
 	b := newCmdBackend()

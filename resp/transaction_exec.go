@@ -37,7 +37,8 @@ func runTransaction(s *Server, c *Conn) {
 // slots or the whole keyspace, or it selects another database. In a strong database, it reaches beyond that database.
 func isBarrier(session plan.Session, cmd *Command, args [][]byte) bool {
 	if cmd.Data != nil {
-		return cmd.Data.Across != nil && !session.OneOperation(cmd.Data, args)
+		return cmd.Data.Across != nil &&
+			(!session.OneOperation(cmd.Data, args) || session.ComputesOtherSlots(cmd.Data, args))
 	}
 	if !session.Strong {
 		return cmd.Flags&(FlagWrite|FlagReadonly) != 0 || cmd.Name == "select"

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"shoal/internal/causal"
+	"shoal/ring"
 )
 
 var sortCommands = []*Command{
@@ -129,6 +130,20 @@ func (o *sortOptions) parse(args [][]byte, readOnly bool) (errText string) {
 		args = args[take:]
 	}
 	return ""
+}
+
+// SortLeavesSlot reports whether a BY or GET pattern of SORT or SORT_RO names keys that lack the hash tag of the sorted
+// key. args begins with that key.
+func SortLeavesSlot(args [][]byte) bool {
+	var o sortOptions
+	if o.parse(args[1:], false) != "" {
+		return false
+	}
+	leaves := func(p pattern) bool {
+		slot, tagged := ring.SlotOfAll(p.key([]byte("*")))
+		return !p.constant && (!tagged || slot != ring.SlotOf(args[0]))
+	}
+	return o.by != nil && leaves(*o.by) || slices.ContainsFunc(o.get, leaves)
 }
 
 // window returns the range that LIMIT selects from a number of elements.

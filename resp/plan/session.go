@@ -70,6 +70,12 @@ func (s Session) OneOperation(cmd *types.Command, call [][]byte) bool {
 	return !slices.ContainsFunc(keys, func(key []byte) bool { return ring.SlotOf(key) != ring.SlotOf(keys[0]) })
 }
 
+// ComputesOtherSlots reports whether a call is expected to read keys in other slots than those of the keys it names.
+func (s Session) ComputesOtherSlots(cmd *types.Command, call [][]byte) bool {
+	sorts := cmd.Name == "sort" || cmd.Name == "sort_ro"
+	return sorts && !s.DatabaseIsUnit() && types.SortLeavesSlot(call[1:])
+}
+
 func (s Session) copiesToOtherDB(cmd *types.Command, call [][]byte) bool {
 	if len(call) < 5 || cmd.Name != "copy" {
 		return false
