@@ -248,6 +248,16 @@ func (e *Election) drains(p ring.Partition) bool {
 	return s.drainBy != 0 || s.led && s.route.kind == routeWait
 }
 
+// toPredecessor returns the route to the owner whose withdrawal this node awaits as a candidate. If there is none, it
+// returns the current route.
+func (e *Election) toPredecessor(p ring.Partition) route {
+	c := e.contestOf(p)
+	if i := slices.IndexFunc(c.owners, c.runs); i >= 0 && e.seats[p].runsIn != 0 && !e.drains(p) {
+		return c.routeTo(path{node: c.owners[i]})
+	}
+	return e.seats[p].route
+}
+
 // Leads reports whether this node coordinates a partition.
 func (e *Election) Leads(p ring.Partition) bool {
 	if e.ring == nil {

@@ -456,11 +456,12 @@ func (a *lockAcquirer) paused(ms int64) {
 	})
 }
 
+// disconnected also concerns the sessions that have yet to ask an elected coordinator, because it may have a successor.
 func (a *lockAcquirer) disconnected(peer ring.NodeID) {
 	delete(a.earlier, peer)
 	a.each(func(s *lockSession) {
 		for i := 0; i < len(s.targets); i++ { // lost may remove the targets
-			if t := &s.targets[i]; t.hop() == peer && t.open() {
+			if t := &s.targets[i]; t.hop() == peer && (t.open() || t.state == targetIdle && t.elected) {
 				a.lost(s, t)
 			}
 		}

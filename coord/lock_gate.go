@@ -1,8 +1,6 @@
 package coord
 
 import (
-	"slices"
-
 	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -70,6 +68,13 @@ func accessOf(op *wire.Op) (a access, key []byte) {
 // ignoresLocks reports whether a request concerns no key, or is a part of FLUSHDB, which no transaction locks for.
 func ignoresLocks(op *wire.Op) bool { return !op.Code.Keyed() || op.Code == types.Drop }
 
+// passesLocks reports whether a request never waits for a lock. A transaction reads a key that it did not lock, as SORT
+// does, without waiting: that could be a deadlock. Nor may such a request wait for a handover, which waits for locks.
+func passesLocks(op *wire.Op) bool {
+	a, _ := accessOf(op)
+	return ignoresLocks(op) || a == plainRead && op.Lock != 0
+}
+
 // meet deals with a request that has no claim, and reports whether it did. If not, no lock concerns the request.
 func (g *lockGate) meet(op *wire.Op, o origin) bool {
 	if ignoresLocks(op) {
@@ -80,8 +85,7 @@ func (g *lockGate) meet(op *wire.Op, o origin) bool {
 		g.coordinateUnderClaim(op, o)
 		return true
 	}
-	// A transaction reads a key that it did not lock, as SORT does, without waiting: that could be a deadlock.
-	if a, key := accessOf(op); a == plainRead && op.Lock != 0 || !g.locks.stops(a, op.Slot, key, false) {
+	if a, key := accessOf(op); passesLocks(op) || !g.locks.stops(a, op.Slot, key, false) {
 		return false
 	}
 	g.host.advance(g.host.begin(op, o), stepLock)
@@ -89,14 +93,27 @@ func (g *lockGate) meet(op *wire.Op, o origin) bool {
 }
 
 // admitted reports whether a coordinator that drains still serves a request. It does if the request has a lock here, or
-// has waited for one. While its replica is current, it also serves the reads that never wait for locks, because the
-// handover may be waiting for their transaction.
+// has waited for one. While its replica is current, it also serves those that pass the locks. A flush delays the
+// handover, so it is served only while locks do too.
 func (g *lockGate) admitted(op *wire.Op, o origin) bool {
-	if o.claim != nil || g.keeper.claimOf(op.Lock, op.Slot) != nil {
+	switch {
+	case o.claim != nil || g.keeper.claimOf(op.Lock, op.Slot) != nil:
 		return true
+	case !passesLocks(op) || !g.inSync(op.Partition) || g.replicaOf(op.Partition) == nil:
+		return false
 	}
-	current := g.inSync(op.Partition) && g.replicaOf(op.Partition) != nil
-	return !op.Code.Write() && (op.Lock != 0 || ignoresLocks(op)) && current
+	return !op.Code.Write() || !g.store.Full() && g.hasLocks(op.Partition)
+}
+
+// hasLocks reports whether a lock is held or awaited in a partition.
+func (g *lockGate) hasLocks(p ring.Partition) bool {
+	first, last := g.ring.SlotRange(p)
+	for slot := first; slot <= last; slot++ {
+		if q := g.locks.slots[slot]; q != nil && q.hasLocks() {
+			return true
+		}
+	}
+	return false
 }
 
 // coordinateUnderClaim coordinates a request that may pass the locks. If that begins an operation, the operation keeps
@@ -146,7 +163,7 @@ func (g *lockGate) unfinished() map[ring.Partition]bool {
 		}
 	}
 	for slot, q := range g.locks.slots { // order-free: a set
-		if slices.ContainsFunc(q.locks, func(c *slotClaim) bool { return c.queue != nil }) {
+		if q.hasLocks() {
 			set[g.ring.PartitionOfSlot(slot)] = true
 		}
 	}

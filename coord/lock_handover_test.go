@@ -60,6 +60,64 @@ func TestACoordinatorThatDrainsServesTheReadsOfTransactions(t *testing.T) {
 	x.waiting(x.begin(c, wire.Op{Code: wire.OpCount}))
 }
 
+func TestACoordinatorThatDrainsServesAFlushOnlyWhileItHasLocks(t *testing.T) {
+	flushes := []wire.Op{{Code: wire.OpFlush}, {Code: types.Drop, Key: []byte("k")}}
+	for _, flush := range flushes {
+		x := newElectingCluster(t)
+		x.lock(c, keyLocks(wire.LockExclusive, "other"))
+		x.resign(a)
+		x.expect(x.do(c, flush), wire.OK)
+
+		x = newElectingCluster(t)
+		x.held[[2]int{a, b}], x.held[[2]int{a, c}] = true, true
+		write := x.begin(a, plainSet("v"))
+		x.resign(a)
+		x.waiting(write, x.begin(a, flush))
+		if p := x.machines[a].ops.first().newer; p.phase != phaseParked {
+			t.Errorf("a flush has begun that no lock waits for: its phase is %d", p.phase)
+		}
+	}
+}
+
+func TestASuccessorDoesNotHoldUpTheTransactionsThatItWaitsFor(t *testing.T) {
+	x := newElectingCluster(t)
+	x.inSync[a] = false
+	x.wait(reviewEvery)
+	token := x.lock(a, keyLocks(wire.LockExclusive, "other"))
+	x.inSync[a] = true
+	x.wait(reviewEvery)
+	if !x.machines[b].Election.drains(0) {
+		t.Fatal("the second owner is not handing over")
+	}
+	write := x.begin(a, plainSet("v"))
+	for _, request := range []wire.Op{withToken(token, op("get")), {Code: wire.OpCount}, {Code: wire.OpFlush}} {
+		x.expect(x.do(a, request), wire.OK)
+	}
+	x.waiting(write)
+	x.do(a, wire.Op{Code: wire.OpUnlock, Lock: token})
+	x.wait(reviewEvery)
+	x.wait(reviewEvery)
+	x.ends(write, wire.OK)
+}
+
+// The ring has one partition, so the test adds the second coordinator to the session itself.
+func TestATransactionStartsAgainIfACoordinatorStopsBeforeItIsAsked(t *testing.T) {
+	x := newElectingCluster(t)
+	holder := x.lock(c, keyLocks(wire.LockExclusive, "k"))
+	waiter := x.begin(b, keyLocks(wire.LockExclusive, "k").Op())
+	x.machines[b].acquirer.each(func(s *lockSession) {
+		s.targets = append(s.targets, lockTarget{path: path{node: x.ids[d]}, elected: true})
+	})
+	x.down(d)
+	x.do(c, wire.Op{Code: wire.OpUnlock, Lock: holder})
+	x.wait(100)
+	x.ends(waiter, wire.OK)
+	x.do(b, wire.Op{Code: wire.OpUnlock, Lock: uint64(x.done[waiter].Int)})
+	if x.machines[b].Stats.UnlockedTransactions != 0 {
+		t.Error("the transaction ran without the locks of the stopped node")
+	}
+}
+
 func TestALockEndsWhenItsCoordinatorHasASuccessor(t *testing.T) {
 	x := newElectingCluster(t)
 	token := x.lock(c, keyLocks(wire.LockExclusive, "k"))

@@ -61,6 +61,11 @@ type lockQueue struct {
 	changed      bool
 }
 
+// hasLocks reports whether a lock on the slot is held or awaited.
+func (q *lockQueue) hasLocks() bool {
+	return slices.ContainsFunc(q.locks, func(c *slotClaim) bool { return c.queue != nil })
+}
+
 // maxSpareQueues bounds the empty queues that are kept for reuse.
 const maxSpareQueues = 1024
 

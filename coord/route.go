@@ -93,6 +93,9 @@ func (m *Machine) coordinate(op *wire.Op, o origin) {
 	if needsCoordinator(op) {
 		r = m.Election.routeOf(op.Partition)
 	}
+	if r.kind == routeWait && passesLocks(op) && !o.handedOver {
+		r = m.Election.toPredecessor(op.Partition)
+	}
 	switch now := m.wall(); {
 	case r.kind == routeThere, r.kind == routeWait && !(m.Election.drains(op.Partition) && m.gate.admitted(op, o)):
 		m.follow(op, o, r)

@@ -24,8 +24,28 @@ var conditionMutants = []mutant{
 	},
 	{
 		"a transaction's read of another key waits for a handover", "coord/lock_gate.go",
-		"(op.Lock != 0 || ignoresLocks(op)) &&", "ignoresLocks(op) &&",
+		"case !passesLocks(op) ||", "case !ignoresLocks(op) ||",
 		"./coord", "TestACoordinatorThatDrainsServesTheReadsOfTransactions",
+	},
+	{
+		"a transaction's flush waits for a handover", "coord/lock_gate.go",
+		"&& g.hasLocks(op.Partition)", "&& false",
+		"./coord", "TestACoordinatorThatDrainsServesAFlushOnlyWhileItHasLocks",
+	},
+	{
+		"a successor keeps the requests of the transaction that it waits for", "coord/route.go",
+		"routeWait && passesLocks(op)", "routeWait && false",
+		"./coord", "TestASuccessorDoesNotHoldUpTheTransactionsThatItWaitsFor",
+	},
+	{
+		"flushes keep a handover waiting", "coord/lock_gate.go",
+		"&& g.hasLocks(op.Partition)", "",
+		"./coord", "TestACoordinatorThatDrainsServesAFlushOnlyWhileItHasLocks",
+	},
+	{
+		"a queued transaction skips a coordinator that has handed over", "coord/lock_acquirer.go",
+		"t.state == targetIdle && t.elected", "false",
+		"./coord", "TestATransactionStartsAgainIfACoordinatorStopsBeforeItIsAsked",
 	},
 	{
 		"a former coordinator keeps its locks", "coord/lock_keeper.go",

@@ -79,9 +79,11 @@ func restartRepeatedly(m *Machine, end func()) {
 }
 
 // contendThroughCleanRestarts requires that no transaction fails, loses a lock or waits for a deadline.
-func contendThroughCleanRestarts(t *testing.T, restarted *Machine, others []*Machine, within ...any) {
+func contendThroughCleanRestarts(
+	t *testing.T, restarted *Machine, others []*Machine, deadline time.Duration, within ...any,
+) {
 	slowest, failures := contend(t, others, within, func() { restartRepeatedly(restarted, restarted.Stop) })
-	if slowest > 900*time.Millisecond || len(failures) > 0 {
+	if slowest > deadline*9/10 || len(failures) > 0 {
 		t.Errorf("a transaction took %v; errors: %v", slowest, failures)
 	}
 	for _, m := range others {
@@ -93,20 +95,23 @@ func contendThroughCleanRestarts(t *testing.T, restarted *Machine, others []*Mac
 
 func TestACleanRestartOfANodeWithThreadsHardlyDelaysTransactions(t *testing.T) {
 	forEachThreadCount(t, func(t *testing.T, first *Machine, others []*Machine) {
-		contendThroughCleanRestarts(t, first, others)
+		contendThroughCleanRestarts(t, first, others, time.Second)
 	})
 }
 
-// A handover waits for transactions, so these must not wait for it when they read keys that they have not locked.
-func TestATransactionReadsOtherKeysDuringAHandover(t *testing.T) {
-	for _, command := range [][]any{{"RANDOMKEY"}, {"DBSIZE"}} {
+// A handover waits for transactions, so these must not wait for it when they use keys that they have not locked. With
+// SORT they all queue for one key, so a coordinator of their other keys can stop while they wait.
+func TestATransactionUsesOtherKeysDuringAHandover(t *testing.T) {
+	const deadline = 5 * time.Second // well above the time in that queue
+	for _, command := range [][]any{{"RANDOMKEY"}, {"DBSIZE"}, {"FLUSHDB"}, {"SORT", "ids", "BY", "other*"}} {
 		t.Run(command[0].(string), func(t *testing.T) {
 			InBubble(t, func(t *testing.T, w *World) {
-				n1, n2, n3 := w.Three()
-				w.AwaitReadiness(n1, n2, n3)
-				SetMany(t, n1.Client(), "other")
+				all := w.Five(func(o *node.Options) { o.Timeout = deadline })
+				w.AwaitReadiness(all...)
+				SetMany(t, all[0].Client(), "other")
+				Want(t, all[0].Client(), int64(4), "RPUSH", "ids", 1, 2, 3, 4)
 				w.Net.SetLatency(func(_, _ string) time.Duration { return 2 * time.Millisecond })
-				contendThroughCleanRestarts(t, n1, []*Machine{n2, n3}, command...)
+				contendThroughCleanRestarts(t, all[0], all[1:], deadline, command...)
 			})
 		})
 	}
