@@ -19,7 +19,8 @@ import (
 //
 // If a coordinator hands over, disconnects or falls silent before the transaction has all its locks, the transaction
 // releases them and starts again. But locks only add isolation. So after electionPatience, and where the election has
-// no result, such a coordinator is skipped, and the transaction is counted in Stats.UnlockedTransactions.
+// no result, such a coordinator is skipped, and the transaction is counted in Stats.UnlockedTransactions. A node that
+// has just started does not know the results yet, so its transactions wait for them.
 //
 // With several executors, a session is one part of a transaction, and plan.Locks keeps the parts in order.
 type lockAcquirer struct {
@@ -131,7 +132,7 @@ func (a *lockAcquirer) start(s *lockSession) {
 			if s.atHome {
 				r = a.remote.homeRoute(p, 0)
 			}
-			if r.kind == routeWait && a.stall(s) {
+			if (r.kind == routeWait || r.kind == routeNone && a.view.justStarted()) && a.stall(s) {
 				return
 			}
 			elected := r.to.node != 0
@@ -305,9 +306,10 @@ func (a *lockAcquirer) onLocked(from path, it *wire.Message) {
 	}
 }
 
-// use records that an operation with a token is being sent, and returns the next hop to the elected coordinator that
-// holds its lock. If there is none, the operation is routed like any other.
-func (a *lockAcquirer) use(op *wire.Op) (hop ring.NodeID, ok bool) {
+// use records that an operation with a token is being sent, and returns the elected coordinator that holds its
+// lock. If there is none, or the link to it is broken, the operation is routed like any other: the node that relays the
+// lock messages need not own its partition.
+func (a *lockAcquirer) use(op *wire.Op) (holder ring.NodeID, ok bool) {
 	if op.Lock == 0 {
 		return 0, false
 	}
@@ -329,7 +331,7 @@ func (a *lockAcquirer) use(op *wire.Op) (hop ring.NodeID, ok bool) {
 			return cmp.Compare(l.Slot, slot)
 		})
 		if locked && t.state == targetGranted && t.elected {
-			return t.hop(), true
+			return t.node, t.via == 0 || a.view.up[t.node]
 		}
 		if locked {
 			preferred, _ := a.view.Preferred(op.Partition)

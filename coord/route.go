@@ -27,9 +27,9 @@ func (m *Machine) route(op *wire.Op, o origin) {
 	case m.sites.away && !op.Code.Write() && op.Lock == 0 && m.sentHome(op, o):
 		return
 	}
-	if hop, locked := m.acquirer.use(op); locked && hop != m.cfg.Self {
+	if holder, locked := m.acquirer.use(op); locked && holder != m.cfg.Self {
 		m.Stats.Forwarded++
-		m.forward(op, o, hop, false)
+		m.forward(op, o, holder, false)
 		return
 	}
 	if needsCoordinator(op) && m.Election.routeOf(op.Partition).kind != routeNone {

@@ -18,9 +18,12 @@ func (v *View) at(now int64) {
 	}
 }
 
+// justStarted reports whether this node has started, or resumed from a pause, within Timeout/2.
+func (v *View) justStarted() bool { return v.now < v.graceUntil }
+
 // inGracePeriod reports whether one of the owners disconnected, or this node resumed from a pause, within Timeout/2.
 func (v *View) inGracePeriod(owners []ring.NodeID) bool {
-	if v.now < v.graceUntil {
+	if v.justStarted() {
 		return true
 	}
 	for _, o := range owners {
@@ -35,7 +38,7 @@ func (v *View) inGracePeriod(owners []ring.NodeID) bool {
 func (v *View) reconnecting(owners []ring.NodeID) bool {
 	for _, o := range owners {
 		if !v.up[o] && o != v.cfg.Self {
-			return v.now < v.graceUntil
+			return v.justStarted()
 		}
 	}
 	return false

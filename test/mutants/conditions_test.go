@@ -38,6 +38,16 @@ var conditionMutants = []mutant{
 		"./coord", "TestASuccessorDoesNotHoldUpTheTransactionsThatItWaitsFor",
 	},
 	{
+		"a node that has just started guesses who has the locks", "coord/lock_acquirer.go",
+		"&& a.view.justStarted()", "&& false",
+		"./test/cluster/membership", "TestTheFirstTransactionsOfARestartedNodeAreIsolated",
+	},
+	{
+		"a transaction's writes follow its lock messages around a broken link", "coord/lock_acquirer.go",
+		"return t.node, t.via == 0 || a.view.up[t.node]", "return t.hop(), true",
+		"./test/cluster/membership", "TestATransactionOnManyKeysCrossesABrokenLink",
+	},
+	{
 		"flushes keep a handover waiting", "coord/lock_gate.go",
 		"&& g.hasLocks(op.Partition)", "",
 		"./coord", "TestACoordinatorThatDrainsServesAFlushOnlyWhileItHasLocks",
