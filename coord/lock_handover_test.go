@@ -79,6 +79,21 @@ func TestACoordinatorThatDrainsServesAFlushOnlyWhileItHasLocks(t *testing.T) {
 	}
 }
 
+func TestAFlushWaitsForTheSuccessorOfACoordinatorWithAFullDisk(t *testing.T) {
+	x := newElectingCluster(t)
+	token := x.lock(c, keyLocks(wire.LockExclusive, "other"))
+	x.fillUp(a, true, true)
+	flush := x.begin(a, wire.Op{Code: wire.OpFlush})
+	if p := x.machines[a].ops.first(); p == nil || p.phase != phaseParked || x.machines[a].Stats.Forwarded > 0 {
+		t.Fatal("the flush has not waited for the handover")
+	}
+	x.do(c, wire.Op{Code: wire.OpUnlock, Lock: token})
+	for range 3 {
+		x.wait(reviewEvery)
+	}
+	x.ends(flush, wire.OK)
+}
+
 func TestASuccessorDoesNotHoldUpTheTransactionsThatItWaitsFor(t *testing.T) {
 	x := newElectingCluster(t)
 	x.inSync[a] = false

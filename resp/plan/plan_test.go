@@ -41,6 +41,16 @@ func TestSessionMakesOneOperationPerKey(t *testing.T) {
 	}
 }
 
+// SORT would otherwise split a transaction that is atomic in those databases.
+func TestSortLeavesItsSlotOnlyInMergingDatabase0(t *testing.T) {
+	sort, call := types.Named("sort").Command(), bytes.Fields([]byte("SORT ids BY w*"))
+	for session, want := range map[Session]bool{{}: true, {DB: 1}: false, {Strong: true}: false} {
+		if got := session.ComputesOtherSlots(sort, call); got != want {
+			t.Errorf("%+v: %v, want %v", session, got, want)
+		}
+	}
+}
+
 func TestTransactionGroupsBySlot(t *testing.T) {
 	var tx Transaction
 	tx.Watch([]WatchedKey{{Key: []byte("{b}watched")}})
