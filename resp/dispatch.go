@@ -101,6 +101,12 @@ func (s *Server) dispatch(c *Conn, v *batcher, args [][]byte) {
 		return
 	}
 	cmd, errText := s.resolve(c, args)
+	if cmd != nil && errText == "" && cmd.needsPeers && s.opts.Relay.Starting() != nil {
+		v.drain()
+		awaitPeers(s, c)
+		c.backendReady = false // a database may have changed its mode meanwhile
+		cmd, errText = s.resolve(c, args)
+	}
 	for cmd != nil && errText == "" {
 		p := pausing(s, c, cmd, args)
 		if p == nil {

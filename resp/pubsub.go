@@ -16,6 +16,10 @@ import (
 // Relay tracks the subscriptions of the whole cluster and forwards messages to other nodes. Many connections call it
 // concurrently. All methods except Confirm may be called from an event loop.
 type Relay interface {
+	// Starting returns nil, unless the node has just started and may still connect to a member. The channel is closed
+	// once it has connected to all, or an operation would have timed out.
+	Starting() <-chan struct{}
+
 	// Listen changes the number of this node's subscribers to each of the names.
 	Listen(k pubsub.Kind, names []string, by int)
 
@@ -232,6 +236,7 @@ type noRelay struct {
 	relay *pubsub.Relay
 }
 
+func (a *noRelay) Starting() <-chan struct{}  { return nil }
 func (a *noRelay) Confirm()                   {}
 func (a *noRelay) Publish(pubsub.Message) int { return 0 }
 

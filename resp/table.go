@@ -79,6 +79,7 @@ func describe(c *Command) {
 		}
 	}
 	c.Categories = categories(c, c.Help.ACL)
+	c.needsPeers = needsPeers(c)
 }
 
 // helpCategories are the ACL categories, besides @slow, of the HELP subcommands that have any in Redis.

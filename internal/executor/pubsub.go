@@ -3,6 +3,7 @@ package executor
 import (
 	"shoal/internal/pubsub"
 	"shoal/internal/types"
+	"shoal/ring"
 )
 
 // PubSub routes pub/sub messages between nodes. Its methods are those of resp.Relay.
@@ -13,6 +14,15 @@ type PubSub struct {
 
 // PubSub returns the executors' part in pub/sub.
 func (s *Set) PubSub() PubSub { return PubSub{s.board.topics, s} }
+
+// ExpectMembers begins the time in which the node connects to the members of its first ring map; see Topics.Starting.
+func (p PubSub) ExpectMembers(m *ring.Map) {
+	var members []ring.NodeID
+	for _, x := range m.Members {
+		members = append(members, x.ID)
+	}
+	p.expect(members, p.set.first().opts.Timeout.Milliseconds())
+}
 
 func (p PubSub) Confirm() {
 	first := p.set.first()

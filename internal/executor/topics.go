@@ -16,6 +16,8 @@ type Topics struct {
 	events atomic.Uint64 // mirrors the relay's setting
 	wake   func()        // has the first executor run a tick, which sends what the relay has queued
 
+	started atomic.Pointer[chan struct{}] // see Starting; it changes under the lock
+
 	mu    sync.Mutex
 	relay *pubsub.Relay
 	// A barrier is closed once all peers know this node's subscriptions.
@@ -49,6 +51,30 @@ func (t *Topics) setEvents(now int64, e types.Events) {
 		r.Set(now, e)
 		t.noteEvents()
 	})
+}
+
+// expect is pubsub.Relay.Expect.
+func (t *Topics) expect(members []ring.NodeID, patience int64) {
+	t.with(func(r *pubsub.Relay) {
+		r.Expect(members, patience)
+		if r.Starting() && !t.closed {
+			t.started.CompareAndSwap(nil, new(make(chan struct{})))
+		}
+	})
+}
+
+// Starting returns a channel that is closed when pubsub.Relay.Starting becomes false, or nil if it is false.
+func (t *Topics) Starting() <-chan struct{} {
+	if started := t.started.Load(); started != nil {
+		return *started
+	}
+	return nil
+}
+
+func (t *Topics) endStart() {
+	if started := t.started.Swap(nil); started != nil {
+		close(*started)
+	}
 }
 
 // Listen is pubsub.Relay.Listen for several names.
@@ -155,6 +181,7 @@ func (t *Topics) close() {
 			close(barrier)
 		}
 		clear(t.barriers)
+		t.endStart()
 	})
 }
 
@@ -188,7 +215,7 @@ func (p *topicsPart) Outs() (outs []wire.Out) {
 	return outs
 }
 
-// Reset also closes the barriers that all peers have confirmed.
+// Reset also closes the barriers that all peers have confirmed, and the channel of Starting.
 func (p *topicsPart) Reset() {
 	t := p.topics
 	t.with(func(r *pubsub.Relay) {
@@ -197,6 +224,9 @@ func (p *topicsPart) Reset() {
 				close(barrier)
 				delete(t.barriers, token)
 			}
+		}
+		if t.started.Load() != nil && !r.Starting() {
+			t.endStart()
 		}
 		r.Reset()
 	})

@@ -102,6 +102,9 @@ func (n *Node) start() error {
 	if err := n.startStatusHTTP(); err != nil {
 		return err
 	}
+	if from.ring != nil {
+		n.executors.PubSub().ExpectMembers(from.ring)
+	}
 	n.serveClients()
 	if from.ring == nil {
 		n.tasks.Spawn(n.enterCluster)
@@ -163,6 +166,7 @@ func (n *Node) openDataDir() (from origin, err error) {
 func (n *Node) enterCluster() {
 	m, err := n.bootstrapper.run()
 	if m != nil {
+		n.executors.PubSub().ExpectMembers(m)
 		err = n.begin(m, false)
 	}
 	if err != nil {

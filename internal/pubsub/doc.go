@@ -8,7 +8,7 @@
 // was confirmed receives everything published afterwards on any node, because the other nodes have acknowledged the
 // subscription by then (Relay.Confirm). This holds while there is a route between the nodes: their own connection, or a
 // third node that is connected to both (see router.go). A change of route loses nothing (see session.go). A node that
-// cannot keep up loses messages, and publishers never wait for it.
+// cannot keep up loses messages, and publishers never wait for it. A node that starts has no routes yet (see start.go).
 //
 // To publish from elsewhere than the PUBLISH command, such as from a script, call resp.Server.Publish in order and
 // after the write is acknowledged.

@@ -21,6 +21,7 @@ type Relay struct {
 	self           *peer
 	peers          []*peer // the nodes to which there is a route
 	router         router
+	start          start
 	lastSession    uint64 // the highest session number used
 	announcedBytes int    // size of the local clients' subscriptions
 	overLimit      bool   // the subscriptions exceeded maxAnnouncedBytes
@@ -282,7 +283,10 @@ func (r *Relay) applyRecord(p *peer, b []byte) (ok bool) {
 }
 
 // Tick completes the waits whose deadline has passed.
-func (r *Relay) Tick(now int64) { r.settle(now) }
+func (r *Relay) Tick(now int64) {
+	r.settle(now)
+	r.start.tick(now)
+}
 
 // Reset empties Outs and Confirmed.
 func (r *Relay) Reset() {

@@ -17,6 +17,21 @@ var pubsubMutants = []mutant{
 		"./internal/pubsub", "TestFaultsNeverRepeatOrReorderMessages",
 	},
 	{
+		"a node serves pub/sub before it has connected to its peers", "resp/starting.go",
+		"cmd.Has(FlagPubsub) || ", "",
+		"./test/cluster/commands", "TestTheFirstMessageOfAStartedNodeArrives",
+	},
+	{
+		"a node looks for a script before it has connected to its peers", "resp/starting.go",
+		" || cmd.Help.Group == groupScripting", "",
+		"./test/cluster/commands", "TestAStartedNodeFindsTheScriptsOfItsPeers",
+	},
+	{
+		"a node shows cluster-wide settings before it has connected to its peers", "resp/starting.go",
+		"cmd.Has(FlagAdmin) || ", "",
+		"./test/cluster/commands", "TestAStartedNodeKnowsTheKeyspaceEventsOfItsPeers",
+	},
+	{
 		"a node that forwards does not report a lost connection", "internal/pubsub/router.go",
 		"l.forwards && other.forwards", "false",
 		"./internal/pubsub", "TestFaultsNeverRepeatOrReorderMessages",
