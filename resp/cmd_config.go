@@ -26,6 +26,10 @@ func configCommands() []*Command {
 
 func runConfigSet(s *Server, _ *Conn, args [][]byte, w *Writer) {
 	pairs := asStrings(args[2:])
+	if errText := refuseEarlyConfig(s, pairs); errText != "" {
+		w.Error(errText)
+		return
+	}
 	err := s.SetConfig(pairs)
 	if err == nil || errors.As(err, new(catalog.UncertainError)) { // either way, all are in force here
 		s.shareConfig(pairs)

@@ -86,11 +86,11 @@ func runAuth(s *Server, c *Conn, args [][]byte, w *Writer) {
 	case len(args) == 3:
 		user, password = args[1], args[2]
 	case s.opts.Users.Named(acl.Default).NoPass:
-		w.Error(errNoPassword)
+		w.Error(loginError(s, errNoPassword))
 		return
 	}
 	if !authenticate(s, c, user, password) {
-		w.Error(errWrongPass)
+		w.Error(loginError(s, errWrongPass))
 		return
 	}
 	w.OK()
@@ -151,7 +151,7 @@ func runHello(s *Server, c *Conn, args [][]byte, w *Writer) {
 		w.Error(errText)
 		return
 	case o.auth && !authenticate(s, c, o.user, o.password):
-		w.Error(errWrongPass)
+		w.Error(loginError(s, errWrongPass))
 		return
 	case !c.Authenticated():
 		w.Error(errHelloNoAuth)

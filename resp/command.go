@@ -64,7 +64,8 @@ type Command struct {
 	leavesLoop bool // Run starts in the event loop and leaves it by itself when necessary
 	notQueued  bool // it runs immediately between MULTI and EXEC
 
-	needsPeers bool // see needsPeers; set by describe
+	needsPeers   bool // see needsPeers; set by describe
+	needsCluster bool // see needsCluster; set by describe
 
 	inSubscriberMode bool // a RESP2 client may send it while subscribed
 

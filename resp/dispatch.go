@@ -259,7 +259,7 @@ func (s *Server) resolve(c *Conn, args [][]byte) (*Command, string) {
 		return cmd, errSubscriberMode(cmd)
 	}
 	if !c.backendReady {
-		if !cmd.Has(FlagLoading) {
+		if !cmd.Has(FlagLoading) || cmd.needsCluster {
 			if text := s.opts.Backend.Ready(); text != "" {
 				return cmd, "LOADING " + text
 			}

@@ -80,6 +80,7 @@ func describe(c *Command) {
 	}
 	c.Categories = categories(c, c.Help.ACL)
 	c.needsPeers = needsPeers(c)
+	c.needsCluster = needsCluster(c)
 }
 
 // helpCategories are the ACL categories, besides @slow, of the HELP subcommands that have any in Redis.

@@ -107,7 +107,7 @@ func (n *Node) start() error {
 	}
 	n.serveClients()
 	if from.ring == nil {
-		n.tasks.Spawn(n.enterCluster)
+		n.tasks.Spawn(func() { n.enterCluster(peers) })
 	} else if err := n.begin(from.ring, true); err != nil {
 		return err
 	}
@@ -163,9 +163,10 @@ func (n *Node) openDataDir() (from origin, err error) {
 }
 
 // enterCluster bootstraps or joins a cluster, however long that takes.
-func (n *Node) enterCluster() {
+func (n *Node) enterCluster(peers requester) {
 	m, err := n.bootstrapper.run()
 	if m != nil {
+		fetchCatalog(n.tasks.Ctx, n.catalog, peers, m, n.book.others(m))
 		n.executors.PubSub().ExpectMembers(m)
 		err = n.begin(m, false)
 	}

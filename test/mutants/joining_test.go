@@ -1,0 +1,19 @@
+package mutants
+
+var joiningMutants = []mutant{
+	{
+		"a node accepts users and messages before it has joined", "resp/dispatch.go",
+		" || cmd.needsCluster", "",
+		"./test/cluster/membership", "TestAWaitingNodeDoesNotAnswerForTheCluster",
+	},
+	{
+		"a node accepts shared settings before it has joined", "resp/joining.go",
+		"p.isShared() || ", "",
+		"./test/cluster/membership", "TestAWaitingNodeDoesNotAnswerForTheCluster",
+	},
+	{
+		"a node serves before it has the cluster's libraries", "internal/node/node.go",
+		"\t\tfetchCatalog(n.tasks.Ctx, n.catalog, peers, m, n.book.others(m))\n", "",
+		"./test/cluster/membership", "TestAnEmptyNodeHasTheLibrariesBeforeItServes",
+	},
+}
