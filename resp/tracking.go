@@ -340,7 +340,7 @@ func (x *trackingTable) send(c *Conn, keys [][]byte) {
 		x.notices.add(t.redirectNode, keysNotice(t.redirect, keys))
 	default:
 		if to := x.registry.find(t.redirect); to != nil {
-			x.push(to, to != c, keys)
+			x.push(to, true, keys)
 		} else {
 			x.breakRedirect(c, t)
 		}
@@ -359,7 +359,7 @@ func (x *trackingTable) breakRedirect(c *Conn, t *tracker) {
 	}
 }
 
-// push encodes an invalidation for a connection. redirected says that another client has read the keys.
+// push encodes an invalidation for a connection. redirected says that it is a REDIRECT target, perhaps its own.
 func (x *trackingTable) push(to *Conn, redirected bool, keys [][]byte) {
 	w := proto.NewWriter(to.Proto(), nil, nil)
 	switch {

@@ -114,6 +114,17 @@ func TestTrackingRedirect(t *testing.T) {
 	}
 }
 
+// A RESP2 client needs only one connection if it redirects to itself and then subscribes.
+func TestTrackingRedirectsToTheSameConnection(t *testing.T) {
+	s, a, _ := pubsubClients(t)
+	id := strings.TrimPrefix(a.ask("CLIENT ID"), ":")
+	a.dialogue([]cmdCase{{"CLIENT TRACKING ON BCAST REDIRECT " + id, "+OK"}})
+	s.Changed(written(0, "early")) // the client could not tell this message from a reply
+	a.dialogue([]cmdCase{{"SUBSCRIBE __redis__:invalidate", `["subscribe" "__redis__:invalidate" :1]`}})
+	s.Changed(written(0, "x"))
+	a.expect(`["message" "__redis__:invalidate" ["x"]]`)
+}
+
 // A client whose key is evicted from a full table gets an invalidation, as if the key had changed.
 func TestTrackingTableIsBounded(t *testing.T) {
 	s, a, b := pubsubClients(t)
