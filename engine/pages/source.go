@@ -48,14 +48,22 @@ func (s *shelf) sourceOf(set format.PageSet) *source {
 	}
 	ref := weak.Make(src)
 	s.sources[set] = ref
-	runtime.AddCleanup(src, func(ref weak.Pointer[source]) {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		if s.sources[set] == ref {
-			delete(s.sources, set)
+	// The shelf leads to the rows, and so to the source. A strong pointer in the cleanup would keep a closed store.
+	runtime.AddCleanup(src, func(shelved weak.Pointer[shelf]) {
+		if s := shelved.Value(); s != nil {
+			s.forget(set, ref)
 		}
-	}, ref)
+	}, weak.Make(s))
 	return src
+}
+
+// forget removes a source that has been collected.
+func (s *shelf) forget(set format.PageSet, ref weak.Pointer[source]) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.sources[set] == ref {
+		delete(s.sources, set)
+	}
 }
 
 // Load implements btree.Source.

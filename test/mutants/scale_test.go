@@ -3,6 +3,11 @@ package mutants
 // scaleMutants are bugs that show only with many keys in one partition, long pipelines or large values.
 var scaleMutants = []mutant{
 	{
+		"a cleanup keeps a closed store in memory", "engine/pages/source.go",
+		"if s := shelved.Value(); s != nil {", "if shelved.Value() != nil {",
+		"./test/cluster/storage", "TestAStoppedNodeIsGarbageCollected",
+	},
+	{
 		"a patch does not pad a string to its new length", "internal/causal/patch.go",
 		"if size > t.size {", "if size < 0 {",
 		"./internal/causal", "FuzzDecodePatch",
