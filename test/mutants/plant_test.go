@@ -2,6 +2,7 @@ package mutants
 
 import (
 	"flag"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -26,7 +27,9 @@ func TestMutantsAreFound(t *testing.T) {
 			test := strings.Fields(m.test)
 			args := []string{"-C", root, "test", planted, "-vet=off", "-failfast", "-timeout=2m"}
 			args = append(append(args, "-run", "^"+test[0]+"$", m.pkg), test[1:]...)
-			out, _ := exec.CommandContext(t.Context(), "go", args...).CombinedOutput()
+			run := exec.CommandContext(t.Context(), "go", args...)
+			run.Env = append(os.Environ(), "RAPID_NOFAILFILE=true") // a planted failure is not worth keeping
+			out, _ := run.CombinedOutput()
 			_, said, found := strings.Cut(string(out), "--- FAIL: "+test[0])
 			if !found {
 				t.Fatalf("%s does not find it:\n%s", m.test, out)
