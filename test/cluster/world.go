@@ -360,6 +360,6 @@ func (w *World) Eventually(within time.Duration, what string, check func() strin
 		if time.Since(began) > within {
 			w.T.Fatalf("after %v not yet: %s: %s", within, what, wrong)
 		}
-		time.Sleep(20 * time.Millisecond)
+		time.Sleep(max(20*time.Millisecond, time.Since(began)/100)) // a check can cost more than idle nodes do
 	}
 }

@@ -157,6 +157,8 @@ func TestStaleCopyDoesNotExpelMembers(t *testing.T) {
 			m.Kill()
 		}
 		n3.Disk = old
+		// Once n3 has noticed that it is stale, it reconnects once per round trip until the test restarts it.
+		w.Net.SetLatency(func(_, _ string) time.Duration { return 10 * time.Millisecond })
 		n3.Up()
 		n2.Up()
 		select {
@@ -165,7 +167,7 @@ func TestStaleCopyDoesNotExpelMembers(t *testing.T) {
 		case <-time.After(10 * time.Second):
 		}
 		n1.Up()
-		n3.EndsWith(node.ErrRolledBack) // n1 remembers its later boot
+		n3.EndsWith(node.ErrRolledBack) // the others remember its later boot
 		n3.Up()
 		w.Together(10*time.Second, n1, n2, n3)
 	})

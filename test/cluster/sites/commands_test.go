@@ -15,14 +15,21 @@ import (
 
 // inSites runs a test with two sites 80 ms apart, and with three that are 250 ms apart. The home site is eu.
 func inSites(t *testing.T, test func(t *testing.T, x *WAN), changes ...Change) {
-	t.Run("two sites", func(t *testing.T) {
-		InBubble(t, func(t *testing.T, w *World) { test(t, w.ThreePerSite(80*time.Millisecond, TwoSites, changes...)) })
-	})
+	t.Run("two sites", func(t *testing.T) { InTwoSites(t, test, changes...) })
 	t.Run("three sites", func(t *testing.T) {
 		InBubble(t, func(t *testing.T, w *World) {
 			test(t, w.ThreePerSite(250*time.Millisecond, ThreeSites, changes...))
 		})
 	})
+}
+
+// expensiveInSites is inSites for a test that has three sites only with -long.
+func expensiveInSites(t *testing.T, test func(t *testing.T, x *WAN), changes ...Change) {
+	if *Long {
+		inSites(t, test, changes...)
+		return
+	}
+	InTwoSites(t, test, changes...)
 }
 
 // took runs a command that must succeed, and returns how long that took.
@@ -156,7 +163,7 @@ func TestWatchLosesNoIncrementAcrossSites(t *testing.T) {
 
 // A large copy is overtaken by the command or the result that follows it.
 func TestASiteSeesItsOwnCommandsInOrder(t *testing.T) {
-	inSites(t, func(t *testing.T, x *WAN) {
+	expensiveInSites(t, func(t *testing.T, x *WAN) {
 		us := x.ClientsIn("us")
 		next := func() *redis.Client { return us[Random()>>32%3] }
 		for i, size := range []int{1, 1, 1, 1, 1, 1, 600 << 10, 2 << 20} {

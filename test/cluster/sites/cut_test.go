@@ -65,7 +65,7 @@ func TestExpiredStringsLeaveNoRowsDuringACut(t *testing.T) {
 
 func TestACutBeyondTheLogLimitRefusesNothing(t *testing.T) {
 	const keys = 400
-	inSites(t, func(t *testing.T, x *WAN) {
+	expensiveInSites(t, func(t *testing.T, x *WAN) {
 		eu, us := x.ClientsIn("eu"), x.ClientsIn("us")
 		for i := range keys {
 			Do(t, eu[i%3], "SET", fmt.Sprint("old", i), i)

@@ -61,7 +61,7 @@ const numberedKeySize = 10
 // The writes last as long as the interval between two reports of clocks, so the result does not depend on when the
 // reports fall.
 func TestASteadyWriteCrossesOnce(t *testing.T) {
-	inSites(t, func(t *testing.T, x *WAN) {
+	expensiveInSites(t, func(t *testing.T, x *WAN) {
 		const writes, valueSize, span = 8000, 1000, 10 * time.Second
 		eu := x.ClientsIn("eu")
 		time.Sleep(3 * time.Second)
@@ -95,7 +95,7 @@ func TestASteadyWriteCrossesOnce(t *testing.T) {
 }
 
 func TestABacklogCrossesOnce(t *testing.T) {
-	inSites(t, func(t *testing.T, x *WAN) {
+	expensiveInSites(t, func(t *testing.T, x *WAN) {
 		const writes, valueSize = 2000, 1000
 		eu := x.ClientsIn("eu")
 		x.CutOff("us")

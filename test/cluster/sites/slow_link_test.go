@@ -202,7 +202,7 @@ func crossBacklog(t *testing.T, x *WAN, bandwidth int) (times float64) {
 func allPartitions(o *node.Options) { o.Partitions = 256 }
 
 func TestABacklogIsNotRepeatedOnASlowLink(t *testing.T) {
-	for _, threads := range []int{1, 4} {
+	for _, threads := range Variants([]int{1}, 4) {
 		t.Run(fmt.Sprint("threads=", threads), func(t *testing.T) {
 			InTwoSites(t, func(t *testing.T, x *WAN) {
 				if times := crossBacklog(t, x, threads*slowBandwidth/8); times > 1.3 {

@@ -141,7 +141,7 @@ func TestJoiningAndOperatorCommandsWorkOverALossyLink(t *testing.T) {
 }
 
 func TestASwitchOfModesKeepsTheWritesOfAllSites(t *testing.T) {
-	inSites(t, func(t *testing.T, x *WAN) {
+	expensiveInSites(t, func(t *testing.T, x *WAN) {
 		var written []any
 		stop, stopped := make(chan struct{}), make(chan struct{})
 		var writers []*redis.Client

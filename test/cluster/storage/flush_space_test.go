@@ -20,7 +20,7 @@ func TestAFlushFreesTheTablesOfACollectionThatWasJustUsed(t *testing.T) {
 		{{"COPY", "hash5", "{hash5}copy"}},
 		{{"HSCAN", "hash6", 0}, {"DUMP", "hash6"}},
 	}
-	for _, threads := range []int{1, 4} {
+	for _, threads := range Variants([]int{4}, 1) {
 		t.Run(fmt.Sprint("threads ", threads), func(t *testing.T) {
 			MergingAndStrong(t, func(t *testing.T, w *World, strong bool) {
 				x := newSmallDisks(w, strong, 1000, 1000, 1000)
