@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/redis/go-redis/v9"
+
 	"shoal/internal/node"
 	. "shoal/test/cluster"
 )
@@ -72,7 +74,8 @@ func TestNoClientNoticesAChangeOfThePreferredNode(t *testing.T) {
 		n1, n2, n3 := w.Three(mode)
 		w.AwaitReadiness(n1, n2, n3)
 		numbers := StartTickets(t, 0, n1, n2, n3)
-		popped := Meanwhile(n3.Client(), "BLPOP", "jobs", 0)
+		patient := func(o *redis.Options) { o.ReadTimeout = 2 * time.Minute } // it outlasts the waits below
+		popped := Meanwhile(n3.Client(patient), "BLPOP", "jobs", 0)
 		for _, m := range []*Machine{n1, n2} {
 			Want(t, n3.Client(), "OK", "RING", "PREFER", m.Name)
 			wantPreferred(t, n3, m.Name)
@@ -81,7 +84,11 @@ func TestNoClientNoticesAChangeOfThePreferredNode(t *testing.T) {
 		Want(t, n3.Client(), "OK", "RING", "PREFER", "NONE")
 		wantPreferred(t, n3, "")
 		Do(t, n1.Client(), "RPUSH", "jobs", "job")
+		pushed := time.Now()
 		WantPrefix(t, popped(), "[jobs job]")
+		if took := time.Since(pushed); took > time.Second {
+			t.Errorf("the blocked client is served %v after the push", took)
+		}
 		w.AwaitSettled(n1)
 		numbers.EndWithoutFailure(n2)
 		if logs := w.Logs.String(); strings.Contains(logs, "moving partitions") || strings.Contains(logs, "full sync") {
