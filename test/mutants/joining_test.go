@@ -12,6 +12,11 @@ var joiningMutants = []mutant{
 		"./test/cluster/membership", "TestAWaitingNodeDoesNotAnswerForTheCluster",
 	},
 	{
+		"a node calls a password wrong before it has joined", "resp/joining.go",
+		"return errUsersUnknown", "return errText",
+		"./test/cluster/membership", "TestAWaitingNodeDoesNotAnswerForTheCluster",
+	},
+	{
 		"a node serves before it has the cluster's libraries", "internal/node/node.go",
 		"\t\tfetchCatalog(n.tasks.Ctx, n.catalog, peers, m, n.book.others(m))\n", "",
 		"./test/cluster/membership", "TestAnEmptyNodeHasTheLibrariesBeforeItServes",

@@ -8,6 +8,16 @@ var scaleMutants = []mutant{
 		"./test/cluster/storage", "TestAStoppedNodeIsGarbageCollected",
 	},
 	{
+		"the sources of old versions are never forgotten", "engine/pages/source.go",
+		"\t\tdelete(s.sources, set)\n", "",
+		"./engine/pages", "TestAShelfKeepsOnlyTheSourcesInUse",
+	},
+	{
+		"a late cleanup forgets the new source of a version", "engine/pages/source.go",
+		"if s.sources[set] == ref {", "if true {",
+		"./engine/pages", "TestALateCleanupKeepsTheNewSourceOfAVersion",
+	},
+	{
 		"a patch does not pad a string to its new length", "internal/causal/patch.go",
 		"if size > t.size {", "if size < 0 {",
 		"./internal/causal", "FuzzDecodePatch",

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"shoal/internal/node"
 	. "shoal/test/cluster"
 )
 
@@ -19,8 +20,8 @@ func startEmpty(w *World, m *Machine, others ...*Machine) {
 
 // The cluster's users and settings replace those of a node that joins, so a change before that would be lost.
 func TestAWaitingNodeDoesNotAnswerForTheCluster(t *testing.T) {
-	InBubble(t, func(t *testing.T, w *World) {
-		n1, n2, n3 := w.Three()
+	InBothModes(t, func(t *testing.T, w *World, mode func(*node.Options)) {
+		n1, n2, n3 := w.Three(mode)
 		Do(t, n1.Client(), "ACL", "SETUSER", "app", "on", ">secret", "+@all")
 		startEmpty(w, n3, n1, n2)
 		c := n3.Client()
@@ -51,8 +52,8 @@ func TestAWaitingNodeDoesNotAnswerForTheCluster(t *testing.T) {
 // A FUNCTION LOAD on a node that lacks the library would replace it on all nodes.
 func TestAnEmptyNodeHasTheLibrariesBeforeItServes(t *testing.T) {
 	const library = "#!lua name=lib\nredis.register_function('f', function() return %d end)"
-	InBubble(t, func(t *testing.T, w *World) {
-		n1, n2, n3 := w.Three()
+	InBothModes(t, func(t *testing.T, w *World, mode func(*node.Options)) {
+		n1, n2, n3 := w.Three(mode)
 		Do(t, n1.Client(), "FUNCTION", "LOAD", fmt.Sprintf(library, 1))
 		startEmpty(w, n3, n1, n2)
 		c := n3.Client()
