@@ -116,11 +116,15 @@ func (e evict) run(t *trial) error {
 	if err := t.limitMemory(e.policy); err != nil {
 		return err
 	}
+	existing, err := listKeys(t.oracle)
+	if err != nil {
+		return err
+	}
 	if _, err := ask(t.oracle, "config", "set", "maxmemory-policy", e.policy, "maxmemory", "1"); err != nil {
 		return err
 	}
 	var left []string
-	err := t.eventually("Redis evicts", func() error {
+	err = t.eventually("Redis evicts", func() error {
 		before, _ := listKeys(t.oracle)
 		t.pause(5 * time.Millisecond)
 		var err error
@@ -132,6 +136,7 @@ func (e evict) run(t *trial) error {
 	if err != nil {
 		return err
 	}
+	t.noteEvictions(existing, left)
 	if _, err := ask(t.oracle, "config", "set", "maxmemory", "0"); err != nil {
 		return err
 	}

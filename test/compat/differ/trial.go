@@ -30,6 +30,7 @@ type trial struct {
 	blocked       *block   // nil unless a client waits
 	flushed       []string // the keys that the last flush removed
 	expiredIn     []string // the hashes in which a field has expired
+	evicted       []string // the keys whose record of an eviction may still be cleared
 	elections     int      // that the cluster had held before the trial
 	userVersion   int      // changes of the restricted user so far
 	spoiled       bool     // the cluster must not be used again

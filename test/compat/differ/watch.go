@@ -46,7 +46,27 @@ func (t *trial) mayAbort(w watching) bool {
 		elections, _ := t.cluster.sum(electionsField) // without the number, nothing is excused
 		disturbed = elections > t.elections
 	}
-	return w.excused || w.missing && disturbed
+	return w.excused || w.missing && disturbed || t.blameEviction(w.keys)
+}
+
+// noteEvictions records the keys that an eviction has removed. A strong database keeps no record of them.
+func (t *trial) noteEvictions(before, after []string) {
+	for _, key := range before {
+		if !t.strong && !slices.Contains(after, key) && !slices.Contains(t.evicted, key) {
+			t.evicted = append(t.evicted, key)
+		}
+	}
+}
+
+// blameEviction reports whether clearing the record of an eviction may have aborted a transaction. That happens once
+// for each eviction, so a key that is the only possible cause excuses no further abort.
+func (t *trial) blameEviction(watched []string) bool {
+	others := slices.DeleteFunc(slices.Clone(t.evicted), func(key string) bool { return slices.Contains(watched, key) })
+	causes := len(t.evicted) - len(others)
+	if causes == 1 {
+		t.evicted = others
+	}
+	return causes > 0
 }
 
 // beginWatch records a WATCH.
