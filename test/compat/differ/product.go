@@ -111,6 +111,10 @@ func (c *campaign) verdict() error {
 	if needless, quiet := c.counts[needlessAborts], c.counts[quietWatches]; needless > 10+quiet*maxNeedlessPercent/100 {
 		return fmt.Errorf("%d of %d transactions were aborted needlessly", needless, quiet)
 	}
+	needless, quiet := c.counts[evictionAborts], c.counts[evictionWatches]
+	if needless > 2+quiet*maxNeedlessPercent/100 {
+		return fmt.Errorf("%d of %d transactions on evicted keys were aborted needlessly", needless, quiet)
+	}
 	missing := slices.DeleteFunc(allOptions(), func(name string) bool {
 		return c.counts[name] > 0 || c.only.excludes(name)
 	})

@@ -63,10 +63,14 @@ func (t *trial) noteEvictions(before, after []string) {
 func (t *trial) blameEviction(watched []string) bool {
 	others := slices.DeleteFunc(slices.Clone(t.evicted), func(key string) bool { return slices.Contains(watched, key) })
 	causes := len(t.evicted) - len(others)
+	if causes == 0 {
+		return false
+	}
 	if causes == 1 {
 		t.evicted = others
 	}
-	return causes > 0
+	t.counts[evictionAborts]++
+	return true
 }
 
 // beginWatch records a WATCH.
@@ -136,6 +140,9 @@ func (t *trial) followWatch(c *client, a answer) error {
 		return fmt.Errorf("redis-server: %w", err)
 	}
 	written := isNull(verdict[1])
+	if !written && slices.ContainsFunc(watch.keys, func(key string) bool { return slices.Contains(t.evicted, key) }) {
+		t.counts[evictionWatches]++
+	}
 	committed := a.outcome == applied && a.results(a.replies) != nil
 	switch {
 	case written && committed && !watch.idleWrite:
@@ -154,6 +161,8 @@ func (t *trial) followWatch(c *client, a answer) error {
 }
 
 const (
-	quietWatches   = "watches without a write"
-	needlessAborts = "needless aborts"
+	quietWatches    = "watches without a write"
+	needlessAborts  = "needless aborts"
+	evictionWatches = "watches without a write, after an eviction"
+	evictionAborts  = "needless aborts, after an eviction"
 )

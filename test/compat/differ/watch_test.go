@@ -3,7 +3,7 @@ package main
 import "testing"
 
 func TestAnEvictionExcusesOneAbort(t *testing.T) {
-	tr := &trial{scenario: &scenario{}}
+	tr := &trial{scenario: &scenario{}, counts: map[string]int{}}
 	tr.noteEvictions([]string{"a", "b", "kept"}, []string{"kept"})
 	for i, x := range []struct {
 		watched []string
