@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"shoal/internal/causal"
@@ -152,6 +153,47 @@ func TestTheWorkspaceSurvivesAnotherProgram(t *testing.T) {
 		}
 		x.deleteAllBut(10)
 		x.wantFreed(4 << 20)
+		x.wantEvery(10)
+	})
+}
+
+// The log can find the disk full before the store has measured it, and has begun the checkpoint that frees a segment.
+func TestDeletionsAreAcceptedJustAfterAnotherProgramFillsTheDisk(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		x := newSmallStore(t)
+		x.disk.LeaveFree(1 << 30)
+		x.wait(time.Second)
+		write := func() {
+			set(t, x.Store, 0, fmt.Sprint(x.keys), noise(x.keys, smallValue), 0)
+			x.keys++
+		}
+		segment := x.wal.SegmentSpace() * 4 / 5
+		for x.wal.End() < segment-2*smallValue {
+			write()
+			x.tick()
+		}
+		x.wait(time.Second)
+		x.disk.LeaveFree(smallReserve / 2)
+		for x.wal.Segments() == 1 {
+			write()
+			must(t, x.EndTick())
+		}
+		synctest.Wait() // for the attempt to create the next segment
+		if x.checkpoint != nil {
+			t.Fatal("a checkpoint has begun too early for this test")
+		}
+		for range segment / smallValue {
+			write()
+		}
+		must(t, x.Full())
+
+		last := x.wal.Segment()
+		x.deleteAllBut(10)
+		x.wait(time.Second)
+		if x.wal.Segment() == last {
+			t.Error("the log has got no further segment")
+		}
+		x.reopen()
 		x.wantEvery(10)
 	})
 }

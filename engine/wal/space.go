@@ -26,12 +26,22 @@ func (l *Log) stuck(size int64, n int, spilling error) error {
 	if l.current().at+int64(n) <= size {
 		return nil
 	}
-	for _, lastErr := range []error{spilling, l.spares.problem()} {
+	for _, lastErr := range []error{spilling, l.nextSegmentError()} {
 		if lastErr != nil && !noFiles(lastErr) {
 			return fmt.Errorf("engine: %w: %w", files.ErrFull, lastErr)
 		}
 	}
 	return nil
+}
+
+// nextSegmentError returns why the log will get no further segment, or nil. A lack of space does not count while the
+// log has a full segment: the store checkpoints that as soon as it has measured the disk, which frees its file.
+func (l *Log) nextSegmentError() error {
+	err := l.spares.problem()
+	if errors.Is(err, files.ErrFull) && len(l.live) > 1 {
+		return nil
+	}
+	return err
 }
 
 // noFiles reports whether the process or the machine is out of file descriptors. That is not a full disk: the log

@@ -1,7 +1,12 @@
 package mutants
 
-// diskSpaceMutants keep the tables of flushed data on the disk.
+// diskSpaceMutants keep the tables of flushed data on the disk, or refuse the deletions that would free it.
 var diskSpaceMutants = []mutant{
+	{
+		"the log is exhausted although a checkpoint would free a segment", "engine/wal/space.go",
+		"spilling, l.nextSegmentError()}", "spilling, l.spares.problem()}",
+		"./engine", "TestDeletionsAreAcceptedJustAfterAnotherProgramFillsTheDisk",
+	},
 	{
 		"a thread keeps the rows of its last command", "internal/member/member.go",
 		"\t\tm.dropRows(now)\n", "",
