@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"encoding/binary"
 	"slices"
+
+	"shoal/internal/tally"
 )
 
 // A patch is the delta of a large string: a row with a Delta of KindString, whose From is the dot of the version that
@@ -167,8 +169,12 @@ func validString(c Row) bool {
 		d.From.Covers(v.Dot) || c.IsSummary() {
 		return false
 	}
-	v.Payload = prefix
-	return len(v.CountsPrefix()) == len(prefix)
+	if v.Kind != KindOverCounts {
+		return len(prefix) == 0
+	}
+	var counts tally.Tally
+	rest, ok := counts.Join(prefix, 0)
+	return ok && len(rest) == 0
 }
 
 // patched returns the full row that a patch stands for. ok is false if c does not hold its base.

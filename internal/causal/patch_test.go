@@ -271,11 +271,8 @@ func FuzzDecodePatch(f *testing.F) {
 			t.Fatalf("%x does not apply to its base", b)
 		}
 		text := textOf(row, &row.Versions[0]) // a merge may have flattened it
-		prefix, size, _ := readPatch(patch.Versions[0].Payload, func(int, []byte) {})
-		want := len(prefix) + max(size, len("abc"))
-		// The sum is compared, because the decoder accepts a truncated tally as a prefix, although no node writes one.
-		// In the flat form, such a prefix takes in the start of the text.
-		if got := len(row.Versions[0].CountsPrefix()) + text.Len(); got != want {
+		_, size, _ := readPatch(patch.Versions[0].Payload, func(int, []byte) {})
+		if got, want := text.Len(), max(size, len("abc")); got != want {
 			t.Fatalf("%x gives %d bytes instead of %d", b, got, want)
 		}
 		text.Slice(max(0, text.Len()-3*chunkSize), text.Len())

@@ -23,6 +23,11 @@ var scaleMutants = []mutant{
 		"./internal/causal", "FuzzDecodePatch",
 	},
 	{
+		"a patch may have a truncated tally", "internal/causal/patch.go",
+		"return ok && len(rest) == 0", "return len(rest) == 0",
+		"./internal/causal", "FuzzDecodePatch",
+	},
+	{
 		"the copy of a heavy collection is rehearsed", "internal/executor/diskwait_pages.go",
 		"if locked && types", "if false && types",
 		"./test/cluster/storage", "TestOnlyOneNodeReadsAHeavyCollectionThatIsCopiedAcrossSlots",
