@@ -45,6 +45,9 @@ func (s *Set) Backlog(uptime int64) (why string) {
 	x.locked(func() {
 		m := x.member.Map()
 		syncing := describeBacklog(all, x.opts.NameOf, x.member.Roster.CheckMajority(m), uptime)
+		if syncing != "" && x.member.Disks.Own() > wire.SpaceAmple {
+			syncing += "; this node's disk is full: delete data, or enlarge the disk"
+		}
 		why = cmp.Or(syncing, x.missingQuorum(), x.missingLink(uptime),
 			describeStrongBacklog(m, x.self.ID, statuses, uptime), behindSites)
 		mayLag = x.member.Disks.Own() > wire.SpaceAmple || m.HasSites() && uptime >= sitesPatience

@@ -263,6 +263,25 @@ func TestANodeThatFilledAloneIsEmptied(t *testing.T) {
 	})
 }
 
+func TestReadinessNamesAFullDisk(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		x := newSmallDisks(w, false, 1000, 1000, 1000)
+		full := x.nodes[0]
+		full.Stop()
+		x.fill(func() bool { return x.keys == 200 })
+		x.disks[0].LeaveFree(1<<20 - x.disks[0].UsedBy("workspace")) // another program takes that space too
+		if err := full.Start(); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(10 * time.Second)
+		if why := full.Life.Node.NotReady(); !strings.Contains(why, "this node's disk is full") {
+			t.Fatalf("the reason is %q", why)
+		}
+		x.disks[0].LeaveFree(1 << 30)
+		full.Ready(30 * time.Second)
+	})
+}
+
 func TestAddingNodesFreesAFullCluster(t *testing.T) {
 	InBubble(t, func(t *testing.T, w *World) {
 		x := newSmallDisks(w, false, 6, 6, 6)
