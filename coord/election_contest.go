@@ -188,5 +188,5 @@ func (p path) hop() ring.NodeID {
 // by asking a quorum. But only the coordinator has the locks, sees every use of a key, and can count keys by itself.
 // It alone is sure to have a write that a mark of WATCH covers, unless read quorums overlap: see Machine.Exec.
 func needsCoordinator(op *wire.Op) bool {
-	return op.Code.Write() || op.Lock != 0 || op.Watching || !op.Code.Keyed() || op.Code.ReadsUse()
+	return keepsOrder(op) || op.Lock != 0 || op.Watching || !op.Code.Keyed() || op.Code.ReadsUse()
 }

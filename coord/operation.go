@@ -216,7 +216,7 @@ func (p *operation) hedgeable() bool {
 	case phaseWrite, phaseWriteBack:
 		return p.op.Code.Keyed()
 	case phaseForward:
-		return !p.op.Code.Write() && p.op.Code.Keyed() && p.forward.second == 0 && p.op.Lock == 0 &&
+		return !keepsOrder(p.op) && p.op.Code.Keyed() && p.forward.second == 0 && p.op.Lock == 0 &&
 			!p.origin.long.known
 	}
 	return false

@@ -24,7 +24,7 @@ func (m *Machine) route(op *wire.Op, o origin) {
 	case op.Code == wire.OpLock:
 		m.acquirer.lock(op, o)
 		return
-	case m.sites.away && !op.Code.Write() && op.Lock == 0 && m.sentHome(op, o):
+	case m.sites.away && !keepsOrder(op) && op.Lock == 0 && m.sentHome(op, o):
 		return
 	}
 	if holder, locked := m.acquirer.use(op); locked && holder != m.cfg.Self {
@@ -57,7 +57,7 @@ func (m *Machine) onOp(from ring.NodeID, it *wire.Message) {
 	}
 	it.Op.Watching = it.Has(wire.FlagWatching)
 	var awaited *awaitedWrites
-	if m.sites.isFar(from) && it.Op.Code.Write() && it.Op.Code.Keyed() {
+	if m.sites.isFar(from) && keepsOrder(it.Op) && it.Op.Code.Keyed() {
 		o.keys, awaited = keysOf(it.Op), m.follower.take(from, it.ID, 0)
 	}
 	if m.sites.isFar(from) && m.now <= o.deadline && m.out.runsShort(&o) { // the link has held it up

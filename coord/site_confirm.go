@@ -8,8 +8,8 @@ import (
 	"shoal/ring"
 )
 
-// confirmer handles phaseConfirm: the home site has run a write, and its result waits until W owners in this site have
-// the rows. Nobody acknowledges a copy that is passed on, so a read quorum here could otherwise miss the write. The
+// confirmer handles phaseConfirm: the home site has run an operation, and its result waits until W owners in this site
+// have the rows. Nobody acknowledges a copy that is passed on, so a read quorum here could otherwise miss it. The
 // result stands in any case, so the wait is bounded, and ends if too few owners are left.
 //
 // A flush waits the other way, for the home site's coordinator, if a rule sends reads there. They leave from any node,
@@ -35,7 +35,7 @@ func (c *confirmer) start(p *operation) step {
 		return c.startFlush(p)
 	}
 	rep := c.replicaOf(p.op.Partition)
-	if rep == nil || p.op.Place(c.sites.all.Rules) == ring.AlwaysHome { // the reads go there too
+	if rep == nil || c.sites.namesOnlyHomeKeys(p.op) { // the reads go there too
 		return c.expire(p)
 	}
 	x, keys := &confirmation{until: c.now + c.cfg.Timeout/2, own: 1}, keysOf(p.op)

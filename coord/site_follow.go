@@ -12,7 +12,7 @@ import (
 )
 
 // follower keeps the order between a site's own commands and those that it sends to the home site, and handles
-// phaseFollow. A write that goes home follows a wire.MsgFollows with the vectors of its keys' rows, and so does its
+// phaseFollow. A request that goes home follows a wire.MsgFollows with the vectors of its keys' rows, and so does its
 // result. The receiver goes on once it has those writes. Their copies went ahead on the same connection, so it usually
 // has; but a large copy is overtaken, and one may have been lost or left out.
 //
@@ -25,6 +25,10 @@ type follower struct {
 
 	announced map[followedMessage]*awaitedWrites // only those that were missing when they were announced
 }
+
+// keepsOrder reports whether an operation keeps its place among the commands of its client's site, wherever it runs.
+// A read that goes home needs that too, unless all commands on its keys go there. Machine.sentHome marks such a read.
+func keepsOrder(op *wire.Op) bool { return op.Code.Write() || op.AtHome }
 
 // followedMessage identifies a forwarded operation or its result.
 type followedMessage struct {

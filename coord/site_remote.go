@@ -12,7 +12,8 @@ import (
 // remoteCaller handles phaseRemote: operations that run in another site. That is the home site, for those that need one
 // order, or any site while this one has no live owner of a partition.
 //
-// A write leaves from this site's coordinator, which has the site's earlier writes; see follower.
+// An operation that keeps its order leaves from this site's coordinator, which has the site's earlier writes; see
+// follower.
 type remoteCaller struct {
 	// OnHome, if set, is told the key of each operation that is sent to the home site, or refused for lack of it.
 	OnHome func(key []byte, refused bool)
@@ -152,7 +153,7 @@ func (r *remoteCaller) start(p *operation) step {
 	if p.origin.resent > 0 {
 		r.out.extend(p, r.cfg.Travel.Weight(p.op)) // a large request travels once more
 	}
-	if p.op.Code.Write() {
+	if keepsOrder(p.op) {
 		r.follower.announce(p.forward.target, p.id, keysOf(p.op), 0)
 	}
 	r.out.sendOp(p.id, p.op, p.origin.deadline, p.forward.target)
@@ -168,7 +169,7 @@ func (r *remoteCaller) onReply(p *operation, from ring.NodeID, it *wire.Message)
 	case it.Result.Status == wire.TryAgain && it.Result.Err == errLate:
 		return r.again(p)
 	}
-	if !p.op.Code.Write() || it.Result.Refused() {
+	if !keepsOrder(p.op) || it.Result.Refused() {
 		return p.finish(r.namingSite(from, *it.Result))
 	}
 	p.result = *it.Result
@@ -247,6 +248,9 @@ func (m *Machine) sentHome(op *wire.Op, o origin) bool {
 	}
 	switch r := m.Remote.routeOf(op, &o); {
 	case o.orphan:
+	case r.kind == routeThere && !keepsOrder(op) && !m.sites.namesOnlyHomeKeys(op):
+		op.AtHome = true
+		m.reroute(op, o, stepRestart, 0)
 	case r.kind == routeThere:
 		m.Stats.SentHome++
 		if m.Remote.OnHome != nil {

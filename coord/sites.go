@@ -127,6 +127,15 @@ func (s *sites) readsAtHome() bool {
 	return s.away && slices.ContainsFunc(s.all.Rules, func(r ring.SiteRule) bool { return r.Place == ring.AlwaysHome })
 }
 
+// namesOnlyHomeKeys reports whether every key that an operation names has a home rule.
+func (s *sites) namesOnlyHomeKeys(op *wire.Op) bool {
+	only := true
+	types.NamedKeys(op.Code, op.Key, op.Args, func(key []byte, _ types.Code, _ [][]byte) {
+		only = only && s.all.Rules.PlaceOf(key) == ring.AlwaysHome
+	})
+	return only
+}
+
 // decides reports whether the owners in this site may vote on an operation, which has touched the keys of g, if that
 // is not nil.
 func (s *sites) decides(op *wire.Op, o *origin, g *group) bool {

@@ -34,7 +34,7 @@ func (s *Sites) ClassOn(class types.Class, keys ...[]byte) types.Class {
 	return total.Class()
 }
 
-// KeptAtHome reports whether a rule sends an operation to another site. Its reply then waits for no quorum in this one.
+// KeptAtHome reports whether a rule sends an operation to another site. Its reply may precede a quorum in this one.
 func (s *Sites) KeptAtHome(op *wire.Op) bool { return s.Away && op.Place(s.Rules) == ring.AlwaysHome }
 
 // JointClass finds the class of commands that run together, and so in one site. It is the class that they would have

@@ -35,6 +35,7 @@ type operation struct {
 	unlock     bool
 	readOne    bool
 	watching   bool        // see wire.Op
+	atHome     bool        // see wire.Op.AtHome
 	collection *collection // its type, where it is about elements
 	by         int64
 	client     *client
@@ -74,7 +75,7 @@ var (
 // wire returns the operation in memory of its own. With relative, the coordinator's clock determines its deadline.
 func (op *operation) wire(now int64, relative bool) wire.Op {
 	x := wire.Op{Code: op.code, Partition: op.partition, Lock: op.lock, Unlock: op.unlock, ReadOne: op.readOne}
-	x.Watching = op.watching
+	x.Watching, x.AtHome = op.watching, op.atHome
 	if op.key != "" {
 		x.Key = []byte(op.key)
 	}

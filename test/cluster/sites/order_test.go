@@ -1,0 +1,111 @@
+package sites
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/redis/go-redis/v9"
+
+	. "shoal/test/cluster"
+)
+
+// overtaken is a value whose copy crosses between sites after the commands that follow its write.
+var overtaken = strings.Repeat("v", 600<<10)
+
+// lengthAfter returns the length of a string, as a transaction reads it after another command.
+func lengthAfter(t *testing.T, c *redis.Client, key string, first ...any) int64 {
+	t.Helper()
+	tx := c.TxPipeline()
+	tx.Do(Background, first...)
+	length := tx.StrLen(Background, key)
+	if _, err := tx.Exec(Background); err != nil {
+		t.Fatal(err)
+	}
+	return length.Val()
+}
+
+// Each of these commands reads a key in the home site, although the writes of that key are local.
+func TestAReadAtHomeFollowsTheWritesOfItsSite(t *testing.T) {
+	type read func(t *testing.T, c *redis.Client, key string) (length int64)
+	script := func(source string, declaresHomeKey bool) read {
+		return func(t *testing.T, c *redis.Client, key string) int64 {
+			keys := []string{key}
+			if declaresHomeKey {
+				keys = append(keys, "home:"+key)
+			}
+			length, err := c.EvalRO(Background, source+" return redis.call('STRLEN', KEYS[1])", keys).Int64()
+			if err != nil {
+				t.Fatal(err)
+			}
+			return length
+		}
+	}
+	toOtherSlot := func(command string) read {
+		return func(t *testing.T, c *redis.Client, key string) int64 {
+			Want(t, c, 1, command, key, "{other}"+key)
+			return c.StrLen(Background, "{other}"+key).Val()
+		}
+	}
+	cases := []struct {
+		name string
+		read read
+	}{
+		{"a transaction that writes another slot", func(t *testing.T, c *redis.Client, key string) int64 {
+			return lengthAfter(t, c, key, "APPEND", "other", "x")
+		}},
+		{"a transaction that reads a home key of another slot", func(t *testing.T, c *redis.Client, key string) int64 {
+			return lengthAfter(t, c, key, "EXISTS", "home:other")
+		}},
+		{"a transaction that reads a home key of its slot", func(t *testing.T, c *redis.Client, key string) int64 {
+			return lengthAfter(t, c, key, "EXISTS", "home:"+key)
+		}},
+		{"a script that declares a home key", script("", true)},
+		{"a script that computes a home key", script("redis.call('GET', 'home:' .. KEYS[1])", false)},
+		{"RENAMENX", toOtherSlot("RENAMENX")},
+		{"COPY", toOtherSlot("COPY")},
+		{"MOVE", func(t *testing.T, c *redis.Client, key string) int64 {
+			Want(t, c, 1, "MOVE", key, 2)
+			conn := c.Conn()
+			defer conn.Close()
+			defer conn.Select(Background, 0)
+			conn.Select(Background, 2)
+			return conn.StrLen(Background, key).Val()
+		}},
+	}
+	InTwoSites(t, func(t *testing.T, x *WAN) {
+		us := x.ClientsIn("us")
+		Want(t, us[0], "OK", "SITE", "RULE", "home:", "home")
+		time.Sleep(time.Second)
+		limitLink(x, 2<<20) // so that a copy outlasts the round trip for locks
+		for i, test := range cases {
+			for node, c := range us {
+				key := fmt.Sprintf("{%d}%d", i, node)
+				Want(t, c, "OK", "SET", key, "old")
+				time.Sleep(2 * x.RoundTrip)
+				Want(t, c, "OK", "SET", key, overtaken)
+				if got := test.read(t, c, key); got != int64(len(overtaken)) {
+					t.Errorf("%s, at node %d, sees %d bytes of %d", test.name, node, got, len(overtaken))
+				}
+			}
+		}
+	})
+}
+
+func TestASiteKeepsWhatItHasReadAtHome(t *testing.T) {
+	InTwoSites(t, func(t *testing.T, x *WAN) {
+		eu, us := x.ClientsIn("eu"), x.ClientsIn("us")
+		Want(t, us[0], "OK", "SITE", "RULE", "home:", "home")
+		time.Sleep(time.Second)
+		for node, c := range us {
+			key := fmt.Sprint("{k}", node)
+			Want(t, eu[0], "OK", "SET", key, overtaken+overtaken)
+			length := lengthAfter(t, c, key, "EXISTS", "home:"+key)
+			if length == 0 {
+				t.Fatal("the transaction has not run in the home site")
+			}
+			Want(t, c, length, "STRLEN", key)
+		}
+	})
+}
