@@ -22,15 +22,8 @@ func (x *crossing) receivers(p ring.Partition) func(yield func(ring.NodeID) bool
 	return func(yield func(ring.NodeID) bool) {
 		for i := range x.sites.others {
 			to := x.election.coordinatorAmong(p, x.sites.others[i].owners[p], 0)
-			switch {
-			case to == 0 || !x.view.hasSpace(to):
-			case x.cfg.Congested != nil && x.cfg.Congested(to):
-				x.Stats.CopiesLeftOut++
-			default:
-				x.Stats.CopiesCrossed++
-				if !yield(to) {
-					return
-				}
+			if to != 0 && x.view.hasSpace(to) && !yield(to) {
+				return
 			}
 		}
 	}
@@ -49,13 +42,20 @@ func (x *crossing) send(op *wire.Op, rows *rowSet) {
 		return row
 	})
 	for to := range x.receivers(op.Partition) {
+		if x.cfg.Congested != nil && x.cfg.Congested(to) {
+			x.Stats.CopiesLeftOut++
+			continue
+		}
+		x.Stats.CopiesCrossed++
 		x.out.sendCopy(to, 0, op, rows, 0)
 	}
 }
 
-// sendFlush sends a range tombstone that this node has stored.
+// sendFlush sends a range tombstone that this node has stored, even on a congested link. It leaves no rows, so a
+// follower could not ask for it.
 func (x *crossing) sendFlush(p ring.Partition, f *flushState) {
 	for to := range x.receivers(p) {
+		x.Stats.CopiesCrossed++
 		it := x.out.send(to, wire.MsgFlush, 0)
 		it.Partition, it.ActorID, it.Dot, it.Clock = p, f.dot.Actor, f.dot, new(f.clock.Clone())
 	}

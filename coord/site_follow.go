@@ -116,7 +116,8 @@ func (f *follower) arrived(w *awaitedWrites) bool {
 			return true
 		}
 		row, err := f.store.Look(w.slot.WithKey(k.Key))
-		missing := func(d causal.Dot) bool { return !row.Vector.Covers(d) && !rep.Clock.Contains(d) }
+		// A dot above a gap in the clock proves nothing: it may be that of another key of the same transaction.
+		missing := func(d causal.Dot) bool { return !row.Vector.Covers(d) && rep.Clock.Base(d.Actor) < d.Seq }
 		w.unreadable = w.unreadable || err != nil
 		return err == nil && !slices.ContainsFunc(k.Vector, missing)
 	})

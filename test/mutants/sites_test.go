@@ -1,11 +1,19 @@
 package mutants
 
+import (
+	"flag"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+)
+
 // siteMutants break the order between the commands that a site runs itself and those that it sends home.
 var siteMutants = []mutant{
 	{
 		"a read at home does not follow the writes of its site", "coord/site_remote.go",
 		"if keepsOrder(p.op) {", "if p.op.Code.Write() {",
-		"./test/sim", "TestAReadAtHomeKeepsItsPlaceAmongLocalCommands",
+		"./test/sim", "TestAReadAtHomeFollowsALocalWrite",
 	},
 	{
 		"the reply to a read at home precedes the writes that it shows", "coord/site_remote.go",
@@ -22,4 +30,36 @@ var siteMutants = []mutant{
 		"return keepsOrder(op) ||", "return op.Code.Write() ||",
 		"./test/sim", "TestAReadAtHomeLeavesFromTheCoordinator",
 	},
+	{
+		"a home command takes one key of a transaction for all", "coord/site_follow.go",
+		"rep.Clock.Base(d.Actor) < d.Seq", "!rep.Clock.Contains(d)",
+		"./test/sim", "TestHomeCommandsFollowEachKeyOfATransaction",
+	},
+	{
+		"a home command overtakes a flush on a congested link", "coord/site_crossing.go",
+		"range x.receivers(p) {", "range x.receivers(p) {\nif x.cfg.Congested(to) { continue }",
+		"./test/sim", "TestAHomeCommandFollowsAFlush",
+	},
+}
+
+var productSeed = flag.String("product-seed", "1", "the first seed of TestTheProductOnACongestedLink")
+
+// This change is no bug: clients must not notice that every copy between sites is left out. Nothing is evicted, because
+// the other site would choose by its outdated rows.
+func TestTheProductOnACongestedLink(t *testing.T) {
+	const options = "mode=db0,mode=db1,state=healthy,sites=away,sites=mixed-rules,features=watch,features=multi," +
+		"features=scripts,features=pipelines,features=blocking,features=tracking,features=ttls"
+	changed := overlayOf(t, "coord/site_crossing.go", "x.cfg.Congested(to)", "true")
+	program := filepath.Join(t.TempDir(), "shoal")
+	for _, args := range [][]string{
+		{"build", changed, "-tags", "lowered", "-o", program, "./cmd/shoal"},
+		{
+			"run", "./test/compat/differ", "product", "--redis", os.Getenv("TEST_REDIS_74"), "--shoal", program,
+			"--lowered", "--only", options, "--from", *productSeed, "--seeds", "120", "--failures", "5",
+		},
+	} {
+		run := exec.CommandContext(t.Context(), "go", args...)
+		run.Dir, run.Stdout, run.Stderr = root, t.Output(), t.Output()
+		must(t, run.Run())
+	}
 }

@@ -87,6 +87,7 @@ type Config struct {
 	noElection  bool // nodes hold no election, so both ends of a broken link coordinate
 	polls       bool // nodes sync periodically, and report no durable clocks
 	endedActors int  // the founders' clocks begin with this many, as after as many restarts
+	congested   bool // the links between sites count as congested
 	noChecks    bool // every read asks for its row
 	latest      bool // the workload's guarantee needs levelOn and the election
 	later       bool // a node runs a later version of the program: see laterFrame

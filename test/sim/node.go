@@ -225,6 +225,7 @@ func (n *node) coordinator() coord.Config {
 	if shipsWith(plantedBug()) {
 		cfg.Entries = n.disk
 	}
+	cfg.Congested = func(ring.NodeID) bool { return n.w.cfg.congested }
 	cfg.NoChecks = n.w.cfg.noChecks || !shipsWith(plantedBug())
 	if bug(AnsweredBeforeW) {
 		cfg.W = 1

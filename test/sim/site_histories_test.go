@@ -131,48 +131,6 @@ func (h *history) command(name string, args ...string) *operation {
 	return op
 }
 
-// A read goes home as a part of a transaction, and the copy of the write before it has not crossed.
-func TestAReadAtHomeKeepsItsPlaceAmongLocalCommands(t *testing.T) {
-	for _, writtenAtHome := range []bool{false, true} {
-		h, home, away := twoSites(t, ring.ByCommand)
-		writer := away[1]
-		if writtenAtHome {
-			writer = home[1]
-		}
-		crosses := func(from, to int, _ wire.Kind) bool { return h.cfg.siteOf(from) != h.cfg.siteOf(to) }
-		h.losing(crosses, func() {
-			h.finish(writer, h.command("rpush", "job"))
-			h.advance(h.now + 100)
-		})
-		h.losing(func(_, _ int, k wire.Kind) bool { return k == wire.MsgSynced }, func() {
-			read := h.command("llen")
-			read.atHome = true
-			first, next := h.finish(away[1], read), h.finish(away[2], h.command("llen"))
-			if first.result.Int != 1 || next.result.Int != 1 {
-				t.Errorf("written at home %v: the length is %d at home, and then %d in the client's site",
-					writtenAtHome, first.result.Int, next.result.Int)
-			}
-		})
-	}
-}
-
-// Another owner may lack the write that the read must follow.
-func TestAReadAtHomeLeavesFromTheCoordinator(t *testing.T) {
-	h, _, away := twoSites(t, ring.ByCommand)
-	missed := func(from, to int, _ wire.Kind) bool { return to == away[2] || h.cfg.siteOf(from) != h.cfg.siteOf(to) }
-	h.losing(missed, func() {
-		h.finish(away[1], h.command("rpush", "job"))
-		h.advance(h.now + 100)
-	})
-	h.losing(func(_, _ int, k wire.Kind) bool { return k == wire.MsgSynced }, func() {
-		read := h.command("llen")
-		read.atHome = true
-		if got := h.finish(away[2], read).result; got.Int != 1 {
-			t.Fatalf("LLEN returned %+v", got)
-		}
-	})
-}
-
 // The disk of the owner that has sent a command home fills before the command's copy returns.
 func TestAHomeCommandIsSeenAlthoughItsRelayRunsOutOfDisk(t *testing.T) {
 	popThroughFailingRelay(t, func(h *history, relay int) { h.setFull(h.nodes[relay], true) })
