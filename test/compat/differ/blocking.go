@@ -119,10 +119,54 @@ func (t *trial) checkBlocked() error {
 		return nil
 	}
 	blocked, err := isBlocked(t.oracle, t.clients[t.blocked.client].redisID)
+	if blocked && err == nil {
+		blocked, err = t.wakeRedisIfReady()
+	}
 	if blocked || err != nil {
 		return err
 	}
 	return t.compareBlocked()
+}
+
+// wakeRedisIfReady repeats a blocked pop on Redis if one of its keys has elements. Unlike shoal, Redis does not notice
+// when a command such as ZUNIONSTORE overwrites a key of another type.
+func (t *trial) wakeRedisIfReady() (blocked bool, err error) {
+	c, pop := t.clients[t.blocked.client], t.blocked.call
+	if ready, err := t.canPop(pop); !ready || err != nil {
+		return true, err
+	}
+	if _, err := ask(t.oracle, "client", "unblock", c.redisID); err != nil {
+		return true, err
+	}
+	if _, err := c.redis.Receive(); err != nil {
+		return true, err
+	}
+	return false, c.redis.Send([][]string{pop.args})
+}
+
+// canPop reports whether a blocking command is a pop for which Redis has elements.
+func (t *trial) canPop(pop call) (bool, error) {
+	sources := pop.keys()
+	switch pop.name() {
+	case "xread", "xreadgroup":
+		return false, nil
+	case "blmove", "brpoplpush":
+		sources = sources[:1]
+	}
+	for _, key := range sources {
+		kind, err := ask(t.oracle, "type", key)
+		if err != nil || kind.Text == poppedType(pop) {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
+
+func poppedType(pop call) string {
+	if strings.HasPrefix(pop.name(), "bz") {
+		return "zset"
+	}
+	return "list"
 }
 
 // unblock ends the wait of the blocked client, if there is one.
@@ -183,10 +227,7 @@ func (t *trial) compareBlocked() error {
 // popPastOtherTypes repeats a blocking pop on Redis without the keys that got another type during the wait. Redis
 // checks all keys again when one is ready, and shoal only that one.
 func (t *trial) popPastOtherTypes(c *client, pop call) (resptest.Reply, error) {
-	wanted, args := "list", slices.Clone(pop.args)
-	if strings.HasPrefix(pop.name(), "bz") {
-		wanted = "zset"
-	}
+	wanted, args := poppedType(pop), slices.Clone(pop.args)
 	for i, arg := range args {
 		if !strings.Contains(pop.name(), "pop") || pop.name() == "brpoplpush" || !slices.Contains(pop.keys(), arg) {
 			continue

@@ -51,9 +51,10 @@ var dimensions = []dimension{
 	}},
 	{name: "sites", options: []option{ // after nodes and state, which withSites reads
 		{"none", 20, func(*scenario) {}},
-		{"home", 1, withSites(clientSite, noRule)},
-		{"away", 2, withSites(otherSite, noRule)},
-		{"home-rule", 1, withSites(otherSite, "home")},
-		{"local-rule", 1, withSites(otherSite, "local")},
+		{"home", 1, withSites(clientSite, nil)},
+		{"away", 2, withSites(otherSite, nil)},
+		{"home-rule", 1, withSites(otherSite, siteRules{"": "home"})},
+		{"local-rule", 1, withSites(otherSite, siteRules{"": "local"})},
+		{"mixed-rules", 1, withSites(otherSite, mixedRules())},
 	}},
 }

@@ -191,7 +191,8 @@ func (g *generator) transaction(key string) unit {
 
 func (g *generator) script(key string) unit {
 	g.useSlotOf(key)
-	allowed := func(k kind) bool { return k.name != "eval" && (!g.spread || scripted(k.name)) }
+	listsKeys := !g.spread && !g.placement.dividesCommands()
+	allowed := func(k kind) bool { return k.name != "eval" && (listsKeys || scripted(k.name)) }
 	u := unit{wrapper: inScript, calls: []call{g.call(key, allowed)}}
 	for range g.IntN(4) {
 		u.calls = append(u.calls, g.call("", allowed))
@@ -201,6 +202,9 @@ func (g *generator) script(key string) unit {
 	}
 	keys := u.keys()
 	u.declared = keys[:min(len(keys), one(g.Rand, 0, 1, len(keys)))]
+	if g.placement.dividesCommands() {
+		u.declared = keys
+	}
 	return u
 }
 
