@@ -102,7 +102,7 @@ func (d *decider) fillGaps(p *operation, read int) step {
 	if d.sites.others != nil && p.read.answered.count() == len(p.owners) { // it is another site's, and on its way
 		return stepDecide
 	}
-	if _, ok := d.view.alternative(p.op, p.owners, 0); ok && !p.op.Code.Write() && p.op.Lock == 0 &&
+	if _, ok := d.view.alternative(p.op, p.owners, 0); ok && !keepsOrder(p.op) && p.op.Lock == 0 &&
 		(!p.origin.handedOver || p.mayHandBack()) {
 		return stepYield
 	}

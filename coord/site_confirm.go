@@ -38,10 +38,13 @@ func (c *confirmer) start(p *operation) step {
 	if rep == nil || c.sites.namesOnlyHomeKeys(p.op) { // the reads go there too
 		return c.expire(p)
 	}
-	x, keys := &confirmation{until: c.now + c.cfg.Timeout/2, own: 1}, keysOf(p.op)
+	x, keys := &confirmation{until: c.now + c.cfg.Timeout/2, own: 1}, c.sites.followedKeys(p.op)
 	for _, key := range keys.list {
 		row, _ := c.store.Look(keys.slot.WithKey(key)) // a corrupt row has no vector
 		x.dots = append(x.dots, row.Vector...)
+		for i := range row.Versions { // the vector may end with the dot of another key of a transaction
+			x.dots = append(x.dots, row.Versions[i].Dot)
+		}
 	}
 	x.dots = slices.DeleteFunc(x.dots, func(d causal.Dot) bool { return !rep.Clock.Contains(d) })
 	if w := p.far.awaited; w != nil && len(w.keys) > 0 && !c.canStore(w) {

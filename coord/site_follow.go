@@ -68,6 +68,16 @@ func keysOf(op *wire.Op) *namedKeys {
 	return keys
 }
 
+// followedKeys returns the keys whose writes an operation waits for. A read leaves out those with a home rule, which
+// no other site writes or reads by itself.
+func (s *sites) followedKeys(op *wire.Op) *namedKeys {
+	keys := keysOf(op)
+	if !op.Code.Write() {
+		keys.list = slices.DeleteFunc(keys.list, s.hasHomeRule)
+	}
+	return keys
+}
+
 // announce tells a peer in another site which writes to some keys precede the next message with an ID.
 func (f *follower) announce(to ring.NodeID, id uint64, keys *namedKeys, flags wire.Flags) {
 	if f.replicaOf(keys.slot.Partition) == nil {
@@ -163,7 +173,7 @@ func (f *follower) start(p *operation) step {
 
 func (f *follower) progress(p *operation) step {
 	w := p.far.awaited
-	if f.now >= w.until || f.arrived(w) || !f.canStore(w) { // the confirmer asks the other owners for the rest
+	if f.givesUp(w) || f.arrived(w) || !f.canStore(w) { // the confirmer asks the other owners for the rest
 		return f.expire(p)
 	}
 	if w.large && f.buffer.Fetch != nil {
@@ -171,6 +181,17 @@ func (f *follower) progress(p *operation) step {
 	}
 	f.out.prolong(p)
 	return stepWait
+}
+
+// followPatience is for how many further Timeouts writes are awaited on a link that is slow, but not silent. It leaves
+// a part of the sender's linkPatience for the command itself.
+const followPatience = linkPatience - 2
+
+func (f *follower) givesUp(w *awaitedWrites) bool {
+	if f.now < w.until {
+		return false
+	}
+	return f.now >= w.until+followPatience*f.cfg.Timeout || f.cfg.Heard == nil || !f.cfg.Heard(w.from)
 }
 
 func (f *follower) onReply(*operation, ring.NodeID, *wire.Message) step { return stepWait }

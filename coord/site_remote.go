@@ -3,6 +3,7 @@ package coord
 import (
 	"bytes"
 	"fmt"
+	"slices"
 
 	"shoal/internal/types"
 	"shoal/internal/wire"
@@ -154,7 +155,7 @@ func (r *remoteCaller) start(p *operation) step {
 		r.out.extend(p, r.cfg.Travel.Weight(p.op)) // a large request travels once more
 	}
 	if keepsOrder(p.op) {
-		r.follower.announce(p.forward.target, p.id, keysOf(p.op), 0)
+		r.follower.announce(p.forward.target, p.id, r.sites.followedKeys(p.op), 0)
 	}
 	r.out.sendOp(p.id, p.op, p.origin.deadline, p.forward.target)
 	return stepWait
@@ -236,6 +237,11 @@ func (r *remoteCaller) expire(p *operation) step {
 	return p.finish(wire.Result{Status: wire.ClusterDown, Err: "the site that runs this command did not answer"})
 }
 
+// namesLocalKey reports whether this site runs some commands on one of an operation's keys by itself.
+func (r *remoteCaller) namesLocalKey(op *wire.Op) bool {
+	return !r.sites.namesOnlyHomeKeys(op) && !slices.ContainsFunc(r.ring.OwnersOf(op.Partition), r.sites.isFar)
+}
+
 // sentHome sends an operation to the home site, keeps it until there is one, or refuses it. It reports false, having
 // done nothing, if the operation runs here.
 func (m *Machine) sentHome(op *wire.Op, o origin) bool {
@@ -248,7 +254,7 @@ func (m *Machine) sentHome(op *wire.Op, o origin) bool {
 	}
 	switch r := m.Remote.routeOf(op, &o); {
 	case o.orphan:
-	case r.kind == routeThere && !keepsOrder(op) && !m.sites.namesOnlyHomeKeys(op):
+	case r.kind == routeThere && !keepsOrder(op) && m.Remote.namesLocalKey(op):
 		op.AtHome = true
 		m.reroute(op, o, stepRestart, 0)
 	case r.kind == routeThere:

@@ -127,11 +127,13 @@ func (s *sites) readsAtHome() bool {
 	return s.away && slices.ContainsFunc(s.all.Rules, func(r ring.SiteRule) bool { return r.Place == ring.AlwaysHome })
 }
 
+func (s *sites) hasHomeRule(key []byte) bool { return s.all.Rules.PlaceOf(key) == ring.AlwaysHome }
+
 // namesOnlyHomeKeys reports whether every key that an operation names has a home rule.
 func (s *sites) namesOnlyHomeKeys(op *wire.Op) bool {
 	only := true
 	types.NamedKeys(op.Code, op.Key, op.Args, func(key []byte, _ types.Code, _ [][]byte) {
-		only = only && s.all.Rules.PlaceOf(key) == ring.AlwaysHome
+		only = only && s.hasHomeRule(key)
 	})
 	return only
 }
@@ -155,7 +157,7 @@ func (s *sites) usesUndeclaredHomeKey(op *wire.Op, g *group, space *types.Space)
 	if !s.away || op.AtHome || space.Attempts() == 0 {
 		return false
 	}
-	hasHomeRule := func(k wire.KeyRow) bool { return s.all.Rules.PlaceOf(k.Key) == ring.AlwaysHome }
+	hasHomeRule := func(k wire.KeyRow) bool { return s.hasHomeRule(k.Key) }
 	return slices.ContainsFunc(g.keys, hasHomeRule) && op.Place(s.all.Rules) != ring.AlwaysHome
 }
 

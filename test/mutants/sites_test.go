@@ -22,7 +22,7 @@ var siteMutants = []mutant{
 	},
 	{
 		"a read of a home key and another key goes home directly", "coord/site_remote.go",
-		"!m.sites.namesOnlyHomeKeys(op):", "false:",
+		"m.Remote.namesLocalKey(op):", "false:",
 		"./test/cluster/sites", "TestAReadAtHomeFollowsTheWritesOfItsSite",
 	},
 	{
@@ -39,6 +39,11 @@ var siteMutants = []mutant{
 		"a home command overtakes a flush on a congested link", "coord/site_crossing.go",
 		"range x.receivers(p) {", "range x.receivers(p) {\nif x.cfg.Congested(to) { continue }",
 		"./test/sim", "TestAHomeCommandFollowsAFlush",
+	},
+	{
+		"a home command gives up on a slow link after one deadline", "coord/site_follow.go",
+		"followPatience = linkPatience - 2", "followPatience = 0",
+		"./test/sim", "TestAHomeCommandAwaitsItsSitesWriteOnASlowLink",
 	},
 }
 

@@ -88,3 +88,60 @@ func TestAHomeCommandFollowsAFlush(t *testing.T) {
 		}
 	})
 }
+
+// The row's vector ends with the dot of the transaction's other key, which this site has not fetched.
+func TestOneKeyOfATransactionIsConfirmedByAQuorum(t *testing.T) {
+	h, home, away := twoSites(t, ring.ByCommand, func(c *Config) { c.keys, c.clients, c.pairs = 2, 1, true })
+	h.onCongestedLink(func() {
+		h.finish(home[0], h.both(opSet))
+		h.slow(away[0], away[1], 300)
+		h.slow(away[0], away[2], 300)
+		if !h.existsAtHome(away[0], pairA) || h.bytesAt(away[1])+h.bytesAt(away[2]) == 0 {
+			t.Fatal("the read has returned before a quorum of its site has the key")
+		}
+	})
+}
+
+// All reads of such a key go home, so the client's site need not have it.
+func TestAReadDoesNotFetchAKeyWithAHomeRule(t *testing.T) {
+	h, home, away := twoSites(t, ring.AlwaysHome)
+	h.onCongestedLink(func() {
+		h.finish(home[0], h.command("rpush", "job"))
+		if !h.existsAtHome(away[0], h.keys[0]) || h.bytesAt(away[0]) > 0 {
+			t.Fatal("the read has missed the key, or has fetched it")
+		}
+	})
+}
+
+// The request for a missing row and its answer wait in the network for longer than the deadline.
+func TestAHomeCommandAwaitsItsSitesWriteOnASlowLink(t *testing.T) {
+	h, home, away := twoSites(t, ring.ByCommand, func(c *Config) { c.waits = true })
+	h.onCongestedLink(func() {
+		h.finish(away[1], h.command("rpush", "job"))
+		h.slow(home[0], away[0], 2*h.cfg.timeout)
+		pop := h.command("lpop")
+		h.start(away[1], pop)
+		h.until("the pop is answered", func() bool { return pop.done })
+		if string(pop.result.Value) != "job" {
+			t.Fatalf("LPOP returned %+v", pop.result)
+		}
+	})
+}
+
+// The fetched rows are ahead of the clock, and no other owner may take the read over from the coordinator.
+func TestSeveralKeysAreReadAtHomeWhileAnOwnerThereIsDown(t *testing.T) {
+	h, home, away := twoSites(t, ring.ByCommand, func(c *Config) { c.keys, c.clients, c.pairs = 2, 1, true })
+	h.separate(20_000, home[2])
+	h.advance(h.now + 3000)
+	h.onCongestedLink(func() {
+		h.finish(away[1], h.both(opSet))
+		h.finish(away[1], h.both(opSet))
+		read := h.both(opGet)
+		read.atHome = true
+		h.start(away[1], read)
+		h.until("the read is answered", func() bool { return read.done })
+		if read.result.Status != wire.OK {
+			t.Fatalf("the read returned %+v", read.result)
+		}
+	})
+}
