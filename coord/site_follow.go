@@ -17,7 +17,7 @@ import (
 // has; but a large copy is overtaken, and one may have been lost or left out.
 //
 // So the home site runs a command on its site's earlier writes, and that site has the command's writes when the client
-// gets the reply. After a bounded wait the receiver goes on without them.
+// gets the reply. After a bounded wait, a request is refused, and a result is delivered without its writes.
 type follower struct {
 	*local
 	out    *sender
@@ -208,10 +208,16 @@ func (f *follower) onDown(p *operation, peer ring.NodeID) step {
 	return f.expire(p)
 }
 
-// expire ends the wait: a result is confirmed, and a request is coordinated.
+const errNotCrossed = "earlier writes to this command's keys have not reached the home site yet: see SITE STATUS " +
+	"for the lag"
+
+// expire ends the wait: a result is confirmed, and a request is coordinated or refused.
 func (f *follower) expire(p *operation) step {
 	if p.forward.target != 0 {
 		return stepConfirm
+	}
+	if w := p.far.awaited; !f.arrived(w) && f.canStore(w) {
+		return p.finish(wire.Result{Status: wire.TryAgain, Err: errNotCrossed})
 	}
 	f.out.prolong(p)
 	return stepCoordinate

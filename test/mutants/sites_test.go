@@ -45,6 +45,11 @@ var siteMutants = []mutant{
 		"followPatience = linkPatience - 2", "followPatience = 0",
 		"./test/sim", "TestAHomeCommandAwaitsItsSitesWriteOnASlowLink",
 	},
+	{
+		"a home command runs without the writes that it has waited for", "coord/site_follow.go",
+		"!f.arrived(w) && f.canStore(w)", "w == nil",
+		"./test/sim", "TestAHomeCommandIsRefusedUntilItsSitesWriteHasCrossed",
+	},
 }
 
 var productSeed = flag.String("product-seed", "1", "the first seed of TestTheProductOnACongestedLink")

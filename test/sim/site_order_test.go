@@ -145,3 +145,20 @@ func TestSeveralKeysAreReadAtHomeWhileAnOwnerThereIsDown(t *testing.T) {
 		}
 	})
 }
+
+func TestAHomeCommandIsRefusedUntilItsSitesWriteHasCrossed(t *testing.T) {
+	h, _, away := twoSites(t, ring.ByCommand, func(c *Config) { c.waits = true })
+	h.cfg.congested = true
+	h.losing(func(_, _ int, k wire.Kind) bool { return k == wire.MsgSynced || k == wire.MsgLacks }, func() {
+		h.finish(away[1], h.command("rpush", "job"))
+		pop := h.command("lpop")
+		h.start(away[1], pop)
+		h.until("the pop is answered", func() bool { return pop.done })
+		if pop.result.Status != wire.TryAgain {
+			t.Fatalf("LPOP returned %+v", pop.result)
+		}
+	})
+	if again := h.finish(away[1], h.command("lpop")).result; string(again.Value) != "job" {
+		t.Fatalf("the second LPOP returned %+v", again)
+	}
+}
