@@ -42,7 +42,9 @@ func TestLowestMaxmemoryAppliesToAllPartitions(t *testing.T) {
 		w.Flood("before", CacheLimit, all, all...)
 		Do(t, n3.Client(), "CONFIG", "SET", "maxmemory", CacheLimit/2)
 		w.Full(CacheLimit/2, all...)
-		w.Flood("after", CacheLimit/2, all[:1], all...)
+		w.Flood("at n3", CacheLimit/2, all[2:], n3)
+		const unreported = 30_000 // n1 and n2 are a quorum, and write on until n3 reports that it is overfull
+		w.Flood("at n1", CacheLimit/2+unreported, all[:1], all...)
 		w.Full(CacheLimit/2, all...)
 		sum := n1.Status().Evicted + n2.Status().Evicted + n3.Status().Evicted
 		for _, m := range all {
