@@ -75,13 +75,15 @@ func (t *trial) awaitWrites() error {
 
 // awaitFullDisks waits until a number of nodes report a full disk.
 func (t *trial) awaitFullDisks(want int) error {
-	return t.eventually("nodes report the state of their disks", func() error {
-		full, err := t.cluster.sum("disk_full")
-		if err == nil && full != want {
-			err = fmt.Errorf("%d disks are full, want %d", full, want)
-		}
-		return err
-	})
+	return t.eventually("nodes report the state of their disks", func() error { return t.checkFullDisks(want) })
+}
+
+func (t *trial) checkFullDisks(want int) error {
+	full, err := t.cluster.sum("disk_full")
+	if err == nil && full != want {
+		err = fmt.Errorf("%d disks are full, want %d", full, want)
+	}
+	return err
 }
 
 // oneDiskFull lets something else take the space of one node's disk.
@@ -97,7 +99,12 @@ func oneDiskFull(t *trial, victim *node, _ *rand.Rand) (*change, error) {
 		return nil, err
 	}
 	_ = t.writeFiller(t.logBytes/4, func() string { return "filler" }) // the next log segment finds no space
-	return c, t.awaitFullDisks(1)
+	return c, t.eventually("the node reports its full disk", func() error {
+		if err := t.checkFullDisks(1); err != nil {
+			return errors.Join(err, victim.leaveFree(quiteFull)) // it may have removed files since
+		}
+		return nil
+	})
 }
 
 // allDisksFull fills the disks with the cluster's own data. It ends when deleting that data has let writes resume.
