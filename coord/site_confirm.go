@@ -23,7 +23,7 @@ type confirmer struct {
 
 // confirmation is the state of phaseConfirm.
 type confirmation struct {
-	dots        []causal.Dot
+	dots        causal.Clock
 	asked, have []ring.NodeID
 	until       int64
 	own         int         // 1 if this node's copy counts
@@ -38,23 +38,40 @@ func (c *confirmer) start(p *operation) step {
 	if rep == nil || c.sites.namesOnlyHomeKeys(p.op) { // the reads go there too
 		return c.expire(p)
 	}
-	x, keys := &confirmation{until: c.now + c.cfg.Timeout/2, own: 1}, c.sites.followedKeys(p.op)
-	for _, key := range keys.list {
-		row, _ := c.store.Look(keys.slot.WithKey(key)) // a corrupt row has no vector
-		x.dots = append(x.dots, row.Vector...)
-		for i := range row.Versions { // the vector may end with the dot of another key of a transaction
-			x.dots = append(x.dots, row.Versions[i].Dot)
-		}
-	}
-	x.dots = slices.DeleteFunc(x.dots, func(d causal.Dot) bool { return !rep.Clock.Contains(d) })
+	x := &confirmation{until: c.now + c.cfg.Timeout/2, own: 1}
+	x.dots = c.storedDots(&rep.Clock, c.sites.followedKeys(p.op))
 	if w := p.far.awaited; w != nil && len(w.keys) > 0 && !c.canStore(w) {
 		x.own = 0
 		for _, k := range w.keys {
-			x.dots = append(x.dots, k.Vector...)
+			x.dots.Union(new(causal.ClockOf(k.Vector)))
 		}
 	}
 	p.far.confirming = x
 	return c.progress(p)
+}
+
+// storedDots returns the dots of this node's clock by which another owner shows that it has the rows of some keys. A
+// row's vector is not enough, because it may end with the dot of another key of a transaction.
+func (c *confirmer) storedDots(clock *causal.Clock, keys *namedKeys) causal.Clock {
+	var listed []causal.Dot
+	var unlisted causal.Vector // covers the elements of large collections
+	for _, key := range keys.list {
+		row, _ := c.store.Look(keys.slot.WithKey(key)) // a corrupt row has no vector
+		listed = append(listed, row.Vector...)
+		for i := range row.Versions {
+			listed = append(listed, row.Versions[i].Dot)
+		}
+		if row.Large() {
+			unlisted = unlisted.Join(row.Vector)
+		}
+	}
+	dots := clock.Within(unlisted)
+	for _, d := range listed {
+		if clock.Contains(d) {
+			dots.Add(d)
+		}
+	}
+	return dots
 }
 
 func (c *confirmer) startFlush(p *operation) step {
@@ -63,7 +80,8 @@ func (c *confirmer) startFlush(p *operation) step {
 	if home == 0 {
 		return c.expire(p)
 	}
-	p.far.confirming = &confirmation{dots: []causal.Dot{p.flush.dot}, until: c.now + c.cfg.Timeout, home: home}
+	p.far.confirming = &confirmation{until: c.now + c.cfg.Timeout, home: home}
+	p.far.confirming.dots.Add(p.flush.dot)
 	return c.progressFlush(p)
 }
 
@@ -85,7 +103,7 @@ func (c *confirmer) progress(p *operation) step {
 		return c.progressFlush(p)
 	}
 	x, part := p.far.confirming, p.op.Partition
-	if len(x.dots) == 0 || x.own+len(x.have) >= quorum(c.cfg.W, p.owners) || c.now >= x.until {
+	if x.dots.IsZero() || x.own+len(x.have) >= quorum(c.cfg.W, p.owners) || c.now >= x.until {
 		return c.expire(p)
 	}
 	for _, owner := range p.owners {
@@ -108,8 +126,7 @@ func (c *confirmer) onReply(p *operation, from ring.NodeID, it *wire.Message) st
 		return stepWait
 	}
 	x.forget(from)
-	lacks := func(d causal.Dot) bool { return !it.Clock.Contains(d) }
-	if it.Has(wire.FlagRefused) || slices.ContainsFunc(x.dots, lacks) {
+	if it.Has(wire.FlagRefused) || !it.Clock.Covers(&x.dots) {
 		return stepWait
 	}
 	x.have = append(x.have, from)

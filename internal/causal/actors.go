@@ -19,6 +19,22 @@ func (c *Clock) Only(a Actor) (out Clock) {
 	return out
 }
 
+// Within returns the dots of the clock that v covers.
+func (c *Clock) Within(v Vector) (out Clock) {
+	c.settle()
+	for _, d := range v {
+		e := c.of(d.Actor)
+		part := Entry{d.Actor, min(e.Base, d.Seq), nil}
+		for _, r := range e.Above[:e.after(d.Seq)] {
+			part.Above = append(part.Above, Range{r.From, min(r.To, d.Seq)})
+		}
+		if part.Base > 0 || part.Above != nil {
+			out.entries = append(out.entries, part)
+		}
+	}
+	return out
+}
+
 // Len returns the number of dots in the clock.
 func (c *Clock) Len() (n uint64) {
 	for e := range c.Entries() {

@@ -103,6 +103,24 @@ func TestClockCoversVector(t *testing.T) {
 	})
 }
 
+func TestClockWithin(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		c, ref := clockOf(genDots.Draw(t, "dots"))
+		var v Vector
+		for _, d := range rapid.SliceOfN(genDot, 0, 3).Draw(t, "vector") {
+			v = v.With(d)
+		}
+		want := dots{}
+		for d := range ref {
+			if v.Covers(d) {
+				want[d] = true
+			}
+		}
+		checkClock(t, new(c.Within(v)), want)
+		checkClock(t, &c, ref)
+	})
+}
+
 func TestClockCloneIsIndependent(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c, ref := clockOf(genDots.Draw(t, "dots"))

@@ -50,6 +50,11 @@ var siteMutants = []mutant{
 		"!f.arrived(w) && f.canStore(w)", "w == nil",
 		"./test/sim", "TestAHomeCommandIsRefusedUntilItsSitesWriteHasCrossed",
 	},
+	{
+		"a reply precedes its site's quorum for a large collection", "coord/site_confirm.go",
+		"if row.Large() {", "if false {",
+		"./test/sim", "TestALargeCollectionOfATransactionIsConfirmedByAQuorum",
+	},
 }
 
 var productSeed = flag.String("product-seed", "1", "the first seed of TestTheProductOnACongestedLink")

@@ -3,6 +3,7 @@ package sim
 import (
 	"testing"
 
+	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
@@ -100,6 +101,30 @@ func TestOneKeyOfATransactionIsConfirmedByAQuorum(t *testing.T) {
 			t.Fatal("the read has returned before a quorum of its site has the key")
 		}
 	})
+}
+
+// The same holds for a large collection, whose row does not list the dots of its elements.
+func TestALargeCollectionOfATransactionIsConfirmedByAQuorum(t *testing.T) {
+	h, home, away := twoSites(t, ring.ByCommand, func(c *Config) { c.keys, c.elements, c.grown = 2, true, true })
+	h.onCongestedLink(func() {
+		h.finish(home[0], h.pushBoth())
+		h.slow(away[0], away[1], 300)
+		h.slow(away[0], away[2], 300)
+		if !h.existsAtHome(away[0], pairA) || h.bytesAt(away[1])+h.bytesAt(away[2]) == 0 {
+			t.Fatal("the read has returned before a quorum of its site has the key")
+		}
+	})
+}
+
+// pushBoth returns a transaction that pushes to two lists.
+func (h *history) pushBoth() *operation {
+	h.keys = []string{pairA, pairB}
+	op, g := h.newOp(0, pairA), types.Group{}
+	for _, key := range h.keys {
+		g.Add(types.Named("rpush"), []byte(key), [][]byte{[]byte(op.value)})
+	}
+	op.any, op.code, op.args = true, g.Code, g.Args
+	return op
 }
 
 // All reads of such a key go home, so the client's site need not have it.
