@@ -149,7 +149,7 @@ func (b *blocking) blockedClients() (all []*blockedClient) {
 
 func (b *blocking) settled() {
 	w := b.w
-	w.advance(w.now + wakeupBound)
+	w.advance(w.now + wakeupBound + w.cfg.leftOutFor())
 	if b.queue == streamQueue {
 		// The group may not exist yet. An error only says that it does.
 		create := b.createGroup()
@@ -191,7 +191,8 @@ func (b *blocking) serveInOrder() {
 	w, key := b.w, b.w.keys[len(b.w.keys)-1]
 	for before := b.blockedClients(); len(before) > 0 && w.broken == nil; before = b.blockedClients() {
 		w.askAny(b.push(key))
-		for limit := w.now + wakeupBound; w.now < limit && w.broken == nil && !served(before, key); {
+		limit := w.now + wakeupBound + w.cfg.leftOutFor()
+		for w.now < limit && w.broken == nil && !served(before, key) {
 			w.advance(w.now + 10)
 		}
 		if !served(before, key) {

@@ -107,11 +107,12 @@ func (w *World) checkLocal(op *operation) {
 	}
 }
 
-// mayLackPart reports whether a read may see a part of another site's transaction, because copies were lost on the way.
-// A read does not wait for another site to bring the rest.
+// mayLackPart reports whether a read may see a part of another site's transaction, because copies were lost or left
+// out. A read does not wait for another site to bring the rest.
 func (w *World) mayLackPart(read *operation) bool {
 	runsAtHome := w.cfg.siteMoves == 0 && w.cfg.siteOf(read.node) == 0
-	return w.cfg.sites > 0 && w.cfg.faults && w.cfg.place == ring.ByCommand && (!runsAtHome || w.sites.partAtHome)
+	missesCopies := w.cfg.faults || w.cfg.congested
+	return w.cfg.sites > 0 && missesCopies && w.cfg.place == ring.ByCommand && (!runsAtHome || w.sites.partAtHome)
 }
 
 // notePartAtHome records if a node of the home site holds a row of another site's transaction without the rest. A home

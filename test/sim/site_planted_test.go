@@ -50,6 +50,22 @@ func TestPlantedBugsAreFoundWithSites(t *testing.T) {
 	}
 }
 
+// On a congested link, blocked clients get more time, and a read may see a part of another site's transaction.
+func TestPlantedBugsAreFoundWithCongestedSites(t *testing.T) {
+	defer func() { Planted = NoBug }()
+	checks := map[Bug]string{WaitersNotToldOfWrites: "lost wakeup", PartialGroupMerged: "half of a write"}
+	for bug, check := range checks {
+		Planted = bug
+		base := uint64(congestedSeeds)
+		if name := foundBy[bug]; name != "" {
+			base += seedBase(name)
+		}
+		if f := firstFailure(t, base); f == nil || !strings.HasPrefix(f.Check, check) {
+			t.Errorf("%s: %v", bug, f)
+		}
+	}
+}
+
 // An element that has lapsed needs no hint once its row is collected. Other hints of expiring keys are still checked.
 func TestAHintDeletedEarlyIsFoundAmongExpiringKeys(t *testing.T) {
 	defer func() { Planted = NoBug }()

@@ -15,7 +15,12 @@ import (
 // siteSeeds is added to a seed, of the default clients or of a workload, to give its world sites.
 const siteSeeds = 3 * preferenceSeeds
 
-func hasSites(seed uint64) bool { return seed/preferenceSeeds == 3 }
+// congestedSeeds is added instead for sites whose links are congested.
+const congestedSeeds = 4 * preferenceSeeds
+
+func hasSites(seed uint64) bool { return seed/preferenceSeeds == 3 || isCongested(seed) }
+
+func isCongested(seed uint64) bool { return seed/preferenceSeeds == 4 }
 
 // siteShape is the part of a Config about sites. The zero value means none.
 type siteShape struct {
@@ -36,13 +41,15 @@ type siteReach struct {
 	spread bool // so do clients in all sites without a rule
 	mixed  bool // they do not if all are outside the home site: a command at home misses their concurrent local writes
 	noHome bool // except under the first rule, because it uses operations that never leave a site
+
+	computed bool // without a rule, none do on a congested link: nothing awaits the keys that a script computes
 }
 
 var siteReaches = map[string]siteReach{
 	"": {spread: true}, "scripts": {spread: true}, "scriptlock": {spread: true}, "swaps": {spread: true},
 	"watch": {spread: true}, "renewals": {spread: true}, "evictions": {spread: true}, "expiries": {spread: true},
 	"fields": {spread: true}, "patching": {spread: true}, "commands": {spread: true}, "absences": {spread: true},
-	"scan": {noHome: true}, "longscripts": {mixed: true}, "renames": {mixed: true},
+	"scan": {noHome: true}, "longscripts": {mixed: true}, "renames": {mixed: true}, "jobs": {computed: true},
 }
 
 // shapeSites repeats the members of a configuration in several sites.
@@ -71,6 +78,19 @@ func (c *Config) shapeSites(r *random, workload string) {
 		c.siteMoves, c.load = r.between(2000, 4000), 6000 // a planned move is no fault, so the checks stay exact
 	}
 	c.entries = max(c.entries, c.distance/8) // a sync must outrun the writes
+}
+
+// congest leaves out every copy between sites, unless the workload's guarantee needs them.
+func (c *Config) congest(workload string) {
+	c.congested = !siteReaches[workload].computed || c.place != ring.ByCommand
+}
+
+// leftOutFor returns how long a site may be unaware of a copy that was left out: until the next exchange of clocks.
+func (c *Config) leftOutFor() int64 {
+	if !c.congested {
+		return 0
+	}
+	return 5 * c.every
 }
 
 // crossingTime returns how long another site needs to fetch the longest log. A world's sync answers may be far

@@ -29,6 +29,31 @@ func TestSeedsWithSites(t *testing.T) {
 	}
 }
 
+func TestSeedsWithCongestedSites(t *testing.T) {
+	if *oneSeed >= 0 || *with != "" {
+		t.Skip("-seed and -with apply to TestSeeds")
+	}
+	run := func(name string, base uint64, count int) (total Stats) {
+		t.Run(name, func(t *testing.T) {
+			total = runSeeds(t, congestedSeeds+base+*fromSeed, count, func(uint64) bool { return true })
+		})
+		return total
+	}
+	if count := *seeds / 40; *onlyWorkload == "" {
+		if total := run("default", 0, count); count >= 20 && total.sentHome == 0 && !t.Failed() {
+			t.Error("no command was sent home")
+		}
+	}
+	for _, k := range workloadKinds {
+		switch *onlyWorkload {
+		case "":
+			run(k.name, seedBase(k.name), max(1, *seeds/workloadShare/20))
+		case k.name:
+			run(k.name, seedBase(k.name), *seeds)
+		}
+	}
+}
+
 func TestRareWorldsWithSites(t *testing.T) {
 	for what, seed := range map[string]uint64{
 		"a forced map leaves a write in another site only":                  siteSeeds + 8406743,
@@ -50,6 +75,8 @@ func TestRareWorldsWithSites(t *testing.T) {
 		"an uncertain renewal by SET meets a later one by PEXPIRE":          siteSeeds + seedBase("renewals") + 9400196,
 		"a first owner with a full disk passes on another site's write":     siteSeeds + 9606191,
 		"another site refuses a sync between two full syncs in this one":    siteSeeds + 9718691,
+
+		"a blocked client waits for the next exchange of clocks": congestedSeeds + seedBase("blocking") + 70139,
 	} {
 		t.Run(what, func(t *testing.T) { report(t, seed, 60) })
 	}

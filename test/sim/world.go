@@ -134,6 +134,9 @@ func configureSeed(seed uint64, r *random) Config {
 	if hasSites(seed) {
 		c.shapeSites(r.apart(95), workload)
 	}
+	if isCongested(seed) {
+		c.congest(workload)
+	}
 	if !c.latest {
 		c.shapeLevel(r.apart(98))
 		c.noElection = c.noElection || r.apart(97).percent(35)
