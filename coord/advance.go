@@ -13,6 +13,7 @@ import (
 //
 //	new     -> forward, parked, locked, read, barrier, clocks, write
 //	forward -> forward (the next owner), parked, read (the returned row conflicts), write (the owners changed)
+//	forward -> follow (the request is from another site)
 //	read    -> read (more keys, or other owners), barrier (ever more keys), write, write-back
 //	barrier -> read (the barrier cannot be passed, or a result needs confirming), write
 //	read, barrier -> locked (a lock was granted meanwhile); after locked, the request begins again as a new operation

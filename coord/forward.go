@@ -17,6 +17,7 @@ type forwarder struct {
 	eval      *Evaluator
 	grants    *Grants
 	responder *responder
+	follower  *follower
 }
 
 func (f *forwarder) start(p *operation) step {
@@ -24,12 +25,17 @@ func (f *forwarder) start(p *operation) step {
 	if f.sites.isFar(p.forward.target) { // this site has no owner, and a hedge would cross too
 		p.timer.hedged, p.timer.hedgeAt = true, p.origin.deadline
 	}
-	it := f.out.sendOp(p.id, p.op, p.origin.deadline, p.forward.target)
-	if p.forward.handOver {
-		it.Flags |= wire.FlagHandedOver
-	} else {
-		it.Flags |= f.flagsOf(p.op)
+	var flags wire.Flags
+	if p.origin.keys != nil {
+		f.follower.announce(p.forward.target, p.id, p.origin.keys, 0)
+		flags = wire.FlagRelayed
 	}
+	if p.forward.handOver {
+		flags |= wire.FlagHandedOver
+	} else if p.origin.keys == nil {
+		flags |= f.flagsOf(p.op)
+	}
+	f.out.sendOp(p.id, p.op, p.origin.deadline, p.forward.target).Flags |= flags
 	return stepWait
 }
 
@@ -66,6 +72,9 @@ func (f *forwarder) onReply(p *operation, from ring.NodeID, it *wire.Message) st
 		return f.onRefused(p, from)
 	}
 	p.forward.target = from // for knownToFirst
+	if p.origin.keys != nil && !it.Result.Refused() && f.follower.holdResult(p, it.Result) {
+		return stepFollow
+	}
 	return p.finish(*it.Result)
 }
 

@@ -194,6 +194,7 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 	m.Remote = remoteCaller{local: l, view: view, election: election, out: out, follower: &m.follower}
 	m.forwarder = forwarder{
 		local: l, view: view, election: election, out: out, eval: eval, grants: grants, responder: &m.responder,
+		follower: &m.follower,
 	}
 	m.reader = reader{local: l, view: view, out: out, eval: eval, responder: &m.responder}
 	m.barrier = barrier{local: l, view: view, buffer: &m.Buffer, requests: newClockRequests(out, &m.ops)}

@@ -63,7 +63,7 @@ type origin struct {
 	voted      bool        // the request has turned out to need a vote, which this site must not hold
 	homeKey    bool        // its script has turned out to use a key with a home rule; see sites.usesUndeclaredHomeKey
 	finishing  bool        // its transaction may finish in this site; see sites.handsOver
-	keys       *namedKeys  // of a write from another site; see follower
+	keys       *namedKeys  // of a request from another site; see follower
 
 	claim     *slotClaim // under which the request waits for locks, or passes them; nil: none
 	long      longState

@@ -57,7 +57,7 @@ func (m *Machine) onOp(from ring.NodeID, it *wire.Message) {
 	}
 	it.Op.Watching = it.Has(wire.FlagWatching)
 	var awaited *awaitedWrites
-	if m.sites.isFar(from) && keepsOrder(it.Op) && it.Op.Code.Keyed() {
+	if (m.sites.isFar(from) || it.Has(wire.FlagRelayed)) && keepsOrder(it.Op) && it.Op.Code.Keyed() {
 		o.keys, awaited = m.sites.followedKeys(it.Op), m.follower.take(from, it.ID, 0)
 	}
 	if m.sites.isFar(from) && m.now <= o.deadline && m.out.runsShort(&o) { // the link has held it up

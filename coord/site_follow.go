@@ -14,7 +14,8 @@ import (
 // follower keeps the order between a site's own commands and those that it sends to the home site, and handles
 // phaseFollow. A request that goes home follows a wire.MsgFollows with the vectors of its keys' rows, and so does its
 // result. The receiver goes on once it has those writes. Their copies went ahead on the same connection, so it usually
-// has; but a large copy is overtaken, and one may have been lost or left out.
+// has; but a large copy is overtaken, and one may have been lost or left out. An owner that relays the request to
+// its site's coordinator takes the same steps with that one.
 //
 // So the home site runs a command on its site's earlier writes, and that site has the command's writes when the client
 // gets the reply. After a bounded wait, a request is refused, and a result is delivered without its writes.
@@ -78,7 +79,7 @@ func (s *sites) followedKeys(op *wire.Op) *namedKeys {
 	return keys
 }
 
-// announce tells a peer in another site which writes to some keys precede the next message with an ID.
+// announce tells a peer which writes to some keys precede the next message with an ID.
 func (f *follower) announce(to ring.NodeID, id uint64, keys *namedKeys, flags wire.Flags) {
 	if f.replicaOf(keys.slot.Partition) == nil {
 		return
@@ -157,6 +158,14 @@ func (f *follower) take(from ring.NodeID, id uint64, flags wire.Flags) *awaitedW
 	}
 	w.until = max(w.until, f.now+f.cfg.Timeout) // a large message has taken its time
 	return w
+}
+
+// holdResult keeps the result from an operation's target, and reports whether it must wait for announced writes.
+func (f *follower) holdResult(p *operation, r *wire.Result) bool {
+	p.result = *r
+	p.result.Value = bytes.Clone(r.Value)
+	p.far.awaited = f.take(p.forward.target, p.id, wire.FlagOfResult)
+	return p.far.awaited != nil
 }
 
 // forget drops what matching messages would have waited for.

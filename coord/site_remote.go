@@ -173,9 +173,7 @@ func (r *remoteCaller) onReply(p *operation, from ring.NodeID, it *wire.Message)
 	if !keepsOrder(p.op) || it.Result.Refused() {
 		return p.finish(r.namingSite(from, *it.Result))
 	}
-	p.result = *it.Result
-	p.result.Value = bytes.Clone(p.result.Value)
-	if p.far.awaited = r.follower.take(from, p.id, wire.FlagOfResult); p.far.awaited != nil {
+	if r.follower.holdResult(p, it.Result) {
 		return stepFollow
 	}
 	return stepConfirm

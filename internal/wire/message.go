@@ -128,8 +128,8 @@ const (
 	MsgDurables
 	MsgUses // is MsgUsed for several keys: Blob (shipping.Keys)
 	// MsgFollows names the writes that precede the next MsgOp with its ID, or with FlagOfResult the next MsgResult. It
-	// is sent to another site, at feature level 4: ID, Partition, Slot, Digest (the size of the rows), Blob
-	// (AppendKeyVectors).
+	// is sent to another site or with FlagRelayed, at feature level 4: ID, Partition, Slot, Digest (the size of the
+	// rows), Blob (AppendKeyVectors).
 	MsgFollows
 	itemKinds
 )
@@ -211,6 +211,10 @@ const FlagAtHome = FlagComplete
 
 // FlagWatching on MsgOp stands for Op.Watching. Releases before 0.4.0 ignore it.
 const FlagWatching = FlagSame
+
+// FlagRelayed on MsgOp means that the request has come from another site, so that a MsgFollows precedes it and its
+// result. It needs feature level 4.
+const FlagRelayed = FlagUncovered
 
 // FlagOfResult on MsgFollows means that it precedes a result.
 const FlagOfResult = FlagSame

@@ -55,6 +55,21 @@ var siteMutants = []mutant{
 		"if row.Large() {", "if false {",
 		"./test/sim", "TestALargeCollectionOfATransactionIsConfirmedByAQuorum",
 	},
+	{
+		"a relayed home command does not follow the writes of its site", "coord/forward.go",
+		"f.follower.announce(p.forward.target, p.id, p.origin.keys, 0)", "",
+		"./test/sim", "TestARelayedHomeCommandFollowsItsSitesWrite",
+	},
+	{
+		"a relay passes a result on before it has the writes", "coord/forward.go",
+		"f.follower.holdResult(p, it.Result)", "false",
+		"./test/sim", "TestALocalReadFollowsARelayedHomeCommand",
+	},
+	{
+		"a coordinator takes a relayed home command for one of its own site", "coord/route.go",
+		" || it.Has(wire.FlagRelayed)", "",
+		"./test/cluster/sites", "TestHomeCommandsFollowTheWritesOfACutWhileTheLinksReturn",
+	},
 }
 
 var productSeed = flag.String("product-seed", "1", "the first seed of TestTheProductOnACongestedLink")

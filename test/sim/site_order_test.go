@@ -187,3 +187,47 @@ func TestAHomeCommandIsRefusedUntilItsSitesWriteHasCrossed(t *testing.T) {
 		t.Fatalf("the second LPOP returned %+v", again)
 	}
 }
+
+// relayedSites returns sites whose home commands pass through the last owner in the home site, as they may just after
+// a cut. The list has one job in both.
+func relayedSites(t *testing.T) (h *history, relay int, away []int) {
+	h, home, away := twoSites(t, ring.ByCommand, func(c *Config) { c.waits, c.noElection = true, false })
+	h.finish(away[1], h.command("rpush", "first"))
+	h.part(away[0], home[0], 20_000)
+	h.part(away[0], home[1], 20_000)
+	h.advance(h.now + 2000)
+	h.cfg.congested = true
+	return h, home[2], away
+}
+
+// The relay fetches the row, but the other owners do not get it from there, as with a row that a sync has brought.
+func TestARelayedHomeCommandFollowsItsSitesWrite(t *testing.T) {
+	h, relay, away := relayedSites(t)
+	asked := false
+	lost := func(from, to int, k wire.Kind) bool {
+		asked = asked || to == relay && k == wire.MsgLacks
+		return k == wire.MsgSynced || from == relay && k == wire.MsgWrite && !asked
+	}
+	h.losing(lost, func() {
+		h.finish(away[1], h.command("rpush", "second"))
+		if popped := h.finish(away[1], h.command("rpop")).result; string(popped.Value) != "second" {
+			t.Fatalf("RPOP returned %q", popped.Value)
+		}
+	})
+}
+
+// The relay is not among the owners that acknowledge the pop.
+func TestALocalReadFollowsARelayedHomeCommand(t *testing.T) {
+	h, relay, away := relayedSites(t)
+	asked := false
+	lost := func(from, to int, k wire.Kind) bool {
+		asked = asked || from == relay && k == wire.MsgLacks
+		return k == wire.MsgSynced || to == relay && k == wire.MsgWrite && !asked
+	}
+	h.losing(lost, func() {
+		popped := h.finish(away[1], h.command("lpop")).result
+		if length := h.finish(away[2], h.command("llen")).result.Int; string(popped.Value) != "first" || length != 0 {
+			t.Fatalf("LPOP returned %q, and LLEN then %d", popped.Value, length)
+		}
+	})
+}

@@ -2,7 +2,10 @@ package sites
 
 import (
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -108,4 +111,66 @@ func TestASiteKeepsWhatItHasReadAtHome(t *testing.T) {
 			Want(t, c, length, "STRLEN", key)
 		}
 	})
+}
+
+// Such a site has no writes of its own to follow, so a read goes home directly.
+func TestASiteWithoutReplicasReadsAHomeKeyTogetherWithAnother(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		x := w.ThreePerSite(oceanTrip, TwoSites)
+		join(x, "tie", 1)
+		eu, tie := x.All[0].Client(Patient), x.All[6].Client()
+		Want(t, eu, "OK", "SITE", "ADD", "tie", "REPLICAS", 0)
+		Want(t, eu, "OK", "SITE", "RULE", "home:", "home")
+		time.Sleep(time.Second)
+		for i := range 10 {
+			key := fmt.Sprintf("{%d}", i)
+			Want(t, tie, "OK", "SET", key, overtaken)
+			if got := lengthAfter(t, tie, key, "EXISTS", "home:"+key); got != int64(len(overtaken)) {
+				t.Errorf("the transaction sees %d bytes of %d", got, len(overtaken))
+			}
+		}
+	})
+}
+
+// The links do not all return at once, so a command may reach its coordinator in the home site through another owner.
+func TestHomeCommandsFollowTheWritesOfACutWhileTheLinksReturn(t *testing.T) {
+	const queues, jobs = 12, 400
+	InTwoSites(t, func(t *testing.T, x *WAN) {
+		c := x.Sites["us"][0].Client(Patient)
+		x.CutOff("us")
+		time.Sleep(6 * time.Second)
+		for q := range queues {
+			push := append([]any{"RPUSH", q}, slices.Repeat([]any{strings.Repeat("j", 1000)}, jobs)...)
+			Want(t, c, jobs, push...)
+		}
+		x.Net.HealAll()
+		for _, a := range x.Sites["eu"][1:] {
+			for _, b := range x.Sites["us"] {
+				x.Net.CutBoth(a.IP, b.IP)
+			}
+		}
+		var workers sync.WaitGroup
+		for q := range queues {
+			workers.Go(func() { popAtHome(t, c, strconv.Itoa(q), jobs) })
+		}
+		workers.Wait()
+	})
+}
+
+// popAtHome pops a few elements with a script as soon as it can, and checks the length that it and the next read find.
+func popAtHome(t *testing.T, c *redis.Client, key string, length int64) {
+	const script = "redis.call('LPOP', KEYS[1]) return redis.call('LLEN', KEYS[1])"
+	limit := time.Now().Add(30 * time.Second)
+	for last := length - 3; length > last; time.Sleep(20 * time.Millisecond) {
+		left, err := c.Eval(Background, script, []string{key}).Int64()
+		refused := redis.HasErrorPrefix(err, "NOREPLICAS") || redis.HasErrorPrefix(err, "TRYAGAIN")
+		if refused && time.Now().Before(limit) {
+			continue
+		}
+		length--
+		if read := c.LLen(Background, key).Val(); left != length || read != length {
+			t.Errorf("list %s: the script leaves %d (%v), and LLEN finds %d; want %d", key, left, err, read, length)
+			return
+		}
+	}
 }
