@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
-	"slices"
 )
 
 // Builder makes a tree of entries that come in the order of their keys, in one go.
@@ -23,6 +22,9 @@ func Build(share uint8) *Builder { return &Builder{share: share} }
 
 // fill is how full a built leaf is, bytes: there is room for some changes.
 const fill = leafMost * 3 / 4
+
+// kidsFill is the same for the kids of a node.
+const kidsFill = kidsMost * 3 / 4
 
 // Add takes the next entry, whose bytes must not change before Tree.
 func (b *Builder) Add(key, value []byte) {
@@ -58,10 +60,10 @@ func (b *Builder) Tree() Tree {
 	t := Tree{n: b.n, size: b.bytes, Share: b.share}
 	level := b.leaves
 	for len(level) > 1 || len(level) == 1 && level[0].node == nil {
-		const each = kidsMost * 3 / 4
-		next := make([]kid, 0, len(level)/each+1)
-		for kids := range slices.Chunk(level, each) {
-			next = append(next, above(kids))
+		next := make([]kid, 0, len(level)/kidsFill+1)
+		for len(level) > 0 {
+			n := firstGroup(level)
+			next, level = append(next, above(level[:n])), level[n:]
 		}
 		level = next
 	}

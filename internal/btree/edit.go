@@ -39,9 +39,14 @@ func (e *edit) set(n *node, count int, key, value []byte) (by []kid) {
 		by = e.setInLeaf(n.leaves[at], int(n.counts[at]), key, value)
 	}
 	if len(by) == 1 {
-		return e.one(kid{node: n.with(at, &by[0], e.draft), n: count + e.n})
+		by = e.one(kid{node: n.with(at, &by[0], e.draft), n: count + e.n})
+	} else {
+		by = e.replace(n, at, at+1, by)
 	}
-	return e.replace(n, at, at+1, by)
+	if len(by) == 1 && by[0].node.overweight() {
+		return e.halve(by[0].node)
+	}
+	return by
 }
 
 func (e *edit) setInLeaf(p leaf, count int, key, value []byte) []kid {
@@ -76,8 +81,8 @@ func (e *edit) rewrite(p leaf, index int, found bool, key, value []byte) []kid {
 
 // leaves makes one or two leaves of the entries of one, of which the one at index is new.
 func (e *edit) leaves(old leaf, list []Entry, index int) []kid {
-	made := makeLeaf(list, e.share)
-	if len(made) <= leafMost || len(list) == 1 {
+	if _, size := measureLeaf(list, e.share); size <= leafMost || len(list) == 1 {
+		made := makeLeaf(list, e.share)
 		e.size += len(made) - len(old)
 		return e.one(kid{leaf: made, n: len(list)})
 	}
@@ -88,11 +93,20 @@ func (e *edit) leaves(old leaf, list []Entry, index int) []kid {
 	case 0:
 		split = 1
 	}
-	left, right := makeLeaf(list[:split], e.share), makeLeaf(list[split:], e.share)
+	left, right := e.part(old, list[:split]), e.part(old, list[split:])
 	e.size += len(left) + len(right) - len(old)
 	e.pair[0] = kid{leaf: left, n: split}
 	e.pair[1] = kid{leaf: right, n: len(list) - split, from: between(&list[split-1], &list[split])}
 	return e.pair[:2]
+}
+
+// part makes a leaf of some entries. That is the old leaf if it has just them, so that a large entry is not copied when
+// another is added beside it.
+func (e *edit) part(old leaf, list []Entry) leaf {
+	if len(old) > leafMost && len(list) == 1 && old.holdsOnly(&list[0]) {
+		return old
+	}
+	return makeLeaf(list, e.share)
 }
 
 // between is the shortest beginning of a key that is greater than the one before it.
@@ -181,7 +195,10 @@ func (e *edit) deleteInLeaf(p leaf, count int, key []byte) (by []kid, found bool
 
 // small says that a kid is worth joining with one beside it.
 func (k *kid) small() bool {
-	return k.node == nil && len(k.leaf) < leafMost/4 || k.node != nil && k.node.len() < kidsMost/4
+	if k.node == nil {
+		return len(k.leaf) < leafMost/4
+	}
+	return k.node.len() < kidsMost/4 && k.node.leafBytes() < pageMost/4
 }
 
 // join makes one kid of two neighbours, nil if it would soon have to be split again.
@@ -189,7 +206,7 @@ func (e *edit) join(a, b *kid) []kid {
 	if a.node != nil {
 		opened := e.opened
 		left, right := e.open(a.node), e.open(b.node)
-		if left.len()+right.len() > kidsMost*3/4 {
+		if left.len()+right.len() > kidsMost*3/4 || left.leafBytes()+right.leafBytes() > pageMost*3/4 {
 			e.opened = opened
 			return nil
 		}

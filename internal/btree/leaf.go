@@ -105,17 +105,29 @@ func (p leaf) splice(at, end int, entry *Entry) leaf {
 	return bytes.Join([][]byte{p[:head+at], lengths, entry.rest, entry.Value, p[head+end:]}, nil)
 }
 
-// makeLeaf makes a leaf of entries in order. Of what all their keys begin with, most bytes at most are kept once.
-func makeLeaf(list []Entry, most int) leaf {
-	shared := 0
+// holdsOnly reports whether an entry is the only one of the leaf.
+func (p leaf) holdsOnly(x *Entry) bool {
+	rest, value, more := cut(p.entries())
+	sameKey := bytes.Equal(p.shared(), x.shared) && bytes.Equal(rest, x.rest)
+	return len(more) == 0 && sameKey && bytes.Equal(value, x.Value)
+}
+
+// measureLeaf returns the length of the shared beginning in the result of makeLeaf, and its size.
+func measureLeaf(list []Entry, most int) (shared, size int) {
 	if len(list) > 1 { // all between the first and the last begin as these two
 		shared = min(common(&list[0], &list[len(list)-1]), most)
 	}
-	first := list[0].Key()
-	size := 1 + shared
+	size = 1 + shared
 	for i := range list {
 		size += entrySize(list[i].KeyLen()-shared, len(list[i].Value))
 	}
+	return shared, size
+}
+
+// makeLeaf makes a leaf of entries in order. Of what all their keys begin with, most bytes at most are kept once.
+func makeLeaf(list []Entry, most int) leaf {
+	shared, size := measureLeaf(list, most)
+	first := list[0].Key()
 	b := append(append(make([]byte, 0, size), byte(shared)), first[:shared]...)
 	for i := range list {
 		x := &list[i]

@@ -8,8 +8,8 @@ import (
 	"shoal/internal/binread"
 )
 
-// A page is a stored node. A page of height 0 holds up to 16 leaves, and any other holds the IDs of up to 16 pages
-// below it. Pages are immutable, so a changed node gets a new ID, as do all nodes above it.
+// A page is a stored node. A page of height 0 holds up to 16 leaves (see pageMost), and any other the IDs of up to 16
+// pages below it. Pages are immutable, so a changed node gets a new ID, as do all nodes above it.
 //
 // In a tree, a stub stands for a page and everything below it. It has no bounds, and keeps its Ref in other fields so
 // that nodes need no more room.
@@ -78,14 +78,6 @@ func (n *node) load(src Source) *node {
 		panic(Fault{err})
 	}
 	return p.node
-}
-
-// leafBytes is the size of the leaves directly below the node.
-func (n *node) leafBytes() (sum int) {
-	for _, p := range n.leaves {
-		sum += len(p)
-	}
-	return sum
 }
 
 // Memory estimates the bytes that the page occupies.

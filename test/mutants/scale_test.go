@@ -167,4 +167,19 @@ var scaleMutants = []mutant{
 		"m.survey != nil && m.scansForItself()", "false",
 		"./antientropy", "TestAnActorIsRetiredInALargePartition",
 	},
+	{
+		"large elements share a page", "internal/btree/weight.go",
+		"n.leafBytes() > pageMost }", "false }",
+		"./test/cluster/storage", "TestLargeElementsShareNoPage",
+	},
+	{
+		"large elements of a received collection share a page", "internal/btree/weight.go",
+		" && size+len(kids[n].leaf) <= pageMost*3/4", "",
+		"./internal/btree", "TestALargeEntryHasAPageOfItsOwn",
+	},
+	{
+		"a deletion joins the pages of large elements", "internal/btree/edit.go",
+		" || left.leafBytes()+right.leafBytes() > pageMost*3/4", "",
+		"./internal/btree", "TestADeletionJoinsNoPageWithALargeOne",
+	},
 }
