@@ -151,8 +151,10 @@ func TestStoresShareOneDisk(t *testing.T) {
 		}
 		keys := make([]int, 4)
 		for x.Space() == wire.SpaceAmple {
+			var filled atomic.Bool // the level may return to ample before the store that writes nothing has seen it
 			x.each(func(i int, s *Store) {
-				for p := x.partitionsOf(i)[0]; s.Space() == wire.SpaceAmple; x.maintain(s) {
+				defer filled.Store(true)
+				for p := x.partitionsOf(i)[0]; s.Space() == wire.SpaceAmple && !filled.Load(); x.maintain(s) {
 					for range []int{20, 2, 2, 0}[i] {
 						x.set(p, fmt.Sprint(keys[i]), noise(keys[i]*4+i, smallValue))
 						keys[i]++
