@@ -74,6 +74,8 @@ type Config struct {
 	IsFar func(p ring.Partition, a causal.Actor) bool
 	// Congested, if set, reports whether so much waits to be sent to a peer in another site that copies are left out.
 	Congested func(peer ring.NodeID) bool
+	// OfferBytes bounds the rows that go with a home command or its result on a congested link; see follower.offer.
+	OfferBytes int
 	// Heard, if set, reports whether bytes still arrive from a peer in another site, if only heartbeats or fragments.
 	Heard func(peer ring.NodeID) bool
 	// LockSpans, if set, returns into how many spans transactions now divide their locks; see wire.LockPart.

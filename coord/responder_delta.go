@@ -80,8 +80,13 @@ func (r *responder) onLacks(from ring.NodeID, it *wire.Message) {
 		r.Stats.Unreadable++
 		return
 	}
-	row = r.cfg.HeavyFrom.FlatIfLight(row) // before the message exists, because a page may fail
-	full := r.out.send(from, wire.MsgWrite, 0)
-	full.Partition, full.Slot, full.Key, full.ActorID = it.Partition, it.Slot, it.Key, rep.ActorID
+	r.out.sendWhole(from, it.Ref(), rep.ActorID, row)
+}
+
+// sendWhole sends the full state of a replica's row, which is not acknowledged.
+func (s *sender) sendWhole(to ring.NodeID, ref wire.Ref, actor causal.Actor, row causal.Row) {
+	row = s.cfg.HeavyFrom.FlatIfLight(row) // before the message exists, because a page may fail
+	full := s.send(to, wire.MsgWrite, 0)
+	full.Partition, full.Slot, full.Key, full.ActorID = ref.Partition, ref.Slot, ref.Key, actor
 	full.Row = row
 }

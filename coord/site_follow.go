@@ -94,9 +94,32 @@ func (f *follower) announce(to ring.NodeID, id uint64, keys *namedKeys, flags wi
 	if list == nil {
 		return
 	}
+	if size <= f.cfg.OfferBytes && f.isCongested(to, keys.slot.Partition) {
+		f.offer(to, keys.slot, list)
+	}
 	it := f.out.send(to, wire.MsgFollows, id)
 	it.Flags, it.Partition, it.Slot = flags, keys.slot.Partition, keys.slot.Slot
 	it.Digest, it.Blob = uint64(size), wire.AppendKeyVectors(nil, list)
+}
+
+// isCongested reports whether a peer is an owner in another site, for which copies are left out now.
+func (f *follower) isCongested(peer ring.NodeID, p ring.Partition) bool {
+	if f.cfg.Congested == nil || !f.sites.isFar(peer) {
+		return false
+	}
+	return f.cfg.Congested(peer) && slices.Contains(f.sites.whole.OwnersOf(p), peer)
+}
+
+// offer sends rows that the peer would probably ask for. On a congested link, that round trip may outlast its patience.
+// Rows that only the home site uses are not worth the traffic.
+func (f *follower) offer(to ring.NodeID, slot wire.Ref, keys []wire.KeyVector) {
+	actor := f.replicaOf(slot.Partition).ActorID
+	for _, k := range keys {
+		ref := slot.WithKey(k.Key)
+		if row, err := f.store.Look(ref); err == nil && !row.Paged() && !f.sites.hasHomeRule(k.Key) {
+			f.out.sendWhole(to, ref, actor, row)
+		}
+	}
 }
 
 // onFollows requests the announced writes that are missing, and remembers them for their message.

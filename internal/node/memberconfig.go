@@ -69,7 +69,7 @@ func memberConfig(e env, span ring.Span, incarnation causal.Actor, nameOf func(r
 			Strict: o.Strict, Timeout: timeout, Hedge: max(1, timeout/10),
 			Silence: assumedDownAfter.Milliseconds(),
 			Lease:   o.ReadLease.Milliseconds(), LeaseFrom: leaseFrom, LeaseKeys: leaseKeys,
-			SiblingMax: o.SiblingMax, MaxPending: maxPending, Lacks: o.Lacks,
+			SiblingMax: o.SiblingMax, MaxPending: maxPending, Lacks: o.Lacks, OfferBytes: offerBytes,
 			Config: runner.Config{MaxRow: wire.MaxRow},
 		},
 		Sync: antientropy.Config{

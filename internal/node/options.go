@@ -160,6 +160,7 @@ const (
 	frameBytes       = tcp.FragmentSize // a larger message is sent in fragments
 	leaseFrom        = 10               // reads per ReadLease/3; with fewer, a lease costs more than it saves
 	leaseKeys        = 1 << 20          // of 8 bytes each
+	offerBytes       = 16 << 10         // larger rows would add much to a congested link, often needlessly
 )
 
 // Check reports the mistakes in the options that can be found without opening the data directory. Name may be empty.

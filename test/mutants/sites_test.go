@@ -70,16 +70,40 @@ var siteMutants = []mutant{
 		" || it.Has(wire.FlagRelayed)", "",
 		"./test/cluster/sites", "TestHomeCommandsFollowTheWritesOfACutWhileTheLinksReturn",
 	},
+	{
+		"small rows are fetched over a congested link", "internal/node/memberconfig.go",
+		"OfferBytes: offerBytes", "OfferBytes: 0",
+		"./test/cluster/sites", "TestASiteReadsItsHomeWritesBehindLongQueues",
+	},
+	{
+		"rows of any size go with a home command", "coord/site_follow.go",
+		"size <= f.cfg.OfferBytes && ", "",
+		"./test/sim", "TestALargerRowIsNotSentUnasked",
+	},
+	{
+		"rows with a home rule go with a home command", "coord/site_follow.go",
+		" && !f.sites.hasHomeRule(k.Key)", "",
+		"./test/sim", "TestARowWithAHomeRuleIsNotSentUnasked",
+	},
 }
 
 var productSeed = flag.String("product-seed", "1", "the first seed of TestTheProductOnACongestedLink")
 
-// This change is no bug: clients must not notice that every copy between sites is left out. Nothing is evicted, because
-// the other site would choose by its outdated rows.
+// These changes are no bugs: clients must not notice that every copy between sites is left out.
 func TestTheProductOnACongestedLink(t *testing.T) {
+	t.Run("rows are fetched", func(t *testing.T) {
+		runProduct(t, overlayOf(t, "coord/site_crossing.go", "x.cfg.Congested(to)", "true"))
+	})
+	t.Run("small rows go with home commands", func(t *testing.T) {
+		runProduct(t, overlayOf(t, "internal/node/assemble.go", "n.transport.Congested(peer, span)", "true"))
+	})
+}
+
+// runProduct compares a changed program with Redis. Nothing is evicted, because the other site would choose by its
+// outdated rows.
+func runProduct(t *testing.T, changed string) {
 	const options = "mode=db0,mode=db1,state=healthy,sites=away,sites=mixed-rules,features=watch,features=multi," +
 		"features=scripts,features=pipelines,features=blocking,features=tracking,features=ttls"
-	changed := overlayOf(t, "coord/site_crossing.go", "x.cfg.Congested(to)", "true")
 	program := filepath.Join(t.TempDir(), "shoal")
 	for _, args := range [][]string{
 		{"build", changed, "-tags", "lowered", "-o", program, "./cmd/shoal"},

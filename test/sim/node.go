@@ -226,6 +226,7 @@ func (n *node) coordinator() coord.Config {
 		cfg.Entries = n.disk
 	}
 	cfg.Congested = func(ring.NodeID) bool { return n.w.cfg.congested }
+	cfg.OfferBytes = n.w.cfg.offerBytes
 	cfg.NoChecks = n.w.cfg.noChecks || !shipsWith(plantedBug())
 	if bug(AnsweredBeforeW) {
 		cfg.W = 1

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"strings"
 	"testing"
 
 	"shoal/internal/types"
@@ -149,6 +150,46 @@ func TestAHomeCommandAwaitsItsSitesWriteOnASlowLink(t *testing.T) {
 		h.until("the pop is answered", func() bool { return pop.done })
 		if string(pop.result.Value) != "job" {
 			t.Fatalf("LPOP returned %+v", pop.result)
+		}
+	})
+}
+
+// No row can be fetched, as if a round trip took longer than a node waits for one.
+func TestSmallRowsGoWithAHomeCommandAndItsResult(t *testing.T) {
+	h, _, away := twoSites(t, ring.ByCommand, func(c *Config) { c.waits, c.offerBytes = true, 1000 })
+	h.cfg.congested = true
+	h.losing(func(_, _ int, k wire.Kind) bool { return k == wire.MsgSynced || k == wire.MsgLacks }, func() {
+		h.finish(away[1], h.command("rpush", "first", "second"))
+		if popped := h.finish(away[1], h.command("lpop")).result; string(popped.Value) != "first" {
+			t.Fatalf("LPOP returned %+v", popped)
+		}
+		if length := h.finish(away[2], h.command("llen")).result.Int; length != 1 {
+			t.Fatalf("LLEN returned %d", length)
+		}
+	})
+}
+
+func TestALargerRowIsNotSentUnasked(t *testing.T) {
+	h, home, away := twoSites(t, ring.ByCommand, func(c *Config) { c.offerBytes = 1000 })
+	h.cfg.congested = true
+	h.losing(func(_, _ int, k wire.Kind) bool { return k == wire.MsgSynced || k == wire.MsgLacks }, func() {
+		h.finish(away[1], h.command("rpush", "first", strings.Repeat("j", 1000)))
+		h.start(away[1], h.command("lpop"))
+		h.advance(h.now + 500)
+		if h.bytesAt(home[0]) > 0 {
+			t.Fatal("the home site has the row")
+		}
+	})
+}
+
+func TestARowWithAHomeRuleIsNotSentUnasked(t *testing.T) {
+	h, _, away := twoSites(t, ring.AlwaysHome, func(c *Config) { c.offerBytes = 1000 })
+	h.cfg.congested = true
+	h.losing(func(_, _ int, k wire.Kind) bool { return k == wire.MsgSynced || k == wire.MsgLacks }, func() {
+		h.start(away[1], h.command("rpush", "job"))
+		h.advance(h.now + 500)
+		if h.bytesAt(away[0]) > 0 {
+			t.Fatal("the client's site has the row")
 		}
 	})
 }

@@ -31,6 +31,7 @@ type siteShape struct {
 	onlySite   int        // 1 + the site of all clients; 0: they are spread
 	onlyCuts   bool       // the only faults are cuts between sites
 	siteMoves  int        // longest pause between two commands of the operator; 0: none
+	offerBytes int        // see coord.Config
 }
 
 var siteNames = []string{"eu", "sa", "us", "witness"}
@@ -81,7 +82,10 @@ func (c *Config) shapeSites(r *random, workload string) {
 }
 
 // congest leaves out every copy between sites, unless the workload's guarantee needs them.
-func (c *Config) congest(workload string) {
+func (c *Config) congest(r *random, workload string) {
+	if r.percent(60) {
+		c.offerBytes = 100 << r.below(8)
+	}
 	c.congested = !siteReaches[workload].computed || c.place != ring.ByCommand
 }
 

@@ -135,7 +135,7 @@ func configureSeed(seed uint64, r *random) Config {
 		c.shapeSites(r.apart(95), workload)
 	}
 	if isCongested(seed) {
-		c.congest(workload)
+		c.congest(r.apart(94), workload)
 	}
 	if !c.latest {
 		c.shapeLevel(r.apart(98))

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -173,4 +174,69 @@ func popAtHome(t *testing.T, c *redis.Client, key string, length int64) {
 			return
 		}
 	}
+}
+
+// The network's buffers hold seconds of traffic from the home site, as they may after a cut. A pipeline on one key goes
+// home as a whole, and so does its SET.
+func TestASiteReadsItsHomeWritesBehindLongQueues(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		x := w.ThreePerSite(80*time.Millisecond, TwoSites)
+		limitLink(x, 100<<10)
+		began := time.Now()
+		x.Net.SetLatency(func(from, to string) time.Duration {
+			a, isNode := x.SiteOf.Load(from)
+			b, isPeer := x.SiteOf.Load(to)
+			switch {
+			case !isNode || !isPeer || a == b:
+				return 100 * time.Microsecond
+			case a == "us":
+				return x.RoundTrip / 2
+			}
+			return min(time.Since(began)/3, 3500*time.Millisecond)
+		})
+		var clients sync.WaitGroup
+		end := time.Now().Add(25 * time.Second)
+		for _, site := range []string{"eu", "us"} {
+			clients.Go(func() { writeBulk(t, x.Sites[site][0].Client(Patient), site, end) })
+		}
+		time.Sleep(15 * time.Second)
+		var replaced atomic.Int32
+		for i := range 12 {
+			c := x.Sites["us"][i%3].Client(Patient)
+			clients.Go(func() {
+				if replaceAtHome(t, c, fmt.Sprint("small", i)) {
+					replaced.Add(1)
+				}
+			})
+		}
+		clients.Wait()
+		if replaced.Load() < 6 {
+			t.Errorf("only %d of 12 pipelines have succeeded", replaced.Load())
+		}
+	})
+}
+
+func writeBulk(t *testing.T, c *redis.Client, prefix string, end time.Time) {
+	for i := 0; time.Now().Before(end); i++ {
+		if err := c.Set(Background, fmt.Sprint(prefix, i), RandomValue(16<<10), 0).Err(); err != nil {
+			t.Error(err)
+		}
+		time.Sleep(15 * time.Millisecond)
+	}
+}
+
+// replaceAtHome reports whether a pipeline of GETDEL and SET has succeeded, and then checks the replies.
+func replaceAtHome(t *testing.T, c *redis.Client, key string) bool {
+	c.Set(Background, key, "old", 0)
+	pipe := c.Pipeline()
+	taken := pipe.GetDel(Background, key)
+	pipe.Set(Background, key, "new", 0)
+	if _, err := pipe.Exec(Background); err != nil {
+		t.Logf("%s: %v", key, err)
+		return false
+	}
+	if read := c.Get(Background, key).Val(); taken.Val() != "old" || read != "new" {
+		t.Errorf("%s: GETDEL returns %q, and GET then %q", key, taken.Val(), read)
+	}
+	return true
 }
