@@ -59,6 +59,7 @@ type origin struct {
 	handedOver bool        // an owner chose this node, so the request is not handed over again
 	corrupt    bool        // a read has found its row corrupt here, so only another owner can coordinate it
 	resent     uint8       // how often the deadline was extended because the elected coordinator changed
+	late       bool        // the request has reached another site after its deadline
 	orphan     bool        // the peer disconnected, so the result is dropped
 	voted      bool        // the request has turned out to need a vote, which this site must not hold
 	homeKey    bool        // its script has turned out to use a key with a home rule; see sites.usesUndeclaredHomeKey

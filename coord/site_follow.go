@@ -205,7 +205,7 @@ func (f *follower) start(p *operation) step {
 
 func (f *follower) progress(p *operation) step {
 	w := p.far.awaited
-	if f.givesUp(w) || f.arrived(w) || !f.canStore(w) { // the confirmer asks the other owners for the rest
+	if f.givesUp(p) || f.arrived(w) || !f.canStore(w) { // the confirmer asks the other owners for the rest
 		return f.expire(p)
 	}
 	if w.large && f.buffer.Fetch != nil {
@@ -219,11 +219,17 @@ func (f *follower) progress(p *operation) step {
 // a part of the sender's linkPatience for the command itself.
 const followPatience = linkPatience - 2
 
-func (f *follower) givesUp(w *awaitedWrites) bool {
-	if f.now < w.until {
+// givesUp reports whether a wait is over. A request is refused early on a silent link, which does no harm. A result
+// would succeed without its writes, so it waits until the link breaks.
+func (f *follower) givesUp(p *operation) bool {
+	w := p.far.awaited
+	switch {
+	case f.now >= w.until+followPatience*f.cfg.Timeout:
+		return true
+	case f.now < w.until || p.forward.target != 0:
 		return false
 	}
-	return f.now >= w.until+followPatience*f.cfg.Timeout || f.cfg.Heard == nil || !f.cfg.Heard(w.from)
+	return f.cfg.Heard == nil || !f.cfg.Heard(w.from)
 }
 
 func (f *follower) onReply(*operation, ring.NodeID, *wire.Message) step { return stepWait }

@@ -152,13 +152,23 @@ func (r *remoteCaller) start(p *operation) step {
 	p.timer.hedged = true
 	r.out.prolong(p) // it may have waited for a route
 	if p.origin.resent > 0 {
-		r.out.extend(p, r.cfg.Travel.Weight(p.op)) // a large request travels once more
+		r.out.extend(p, r.weightOfRepeat(p))
 	}
 	if keepsOrder(p.op) {
 		r.follower.announce(p.forward.target, p.id, r.sites.followedKeys(p.op), 0)
 	}
 	r.out.sendOp(p.id, p.op, p.origin.deadline, p.forward.target)
 	return stepWait
+}
+
+// weightOfRepeat returns the bytes for which a request gets time when it travels once more. One that has been late
+// would otherwise be late each time, and its copies would delay all others.
+func (r *remoteCaller) weightOfRepeat(p *operation) int {
+	weight := r.cfg.Travel.Weight(p.op)
+	if p.origin.late {
+		return max(weight, min(weight*wire.SlowestLink, wire.MaxRow))
+	}
+	return weight
 }
 
 func (r *remoteCaller) onReply(p *operation, from ring.NodeID, it *wire.Message) step {
@@ -168,6 +178,7 @@ func (r *remoteCaller) onReply(p *operation, from ring.NodeID, it *wire.Message)
 	case it.Has(wire.FlagRefused): // its site is changing its coordinator, or is no longer home
 		return r.again(p)
 	case it.Result.Status == wire.TryAgain && it.Result.Err == errLate:
+		p.origin.late = true
 		return r.again(p)
 	}
 	if !keepsOrder(p.op) || it.Result.Refused() {
@@ -192,10 +203,16 @@ func (r *remoteCaller) namingSite(peer ring.NodeID, res wire.Result) wire.Result
 // maxRemoteTries bounds how often an operation is sent to another site, since each time restarts its deadline.
 const maxRemoteTries = 8
 
+const errSlowLink = "the command did not reach the other site in time, because the link is congested or too slow: " +
+	"see SITE STATUS for the lag"
+
 // again routes an operation anew that the other site has not run.
 func (r *remoteCaller) again(p *operation) step {
 	p.origin.resent++
-	if p.origin.resent >= maxRemoteTries {
+	switch {
+	case p.origin.resent >= maxRemoteTries && p.origin.late:
+		return p.finish(wire.Result{Status: wire.TryAgain, Err: errSlowLink})
+	case p.origin.resent >= maxRemoteTries:
 		return p.finish(wire.Result{Status: wire.TryAgain, Err: "no owner in the other site could coordinate the key"})
 	}
 	p.forward.target = 0

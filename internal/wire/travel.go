@@ -33,9 +33,12 @@ func (t Travel) Time(bytes int) int64 {
 	return int64(bytes / t.PerMs)
 }
 
+// SlowestLink is how many times slower than a Travel a link may be, before messages are no longer waited for.
+const SlowestLink = 64
+
 // Longest returns the Time of a message on the slowest link that it is waited for, as long as the link shows progress.
 // For UsualTravel that is half a megabit per second.
-func (t Travel) Longest(bytes int) int64 { return 64 * t.Time(bytes) }
+func (t Travel) Longest(bytes int) int64 { return SlowestLink * t.Time(bytes) }
 
 // Weight returns the size by which an operation's Time is computed.
 func (t Travel) Weight(op *Op) int { return op.Size() + t.PerArg*len(op.Args) }

@@ -85,6 +85,16 @@ var siteMutants = []mutant{
 		" && !f.sites.hasHomeRule(k.Key)", "",
 		"./test/sim", "TestARowWithAHomeRuleIsNotSentUnasked",
 	},
+	{
+		"a reply goes without its writes after a short silence", "coord/site_follow.go",
+		"f.now < w.until || p.forward.target != 0", "f.now < w.until",
+		"./test/sim", "TestAReplyAwaitsItsWritesThroughAShortSilence",
+	},
+	{
+		"a large home command is late on each attempt", "coord/site_remote.go",
+		"weight*wire.SlowestLink", "weight",
+		"./test/cluster/sites", "TestALargeHomeCommandCrossesASlowLink",
+	},
 }
 
 var productSeed = flag.String("product-seed", "1", "the first seed of TestTheProductOnACongestedLink")

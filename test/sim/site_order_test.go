@@ -154,6 +154,24 @@ func TestAHomeCommandAwaitsItsSitesWriteOnASlowLink(t *testing.T) {
 	})
 }
 
+// The link is silent when the first deadline of the wait passes, but it is not broken.
+func TestAReplyAwaitsItsWritesThroughAShortSilence(t *testing.T) {
+	h, home, away := twoSites(t, ring.ByCommand, func(c *Config) { c.waits, c.unheard = true, true })
+	h.finish(away[1], h.command("rpush", "first", "second"))
+	h.advance(h.now + 500)
+	h.onCongestedLink(func() {
+		pop := h.command("lpop")
+		h.start(away[1], pop)
+		h.until("the home site has popped", func() bool { return h.bytesAt(home[0]) != h.bytesAt(away[0]) })
+		h.slow(away[0], home[0], 2*h.cfg.timeout)
+		h.until("the pop is answered", func() bool { return pop.done })
+		length := h.finish(away[2], h.command("llen")).result.Int
+		if string(pop.result.Value) != "first" || length != 1 {
+			t.Fatalf("LPOP returned %+v, and LLEN then %d", pop.result, length)
+		}
+	})
+}
+
 // No row can be fetched, as if a round trip took longer than a node waits for one.
 func TestSmallRowsGoWithAHomeCommandAndItsResult(t *testing.T) {
 	h, _, away := twoSites(t, ring.ByCommand, func(c *Config) { c.waits, c.offerBytes = true, 1000 })

@@ -32,6 +32,7 @@ type siteShape struct {
 	onlyCuts   bool       // the only faults are cuts between sites
 	siteMoves  int        // longest pause between two commands of the operator; 0: none
 	offerBytes int        // see coord.Config
+	unheard    bool       // all links count as silent, as they do for a moment after a lost packet
 }
 
 var siteNames = []string{"eu", "sa", "us", "witness"}
@@ -150,7 +151,7 @@ func (n *node) site() int { return n.w.cfg.siteOf(n.index) }
 // hears reports whether heartbeats would arrive from a peer. Frames that are held back or lost do not stop them.
 func (n *node) hears(id ring.NodeID) bool {
 	peer, connected := n.connected(id)
-	if !connected {
+	if !connected || n.w.cfg.unheard {
 		return false
 	}
 	other := n.w.nodes[peer]

@@ -182,18 +182,7 @@ func TestASiteReadsItsHomeWritesBehindLongQueues(t *testing.T) {
 	InBubble(t, func(t *testing.T, w *World) {
 		x := w.ThreePerSite(80*time.Millisecond, TwoSites)
 		limitLink(x, 100<<10)
-		began := time.Now()
-		x.Net.SetLatency(func(from, to string) time.Duration {
-			a, isNode := x.SiteOf.Load(from)
-			b, isPeer := x.SiteOf.Load(to)
-			switch {
-			case !isNode || !isPeer || a == b:
-				return 100 * time.Microsecond
-			case a == "us":
-				return x.RoundTrip / 2
-			}
-			return min(time.Since(began)/3, 3500*time.Millisecond)
-		})
+		delayFrom(x, "eu", 3500*time.Millisecond)
 		var clients sync.WaitGroup
 		end := time.Now().Add(25 * time.Second)
 		for _, site := range []string{"eu", "us"} {

@@ -219,3 +219,45 @@ func TestABacklogCrossesALinkThatIsTooSlowForItsThreads(t *testing.T) {
 		t.Logf("the backlog crosses %.2f times", crossBacklog(t, x, slowBandwidth/8))
 	}, allPartitions, WithThreads(4))
 }
+
+// Without more time for its second attempt, each one would be late and would fill the link again.
+func TestALargeHomeCommandCrossesASlowLink(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		const size = 1 << 20
+		x := w.ThreePerSite(80*time.Millisecond, TwoSites)
+		limitLink(x, slowBandwidth)
+		for _, m := range x.Sites["us"] { // two of them forward it to the third
+			c, key := m.Client(Patient), "{large}"+m.Name
+			if set, err := c.SetNX(Background, key, RandomValue(size), 0).Result(); !set {
+				t.Fatalf("SETNX at %s has failed: %v", m.Name, err)
+			}
+			time.Sleep(30 * time.Second)
+			Want(t, c, size, "STRLEN", key)
+		}
+	})
+}
+
+func TestARefusalNamesTheLinkThatDelaysAHomeCommand(t *testing.T) {
+	InTwoSites(t, func(t *testing.T, x *WAN) {
+		delayFrom(x, "us", 2*time.Second)
+		time.Sleep(7 * time.Second)
+		us := x.Sites["us"][0].Client(Patient)
+		WantError(t, us, "TRYAGAIN the command did not reach the other site in time", "SET", "lock", 1, "NX")
+	})
+}
+
+// delayFrom raises the latency from one site to the others by a third of a second per second, as a growing queue would.
+func delayFrom(x *WAN, site string, most time.Duration) {
+	began := time.Now()
+	x.Net.SetLatency(func(from, to string) time.Duration {
+		a, isNode := x.SiteOf.Load(from)
+		b, isPeer := x.SiteOf.Load(to)
+		switch {
+		case !isNode || !isPeer || a == b:
+			return 100 * time.Microsecond
+		case a != site:
+			return x.RoundTrip / 2
+		}
+		return min(time.Since(began)/3, most)
+	})
+}
