@@ -438,7 +438,7 @@ func (a *lockAcquirer) renew(s *lockSession) {
 	for i := 0; i < len(s.targets); i++ { // lost may remove the targets
 		switch t := &s.targets[i]; {
 		case !t.open():
-		case a.now >= t.heard+a.cfg.Timeout:
+		case a.mail.overdue(t.path, t.heard+a.cfg.Timeout):
 			a.withdraw(s, t, targetSkipped)
 			a.lost(s, t)
 		case t.state != targetAsked: // a renewal could overtake a large request

@@ -185,7 +185,7 @@ func (k *lockKeeper) tick() {
 		if tired {
 			k.mail.send(h.from, wire.LockAnswer(h.ticket.id, h.attempt, wire.LockBusy))
 		}
-		return tired || k.now >= h.expires
+		return tired || k.mail.overdue(h.from, h.expires)
 	})
 }
 

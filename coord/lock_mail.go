@@ -26,6 +26,17 @@ func (l *lockMail) send(to path, it wire.Message) {
 	*l.out.send(to.hop(), it.Kind, it.ID) = it
 }
 
+// overdue reports whether a message that was due at some time is no longer waited for. From another site, it may be
+// behind a large value on a link that is slow, but not silent.
+func (l *lockMail) overdue(from path, due int64) bool {
+	node := l.out.local
+	if node.now < due {
+		return false
+	}
+	slow := node.sites.isFar(from.hop()) && node.cfg.Heard != nil && node.cfg.Heard(from.hop())
+	return !slow || node.now >= due+linkPatience*node.cfg.Timeout
+}
+
 // open returns the path to the sender of a message from a peer. If the message is for another node, it passes it on
 // and reports false.
 func (l *lockMail) open(peer ring.NodeID, it *wire.Message) (sender path, forSelf bool) {

@@ -95,6 +95,21 @@ var siteMutants = []mutant{
 		"weight*wire.SlowestLink", "weight",
 		"./test/cluster/sites", "TestALargeHomeCommandCrossesASlowLink",
 	},
+	{
+		"a coordinator ends a lock whose renewal is on a slow link", "coord/lock_keeper.go",
+		"k.mail.overdue(h.from, h.expires)", "k.now >= h.expires",
+		"./test/cluster/sites", "TestATransactionKeepsItsLocksWhileItsValueCrosses",
+	},
+	{
+		"a link counts as silent while a fragment arrives", "internal/transport/tcp/reader.go",
+		"if rd.flow != nil { // on a slow", "if rd.flow != nil && rd.w-rd.r >= n { // on a slow",
+		"./test/cluster/sites", "TestATransactionKeepsItsLocksWhileItsValueCrosses",
+	},
+	{
+		"a transaction gives up a lock whose renewal is on a slow link", "coord/lock_acquirer.go",
+		"a.mail.overdue(t.path, t.heard+a.cfg.Timeout)", "a.now >= t.heard+a.cfg.Timeout",
+		"./test/cluster/sites", "TestATransactionKeepsItsLocksWhileItsValueCrosses",
+	},
 }
 
 var productSeed = flag.String("product-seed", "1", "the first seed of TestTheProductOnACongestedLink")

@@ -33,7 +33,7 @@ type flow struct {
 	read    atomic.Uint64
 	allowed atomic.Uint64 // the connection is congested while sent exceeds it
 	safe    atomic.Uint64 // it has Room until sent reaches this
-	heard   atomic.Int64  // when the last unit arrived, since born
+	heard   atomic.Int64  // when the last bytes arrived, since born
 
 	delivered  atomic.Uint64 // of sent, by the last receipt
 	assembling atomic.Bool   // a part of a fragmented frame has arrived
@@ -57,7 +57,7 @@ func (f *flow) onSent(payload int) {
 	f.traffic.sent.Add(uint64(HeaderSize + payload))
 }
 
-func (f *flow) onUnit() { f.heard.Store(int64(time.Since(f.born))) }
+func (f *flow) onBytes() { f.heard.Store(int64(time.Since(f.born))) }
 
 func (f *flow) silence() time.Duration { return time.Since(f.born) - time.Duration(f.heard.Load()) }
 

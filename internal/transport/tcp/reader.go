@@ -46,9 +46,6 @@ func (rd *reader) next() ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		if rd.flow != nil {
-			rd.flow.onUnit()
-		}
 		if h.kind == typePing {
 			if rd.onPing != nil {
 				rd.onPing()
@@ -139,6 +136,9 @@ func (rd *reader) need(n int) error {
 		rd.filled = rd.w == len(rd.buf)
 		if got == 0 && err != nil {
 			return silent(err)
+		}
+		if rd.flow != nil { // on a slow link, a whole fragment takes longer than a heartbeat
+			rd.flow.onBytes()
 		}
 	}
 	return nil

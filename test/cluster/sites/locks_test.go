@@ -1,10 +1,13 @@
 package sites
 
 import (
+	"errors"
 	"fmt"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/redis/go-redis/v9"
 
 	. "shoal/test/cluster"
 )
@@ -33,4 +36,52 @@ func TestLocksAtHomeGoAroundOneBrokenLink(t *testing.T) {
 		all.Wait()
 		WantText(t, c, "transactions_without_locks:0\r\n", "INFO", "stats")
 	})
+}
+
+// The renewals of the first transaction's locks wait in the network behind its own value.
+func TestATransactionKeepsItsLocksWhileItsValueCrosses(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		x := w.ThreePerSite(80*time.Millisecond, TwoSites)
+		limitLink(x, slowBandwidth)
+		home := x.Sites["eu"][0].Client(Patient)
+		for i, m := range x.Sites["us"] {
+			turn, list := "{turn}"+m.Name, "{list}"+m.Name
+			var both sync.WaitGroup
+			both.Go(func() { pushInTurn(t, m.Client(Patient), turn, list, 1, 600<<10) })
+			both.Go(func() { pushInTurn(t, x.Sites["us"][(i+1)%3].Client(Patient), turn, list, 2, 10) })
+			both.Wait()
+			if first := home.LIndex(Background, list, 0).Val(); len(first) != 600<<10 {
+				t.Errorf("at %s, the second transaction has overtaken the first", m.Name)
+			}
+			if n := m.Status().Coord.UnlockedTransactions; n > 0 {
+				t.Errorf("%d transactions of %s ran without their locks", n, m.Name)
+			}
+			time.Sleep(20 * time.Second)
+		}
+	})
+}
+
+// pushInTurn waits until a counter is one below its turn. One transaction then raises the counter and pushes to a list.
+func pushInTurn(t *testing.T, c *redis.Client, counter, list string, turn, size int) {
+	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+		err := c.Watch(Background, func(tx *redis.Tx) error {
+			if last, _ := tx.Get(Background, counter).Int(); last != turn-1 {
+				return redis.TxFailedErr
+			}
+			_, err := tx.TxPipelined(Background, func(p redis.Pipeliner) error {
+				p.Set(Background, counter, turn, 0)
+				p.RPush(Background, list, RandomValue(size))
+				return nil
+			})
+			return err
+		}, counter)
+		if err == nil {
+			return
+		}
+		if !errors.Is(err, redis.TxFailedErr) {
+			t.Errorf("transaction %d: %v", turn, err)
+			return
+		}
+	}
+	t.Errorf("transaction %d never had its turn", turn)
 }
