@@ -164,11 +164,16 @@ func (r *remoteCaller) start(p *operation) step {
 // weightOfRepeat returns the bytes for which a request gets time when it travels once more. One that has been late
 // would otherwise be late each time, and its copies would delay all others.
 func (r *remoteCaller) weightOfRepeat(p *operation) int {
-	weight := r.cfg.Travel.Weight(p.op)
 	if p.origin.late {
-		return max(weight, min(weight*wire.SlowestLink, wire.MaxRow))
+		return r.slowWeight(p.op)
 	}
-	return weight
+	return r.cfg.Travel.Weight(p.op)
+}
+
+// slowWeight returns the bytes whose usual time a request needs on the slowest link, up to about two minutes.
+func (r *remoteCaller) slowWeight(op *wire.Op) int {
+	weight := r.cfg.Travel.Weight(op)
+	return max(weight, min(weight*wire.SlowestLink, wire.MaxRow))
 }
 
 func (r *remoteCaller) onReply(p *operation, from ring.NodeID, it *wire.Message) step {
@@ -234,7 +239,8 @@ func (r *remoteCaller) onDown(p *operation, peer ring.NodeID) step {
 // progress keeps waiting while the link works. A request or its result may be behind megabytes of other writes in the
 // network's buffers, and giving up would lose what a pop has removed.
 func (r *remoteCaller) progress(p *operation) step {
-	if r.cfg.Heard != nil && r.now < p.timer.begun+linkPatience*r.cfg.Timeout && r.cfg.Heard(p.forward.target) {
+	patience := linkPatience*r.cfg.Timeout + r.cfg.Travel.Time(r.slowWeight(p.op))
+	if r.cfg.Heard != nil && r.now < p.timer.begun+patience && r.cfg.Heard(p.forward.target) {
 		r.out.prolong(p)
 	}
 	return stepWait

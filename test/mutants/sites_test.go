@@ -96,6 +96,11 @@ var siteMutants = []mutant{
 		"./test/cluster/sites", "TestALargeHomeCommandCrossesASlowLink",
 	},
 	{
+		"a large home command is given up while it crosses", "coord/site_remote.go",
+		" + r.cfg.Travel.Time(r.slowWeight(p.op))", "",
+		"./test/cluster/sites", "TestALargeHomeCommandCrossesASlowLink",
+	},
+	{
 		"a coordinator ends a lock whose renewal is on a slow link", "coord/lock_keeper.go",
 		"k.mail.overdue(h.from, h.expires)", "k.now >= h.expires",
 		"./test/cluster/sites", "TestATransactionKeepsItsLocksWhileItsValueCrosses",

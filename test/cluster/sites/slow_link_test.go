@@ -223,7 +223,7 @@ func TestABacklogCrossesALinkThatIsTooSlowForItsThreads(t *testing.T) {
 // Without more time for its second attempt, each one would be late and would fill the link again.
 func TestALargeHomeCommandCrossesASlowLink(t *testing.T) {
 	InBubble(t, func(t *testing.T, w *World) {
-		const size = 1 << 20
+		const size = 2 << 20
 		x := w.ThreePerSite(80*time.Millisecond, TwoSites)
 		limitLink(x, slowBandwidth)
 		for _, m := range x.Sites["us"] { // two of them forward it to the third
