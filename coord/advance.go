@@ -20,7 +20,7 @@ import (
 //	read, barrier -> long (a script exceeded its limits); long -> read, barrier, write; see long.go
 //	read, barrier -> held (a key is being voted on); held continues like the phase before it
 //	new, read, barrier -> disk (a group needs rows or pages); disk continues like the phase before it
-//	new     -> remote, follow; after follow, a request begins again as a new operation
+//	new     -> read, remote, follow; after read and follow, a request between sites begins again as a new operation
 //	remote  -> parked, follow, confirm; follow -> confirm
 //	clocks  -> write
 //	write   -> read (a conflict, or watched keys to check), confirm (a flush)
@@ -63,6 +63,7 @@ const (
 
 	stepForward   // see forwardTo
 	stepPark      // wait until an owner can coordinate
+	stepCatchUp   // read a quorum before the request goes home; see site_catch_up.go
 	stepRemote    // see callRemote
 	stepFollow    // wait for farWait.awaited
 	stepConfirm   // another site has sent its result, or must get a flush
@@ -107,6 +108,8 @@ func (m *Machine) takeSteps(p *operation, s step) {
 			m.gate.dropClaim(p) // two nodes that each kept a lock would wait for each other's
 			p.phase = phaseForward
 			s = m.forwarder.start(p)
+		case stepCatchUp:
+			s = m.decider.catchUp(p)
 		case stepRemote:
 			m.gate.dropClaim(p)
 			p.phase = phaseRemote

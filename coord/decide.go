@@ -22,6 +22,8 @@ type decider struct {
 // after the operation began, so it has every write acknowledged before. The row is not read again.
 func (d *decider) decide(p *operation) step {
 	switch write := p.op.Code.Write(); {
+	case p.far.catchingUp:
+		return p.caughtUp()
 	case p.group != nil && p.group.settled:
 		return d.confirmGroup(p)
 	case write && p.early && d.now < p.origin.deadline: // it writes nothing

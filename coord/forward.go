@@ -159,9 +159,16 @@ func (f *forwarder) hedge(p *operation) {
 	})
 }
 
+const errNoResultFromHome = "UNCERTAIN this command runs in the home site, and its result did not arrive in time: " +
+	"see SITE STATUS for the lag; it may or may not be applied"
+
 func (f *forwarder) expire(p *operation) step {
-	if p.phase == phaseForward && p.op.Code.Write() {
-		return p.finish(uncertain(0, quorum(f.cfg.W, p.owners)))
+	if p.phase != phaseForward || !p.op.Code.Write() {
+		return p.finish(f.view.unavailable(p.op, p.owners))
 	}
-	return p.finish(f.view.unavailable(p.op, p.owners))
+	res := uncertain(0, quorum(f.cfg.W, p.owners))
+	if f.view.up[p.forward.target] && f.sites.classOf(p.op) != types.Local { // the coordinator probably waits too
+		res.Err = errNoResultFromHome
+	}
+	return p.finish(res)
 }

@@ -52,7 +52,9 @@ func (e *Evaluator) firstGap(p *operation, merged []*causal.Clock) (causal.Dot, 
 
 // needsClocks reports whether the operation will be evaluated on the rows of its read round. The round then asks each
 // owner for its clock just before its rows.
-func (p *operation) needsClocks() bool { return p.group != nil && !p.group.settled && !p.wrote() }
+func (p *operation) needsClocks() bool {
+	return p.group != nil && !p.group.settled && !p.wrote() && !p.far.catchingUp
+}
 
 // mergedClocks is the clocks of the owners whose rows the round has merged.
 func (r *readRound) mergedClocks() (list []*causal.Clock) {

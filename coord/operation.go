@@ -26,7 +26,7 @@ type operation struct {
 	read    readRound  // phaseRead, phaseBarrier and phaseClocks
 	write   writeRound // phaseWrite and phaseWriteBack
 	lock    lockWait   // phaseLocked
-	far     farWait    // phaseFollow and phaseConfirm
+	far     farWait    // phaseFollow, phaseConfirm, and phaseRead before phaseRemote
 	run     *longRun   // from phaseLong until it is evaluated
 	attempt attempt
 	found   findings
@@ -46,6 +46,7 @@ type operation struct {
 type farWait struct {
 	awaited    *awaitedWrites
 	confirming *confirmation
+	catchingUp bool // its read round precedes the trip to the home site
 }
 
 // origin is where a request came from and where its result goes.
@@ -60,6 +61,7 @@ type origin struct {
 	corrupt    bool        // a read has found its row corrupt here, so only another owner can coordinate it
 	resent     uint8       // how often the deadline was extended because the elected coordinator changed
 	late       bool        // the request has reached another site after its deadline
+	caughtUp   bool        // it has read a quorum of this site, and may go home; see site_catch_up.go
 	orphan     bool        // the peer disconnected, so the result is dropped
 	voted      bool        // the request has turned out to need a vote, which this site must not hold
 	homeKey    bool        // its script has turned out to use a key with a home rule; see sites.usesUndeclaredHomeKey

@@ -220,7 +220,8 @@ func (s *sender) sendRead(p *operation, to ring.NodeID) {
 // A large collection under constant writes is never the same on two owners, so each read would transfer it. The
 // coordinator of its writes does not have that problem: the others have what it sent them before its request.
 func (p *operation) mayHandOver(owner ring.NodeID) bool {
-	return !p.op.Code.Write() && p.origin.from == 0 && !p.origin.handedOver && slices.Contains(p.owners, owner)
+	return !p.op.Code.Write() && !p.far.catchingUp && p.origin.from == 0 && !p.origin.handedOver &&
+		slices.Contains(p.owners, owner)
 }
 
 // sendRows sends copies of rows. With id 0 the peer does not acknowledge them.

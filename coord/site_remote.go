@@ -278,6 +278,8 @@ func (m *Machine) sentHome(op *wire.Op, o origin) bool {
 	case r.kind == routeThere && !keepsOrder(op) && m.Remote.namesLocalKey(op):
 		op.AtHome = true
 		m.reroute(op, o, stepRestart, 0)
+	case r.kind == routeThere && m.mustCatchUp(op, &o):
+		m.advance(m.begin(op, o), stepCatchUp)
 	case r.kind == routeThere:
 		m.Stats.SentHome++
 		if m.Remote.OnHome != nil {

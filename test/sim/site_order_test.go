@@ -290,3 +290,88 @@ func TestALocalReadFollowsARelayedHomeCommand(t *testing.T) {
 		}
 	})
 }
+
+// The coordinator has missed a write that the other two owners acknowledged, as it does while it is down.
+func TestAHomeCommandFollowsAWriteThatItsCoordinatorMissed(t *testing.T) {
+	commands := map[string]func(h *history, at int) bool{
+		"pop":  func(h *history, at int) bool { return len(h.finish(at, h.command("lpop")).result.Value) > 0 },
+		"read": func(h *history, at int) bool { return h.existsAtHome(at, h.keys[0]) },
+	}
+	for name, seesPush := range commands {
+		for _, large := range []bool{false, true} {
+			for client := range 3 {
+				h, _, away := twoSites(t, ring.ByCommand, func(c *Config) { c.elements, c.grown = large, large })
+				h.onCongestedLink(func() {
+					h.separate(3000, away[0])
+					h.advance(h.now + 2000)
+					h.finish(away[1], h.command("rpush", "job"))
+					h.advance(h.now + 1500)
+					if h.bytesAt(away[0]) > 0 {
+						t.Fatal("the first owner has not missed the push")
+					}
+					if !seesPush(h, away[client]) {
+						t.Errorf("the %s at owner %d misses the push; large: %v", name, client, large)
+					}
+				})
+			}
+		}
+	}
+}
+
+// The first owner has no reason to take itself for stale: it has stayed connected to the third, which has not passed
+// on the write of the second.
+func TestAHomeCommandFollowsAWriteThatOnlyTheOtherOwnersHave(t *testing.T) {
+	h, _, away := twoSites(t, ring.ByCommand, func(c *Config) { c.keys, c.clients, c.pairs = 2, 1, true })
+	h.pairs = nil // its check expects both keys to be written together
+	h.part(away[0], away[1], 20_000)
+	h.advance(h.now + 5000)
+	h.onCongestedLink(func() {
+		written := h.doKey(away[1], opSet, pairB)
+		read := h.both(opGet)
+		read.atHome = true
+		if result := h.finish(away[0], read).result; !strings.Contains(string(result.Value), written.value) {
+			t.Fatalf("the read returned %+v, without %q", result, written.value)
+		}
+	})
+}
+
+// The client's node does not know how far the command has come, and must not blame the replicas of its own site.
+func TestTheErrorOfALateHomeCommandNamesTheHomeSite(t *testing.T) {
+	h, _, away := twoSites(t, ring.ByCommand)
+	h.losing(func(from, _ int, k wire.Kind) bool { return from == away[0] && k == wire.MsgResult }, func() {
+		pop := h.command("lpop")
+		h.start(away[1], pop)
+		h.until("the pop is answered", func() bool { return pop.done })
+		if pop.result.Status != wire.Uncertain || !strings.Contains(pop.result.Err, "home site") {
+			t.Fatalf("LPOP returned %+v", pop.result)
+		}
+	})
+}
+
+// The manual permits this abort: the push reaches the home site after the deletion that has overwritten it.
+func TestAWriteThatWasLeftOutChangesTheMarkOfAMissingKey(t *testing.T) {
+	for _, congested := range []bool{false, true} {
+		h, _, away := twoSites(t, ring.ByCommand)
+		mark := func() []byte {
+			watch := h.newOp(types.Watch, h.keys[0])
+			watch.any, watch.atHome = true, true
+			return h.finish(away[1], watch).result.Value
+		}
+		var before []byte
+		pushDeleteAndWatch := func() {
+			h.finish(away[1], h.command("rpush", "a", "b"))
+			h.finish(away[1], h.command("del"))
+			before = mark()
+		}
+		if congested {
+			h.onCongestedLink(pushDeleteAndWatch)
+		} else {
+			pushDeleteAndWatch()
+		}
+		h.advance(h.now + 1000)
+		after := mark()
+		if changed := !types.StillAbsent(before, after, after); changed != congested {
+			t.Errorf("the link was congested: %v; the mark has changed: %v", congested, changed)
+		}
+	}
+}
