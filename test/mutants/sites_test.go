@@ -2,14 +2,31 @@ package mutants
 
 import (
 	"flag"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
 // siteMutants break the order between the commands that a site runs itself and those that it sends home.
 var siteMutants = []mutant{
+	{
+		"a home command leaves a coordinator that has missed a write", "coord/site_remote.go",
+		"m.mustCatchUp(op, &o):", "false:",
+		"./test/sim", "TestAHomeCommandFollowsAWriteThatItsCoordinatorMissed",
+	},
+	{
+		"a first owner without a lease takes its rows for current", "coord/site_catch_up.go",
+		" || !m.Leases.use(op.Partition)", "",
+		"./test/sim", "TestAHomeCommandFollowsAWriteThatOnlyTheOtherOwnersHave",
+	},
+	{
+		"a home command catches up on its first key only", "coord/site_catch_up.go",
+		"d.sites.followedKeys(p.op).list {", "d.sites.followedKeys(p.op).list[:1] {",
+		"./test/sim", "TestAHomeCommandFollowsAWriteThatOnlyTheOtherOwnersHave",
+	},
 	{
 		"a read at home does not follow the writes of its site", "coord/site_remote.go",
 		"if keepsOrder(p.op) {", "if p.op.Code.Write() {",
@@ -122,28 +139,37 @@ var productSeed = flag.String("product-seed", "1", "the first seed of TestThePro
 // These changes are no bugs: clients must not notice that every copy between sites is left out.
 func TestTheProductOnACongestedLink(t *testing.T) {
 	t.Run("rows are fetched", func(t *testing.T) {
-		runProduct(t, overlayOf(t, "coord/site_crossing.go", "x.cfg.Congested(to)", "true"))
+		changed := overlayOf(t, "coord/site_crossing.go", "x.cfg.Congested(to)", "true")
+		must(t, runProduct(t, changed, "120", t.Output()))
 	})
 	t.Run("small rows go with home commands", func(t *testing.T) {
-		runProduct(t, overlayOf(t, "internal/node/assemble.go", "n.transport.Congested(peer, span)", "true"))
+		changed := overlayOf(t, "internal/node/assemble.go", "n.transport.Congested(peer, span)", "true")
+		must(t, runProduct(t, changed, "120", t.Output()))
 	})
+}
+
+// The comparison then excuses an abort if a watched key was missing, but not too many.
+func TestNeedlessAbortsAreFoundOnACongestedLink(t *testing.T) {
+	changed := overlayOf(t, "resp/plan/absent.go", "k.Version = home[i].Value", "")
+	var output strings.Builder
+	err := runProduct(t, changed, "20", io.MultiWriter(&output, t.Output()))
+	if err == nil || !strings.Contains(output.String(), "transactions were aborted needlessly") {
+		t.Fatalf("the comparison returned %v", err)
+	}
 }
 
 // runProduct compares a changed program with Redis. Nothing is evicted, because the other site would choose by its
 // outdated rows.
-func runProduct(t *testing.T, changed string) {
+func runProduct(t *testing.T, changed, seeds string, output io.Writer) error {
 	const options = "mode=db0,mode=db1,state=healthy,sites=away,sites=mixed-rules,features=watch,features=multi," +
 		"features=scripts,features=pipelines,features=blocking,features=tracking,features=ttls"
-	program := filepath.Join(t.TempDir(), "shoal")
-	for _, args := range [][]string{
-		{"build", changed, "-tags", "lowered", "-o", program, "./cmd/shoal"},
-		{
-			"run", "./test/compat/differ", "product", "--redis", os.Getenv("TEST_REDIS_74"), "--shoal", program,
-			"--lowered", "--only", options, "--from", *productSeed, "--seeds", "120", "--failures", "5",
-		},
-	} {
-		run := exec.CommandContext(t.Context(), "go", args...)
-		run.Dir, run.Stdout, run.Stderr = root, t.Output(), t.Output()
-		must(t, run.Run())
+	run := func(args ...string) error {
+		command := exec.CommandContext(t.Context(), "go", args...)
+		command.Dir, command.Stdout, command.Stderr = root, output, output
+		return command.Run()
 	}
+	program := filepath.Join(t.TempDir(), "shoal")
+	must(t, run("build", changed, "-tags", "lowered", "-o", program, "./cmd/shoal"))
+	return run("run", "./test/compat/differ", "product", "--redis", os.Getenv("TEST_REDIS_74"), "--shoal", program,
+		"--lowered", "--congested", "--only", options, "--from", *productSeed, "--seeds", seeds, "--failures", "5")
 }

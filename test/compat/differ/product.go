@@ -30,7 +30,8 @@ type campaign struct {
 	workers, failures, port, lines int
 	shrink                         time.Duration
 	shoal, redis, onlyText         string
-	lowered, cover, verbose        bool
+	lowered, congested             bool
+	cover, verbose                 bool
 
 	only choices
 	dir  string
@@ -56,6 +57,7 @@ func productCommand(ctx context.Context, args []string) (err error) {
 	flags.IntVar(&c.port, "port", 7951, "the port of all servers, each of which has its own loopback address")
 	flags.StringVar(&c.shoal, "shoal", "", "a built shoal (default: build ./cmd/shoal with the tag lowered)")
 	flags.BoolVar(&c.lowered, "lowered", false, "the program of --shoal was built with the tag lowered")
+	flags.BoolVar(&c.congested, "congested", false, "the program of --shoal leaves out all copies between sites")
 	flags.StringVar(&c.redis, "redis", "redis-server", "the oracle: Redis 7.4, or 8.4 or later")
 	if err := flags.Parse(args); err != nil {
 		return err
@@ -129,6 +131,7 @@ func (c *campaign) work(ctx context.Context, number int, program string) error {
 	network := fmt.Sprintf("127.%d.%d", 100+os.Getpid()%100, number)
 	at := station{c.dir, network, c.port}
 	b := &bench{station: at, program: program, logBytes: 12 << 20, patience: 10 * time.Second}
+	b.congested = c.congested
 	if c.lowered {
 		b.logBytes = 1 << 20
 	}
@@ -224,6 +227,9 @@ func (c *campaign) command(seed uint64) string {
 	}
 	if c.shoal != "" && c.lowered {
 		words = append(words, "--lowered")
+	}
+	if c.congested {
+		words = append(words, "--congested")
 	}
 	if c.onlyText != "" {
 		words = append(words, "--only", c.onlyText)

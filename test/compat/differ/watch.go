@@ -46,7 +46,7 @@ func (t *trial) mayAbort(w watching) bool {
 		elections, _ := t.cluster.sum(electionsField) // without the number, nothing is excused
 		disturbed = elections > t.elections
 	}
-	return w.excused || w.missing && disturbed || t.blameEviction(w.keys)
+	return w.excused || w.missing && (disturbed || t.congested) || t.blameEviction(w.keys)
 }
 
 // noteEvictions records the keys that an eviction has removed. A strong database keeps no record of them.

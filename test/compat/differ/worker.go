@@ -20,6 +20,7 @@ type bench struct {
 	program   string
 	logBytes  int           // of writes after which a checkpoint has covered everything before them
 	patience  time.Duration // for what the manual promises "shortly"
+	congested bool          // the program leaves out all copies between sites
 	redis     *process
 	reference references
 	commands  commandFlags
