@@ -28,6 +28,16 @@ var siteMutants = []mutant{
 		"./test/sim", "TestAHomeCommandFollowsAWriteThatOnlyTheOtherOwnersHave",
 	},
 	{
+		"rows are sent to a node without a replica", "coord/site_follow.go",
+		" && slices.Contains(f.sites.whole.OwnersOf(p), peer)", "",
+		"./test/sim", "TestNoRowIsSentToANodeWithoutAReplica",
+	},
+	{
+		"a lock lasts as long as any bytes arrive from its site", "coord/lock_mail.go",
+		"!slow || node.now >= due+linkPatience*node.cfg.Timeout", "!slow",
+		"./coord", "TestALockMessageIsAwaitedLongerOnlyOnASlowLinkAndNotForever",
+	},
+	{
 		"a read at home does not follow the writes of its site", "coord/site_remote.go",
 		"if keepsOrder(p.op) {", "if p.op.Code.Write() {",
 		"./test/sim", "TestAReadAtHomeFollowsALocalWrite",

@@ -212,6 +212,24 @@ func TestARowWithAHomeRuleIsNotSentUnasked(t *testing.T) {
 	})
 }
 
+func TestNoRowIsSentToANodeWithoutAReplica(t *testing.T) {
+	const witness = 6
+	h, home, _ := twoSites(t, ring.ByCommand, func(c *Config) {
+		c.members, c.start, c.tieBreaker, c.offerBytes = witness+1, witness+1, true, 1000
+	})
+	h.finish(home[0], h.command("rpush", "first", "second"))
+	h.cfg.congested = true
+	sent := false
+	h.losing(func(_, to int, k wire.Kind) bool {
+		sent = sent || to == witness && k == wire.MsgWrite
+		return false
+	}, func() {
+		if popped := h.finish(witness, h.command("lpop")).result; string(popped.Value) != "first" || sent {
+			t.Fatalf("LPOP returned %+v; the row was sent: %v", popped, sent)
+		}
+	})
+}
+
 // The fetched rows are ahead of the clock, and no other owner may take the read over from the coordinator.
 func TestSeveralKeysAreReadAtHomeWhileAnOwnerThereIsDown(t *testing.T) {
 	h, home, away := twoSites(t, ring.ByCommand, func(c *Config) { c.keys, c.clients, c.pairs = 2, 1, true })
