@@ -237,6 +237,9 @@ func (o *oracle) read(op *operation) {
 				what, op.id, op.key, len(shown), o.name(f.dot), f.value, f.op.id)
 		}
 	}
+	if op.atHome && !o.w.cfg.calm() { // its reply may not have waited for what it shows
+		return
+	}
 	for _, f := range shown {
 		if !f.shown && o.w.cfg.r >= o.w.cfg.w && (op.code == opVGet || len(o.byValue[f.value]) == 1) && o.exists(f) {
 			f.shown, f.shownAt, f.shownIn = true, o.w.now, site

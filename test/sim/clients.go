@@ -157,6 +157,7 @@ func (w *World) next(c *client) {
 	}
 	for _, op := range list {
 		op.node, op.begun, op.client = c.node, w.now, c
+		op.atHome = op.atHome || w.sendsHome(op)
 		if w.verbose != nil {
 			w.trace("client %d node %d op %d %s key %s value %s",
 				c.index, c.node, op.id, codeName(op.code), op.key, op.shown())

@@ -90,6 +90,16 @@ func (c *Config) congest(r *random, workload string) {
 	c.congested = !siteReaches[workload].computed || c.place != ring.ByCommand
 }
 
+// sendsHome reports whether a client's read runs in the home site, as that of a transaction there would. It must still
+// show the writes of its own site, also after faults.
+func (w *World) sendsHome(op *operation) bool {
+	mixed := w.cfg.congested && w.cfg.place == ring.ByCommand && w.workload == nil
+	if w.pairs != nil { // their check expects a home command to name both keys
+		return false
+	}
+	return mixed && !op.any && (op.code == opGet || op.code == opVGet) && op.id%2 == 0
+}
+
 // leftOutFor returns how long a site may be unaware of a copy that was left out: until the next exchange of clocks.
 func (c *Config) leftOutFor() int64 {
 	if !c.congested {

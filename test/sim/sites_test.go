@@ -77,6 +77,7 @@ func TestRareWorldsWithSites(t *testing.T) {
 		"another site refuses a sync between two full syncs in this one":    siteSeeds + 9718691,
 
 		"a blocked client waits for the next exchange of clocks": congestedSeeds + seedBase("blocking") + 70139,
+		"a read goes home from an owner that has missed a write": congestedSeeds + 18456,
 	} {
 		t.Run(what, func(t *testing.T) { report(t, seed, 60) })
 	}
