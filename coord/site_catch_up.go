@@ -22,7 +22,7 @@ func (d *decider) catchUp(p *operation) step {
 	g := p.group
 	g.rounds = 1
 	for _, key := range d.sites.followedKeys(p.op).list {
-		g.keys = append(g.keys, wire.KeyRow{Key: key})
+		g.keys = append(g.keys, wire.KeyRow{Slot: p.op.Slot, Key: key})
 	}
 	rows, err := d.eval.rowsOf(p)
 	if err != nil || len(g.keys) == 0 { // nothing is announced for a corrupt row

@@ -28,6 +28,11 @@ var siteMutants = []mutant{
 		"./test/sim", "TestAHomeCommandFollowsAWriteThatOnlyTheOtherOwnersHave",
 	},
 	{
+		"a home command stores the rows that it has missed in slot 0", "coord/site_catch_up.go",
+		"Slot: p.op.Slot, ", "",
+		"./test/sim", "TestAHomeCommandFollowsAWriteThatItsCoordinatorMissed",
+	},
+	{
 		"rows are sent to a node without a replica", "coord/site_follow.go",
 		" && slices.Contains(f.sites.whole.OwnersOf(p), peer)", "",
 		"./test/sim", "TestNoRowIsSentToANodeWithoutAReplica",

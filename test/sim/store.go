@@ -308,7 +308,15 @@ func (d *disk) Replica(p ring.Partition) *causal.Replica {
 	return &r.Replica
 }
 
+// checkSlot checks a Ref. This store finds a row by its key alone, but a node's would use another row.
+func (d *disk) checkSlot(ref wire.Ref) {
+	if slot := ring.SlotOf(ref.Key); ref.Slot != slot {
+		d.w.fail("wrong slot: node %d uses key %s in slot %d instead of %d", d.node, ref.Key, ref.Slot, slot)
+	}
+}
+
 func (d *disk) Row(ref wire.Ref) (causal.Row, error) {
+	d.checkSlot(ref)
 	r := d.live[ref.Partition]
 	if r.corrupted[string(ref.Key)] {
 		return causal.Row{}, errCorrupt
@@ -331,6 +339,7 @@ func (d *disk) Look(ref wire.Ref) (causal.Row, error) {
 }
 
 func (d *disk) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
+	d.checkSlot(ref)
 	r := d.live[ref.Partition]
 	if d.w.cfg.later && d.node == 0 {
 		laterFlags(row, r.ActorID, dots)
