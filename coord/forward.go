@@ -159,8 +159,8 @@ func (f *forwarder) hedge(p *operation) {
 	})
 }
 
-const errNoResultFromHome = "UNCERTAIN this command runs in the home site, and its result did not arrive in time: " +
-	"see SITE STATUS for the lag; it may or may not be applied"
+const errNoResultFromHome = "UNCERTAIN this command runs in the home site, and a node or link on its way did not " +
+	"answer in time; it may or may not be applied"
 
 func (f *forwarder) expire(p *operation) step {
 	if p.phase != phaseForward || !p.op.Code.Write() {

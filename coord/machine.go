@@ -74,7 +74,7 @@ type Config struct {
 	IsFar func(p ring.Partition, a causal.Actor) bool
 	// Congested, if set, reports whether so much waits to be sent to a peer in another site that copies are left out.
 	Congested func(peer ring.NodeID) bool
-	// OfferBytes bounds the rows that go with a home command or its result on a congested link; see follower.offer.
+	// OfferBytes bounds the rows of a home command that are sent unasked; see follower.offer and confirmer.sendRows.
 	OfferBytes int
 	// Heard, if set, reports whether bytes still arrive from a peer in another site, if only heartbeats or fragments.
 	Heard func(peer ring.NodeID) bool

@@ -10,7 +10,8 @@ import (
 
 // confirmer handles phaseConfirm: the home site has run an operation, and its result waits until W owners in this site
 // have the rows. Nobody acknowledges a copy that is passed on, so a read quorum here could otherwise miss it. The
-// result stands in any case, so the wait is bounded, and ends if too few owners are left.
+// result stands in any case, so the wait is bounded, and ends if too few owners are left. Those that have just
+// disconnected get their grace period, and then time to fetch the rows, because this node may have been paused.
 //
 // A flush waits the other way, for the home site's coordinator, if a rule sends reads there. They leave from any node,
 // so they could overtake it.
@@ -25,7 +26,9 @@ type confirmer struct {
 type confirmation struct {
 	dots        causal.Clock
 	asked, have []ring.NodeID
+	sent        []ring.NodeID // those that lacked the rows, and were sent them
 	until       int64
+	latest      int64       // bounds until, whatever the connections do
 	own         int         // 1 if this node's copy counts
 	home        ring.NodeID // the only owner that a flush asks
 }
@@ -38,7 +41,7 @@ func (c *confirmer) start(p *operation) step {
 	if rep == nil || c.sites.namesOnlyHomeKeys(p.op) { // the reads go there too
 		return c.expire(p)
 	}
-	x := &confirmation{until: c.now + c.cfg.Timeout/2, own: 1}
+	x := &confirmation{until: c.now + c.cfg.Timeout/2, latest: c.now + 2*c.cfg.Timeout, own: 1}
 	x.dots = c.storedDots(&rep.Clock, c.sites.followedKeys(p.op))
 	if w := p.far.awaited; w != nil && len(w.keys) > 0 && !c.canStore(w) {
 		x.own = 0
@@ -103,6 +106,10 @@ func (c *confirmer) progress(p *operation) step {
 		return c.progressFlush(p)
 	}
 	x, part := p.far.confirming, p.op.Partition
+	reconnecting := c.view.inGracePeriod(p.owners)
+	if reconnecting {
+		x.until = min(c.now+c.cfg.Timeout/2, x.latest)
+	}
 	if x.dots.IsZero() || x.own+len(x.have) >= quorum(c.cfg.W, p.owners) || c.now >= x.until {
 		return c.expire(p)
 	}
@@ -112,7 +119,7 @@ func (c *confirmer) progress(p *operation) step {
 			c.out.send(owner, wire.MsgClockRead, p.id).Partition = part
 		}
 	}
-	if len(x.asked) == 0 {
+	if len(x.asked) == 0 && !reconnecting {
 		return c.expire(p)
 	}
 	c.out.prolong(p)
@@ -126,11 +133,33 @@ func (c *confirmer) onReply(p *operation, from ring.NodeID, it *wire.Message) st
 		return stepWait
 	}
 	x.forget(from)
-	if it.Has(wire.FlagRefused) || !it.Clock.Covers(&x.dots) {
+	switch {
+	case it.Has(wire.FlagRefused):
+		return stepWait
+	case !it.Clock.Covers(&x.dots):
+		c.sendRows(p, from)
 		return stepWait
 	}
 	x.have = append(x.have, from)
 	return c.progress(p)
+}
+
+// sendRows sends an owner the operation's rows once, if they are small. Their copies may have been passed on while it
+// was disconnected, and its next sync may come too late.
+func (c *confirmer) sendRows(p *operation, to ring.NodeID) {
+	x, rep := p.far.confirming, c.replicaOf(p.op.Partition)
+	if p.op.Code == wire.OpFlush || rep == nil || slices.Contains(x.sent, to) {
+		return
+	}
+	x.sent = append(x.sent, to)
+	keys, room := c.sites.followedKeys(p.op), c.cfg.OfferBytes
+	for _, key := range keys.list {
+		ref := keys.slot.WithKey(key)
+		if row, err := c.store.Look(ref); err == nil && !row.Empty() && !row.Paged() && row.Size() <= room {
+			room -= row.Size()
+			c.out.sendWhole(to, ref, rep.ActorID, row)
+		}
+	}
 }
 
 func (x *confirmation) forget(owner ring.NodeID) {

@@ -33,6 +33,16 @@ var siteMutants = []mutant{
 		"./test/sim", "TestAHomeCommandFollowsAWriteThatItsCoordinatorMissed",
 	},
 	{
+		"a reply from the home site does not wait for owners that are reconnecting", "coord/site_confirm.go",
+		" && !reconnecting {", " {",
+		"./test/sim", "TestAReplyAwaitsTheOwnersThatAreReconnecting",
+	},
+	{
+		"an owner that has missed the copy of a home command must wait for a sync", "coord/site_confirm.go",
+		"c.sendRows(p, from)", "",
+		"./test/sim", "TestAnOwnerThatLacksTheRowOfAReplyIsSentIt",
+	},
+	{
 		"rows are sent to a node without a replica", "coord/site_follow.go",
 		" && slices.Contains(f.sites.whole.OwnersOf(p), peer)", "",
 		"./test/sim", "TestNoRowIsSentToANodeWithoutAReplica",

@@ -393,3 +393,57 @@ func TestAWriteThatWasLeftOutChangesTheMarkOfAMissingKey(t *testing.T) {
 		}
 	}
 }
+
+// After a pause, the node finds the result in its socket, and then its connections closed.
+func TestAReplyAwaitsTheOwnersThatAreReconnecting(t *testing.T) {
+	h, home, away := twoSites(t, ring.ByCommand, func(c *Config) { c.waits = true })
+	h.finish(away[1], h.command("rpush", "first", "second"))
+	h.advance(h.now + 500)
+	syncBetweenSites := func(from, to int, k wire.Kind) bool {
+		return k == wire.MsgSynced && h.cfg.siteOf(from) != h.cfg.siteOf(to)
+	}
+	h.losing(syncBetweenSites, func() {
+		pop := h.command("lpop")
+		h.start(away[0], pop)
+		h.until("the home site has popped", func() bool { return h.bytesAt(home[0]) != h.bytesAt(away[0]) })
+		h.part(away[0], away[1], h.cfg.timeout/4)
+		h.part(away[0], away[2], h.cfg.timeout/4)
+		h.until("the pop is answered", func() bool { return pop.done })
+		length := h.finish(away[2], h.command("llen")).result.Int
+		if string(pop.result.Value) != "first" || length != 1 {
+			t.Fatalf("LPOP returned %+v, and LLEN then %d", pop.result, length)
+		}
+	})
+}
+
+func TestAReplyDoesNotAwaitOwnersThatStayAway(t *testing.T) {
+	h, _, away := twoSites(t, ring.ByCommand, func(c *Config) { c.waits = true })
+	h.finish(away[1], h.command("rpush", "job"))
+	pop := h.command("lpop")
+	h.start(away[0], pop)
+	h.advance(h.now + int64(h.cfg.distance))
+	h.part(away[0], away[1], 20_000)
+	h.part(away[0], away[2], 20_000)
+	h.advance(h.now + h.cfg.timeout)
+	if !pop.done || string(pop.result.Value) != "job" {
+		t.Fatalf("LPOP is done: %v, with %+v", pop.done, pop.result)
+	}
+}
+
+// The copy was passed on to closed connections, and the next sync is far off.
+func TestAnOwnerThatLacksTheRowOfAReplyIsSentIt(t *testing.T) {
+	h, _, away := twoSites(t, ring.ByCommand, func(c *Config) { c.waits, c.offerBytes = true, 1000 })
+	h.finish(away[1], h.command("rpush", "first", "second"))
+	h.advance(h.now + 500)
+	asked := false
+	lost := func(from, _ int, k wire.Kind) bool {
+		asked = asked || from != away[0] && h.cfg.siteOf(from) == 1 && k == wire.MsgClock
+		return k == wire.MsgSynced || from == away[0] && k == wire.MsgWrite && !asked
+	}
+	h.losing(lost, func() {
+		h.finish(away[0], h.command("lpop"))
+		if want := h.bytesAt(away[0]); h.bytesAt(away[1]) != want && h.bytesAt(away[2]) != want {
+			t.Fatal("the pop has returned before a quorum of its site has it")
+		}
+	})
+}
