@@ -167,7 +167,7 @@ func (f *forwarder) expire(p *operation) step {
 		return p.finish(f.view.unavailable(p.op, p.owners))
 	}
 	res := uncertain(0, quorum(f.cfg.W, p.owners))
-	if f.view.up[p.forward.target] && f.sites.classOf(p.op) != types.Local { // the coordinator probably waits too
+	if f.sites.classOf(p.op) != types.Local {
 		res.Err = errNoResultFromHome
 	}
 	return p.finish(res)

@@ -4,14 +4,16 @@ import (
 	"slices"
 
 	"shoal/internal/causal"
+	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
 
 // confirmer handles phaseConfirm: the home site has run an operation, and its result waits until W owners in this site
 // have the rows. Nobody acknowledges a copy that is passed on, so a read quorum here could otherwise miss it. The
-// result stands in any case, so the wait is bounded, and ends if too few owners are left. Those that have just
-// disconnected get their grace period, and then time to fetch the rows, because this node may have been paused.
+// wait is bounded, and ends if too few owners are left. Those that have just disconnected get their grace period, and
+// then time to fetch the rows, because this node may have been paused. The result then stands, since an error would
+// lose what a pop has removed. Only a Strict node reports a write as uncertain.
 //
 // A flush waits the other way, for the home site's coordinator, if a rule sends reads there. They leave from any node,
 // so they could overtake it.
@@ -39,10 +41,14 @@ func (c *confirmer) start(p *operation) step {
 	}
 	rep := c.replicaOf(p.op.Partition)
 	if rep == nil || c.sites.namesOnlyHomeKeys(p.op) { // the reads go there too
-		return c.expire(p)
+		return p.finish(p.result)
 	}
-	x := &confirmation{until: c.now + c.cfg.Timeout/2, latest: c.now + 2*c.cfg.Timeout, own: 1}
-	x.dots = c.storedDots(&rep.Clock, c.sites.followedKeys(p.op))
+	dots, size := c.storedDots(&rep.Clock, c.sites.followedKeys(p.op))
+	arrival := c.now + c.cfg.Travel.Time(min(size, wire.MaxRow))
+	x := &confirmation{dots: dots, until: arrival + c.cfg.Timeout/2, latest: arrival + 2*c.cfg.Timeout, own: 1}
+	if c.cfg.Strict {
+		x.until = x.latest
+	}
 	if w := p.far.awaited; w != nil && len(w.keys) > 0 && !c.canStore(w) {
 		x.own = 0
 		for _, k := range w.keys {
@@ -53,13 +59,15 @@ func (c *confirmer) start(p *operation) step {
 	return c.progress(p)
 }
 
-// storedDots returns the dots of this node's clock by which another owner shows that it has the rows of some keys. A
-// row's vector is not enough, because it may end with the dot of another key of a transaction.
-func (c *confirmer) storedDots(clock *causal.Clock, keys *namedKeys) causal.Clock {
+// storedDots returns the dots of this node's clock by which another owner shows that it has the rows of some keys, and
+// the size of those rows. A row's vector is not enough, because it may end with the dot of another key of a
+// transaction.
+func (c *confirmer) storedDots(clock *causal.Clock, keys *namedKeys) (dots causal.Clock, size int) {
 	var listed []causal.Dot
 	var unlisted causal.Vector // covers the elements of large collections
 	for _, key := range keys.list {
 		row, _ := c.store.Look(keys.slot.WithKey(key)) // a corrupt row has no vector
+		size += row.Size()
 		listed = append(listed, row.Vector...)
 		for i := range row.Versions {
 			listed = append(listed, row.Versions[i].Dot)
@@ -68,13 +76,13 @@ func (c *confirmer) storedDots(clock *causal.Clock, keys *namedKeys) causal.Cloc
 			unlisted = unlisted.Join(row.Vector)
 		}
 	}
-	dots := clock.Within(unlisted)
+	dots = clock.Within(unlisted)
 	for _, d := range listed {
 		if clock.Contains(d) {
 			dots.Add(d)
 		}
 	}
-	return dots
+	return dots, size
 }
 
 func (c *confirmer) startFlush(p *operation) step {
@@ -108,9 +116,12 @@ func (c *confirmer) progress(p *operation) step {
 	x, part := p.far.confirming, p.op.Partition
 	reconnecting := c.view.inGracePeriod(p.owners)
 	if reconnecting {
-		x.until = min(c.now+c.cfg.Timeout/2, x.latest)
+		x.until = min(max(x.until, c.now+c.cfg.Timeout/2), x.latest)
 	}
-	if x.dots.IsZero() || x.own+len(x.have) >= quorum(c.cfg.W, p.owners) || c.now >= x.until {
+	switch {
+	case x.dots.IsZero() || x.own+len(x.have) >= quorum(c.cfg.W, p.owners):
+		return p.finish(p.result)
+	case c.now >= x.until:
 		return c.expire(p)
 	}
 	for _, owner := range p.owners {
@@ -174,4 +185,13 @@ func (c *confirmer) onDown(p *operation, peer ring.NodeID) step {
 
 func (c *confirmer) hedge(*operation) {}
 
-func (c *confirmer) expire(p *operation) step { return p.finish(p.result) }
+const errOnlyAtHome = "UNCERTAIN the home site has run this command, but too few owners in this site have its " +
+	"writes, so reads here may miss them"
+
+func (c *confirmer) expire(p *operation) step {
+	writes := p.op.Code.Write() && p.op.Code != types.Watch && p.result.Status == wire.OK
+	if c.cfg.Strict && writes && c.sites.isFar(p.forward.target) {
+		return p.finish(wire.Result{Status: wire.Uncertain, Err: errOnlyAtHome})
+	}
+	return p.finish(p.result)
+}

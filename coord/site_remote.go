@@ -263,6 +263,12 @@ func (r *remoteCaller) namesLocalKey(op *wire.Op) bool {
 	return !r.sites.namesOnlyHomeKeys(op) && !slices.ContainsFunc(r.ring.OwnersOf(op.Partition), r.sites.isFar)
 }
 
+// cannotKeep reports whether an operation writes keys that this site reads by itself, and has too few nodes to store.
+// A later read quorum here would miss the write.
+func (m *Machine) cannotKeep(op *wire.Op) bool {
+	return op.Code.Write() && m.Remote.namesLocalKey(op) && !m.View.canWrite(op, m.ring.OwnersOf(op.Partition))
+}
+
 // sentHome sends an operation to the home site, keeps it until there is one, or refuses it. It reports false, having
 // done nothing, if the operation runs here.
 func (m *Machine) sentHome(op *wire.Op, o origin) bool {
@@ -278,6 +284,8 @@ func (m *Machine) sentHome(op *wire.Op, o origin) bool {
 	case r.kind == routeThere && !keepsOrder(op) && m.Remote.namesLocalKey(op):
 		op.AtHome = true
 		m.reroute(op, o, stepRestart, 0)
+	case r.kind == routeThere && m.cannotKeep(op):
+		return false // coordinateWrite waits or refuses, as for a local write
 	case r.kind == routeThere && m.mustCatchUp(op, &o):
 		m.advance(m.begin(op, o), stepCatchUp)
 	case r.kind == routeThere:

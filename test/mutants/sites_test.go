@@ -43,6 +43,21 @@ var siteMutants = []mutant{
 		"./test/sim", "TestAnOwnerThatLacksTheRowOfAReplyIsSentIt",
 	},
 	{
+		"a home write leaves a site that cannot store it", "coord/site_remote.go",
+		"m.cannotKeep(op):", "false:",
+		"./test/sim", "TestAHomeWriteNeedsAWriteQuorumInItsOwnSite",
+	},
+	{
+		"a strict node acknowledges a home write that its site lacks", "coord/site_confirm.go",
+		"c.cfg.Strict && writes &&", "false && writes &&",
+		"./test/sim", "TestAReplyDoesNotAwaitOwnersThatStayAway",
+	},
+	{
+		"a large value has no extra time to reach the other owners of its site", "coord/site_confirm.go",
+		"size += row.Size()", "",
+		"./test/sim", "TestALargeHomeCommandHasTimeForASecondTrip",
+	},
+	{
 		"rows are sent to a node without a replica", "coord/site_follow.go",
 		" && slices.Contains(f.sites.whole.OwnersOf(p), peer)", "",
 		"./test/sim", "TestNoRowIsSentToANodeWithoutAReplica",

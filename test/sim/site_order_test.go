@@ -416,17 +416,37 @@ func TestAReplyAwaitsTheOwnersThatAreReconnecting(t *testing.T) {
 	})
 }
 
+// The two other owners could return and form a read quorum, so a strict node must not acknowledge the pop.
 func TestAReplyDoesNotAwaitOwnersThatStayAway(t *testing.T) {
-	h, _, away := twoSites(t, ring.ByCommand, func(c *Config) { c.waits = true })
-	h.finish(away[1], h.command("rpush", "job"))
-	pop := h.command("lpop")
-	h.start(away[0], pop)
-	h.advance(h.now + int64(h.cfg.distance))
-	h.part(away[0], away[1], 20_000)
-	h.part(away[0], away[2], 20_000)
-	h.advance(h.now + h.cfg.timeout)
-	if !pop.done || string(pop.result.Value) != "job" {
-		t.Fatalf("LPOP is done: %v, with %+v", pop.done, pop.result)
+	for strict, want := range map[bool]wire.Status{false: wire.OK, true: wire.Uncertain} {
+		h, _, away := twoSites(t, ring.ByCommand, func(c *Config) { c.waits, c.strict = true, strict })
+		h.finish(away[1], h.command("rpush", "first", "second"))
+		pop := h.command("lpop")
+		h.start(away[0], pop)
+		h.advance(h.now + int64(h.cfg.distance))
+		h.part(away[0], away[1], 20_000)
+		h.part(away[0], away[2], 20_000)
+		h.advance(h.now + h.cfg.timeout)
+		if !pop.done || pop.result.Status != want {
+			t.Errorf("strict: %v; LPOP is done: %v, with %+v", strict, pop.done, pop.result)
+		}
+	}
+}
+
+// Under a home rule, the site reads nothing by itself, so it needs no copy.
+func TestAHomeWriteNeedsAWriteQuorumInItsOwnSite(t *testing.T) {
+	for place, want := range map[ring.Place]wire.Status{ring.ByCommand: wire.NoReplicas, ring.AlwaysHome: wire.OK} {
+		h, home, away := twoSites(t, place, func(c *Config) { c.waits, c.strict = true, false })
+		h.finish(away[1], h.command("rpush", "job"))
+		h.separate(20_000, away[1], away[2])
+		h.advance(h.now + 3000)
+		pop := h.command("lpop")
+		h.start(away[0], pop)
+		h.until("the pop is answered", func() bool { return pop.done })
+		left := h.finish(home[0], h.command("llen")).result.Int
+		if pop.result.Status != want || (left == 0) != (want == wire.OK) {
+			t.Errorf("with the rule %v, LPOP returned %+v, and left %d elements", place, pop.result, left)
+		}
 	}
 }
 
