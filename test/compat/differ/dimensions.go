@@ -15,7 +15,7 @@ var dimensions = []dimension{
 	{name: "values", options: []option{
 		{"small", 2, func(s *scenario) { s.values = valueForm{elements: 5} }},
 		{"large", 3, func(s *scenario) { s.values = valueForm{elements: 150, stringBytes: 5 << 10} }},
-		{"paged", 2, func(s *scenario) { s.values = valueForm{elements: 600, padding: 80, onDisk: true} }},
+		{"paged", 2, func(s *scenario) { s.values = valueForm{elements: 600, padding: 80, heavy: true, onDisk: true} }},
 		{"patched", 2, func(s *scenario) { s.values = valueForm{stringBytes: 40 << 10, patched: true, onDisk: true} }},
 		{"disk", 1, func(s *scenario) { s.values = valueForm{elements: 5, onDisk: true} }},
 	}},

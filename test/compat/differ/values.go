@@ -12,6 +12,7 @@ type valueForm struct {
 	padding     int  // bytes added to each element
 	stringBytes int  // of a string
 	patched     bool // strings are changed in place
+	heavy       bool // a program with lowered thresholds writes whole collections outside the tick
 	onDisk      bool // checkpoints move the values to disk
 }
 

@@ -46,7 +46,13 @@ func (t *trial) mayAbort(w watching) bool {
 		elections, _ := t.cluster.sum(electionsField) // without the number, nothing is excused
 		disturbed = elections > t.elections
 	}
-	return w.excused || w.missing && (disturbed || t.congested) || t.blameEviction(w.keys)
+	return w.excused || w.missing && (disturbed || t.adoptsClocks()) || t.blameEviction(w.keys)
+}
+
+// adoptsClocks reports whether a healthy coordinator may learn of dots only from another site's clock or log: those of
+// copies that were left out, and those that the write of a heavy collection has skipped.
+func (t *trial) adoptsClocks() bool {
+	return t.congested || t.otherNodes > 0 && !t.strong && t.values.heavy
 }
 
 // noteEvictions records the keys that an eviction has removed. A strong database keeps no record of them.
