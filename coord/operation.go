@@ -68,6 +68,8 @@ type origin struct {
 	finishing  bool        // its transaction may finish in this site; see sites.handsOver
 	keys       *namedKeys  // of a request from another site; see follower
 
+	flushed *causal.Clock // what flushes have dropped at the owners that answered its catch-up read; nil: nothing
+
 	claim     *slotClaim // under which the request waits for locks, or passes them; nil: none
 	long      longState
 	diskWaits uint8 // see maxDiskWaits

@@ -25,6 +25,7 @@ func (r *reader) merge(p *operation, it *wire.Message) step {
 	if rep == nil {
 		return p.yield()
 	}
+	p.noteFlushes(it)
 	in := rowsIn(it)
 	own, err := r.eval.rowsOf(p)
 	switch {

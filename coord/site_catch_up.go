@@ -1,6 +1,9 @@
 package coord
 
-import "shoal/internal/wire"
+import (
+	"shoal/internal/causal"
+	"shoal/internal/wire"
+)
 
 // A command that goes home follows the rows of the node that sends it; see follower. That node may have missed a write
 // that its site has acknowledged, as while it was down. So it first reads a quorum of its own site, like a coordinator
@@ -29,6 +32,18 @@ func (d *decider) catchUp(p *operation) step {
 		return p.caughtUp()
 	}
 	return p.readQuorum(rows.digest())
+}
+
+// noteFlushes keeps the flushes that an owner reports in that round. The round removes their values from the rows, but
+// the flushes themselves reach this node only by sync.
+func (p *operation) noteFlushes(answer *wire.Message) {
+	if !p.far.catchingUp || !answer.Has(wire.FlagFlushed) {
+		return
+	}
+	if p.origin.flushed == nil {
+		p.origin.flushed = &causal.Clock{}
+	}
+	p.origin.flushed.Union(answer.Clock)
 }
 
 // caughtUp routes the request again, since the home site may have changed during the round.

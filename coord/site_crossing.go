@@ -52,7 +52,7 @@ func (x *crossing) send(op *wire.Op, rows *rowSet) {
 }
 
 // sendFlush sends a range tombstone that this node has stored, even on a congested link. It leaves no rows, so a
-// follower could not ask for it.
+// follower could get it only with the partition's whole backlog.
 func (x *crossing) sendFlush(p ring.Partition, f *flushState) {
 	for to := range x.receivers(p) {
 		x.Stats.CopiesCrossed++

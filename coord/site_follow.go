@@ -12,10 +12,10 @@ import (
 )
 
 // follower keeps the order between a site's own commands and those that it sends to the home site, and handles
-// phaseFollow. A request that goes home follows a wire.MsgFollows with the vectors of its keys' rows, and so does its
-// result. The receiver goes on once it has those writes. Their copies went ahead on the same connection, so it usually
-// has; but a large copy is overtaken, and one may have been lost or left out. An owner that relays the request to
-// its site's coordinator takes the same steps with that one.
+// phaseFollow. A request that goes home follows a wire.MsgFollows with the vectors of its keys' rows and the flushes of
+// its partition, and so does its result. The receiver goes on once it has those writes. Their copies went ahead on the
+// same connection, so it usually has; but a large copy is overtaken, and one may have been lost or left out. An owner
+// that relays the request to its site's coordinator takes the same steps with that one.
 //
 // So the home site runs a command on its site's earlier writes, and that site has the command's writes when the client
 // gets the reply. After a bounded wait, a request is refused, and a result is delivered without its writes.
@@ -46,6 +46,8 @@ type awaitedWrites struct {
 	large bool // the rows should not be requested whole
 	until int64
 
+	flushed *causal.Clock // what the peer's flushes have dropped; nil once this node has them all
+
 	unreadable bool // this node cannot store the writes to one of the keys, because its row is corrupt
 }
 
@@ -53,6 +55,8 @@ type awaitedWrites struct {
 type namedKeys struct {
 	slot wire.Ref // without a key
 	list [][]byte
+
+	flushed *causal.Clock // see origin.flushed
 }
 
 // maxFollowedKeys bounds the keys of one operation whose order is kept.
@@ -79,9 +83,11 @@ func (s *sites) followedKeys(op *wire.Op) *namedKeys {
 	return keys
 }
 
-// announce tells a peer which writes to some keys precede the next message with an ID.
+// announce tells a peer which writes to some keys precede the next message with an ID. Flushes are among them, but
+// leave no trace in a row.
 func (f *follower) announce(to ring.NodeID, id uint64, keys *namedKeys, flags wire.Flags) {
-	if f.replicaOf(keys.slot.Partition) == nil {
+	rep := f.replicaOf(keys.slot.Partition)
+	if rep == nil {
 		return
 	}
 	var list []wire.KeyVector
@@ -91,7 +97,11 @@ func (f *follower) announce(to ring.NodeID, id uint64, keys *namedKeys, flags wi
 			list, size = append(list, wire.KeyVector{Key: key, Vector: row.Vector}), size+row.Size()
 		}
 	}
-	if list == nil {
+	flushed := rep.Flushed.Clone()
+	if keys.flushed != nil {
+		flushed.Union(keys.flushed)
+	}
+	if list == nil && flushed.IsZero() {
 		return
 	}
 	if size <= f.cfg.OfferBytes && f.isCongested(to, keys.slot.Partition) {
@@ -100,6 +110,9 @@ func (f *follower) announce(to ring.NodeID, id uint64, keys *namedKeys, flags wi
 	it := f.out.send(to, wire.MsgFollows, id)
 	it.Flags, it.Partition, it.Slot = flags, keys.slot.Partition, keys.slot.Slot
 	it.Digest, it.Blob = uint64(size), wire.AppendKeyVectors(nil, list)
+	if !flushed.IsZero() {
+		it.Flags, it.Clock = flags|wire.FlagFlushed, new(flushed)
+	}
 }
 
 // isCongested reports whether a peer is an owner in another site, for which copies are left out now.
@@ -129,6 +142,9 @@ func (f *follower) onFollows(from ring.NodeID, it *wire.Message) {
 	w := &awaitedWrites{
 		from: from, slot: it.Ref().WithKey(nil), keys: keys, large: travel > 0, until: f.now + f.cfg.Timeout + travel,
 	}
+	if it.Has(wire.FlagFlushed) {
+		w.flushed = it.Clock
+	}
 	if f.arrived(w) || len(f.announced) >= f.cfg.MaxPending {
 		return
 	}
@@ -142,9 +158,12 @@ func (f *follower) onFollows(from ring.NodeID, it *wire.Message) {
 	f.announced[followedMessage{from, it.ID, it.Flags & wire.FlagOfResult}] = w
 }
 
-// arrived removes the keys whose writes this node has, and reports whether none is left.
+// arrived removes the keys and the flushes that this node has, and reports whether nothing is left.
 func (f *follower) arrived(w *awaitedWrites) bool {
 	rep := f.replicaOf(w.slot.Partition)
+	if w.flushed != nil && (rep == nil || rep.Flushed.Covers(w.flushed)) {
+		w.flushed = nil
+	}
 	w.keys = slices.DeleteFunc(w.keys, func(k wire.KeyVector) bool {
 		if rep == nil || rep.Clock.CoversVector(k.Vector) { // the row may be on disk
 			return true
@@ -155,7 +174,7 @@ func (f *follower) arrived(w *awaitedWrites) bool {
 		w.unreadable = w.unreadable || err != nil
 		return err == nil && !slices.ContainsFunc(k.Vector, missing)
 	})
-	return len(w.keys) == 0
+	return len(w.keys) == 0 && w.flushed == nil
 }
 
 // canStore reports whether this node can store the awaited writes. Otherwise it only passes their copies on.
@@ -208,7 +227,7 @@ func (f *follower) progress(p *operation) step {
 	if f.givesUp(p) || f.arrived(w) || !f.canStore(w) { // the confirmer asks the other owners for the rest
 		return f.expire(p)
 	}
-	if w.large && f.buffer.Fetch != nil {
+	if (w.large || w.flushed != nil) && f.buffer.Fetch != nil {
 		f.buffer.Fetch(f.now, w.slot.Partition, w.from)
 	}
 	f.out.prolong(p)

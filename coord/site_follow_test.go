@@ -3,6 +3,7 @@ package coord
 import (
 	"testing"
 
+	"shoal/internal/causal"
 	"shoal/internal/wire"
 )
 
@@ -15,5 +16,19 @@ func TestAnAnnouncementOfWritesThatHaveArrivedReadsNoRow(t *testing.T) {
 	x.hand(a, b)
 	if looks, awaited := x.stores[b].looks, len(x.machines[b].follower.announced); looks+awaited > 0 {
 		t.Fatalf("%d lookups, %d announcements kept", looks, awaited)
+	}
+}
+
+// It serves nothing, and gets the flushes only at the end of the sync.
+func TestAReplicaInAFullSyncAwaitsNoFlush(t *testing.T) {
+	for syncing, want := range map[bool]int{false: 1, true: 0} {
+		x := newCluster(t)
+		x.stores[a].Replica(0).Flushed.Add(causal.Dot{Actor: 7, Seq: 1})
+		x.stores[b].Replica(0).Syncing = syncing
+		x.machines[a].follower.announce(x.ids[b], 7, &namedKeys{}, wire.FlagOfResult)
+		x.hand(a, b)
+		if awaited := len(x.machines[b].follower.announced); awaited != want {
+			t.Errorf("in a full sync: %v; %d announcements kept", syncing, awaited)
+		}
 	}
 }

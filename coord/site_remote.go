@@ -155,7 +155,9 @@ func (r *remoteCaller) start(p *operation) step {
 		r.out.extend(p, r.weightOfRepeat(p))
 	}
 	if keepsOrder(p.op) {
-		r.follower.announce(p.forward.target, p.id, r.sites.followedKeys(p.op), 0)
+		keys := r.sites.followedKeys(p.op)
+		keys.flushed = p.origin.flushed
+		r.follower.announce(p.forward.target, p.id, keys, 0)
 	}
 	r.out.sendOp(p.id, p.op, p.origin.deadline, p.forward.target)
 	return stepWait

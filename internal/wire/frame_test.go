@@ -130,6 +130,7 @@ func oneOfEach() []Message {
 		{Kind: MsgFsynced, ID: 4, Blob: someFsyncReport().Encode()},
 		{Kind: MsgFollows, ID: 4, Flags: FlagOfResult,
 			Blob: AppendKeyVectors(nil, []KeyVector{{[]byte("k"), row.Vector}})},
+		{Kind: MsgFollows, ID: 4, Flags: FlagFlushed, Blob: AppendKeyVectors(nil, nil), Clock: clock},
 		{Kind: MsgStrong, Blob: []byte{1, 2, 3}},
 		{Kind: MsgOp, ID: 1, Op: &Op{Code: types.Named("get"), Key: []byte("k"), NoTouch: true}},
 		{Kind: MsgLease, ID: 1 << 40},

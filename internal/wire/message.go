@@ -129,7 +129,7 @@ const (
 	MsgUses // is MsgUsed for several keys: Blob (shipping.Keys)
 	// MsgFollows names the writes that precede the next MsgOp with its ID, or with FlagOfResult the next MsgResult. It
 	// is sent to another site or with FlagRelayed, at feature level 4: ID, Partition, Slot, Digest (the size of the
-	// rows), Blob (AppendKeyVectors).
+	// rows), Blob (AppendKeyVectors); with FlagFlushed, Clock.
 	MsgFollows
 	itemKinds
 )

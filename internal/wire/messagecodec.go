@@ -41,6 +41,9 @@ func (msg *Message) appendBody(b []byte) []byte {
 		b = msg.appendKey(b)
 		b = binary.BigEndian.AppendUint64(b, msg.Digest)
 		b = appendBytes(b, msg.Blob)
+		if msg.Kind == MsgFollows && msg.Has(FlagFlushed) {
+			b = appendSized(b, msg.Clock.Append)
+		}
 	case MsgReadAll:
 		b = msg.appendKeys(b)
 	case MsgWriteAll, MsgHintAll:
@@ -227,6 +230,9 @@ func (r *reader) body(msg *Message) {
 		r.key(msg)
 		msg.Digest = r.uint64()
 		msg.Blob = r.bytes()
+		if msg.Kind == MsgFollows && msg.Has(FlagFlushed) {
+			msg.Clock = r.clock()
+		}
 	case MsgReadAll:
 		msg.Partition, msg.Slot, msg.Digest = r.partition(), r.slot(), r.uint64()
 		for range r.count(1) {

@@ -98,6 +98,26 @@ var siteMutants = []mutant{
 		"./test/sim", "TestAHomeCommandFollowsAFlush",
 	},
 	{
+		"a flush is announced only together with a row", "coord/site_follow.go",
+		"list == nil && flushed.IsZero()", "list == nil",
+		"./test/sim", "TestAHomeCommandIsRefusedUntilItsSitesFlushHasCrossed",
+	},
+	{
+		"a home command overtakes a flush that a cut has held back", "coord/site_follow.go",
+		"len(w.keys) == 0 && w.flushed == nil", "len(w.keys) == 0",
+		"./test/cluster/sites", "TestHomeCommandsFollowTheFlushOfACut",
+	},
+	{
+		"a lost flush waits for the next regular sync", "coord/site_follow.go",
+		"(w.large || w.flushed != nil)", "w.large",
+		"./test/sim", "TestAHomeCommandFetchesAFlushThatWasLost",
+	},
+	{
+		"a home command follows only the flushes of its coordinator", "coord/read_merge.go",
+		"p.noteFlushes(it)", "",
+		"./test/sim", "TestAHomeCommandFollowsAFlushThatItsCoordinatorMissed",
+	},
+	{
 		"a home command gives up on a slow link after one deadline", "coord/site_follow.go",
 		"followPatience = linkPatience - 2", "followPatience = 0",
 		"./test/sim", "TestAHomeCommandAwaitsItsSitesWriteOnASlowLink",

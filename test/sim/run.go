@@ -165,6 +165,8 @@ func (w *World) whyNotConverged() string {
 		return "a row is corrupt"
 	case !w.oracle.equal() || w.oracle.partlyReplaced():
 		return "replicas differ"
+	case !w.sameFlushes():
+		return "the flushes of replicas differ"
 	case w.hintsLeft() > 0:
 		return "hints are left"
 	}
@@ -184,6 +186,22 @@ func (w *World) noneBehind() bool {
 				if !w.nodes[i].disk.live[p].Clock.CoversVector(w.nodes[j].disk.live[p].Watermark) {
 					return false
 				}
+			}
+		}
+	}
+	return true
+}
+
+// sameFlushes reports whether all owners have dropped the same dots. A home command waits for that, even if the rows
+// are the same.
+func (w *World) sameFlushes() bool {
+	m := w.newest()
+	for p := range m.Q {
+		owners := m.OwnersOf(ring.Partition(p))
+		first := w.nodes[w.byID(owners[0])].disk.live[p]
+		for _, other := range owners[1:] {
+			if !w.nodes[w.byID(other)].disk.live[p].Flushed.Equal(&first.Flushed) {
+				return false
 			}
 		}
 	}

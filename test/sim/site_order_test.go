@@ -79,18 +79,6 @@ func TestHomeCommandsFollowEachKeyOfATransaction(t *testing.T) {
 	}
 }
 
-func TestAHomeCommandFollowsAFlush(t *testing.T) {
-	h, _, away := twoSites(t, ring.ByCommand)
-	h.finish(away[1], h.command("rpush", "job"))
-	h.advance(h.now + 500)
-	h.onCongestedLink(func() {
-		h.do(away[1], wire.OpFlush)
-		if popped := h.finish(away[1], h.command("lpop")).result; popped.Status != wire.OK || len(popped.Value) > 0 {
-			t.Fatalf("LPOP returned %+v", popped)
-		}
-	})
-}
-
 // The row's vector ends with the dot of the transaction's other key, which this site has not fetched.
 func TestOneKeyOfATransactionIsConfirmedByAQuorum(t *testing.T) {
 	h, home, away := twoSites(t, ring.ByCommand, func(c *Config) { c.keys, c.clients, c.pairs = 2, 1, true })

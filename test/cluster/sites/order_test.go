@@ -158,6 +158,47 @@ func TestHomeCommandsFollowTheWritesOfACutWhileTheLinksReturn(t *testing.T) {
 	})
 }
 
+// The backlog before the flush keeps it from crossing as soon as the link is back.
+func TestHomeCommandsFollowTheFlushOfACut(t *testing.T) {
+	const queues, backlog = 12, 400
+	InTwoSites(t, func(t *testing.T, x *WAN) {
+		c := x.Sites["us"][0].Client(Patient)
+		for q := range queues {
+			Want(t, c, 5, "RPUSH", q, "a", "b", "c", "d", "e")
+		}
+		time.Sleep(time.Second)
+		x.CutOff("us")
+		time.Sleep(6 * time.Second)
+		for q := range queues {
+			for i := range backlog {
+				Do(t, c, "SET", fmt.Sprintf("{%d}%d", q, i), i)
+			}
+		}
+		Want(t, c, "OK", "FLUSHALL")
+		x.Net.HealAll()
+		var workers sync.WaitGroup
+		for q := range queues {
+			workers.Go(func() {
+				if length, err := lengthAtHome(c, strconv.Itoa(q)); length != 0 || err != nil {
+					t.Errorf("list %d has %d elements: %v", q, length, err)
+				}
+			})
+		}
+		workers.Wait()
+	})
+}
+
+// lengthAtHome returns the length that a script finds as soon as it can run.
+func lengthAtHome(c *redis.Client, key string) (int64, error) {
+	for limit := time.Now().Add(30 * time.Second); ; time.Sleep(20 * time.Millisecond) {
+		length, err := c.Eval(Background, "return redis.call('LLEN', KEYS[1])", []string{key}).Int64()
+		refused := redis.HasErrorPrefix(err, "NOREPLICAS") || redis.HasErrorPrefix(err, "TRYAGAIN")
+		if !refused || time.Now().After(limit) {
+			return length, err
+		}
+	}
+}
+
 // popAtHome pops a few elements with a script as soon as it can, and checks the length that it and the next read find.
 func popAtHome(t *testing.T, c *redis.Client, key string, length int64) {
 	const script = "redis.call('LPOP', KEYS[1]) return redis.call('LLEN', KEYS[1])"
