@@ -178,6 +178,8 @@ func (m *Machine) coordinateWrite(op *wire.Op, o origin, elected bool) {
 		m.deliver(o, m.View.unavailable(op, owners))
 	case !elected && preferred != m.cfg.Self && !o.handedOver:
 		m.reroute(op, o, stepHandOver, preferred)
+	case op.Code == wire.OpFlush && m.Remote.delaysFlush(op.Partition):
+		m.awaitHome(op, o)
 	case op.Code == wire.OpFlush:
 		m.advance(m.begin(op, o), stepClocks)
 	case m.Eval.runsAsGroup(op):

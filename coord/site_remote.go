@@ -71,10 +71,33 @@ func (r *remoteCaller) routeToHomeOwners(p ring.Partition, turn int) route {
 	case to != 0:
 		return route{kind: routeThere, to: r.election.pathThrough(p, to)}
 	}
-	if r.view.inGracePeriod(owners) || r.now < s.started+connectPatience*r.cfg.Timeout {
+	if r.expectsConnection(owners) {
 		return route{kind: routeWait}
 	}
 	return route{}
+}
+
+// expectsConnection reports whether owners that cannot be reached are worth waiting for: this node has just started, or
+// one has just disconnected.
+func (r *remoteCaller) expectsConnection(owners []ring.NodeID) bool {
+	return r.view.inGracePeriod(owners) || r.now < r.sites.started+connectPatience*r.cfg.Timeout
+}
+
+// delaysFlush reports whether a flush waits for a connection to the home site. Other nodes have theirs, so a read under
+// a home rule would overtake a flush that was not sent.
+func (r *remoteCaller) delaysFlush(p ring.Partition) bool {
+	owners := r.sites.homeOwners(p)
+	if owners == nil || !r.sites.readsAtHome() {
+		return false
+	}
+	return r.election.coordinatorAmong(p, owners, 0) == 0 && r.expectsConnection(owners)
+}
+
+// awaitHome keeps a request until the home site may be reachable.
+func (m *Machine) awaitHome(op *wire.Op, o origin) {
+	p := m.begin(op, o)
+	m.out.prolong(p)
+	m.advance(p, stepPark)
 }
 
 // refusal is the result of an operation that needs the home site while there is none.
@@ -301,9 +324,7 @@ func (m *Machine) sentHome(op *wire.Op, o origin) bool {
 	case m.sites.isFar(o.from): // its site decides what to do without a home
 		m.out.refuse(o)
 	case r.kind == routeWait:
-		p := m.begin(op, o)
-		m.out.prolong(p)
-		m.advance(p, stepPark)
+		m.awaitHome(op, o)
 	case class == types.PrefersHome && (!m.cfg.Strict || op.Code == types.Drop):
 		return false
 	default:

@@ -98,6 +98,16 @@ var siteMutants = []mutant{
 		"./test/sim", "TestAHomeCommandFollowsAFlush",
 	},
 	{
+		"a node that has just started flushes without the home site", "coord/site_remote.go",
+		"== 0 && r.expectsConnection(owners)", "== 0 && false",
+		"./test/sim", "TestAFlushAwaitsTheFirstConnectionToTheHomeSite",
+	},
+	{
+		"a flush waits for a home site that is cut off", "coord/site_remote.go",
+		"== 0 && r.expectsConnection(owners)", "== 0",
+		"./test/sim", "TestAFlushAwaitsTheFirstConnectionToTheHomeSite",
+	},
+	{
 		"a flush is announced only together with a row", "coord/site_follow.go",
 		"list == nil && flushed.IsZero()", "list == nil",
 		"./test/sim", "TestAHomeCommandIsRefusedUntilItsSitesFlushHasCrossed",

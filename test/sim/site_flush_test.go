@@ -102,3 +102,22 @@ func TestAHomeCommandFollowsAFlushThatItsCoordinatorMissed(t *testing.T) {
 		}
 	})
 }
+
+// The other nodes are connected to the home site, and send their reads there themselves.
+func TestAFlushAwaitsTheFirstConnectionToTheHomeSite(t *testing.T) {
+	for _, unconnected := range []int64{1500, 60_000} {
+		h, home, away := twoSites(t, ring.AlwaysHome, func(c *Config) { c.waits = true })
+		h.finish(away[1], h.command("rpush", "job"))
+		for _, owner := range home {
+			h.part(away[0], owner, unconnected)
+		}
+		h.crash(away[0], false)
+		h.advance(h.now + 1000)
+		flush := h.begin(away[0], wire.OpFlush)
+		h.until("the flush is answered", func() bool { return flush.done })
+		length := h.finish(away[1], h.command("llen")).result.Int
+		if isCut := unconnected > 10*h.cfg.timeout; flush.result.Status != wire.OK || length != 0 && !isCut {
+			t.Errorf("cut of %d ms: the flush returned %+v, and LLEN then %d", unconnected, flush.result, length)
+		}
+	}
+}
