@@ -93,6 +93,7 @@ type peerSync struct {
 	site       ring.SiteID // of the peer
 	gainedAt   int64       // when an answer last brought something
 	fullSyncAt int64       // when the peer was last known to be in a full sync; see NoteFullSyncs
+	recovering bool        // none of its answers since then was in sync
 	remote     farSync
 }
 

@@ -25,8 +25,12 @@ func (m *Syncer) refuse(from ring.NodeID, msg *wire.Message, rep *causal.Replica
 	if rep.Partial() {
 		return
 	}
+	flags := wire.FlagRefused
+	if m.InSync(msg.Partition) { // see isRecovering
+		flags |= wire.FlagInSync
+	}
 	m.out = append(m.out, Out{To: from, Msg: wire.Message{
-		Kind: wire.MsgSynced, Flags: wire.FlagRefused, ID: msg.ID, Partition: msg.Partition, ActorID: rep.ActorID,
+		Kind: wire.MsgSynced, Flags: flags, ID: msg.ID, Partition: msg.Partition, ActorID: rep.ActorID,
 		Watermark: rep.Watermark,
 		Repair:    m.durable(msg.Partition),
 	}})

@@ -20,6 +20,9 @@ const (
 	farPatience = 15
 	// turnPatience is how long no full sync from another site begins after one in this site, in units of Retry.
 	turnPatience = 2
+	// recoveryPatience is how long the next full sync in a site waits for the owner that has ended one to be in sync
+	// again, in units of Retry. That may never happen, as while another owner is down.
+	recoveryPatience = 30
 )
 
 // farSync is the part of a peerSync with a node in another site.
@@ -163,7 +166,7 @@ func (m *Syncer) awaitsTurn(now int64, e *peerSync, watermark causal.Vector) boo
 		has := m.peers.Durable(p, o)
 		switch {
 		case !m.up[o]:
-		case m.peers.inFullSync != nil && m.peers.inFullSync(p, o):
+		case m.peers.inFullSync != nil && m.peers.inFullSync(p, o), m.isRecovering(now, p, o):
 			return true
 		case has == nil:
 		case e.far && has.CoversVector(watermark), !e.far && later && o != e.peer && !has.CoversVector(watermark):
@@ -182,9 +185,16 @@ func (m *Syncer) NoteFullSyncs(now int64, peer ring.NodeID) {
 	for i := range m.syncs {
 		p := ring.Partition(i)
 		if e := m.syncWith(p, peer); e != nil && !e.far && m.peers.inFullSync(p, peer) {
-			e.fullSyncAt = now
+			e.fullSyncAt, e.recovering = now, true
 		}
 	}
+}
+
+// isRecovering reports whether an owner has ended a full sync, and has yet to answer as one that is in sync. It does
+// not vote until then, and needs this replica to get there.
+func (m *Syncer) isRecovering(now int64, p ring.Partition, owner ring.NodeID) bool {
+	e := m.syncWith(p, owner)
+	return e != nil && e.recovering && now < e.fullSyncAt+recoveryPatience*m.cfg.Retry
 }
 
 // betweenTurns reports whether an owner in this site has just ended a full sync. This node may then know neither that

@@ -108,6 +108,21 @@ var siteMutants = []mutant{
 		"./test/sim", "TestAFlushAwaitsTheFirstConnectionToTheHomeSite",
 	},
 	{
+		"a full sync begins before the previous owner is in sync", "antientropy/sync_far.go",
+		", m.isRecovering(now, p, o)", "",
+		"./test/sim", "TestAFullSyncAwaitsTheOwnerThatHasEndedOne",
+	},
+	{
+		"a refusal does not say that its owner is in sync", "antientropy/sync_behind.go",
+		"if m.InSync(msg.Partition) {", "if false {",
+		"./test/sim", "TestAFullSyncAwaitsTheOwnerThatHasEndedOne",
+	},
+	{
+		"a full sync waits for the previous owner without a bound", "antientropy/sync_far.go",
+		" && now < e.fullSyncAt+recoveryPatience*m.cfg.Retry", "",
+		"./test/sim", "TestAFullSyncDoesNotAwaitAnotherOwnerForever",
+	},
+	{
 		"a flush is announced only together with a row", "coord/site_follow.go",
 		"list == nil && flushed.IsZero()", "list == nil",
 		"./test/sim", "TestAHomeCommandIsRefusedUntilItsSitesFlushHasCrossed",
