@@ -93,7 +93,6 @@ type peerSync struct {
 	site       ring.SiteID // of the peer
 	gainedAt   int64       // when an answer last brought something
 	fullSyncAt int64       // when the peer was last known to be in a full sync; see NoteFullSyncs
-	recovering bool        // none of its answers since then was in sync
 	remote     farSync
 }
 
@@ -124,6 +123,7 @@ type Syncer struct {
 	up         map[ring.NodeID]bool
 	syncs      [][]peerSync // by partition; empty for partitions not assigned to this node
 	inSync     []bool
+	intact     []bool // the replica's last full sync is known to follow no loss; see onlyMissedACut
 	isCurrent  []bool // by partition: Current has been true since the last event that can end it
 	reporters  []reporter
 	quietUntil int64 // no sync is due before then
@@ -167,8 +167,8 @@ func (m *Syncer) SetRate(share, of int) { m.maxOpen = max(1, m.cfg.MaxInFlight*s
 // PeerClocks returns what syncs have revealed about the other owners. Other state machines read it and may add to it.
 func (m *Syncer) PeerClocks() *PeerClocks { return m.peers }
 
-// InSync reports whether this node's replica may answer a read on its own: it has every write that was acknowledged
-// before it took its current actor ID.
+// InSync reports whether this node's replica counts toward R and votes: it cannot have forgotten a write that it has
+// acknowledged.
 func (m *Syncer) InSync(p ring.Partition) bool { return int(p) < len(m.inSync) && m.inSync[p] }
 
 // Current reports whether this node's replica has synced from every connected owner in its site since that owner
@@ -215,7 +215,7 @@ func (m *Syncer) Install(now int64, r *ring.Map, trusted func(ring.Partition) bo
 		m.booted = now
 	}
 	m.ring, m.syncs, m.inSync, m.asked = r, make([][]peerSync, r.Q), make([]bool, r.Q), 0
-	m.isCurrent, m.quietUntil = make([]bool, r.Q), 0
+	m.isCurrent, m.intact, m.quietUntil = make([]bool, r.Q), make([]bool, r.Q), 0
 	m.site, m.farAwaited = r.SiteOf(m.cfg.Self), r.Next != nil || r.Sites().Move.Active()
 	m.peers.install(r)
 	m.Succession.install(r, m.cfg.Self)

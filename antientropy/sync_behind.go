@@ -25,12 +25,8 @@ func (m *Syncer) refuse(from ring.NodeID, msg *wire.Message, rep *causal.Replica
 	if rep.Partial() {
 		return
 	}
-	flags := wire.FlagRefused
-	if m.InSync(msg.Partition) { // see isRecovering
-		flags |= wire.FlagInSync
-	}
 	m.out = append(m.out, Out{To: from, Msg: wire.Message{
-		Kind: wire.MsgSynced, Flags: flags, ID: msg.ID, Partition: msg.Partition, ActorID: rep.ActorID,
+		Kind: wire.MsgSynced, Flags: wire.FlagRefused, ID: msg.ID, Partition: msg.Partition, ActorID: rep.ActorID,
 		Watermark: rep.Watermark,
 		Repair:    m.durable(msg.Partition),
 	}})
@@ -48,6 +44,7 @@ func (m *Syncer) fallBehind(now int64, e *peerSync, rep *causal.Replica, waterma
 	e.due = now + m.cfg.Retry
 	if len(m.lags) < maxLags && !m.awaitsTurn(now, e, watermark) {
 		m.lags = append(m.lags, x)
+		m.intact[e.partition] = m.onlyMissedACut(e)
 	}
 }
 
@@ -59,12 +56,13 @@ func (m *Syncer) TakeLags() []Lag {
 }
 
 // Restart marks a replica as not in sync, at the start or end of a full sync. Earlier incremental syncs no longer
-// count.
+// count. An intact replica is in sync again at the end.
 func (m *Syncer) Restart(now int64, p ring.Partition) {
 	if int(p) >= len(m.syncs) {
 		return
 	}
-	m.inSync[p], m.isCurrent[p], m.quietUntil = false, false, 0
+	m.inSync[p] = m.intact[p] && !m.inFullSync(p)
+	m.isCurrent[p], m.quietUntil = false, 0
 	for i := range m.syncs[p] {
 		e := &m.syncs[p][i]
 		m.close(e)

@@ -75,9 +75,6 @@ func (m *Syncer) onSynced(now int64, from ring.NodeID, msg *wire.Message) {
 		return
 	}
 	m.close(e)
-	if msg.Has(wire.FlagInSync) {
-		e.recovering = false
-	}
 	rep := m.store.Replica(msg.Partition)
 	if rep == nil || rep.ActorID != e.actor || rep.Partial() {
 		e.due = now

@@ -20,9 +20,6 @@ const (
 	farPatience = 15
 	// turnPatience is how long no full sync from another site begins after one in this site, in units of Retry.
 	turnPatience = 2
-	// recoveryPatience is how long the next full sync in a site waits for the owner that has ended one to be in sync
-	// again, in units of Retry. That may never happen, as while another owner is down.
-	recoveryPatience = 30
 )
 
 // farSync is the part of a peerSync with a node in another site.
@@ -166,7 +163,7 @@ func (m *Syncer) awaitsTurn(now int64, e *peerSync, watermark causal.Vector) boo
 		has := m.peers.Durable(p, o)
 		switch {
 		case !m.up[o]:
-		case m.peers.inFullSync != nil && m.peers.inFullSync(p, o), m.isRecovering(now, p, o):
+		case m.peers.inFullSync != nil && m.peers.inFullSync(p, o):
 			return true
 		case has == nil:
 		case e.far && has.CoversVector(watermark), !e.far && later && o != e.peer && !has.CoversVector(watermark):
@@ -174,6 +171,13 @@ func (m *Syncer) awaitsTurn(now int64, e *peerSync, watermark causal.Vector) boo
 		}
 	}
 	return e.far && (!m.mayFetch(now, e) || m.betweenTurns(now, p))
+}
+
+// onlyMissedACut reports whether a replica is behind a peer because of another site's writes: the peer is in that site,
+// or has had its turn. A full sync merges, so such a replica forgets nothing. If it had to prove that like one that has
+// lost data, it could not while the next owner takes its turn, or while another one is down.
+func (m *Syncer) onlyMissedACut(e *peerSync) bool {
+	return m.inSync[e.partition] && m.learnerState(e.partition) == causal.NoLearner && (e.far || e.fullSyncAt != 0)
 }
 
 // NoteFullSyncs records which replicas of a peer have been in a full sync until now. It is called before its next
@@ -185,16 +189,9 @@ func (m *Syncer) NoteFullSyncs(now int64, peer ring.NodeID) {
 	for i := range m.syncs {
 		p := ring.Partition(i)
 		if e := m.syncWith(p, peer); e != nil && !e.far && m.peers.inFullSync(p, peer) {
-			e.fullSyncAt, e.recovering = now, true
+			e.fullSyncAt = now
 		}
 	}
-}
-
-// isRecovering reports whether an owner has ended a full sync, and has yet to answer as one that is in sync. It does
-// not vote until then, and needs this replica to get there.
-func (m *Syncer) isRecovering(now int64, p ring.Partition, owner ring.NodeID) bool {
-	e := m.syncWith(p, owner)
-	return e != nil && e.recovering && now < e.fullSyncAt+recoveryPatience*m.cfg.Retry
 }
 
 // betweenTurns reports whether an owner in this site has just ended a full sync. This node may then know neither that

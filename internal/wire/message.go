@@ -24,7 +24,7 @@ const (
 	MsgClock     // its answer: ID, Clock, FlagInSync, FlagRevealable, FlagRefused
 	MsgSync      // incremental sync: ID, Partition, ActorID, Clock, Repair.Durable; with FlagTaken, Rows
 	// MsgSynced answers MsgSync: ID, Partition, ActorID, Repair.Durable, Entries, Rows; with FlagComplete, Clock and
-	// Watermark. FlagRefused: the request's clock does not cover Watermark. FlagInSync may accompany either.
+	// Watermark. FlagRefused: the request's clock does not cover Watermark.
 	MsgSynced
 	MsgMap     // a ring map: Blob; if empty, a request for the receiver's map
 	MsgAgree   // a ring.AgreeMsg: Blob

@@ -108,19 +108,19 @@ var siteMutants = []mutant{
 		"./test/sim", "TestAFlushAwaitsTheFirstConnectionToTheHomeSite",
 	},
 	{
-		"a full sync begins before the previous owner is in sync", "antientropy/sync_far.go",
-		", m.isRecovering(now, p, o)", "",
-		"./test/sim", "TestAFullSyncAwaitsTheOwnerThatHasEndedOne",
+		"an owner does not vote after its turn for a full sync", "antientropy/sync_far.go",
+		"(e.far || e.fullSyncAt != 0)", "e.fullSyncAt != 0",
+		"./test/sim", "TestTwoOwnersVoteWhileASiteTakesFullSyncs",
 	},
 	{
-		"a refusal does not say that its owner is in sync", "antientropy/sync_behind.go",
-		"if m.InSync(msg.Partition) {", "if false {",
-		"./test/sim", "TestAFullSyncAwaitsTheOwnerThatHasEndedOne",
+		"an owner does not vote after a full sync from its own site", "antientropy/sync_far.go",
+		"(e.far || e.fullSyncAt != 0)", "e.far",
+		"./test/sim", "TestASiteWithAnOwnerDownServesAfterItsFullSyncs",
 	},
 	{
-		"a full sync waits for the previous owner without a bound", "antientropy/sync_far.go",
-		" && now < e.fullSyncAt+recoveryPatience*m.cfg.Retry", "",
-		"./test/sim", "TestAFullSyncDoesNotAwaitAnotherOwnerForever",
+		"a full sync from another site makes up for lost data", "antientropy/sync_far.go",
+		"return m.inSync[e.partition] && m.learnerState", "return m.learnerState",
+		"./test/sim", "TestAFullSyncFromAnotherSiteDoesNotMakeUpForALoss",
 	},
 	{
 		"a flush is announced only together with a row", "coord/site_follow.go",
