@@ -318,7 +318,7 @@ func (m *Machine) deliver(o origin, r wire.Result) {
 		m.out.Done = append(m.out.Done, runner.Done{Token: o.token, Index: o.index, Result: r})
 	default:
 		if o.keys != nil {
-			m.follower.announce(o.from, o.reply, o.keys, wire.FlagOfResult)
+			_ = m.follower.announce(o.from, o.reply, o.keys, wire.FlagOfResult) // the result stands
 		}
 		m.out.answer(o.from, wire.MsgResult, o.reply, &r)
 	}

@@ -27,7 +27,7 @@ func (f *forwarder) start(p *operation) step {
 	}
 	var flags wire.Flags
 	if p.origin.keys != nil {
-		f.follower.announce(p.forward.target, p.id, p.origin.keys, 0)
+		_ = f.follower.announce(p.forward.target, p.id, p.origin.keys, 0) // see namedKeys.unstored
 		flags = wire.FlagRelayed
 	}
 	if p.forward.handOver {

@@ -1,6 +1,8 @@
 package coord
 
 import (
+	"slices"
+
 	"shoal/internal/causal"
 	"shoal/internal/shipping"
 	"shoal/internal/types"
@@ -56,6 +58,20 @@ func (l *local) replicaOf(p ring.Partition) *causal.Replica {
 		return rep
 	}
 	return nil
+}
+
+// siteOwns reports whether a partition has owners in this node's site.
+func (l *local) siteOwns(p ring.Partition) bool {
+	return l.ring != nil && int(p) < l.ring.Q && !slices.ContainsFunc(l.ring.OwnersOf(p), l.sites.isFar)
+}
+
+// storedReplica is replicaOf, but also during a full sync, which only merges, and after the position has gone to
+// another node of this site. Such a replica takes no more writes, but keeps those that it has.
+func (l *local) storedReplica(p ring.Partition) *causal.Replica {
+	if !l.siteOwns(p) {
+		return nil
+	}
+	return l.store.Replica(p)
 }
 
 // corrupt is the result of an operation whose local row is corrupt. A write on top of a lost row would claim to have

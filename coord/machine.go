@@ -191,7 +191,9 @@ func New(cfg Config, store Store, inSync func(ring.Partition) bool) *Machine {
 	m.Buffer = newCausalBuffer(l, view, out, &m.ops)
 	m.responder = responder{local: l, view: view, out: out, grants: grants, buffer: &m.Buffer, waiters: m}
 	m.responder.locks, m.responder.election, m.responder.crossing = &m.locks, election, &m.crossing
-	m.follower = follower{local: l, out: out, buffer: &m.Buffer, announced: map[followedMessage]*awaitedWrites{}}
+	m.follower = follower{
+		local: l, view: view, out: out, buffer: &m.Buffer, announced: map[followedMessage]*awaitedWrites{},
+	}
 	m.confirmer = confirmer{local: l, view: view, election: &m.Election, out: out}
 	m.Remote = remoteCaller{local: l, view: view, election: election, out: out, follower: &m.follower}
 	m.forwarder = forwarder{

@@ -19,7 +19,7 @@ func (r *responder) onWrite(from ring.NodeID, it *wire.Message) {
 func (r *responder) storeCopy(from ring.NodeID, it *wire.Message) {
 	rep, vote := r.replicaOf(it.Partition), it.Has(wire.FlagConditional)
 	if rep == nil || r.store.Full() && !(r.buffer.clientAwaits(it) && r.useReserve(it.Row.Size())) {
-		if rep != nil && r.crossing.hasCrossed(from, it.ID) { // its sender does not know of the full disk yet
+		if r.crossing.hasCrossed(from, it.ID) && r.siteOwns(it.Partition) { // its sender will choose another owner
 			r.crossing.passOn(it, wire.FlagMayDepend)
 		}
 		r.acknowledge(from, it, wire.FlagRefused)

@@ -28,7 +28,7 @@ func (d *decider) catchUp(p *operation) step {
 		g.keys = append(g.keys, wire.KeyRow{Slot: p.op.Slot, Key: key})
 	}
 	rows, err := d.eval.rowsOf(p)
-	if err != nil || len(g.keys) == 0 { // nothing is announced for a corrupt row
+	if err != nil || len(g.keys) == 0 { // remoteCaller.start reports a corrupt row
 		return p.caughtUp()
 	}
 	return p.readQuorum(rows.digest())

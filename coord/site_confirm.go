@@ -31,7 +31,6 @@ type confirmation struct {
 	sent        []ring.NodeID // those that lacked the rows, and were sent them
 	until       int64
 	latest      int64       // bounds until, whatever the connections do
-	own         int         // 1 if this node's copy counts
 	home        ring.NodeID // the only owner that a flush asks
 }
 
@@ -39,21 +38,22 @@ func (c *confirmer) start(p *operation) step {
 	if p.op.Code == wire.OpFlush {
 		return c.startFlush(p)
 	}
-	rep := c.replicaOf(p.op.Partition)
+	rep := c.storedReplica(p.op.Partition)
 	if rep == nil || c.sites.namesOnlyHomeKeys(p.op) { // the reads go there too
 		return p.finish(p.result)
 	}
 	dots, size := c.storedDots(&rep.Clock, c.sites.followedKeys(p.op))
 	arrival := c.now + c.cfg.Travel.Time(min(size, wire.MaxRow))
-	x := &confirmation{dots: dots, until: arrival + c.cfg.Timeout/2, latest: arrival + 2*c.cfg.Timeout, own: 1}
+	x := &confirmation{dots: dots, until: arrival + c.cfg.Timeout/2, latest: arrival + 2*c.cfg.Timeout}
 	if c.cfg.Strict {
 		x.until = x.latest
 	}
 	if w := p.far.awaited; w != nil && len(w.keys) > 0 && !c.canStore(w) {
-		x.own = 0
 		for _, k := range w.keys {
 			x.dots.Union(new(causal.ClockOf(k.Vector)))
 		}
+	} else {
+		x.have = append(x.have, c.cfg.Self)
 	}
 	p.far.confirming = x
 	return c.progress(p)
@@ -118,8 +118,9 @@ func (c *confirmer) progress(p *operation) step {
 	if reconnecting {
 		x.until = min(max(x.until, c.now+c.cfg.Timeout/2), x.latest)
 	}
+	x.have = slices.DeleteFunc(x.have, func(id ring.NodeID) bool { return !slices.Contains(p.owners, id) })
 	switch {
-	case x.dots.IsZero() || x.own+len(x.have) >= quorum(c.cfg.W, p.owners):
+	case x.dots.IsZero() || len(x.have) >= quorum(c.cfg.W, p.owners):
 		return p.finish(p.result)
 	case c.now >= x.until:
 		return c.expire(p)

@@ -80,8 +80,8 @@ func (x *crossing) passOn(it *wire.Message, f wire.Flags) {
 	}
 }
 
-// mayBeUnstored reports whether a copy may be another site's write, which an owner with a full disk or a corrupt row
-// has passed on without storing it. Its actor ID is then not the sender's.
+// mayBeUnstored reports whether a copy may be another site's write, which a node that could not store it has passed
+// on. Its actor ID is then not the sender's.
 func (x *crossing) mayBeUnstored(it *wire.Message) bool {
 	return x.sites.others != nil && it.ID == 0 && it.Has(wire.FlagMayDepend)
 }

@@ -21,6 +21,7 @@ import (
 // gets the reply. After a bounded wait, a request is refused, and a result is delivered without its writes.
 type follower struct {
 	*local
+	view   *View
 	out    *sender
 	buffer *CausalBuffer
 
@@ -56,7 +57,18 @@ type namedKeys struct {
 	slot wire.Ref // without a key
 	list [][]byte
 
-	flushed *causal.Clock // see origin.flushed
+	flushed  *causal.Clock    // see origin.flushed
+	unstored []wire.KeyVector // writes that this node was told of, and passes on without having them
+}
+
+// vectorOf returns the writes to a key that this node has in a row, or relays.
+func (k *namedKeys) vectorOf(key []byte, row causal.Row) causal.Vector {
+	for _, u := range k.unstored {
+		if bytes.Equal(u.Key, key) {
+			return row.Vector.Join(u.Vector)
+		}
+	}
+	return row.Vector
 }
 
 // maxFollowedKeys bounds the keys of one operation whose order is kept.
@@ -84,17 +96,21 @@ func (s *sites) followedKeys(op *wire.Op) *namedKeys {
 }
 
 // announce tells a peer which writes to some keys precede the next message with an ID. Flushes are among them, but
-// leave no trace in a row.
-func (f *follower) announce(to ring.NodeID, id uint64, keys *namedKeys, flags wire.Flags) {
-	rep := f.replicaOf(keys.slot.Partition)
+// leave no trace in a row. It returns the error of a corrupt row that this site writes by itself.
+func (f *follower) announce(to ring.NodeID, id uint64, keys *namedKeys, flags wire.Flags) (corrupt error) {
+	rep := f.storedReplica(keys.slot.Partition)
 	if rep == nil {
-		return
+		return nil
 	}
 	var list []wire.KeyVector
 	size := 0
 	for _, key := range keys.list {
-		if row, err := f.store.Look(keys.slot.WithKey(key)); err == nil && len(row.Vector) > 0 {
-			list, size = append(list, wire.KeyVector{Key: key, Vector: row.Vector}), size+row.Size()
+		row, err := f.store.Look(keys.slot.WithKey(key))
+		if err != nil && !f.sites.hasHomeRule(key) {
+			corrupt = err
+		}
+		if vector := keys.vectorOf(key, row); len(vector) > 0 {
+			list, size = append(list, wire.KeyVector{Key: key, Vector: vector}), size+row.Size()
 		}
 	}
 	flushed := rep.Flushed.Clone()
@@ -102,7 +118,7 @@ func (f *follower) announce(to ring.NodeID, id uint64, keys *namedKeys, flags wi
 		flushed.Union(keys.flushed)
 	}
 	if list == nil && flushed.IsZero() {
-		return
+		return corrupt
 	}
 	if size <= f.cfg.OfferBytes && f.isCongested(to, keys.slot.Partition) {
 		f.offer(to, keys.slot, list)
@@ -113,6 +129,7 @@ func (f *follower) announce(to ring.NodeID, id uint64, keys *namedKeys, flags wi
 	if !flushed.IsZero() {
 		it.Flags, it.Clock = flags|wire.FlagFlushed, new(flushed)
 	}
+	return corrupt
 }
 
 // isCongested reports whether a peer is an owner in another site, for which copies are left out now.
@@ -126,11 +143,14 @@ func (f *follower) isCongested(peer ring.NodeID, p ring.Partition) bool {
 // offer sends rows that the peer would probably ask for. On a congested link, that round trip may outlast its patience.
 // Rows that only the home site uses are not worth the traffic.
 func (f *follower) offer(to ring.NodeID, slot wire.Ref, keys []wire.KeyVector) {
-	actor := f.replicaOf(slot.Partition).ActorID
+	rep := f.replicaOf(slot.Partition)
+	if rep == nil {
+		return
+	}
 	for _, k := range keys {
 		ref := slot.WithKey(k.Key)
 		if row, err := f.store.Look(ref); err == nil && !row.Paged() && !f.sites.hasHomeRule(k.Key) {
-			f.out.sendWhole(to, ref, actor, row)
+			f.out.sendWhole(to, ref, rep.ActorID, row)
 		}
 	}
 }
@@ -160,7 +180,7 @@ func (f *follower) onFollows(from ring.NodeID, it *wire.Message) {
 
 // arrived removes the keys and the flushes that this node has, and reports whether nothing is left.
 func (f *follower) arrived(w *awaitedWrites) bool {
-	rep := f.replicaOf(w.slot.Partition)
+	rep := f.storedReplica(w.slot.Partition)
 	if w.flushed != nil && (rep == nil || rep.Flushed.Covers(w.flushed)) {
 		w.flushed = nil
 	}
@@ -178,13 +198,15 @@ func (f *follower) arrived(w *awaitedWrites) bool {
 }
 
 // canStore reports whether this node can store the awaited writes. Otherwise it only passes their copies on.
-func (l *local) canStore(w *awaitedWrites) bool { return !w.unreadable && !l.store.Full() }
+func (l *local) canStore(w *awaitedWrites) bool {
+	return !w.unreadable && !l.store.Full() && l.replicaOf(w.slot.Partition) != nil
+}
 
-// cannotFollow reports whether this node's disk is full, and another owner's is not. A request from another site must
-// then be sent to that one: handed over from here, it would arrive without the writes that it follows.
+// cannotFollow reports whether this node serves no replica, or its disk is full and another owner's is not. A request
+// from another site must then be sent to another owner, which can fetch the writes that it follows.
 func (v *View) cannotFollow(p ring.Partition) bool {
 	stores := func(id ring.NodeID) bool { return id != v.cfg.Self && v.up[id] && v.hasSpace(id) }
-	return v.store.Full() && slices.ContainsFunc(v.ring.OwnersOf(p), stores)
+	return v.replicaOf(p) == nil || v.store.Full() && slices.ContainsFunc(v.ring.OwnersOf(p), stores)
 }
 
 // take returns the writes that a message must still wait for, or nil.
@@ -270,10 +292,16 @@ const errNotCrossed = "earlier writes to this command's keys have not reached th
 
 // expire ends the wait: a result is confirmed, and a request is coordinated or refused.
 func (f *follower) expire(p *operation) step {
-	if p.forward.target != 0 {
-		return stepConfirm
+	w := p.far.awaited
+	if p.origin.keys != nil {
+		p.origin.keys.unstored = w.keys
 	}
-	if w := p.far.awaited; !f.arrived(w) && f.canStore(w) {
+	switch {
+	case p.forward.target != 0:
+		return stepConfirm
+	case f.view.cannotFollow(w.slot.Partition):
+		return stepYield
+	case !f.arrived(w) && f.canStore(w):
 		return p.finish(wire.Result{Status: wire.TryAgain, Err: errNotCrossed})
 	}
 	f.out.prolong(p)

@@ -21,14 +21,17 @@ func TestAnAnnouncementOfWritesThatHaveArrivedReadsNoRow(t *testing.T) {
 
 // It serves nothing, and gets the flushes only at the end of the sync.
 func TestAReplicaInAFullSyncAwaitsNoFlush(t *testing.T) {
-	for syncing, want := range map[bool]int{false: 1, true: 0} {
+	for syncing, want := range map[bool]step{false: stepWait, true: stepConfirm} {
 		x := newCluster(t)
 		x.stores[a].Replica(0).Flushed.Add(causal.Dot{Actor: 7, Seq: 1})
 		x.stores[b].Replica(0).Syncing = syncing
 		x.machines[a].follower.announce(x.ids[b], 7, &namedKeys{}, wire.FlagOfResult)
 		x.hand(a, b)
-		if awaited := len(x.machines[b].follower.announced); awaited != want {
-			t.Errorf("in a full sync: %v; %d announcements kept", syncing, awaited)
+		m := x.machines[b]
+		p := m.begin(&wire.Op{}, origin{})
+		p.forward.target, p.far.awaited = x.ids[a], m.follower.take(x.ids[a], 7, wire.FlagOfResult)
+		if next := m.follower.start(p); next != want {
+			t.Errorf("in a full sync: %v; the result's next step is %d, want %d", syncing, next, want)
 		}
 	}
 }

@@ -3,7 +3,6 @@ package coord
 import (
 	"bytes"
 	"fmt"
-	"slices"
 
 	"shoal/internal/types"
 	"shoal/internal/wire"
@@ -180,7 +179,12 @@ func (r *remoteCaller) start(p *operation) step {
 	if keepsOrder(p.op) {
 		keys := r.sites.followedKeys(p.op)
 		keys.flushed = p.origin.flushed
-		r.follower.announce(p.forward.target, p.id, keys, 0)
+		switch err := r.follower.announce(p.forward.target, p.id, keys, 0); {
+		case err != nil && p.op.Code.Write():
+			return p.finish(r.corrupt(err))
+		case err != nil:
+			return p.finish(r.corruptRead(err))
+		}
 	}
 	r.out.sendOp(p.id, p.op, p.origin.deadline, p.forward.target)
 	return stepWait
@@ -285,7 +289,7 @@ func (r *remoteCaller) expire(p *operation) step {
 
 // namesLocalKey reports whether this site runs some commands on one of an operation's keys by itself.
 func (r *remoteCaller) namesLocalKey(op *wire.Op) bool {
-	return !r.sites.namesOnlyHomeKeys(op) && !slices.ContainsFunc(r.ring.OwnersOf(op.Partition), r.sites.isFar)
+	return !r.sites.namesOnlyHomeKeys(op) && r.siteOwns(op.Partition)
 }
 
 // cannotKeep reports whether an operation writes keys that this site reads by itself, and has too few nodes to store.

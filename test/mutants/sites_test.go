@@ -148,6 +148,41 @@ var siteMutants = []mutant{
 		"./test/sim", "TestAHomeCommandAwaitsItsSitesWriteOnASlowLink",
 	},
 	{
+		"a replica in a full sync vouches for writes that it lacks", "coord/site_follow.go",
+		"rep := f.storedReplica(w.slot.Partition)", "rep := f.replicaOf(w.slot.Partition)",
+		"./test/sim", "TestAReplyAwaitsItsWritesWhenACoordinatorBeginsAFullSync",
+	},
+	{
+		"a replica in a full sync announces no writes", "coord/site_follow.go",
+		"rep := f.storedReplica(keys.slot.Partition)", "rep := f.replicaOf(keys.slot.Partition)",
+		"./test/sim", "TestAReplyAwaitsItsWritesWhenACoordinatorBeginsAFullSync",
+	},
+	{
+		"a replica in a full sync confirms no result", "coord/site_confirm.go",
+		"rep := c.storedReplica(p.op.Partition)", "rep := c.replicaOf(p.op.Partition)",
+		"./test/sim", "TestAHomeCommandKeepsItsOrderWhenAFullSyncBegins",
+	},
+	{
+		"a replica in a full sync drops another site's copy", "coord/responder_write.go",
+		"&& r.siteOwns(it.Partition)", "&& rep != nil",
+		"./test/sim", "TestAHomeCommandKeepsItsOrderWhenAFullSyncBegins",
+	},
+	{
+		"a former owner vouches for writes that it lacks", "coord/local.go",
+		"if !l.siteOwns(p) {", "if !l.owns(p) {",
+		"./test/sim", "TestHomeCommandsKeepTheirOrderWhileAnOwnerLeaves",
+	},
+	{
+		"a relay does not announce writes that it cannot store", "coord/site_follow.go",
+		"p.origin.keys.unstored = w.keys", "p.origin.keys.unstored = nil",
+		"./test/sim", "TestAHomeCommandKeepsItsOrderWhenARowIsCorrupted",
+	},
+	{
+		"a home command leaves without the writes of a corrupt row", "coord/site_follow.go",
+		"corrupt = err", "corrupt = nil",
+		"./test/sim", "TestAHomeCommandKeepsItsOrderWhenARowIsCorrupted",
+	},
+	{
 		"a home command runs without the writes that it has waited for", "coord/site_follow.go",
 		"!f.arrived(w) && f.canStore(w)", "w == nil",
 		"./test/sim", "TestAHomeCommandIsRefusedUntilItsSitesWriteHasCrossed",
