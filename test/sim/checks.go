@@ -237,7 +237,7 @@ func (o *oracle) read(op *operation) {
 				what, op.id, op.key, len(shown), o.name(f.dot), f.value, f.op.id)
 		}
 	}
-	if op.atHome && !o.w.cfg.calm() { // its reply may not have waited for what it shows
+	if op.atHome && o.w.cfg.faults { // its reply may not have waited for what it shows
 		return
 	}
 	for _, f := range shown {

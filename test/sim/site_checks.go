@@ -80,11 +80,8 @@ func (w *World) promisedTo(site int, f *fact) (acked, shown bool) {
 	case w.cfg.moves > 0 && w.sites.interrupted[site] >= f.at, f.goneFrom[site]:
 		return false, false
 	}
-	return w.coordinatedIn(f) == site || w.cfg.calm() && w.cfg.siteOf(f.op.node) == site, f.shownIn == site
+	return w.coordinatedIn(f) == site || !w.cfg.faults && w.cfg.siteOf(f.op.node) == site, f.shownIn == site
 }
-
-// calm reports whether no node or link fails, no disk fills, and the owners stay the same.
-func (c *Config) calm() bool { return !c.faults && !c.fulls && c.moves == 0 }
 
 // precedes reports whether a fact was acknowledged before a read began, and promised to it.
 func (w *World) precedes(f *fact, read *operation) bool {
