@@ -39,6 +39,7 @@ type Waiters struct {
 	stale   int64 // when the oldest outstanding turn expires; 0: there is none
 
 	out   []wire.Out
+	woken []*waiter // those that got a turn in this call; see beginWoken
 	turns []Turn
 }
 
@@ -320,6 +321,7 @@ func (m *Waiters) Settle() {
 	}
 	clear(m.changed)
 	m.changed = m.changed[:0]
+	m.beginWoken()
 }
 
 // turn gives a local client its turn on a key.
@@ -331,7 +333,17 @@ func (m *Waiters) turn(id uint64, key []byte) {
 	if p := w.find(key); p != nil {
 		p.turn = true
 	}
-	m.begin(w)
+	m.woken = append(m.woken, w)
+}
+
+// beginWoken follows all turns that are given together. So a transaction that fills several of a client's keys serves
+// it from the one that it has named first.
+func (m *Waiters) beginWoken() {
+	for _, w := range m.woken {
+		m.begin(w)
+	}
+	clear(m.woken)
+	m.woken = m.woken[:0]
 }
 
 // begin lets a client's command run if it has a turn on any key.
@@ -400,6 +412,7 @@ func (m *Waiters) Step(now int64, from ring.NodeID, items []wire.Message) {
 			m.turn(it.ID, it.Key)
 		}
 	}
+	m.beginWoken()
 }
 
 // Tick expires turns, and moves subscriptions to the current coordinators.

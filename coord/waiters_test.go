@@ -334,7 +334,7 @@ func TestAJointRunUsesAllTurns(t *testing.T) {
 		runs++
 		m.Missed(h.now, id, false)
 	}
-	if runs != 2 { // the first turn starts a run at once
+	if runs != 1 {
 		t.Errorf("%d turns take %d runs", len(turns), runs)
 	}
 	var queued [][]byte
@@ -345,5 +345,33 @@ func TestAJointRunUsesAllTurns(t *testing.T) {
 	}
 	if !slices.EqualFunc(queued, keys, bytes.Equal) {
 		t.Errorf("the client waits again for %v", queued)
+	}
+}
+
+// One transaction fills both keys, the client's second one first.
+func TestAClientIsServedFromTheFirstOfItsKeys(t *testing.T) {
+	for node := range 3 {
+		h := newWaitWorld(t, 1)
+		waiting, coordinator := h.nodes[node], h.nodes[h.first-1]
+		send := func(from, to *Waiters) {
+			var frame []wire.Message
+			for _, out := range from.Outs() {
+				frame = append(frame, out.Msg)
+			}
+			from.Reset()
+			to.Step(h.now, from.self, frame)
+		}
+		id := waiting.Wait(h.now, types.Wait{Kind: causal.KindList, Keys: [][]byte{[]byte("high"), []byte("low")}})
+		send(waiting, coordinator)
+		coordinator.Settle()
+		for _, key := range []string{"low", "high"} {
+			h.items[key]++
+			coordinator.Changed([]byte(key))
+		}
+		coordinator.Settle()
+		send(coordinator, waiting)
+		if turns := waiting.Turns(); !slices.Equal(turns, []Turn{{ID: id, Key: 0}}) {
+			t.Errorf("the client at node %d has the turns %v", node, turns)
+		}
 	}
 }
