@@ -3,15 +3,18 @@ package resp
 import (
 	"slices"
 
+	"shoal/internal/causal"
 	"shoal/internal/types"
 	"shoal/internal/wire"
 )
 
 // blockedRetry runs a blocked command again when one of its keys may have data.
 //
-// Each existing stream gives a new reader a turn, so a turn that finds nothing must not cost a read of all streams.
-// Streams in one slot are read together, and one run uses all turns. Otherwise a turn reads its own stream, and the
-// others only if that has entries.
+// If the command is one operation, it runs whole and uses all turns. A turn says only that a key may have data, so a
+// pop on that key alone could skip an earlier one.
+//
+// Otherwise a turn runs the command on its own key. A read of streams then reads the others if that has entries. Each
+// existing stream gives a new reader a turn, so a turn that finds nothing must not cost a read of all streams.
 type blockedRetry struct {
 	c    *Conn
 	cmd  *types.Command
@@ -21,7 +24,7 @@ type blockedRetry struct {
 
 func newBlockedRetry(c *Conn, cmd *types.Command, name []byte, what types.Wait) *blockedRetry {
 	x := &blockedRetry{c: c, cmd: cmd, name: name, what: what}
-	x.what.Joint = what.AllStreams != nil && c.session().OneOperation(cmd, x.call(what.AllStreams))
+	x.what.Joint = c.session().OneOperation(cmd, x.call(what.AllKeys))
 	return x
 }
 
@@ -35,12 +38,12 @@ func (x *blockedRetry) registration() (stored types.Wait, ops []wire.Op) {
 		stored.Keys[i] = x.c.storedKey(key)
 	}
 	if x.what.Joint {
-		ops = []wire.Op{{Code: x.cmd.Code, Key: stored.Keys[0], Args: x.what.AllStreams}}
+		ops = []wire.Op{{Code: x.cmd.Code, Key: stored.Keys[0], Args: x.what.AllKeys}}
 		x.c.noteWrites(ops)
 		return stored, slices.Repeat(ops, len(stored.Keys))
 	}
 	ops = make([]wire.Op, len(stored.Keys))
-	if x.what.AllStreams != nil {
+	if x.what.Kind == causal.KindStream {
 		return stored, ops // the client runs them
 	}
 	for i, key := range x.what.Keys {
@@ -56,10 +59,10 @@ func (x *blockedRetry) registration() (stored types.Wait, ops []wire.Op) {
 func (x *blockedRetry) run(index int) wire.Result {
 	key := x.what.Keys[index]
 	own := execMultiKey(x.c, x.cmd, x.call(x.what.RetryArgs(key)))
-	if x.what.AllStreams == nil || x.what.Joint || own.Status != wire.OK || own.Missed() {
+	if x.what.Kind != causal.KindStream || x.what.Joint || own.Status != wire.OK || own.Missed() {
 		return own
 	}
-	all := x.call(x.what.AllStreams)
+	all := x.call(x.what.AllKeys)
 	if x.cmd.Code.Write() {
 		return readGroupsBeside(x.c, x.cmd, all, key, own.Value)
 	}

@@ -342,7 +342,7 @@ func waitsForStreams(grouped bool) func(args [][]byte, nothing []byte) Wait {
 		again = append(again, []byte("count"), strconv.AppendInt(nil, r.most, 10), []byte("streams"))
 		return Wait{
 			Kind: causal.KindStream, Keys: r.keys, Timeout: r.block, Rivals: r.group,
-			AllStreams: slices.Concat(again, r.keys, ids), again: oneStream(again, r.keys, ids, grouped),
+			AllKeys: slices.Concat(again, r.keys, ids), again: oneStream(again, r.keys, ids, grouped),
 		}
 	}
 }

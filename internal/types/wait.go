@@ -17,10 +17,10 @@ type Wait struct {
 	Timeout int64       // ms, 0: for ever
 	Rivals  []byte      // stream waiters with the same name compete for entries; nil: all get the same ones
 
-	// AllStreams is the arguments, after the name, that retry a read of streams on all of them. One transaction may
-	// have filled several. It is nil for other commands.
-	AllStreams [][]byte
-	// Joint makes every retry use AllStreams. The caller sets it if they are one operation.
+	// AllKeys is the arguments, after the name, that retry the command on all its keys. Several may have data by then:
+	// a read returns them all, and a pop takes from the first.
+	AllKeys [][]byte
+	// Joint makes every retry use AllKeys. The caller sets it if they are one operation.
 	Joint bool
 
 	again func(key []byte) [][]byte
@@ -29,7 +29,7 @@ type Wait struct {
 // RetryArgs returns the command's arguments, after the name, for retrying when one of its keys may have data.
 func (w *Wait) RetryArgs(key []byte) [][]byte {
 	if w.Joint {
-		return w.AllStreams
+		return w.AllKeys
 	}
 	return w.again(key)
 }
@@ -76,7 +76,8 @@ func waitsForKeys(k causal.Kind) func(args [][]byte, _ []byte) Wait {
 	return func(args [][]byte, _ []byte) Wait {
 		keys, last := args[:len(args)-1], args[len(args)-1]
 		ms, _ := parseTimeout(last)
-		return Wait{Kind: k, Keys: keys, Timeout: ms, again: func(key []byte) [][]byte { return [][]byte{key, last} }}
+		again := func(key []byte) [][]byte { return [][]byte{key, last} }
+		return Wait{Kind: k, Keys: keys, Timeout: ms, AllKeys: args, again: again}
 	}
 }
 
@@ -85,7 +86,7 @@ func waitsForCounted(k causal.Kind) func(args [][]byte, _ []byte) Wait {
 	return func(args [][]byte, _ []byte) Wait {
 		ms, _ := parseTimeout(args[0])
 		keys, argsFor := SplitTake(args[1:])
-		return Wait{Kind: k, Keys: keys, Timeout: ms, again: func(key []byte) [][]byte {
+		return Wait{Kind: k, Keys: keys, Timeout: ms, AllKeys: args, again: func(key []byte) [][]byte {
 			return append([][]byte{args[0]}, argsFor(key)...)
 		}}
 	}
@@ -94,5 +95,6 @@ func waitsForCounted(k causal.Kind) func(args [][]byte, _ []byte) Wait {
 // waitsForSource is for commands whose first argument is the source key and whose last is the timeout.
 func waitsForSource(args [][]byte, _ []byte) Wait {
 	ms, _ := parseTimeout(args[len(args)-1])
-	return Wait{Kind: causal.KindList, Keys: args[:1], Timeout: ms, again: func([]byte) [][]byte { return args }}
+	again := func([]byte) [][]byte { return args }
+	return Wait{Kind: causal.KindList, Keys: args[:1], Timeout: ms, AllKeys: args, again: again}
 }

@@ -246,8 +246,8 @@ func (x *blockedClient) takesFrom(key string) bool {
 // block makes the client of an operation wait. It registers in a later tick, so a push may come in between.
 func (n *node) block(op *operation) {
 	x := &blockedClient{client: op.client, code: op.code, what: op.code.Command().Wait(op.args, op.result.Value)}
-	// Half of the clients retry as if their streams were in several slots.
-	x.what.Joint = x.what.AllStreams != nil && op.client.index%2 == 0
+	// Half of the clients retry as if their keys were in several slots.
+	x.what.Joint = op.client.index%2 == 0
 	if x.what.Timeout > 0 {
 		x.deadline = n.w.now + x.what.Timeout
 	}

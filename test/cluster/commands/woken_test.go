@@ -137,3 +137,43 @@ func TestAWokenReadInSeveralSlotsReturnsEachStreamOnceAndInOrder(t *testing.T) {
 		l.Expect(time.Second, `*[*[$"{x}a" *[*[$"2-1" *[$"f" $"v"]]]]]`)
 	})
 }
+
+// Each client has a turn on the last key, which has an element for each. None may take it while an earlier key has one.
+func TestBlockedPopsEmptyTheirKeysInOrder(t *testing.T) {
+	const keys = "{q}high {q}mid {q}low"
+	InBothModes(t, func(t *testing.T, w *World, mode func(*node.Options)) {
+		n1, n2, n3 := w.Three(mode)
+		w.AwaitReadiness(n1, n2, n3)
+		producer := n2.Client()
+		for _, pop := range []struct{ command, push, count string }{
+			{"BLPOP " + keys + " 2", "RPUSH", "LLEN"},
+			{"BLMPOP 2 3 " + keys + " LEFT", "RPUSH", "LLEN"},
+			{"BZPOPMIN " + keys + " 2", "ZADD", "ZCARD"},
+			{"BZMPOP 2 3 " + keys + " MIN", "ZADD", "ZCARD"},
+		} {
+			for _, nodes := range [][]*Machine{{n1, n1}, {n1, n2}, {n3, n2}} {
+				for _, n := range nodes {
+					n.Line().Send(pop.command)
+					time.Sleep(100 * time.Millisecond)
+				}
+				tx := producer.TxPipeline()
+				for i, key := range []string{"{q}low", "{q}low", "{q}mid", "{q}high"} {
+					if pop.push == "ZADD" {
+						tx.Do(Background, pop.push, key, 0, i)
+					} else {
+						tx.Do(Background, pop.push, key, i)
+					}
+				}
+				_, err := tx.Exec(Background)
+				Check(t, err)
+				time.Sleep(time.Second)
+				for key, want := range map[string]int64{"{q}high": 0, "{q}mid": 0, "{q}low": 2} {
+					if got := Do(t, producer, pop.count, key); got != want {
+						t.Errorf("%s leaves %v elements in %s, want %d", pop.command, got, key, want)
+					}
+				}
+				Do(t, producer, "DEL", "{q}high", "{q}mid", "{q}low")
+			}
+		}
+	})
+}
