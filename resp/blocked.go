@@ -49,23 +49,19 @@ func (s *Server) whileBlocked(
 		return clientGone
 	}
 	defer c.openWriter()
-	end := make(chan unblockReason, 1)
-	c.blocked.Store(&end)
-	defer c.blocked.Store(nil)
-	if c.socket.closed.Load() { // closed before c.blocked was set
-		c.unblock(clientGone)
-	}
+	b := c.beginWait()
 	s.blocked.Add(1)
 	defer s.blocked.Add(-1)
 	defer c.socket.watchDisconnect(func() { c.unblock(clientGone) })()
 	if timeout > 0 {
 		s.blockedWithTimeout.Add(1)
 		defer s.blockedWithTimeout.Add(-1)
-		defer time.AfterFunc(timeout, func() { interrupt(end, byTimeout) }).Stop()
+		defer time.AfterFunc(timeout, func() { b.interrupt(byTimeout) }).Stop()
 	}
 	c.outsideLoop(func() {
 		defer c.socket.pushWhileBlocked(func() bool { return false })()
-		why = wait(end)
+		why = wait(b.interrupts)
+		c.endWait(b, why)
 	})
 	c.closing = c.closing || why == clientGone
 	return why

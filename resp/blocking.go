@@ -28,35 +28,6 @@ type Waiting interface {
 	Leave() (running bool)
 }
 
-// unblockReason says why a blocked command ends without a result.
-type unblockReason uint8
-
-const (
-	byTimeout unblockReason = iota
-	byError
-	byRules // the user may no longer run the command
-	clientGone
-)
-
-const errUnblocked = "UNBLOCKED client unblocked via CLIENT UNBLOCK"
-
-// unblock interrupts the blocked command, and reports whether there was one. Any goroutine may call it.
-func (c *Conn) unblock(why unblockReason) bool {
-	end := c.blocked.Load()
-	if end == nil {
-		return false
-	}
-	interrupt(*end, why)
-	return true
-}
-
-func interrupt(end chan<- unblockReason, why unblockReason) {
-	select {
-	case end <- why:
-	default: // already interrupted
-	}
-}
-
 // runBlocking runs a command that blocks if it finds nothing.
 func runBlocking(s *Server, c *Conn, args [][]byte, w *Writer) {
 	command := s.Commands().Lookup(args[0])
@@ -86,25 +57,23 @@ func waitForKeys(s *Server, c *Conn, cmd *types.Command, name []byte, what types
 		return
 	}
 	defer c.openWriter()
-	end := make(chan unblockReason, 1)
-	c.blocked.Store(&end)
-	defer c.blocked.Store(nil)
-	if c.socket.closed.Load() { // closed before c.blocked was set
-		c.unblock(clientGone)
-	}
+	b := c.beginWait()
 	stop := c.socket.watchDisconnect(func() { c.unblock(clientGone) })
 	defer stop()
 	var turns Waiting
 	c.atExecutor(func() { turns = c.backend.Wait(stored, ops) }) // at once, so that clients are served in order
 	if turns == nil {
 		*r = wire.Result{Status: wire.Failed, Err: "ERR too many clients are blocked on too many keys"}
+		c.endWait(b, byResult)
 		return
 	}
 	s.blocked.Add(1)
 	defer s.blocked.Add(-1)
 	c.outsideLoop(func() {
 		defer c.socket.pushWhileBlocked(turns.HasTurn)()
-		awaitTurn(s, c, turns, what.Timeout, end, retry.run, r)
+		why := clientGone // if the command panics
+		defer func() { c.endWait(b, why) }()
+		why = awaitTurn(s, c, turns, what.Timeout, b.interrupts, retry.run, r)
 	})
 }
 
@@ -112,7 +81,7 @@ func waitForKeys(s *Server, c *Conn, cmd *types.Command, name []byte, what types
 func awaitTurn(
 	s *Server, c *Conn, turns Waiting, timeout int64, end <-chan unblockReason,
 	again func(key int) wire.Result, r *wire.Result,
-) {
+) unblockReason {
 	var late <-chan time.Time
 	if timeout > 0 {
 		timer := time.NewTimer(time.Duration(min(timeout, math.MaxInt64/int64(time.Millisecond))) * time.Millisecond)
@@ -127,7 +96,7 @@ func awaitTurn(
 		case turn := <-turns.Turns():
 			if !turn.ClientRuns {
 				*r = turn.Result
-				return
+				return byResult
 			}
 			*r = again(turn.Key)
 			if r.Missed() || r.Refused() {
@@ -135,7 +104,7 @@ func awaitTurn(
 				continue
 			}
 			turns.Leave()
-			return
+			return byResult
 		case <-late:
 		case why = <-end:
 		case <-s.clients.stop:
@@ -146,7 +115,7 @@ func awaitTurn(
 	if turns.Leave() {
 		if turn := <-turns.Turns(); !turn.Result.Missed() && !turn.Result.Refused() {
 			*r = turn.Result // the operation has taken effect, so its result must be sent
-			return
+			return byResult
 		}
 	}
 	switch why {
@@ -159,4 +128,5 @@ func awaitTurn(
 	default:
 		*r = wire.Reply(types.TimedOut)
 	}
+	return why
 }

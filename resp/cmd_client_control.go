@@ -38,7 +38,11 @@ func unblockClient(s *Server, _ *Conn, args [][]byte) ClientReply {
 		return ClientReply{Error: errNotInteger}
 	}
 	other := s.clients.find(id)
-	return ClientReply{Count: boolInt(other != nil && !other.paused.Load() && other.unblock(why))}
+	if other == nil {
+		return ClientReply{}
+	}
+	wait := other.blocked.Load() // before paused, which is set before a pause's wait begins
+	return ClientReply{Count: boolInt(wait != nil && !other.paused.Load() && wait.endFor(why))}
 }
 
 // clientSwitch returns the handler of a subcommand that turns a flag of the connection ON or OFF.

@@ -56,12 +56,12 @@ type Conn struct {
 	tx            transaction
 	locks         heldLocks
 	subscriptions subscriptions
-	tracker       atomic.Pointer[tracker]            // nil while CLIENT TRACKING is off
-	blocked       atomic.Pointer[chan unblockReason] // interrupts the blocked command; nil if there is none
-	blockedCall   atomic.Pointer[blockedCall]        // nil unless the blocked command waits for keys
-	paused        atomic.Bool                        // it is blocked by CLIENT PAUSE
-	monitoring    atomic.Bool                        // the client has sent MONITOR
-	quitting      atomic.Bool                        // CloseAfterReply was called
+	tracker       atomic.Pointer[tracker]     // nil while CLIENT TRACKING is off
+	blocked       atomic.Pointer[blockedWait] // nil unless a command is blocked
+	blockedCall   atomic.Pointer[blockedCall] // nil unless the blocked command waits for keys
+	paused        atomic.Bool                 // it is blocked by CLIENT PAUSE
+	monitoring    atomic.Bool                 // the client has sent MONITOR
+	quitting      atomic.Bool                 // CloseAfterReply was called
 
 	db       atomic.Int32
 	version  atomic.Int32 // of RESP

@@ -64,7 +64,7 @@ func (c *socketConfig) writeDeadlineAt(now time.Duration) time.Duration {
 type socketClient interface {
 	Authenticated() bool
 	listens() bool // such a client has no idle timeout
-	unblock(why unblockReason) bool
+	unblock(why unblockReason)
 }
 
 // socket reads a client's requests and writes its replies, within the limits on time and memory. Either an event loop

@@ -200,16 +200,6 @@ var mutants = []mutant{
 		"./internal/types", "TestAnIdleCoordinatorDoesNotAddToAFoldedCell",
 	},
 	{
-		"a blocked client is served from the key that was written first", "coord/waiters.go",
-		"m.woken = append(m.woken, w)", "m.begin(w)",
-		"./coord", "TestAClientIsServedFromTheFirstOfItsKeys",
-	},
-	{
-		"a blocked pop retries only the key of its turn", "resp/blocking_retry.go",
-		"x.what.Joint = c.session()", "x.what.Joint = what.Kind == causal.KindStream && c.session()",
-		"./test/cluster/commands", "TestBlockedPopsEmptyTheirKeysInOrder",
-	},
-	{
 		"an outdated copy of a cell outranks its actor's next increment", "internal/tally/rolling.go",
 		"max(own.last()+1, hlc)-own.begun+1", "own.steps+1",
 		"./internal/types", "TestAnIncrementCountsAfterItsCellWasSetBack",

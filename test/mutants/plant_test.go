@@ -19,7 +19,7 @@ var plant = flag.Bool("plant", false, "compile each mutant and run the test that
 func TestMutantsAreFound(t *testing.T) {
 	all := slices.Concat(
 		mutants, pubsubMutants, expiryMutants, catchUpMutants, conditionMutants, diskSpaceMutants, scaleMutants,
-		joiningMutants, siteMutants,
+		joiningMutants, siteMutants, blockingMutants,
 	)
 	for _, m := range all {
 		t.Run(m.name, func(t *testing.T) {

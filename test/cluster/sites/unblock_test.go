@@ -1,0 +1,30 @@
+package sites
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	. "shoal/test/cluster"
+)
+
+// The pop of a woken client takes a round trip, during which it cannot be taken back.
+func TestClientUnblockCountsOnlyAClientThatGetsNoElement(t *testing.T) {
+	InTwoSites(t, func(t *testing.T, x *WAN) {
+		m := x.Sites["us"][0]
+		worker, admin := m.Line(), m.Line()
+		unblock := "CLIENT UNBLOCK " + strings.TrimPrefix(worker.Ask("CLIENT ID").String(), ":") + " ERROR"
+
+		worker.Send("BLPOP jobs 0")
+		time.Sleep(time.Second)
+		admin.Want("RPUSH jobs a", ":1")
+		time.Sleep(x.RoundTrip / 2)
+		admin.Want(unblock, ":0")
+		worker.Expect(time.Second, `*[$"jobs" $"a"]`)
+
+		worker.Send("BLPOP jobs 0")
+		time.Sleep(time.Second)
+		admin.Want(unblock, ":1")
+		worker.Expect(time.Second, "-UNBLOCKED client unblocked via CLIENT UNBLOCK")
+	})
+}

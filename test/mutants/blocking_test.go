@@ -1,0 +1,20 @@
+package mutants
+
+// blockingMutants are about clients that wait in a command such as BLPOP.
+var blockingMutants = []mutant{
+	{
+		"a blocked client is served from the key that was written first", "coord/waiters.go",
+		"m.woken = append(m.woken, w)", "m.begin(w)",
+		"./coord", "TestAClientIsServedFromTheFirstOfItsKeys",
+	},
+	{
+		"a blocked pop retries only the key of its turn", "resp/blocking_retry.go",
+		"x.what.Joint = c.session()", "x.what.Joint = what.Kind == causal.KindStream && c.session()",
+		"./test/cluster/commands", "TestBlockedPopsEmptyTheirKeysInOrder",
+	},
+	{
+		"CLIENT UNBLOCK counts a client that is served", "resp/unblock.go",
+		"return b.why == why", "return true",
+		"./test/cluster/sites", "TestClientUnblockCountsOnlyAClientThatGetsNoElement",
+	},
+}
