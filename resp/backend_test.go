@@ -36,7 +36,7 @@ func (stubBackend) Links() []Link                                           { re
 func (stubBackend) Divergence() []PeerDivergence                            { return nil }
 func (stubBackend) Digests() []PartitionDigest                              { return nil }
 func (stubBackend) Info(string) []InfoField                                 { return nil }
-func (stubBackend) Wait(types.Wait, []wire.Op) Waiting                      { return noTurns{} }
+func (stubBackend) Wait(types.Wait, []wire.Op, func() bool) Waiting         { return noTurns{} }
 func (stubBackend) OrderOnDisk(_, _ []byte)                                 {}
 func (stubBackend) FewestVoters(ring.DatabaseSet) int                       { return 1 }
 func (stubBackend) BeginImport(ring.ImportID, ring.DatabaseSet, bool) error { return errStub }

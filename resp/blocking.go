@@ -12,8 +12,8 @@ import (
 type Waiter interface {
 	// Wait registers a client that waits for data in one of the keys. When it is the client's turn for key i, the
 	// backend executes ops[i], or asks the client to if that has no code. what and ops must not change until Leave.
-	// Wait returns nil if too many clients are blocked.
-	Wait(what types.Wait, ops []wire.Op) Waiting
+	// Once interrupted returns true, no turn begins. Wait returns nil if too many clients are blocked.
+	Wait(what types.Wait, ops []wire.Op, interrupted func() bool) Waiting
 }
 
 // Waiting is a blocked client's registration.
@@ -58,10 +58,12 @@ func waitForKeys(s *Server, c *Conn, cmd *types.Command, name []byte, what types
 	}
 	defer c.openWriter()
 	b := c.beginWait()
+	s.recheckAccess(c)
 	stop := c.socket.watchDisconnect(func() { c.unblock(clientGone) })
 	defer stop()
 	var turns Waiting
-	c.atExecutor(func() { turns = c.backend.Wait(stored, ops) }) // at once, so that clients are served in order
+	// The client registers at once, so that clients are served in order.
+	c.atExecutor(func() { turns = c.backend.Wait(stored, ops, b.interrupted.Load) })
 	if turns == nil {
 		*r = wire.Result{Status: wire.Failed, Err: "ERR too many clients are blocked on too many keys"}
 		c.endWait(b, byResult)
@@ -73,13 +75,13 @@ func waitForKeys(s *Server, c *Conn, cmd *types.Command, name []byte, what types
 		defer c.socket.pushWhileBlocked(turns.HasTurn)()
 		why := clientGone // if the command panics
 		defer func() { c.endWait(b, why) }()
-		why = awaitTurn(s, c, turns, what.Timeout, b.interrupts, retry.run, r)
+		why = awaitTurn(s, c, turns, what.Timeout, b, retry.run, r)
 	})
 }
 
 // awaitTurn is the part of waitForKeys that runs outside the event loop.
 func awaitTurn(
-	s *Server, c *Conn, turns Waiting, timeout int64, end <-chan unblockReason,
+	s *Server, c *Conn, turns Waiting, timeout int64, b *blockedWait,
 	again func(key int) wire.Result, r *wire.Result,
 ) unblockReason {
 	var late <-chan time.Time
@@ -98,6 +100,9 @@ func awaitTurn(
 				*r = turn.Result
 				return byResult
 			}
+			if b.interrupted.Load() {
+				continue
+			}
 			*r = again(turn.Key)
 			if r.Missed() || r.Refused() {
 				turns.Missed(turn.Key, r.Refused())
@@ -106,7 +111,7 @@ func awaitTurn(
 			turns.Leave()
 			return byResult
 		case <-late:
-		case why = <-end:
+		case why = <-b.interrupts:
 		case <-s.clients.stop:
 			why = clientGone
 		}

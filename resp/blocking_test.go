@@ -19,8 +19,8 @@ type watchedWait struct {
 	began, left chan struct{}
 }
 
-func (b *watchedWait) Wait(types.Wait, []wire.Op) Waiting { close(b.began); return b }
-func (b *watchedWait) Leave() bool                        { close(b.left); return false }
+func (b *watchedWait) Wait(types.Wait, []wire.Op, func() bool) Waiting { close(b.began); return b }
+func (b *watchedWait) Leave() bool                                     { close(b.left); return false }
 
 // Otherwise the next element would be popped for the disconnected client, and be lost.
 func TestDisconnectEndsBlockingCommandOfAnySize(t *testing.T) {
@@ -48,8 +48,8 @@ type oneTurn struct {
 	turns chan wire.Turn
 }
 
-func (b *oneTurn) Wait(types.Wait, []wire.Op) Waiting { return b }
-func (b *oneTurn) Turns() <-chan wire.Turn            { return b.turns }
+func (b *oneTurn) Wait(types.Wait, []wire.Op, func() bool) Waiting { return b }
+func (b *oneTurn) Turns() <-chan wire.Turn                         { return b.turns }
 
 func TestABlockedClientGetsItsPushes(t *testing.T) {
 	for _, command := range []string{"BLPOP list 0", "WAITAOF 1 0 0", "CLIENT PAUSE 60000\nPING"} {

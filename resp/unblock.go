@@ -1,5 +1,7 @@
 package resp
 
+import "sync/atomic"
+
 // unblockReason says why a client has stopped waiting.
 type unblockReason uint8
 
@@ -15,13 +17,15 @@ const errUnblocked = "UNBLOCKED client unblocked via CLIENT UNBLOCK"
 
 // blockedWait is one wait of a client, which other goroutines may interrupt.
 type blockedWait struct {
-	interrupts chan unblockReason
-	ended      chan struct{}
-	why        unblockReason // valid once ended is closed
+	interrupted atomic.Bool // no further operation may start
+	interrupts  chan unblockReason
+	ended       chan struct{}
+	why         unblockReason // valid once ended is closed
 }
 
 // interrupt asks the wait to end. An operation that is in flight finishes first, and its result takes precedence.
 func (b *blockedWait) interrupt(why unblockReason) {
+	b.interrupted.Store(true)
 	select {
 	case b.interrupts <- why:
 	default: // already interrupted

@@ -90,6 +90,18 @@ func (s *Server) enforce(by *Conn, changed []catalog.ChangedUser, validUntil fun
 	}
 }
 
+// recheckAccess follows the start of a wait for keys. enforce has passed the client over if its user changed during
+// the command's first attempt.
+func (s *Server) recheckAccess(c *Conn) {
+	if !c.Authenticated() {
+		c.socket.Close()
+		return
+	}
+	if user := s.access.restrictedUser(c); user != nil && c.blockedCall.Load().forbidden(&s.access, user) {
+		c.unblock(byRules)
+	}
+}
+
 // logOut makes the connection's next command fail with NOAUTH. A connection that receives data without asking for it is
 // closed instead. Any goroutine may call it.
 func (c *Conn) logOut() {

@@ -24,6 +24,8 @@ type blockedClient struct {
 	turns   chan wire.Turn
 	begun   *atomic.Int32 // the client's turns, in all executors, that have begun and not missed
 	last    wire.Turn     // sent to the client once the tick's frames have left
+
+	interrupted func() bool // the client is about to leave, and must not take an element
 }
 
 // blockedClients holds a node's blocked clients. The executor's lock guards it and them.
@@ -60,7 +62,7 @@ func (b *blockedClients) runTurns(now int64) bool {
 	turns := b.waiters.Turns()
 	for _, t := range turns {
 		c := b.byID[t.ID]
-		if c == nil { // it has left
+		if c == nil || c.interrupted() { // its turn passes on when it leaves
 			continue
 		}
 		c.begun.Add(1)

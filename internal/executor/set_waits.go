@@ -29,7 +29,7 @@ type waitingPart struct {
 //
 // Executors do not know of each other's turns. So a client whose keys are in several is asked to run each operation
 // itself, one after the other, and never takes two elements.
-func (s *Set) Wait(what types.Wait, ops []wire.Op) *Waiting {
+func (s *Set) Wait(what types.Wait, ops []wire.Op, interrupted func() bool) *Waiting {
 	var indexes [ring.MaxSpans][]int
 	for i, key := range what.Keys {
 		at := s.ForKey(key).span.Index
@@ -40,7 +40,10 @@ func (s *Set) Wait(what types.Wait, ops []wire.Op) *Waiting {
 		if indexes[i] == nil {
 			continue
 		}
-		own, p := what, &waitingPart{x, blockedClient{ops: ops, indexes: indexes[i], turns: w.turns, begun: &w.begun}}
+		own := what
+		p := &waitingPart{x, blockedClient{
+			ops: ops, indexes: indexes[i], turns: w.turns, begun: &w.begun, interrupted: interrupted,
+		}}
 		if len(indexes[i]) < len(what.Keys) {
 			own.Keys, p.client.ops = nil, nil
 			for _, at := range indexes[i] {

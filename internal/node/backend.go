@@ -161,8 +161,8 @@ func (b *backend) Digests() (out []resp.PartitionDigest) {
 	return out
 }
 
-func (b *backend) Wait(what types.Wait, ops []wire.Op) resp.Waiting {
-	if w := b.executors.Wait(what, ops); w != nil {
+func (b *backend) Wait(what types.Wait, ops []wire.Op, interrupted func() bool) resp.Waiting {
+	if w := b.executors.Wait(what, ops, interrupted); w != nil {
 		return w
 	}
 	return nil

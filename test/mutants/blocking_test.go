@@ -17,4 +17,14 @@ var blockingMutants = []mutant{
 		"return b.why == why", "return true",
 		"./test/cluster/sites", "TestClientUnblockCountsOnlyAClientThatGetsNoElement",
 	},
+	{
+		"a killed client takes an element", "internal/executor/blocked.go",
+		" || c.interrupted()", "",
+		"./test/cluster/sites", "TestAClientThatIsStoppedBeforeItWaitsTakesNoElement",
+	},
+	{
+		"a user that changes during the first attempt keeps waiting", "resp/blocking.go",
+		"s.recheckAccess(c)", "",
+		"./test/cluster/sites", "TestAClientThatIsStoppedBeforeItWaitsTakesNoElement",
+	},
 }
