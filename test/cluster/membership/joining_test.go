@@ -22,6 +22,7 @@ func startEmpty(w *World, m *Machine, others ...*Machine) {
 func TestAWaitingNodeDoesNotAnswerForTheCluster(t *testing.T) {
 	InBothModes(t, func(t *testing.T, w *World, mode func(*node.Options)) {
 		n1, n2, n3 := w.Three(mode)
+		w.AwaitReadiness(n1, n2, n3) // a new strong database has only one replica at first
 		Do(t, n1.Client(), "ACL", "SETUSER", "app", "on", ">secret", "+@all")
 		startEmpty(w, n3, n1, n2)
 		c := n3.Client()
