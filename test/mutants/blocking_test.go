@@ -27,4 +27,14 @@ var blockingMutants = []mutant{
 		"s.recheckAccess(c)", "",
 		"./test/cluster/sites", "TestAClientThatIsStoppedBeforeItWaitsTakesNoElement",
 	},
+	{
+		"a client that is logged out during the first attempt keeps waiting", "resp/users_sessions.go",
+		"if !c.Authenticated() {", "if false {",
+		"./test/cluster/sites", "TestAClientThatIsLoggedOutBeforeItWaitsTakesNoElement",
+	},
+	{
+		"an interrupted client uses a turn that is pending", "resp/blocking.go",
+		"if b.interrupted.Load() {", "if false {",
+		"./resp", "TestAnInterruptedClientDoesNotUseAPendingTurn",
+	},
 }

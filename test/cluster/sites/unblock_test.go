@@ -8,9 +8,15 @@ import (
 	. "shoal/test/cluster"
 )
 
+// inBothModesAndTwoSites runs a test with a merging database 0, and with a strong one.
+func inBothModesAndTwoSites(t *testing.T, test func(t *testing.T, x *WAN)) {
+	t.Run("merging", func(t *testing.T) { InTwoSites(t, test) })
+	t.Run("standalone", func(t *testing.T) { InTwoSites(t, test, Standalone) })
+}
+
 // The pop of a woken client takes a round trip, during which it cannot be taken back.
 func TestClientUnblockCountsOnlyAClientThatGetsNoElement(t *testing.T) {
-	InTwoSites(t, func(t *testing.T, x *WAN) {
+	inBothModesAndTwoSites(t, func(t *testing.T, x *WAN) {
 		m := x.Sites["us"][0]
 		worker, admin := m.Line(), m.Line()
 		unblock := "CLIENT UNBLOCK " + strings.TrimPrefix(worker.Ask("CLIENT ID").String(), ":") + " ERROR"
@@ -31,7 +37,7 @@ func TestClientUnblockCountsOnlyAClientThatGetsNoElement(t *testing.T) {
 
 // The pop's first attempt takes a round trip, and the job arrives before the client begins to wait.
 func TestAClientThatIsStoppedBeforeItWaitsTakesNoElement(t *testing.T) {
-	InTwoSites(t, func(t *testing.T, x *WAN) {
+	inBothModesAndTwoSites(t, func(t *testing.T, x *WAN) {
 		m := x.Sites["us"][0]
 		admin := m.Line()
 		for _, stop := range []struct{ command, reply string }{
@@ -51,5 +57,25 @@ func TestAClientThatIsStoppedBeforeItWaitsTakesNoElement(t *testing.T) {
 			time.Sleep(time.Second)
 			admin.Want("LPOP jobs", `$"a"`)
 		}
+	})
+}
+
+// The client logs in with a password that the other site has just replaced. Its node learns that during the pop's first
+// attempt.
+func TestAClientThatIsLoggedOutBeforeItWaitsTakesNoElement(t *testing.T) {
+	inBothModesAndTwoSites(t, func(t *testing.T, x *WAN) {
+		admin, worker := x.Sites["eu"][0].Line(), x.Sites["us"][0].Line()
+		admin.Want("ACL SETUSER worker on >old +@all ~*", "+OK")
+		time.Sleep(time.Second)
+
+		admin.Send("ACL SETUSER worker resetpass >new")
+		time.Sleep(x.RoundTrip / 4)
+		worker.Want("AUTH worker old", "+OK")
+		worker.Send("BLPOP jobs 0")
+		admin.Expect(time.Second, "+OK")
+		time.Sleep(time.Second)
+		admin.Want("RPUSH jobs a", ":1")
+		worker.Expect(time.Second, "closed")
+		admin.Want("LPOP jobs", `$"a"`)
 	})
 }
