@@ -44,7 +44,7 @@ type pass struct {
 	flags   []string
 	level   ring.Level // of the cluster afterwards
 	// earlyReady: the program's /readyz does not wait for the node's replicas. That of 0.3.0 leaves out the strong
-	// ones, which can take a minute to catch up with a leader on 0.3.0.
+	// ones.
 	earlyReady bool
 }
 
@@ -118,7 +118,7 @@ func (u rollingUpgrade) roll(p pass, l *load) error {
 			return err
 		}
 		if p.earlyReady {
-			if err := awaitSettled(u.scenario, u.nodes.clients()...); err != nil {
+			if err := u.awaitRolledBack(node, p); err != nil {
 				return err
 			}
 		}
@@ -132,6 +132,24 @@ func (u rollingUpgrade) roll(p pass, l *load) error {
 		}
 	}
 	return l.awaitProgress()
+}
+
+// awaitRolledBack waits until a node has caught up on a release, with the manual's remedy for a fault of 0.3.0: its
+// Raft leader can queue hundreds of appends that a restarted follower ignores, and spends a second on each. The leader
+// drops that queue when the connection ends.
+func (u rollingUpgrade) awaitRolledBack(node *process, p pass) error {
+	err := awaitSettled(u.scenario, u.nodes.clients()...)
+	if !errors.Is(err, errVotersLag) || u.release.level != ring.Level3 {
+		return err
+	}
+	fmt.Printf("    restarting %s once more: %v\n", node.Name, err)
+	if err := node.stop(false); err != nil {
+		return err
+	}
+	if err := node.start(p.program, p.flags...); err != nil {
+		return err
+	}
+	return awaitSettled(u.scenario, u.nodes.clients()...)
 }
 
 // extendCatalog adds a user and a function through every node, and adds the checks for them to the dataset.

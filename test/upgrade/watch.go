@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -85,6 +86,8 @@ func awaitSettled(s scenario, nodes ...*redis.Client) error {
 	return awaitVoters(s.strongDatabases(), copies, nodes)
 }
 
+var errVotersLag = errors.New("not all voters are in sync")
+
 // awaitVoters waits until so many strong databases have a leader that serves, and so many voters that are in sync.
 func awaitVoters(databases, voters int, nodes []*redis.Client) error {
 	if databases == 0 {
@@ -106,7 +109,7 @@ func awaitVoters(databases, voters int, nodes []*redis.Client) error {
 			}
 		}
 		if settled != databases {
-			return fmt.Errorf("%d of %d are", settled, databases)
+			return fmt.Errorf("%w in %d of %d", errVotersLag, databases-settled, databases)
 		}
 		return nil
 	})
