@@ -26,6 +26,7 @@ type batchClient interface {
 	memoryReserver
 	exec(ops []wire.Op, res []wire.Result)
 	openWriter()
+	stillAdmitted() bool
 }
 
 // batchEnv is what a batcher works with during one pipeline.
@@ -49,6 +50,7 @@ type batcher struct {
 	pending    []pending     // commands that have no reply yet, in order
 	replyBytes int           // of the values held for the first pending command
 	took       time.Duration // by the last batch
+	givenBack  bool          // the last command has not run, and must be dispatched again; see admission
 	sink       byte          // keeps the compiler from eliminating the reads of prefetchValues
 
 	// The open batch: the operations of ops[done:] that take has accepted.
@@ -109,7 +111,9 @@ func (v *batcher) addCommand(session plan.Session, cmd *Command, args [][]byte) 
 	case errText != "":
 		v.fail(cmd, errText)
 	case p.Len() >= chunkedFrom:
-		v.runInChunks(session, cmd, &p)
+		if v.drainBeforeCommand() {
+			v.runInChunks(session, cmd, &p)
+		}
 	default:
 		for i := range p.Len() {
 			v.add(session.Op(&p, i), cmd.Data.Join)
@@ -128,13 +132,31 @@ func (v *batcher) enqueue(p pending, first int) {
 			return
 		}
 	}
+	if v.giveBackIfStale(first) {
+		return
+	}
 	p.first, p.last = first, len(v.ops)
 	v.pending = append(v.pending, p)
 	for i := first; i < len(v.ops); i++ {
-		if !v.take(i, p.onlyStores) {
-			i -= v.run(i) + 1 // retry the operation, unless its command was abandoned
+		if v.take(i, p.onlyStores) {
+			continue
+		}
+		begun := i > v.pending[len(v.pending)-1].first
+		i -= v.run(i) + 1 // retry the operation, unless its command was abandoned
+		if !begun && v.giveBackIfStale(0) {
+			v.pending = slices.Delete(v.pending, 0, 1) // the earlier commands have their replies
 		}
 	}
+}
+
+// giveBackIfStale gives back the command whose operations are ops[first:], unless it is still admitted.
+func (v *batcher) giveBackIfStale(first int) (givenBack bool) {
+	if v.client.stillAdmitted() {
+		return false
+	}
+	v.truncate(first)
+	v.givenBack = true
+	return true
 }
 
 // fail queues an error reply.
@@ -191,6 +213,12 @@ func (v *batcher) fits(i int) bool {
 	op := &v.ops[i]
 	return i-v.done < batchOps && v.bytes+op.Size() <= batchArgBytes &&
 		!(plan.ReturnsValue(op) && v.reads >= v.window.limit)
+}
+
+// drainBeforeCommand is drain before a command that runs by itself. It reports whether that command may run.
+func (v *batcher) drainBeforeCommand() (mayRun bool) {
+	v.drain()
+	return v.w.Err() == nil && !v.giveBackIfStale(0)
 }
 
 // drain executes all queued operations and writes all pending replies.

@@ -12,9 +12,8 @@ const chunkedFrom = batchOps + 1
 // listBytesPerKey is the memory that a joinedReply holds for each key, without the value.
 const listBytesPerKey = 32
 
-// runInChunks executes and answers a command with many keys, after all earlier commands.
+// runInChunks executes and answers a command with many keys. The batcher must be empty.
 func (v *batcher) runInChunks(session plan.Session, cmd *Command, p *types.Plan) {
-	v.drain()
 	t, kept, errText := joinedReply{join: cmd.Data.Join}, 0, ""
 	if t.join == types.List {
 		kept = p.Len() * listBytesPerKey

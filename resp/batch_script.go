@@ -29,8 +29,7 @@ func (v *batcher) addScript(s *Server, c *Conn, cmd *Command, args [][]byte) {
 		op, errText = e.operation(s, c, args)
 	}
 	if errText == errListsCluster { // it runs by itself, between the commands before and after it
-		v.drain()
-		if c.w.Err() == nil {
+		if v.drainBeforeCommand() {
 			c.openWriter()
 			s.runHandler(c, cmd, args)
 		}

@@ -3,7 +3,9 @@ package resp
 import (
 	"errors"
 	"slices"
+	"time"
 
+	"shoal/internal/types"
 	"shoal/ring"
 )
 
@@ -27,6 +29,14 @@ type ClientRequest struct {
 	To       ring.NodeID `json:"To"`                 // another node may have the member's address by now
 	Command  [][]byte    `json:"Command,omitempty"`  // a call of one of the clientActions
 	Redirect int64       `json:"Redirect,omitempty"` // the client that is to get the sender's invalidations
+}
+
+// Delay returns for how long the node that answers may wait, besides the time that any request takes.
+func (q ClientRequest) Delay() time.Duration {
+	if len(q.Command) > 1 && types.Is(q.Command[1], "kill") {
+		return killGrace
+	}
+	return 0
 }
 
 // ClientReply is one node's part of the outcome. Its JSON is a wire format.

@@ -147,8 +147,9 @@ func killFilter(s *Server, name, value []byte) (fits func(*ConnInfo) bool, errTe
 	return nil, errSyntax
 }
 
-// kill closes the matching connections and returns their number. The caller's own connection closes after its reply.
+// kill ends the matching connections and returns their number. The caller's own connection closes after its reply.
 func kill(s *Server, c *Conn, fits func(*ConnInfo) bool) (n int64) {
+	var killed []*Conn
 	for _, other := range s.clients.open() {
 		info := other.Info()
 		if !fits(&info) {
@@ -158,8 +159,10 @@ func kill(s *Server, c *Conn, fits func(*ConnInfo) bool) (n int64) {
 		if other == c {
 			c.CloseAfterReply()
 		} else {
-			other.socket.Close()
+			other.kill()
+			killed = append(killed, other)
 		}
 	}
+	awaitKilled(killed)
 	return n
 }

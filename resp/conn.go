@@ -27,6 +27,8 @@ type Conn struct {
 	tls           bool
 	backend       Backend
 	settings      *Settings
+	access        *accessControl
+	ended         chan struct{} // closed when the connection has left the clientRegistry
 
 	manyExecutors bool // the Backend has several
 
@@ -39,6 +41,8 @@ type Conn struct {
 	skipReply    bool // CLIENT REPLY SKIP applies to the next command
 	repliesOff   bool // CLIENT REPLY OFF is in force
 	backendReady bool // already checked in this pipeline
+
+	admitted admission // of the command that is being dispatched
 
 	sites       *plan.Sites      // as of that check; nil without sites
 	strong      ring.DatabaseSet // the strong databases, as of that check; it changes only between batches

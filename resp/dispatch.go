@@ -143,6 +143,10 @@ func (s *Server) dispatch(c *Conn, v *batcher, args [][]byte) {
 	default:
 		s.run(c, v, cmd, args)
 	}
+	if v.givenBack {
+		v.givenBack = false
+		s.dispatch(c, v, args)
+	}
 }
 
 // run adds a command's operations to the batcher if it can. Otherwise it runs the command after all earlier ones.
@@ -163,12 +167,11 @@ func (s *Server) run(c *Conn, v *batcher, cmd *Command, args [][]byte) {
 		return
 	}
 	if cmd.Run == nil {
-		if isAtomicInDatabase(c.DB(), cmd, args) {
-			v.drain()
+		if !isAtomicInDatabase(c.DB(), cmd, args) {
+			v.addCommand(c.session(), cmd, args)
+		} else if v.drainBeforeCommand() {
 			c.openWriter()
 			runAtomically(c, cmd, args, &c.w)
-		} else {
-			v.addCommand(c.session(), cmd, args)
 		}
 		return
 	}
@@ -180,8 +183,7 @@ func (s *Server) run(c *Conn, v *batcher, cmd *Command, args [][]byte) {
 		v.addScript(s, c, cmd, args)
 		return
 	}
-	v.drain()
-	if c.w.Err() != nil {
+	if !v.drainBeforeCommand() {
 		return
 	}
 	c.openWriter()
@@ -215,6 +217,11 @@ func (s *Server) runHandler(c *Conn, cmd *Command, args [][]byte) {
 // resolve looks up a command and checks it in Redis's order: arity, authentication, permissions, readiness, memory. It
 // returns the command with the error if it is known. If it returns neither, the connection closes.
 func (s *Server) resolve(c *Conn, args [][]byte) (*Command, string) {
+	if c.socket.stopped.Load() {
+		c.closing = true
+		return nil, ""
+	}
+	c.admitted = c.currentAdmission() // load once: another connection may change the user
 	cmd := c.lookups.lookup(s.opts.Commands, args[0])
 	if cmd == nil {
 		if crossProtocol(args[0]) {
@@ -229,7 +236,7 @@ func (s *Server) resolve(c *Conn, args [][]byte) (*Command, string) {
 		if sub := cmd.Subcommand(args[1]); sub != nil {
 			cmd = sub
 		} else if cmd.Run == nil && cmd.Data == nil {
-			if u := s.access.restrictedUser(c); u != nil && c.Authenticated() && plainToRules(cmd) {
+			if u := c.admitted.user; u != nil && c.admitted.authenticated && plainToRules(cmd) {
 				if why := s.access.check(c, u, cmd, args); why != "" {
 					return cmd, why
 				}
@@ -242,10 +249,10 @@ func (s *Server) resolve(c *Conn, args [][]byte) (*Command, string) {
 		return cmd, errArity(cmd.FullName())
 	case cmd.Run == nil && cmd.Data == nil: // a container, called without a subcommand
 		return cmd, errArity(cmd.FullName())
-	case !c.Authenticated() && !cmd.Has(FlagNoAuth):
+	case !c.admitted.authenticated && !cmd.Has(FlagNoAuth):
 		return cmd, errNoAuth
 	}
-	if u := s.access.restrictedUser(c); u != nil { // load once: another connection may change the user
+	if u := c.admitted.user; u != nil {
 		if why := s.access.check(c, u, cmd, args); why != "" {
 			return cmd, why
 		}

@@ -4,7 +4,7 @@
 //
 //   - listener admits a connection. redcon runs the accept loop but parses no client input (redcon.go).
 //   - socket reads requests with a proto.Parser and writes replies, within deadlines and a memory budget (budget.go).
-//   - Server.dispatch finds each command in the command table (table.go) and checks it.
+//   - Server.dispatch finds each command in the command table (table.go) and checks it (see also admission.go).
 //   - batcher collects the operations of a pipeline's data commands, which package plan makes, executes them together
 //     with Backend.Exec, and writes the replies in order with a proto.Writer. Every other command has a Handler, in the
 //     files named cmd_*.go.

@@ -140,6 +140,7 @@ func (s *Server) newConn(nc net.Conn) *Conn {
 	c := &Conn{
 		id: s.nextClientID(), created: s.opts.Now(), remote: nc.RemoteAddr().String(), local: nc.LocalAddr().String(),
 		backend: s.opts.Backend, settings: s.opts.Settings, manyExecutors: len(s.opts.Loops) > 1,
+		access: &s.access, ended: make(chan struct{}),
 		locks:  heldLocks{issued: &s.lockTokens},
 		memory: memoryAccount{budgets: &s.budgets}, reads: newReadWindow(&s.largestValue),
 	}

@@ -259,7 +259,7 @@ func (p *pusher) pushMessage(c *Conn, m message) {
 	if limit := settings.ClientMemory.Load(); limit == 0 || p.config.outboxBytes.Load() <= limit {
 		return
 	}
-	if all := p.clients.open(); len(all) > 0 {
+	if all := p.clients.all(); len(all) > 0 {
 		largest := slices.MaxFunc(all, func(a, b *Conn) int { return a.socket.outboxSize() - b.socket.outboxSize() })
 		p.disconnect(largest, "client closed: the output buffers of all clients together exceed maxmemory-clients")
 	}

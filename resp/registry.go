@@ -40,9 +40,12 @@ func (r *clientRegistry) add(c *Conn, limit int64) error {
 func (r *clientRegistry) remove(c *Conn) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	_, had := r.conns[c.id]
+	if _, had := r.conns[c.id]; !had {
+		return
+	}
 	delete(r.conns, c.id)
-	if had && r.draining && len(r.conns) == 0 {
+	close(c.ended)
+	if r.draining && len(r.conns) == 0 {
 		close(r.empty)
 	}
 }
@@ -87,16 +90,16 @@ func (r *clientRegistry) all() []*Conn {
 	return slices.AppendSeq(make([]*Conn, 0, len(r.conns)), maps.Values(r.conns))
 }
 
-// open is like all, but omits connections that are closed and not yet removed.
+// open is like all, but omits connections that are killed or closed, and not yet removed.
 func (r *clientRegistry) open() []*Conn {
-	return slices.DeleteFunc(r.all(), func(c *Conn) bool { return c.socket.closed.Load() })
+	return slices.DeleteFunc(r.all(), func(c *Conn) bool { return c.socket.stopped.Load() })
 }
 
 // find returns the connection with an ID, or nil if there is none or it is closing.
 func (r *clientRegistry) find(id int64) *Conn {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if c := r.conns[id]; c != nil && !c.quitting.Load() && !c.socket.closed.Load() {
+	if c := r.conns[id]; c != nil && !c.quitting.Load() && !c.socket.stopped.Load() {
 		return c
 	}
 	return nil

@@ -321,7 +321,7 @@ func (s *Server) Close(ctx context.Context) error {
 		return nil
 	case <-ctx.Done():
 	}
-	for _, c := range s.clients.open() {
+	for _, c := range s.clients.all() {
 		c.socket.Close()
 	}
 	return ctx.Err()

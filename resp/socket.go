@@ -99,6 +99,7 @@ type socket struct {
 	blockedPusher     atomic.Pointer[blockedPusher] // nil unless a command is blocked
 	woken             atomic.Bool                   // the outbox may hold something
 	flushingOutbox    atomic.Bool                   // a write without a deadline is in progress
+	stopped           atomic.Bool                   // killed or closed: no further command may start
 	draining, closed  atomic.Bool
 	bytesIn, bytesOut atomic.Int64
 }
@@ -227,6 +228,7 @@ func (s *socket) linger() {
 
 // Close closes the connection. Any goroutine may call it, more than once.
 func (s *socket) Close() error {
+	s.stopped.Store(true)
 	if s.closed.Swap(true) {
 		return nil
 	}

@@ -43,7 +43,7 @@ func (b *blockedWait) endFor(why unblockReason) bool {
 func (c *Conn) beginWait() *blockedWait {
 	b := &blockedWait{interrupts: make(chan unblockReason, 1), ended: make(chan struct{})}
 	c.blocked.Store(b)
-	if c.socket.closed.Load() { // closed before c.blocked was set
+	if c.socket.stopped.Load() { // stopped before c.blocked was set
 		b.interrupt(clientGone)
 	}
 	return b

@@ -94,7 +94,7 @@ func (s *Server) enforce(by *Conn, changed []catalog.ChangedUser, validUntil fun
 // the command's first attempt.
 func (s *Server) recheckAccess(c *Conn) {
 	if !c.Authenticated() {
-		c.socket.Close()
+		c.kill()
 		return
 	}
 	if user := s.access.restrictedUser(c); user != nil && c.blockedCall.Load().forbidden(&s.access, user) {
@@ -107,7 +107,7 @@ func (s *Server) recheckAccess(c *Conn) {
 func (c *Conn) logOut() {
 	c.authed.Store(false)
 	if c.listens() || c.tracker.Load() != nil || c.blocked.Load() != nil {
-		c.socket.Close()
+		c.kill()
 	}
 }
 
@@ -117,6 +117,6 @@ func disconnect(by, c *Conn) {
 	if c == by {
 		c.CloseAfterReply()
 	} else {
-		c.socket.Close()
+		c.kill()
 	}
 }

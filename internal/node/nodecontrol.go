@@ -24,7 +24,7 @@ func (c nodeControl) Reachable() []ring.Member {
 }
 
 func (c nodeControl) AskClients(peers []ring.Member, q resp.ClientRequest) []resp.ClientResult {
-	ctx, cancel := c.peers.courier.ask.within(c.tasks.Ctx, c.opts.Timeout)
+	ctx, cancel := c.peers.courier.ask.within(c.tasks.Ctx, c.opts.Timeout+q.Delay())
 	defer cancel()
 	results := make([]resp.ClientResult, len(peers))
 	forEach(ctx, peers, func(ctx context.Context, i int) { results[i] = c.askClients(ctx, peers[i], q) })

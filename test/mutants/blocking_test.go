@@ -33,6 +33,31 @@ var blockingMutants = []mutant{
 		"./test/cluster/sites", "TestAClientThatIsLoggedOutBeforeItWaitsTakesNoElement",
 	},
 	{
+		"CLIENT KILL replies before the command in flight has ended", "resp/cmd_client_control.go",
+		"awaitKilled(killed)", "awaitKilled(killed[:0])",
+		"./test/cluster/sites", "TestNoCommandOfAKilledClientTakesEffectAfterTheReplyToKill",
+	},
+	{
+		"a killed client loses the reply of its pop", "resp/kill.go",
+		"c.socket.drain()", "c.socket.Close()",
+		"./test/cluster/sites", "TestAKilledClientGetsTheReplyOfItsPopInFlight",
+	},
+	{
+		"a command is not checked again after the earlier ones", "resp/batch.go",
+		"v.w.Err() == nil && !v.giveBackIfStale(0)", "v.w.Err() == nil",
+		"./test/cluster/sites", "TestAStoppedClientDoesNotRunTheRestOfItsPipeline",
+	},
+	{
+		"a command is not checked again after the previous batch", "resp/batch.go",
+		"if !begun &&", "if !begun && false &&",
+		"./test/cluster/sites", "TestAStoppedClientDoesNotRunTheRestOfItsPipeline",
+	},
+	{
+		"a killed client starts further commands", "resp/kill.go",
+		"c.socket.stopped.Swap(true)", "c.socket.stopped.Load()",
+		"./test/cluster/sites", "TestAStoppedClientDoesNotRunTheRestOfItsPipeline",
+	},
+	{
 		"an interrupted client uses a turn that is pending", "resp/blocking.go",
 		"if b.interrupted.Load() {", "if false {",
 		"./resp", "TestAnInterruptedClientDoesNotUseAPendingTurn",

@@ -35,27 +35,28 @@ func TestClientUnblockCountsOnlyAClientThatGetsNoElement(t *testing.T) {
 	})
 }
 
-// The pop's first attempt takes a round trip, and the job arrives before the client begins to wait.
+// The pop's first attempt takes a round trip, and the job arrives before the client begins to wait. On the node that
+// keeps the key's queue of waiters, the client then has its turn at once.
 func TestAClientThatIsStoppedBeforeItWaitsTakesNoElement(t *testing.T) {
+	stops := []struct{ command, reply string }{
+		{"CLIENT KILL USER worker", "closed"},
+		{"ACL SETUSER worker -blpop", "-NOPERM User worker has no permissions to run the 'blpop' command"},
+	}
 	inBothModesAndTwoSites(t, func(t *testing.T, x *WAN) {
-		m := x.Sites["us"][0]
-		admin := m.Line()
-		for _, stop := range []struct{ command, reply string }{
-			{"CLIENT KILL USER worker", "closed"},
-			{"ACL SETUSER worker -blpop", "-NOPERM User worker has no permissions to run the 'blpop' command"},
-		} {
-			admin.Want("ACL SETUSER worker on >secret +@all ~*", "+OK")
-			worker := m.Line()
-			worker.Want("AUTH worker secret", "+OK")
-			worker.Send("BLPOP jobs 0")
-			time.Sleep(x.RoundTrip / 4)
-			supervisor := m.Line()
-			supervisor.Send(stop.command)
-			time.Sleep(x.RoundTrip / 4)
-			admin.Want("RPUSH jobs a", ":1")
-			worker.Expect(time.Second, stop.reply)
-			time.Sleep(time.Second)
-			admin.Want("LPOP jobs", `$"a"`)
+		for _, m := range x.Sites["us"] {
+			producer := m.Line()
+			for _, stop := range stops {
+				worker := loggedInWorker(m)
+				worker.Send("BLPOP jobs 0")
+				time.Sleep(x.RoundTrip / 4)
+				m.Line().Send(stop.command)
+				time.Sleep(x.RoundTrip / 3)
+				producer.Want("RPUSH jobs a", ":1")
+				worker.Expect(time.Second, stop.reply)
+				time.Sleep(time.Second)
+				producer.Want("LPOP jobs", `$"a"`)
+				producer.Want("ACL DELUSER worker", ":1")
+			}
 		}
 	})
 }
