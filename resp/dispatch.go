@@ -15,9 +15,7 @@ const errNoAuth = "NOAUTH Authentication required."
 // serve serves a connection until it ends. A panic closes the connection and leaves the node running.
 func (s *Server) serve(c *Conn) {
 	inCommand := false
-	defer s.forget(c)
-	defer c.socket.Close()
-	defer c.socket.ahead.discard()
+	defer s.end(c)
 	defer func() {
 		p := recover()
 		if fault, ok := p.(causal.PageFault); ok { // a part of the reply may have been sent
@@ -42,6 +40,19 @@ func (s *Server) serve(c *Conn) {
 		}
 		inCommand = false
 	}
+}
+
+// end closes and unregisters a connection that is no longer served.
+func (s *Server) end(c *Conn) {
+	c.socket.ahead.discard()
+	if !c.killed() {
+		c.socket.Close()
+		s.forget(c)
+		return
+	}
+	s.forget(c) // CLIENT KILL need not wait for the client to read
+	c.socket.linger()
+	c.socket.Close()
 }
 
 // servePipeline runs the commands that the socket has read, and sends their replies.

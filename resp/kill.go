@@ -18,6 +18,9 @@ func (c *Conn) kill() {
 	c.unblock(clientGone)
 }
 
+// killed reports whether the connection has been killed, and is still open.
+func (c *Conn) killed() bool { return c.socket.stopped.Load() && !c.socket.closed.Load() }
+
 // awaitKilled waits up to killGrace until killed connections have ended, so that none of their commands takes effect
 // after the caller's reply.
 func awaitKilled(conns []*Conn) {

@@ -54,6 +54,16 @@ type socketConfig struct {
 // uptime reads the monotonic clock, at half the cost of time.Now.
 func (c *socketConfig) uptime() time.Duration { return time.Since(c.epoch) }
 
+// stopping reports whether the server has begun to shut down.
+func (c *socketConfig) stopping() bool {
+	select {
+	case <-c.stop:
+		return true
+	default:
+		return false
+	}
+}
+
 // writeDeadlineAt returns the deadline of a write that begins now, both in uptime. It adds half a timeout, so that a
 // busy connection rarely has to move the deadline.
 func (c *socketConfig) writeDeadlineAt(now time.Duration) time.Duration {
@@ -205,20 +215,21 @@ func (s *socket) extendWriteDeadline() error {
 	return s.conn.SetWriteDeadline(s.config.epoch.Add(s.writeDeadline))
 }
 
-// linger discards input for a short time after a protocol error. If the socket were closed with unread input, the
-// kernel would send a reset, which may overtake the error reply.
+// linger discards input for a short time after the last reply. If a closed socket had unread input, the kernel would
+// send a reset, and drop the replies that the client has not received yet.
 func (s *socket) linger() {
 	half, ok := s.conn.(interface{ CloseWrite() error })
 	if !ok || half.CloseWrite() != nil {
 		return
 	}
-	if s.conn.SetReadDeadline(time.Now().Add(lingerTime)) != nil || s.draining.Load() {
-		return
-	}
+	until := time.Now().Add(lingerTime)
 	discard := make([]byte, lingerChunk)
-	for left := lingerBytes; left > 0; {
+	for left := lingerBytes; left > 0 && time.Now().Before(until); {
+		if s.conn.SetReadDeadline(until) != nil || s.config.stopping() {
+			return
+		}
 		n, err := s.conn.Read(discard)
-		if err != nil {
+		if err != nil && !errors.Is(err, os.ErrDeadlineExceeded) { // drain and wake interrupt a read
 			return
 		}
 		left -= n

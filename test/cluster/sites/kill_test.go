@@ -62,7 +62,8 @@ func TestAKilledClientIsClosedAlthoughItsCommandHangs(t *testing.T) {
 // The script is in flight when its client is stopped. Each of the pops reaches the backend in a different way.
 func TestAStoppedClientDoesNotRunTheRestOfItsPipeline(t *testing.T) {
 	pops := []string{
-		"BLPOP jobs 0", "LPOP jobs", "MULTI;LPOP jobs;EXEC", "PING;LPOP jobs", "DEL jobs" + strings.Repeat(" other", 2000),
+		"BLPOP jobs 0", "LPOP jobs", "MULTI;LPOP jobs;EXEC", "PING;LPOP jobs",
+		"DEL jobs" + strings.Repeat(" other", 2000),
 	}
 	stops := []string{"CLIENT KILL USER worker", "ACL DELUSER worker", "ACL SETUSER worker resetkeys"}
 	InTwoSites(t, func(t *testing.T, x *WAN) {
