@@ -56,3 +56,23 @@ func TestAnEmptiedNodeWithAStalePasswordFileTakesTheClustersPassword(t *testing.
 	}
 	b.wantLogins(t, "default:new", "!default:old")
 }
+
+func TestANodeThatMissedARemovalClosesTheConnectionsOfTheOldUser(t *testing.T) {
+	a, b := (&userNode{}).start(t), (&userNode{}).start(t)
+	a.run(t, "ACL SETUSER shop on >old +ping")
+	b.learnsFrom(t, a)
+	old := cmdDial(t, b.address)
+	old.dialogue([]cmdCase{{"AUTH shop old", "+OK"}})
+
+	a.run(t, "ACL DELUSER shop", "ACL SETUSER shop on >new +ping", "ACL SETUSER shop +get")
+	b.learnsFrom(t, a)
+	if got := old.ask("PING"); got != "closed" {
+		t.Errorf("the old user's connection gets %s", got)
+	}
+
+	successor := cmdDial(t, b.start(t).address)
+	successor.dialogue([]cmdCase{{"AUTH shop new", "+OK"}})
+	a.run(t, "ACL SETUSER shop +set")
+	b.learnsFrom(t, a)
+	successor.dialogue([]cmdCase{{"PING", "+PONG"}})
+}

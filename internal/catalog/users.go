@@ -70,11 +70,23 @@ type userEntry struct {
 	Rules []byte `json:"Rules"` // see encodeRules; nil: the user was removed
 	At    int64  `json:"At"`    // unix ms, or one more than the entry it replaces; see also initialStamp
 
+	// RemovedAt is the At of the last removal of a user of this name, or 0. By it, a node that has missed the removal
+	// tells the new user from the old one. Older releases drop it.
+	RemovedAt int64 `json:"RemovedAt,omitempty"`
+
 	// Origin is what the configuration of the writing node said about the user. Older releases drop it.
 	Origin *userOrigin `json:"Origin,omitempty"`
 }
 
 func (e userEntry) revision() revision { return revision{string(e.Name), e.At, e.Rules} }
+
+// lastRemoval returns the RemovedAt of an entry that replaces e.
+func (e userEntry) lastRemoval() int64 {
+	if e.Rules == nil {
+		return e.At
+	}
+	return e.RemovedAt
+}
 
 const (
 	maxUsers     = 10_000   // as many tombstones are kept, so that a node that was away does not restore removed users
@@ -185,15 +197,13 @@ func (u *Users) adopt(e userEntry) bool {
 // put stores an entry. The connections of a removed user lose all rights at once. The lock is held.
 func (u *Users) put(e userEntry, user *acl.User) {
 	name := string(e.Name)
-	a := u.accounts[name]
-	if a == nil {
-		a = &Account{name: name}
-	}
-	if e.Rules == nil {
-		a.is.Store(acl.New(u.commands.Current))
+	if old := u.accounts[name]; old != nil && (e.Rules == nil || e.RemovedAt > u.entries[name].RemovedAt) {
+		old.is.Store(acl.New(u.commands.Current))
 		delete(u.accounts, name)
 		u.byName.Delete(name)
-	} else {
+	}
+	if e.Rules != nil {
+		a := cmp.Or(u.accounts[name], &Account{name: name})
 		a.is.Store(user)
 		u.accounts[name] = a
 		u.byName.Store(name, a)
@@ -234,7 +244,7 @@ func (u *Users) entriesOf(ch change, at int64) []userEntry {
 	for _, name := range slices.Sorted(maps.Keys(ch)) {
 		e := userEntry{Name: []byte(name), At: at, Origin: u.originFor(name)}
 		if old, ok := u.entries[name]; ok {
-			e.At = max(at, old.At+1)
+			e.At, e.RemovedAt = max(at, old.At+1), old.lastRemoval()
 		}
 		if ch[name] != nil {
 			e.Rules = encodeRules(ch[name])
