@@ -53,7 +53,7 @@ func serveScripts(t *testing.T, changes ...func(*Options)) (address string) {
 	b := scripted()
 	s, address := cmdServe(t, b, changes...)
 	e := b.rows.space.Rules.Scripts.(*script.Evaluator)
-	e.Forbids, e.BuiltinName = s.ForbidsScript, s.Commands().BuiltinName
+	e.RulesOf, e.BuiltinName = s.ScriptRules, s.Commands().BuiltinName
 	return address
 }
 

@@ -77,8 +77,7 @@ func localCommands(s *Server, c *Conn, e *evaluation) script.Commands {
 		BuiltinName: s.Commands().BuiltinName,
 	}
 	if s.access.restrictedUser(c) != nil {
-		user := cmp.Or(c.userName(), emptyNameInScripts)
-		commands.Forbids = func(command [][]byte, dryRun bool) string { return s.ForbidsScript(user, command, dryRun) }
+		commands.Forbids = s.ScriptRules(cmp.Or(c.userName(), emptyNameInScripts))
 	}
 	return commands
 }

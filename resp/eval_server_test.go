@@ -19,7 +19,7 @@ func serveServerScripts(t *testing.T) *cmdClient {
 		o.Now = func() time.Time { return time.UnixMicro(1e15 + ticks.Add(1)) }
 	})
 	e := b.rows.space.Rules.Scripts.(*script.Evaluator)
-	e.Forbids, e.Server = s.ForbidsScript, s.ForHurriedScripts(s.opts.Relay)
+	e.RulesOf, e.Server = s.ScriptRules, s.ForHurriedScripts(s.opts.Relay)
 	return cmdDial(t, address)
 }
 

@@ -108,9 +108,10 @@ func patternOption(args [][]byte) string {
 	return ""
 }
 
-// checkQueued is check for a queued command, at the time of EXEC.
+// checkQueued is check for a queued command, by the rules at the start of EXEC. Rules that change later must not refuse
+// only the rest of the transaction.
 func (x *accessControl) checkQueued(c *Conn, cmd *Command, args [][]byte) string {
-	u := x.restrictedUser(c)
+	u := c.admitted.user
 	if u == nil {
 		return ""
 	}
@@ -133,16 +134,20 @@ func (x *accessControl) checkQueued(c *Conn, cmd *Command, args [][]byte) string
 // emptyNameInScripts stands for the user whose name is empty. To a script, "" means a caller without restrictions.
 const emptyNameInScripts = " "
 
-// ForbidsScript returns why a user's script may not run a command, or "" if it may. A dry run adds nothing to ACL LOG.
-func (s *Server) ForbidsScript(name string, command [][]byte, dryRun bool) string {
-	return s.access.checkScript(name, command, dryRun)
-}
-
-func (x *accessControl) checkScript(name string, command [][]byte, dryRun bool) string {
+// ScriptRules returns the script.Commands.Forbids for one run of a user's script. It keeps the user's present rules,
+// so that a change of them does not stop the script between two writes.
+func (s *Server) ScriptRules(name string) func(command [][]byte, dryRun bool) string {
 	if name == emptyNameInScripts {
 		name = ""
 	}
-	cmd, u := x.commands.called(command), x.users.Named(name)
+	u := s.access.users.Named(name)
+	return func(command [][]byte, dryRun bool) string { return s.access.checkScript(name, u, command, dryRun) }
+}
+
+// checkScript returns why a script of a user, who is nil if removed, may not run a command, or "" if it may. A dry run
+// adds nothing to ACL LOG.
+func (x *accessControl) checkScript(name string, u *acl.User, command [][]byte, dryRun bool) string {
+	cmd := x.commands.called(command)
 	why, object := acl.NoCommand, []byte(nil)
 	if cmd != nil && u != nil {
 		call := x.callOf(cmd, command)

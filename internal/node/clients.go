@@ -71,7 +71,7 @@ func (c clients) NewEvaluator(topics *executor.Topics, shortage func(ring.Slot) 
 			return stop
 		},
 		Log:         func(level int, text string) { c.log.Log(unrecorded, scriptLevels[level], text) },
-		Forbids:     c.ForbidsScript,
+		RulesOf:     c.ScriptRules,
 		BuiltinName: func(name []byte) []byte { return c.Server.Commands().BuiltinName(name) },
 		Shortage:    shortage,
 		Host:        c.Server,

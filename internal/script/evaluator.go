@@ -22,8 +22,8 @@ type Evaluator struct {
 	Log      func(level int, text string)
 	Shortage func(slot ring.Slot) Shortage // nil: there is always room for more data
 
-	// returns why the ACL rules of a script's caller forbid a command
-	Forbids func(user string, command [][]byte, asks bool) string
+	// RulesOf returns the Commands.Forbids of one run by a user. It may be nil.
+	RulesOf func(user string) func(command [][]byte, dryRun bool) string
 
 	BuiltinName func(name []byte) []byte // see Commands
 	Server      Server                   // see Commands
@@ -185,8 +185,8 @@ func (e *Evaluator) run(
 		Shortage: shortage.forFlags(flags),
 		Args:     r.Args, Compares: r.compares(), BuiltinName: e.BuiltinName, Settings: source.Settings,
 	}
-	if user := source.User; user != "" && e.Forbids != nil {
-		e.commands.Forbids = func(command [][]byte, asks bool) string { return e.Forbids(user, command, asks) }
+	if user := source.User; user != "" && e.RulesOf != nil {
+		e.commands.Forbids = e.RulesOf(user)
 	}
 	e.guard = guard{space: s, maxMemory: s.Memory() + e.Limits.Bytes}
 	r.Space, r.Seed, r.Limits, r.Log = &e.commands, int32(s.Wall()*31+e.runs), e.Limits, e.Log

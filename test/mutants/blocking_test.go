@@ -1,6 +1,6 @@
 package mutants
 
-// blockingMutants are about clients that wait in a command such as BLPOP.
+// blockingMutants are about clients that wait in a command such as BLPOP, and clients that are killed or lose rights.
 var blockingMutants = []mutant{
 	{
 		"a blocked client is served from the key that was written first", "coord/waiters.go",
@@ -56,6 +56,21 @@ var blockingMutants = []mutant{
 		"a killed client starts further commands", "resp/kill.go",
 		"c.socket.stopped.Swap(true)", "c.socket.stopped.Load()",
 		"./test/cluster/sites", "TestAStoppedClientDoesNotRunTheRestOfItsPipeline",
+	},
+	{
+		"a killed client's connection is reset", "resp/dispatch.go",
+		"c.socket.linger()", "",
+		"./resp", "TestAKilledClientThatSendsMoreGetsItsWholeReply",
+	},
+	{
+		"new rules refuse the rest of a transaction", "resp/permission.go",
+		"u := c.admitted.user", "u := x.restrictedUser(c)",
+		"./resp", "TestATransactionKeepsTheRulesOfItsStart",
+	},
+	{
+		"a recreated user keeps the old user's connections", "internal/catalog/users.go",
+		" || e.RemovedAt > u.entries[name].RemovedAt", "",
+		"./resp", "TestANodeThatMissedARemovalClosesTheConnectionsOfTheOldUser",
 	},
 	{
 		"an interrupted client uses a turn that is pending", "resp/blocking.go",
