@@ -1,6 +1,9 @@
 package resp
 
-import "testing"
+import (
+	"regexp"
+	"testing"
+)
 
 // learnsFrom gives a node the users of another, as replication does.
 func (n *userNode) learnsFrom(t *testing.T, other *userNode) {
@@ -75,4 +78,18 @@ func TestANodeThatMissedARemovalClosesTheConnectionsOfTheOldUser(t *testing.T) {
 	a.run(t, "ACL SETUSER shop +set")
 	b.learnsFrom(t, a)
 	successor.dialogue([]cmdCase{{"PING", "+PONG"}})
+}
+
+func TestAnEntryThatLostItsRemovalInAnOlderReleaseKeepsItsConnections(t *testing.T) {
+	a, b := (&userNode{}).start(t), (&userNode{}).start(t)
+	a.run(t, "ACL SETUSER shop", "ACL DELUSER shop", "ACL SETUSER shop on >new +ping")
+	relayed := regexp.MustCompile(`,"RemovedAt":\d+`).ReplaceAll(a.srv.opts.Users.All(), nil)
+	if err := b.srv.LearnUsers(relayed); err != nil {
+		t.Fatal(err)
+	}
+	c := cmdDial(t, b.address)
+	c.dialogue([]cmdCase{{"AUTH shop new", "+OK"}})
+	a.run(t, "ACL SETUSER shop +get")
+	b.learnsFrom(t, a)
+	c.dialogue([]cmdCase{{"PING", "+PONG"}})
 }

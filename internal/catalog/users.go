@@ -54,8 +54,9 @@ type keptUsers struct {
 
 // Account links connections to their user, so that they see changes to it.
 type Account struct {
-	name string
-	is   atomic.Pointer[acl.User]
+	name  string
+	since int64 // the At of the first entry that this node had of the user
+	is    atomic.Pointer[acl.User]
 }
 
 // Name returns the name of the user.
@@ -197,19 +198,24 @@ func (u *Users) adopt(e userEntry) bool {
 // put stores an entry. The connections of a removed user lose all rights at once. The lock is held.
 func (u *Users) put(e userEntry, user *acl.User) {
 	name := string(e.Name)
-	if old := u.accounts[name]; old != nil && (e.Rules == nil || e.RemovedAt > u.entries[name].RemovedAt) {
-		old.is.Store(acl.New(u.commands.Current))
+	old := u.accounts[name]
+	if e.Rules == nil {
 		delete(u.accounts, name)
 		u.byName.Delete(name)
-	}
-	if e.Rules != nil {
-		a := cmp.Or(u.accounts[name], &Account{name: name})
+	} else {
+		a := old
+		if old == nil || e.RemovedAt > old.since {
+			a = &Account{name: name, since: e.At}
+		}
 		a.is.Store(user)
 		u.accounts[name] = a
 		u.byName.Store(name, a)
 	}
 	if name == acl.Default {
 		u.given.Store(u.accounts[name])
+	}
+	if old != nil && old != u.accounts[name] {
+		old.is.Store(acl.New(u.commands.Current))
 	}
 	u.entries[name], u.digest, u.unsaved = e, "", true
 }

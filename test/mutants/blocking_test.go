@@ -69,7 +69,7 @@ var blockingMutants = []mutant{
 	},
 	{
 		"a recreated user keeps the old user's connections", "internal/catalog/users.go",
-		" || e.RemovedAt > u.entries[name].RemovedAt", "",
+		" || e.RemovedAt > old.since", "",
 		"./resp", "TestANodeThatMissedARemovalClosesTheConnectionsOfTheOldUser",
 	},
 	{
