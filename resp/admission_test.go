@@ -1,6 +1,8 @@
 package resp
 
 import (
+	"io"
+	"strings"
 	"testing"
 
 	"shoal/internal/wire"
@@ -22,6 +24,34 @@ func TestATransactionKeepsTheRulesOfItsStart(t *testing.T) {
 		{"EXEC", "[+OK +OK +OK]"},
 		{"SET a 3", "-NOPERM User shop has no permissions to run the 'set' command"},
 	})
+}
+
+func TestAUTHInATransactionAppliesToItsLaterSegments(t *testing.T) {
+	c := cmdConnect(t, newCmdBackend())
+	c.wantPrefixes([]cmdCase{
+		{"ACL SETUSER reader on >secret +@all -set ~*", "+OK"},
+		{"MULTI", "+OK"}, {"AUTH reader secret", "+QUEUED"}, {"SELECT 1", "+QUEUED"}, {"SET a 1", "+QUEUED"},
+		{"EXEC", "[+OK +OK -NOPERM"},
+	})
+}
+
+func TestACommandThatIsDispatchedAgainRunsAndCountsOnce(t *testing.T) {
+	b := newNoteBackend()
+	s, address := serveLoopback(t, Options{Backend: b, Commands: Commands()})
+	c := cmdDial(t, address)
+	c.dialogue([]cmdCase{{"ACL SETUSER shop on >secret +@all ~*", "+OK"}, {"AUTH shop secret", "+OK"}})
+	b.onExec = func([]wire.Op) {
+		if err := s.opts.Users.Set("shop", []string{"-del"}, s.enforcer(nil)); err != nil {
+			t.Error(err)
+		}
+	}
+	io.WriteString(c.conn, "SET a 1\r\nECHO once\r\nPING\r\n")
+	if got := c.read() + " " + c.read() + " " + c.read(); got != `+OK "once" +PONG` {
+		t.Errorf("the replies are %s", got)
+	}
+	if stats := c.ask("INFO commandstats"); !strings.Contains(stats, "cmdstat_echo:calls=1,") {
+		t.Errorf("ECHO is not counted once: %s", stats)
+	}
 }
 
 func TestAScriptKeepsTheRulesOfItsStart(t *testing.T) {

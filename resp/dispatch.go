@@ -111,6 +111,8 @@ func (s *Server) dispatch(c *Conn, v *batcher, args [][]byte) {
 		c.w.Mute(c.repliesOff)
 		return
 	}
+	repeated := v.givenBack
+	v.givenBack = false
 	cmd, errText := s.resolve(c, args)
 	if cmd != nil && errText == "" && cmd.needsPeers && s.opts.Relay.Starting() != nil {
 		v.drain()
@@ -147,21 +149,24 @@ func (s *Server) dispatch(c *Conn, v *batcher, args [][]byte) {
 		} else {
 			c.w.Simple("QUEUED")
 		}
-	case c.tracker.Load() != nil:
-		s.tracking.recordReads(c, cmd, args)
-		s.run(c, v, cmd, args)
-		c.tracker.Load().commandDone(cmd, c.tx.open())
 	default:
+		if !repeated {
+			s.observe(c, cmd, args)
+		}
 		s.run(c, v, cmd, args)
-	}
-	if v.givenBack {
-		v.givenBack = false
-		s.dispatch(c, v, args)
+		if v.givenBack {
+			s.dispatch(c, v, args)
+		} else {
+			c.tracker.Load().commandDone(cmd, c.tx.open())
+		}
 	}
 }
 
-// run adds a command's operations to the batcher if it can. Otherwise it runs the command after all earlier ones.
-func (s *Server) run(c *Conn, v *batcher, cmd *Command, args [][]byte) {
+// observe records a command that is about to run, for tracking, statistics and MONITOR.
+func (s *Server) observe(c *Conn, cmd *Command, args [][]byte) {
+	if c.tracker.Load() != nil {
+		s.tracking.recordReads(c, cmd, args)
+	}
 	c.calls.count(cmd)
 	if top := s.opts.TopKeys; top != nil && top.Sampler.Active() {
 		sampleKeys(top.Sampler, c, cmd, args)
@@ -174,6 +179,10 @@ func (s *Server) run(c *Conn, v *batcher, cmd *Command, args [][]byte) {
 		}
 		s.monitors.show(c, cmd, args)
 	}
+}
+
+// run adds a command's operations to the batcher if it can. Otherwise it runs the command after all earlier ones.
+func (s *Server) run(c *Conn, v *batcher, cmd *Command, args [][]byte) {
 	if v.inOrder = c.inStrongDB(); v.inOrder && v.addInOrder(c.session(), cmd, args) {
 		return
 	}

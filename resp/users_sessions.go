@@ -27,6 +27,7 @@ func (x *accessControl) logIn(c *Conn, name, passwordHash string) (ok bool) {
 		c.account.Store(a)
 		c.login.Store(&login{passwordHash, x.now().UnixMilli()})
 		c.SetAuthenticated(true)
+		c.admitted = c.currentAdmission() // for the rest of a transaction
 	}
 	c.outsideLoop(func() { ok = x.users.LogIn(name, passwordHash, bind) }) // it waits while a change is being saved
 	return ok
