@@ -194,7 +194,7 @@ var siteMutants = []mutant{
 	},
 	{
 		"a relayed home command does not follow the writes of its site", "coord/forward.go",
-		"f.follower.announce(p.forward.target, p.id, p.origin.keys, 0)", "",
+		"_ = f.follower.announce(p.forward.target, p.id, p.origin.keys, 0)", "",
 		"./test/sim", "TestARelayedHomeCommandFollowsItsSitesWrite",
 	},
 	{

@@ -48,19 +48,23 @@ func TestALocalReadFollowsAReadAtHome(t *testing.T) {
 	})
 }
 
-// Another owner may lack the write that the read must follow.
+// Another owner may lack the write that the read must follow. With R = 1, it would not read a quorum of its site first.
 func TestAReadAtHomeLeavesFromTheCoordinator(t *testing.T) {
-	h, _, away := twoSites(t, ring.ByCommand)
-	missed := func(from, to int, _ wire.Kind) bool { return to == away[2] || h.cfg.siteOf(from) != h.cfg.siteOf(to) }
-	h.losing(missed, func() {
-		h.finish(away[1], h.command("rpush", "job"))
-		h.advance(h.now + 100)
-	})
-	h.onCongestedLink(func() {
-		if !h.existsAtHome(away[2], h.keys[0]) {
-			t.Fatal("the read misses the push")
+	for _, r := range []int{1, 2} {
+		h, _, away := twoSites(t, ring.ByCommand, func(c *Config) { c.r = r })
+		missed := func(from, to int, _ wire.Kind) bool {
+			return to == away[2] || h.cfg.siteOf(from) != h.cfg.siteOf(to)
 		}
-	})
+		h.losing(missed, func() {
+			h.finish(away[1], h.command("rpush", "job"))
+			h.advance(h.now + 100)
+		})
+		h.onCongestedLink(func() {
+			if !h.existsAtHome(away[2], h.keys[0]) {
+				t.Fatalf("with R = %d, the read misses the push", r)
+			}
+		})
+	}
 }
 
 // The vectors of both rows end with the same dot, which reaches the home site with the first row that it asks for.
