@@ -58,6 +58,11 @@ var blockingMutants = []mutant{
 		"./test/cluster/sites", "TestAStoppedClientDoesNotRunTheRestOfItsPipeline",
 	},
 	{
+		"CLIENT KILL does not wait for another node's grace period", "resp/client_nodes.go",
+		"return killGrace", "return 0",
+		"./test/cluster/sites", "TestClientKillCountsABusyClientOfAnotherNode",
+	},
+	{
 		"a killed client's connection is reset", "resp/dispatch.go",
 		"c.socket.linger()", "",
 		"./resp", "TestAKilledClientThatSendsMoreGetsItsWholeReply",

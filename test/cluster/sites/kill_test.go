@@ -5,10 +5,14 @@ import (
 	"testing"
 	"time"
 
+	"shoal/internal/node"
 	. "shoal/test/cluster"
 )
 
 // In these tests the worker is in another site than the keys, so each of its commands is in flight for a round trip.
+
+// stops are the ways to keep the worker from taking further jobs.
+var stops = []string{"CLIENT KILL USER worker", "ACL DELUSER worker", "ACL SETUSER worker resetkeys"}
 
 // loggedInWorker returns a new connection of the user worker, who may do everything.
 func loggedInWorker(m *Machine) Line {
@@ -65,7 +69,6 @@ func TestAStoppedClientDoesNotRunTheRestOfItsPipeline(t *testing.T) {
 		"BLPOP jobs 0", "LPOP jobs", "MULTI;LPOP jobs;EXEC", "PING;LPOP jobs",
 		"DEL jobs" + strings.Repeat(" other", 2000),
 	}
-	stops := []string{"CLIENT KILL USER worker", "ACL DELUSER worker", "ACL SETUSER worker resetkeys"}
 	InTwoSites(t, func(t *testing.T, x *WAN) {
 		supervisor := x.Sites["us"][0].Line()
 		supervisor.Want("RPUSH jobs a", ":1")
@@ -91,6 +94,28 @@ func TestAStoppedClientDoesNotRunTheRestOfItsPipeline(t *testing.T) {
 	})
 }
 
+// In a strong database, the first two pops are in flight together. The blocking pop ends their batch.
+func TestAStoppedClientGetsTheRepliesOfItsBatchAndStartsNoOther(t *testing.T) {
+	InTwoSites(t, func(t *testing.T, x *WAN) {
+		supervisor := x.Sites["us"][0].Line()
+		supervisor.Want("RPUSH jobs c", ":1")
+		for _, stop := range stops {
+			supervisor.Want("LPUSH jobs b a", ":3")
+			worker := loggedInWorker(x.Sites["us"][0])
+			pipeline := [][]string{{"LPOP", "jobs"}, {"LPOP", "jobs"}, {"BLPOP", "jobs", "0"}}
+			if err := worker.Client.Send(pipeline); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(x.RoundTrip / 4)
+			supervisor.Ask(stop)
+			worker.Expect(time.Second, `$"a"`)
+			worker.Expect(time.Second, `$"b"`)
+			time.Sleep(time.Second)
+			supervisor.Want("LRANGE jobs 0 -1", `*[$"c"]`)
+		}
+	}, Standalone)
+}
+
 // The script of a user who may do everything is planned without any check of the commands that it calls.
 func TestAScriptThatWaitsInAPipelineGetsItsUsersNewRules(t *testing.T) {
 	InTwoSites(t, func(t *testing.T, x *WAN) {
@@ -108,5 +133,19 @@ func TestAScriptThatWaitsInAPipelineGetsItsUsersNewRules(t *testing.T) {
 			t.Fatalf("the script returns %s", reply)
 		}
 		worker.Expect(time.Second, "+PONG")
+	})
+}
+
+// The other node answers only after the worker's grace period, which is longer than the deadline of an operation.
+func TestClientKillCountsABusyClientOfAnotherNode(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		n1, n2, n3 := w.Three(Standalone, func(o *node.Options) { o.Timeout = 200 * time.Millisecond })
+		w.AwaitReadiness(n1, n2, n3)
+		supervisor, worker := n1.Line(), loggedInWorker(n2)
+		worker.Want("CONFIG SET enable-debug-command yes", "+OK")
+		worker.Send("DEBUG SLEEP 2")
+		time.Sleep(time.Millisecond)
+		supervisor.Want("CLIENT KILL USER worker", ":1")
+		worker.Expect(time.Millisecond, "closed")
 	})
 }
