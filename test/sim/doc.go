@@ -2,7 +2,7 @@
 // coord, antientropy, handoff and ring) on in-memory stores, driven by one event queue in virtual time. A seed
 // determines the configuration, the client requests and the faults of one run, called a world, bit for bit.
 //
-//	go test ./test/sim                                          a few thousand seeds, and the directed tests
+//	go test ./test/sim                                          the fixed seeds, and the directed tests
 //	go test ./test/sim -run TestSeeds -seed=N                   one seed; a failure prints the whole trace
 //	go test ./test/sim -run TestSeeds -seed=N -watch            also trace every message and every replica change
 //	go test ./test/sim -run TestSeeds -seeds=N -from=M          N seeds from M, and N/50 seeds of each workload
@@ -19,10 +19,10 @@
 // # Faults
 //
 // The adversary delays, drops, duplicates and reorders frames, stalls links, and partitions the network in one or both
-// directions. It kills processes, cuts power (which loses unsynced writes), skews and sets clocks, fills disks,
-// corrupts or removes rows, replaces disks, restores old backups, and trims logs that peers still need. An operator
-// adds and removes nodes meanwhile. The adversary stays within the durability guarantee: it destroys at most W-1 of the
-// copies that acknowledged a write, or else leaves another copy. A copy is an owner's replica or a hint.
+// directions. It kills and pauses processes, cuts power (which loses unsynced writes), skews and sets clocks, fills
+// disks, corrupts or removes rows, replaces disks, restores old backups, and trims logs that peers still need. An
+// operator adds and removes nodes meanwhile. The adversary stays within the durability guarantee: it destroys at most
+// W-1 of the copies that acknowledged a write, or else leaves another copy. A copy is an owner's replica or a hint.
 //
 // # Checks
 //
@@ -53,10 +53,17 @@
 //	ledger     no transaction sees a part of another, on any replica, while the first two owners are partitioned
 //	queue      one broken link or a clean restart repeats no job and no number
 //	patching   every replica rebuilds the string that a patch stands for, and without faults no APPEND is lost
+//	scriptlock a lock that a script creates in one key has one holder at a time
+//	swaps      at most one compare-and-swap replaces a value, and one that fails writes nothing
+//	fields     no hash field is read after its deadline, and every replica reclaims the expired ones
+//	renewals   nobody gets a lock while its holder renews it on the other side of a network partition
+//	absences   WATCH notices a key that was created, expired and was collected
 //	evictions  an eviction leaves no part of a collection or counter, and drops no write that came after it
 //	expiries   replicas shed expired values while owners are away, and lose none that a TTL change has kept
 //
-// Adding 10^15 to any of these seeds adds an operator who keeps changing the preferred node (prefer.go).
+// Adding 10^15 to any of these seeds adds an operator who keeps changing the preferred node (prefer.go), and adding
+// twice that, one who changes N (resize.go). Three times that gives the world sites, and four times that, sites with
+// congested links (sites.go).
 //
 // Cluster bootstrap has a separate simulation, in which nodes with empty data directories form a cluster while they
 // crash, lose their data and are partitioned (bootstrap.go).
