@@ -135,8 +135,10 @@ func allDisksFull(t *trial, _ *node, r *rand.Rand) (*change, error) {
 	c.end = func() error {
 		t.logf(nil, "the filler is removed with %s", removal[0])
 		for _, database := range fillerDatabases {
+			began := time.Now()
 			if _, err := t.cluster.serving()[0].ask(database, removal...); err != nil {
-				return failf("full disks", nil, "the filler cannot be removed: %v", err)
+				took := time.Since(began).Round(time.Millisecond)
+				return failf("full disks", nil, "the filler of database %d stays after %v: %v", database, took, err)
 			}
 		}
 		c.refusesData = false
