@@ -117,7 +117,7 @@ func (n *Node) attachExecutors(lockSpans func() int) *observer {
 		cfg.Acceptor, cfg.Clock.Changed = n.id.acceptor, clockLogger(once)
 		cfg.Coord.Panicked = panicLogger(own, n.server.Stats())
 		cfg.Coord.Congested = func(peer ring.NodeID) bool { return n.transport.Congested(peer, span) }
-		cfg.Coord.Heard = func(peer ring.NodeID) bool { return n.transport.Heard(peer, span) }
+		cfg.Coord.Heard = n.transport.Heard
 		cfg.Coord.LockSpans = lockSpans
 		cfg.Receiving = func(peer ring.NodeID) bool { return n.transport.Receiving(peer, span) }
 		cfg.Strong.Sending = func(peer ring.NodeID) bool { return n.transport.Sending(peer, span) }

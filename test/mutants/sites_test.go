@@ -252,6 +252,11 @@ var siteMutants = []mutant{
 		"a.mail.overdue(t.path, t.heard+a.cfg.Timeout)", "a.now >= t.heard+a.cfg.Timeout",
 		"./test/cluster/sites", "TestATransactionKeepsItsLocksWhileItsValueCrosses",
 	},
+	{
+		"a peer counts as silent if its first connection is", "internal/transport/tcp/far.go",
+		"t.farChannels(id, ring.Span{})", "t.farChannels(id, ring.SpanAt(0, 4))",
+		"./test/cluster/sites", "TestATransactionKeepsItsLocksOnOtherThreadsWhileItsValueCrosses",
+	},
 }
 
 var productSeed = flag.String("product-seed", "1", "the first seed of TestTheProductOnACongestedLink")

@@ -112,12 +112,12 @@ func (t *Transport) Congested(id ring.NodeID, span ring.Span) bool {
 	return false
 }
 
-// Heard reports whether anything has arrived within the last two heartbeats, on each connection of the executor of a
-// span to a peer in another site. It takes no lock.
-func (t *Transport) Heard(id ring.NodeID, span ring.Span) bool {
-	channels := t.farChannels(id, span)
-	silent := func(c *channel) bool { return c.flow.silence() > 2*t.cfg.PingEvery }
-	return len(channels) > 0 && !slices.ContainsFunc(channels, silent)
+// Heard reports whether anything has arrived within the last two heartbeats from a peer in another site. Any of its
+// connections counts, because they share the network's queue, where one's large value delays the others' heartbeats.
+// It takes no lock.
+func (t *Transport) Heard(id ring.NodeID) bool {
+	heard := func(c *channel) bool { return c.flow.silence() <= 2*t.cfg.PingEvery }
+	return slices.ContainsFunc(t.farChannels(id, ring.Span{}), heard)
 }
 
 // Sending reports whether more than a fragment is on its way from the executor of a span to a peer in another site. It

@@ -39,9 +39,16 @@ func TestLocksAtHomeGoAroundOneBrokenLink(t *testing.T) {
 }
 
 // The renewals of the first transaction's locks wait in the network behind its own value.
-func TestATransactionKeepsItsLocksWhileItsValueCrosses(t *testing.T) {
+func TestATransactionKeepsItsLocksWhileItsValueCrosses(t *testing.T) { raceALargeTransaction(t) }
+
+// The connections of the other threads are silent meanwhile, because their heartbeats wait there too.
+func TestATransactionKeepsItsLocksOnOtherThreadsWhileItsValueCrosses(t *testing.T) {
+	raceALargeTransaction(t, WithThreads(4))
+}
+
+func raceALargeTransaction(t *testing.T, changes ...Change) {
 	InBubble(t, func(t *testing.T, w *World) {
-		x := w.ThreePerSite(80*time.Millisecond, TwoSites)
+		x := w.ThreePerSite(80*time.Millisecond, TwoSites, changes...)
 		limitLink(x, slowBandwidth)
 		home := x.Sites["eu"][0].Client(Patient)
 		for i, m := range x.Sites["us"] {
