@@ -257,6 +257,16 @@ var siteMutants = []mutant{
 		"t.farChannels(id, ring.Span{})", "t.farChannels(id, ring.SpanAt(0, 4))",
 		"./test/cluster/sites", "TestATransactionKeepsItsLocksOnOtherThreadsWhileItsValueCrosses",
 	},
+	{
+		"a stalled connection stays open while the peer's others work", "internal/transport/tcp/queueing.go",
+		"const queuedSilence = 5", "const queuedSilence = 5000",
+		"./test/cluster/sites", "TestHomeCommandsEndAndResumeIfOneConnectionStalls",
+	},
+	{
+		"a home command waits for as long as its peer is heard", "coord/site_remote.go",
+		"r.now < p.timer.begun+patience", "r.now < p.timer.begun+100*patience",
+		"./test/cluster/sites", "TestHomeCommandsEndAndResumeIfOneConnectionStalls",
+	},
 }
 
 var productSeed = flag.String("product-seed", "1", "the first seed of TestTheProductOnACongestedLink")

@@ -24,6 +24,7 @@ type pipe struct {
 	ended    bool      // the writing end was closed
 	reset    bool      // the writing end died
 	unread   bool      // the reading end is gone
+	stalled  bool      // nothing arrives any more
 	changed  signal
 }
 
@@ -98,7 +99,7 @@ func (c *conn) Read(b []byte) (int, error) {
 func (p *pipe) take(b []byte, open bool) (n int, due time.Time, changed <-chan struct{}, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !open {
+	if !open || p.stalled {
 		return 0, time.Time{}, p.changed.wait(), nil
 	}
 	if p.reset {
@@ -129,6 +130,12 @@ func (p *pipe) take(b []byte, open bool) (n int, due time.Time, changed <-chan s
 		due = p.last
 	}
 	return 0, due, p.changed.wait(), nil
+}
+
+func (p *pipe) stall() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.stalled = true
 }
 
 func arrived(due time.Time) bool { return due.IsZero() || !time.Now().Before(due) }
@@ -163,7 +170,7 @@ func (c *conn) Write(b []byte) (int, error) {
 func (p *pipe) put(b []byte, due time.Time, rate int, seen bool) (int, <-chan struct{}, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.unread && seen {
+	if p.unread && seen && !p.stalled {
 		return 0, nil, os.NewSyscallError("write", syscall.ECONNRESET)
 	}
 	n := min(len(b), bufferSize-p.size)

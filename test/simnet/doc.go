@@ -6,6 +6,6 @@
 // of connections too, and delivers them when it heals; a dial through a cut waits; a dial to where nobody listens is
 // refused. Packets behave like UDP: a cut or a full queue loses them.
 //
-// What the package does not do: it gives no order of events that could be replayed, it neither reorders nor duplicates,
-// and it does not model bandwidth.
+// What the package does not do: it gives no order of events that could be replayed, and it neither reorders nor
+// duplicates.
 package simnet

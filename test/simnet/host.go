@@ -3,9 +3,11 @@ package simnet
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net"
 	"net/netip"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -155,6 +157,24 @@ func (h *Host) Crash() {
 	for c := range conns {
 		c.end(true)
 	}
+}
+
+// Stall silences one connection to a peer for good, as a firewall that has forgotten it would. The connections are
+// numbered from 0 in the order of their addresses. Stall reports whether that one exists.
+func (h *Host) Stall(peer string, number int) bool {
+	h.mu.Lock()
+	conns := slices.Collect(maps.Keys(h.conns))
+	h.mu.Unlock()
+	conns = slices.DeleteFunc(conns, func(c *conn) bool { return c.out.to != peer })
+	if number >= len(conns) {
+		return false
+	}
+	slices.SortFunc(conns, func(a, b *conn) int {
+		return strings.Compare(fmt.Sprint(a.local, a.remote), fmt.Sprint(b.local, b.remote))
+	})
+	conns[number].in.stall()
+	conns[number].out.stall()
+	return true
 }
 
 // port reads ":port" or "ip:port".

@@ -80,6 +80,27 @@ func TestCutHoldsBytesBackAndEndsToo(t *testing.T) {
 	})
 }
 
+func TestOneConnectionCanBeStalled(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		n := simnet.New()
+		stalledNear, stalledFar := pair(t, n)
+		near, far := pair(t, n)
+		if h := n.Host("10.0.0.1"); !h.Stall("10.0.0.2", 0) || h.Stall("10.0.0.2", 2) {
+			t.Fatal("the host does not have two connections")
+		}
+		_, _ = stalledNear.Write([]byte("lost"))
+		_ = stalledNear.Close()
+		_ = stalledFar.SetReadDeadline(time.Now().Add(time.Minute))
+		if _, err := stalledFar.Read(make([]byte, 4)); !errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Errorf("read from the stalled connection: %v", err)
+		}
+		_, _ = near.Write([]byte("x"))
+		if _, err := io.ReadFull(far, make([]byte, 1)); err != nil {
+			t.Errorf("read from the other connection: %v", err)
+		}
+	})
+}
+
 func TestOneDirectionCanBeCut(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		n := simnet.New()
