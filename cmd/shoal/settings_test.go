@@ -295,11 +295,7 @@ func TestUsageErrorsAreDistinguishedFromFailures(t *testing.T) {
 }
 
 func TestTheReferenceIsUpToDate(t *testing.T) {
-	pages, err := reference()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for name, page := range pages {
+	for name, page := range reference() {
 		if was, err := os.ReadFile(filepath.Join("../../docs/reference", name)); err != nil || string(was) != page {
 			t.Errorf("docs/reference/%s is not up to date: go run ./cmd/shoal reference docs/reference", name)
 		}
