@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -15,9 +16,13 @@ type unit struct {
 	failed []string // the names of those that fail; a name that several tests share is listed for each
 }
 
+const namesakes = "`([^`]+)`(?: \\((\\d+) tests\\))?"
+
 var (
 	heading = regexp.MustCompile(`^### ((?:unit|integration)/\S+): (\d+) of (\d+)(?:, \d+ skipped)?$`)
-	failing = regexp.MustCompile("^- `(.+?)`: \\S")
+	// failing matches the tests that fail for one reason: - `a`, `b` (2 tests): the reason
+	failing  = regexp.MustCompile("^- (" + namesakes + "(?:, " + namesakes + ")*): \\S")
+	testName = regexp.MustCompile(namesakes)
 )
 
 // standaloneSection begins the page's last section, which has the units whose results differ under --standalone.
@@ -57,9 +62,17 @@ func readUnits(text string) map[string]unit {
 			current, units[m[1]] = m[1], u
 		} else if m := failing.FindStringSubmatch(line); m != nil && current != "" {
 			u := units[current]
-			u.failed = append(u.failed, m[1])
+			u.failed = append(u.failed, testNames(m[1])...)
 			units[current] = u
 		}
 	}
 	return units
+}
+
+func testNames(list string) (names []string) {
+	for _, m := range testName.FindAllStringSubmatch(list, -1) {
+		count, _ := strconv.Atoi(m[2]) // digits, or empty for one test
+		names = append(names, slices.Repeat([]string{m[1]}, max(count, 1))...)
+	}
+	return names
 }

@@ -74,6 +74,13 @@ func TestThePageExplainsEveryFailure(t *testing.T) {
 	}
 }
 
+func TestTestsMayShareAReason(t *testing.T) {
+	units := readUnits("### unit/scan: 1 of 5\n- `a: b` (2 tests), `c, d`: no `hz`: why\n- `e`: why\n")
+	if got, want := units["unit/scan"].failed, []string{"a: b", "a: b", "c, d", "e"}; !reflect.DeepEqual(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestStandaloneResultsReplaceTheUsualOnes(t *testing.T) {
 	page := filepath.Join(t.TempDir(), "page.md")
 	text := "### unit/scan: 3 of 4\n- `a`: why\n" + standaloneSection + "### unit/scan: 2 of 4\n- `b`: why\n"
