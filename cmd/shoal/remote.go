@@ -93,6 +93,7 @@ func (a *nodeClient) try(ctx context.Context, words ...any) (o remote.Options, r
 		options := o.Redis(0)
 		options.ReadTimeout, options.WriteTimeout = timeoutOf(words), askTimeout
 		client := redis.NewClient(options)
+		client.AddHook(rejections{})
 		reply, err = send(ctx, client, words)
 		_ = client.Close() // the reply is complete, or no longer wanted
 		if !redis.HasErrorPrefix(err, "WRONGPASS") {
