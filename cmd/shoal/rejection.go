@@ -26,7 +26,7 @@ func (rejections) ProcessHook(process redis.ProcessHook) redis.ProcessHook {
 			return errors.New("the node is in protected mode because it has no password: " +
 				"run this on its machine with --at 127.0.0.1:PORT, or start it with --requirepass-file FILE")
 		case redis.HasErrorPrefix(err, "max number of clients reached"):
-			return errors.New("the node has reached maxclients: close some of its clients, or name another node with --at")
+			return errors.New("the node has reached maxclients: close some clients, or name another node with --at")
 		}
 		return err
 	}
