@@ -77,4 +77,9 @@ var conditionMutants = []mutant{
 		"g.keeper.claimOf(p.op.Lock, p.op.Slot) == nil &&", "",
 		"./coord", "TestAWriteThatLosesAVoteDoesNotWaitForItsOwnLock",
 	},
+	{
+		"the copy of a conditional write is merged instead of appended", "coord/ship_receive.go",
+		"wire.FlagConditional != 0 && !r.inSync(p)", "wire.FlagConditional != 0",
+		"./test/cluster/membership", "TestSmallWritesOfEveryTypeAreShipped",
+	},
 }

@@ -44,6 +44,13 @@ func writeAndReadEachType(t *testing.T, machines []*Machine) (total coord.Stats)
 	return total
 }
 
+func syncedRows(machines []*Machine) (rows uint64) {
+	for _, m := range machines {
+		rows += m.Status().Sync.KeysTaken
+	}
+	return rows
+}
+
 func TestSmallWritesOfEveryTypeAreShipped(t *testing.T) {
 	const copies = 60 * 9 * 2
 	for name, start := range map[string]func(*World) []*Machine{
@@ -55,10 +62,15 @@ func TestSmallWritesOfEveryTypeAreShipped(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			InBubble(t, func(t *testing.T, w *World) {
-				got := writeAndReadEachType(t, start(w))
-				if got.Shipped != copies || got.Appended != copies || got.CheckedReads < 60 {
-					t.Errorf("of %d copies, %d were shipped and %d appended; %d reads were checked",
-						copies, got.Shipped, got.Appended, got.CheckedReads)
+				machines := start(w)
+				got := writeAndReadEachType(t, machines)
+				if got.Shipped != copies || got.CheckedReads < 60 {
+					t.Errorf("%d of %d copies shipped, %d reads checked", got.Shipped, copies, got.CheckedReads)
+				}
+				// An incremental sync can overtake the copies that no client waits for. A key has at most two writes.
+				synced := syncedRows(machines)
+				if got.Appended > copies || got.Appended+2*synced < copies || synced > copies/100 {
+					t.Errorf("%d of %d copies were appended, and %d rows were synced", got.Appended, copies, synced)
 				}
 			})
 		})
