@@ -18,18 +18,19 @@ func TestHomeCommandsEndAndResumeIfOneConnectionStalls(t *testing.T) {
 	const threads, workers = 4, 24
 	InTwoSites(t, func(t *testing.T, x *WAN) {
 		home := x.Sites["eu"][0].Client()
+		var failures atomic.Int64
 		for connection := range threads {
 			stallBetweenSites(t, x, connection)
 			var all sync.WaitGroup
-			var failures atomic.Int64
 			for i := range workers {
-				c, tag := x.Sites["us"][i%3].Client(NoRetries), fmt.Sprintf("{%d:%d}", connection, i)
-				all.Go(func() { failures.Add(takeLocksThroughAStall(t, c, home, tag)) })
+				c, prefix := x.Sites["us"][i%3].Client(NoRetries), fmt.Sprintf("%d:%d:", connection, i)
+				all.Go(func() { failures.Add(takeLocksThroughAStall(t, c, home, prefix)) })
 			}
 			all.Wait()
-			if failures.Load() == 0 {
-				t.Errorf("no command has used connection %d", connection)
-			}
+		}
+		// The order of the connections varies, and not all carry home commands. So a single round can miss them.
+		if failures.Load() == 0 {
+			t.Error("no command has used a stalled connection")
 		}
 	}, WithThreads(threads))
 }
@@ -45,10 +46,10 @@ func stallBetweenSites(t *testing.T, x *WAN, connection int) {
 }
 
 // takeLocksThroughAStall takes new locks for 25 s, and compares each reply with the home site.
-func takeLocksThroughAStall(t *testing.T, c, home *redis.Client, tag string) (failures int64) {
+func takeLocksThroughAStall(t *testing.T, c, home *redis.Client, prefix string) (failures int64) {
 	stalled := time.Now()
 	for i := 0; time.Since(stalled) < 25*time.Second; i++ {
-		key, began := fmt.Sprint(tag, i), time.Now()
+		key, began := fmt.Sprint(prefix, i), time.Now()
 		taken, err := c.SetNX(Background, key, 1, 0).Result()
 		if d := time.Since(began); d > 7*time.Second {
 			t.Errorf("%s: the reply came after %v", key, d)
