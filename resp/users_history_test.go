@@ -93,3 +93,32 @@ func TestAnEntryThatLostItsRemovalInAnOlderReleaseKeepsItsConnections(t *testing
 	b.learnsFrom(t, a)
 	c.dialogue([]cmdCase{{"PING", "+PONG"}})
 }
+
+func TestChangingADeclaredUserKeepsItsConnections(t *testing.T) {
+	const rights = " +ping +subscribe &news"
+	for _, change := range []string{"ACL LOAD", "ACL SETUSER shop >new"} {
+		t.Run(change, func(t *testing.T) {
+			a := (&userNode{file: &memoryFile{"user shop on >old" + rights}}).start(t)
+			b := (&userNode{file: &memoryFile{"user shop on >old" + rights}}).start(t)
+			local, remote, subscriber := cmdDial(t, a.address), cmdDial(t, b.address), cmdDial(t, a.address)
+			logIn := []cmdCase{{"AUTH shop old", "+OK"}}
+			local.dialogue(logIn)
+			remote.dialogue(logIn)
+			subscriber.dialogue(logIn)
+			subscriber.dialogue([]cmdCase{{"SUBSCRIBE news", `["subscribe" "news" :1]`}})
+
+			a.file.text = "user shop on >old >new" + rights
+			a.run(t, change)
+			b.learnsFrom(t, a)
+			local.dialogue([]cmdCase{{"PING", "+PONG"}})
+			remote.dialogue([]cmdCase{{"PING", "+PONG"}})
+			subscriber.dialogue([]cmdCase{{"PING", `["pong" ""]`}})
+
+			a.run(t, "ACL DELUSER shop", "ACL SETUSER shop on >old"+rights)
+			b.learnsFrom(t, a)
+			if got := remote.ask("PING"); got != "closed" {
+				t.Errorf("the removed user's connection gets %s", got)
+			}
+		})
+	}
+}

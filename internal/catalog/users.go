@@ -55,7 +55,7 @@ type keptUsers struct {
 // Account links connections to their user, so that they see changes to it.
 type Account struct {
 	name  string
-	since int64 // the At of the first entry that this node had of the user
+	since int64 // the At of the first entry that this node had of the user, or 0 for an initialStamp
 	is    atomic.Pointer[acl.User]
 }
 
@@ -205,7 +205,7 @@ func (u *Users) put(e userEntry, user *acl.User) {
 	} else {
 		a := old
 		if old == nil || e.RemovedAt > old.since {
-			a = &Account{name: name, since: e.At}
+			a = &Account{name: name, since: max(e.At, 0)}
 		}
 		a.is.Store(user)
 		u.accounts[name] = a

@@ -78,6 +78,11 @@ var blockingMutants = []mutant{
 		"./resp", "TestANodeThatMissedARemovalClosesTheConnectionsOfTheOldUser",
 	},
 	{
+		"the first change of a declared user closes its connections", "internal/catalog/users.go",
+		"since: max(e.At, 0)", "since: e.At",
+		"./resp", "TestChangingADeclaredUserKeepsItsConnections",
+	},
+	{
 		"an interrupted client uses a turn that is pending", "resp/blocking.go",
 		"if b.interrupted.Load() {", "if false {",
 		"./resp", "TestAnInterruptedClientDoesNotUseAPendingTurn",
