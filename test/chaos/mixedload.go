@@ -122,8 +122,8 @@ var mixedRequests = []func(context.Context, redis.Pipeliner, *rand.Rand){
 	func(ctx context.Context, p redis.Pipeliner, r *rand.Rand) {
 		key := freshKey("session", r)
 		p.Do(ctx, "multi")
-		p.HSet(ctx, key, "user", r.Int(), "state", filler[:500])
-		p.Expire(ctx, key, []time.Duration{shortTTL, longTTL}[r.IntN(2)])
+		p.Do(ctx, "hset", key, "user", r.Int(), "state", filler[:500]) // HSet would take QUEUED for an error
+		p.Do(ctx, "pexpire", key, []time.Duration{shortTTL, longTTL}[r.IntN(2)].Milliseconds())
 		p.Do(ctx, "exec")
 	},
 	func(ctx context.Context, p redis.Pipeliner, r *rand.Rand) {
