@@ -43,8 +43,8 @@ const (
 const (
 	errSiblings = "ERR too many siblings: read the key with VGET and write with its newest context"
 	errContext  = "ERR the context is corrupt, or belongs to another key or cluster"
-	errCounted  = "ERR the key was incremented after the context was read: read it with VGET and write with the " +
-		"new context"
+	errCounted  = "ERR the key was incremented or given a TTL after the context was read: read it with VGET and " +
+		"write with the new context"
 	errNotHere     = "ERR the key's coordinator runs a version of shoal that does not know this command"
 	errContextNews = "TRYAGAIN the context includes writes that the responding replicas have not received yet"
 )
