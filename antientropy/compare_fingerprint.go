@@ -15,8 +15,8 @@ const skewMargin = 2 * causal.SkewBound
 // Fingerprint hashes the parts of a row that replicas must agree on: its key, live versions and vector. It returns 0
 // for a row that is absent or has no live version. row is as Replica.View presents it.
 //
-// The hash omits tombstones, versions that expired skewMargin before at (Unix ms), and vector entries covered by the GC
-// watermark or a flush, because owners drop these at different times.
+// The hash omits tombstones, versions that expired skewMargin before at (Unix ms), a horizon, and vector entries
+// covered by the GC watermark or a flush, because owners drop these at different times.
 func Fingerprint(rep *causal.Replica, key []byte, row causal.Row, at int64, watermark causal.Vector) uint64 {
 	row = row.Flat()
 	var buf [512]byte
@@ -36,7 +36,7 @@ func Fingerprint(rep *causal.Replica, key []byte, row causal.Row, at int64, wate
 		return 0
 	}
 	b = append(b, '|')
-	for _, d := range row.Vector {
+	for _, d := range row.Vector.Dots() {
 		if !watermark.Covers(d) && rep.Flushed.Base(d.Actor) < d.Seq {
 			b = appendDot(b, d)
 		}

@@ -6,6 +6,7 @@
 //   - Comparer (compare) finds, by comparing hashes, what clocks cannot reveal: missing or corrupt rows.
 //   - Collector (gc) removes tombstones and log entries that all owners hold durably.
 //   - Retirer (retire) voids dots that were lost with their actor and would block garbage collection.
+//   - Sealer (seal) raises the horizon below which rows need not list their actors.
 //
 // One incremental sync exchange serves for catching up, for the check after a restart and for taking over as
 // coordinator. Between a destination D and a source S:

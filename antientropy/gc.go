@@ -176,7 +176,7 @@ func (m *Collector) Install(now int64, r *ring.Map) {
 }
 
 // Blocking returns, per actor, the highest sequence number that a row awaiting collection names and the local clock
-// does not reach.
+// does not reach. That includes a horizon.
 func (m *Collector) Blocking(p ring.Partition) causal.Vector {
 	if int(p) >= len(m.partitions) {
 		return nil
@@ -462,7 +462,7 @@ func (m *Collector) waits(
 	}
 	extensions := m.extensionsUnknown(now, p, row, expired) // it starts its syncs while the row waits for a dot
 	if dot == (causal.Dot{}) {
-		return dot, max(recentTombstone(row, expired), extensions), row.Vector
+		return dot, max(recentTombstone(row, expired), extensions), watermarkOver(row.Vector, rep, stable)
 	}
 	switch until = rep.RemovableAt(row); {
 	case until != 0 && until <= expired:
@@ -531,7 +531,7 @@ func countsUntil(row causal.Row, expired int64) int64 {
 func (m *Collector) hinted(
 	now int64, p ring.Partition, t *partitionGC, rep *causal.Replica, row causal.Row,
 ) (first causal.Dot) {
-	for _, d := range row.Vector {
+	for _, d := range row.Vector.Dots() {
 		if !m.syncer.peers.mayBeHinted(p, d.Actor) {
 			continue
 		}

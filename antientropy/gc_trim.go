@@ -69,3 +69,12 @@ func (m *Collector) checkStable(p ring.Partition, stable causal.Vector) {
 		invariant.Check(durable != nil && durable.CoversVector(stable), "the log keeps what an owner may lack")
 	}
 }
+
+// watermarkOver returns what the GC watermark must rise to when a row with a stable vector is collected. The watermark
+// lists sealed actors like any other.
+func watermarkOver(v causal.Vector, rep *causal.Replica, stable causal.Frontier) causal.Vector {
+	if v.Horizon() == 0 {
+		return v
+	}
+	return stable.Above(rep.Watermark).Below(v.Horizon()).Join(v.Dots())
+}

@@ -67,8 +67,7 @@ type Retirer struct {
 	blocking  func(ring.Partition) causal.Vector
 	hintsHeld func(ring.Partition) bool
 	ring      *ring.Map
-	up        map[ring.NodeID]bool
-	boots     map[ring.NodeID]causal.Actor
+	roll      rollCall
 	suspects  [][]suspect // by partition
 	next      int
 	nextPass  int64 // when the next pass over the partitions starts
@@ -104,14 +103,14 @@ type surveyedActor struct {
 
 // NewRetirer returns a Retirer without a ring map. peers comes from the Syncer. blocking returns the dots that rows
 // awaiting garbage collection lack (Collector.Blocking). hintsHeld reports whether this node holds a hint for a
-// partition; nil means never.
+// partition, or an open proposal of an ended actor; nil means never.
 func NewRetirer(
 	cfg RetireConfig, store RetireStore, peers *PeerClocks, blocking func(ring.Partition) causal.Vector,
 	hintsHeld func(ring.Partition) bool,
 ) *Retirer {
 	return &Retirer{
 		cfg: cfg, store: store, peers: peers, blocking: blocking, hintsHeld: hintsHeld,
-		up: map[ring.NodeID]bool{}, boots: map[ring.NodeID]causal.Actor{},
+		roll: newRollCall(cfg.Self, cfg.Incarnation),
 	}
 }
 
@@ -122,18 +121,20 @@ func (m *Retirer) Install(r *ring.Map) {
 }
 
 // Connected records the incarnation of a newly connected peer. Call it before Up.
-func (m *Retirer) Connected(peer ring.NodeID, incarnation causal.Actor) { m.boots[peer] = incarnation }
+func (m *Retirer) Connected(peer ring.NodeID, incarnation causal.Actor) {
+	m.roll.boots[peer] = incarnation
+}
 
 // Up records that a peer is connected.
 func (m *Retirer) Up(_ int64, peer ring.NodeID) {
 	m.forget(peer)
-	m.up[peer] = true
+	m.roll.up[peer] = true
 }
 
 // Down records that a peer disconnected. It aborts the survey, because the peer may lose what it reported.
 func (m *Retirer) Down(_ int64, peer ring.NodeID) {
 	m.forget(peer)
-	m.up[peer] = false
+	m.roll.up[peer] = false
 }
 
 func (m *Retirer) forget(peer ring.NodeID) {
@@ -189,7 +190,7 @@ func (m *Retirer) search(now int64) {
 		}
 		left--
 		m.updateSuspects(now, p, rep)
-		if m.survey != nil || !m.allReachable() || !m.peers.Known(p) {
+		if m.survey != nil || !m.roll.allConnected(m.ring) || !m.peers.Known(p) {
 			continue
 		}
 		// The longest-waiting ones go first. Between sites a survey may outlast After, and the same would be due again.
@@ -227,7 +228,7 @@ func (m *Retirer) updateSuspects(now int64, p ring.Partition, rep *causal.Replic
 			add(e.Actor)
 		}
 	}
-	for _, d := range m.blocking(p) {
+	for _, d := range m.blocking(p).Dots() {
 		if rep.Clock.Base(d.Actor) < d.Seq {
 			add(d.Actor)
 		}
@@ -235,29 +236,10 @@ func (m *Retirer) updateSuspects(now int64, p ring.Partition, rep *causal.Replic
 	m.suspects[p] = list
 }
 
-// allReachable reports whether every member is connected.
-func (m *Retirer) allReachable() bool {
-	for i := range m.ring.Members {
-		if id := m.ring.Members[i].ID; id != m.cfg.Self && !m.up[id] {
-			return false
-		}
-	}
-	return true
-}
-
 func (m *Retirer) startSurvey(now int64, p ring.Partition, actors []causal.Actor) {
 	m.survey = &survey{partition: p, asked: now, deadline: now + m.cfg.Timeout}
 	m.Stats.Surveys++
-	var members []ring.NodeID
-	var boots []wire.Boot
-	for i := range m.ring.Members {
-		id := m.ring.Members[i].ID
-		boot := m.boots[id]
-		if id == m.cfg.Self {
-			boot = m.cfg.Incarnation
-		}
-		members, boots = append(members, id), append(boots, wire.Boot{Node: id, Incarnation: boot})
-	}
+	members, boots := m.roll.of(m.ring)
 	for _, a := range actors {
 		m.nextID++
 		m.survey.actors = append(m.survey.actors, surveyedActor{actor: a, id: m.nextID, left: slices.Clone(members)})

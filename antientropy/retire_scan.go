@@ -26,7 +26,7 @@ func (m *Retirer) onActor(from ring.NodeID, msg *wire.Message) {
 	answer := wire.Message{Kind: wire.MsgActorKnown, ID: msg.ID, Partition: msg.Partition, ActorID: msg.ActorID}
 	rep := m.replicaOf(msg.Partition)
 	if rep != nil && (rep.ActorID == msg.ActorID || rep.Partial()) || m.ring.Epoch != msg.Digest ||
-		!m.sameBoots(msg.Repair.Boots) {
+		!m.roll.matches(msg.Repair.Boots) {
 		answer.Flags = wire.FlagRefused
 		m.send(from, answer)
 		return
@@ -60,20 +60,6 @@ func (m *Retirer) jobOf(from ring.NodeID, span ring.Span, p ring.Partition) *sca
 // scansForItself reports whether this node has yet to answer its own survey.
 func (m *Retirer) scansForItself() bool {
 	return slices.ContainsFunc(m.jobs, func(j *scanJob) bool { return j.from == m.cfg.Self })
-}
-
-// sameBoots reports whether every member that this node is connected to has the given incarnation.
-func (m *Retirer) sameBoots(boots []wire.Boot) bool {
-	for _, b := range boots {
-		mine, connected := m.boots[b.Node], m.up[b.Node]
-		if b.Node == m.cfg.Self {
-			mine, connected = m.cfg.Incarnation, true
-		}
-		if connected && mine != b.Incarnation {
-			return false
-		}
-	}
-	return true
 }
 
 // runScans continues the scans and answers those that finish.

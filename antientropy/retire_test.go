@@ -70,6 +70,11 @@ func newRetireWorld(t *testing.T, n int) *retireWorld {
 	return x
 }
 
+// boot gives a member another incarnation, and tells nobody.
+func (x *retireWorld) boot(i int, incarnation causal.Actor) {
+	x.retirers[i].cfg.Incarnation, x.retirers[i].roll.boots[x.ids[i]] = incarnation, incarnation
+}
+
 // connect tells i of a connection with the present boot of j.
 func (x *retireWorld) connect(i, j int) {
 	if i != j {
@@ -244,7 +249,7 @@ func TestEveryMemberMustAnswer(t *testing.T) {
 func TestAConnectionToAnEarlierBootPreventsRetirement(t *testing.T) {
 	x := newRetireWorld(t, 3)
 	x.hold(0, 4)
-	x.retirers[1].cfg.Incarnation = 201 // it has booted: member 2 has not noticed
+	x.boot(1, 201) // it has booted: member 2 has not noticed
 	x.connect(0, 1)
 	x.pass(1000)
 	x.bases(0, 0)
@@ -277,7 +282,7 @@ func TestASurveyEndsWithAConnection(t *testing.T) {
 // An old actor of a process that is still running is not fenced, because that would cut off its node.
 func TestARenewedActorIsNotFenced(t *testing.T) {
 	x := newRetireWorld(t, 3)
-	x.retirers[1].cfg.Incarnation = over
+	x.boot(1, over)
 	x.connect(0, 1)
 	x.connect(2, 1)
 	x.hold(0, 4)

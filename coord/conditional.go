@@ -138,7 +138,7 @@ func seenBy(vector causal.Vector, row causal.Row) bool {
 // evaluated. The vector alone may have grown, by tombstones that were garbage-collected here but not yet elsewhere.
 func unchanged(row, evaluated causal.Row, actor causal.Actor) bool {
 	unseen := func(d causal.Dot) bool { return d.Actor != actor && !evaluated.Vector.Covers(d) }
-	return !slices.ContainsFunc(row.Vector, unseen) ||
+	return !slices.ContainsFunc(row.Vector.Dots(), unseen) ||
 		slices.EqualFunc(row.Flat().Versions, evaluated.Flat().Versions, func(x, y causal.Version) bool {
 			return x.Dot == y.Dot
 		})

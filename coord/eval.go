@@ -28,8 +28,9 @@ type Evaluator struct {
 	absences  types.Absences
 	ticket    func(key []byte) uint64 // absences.Ticket, bound once
 
-	expiryReported func(ring.Partition) int64 // see Notify; nil until then
-	soleFirst      func(ring.Partition) bool  // see FirstLaneIf; nil until then
+	expiryReported func(ring.Partition) int64        // see Notify; nil until then
+	soleFirst      func(ring.Partition) bool         // see FirstLaneIf; nil until then
+	settled        func(ring.Partition) causal.Actor // see SealWith; nil until then
 }
 
 // run runs an operation's command on a row at the wall-clock time now. It stores nothing; commit does. The call is
@@ -45,6 +46,7 @@ func (e *Evaluator) snapshot(now int64, op *wire.Op) types.Snapshot {
 	rep := e.store.Replica(op.Partition)
 	s := types.Snapshot{Now: now, HLC: e.hlc, Last: causal.Dot{Actor: rep.ActorID, Seq: rep.Seq}, Clock: &rep.Clock}
 	s.Lane, s.Ticket, s.Adoptions = e.lane(op.Partition), e.ticket, e.adoptions[op.Partition]
+	s.Sealed, s.Horizon = e.horizons(op.Partition, rep)
 	if e.expiryReported != nil {
 		s.ExpiryReported = e.expiryReported(op.Partition)
 	}
@@ -73,6 +75,7 @@ func (e *Evaluator) commit(op *wire.Op, c *types.Call) {
 		rep.Next()
 	}
 	e.hlc = c.Stamp
+	e.seal(op.Partition, rep, &c.After)
 	if c.Concurrent {
 		e.Stats.Conflicts++
 	}
@@ -204,6 +207,9 @@ func (e *Evaluator) issueAll(op *wire.Op, g *group, res wire.Result) (wire.Resul
 	}
 	for range g.dots {
 		rep.Next()
+	}
+	for i := range changes {
+		e.seal(op.Partition, rep, &changes[i].After)
 	}
 	g.wrote = append(g.wrote[:0], make([]bool, len(g.keys))...)
 	for i, next := 0, 0; i < len(g.keys) && next < len(changes); i++ { // both lists are in the same order

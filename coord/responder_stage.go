@@ -86,7 +86,7 @@ func (r *responder) stageVote(rep *causal.Replica, ref wire.Ref, actor causal.Ac
 // writes have overtaken the proposal on the connection, and are no rivals: the actor made them on top of it.
 func continues(row, proposed causal.Vector, actor causal.Actor) bool {
 	rival := func(d causal.Dot) bool { return d.Actor != actor && !proposed.Covers(d) }
-	return row.Of(actor) > proposed.Of(actor) && row.CoversAll(proposed) && !slices.ContainsFunc(row, rival)
+	return row.Of(actor) > proposed.Of(actor) && row.CoversAll(proposed) && !slices.ContainsFunc(row.Dots(), rival)
 }
 
 // stageFlushed removes from a local row what flushes removed on another owner. The flushes themselves arrive by sync.

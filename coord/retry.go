@@ -117,7 +117,7 @@ func (l *local) mayPrecede(p ring.Partition, row causal.Row, actor causal.Actor,
 		return d.Actor != actor && !seen.Covers(d) && !l.cfg.IsFar(p, d.Actor) &&
 			!slices.ContainsFunc(row.Versions, isTombstone)
 	}
-	return slices.ContainsFunc(row.Vector, missed) ||
+	return slices.ContainsFunc(row.Vector.Dots(), missed) ||
 		slices.ContainsFunc(row.Versions, func(v causal.Version) bool { return missed(v.Dot) })
 }
 

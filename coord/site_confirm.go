@@ -50,7 +50,7 @@ func (c *confirmer) start(p *operation) step {
 	}
 	if w := p.far.awaited; w != nil && len(w.keys) > 0 && !c.canStore(w) {
 		for _, k := range w.keys {
-			x.dots.Union(new(causal.ClockOf(k.Vector)))
+			x.dots.Union(new(causal.ClockOf(k.Vector.Dots())))
 		}
 	} else {
 		x.have = append(x.have, c.cfg.Self)
@@ -68,7 +68,7 @@ func (c *confirmer) storedDots(clock *causal.Clock, keys *namedKeys) (dots causa
 	for _, key := range keys.list {
 		row, _ := c.store.Look(keys.slot.WithKey(key)) // a corrupt row has no vector
 		size += row.Size()
-		listed = append(listed, row.Vector...)
+		listed = append(listed, row.Vector.Dots()...)
 		for i := range row.Versions {
 			listed = append(listed, row.Versions[i].Dot)
 		}

@@ -302,6 +302,24 @@ func TestRenewTakesANewActorID(t *testing.T) {
 	}
 }
 
+// Rows with the horizon would cover the writes of a lower actor ID.
+func TestASlowClockGivesNoActorIDBelowAHorizon(t *testing.T) {
+	options := testOptions(vfs.NewMem(), 1, EverySec)
+	horizon := causal.NewActor(options.Now()+3_600_000, 0)
+	s := mustOpen(t, options)
+	must(t, s.Create(0))
+	s.AdoptClock(0, new(causal.Seal(horizon)))
+	must(t, s.Renew(0))
+	for range 2 {
+		if r := s.Replica(0); r.Clock.Horizon() != horizon || r.ActorID < horizon {
+			t.Errorf("horizon %d and actor ID %d, want %d", r.Clock.Horizon(), r.ActorID, horizon)
+		}
+		must(t, s.Close())
+		s = mustOpen(t, options)
+	}
+	must(t, s.Close())
+}
+
 func TestALargeTickIsWrittenInPieces(t *testing.T) {
 	fs := vfs.NewMem()
 	s := mustOpen(t, testOptions(fs, 1, EverySec))

@@ -19,7 +19,7 @@ func (s *lifecycle) SetLearner(g causal.Learner, ps ...ring.Partition) error {
 		r := s.replicas.of(p)
 		fresh := r == nil || r.gone
 		if actorID == 0 && (fresh || g == causal.NoLearner) {
-			actorID = s.actors.issue(s.knownActor)
+			actorID = s.newActor()
 		}
 		if fresh {
 			var err error

@@ -28,7 +28,7 @@ func (s *lifecycle) create(ps []ring.Partition, syncing bool) error {
 			return fmt.Errorf("engine: this node already has a replica of partition %d", p)
 		}
 	}
-	actorID := s.actors.issue(s.knownActor)
+	actorID := s.newActor()
 	for _, p := range ps {
 		r, err := s.addReplica(p, causal.Replica{ActorID: actorID, Syncing: syncing})
 		if err != nil {
@@ -46,7 +46,7 @@ func (s *lifecycle) Renew(p ring.Partition) error {
 	if r == nil {
 		return fmt.Errorf("engine: this node has no replica of partition %d", p)
 	}
-	r.ActorID, r.Seq = s.actors.issue(s.knownActor), 0
+	r.ActorID, r.Seq = s.newActor(), 0
 	s.logReplica(p, r)
 	return s.EndDurably()
 }
@@ -81,6 +81,16 @@ func (s *lifecycle) markTailLost() error {
 func (s *lifecycle) logReplica(p ring.Partition, r *replica) {
 	s.tick.b = format.AppendBlocked(s.tick.b, format.EntryReplica, p, nil, appendReplica(nil, r, nil))
 	s.noteLogged(r, 0)
+}
+
+func (s *lifecycle) newActor() causal.Actor { return s.actors.issue(s.knownActor, s.highestHorizon()) }
+
+// highestHorizon returns the actor ID below which some replica takes no more dots.
+func (s *lifecycle) highestHorizon() (horizon causal.Actor) {
+	for _, r := range s.replicas.all() {
+		horizon = max(horizon, r.Clock.Horizon())
+	}
+	return horizon
 }
 
 func (s *lifecycle) knownActor(a causal.Actor) bool {

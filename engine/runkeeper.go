@@ -76,14 +76,18 @@ type actors struct {
 	issued []causal.Actor
 }
 
-// issue returns a random actor ID that was not issued in this run and is not taken.
-func (x *actors) issue(taken func(causal.Actor) bool) causal.Actor {
+// maxIssued bounds the actor IDs that are remembered. An earlier one could return only if the clock were set back, and
+// matters only if a replica's clock has it.
+const maxIssued = 4096
+
+// issue returns a random actor ID that was not issued lately, is not taken, and is not below a horizon.
+func (x *actors) issue(taken func(causal.Actor) bool, horizon causal.Actor) causal.Actor {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	for {
-		a := causal.NewActor(x.now(), x.random())
+		a := causal.NewActor(x.now(), x.random()).AtLeast(horizon)
 		if !slices.Contains(x.issued, a) && !taken(a) {
-			x.issued = append(x.issued, a)
+			x.issued = append(x.issued[max(0, len(x.issued)+1-maxIssued):], a)
 			return a
 		}
 	}

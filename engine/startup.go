@@ -115,7 +115,7 @@ func (x *startup) beginRun(logs []storeID) error {
 			return err
 		}
 	}
-	x.incarnation = x.actors.issue(func(a causal.Actor) bool { return a == last.incarnation })
+	x.incarnation = x.actors.issue(func(a causal.Actor) bool { return a == last.incarnation }, 0)
 	return x.run.update(func(r *runState) {
 		r.run = last.next(x.opt.MachineBoot, x.opt.Durability != Always)
 		r.incarnation = x.incarnation
@@ -192,8 +192,12 @@ func (x *startup) settleRun() error {
 	known := func(a causal.Actor) bool {
 		return slices.ContainsFunc(x.stores, func(s *opening) bool { return s.knownActor(a) })
 	}
-	if known(x.incarnation) {
-		x.incarnation = x.actors.issue(known)
+	var horizon causal.Actor
+	for _, s := range x.stores {
+		horizon = max(horizon, s.highestHorizon())
+	}
+	if known(x.incarnation) || x.incarnation < horizon {
+		x.incarnation = x.actors.issue(known, horizon)
 	}
 	present := storeSet(1)<<len(x.stores) - 1
 	err := x.run.update(func(r *runState) {

@@ -59,11 +59,13 @@ func (k *sourceState) strip(row, theirs causal.Row) (left causal.Row, dropped in
 
 // allDead reports whether every element of a row with that vector is certainly dead.
 func (k *sourceState) allDead(vector causal.Vector, theirs causal.Row) bool {
+	sealed := k.clock.Below(vector.Horizon())
+	dots := sealed.Bases().Join(vector.Dots()) // no watermark has a horizon
 	unproven := func(d causal.Dot) bool {
 		return !theirs.Vector.Covers(d) && !k.watermark.Covers(d) && k.flushed.Base(d.Actor) < d.Seq
 	}
 	shared := func(v causal.Version) bool { return v.Kind.Element() && vector.Covers(v.Dot) }
-	return k.clock.CoversVector(vector) && !slices.ContainsFunc(vector, unproven) &&
+	return k.clock.CoversVector(vector) && !slices.ContainsFunc(dots, unproven) &&
 		!slices.ContainsFunc(theirs.Versions, shared)
 }
 

@@ -21,7 +21,7 @@ const (
 	// Level4 adds holes in the sorted store and the messages that repair them, types.KeepNewest, the marks of
 	// types.CheckedMark and types.EvictMark, the surveys and reports of uses for eviction, the evictions that
 	// types.ClearEviction replaces, types.EndCollection, the placeholders of causal.Row.Shed, the preferred member,
-	// changes of N, sites, and the requests to tolerate a silent Raft leader.
+	// changes of N, sites, the requests to tolerate a silent Raft leader, and horizons (causal.Vector.Horizon).
 	Level4
 
 	LatestLevel = Level4 // the highest that this release supports

@@ -25,6 +25,7 @@ type Clock struct {
 	entries  []Entry
 	buffered []Dot  // processed dots that are not in entries yet: see clock_buffer.go
 	past     Vector // actors without gaps that have had no dot lately: see clock_past.go
+	horizon  Actor  // see horizon.go
 }
 
 // Entries returns the clock's entries sorted by actor. The caller must change neither them nor the clock.
@@ -33,7 +34,7 @@ func (c *Clock) Entries() iter.Seq[Entry] {
 }
 
 // IsZero reports whether no dot is in the clock.
-func (c *Clock) IsZero() bool { return len(c.entries) == 0 && len(c.past) == 0 }
+func (c *Clock) IsZero() bool { return len(c.entries) == 0 && len(c.past) == 0 && c.horizon == 0 }
 
 func (c *Clock) find(a Actor) (int, bool) {
 	if n := len(c.entries); n > 0 && c.entries[n-1].Actor == a { // the newest actor is the last and the busiest
@@ -46,8 +47,7 @@ func (c *Clock) find(a Actor) (int, bool) {
 func (c *Clock) Contains(d Dot) bool {
 	i, ok := c.find(d.Actor)
 	if !ok {
-		base := c.past.Of(d.Actor)
-		return base > 0 && d.Seq <= base
+		return d.Seq > 0 && d.Seq <= c.endedBase(d.Actor)
 	}
 	return c.entries[i].contains(d.Seq) || len(c.buffered) > 0 && c.isBuffered(d)
 }
@@ -86,6 +86,14 @@ func (e *Entry) after(seq uint64) int {
 func (c *Clock) Base(a Actor) uint64 {
 	if i, ok := c.find(a); ok {
 		return c.entries[i].Base
+	}
+	return c.endedBase(a)
+}
+
+// endedBase is Base for an actor that is not in entries.
+func (c *Clock) endedBase(a Actor) uint64 {
+	if a == horizonActor {
+		return uint64(c.horizon)
 	}
 	return c.past.Of(a)
 }
@@ -163,6 +171,7 @@ func (e *Entry) drop(i int) {
 // Union marks every dot of o as processed.
 func (c *Clock) Union(o *Clock) {
 	c.settle()
+	c.horizon = max(c.horizon, o.horizon)
 	if c.SharesPast(o) {
 		o = new(o.Recent())
 	}
@@ -203,8 +212,11 @@ func (e *Entry) union(o *Entry) {
 	}
 }
 
-// Covers reports whether every dot of o is in c.
+// Covers reports whether every dot of o is in c, and c's horizon is no lower.
 func (c *Clock) Covers(o *Clock) bool {
+	if c.horizon < o.horizon {
+		return false
+	}
 	c.settle()
 	o.settle()
 	for _, e := range o.entries {
@@ -270,7 +282,7 @@ func (c *Clock) Limit(v Vector) Vector {
 // Clone returns an independent copy.
 func (c *Clock) Clone() Clock {
 	c.settle()
-	out := Clock{entries: slices.Clone(c.entries), past: c.past}
+	out := Clock{entries: slices.Clone(c.entries), past: c.past, horizon: c.horizon}
 	for i := range out.entries {
 		out.entries[i].Above = slices.Clone(out.entries[i].Above)
 	}

@@ -5,6 +5,9 @@ import "math/bits"
 // Digest returns a hash of the clock's dots, which is never 0. It is part of the peer protocol.
 func (c *Clock) Digest() uint64 {
 	var h uint64
+	if c.horizon != 0 {
+		h = fold(h, uint64(c.horizon))
+	}
 	for e := range c.Entries() {
 		if e.Base == 0 && len(e.Above) == 0 {
 			continue

@@ -1,6 +1,10 @@
 package causal
 
-import "slices"
+import (
+	"slices"
+
+	"shoal/internal/invariant"
+)
 
 // A clock gains an actor with each restart of an owner, and a node holds many copies of each clock. Nearly all of
 // those actors have ended, and have no gaps. They are kept in Clock.past, which needs 16 bytes for each and is never
@@ -25,6 +29,9 @@ func (c *Clock) edit(a Actor) *Entry {
 	i, ok := c.find(a)
 	if ok {
 		return &c.entries[i]
+	}
+	if invariant.Enabled {
+		invariant.Check(a != horizonActor, "a horizon is not added to a clock as a dot")
 	}
 	if len(c.entries) >= manyActors && len(c.entries) == cap(c.entries) {
 		c.archive()
@@ -102,11 +109,11 @@ func (c *Clock) SharesPast(o *Clock) bool { return sameSlice(c.past, o.past) }
 // Past returns the dots that the clock shares with its copies.
 func (c *Clock) Past() Clock { return Clock{past: c.past} }
 
-// Recent returns the actors that are not only in Past, with all their dots. It is valid until the clock changes, and
-// must not be modified.
+// Recent returns the actors that are not only in Past, with all their dots, and the horizon. It is valid until the
+// clock changes, and must not be modified.
 func (c *Clock) Recent() Clock {
 	c.settle()
-	return Clock{entries: c.entries}
+	return Clock{entries: c.entries, horizon: c.horizon}
 }
 
 // AdoptPast makes the clock share the ended actors of o, if it has all their dots. Its own dots do not change.

@@ -47,6 +47,7 @@ func (v Vector) Append(b []byte) []byte {
 
 // Append encodes the row: format, vector, count, then per version the index of its actor in the vector, seq, kind and
 // flags in one byte, hlc, expiry, payload length, payload. An origin precedes the kind: originMark, actor, seq, hlc.
+// A sealed actor has the index of the horizon, and then its distance from the previous version's actor.
 func (c Row) Append(b []byte) []byte {
 	switch {
 	case c.Elements != nil:
@@ -62,13 +63,18 @@ func (c Row) Append(b []byte) []byte {
 	b = append(b, Format)
 	b = c.Vector.Append(b)
 	b = binary.AppendUvarint(b, uint64(len(c.Versions)))
-	at := 0
+	at, horizon, sealed := 0, c.Vector.Horizon(), Actor(0)
 	for i := range c.Versions {
 		v := &c.Versions[i]
-		for c.Vector[at].Actor != v.Dot.Actor { // both are sorted by actor
-			at++
+		if v.Dot.Actor < horizon {
+			b = binary.AppendUvarint(append(b, 0), uint64(v.Dot.Actor-sealed))
+			sealed = v.Dot.Actor
+		} else {
+			for c.Vector[at].Actor != v.Dot.Actor { // both are sorted by actor
+				at++
+			}
+			b = binary.AppendUvarint(b, uint64(at))
 		}
-		b = binary.AppendUvarint(b, uint64(at))
 		b = binary.AppendUvarint(b, v.Dot.Seq)
 		if o := v.Origin; o != nil {
 			b = binary.BigEndian.AppendUint64(append(b, byte(originMark)), uint64(o.Dot.Actor))
@@ -141,21 +147,19 @@ func (d *decoder) flat() Row {
 	if n > 0 {
 		c.Versions = d.arena.takeVersions(n)
 	}
+	horizon, previous := c.Vector.Horizon(), Actor(0)
 	for i := range n {
 		c.Versions = append(c.Versions, Version{})
 		v := &c.Versions[i]
-		at := d.version(v)
+		if horizon != 0 && len(d.b) > 0 && d.b[0] == 0 {
+			d.sealedVersion(v, previous, horizon)
+		} else {
+			d.listedVersion(v, c.Vector)
+		}
 		if d.err != nil {
 			break
 		}
-		if at >= uint64(len(c.Vector)) {
-			d.fail("actor index %d of %d", at, len(c.Vector))
-			break
-		}
-		v.Dot.Actor = c.Vector[at].Actor
-		if v.Dot.Seq == 0 || v.Dot.Seq > c.Vector[at].Seq {
-			d.fail("dot seq %d is not covered by the vector's %d", v.Dot.Seq, c.Vector[at].Seq)
-		}
+		previous = v.Dot.Actor
 		if v.Expiry < 0 {
 			d.fail("negative expiry")
 		}
@@ -164,6 +168,29 @@ func (d *decoder) flat() Row {
 		}
 	}
 	return c
+}
+
+// listedVersion reads a version whose actor has an entry in the vector.
+func (d *decoder) listedVersion(v *Version, vector Vector) {
+	at := d.version(v)
+	switch {
+	case d.err != nil:
+	case at >= uint64(len(vector)):
+		d.fail("actor index %d of %d", at, len(vector))
+	case v.Dot.Seq == 0 || v.Dot.Seq > vector[at].Seq:
+		d.fail("dot seq %d is not covered by the vector's %d", v.Dot.Seq, vector[at].Seq)
+	default:
+		v.Dot.Actor = vector[at].Actor
+	}
+}
+
+// sealedVersion reads a version whose actor is below the horizon. previous is the actor of the version before it.
+func (d *decoder) sealedVersion(v *Version, previous, horizon Actor) {
+	d.b = d.b[1:]
+	v.Dot.Actor = previous + Actor(d.version(v))
+	if d.err == nil && (v.Dot.Seq == 0 || v.Dot.Actor < previous || !v.Dot.Actor.sealedBy(horizon)) {
+		d.fail("dot %v is not below the horizon", v.Dot)
+	}
 }
 
 // version reads a version into the zero value v, except for its actor, whose index it returns.
@@ -243,10 +270,16 @@ func cutUvarint(b []byte) (x uint64, rest []byte, ok bool) {
 }
 
 // Append encodes the clock: format, count, then per actor base, number of runs, and per run the gap to the previous
-// end and the length less one.
+// end and the length less one. A horizon comes first, as an actor without runs.
 func (c *Clock) Append(b []byte) []byte {
 	b = append(b, Format)
-	b = binary.AppendUvarint(b, uint64(c.actors()))
+	if c.horizon == 0 {
+		b = binary.AppendUvarint(b, uint64(c.actors()))
+	} else {
+		b = binary.AppendUvarint(b, uint64(c.actors()+1))
+		b = binary.BigEndian.AppendUint64(b, uint64(horizonActor))
+		b = append(binary.AppendUvarint(b, uint64(c.horizon)), 0)
+	}
 	for e := range c.Entries() {
 		b = binary.BigEndian.AppendUint64(b, uint64(e.Actor))
 		b = binary.AppendUvarint(b, e.Base)
@@ -294,14 +327,16 @@ func DecodeClock(b []byte) (Clock, error) {
 		if e.Base == 0 && len(e.Above) == 0 {
 			d.fail("empty clock entry")
 		}
-		if i > 0 && previous >= e.Actor {
+		if i > 0 && previous >= e.Actor || e.Actor == horizonActor && len(e.Above) > 0 {
 			d.fail("clock out of order")
 		}
 		if d.err != nil {
 			break
 		}
 		previous = e.Actor
-		if n > manyActors && len(e.Above) == 0 {
+		if e.Actor == horizonActor {
+			c.horizon = Actor(e.Base)
+		} else if n > manyActors && len(e.Above) == 0 {
 			c.past = append(c.past, Dot{e.Actor, e.Base})
 		} else {
 			c.entries = append(c.entries, e)
@@ -437,6 +472,10 @@ func (d *decoder) vector() Vector {
 			return nil
 		}
 		v = append(v, e)
+	}
+	if v.listsSealed() {
+		d.fail("vector has an entry below its horizon")
+		return nil
 	}
 	return v
 }

@@ -19,6 +19,16 @@ func NewActor(unixMs int64, random uint32) Actor {
 		Actor(uint64(unixMs-actorEpoch)<<(actorRandomBits+actorSiteBits)|uint64(random&(1<<actorRandomBits-1))))
 }
 
+// AtLeast returns a, unless a slow clock has made it lower than a horizon. It then returns an ID just above that, with
+// the same random bits.
+func (a Actor) AtLeast(horizon Actor) Actor {
+	const timeShift = actorRandomBits + actorSiteBits
+	if a >= horizon {
+		return a
+	}
+	return (horizon>>timeShift+1)<<timeShift | a&(1<<timeShift-1)
+}
+
 // Dot permanently identifies one version: the Seq-th that Actor issued. Seq starts at 1 and counts per partition
 // replica, not per key.
 type Dot struct {

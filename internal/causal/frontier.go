@@ -5,8 +5,9 @@ import "slices"
 // Frontier is a version vector that was derived from clocks. It shares their ended actors (clock_past.go), so the cost
 // of computing it does not grow with those. The zero Frontier covers no dot.
 type Frontier struct {
-	past   Vector // never modified
-	recent Vector // entries above those of past
+	past    Vector // never modified
+	recent  Vector // entries above those of past
+	horizon Actor  // the lowest of the clocks
 }
 
 // FrontierOf returns the frontier that equals v, which must not change afterwards.
@@ -14,7 +15,7 @@ func FrontierOf(v Vector) Frontier { return Frontier{past: v} }
 
 // Frontier is Bases as a Frontier.
 func (c *Clock) Frontier() Frontier {
-	f := Frontier{past: c.past, recent: make(Vector, 0, len(c.entries))}
+	f := Frontier{past: c.past, recent: make(Vector, 0, len(c.entries)), horizon: c.horizon}
 	for i := range c.entries {
 		if e := &c.entries[i]; e.Base > c.past.Of(e.Actor) {
 			f.recent = append(f.recent, Dot{e.Actor, e.Base})
@@ -29,10 +30,17 @@ func (f *Frontier) LimitTo(c *Clock) {
 		f.past, f.recent = nil, f.Vector()
 	}
 	f.recent = slices.DeleteFunc(c.Limit(f.recent), f.past.Covers)
+	f.horizon = min(f.horizon, c.horizon)
 }
+
+// Horizon returns the horizon that all the clocks have. Above and Vector omit it.
+func (f Frontier) Horizon() Actor { return f.horizon }
 
 // Of returns the highest seq of the actor, 0 when there is none.
 func (f Frontier) Of(a Actor) uint64 {
+	if a == horizonActor {
+		return uint64(f.horizon)
+	}
 	if seq := f.recent.Of(a); seq > 0 {
 		return seq
 	}

@@ -46,6 +46,7 @@ func TestEncodingsOfAllVersionsAreRead(t *testing.T) {
 	second.AsEviction(Row{}.Add(first))
 	rows := map[string]Row{
 		"row": row, "difference": delta, "row with origins": copies,
+		"row with a horizon": {Vector: Vector{{horizonActor, 9}, {9, 1}}, Versions: row.Versions},
 		"row with evictions": Row{}.Add(first).Add(second),
 		"row with placeholders": copies.Add(Version{Dot: Dot{8, 1}, Kind: KindSet, HLC: 7, Expiry: 128}).
 			Add(Version{Dot: Dot{8, 4}, Kind: KindSet, HLC: 8, Expiry: 128}).Shed(),
@@ -69,6 +70,12 @@ func TestEncodingsOfAllVersionsAreRead(t *testing.T) {
 	for _, form := range c.Forms("clock", clock.Append(nil)) {
 		if got, err := DecodeClock(form); err != nil || !got.Equal(&clock) {
 			t.Errorf("clock: %v, %v", got, err)
+		}
+	}
+	clock.Union(new(Seal(2)))
+	for _, form := range c.Forms("clock with a horizon", clock.Append(nil)) {
+		if got, err := DecodeClock(form); err != nil || !got.Equal(&clock) || got.Horizon() != 2 {
+			t.Errorf("clock with a horizon: %v, %v", got, err)
 		}
 	}
 }

@@ -8,6 +8,7 @@ func checkRow(c *Row) {
 	for i, d := range c.Vector {
 		invariant.Check(d.Seq > 0 && (i == 0 || c.Vector[i-1].Actor < d.Actor), "a vector is sorted by actor")
 	}
+	invariant.Check(!c.Vector.listsSealed(), "a vector has no entry below its horizon")
 	for i := range c.Versions {
 		d := c.Versions[i].Dot
 		invariant.Check(i == 0 || c.Versions[i-1].Dot.Compare(d) < 0, "a row has one version per dot, sorted")

@@ -15,10 +15,10 @@ func TestLongVectorsAgreeWithAMap(t *testing.T) {
 		var v Vector
 		seqs := rapid.SliceOfN(rapid.Uint64Range(0, 3), actors, actors).Draw(t, "seqs")
 		for a, seq := range seqs {
-			v = v.With(Dot{Actor(a), seq})
+			v = v.With(Dot{Actor(a + 1), seq})
 		}
 		for a, seq := range seqs {
-			if got := v.Of(Actor(a)); got != seq {
+			if got := v.Of(Actor(a + 1)); got != seq {
 				t.Fatalf("actor %d has %d in %v, want %d", a, got, v, seq)
 			}
 		}
@@ -26,7 +26,7 @@ func TestLongVectorsAgreeWithAMap(t *testing.T) {
 		covered := true
 		for _, a := range rapid.SliceOfN(rapid.IntRange(0, actors-1), 0, 4).Draw(t, "others") {
 			seq := rapid.Uint64Range(1, 2).Draw(t, "seq")
-			w = w.With(Dot{Actor(a), seq})
+			w = w.With(Dot{Actor(a + 1), seq})
 			covered = covered && seq <= seqs[a]
 		}
 		if v.CoversAll(w) != covered || !v.CoversAll(v) {

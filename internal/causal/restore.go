@@ -8,7 +8,8 @@ import "slices"
 // the row was deleted outside the store, or is corrupt (row is then zero). row is as View returns it.
 //
 // This relies on two rules for code that removes rows or trims vectors. A row is removed for a flush only if its whole
-// vector is flushed. And the watermark rises, atomically, over the whole vector of whatever is collected or trimmed.
+// vector is flushed. And the watermark rises, atomically, over the whole vector of whatever is collected or trimmed,
+// including the dots that its horizon stands for.
 func (r *Replica) untraced(row Row, d Dot) bool {
 	return r.Clock.Contains(d) && !row.Vector.Covers(d) && !r.Flushed.Contains(d)
 }

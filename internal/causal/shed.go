@@ -67,7 +67,7 @@ func (c Row) Unpacked() Row {
 	left := MaxShedElements
 	for e := range others.Entries() {
 		for _, run := range append([]Range{{1, e.Base}}, e.Above...) {
-			for seq := run.From; seq <= min(run.To, c.Vector.Of(e.Actor)) && left > 0; seq++ {
+			for seq := run.From; seq <= run.To && c.Vector.Covers(Dot{e.Actor, seq}) && left > 0; seq++ {
 				v.Dot, left = Dot{e.Actor, seq}, left-1
 				versions = append(versions, v)
 			}

@@ -33,7 +33,7 @@ func (a *Arena) decodeSingle(b []byte) (versions []Version, vector Vector) {
 		return nil, nil
 	}
 	v.Dot.Actor = vector[at].Actor
-	if v.Dot.Seq == 0 || v.Dot.Seq > vector[at].Seq {
+	if v.Dot.Seq == 0 || v.Dot.Seq > vector[at].Seq || v.Dot.Actor == horizonActor || vector.listsSealed() {
 		return nil, nil
 	}
 	return versions, vector

@@ -6,14 +6,14 @@ import (
 )
 
 // Vector is a version vector: per actor, the highest sequence number seen for one key. It is sorted by actor, and has
-// no duplicate actors and no zero sequence numbers.
+// no duplicate actors and no zero sequence numbers. Its first entry may be a horizon: see horizon.go.
 type Vector []Dot
 
 // scannedEntries is the length up to which a scan of a vector beats a binary search. Most vectors are shorter, but a
-// key gains an entry with each restart of a node that writes it.
+// key gains an entry with each restart of a node that writes it, until those actors are sealed.
 const scannedEntries = 8
 
-// Of returns the highest seq of the actor, 0 when there is none.
+// Of returns the seq of the actor's entry, or 0 if it has none. A sealed actor has none.
 func (v Vector) Of(a Actor) uint64 {
 	for len(v) > scannedEntries {
 		if half := len(v) / 2; v[half].Actor <= a {
@@ -30,15 +30,16 @@ func (v Vector) Of(a Actor) uint64 {
 	return 0
 }
 
-// Covers reports whether the dot is at or below the vector's entry of its actor.
-func (v Vector) Covers(d Dot) bool { return d.Seq <= v.Of(d.Actor) }
+// Covers reports whether the dot is at or below the vector's entry of its actor, or its actor is sealed.
+func (v Vector) Covers(d Dot) bool { return d.Seq <= v.Of(d.Actor) || d.Actor.sealedBy(v.Horizon()) }
 
 // CoversAll reports whether every entry of w is covered.
 func (v Vector) CoversAll(w Vector) bool {
+	horizon := v.Horizon()
 	v, w = afterCommonStart(v, w)
 	rest := walk(v)
 	for _, d := range w {
-		if rest.next(d.Actor) < d.Seq {
+		if rest.next(d.Actor) < d.Seq && !d.Actor.sealedBy(horizon) {
 			return false
 		}
 	}
@@ -47,10 +48,11 @@ func (v Vector) CoversAll(w Vector) bool {
 
 // Above returns the entries of v that w does not cover, in a new slice.
 func (v Vector) Above(w Vector) (above Vector) {
+	horizon := w.Horizon()
 	v, w = afterCommonStart(v, w)
 	rest := walk(w)
 	for _, d := range v {
-		if rest.next(d.Actor) < d.Seq {
+		if rest.next(d.Actor) < d.Seq && !d.Actor.sealedBy(horizon) {
 			above = append(above, d)
 		}
 	}
@@ -100,8 +102,11 @@ func (v Vector) Raise(d Dot) {
 
 // With returns the vector raised to cover the dot. The receiver may be changed: use the result.
 func (v Vector) With(d Dot) Vector {
-	if d.Seq == 0 { // not a dot, and a zero entry cannot be encoded
+	if d.Seq == 0 || d.Actor.sealedBy(v.Horizon()) { // a zero entry is no dot, and cannot be encoded
 		return v
+	}
+	if d.Actor == horizonActor {
+		return v.Join(Vector{d})
 	}
 	i, found := slices.BinarySearchFunc(v, d.Actor, byActor)
 	if found {
@@ -129,5 +134,6 @@ func (v Vector) Join(w Vector) Vector {
 			v, w = v[1:], w[1:]
 		}
 	}
-	return append(append(out, v...), w...)
+	out = append(append(out, v...), w...)
+	return out.withoutSealed()
 }

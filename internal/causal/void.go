@@ -32,6 +32,9 @@ func (r *Replica) Voids(row, in Row) bool {
 func (r *Replica) newestVoid(row, in Row) (hlc uint64, some bool) {
 	for i := range in.Versions {
 		v := &in.Versions[i]
+		if r.voidIfItRemoves(row, in, v) {
+			return math.MaxUint64, true
+		}
 		if row.Vector.Covers(v.Dot) || !r.Clock.Contains(v.Dot) || r.Flushed.Contains(v.Dot) {
 			continue
 		}
@@ -41,4 +44,15 @@ func (r *Replica) newestVoid(row, in Row) (hlc uint64, some bool) {
 		hlc, some = max(hlc, v.HLC), true
 	}
 	return hlc, some
+}
+
+// voidIfItRemoves reports whether v is a version of a sealed actor that the row lacks. The horizon covers it whether it
+// is void or was replaced. But if the replica has processed all later writes in the vector of in, only a void one can
+// have removed a version that the row still holds.
+func (r *Replica) voidIfItRemoves(row, in Row, v *Version) bool {
+	horizon := row.Vector.Horizon()
+	if !v.Dot.Actor.sealedBy(horizon) || row.holds(v) {
+		return false
+	}
+	return r.Clock.CoversVector(in.Vector.Dots()[len(in.Vector.Below(horizon)):])
 }

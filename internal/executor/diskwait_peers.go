@@ -139,7 +139,7 @@ func (d *diskWaits) proceed(m *waitingMessage) {
 		return
 	}
 	f := m.frame
-	if msg := f.msgs[m.index : m.index+1]; !f.backlog.closed && !d.member.Fenced(f.boot) {
+	if msg := f.msgs[m.index : m.index+1]; !f.backlog.closed && !d.member.Fenced(f.from, f.boot) {
 		m.rounds++
 		if m.rounds < maxLoadRounds && !m.wait.Failed() {
 			d.begin(d.now)

@@ -124,7 +124,7 @@ func (x *Executor) attach(
 func (x *Executor) newMember(cfg member.Config, send func(ring.NodeID, ring.Span, []byte)) *member.Member {
 	cfg.Span, cfg.Siblings = x.span, x.board.standings
 	cfg.PassProposal = func(next *ring.Map) { x.board.entries[0].mail.post(func(m *mail) { m.proposal = next }) }
-	cfg.Installed, cfg.Removed = x.onInstalled, x.onRemoved
+	cfg.Installed, cfg.Removed, cfg.ForcedRenewal = x.onInstalled, x.onRemoved, x.store.logForcedRenewal
 	cfg.Coord.Scripts, cfg.Coord.Keys, cfg.Coord.LongRuns = x.long.evaluator, x.store, maxLongRuns(x.span.Of())
 	cfg.Coord.Prewrite, cfg.Coord.Miscounts = x.store.Prewrite, x.store.Holes.Miscounts
 	cfg.Coord.Entries, cfg.Coord.Fits, cfg.Coord.Claim = x.store, x.store.Fits, x.claimRoom

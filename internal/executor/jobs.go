@@ -50,7 +50,7 @@ func (x *jobRunner) deferHeavy(now int64, source tcp.Source, frame []byte) bool 
 	x.member.Arrivals.Receive(from, frame, func(now int64, msgs []wire.Message, err error) {
 		if err != nil {
 			x.malformed(from, err)
-		} else if !x.member.Fenced(boot) && x.member.Admit(now, from, epoch, msgs) {
+		} else if !x.member.Fenced(from, boot) && x.member.Admit(now, from, epoch, msgs) {
 			x.member.Step(now, from, msgs)
 		}
 	})

@@ -36,7 +36,7 @@ func (x *Executor) peerDown(peer ring.NodeID) {
 func (x *Executor) onFrame(source tcp.Source, frame []byte, more bool) {
 	from, boot, arrived := source.Node, causal.Actor(source.Incarnation), false
 	handle := func(now int64) {
-		if x.member.Fenced(boot) {
+		if x.member.Fenced(from, boot) {
 			return
 		}
 		if x.jobs.deferHeavy(now, source, frame) {

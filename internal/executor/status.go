@@ -47,6 +47,7 @@ func (x *Executor) fillStatus(st *stats.Status, current *ring.Map) {
 	st.Pending, st.PacePercent, st.RepairThrottled = m.Coord.Pending(), m.RatePercent(), m.Throttled(now)
 	st.Coord, st.Sync, st.Compare = m.Coord.Stats, m.Syncer.Stats, m.Comparer.Stats
 	st.Handoff, st.GC, st.Close = m.Keeper.Stats, m.Collector.Stats, m.Retirer.Stats
+	st.Seal = m.Sealer.Stats
 	st.CompareAgeMs, st.CompareDue = m.Comparer.Age(now), m.Comparer.Due(now)
 	st.BlockingKeys, st.BlockingGroupKeys = x.blocked.waiters.Keys()
 

@@ -70,8 +70,8 @@ func (s *store) Range(
 	return s.Store.Range(p, first, after, limit, maxBytes, fn)
 }
 
-func (s *store) Renew(p ring.Partition) error {
+// logForcedRenewal is member.Config.ForcedRenewal.
+func (s *store) logForcedRenewal(p ring.Partition) {
 	s.log.Error("a row is corrupt or missing, or a vote has an unknown outcome; the replica takes a new actor ID",
 		"partition", p)
-	return s.Store.Renew(p)
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"shoal/internal/causal"
+	"shoal/internal/wire"
 )
 
 func TestAFenceEndsAfterItsPeriodOfRunningTime(t *testing.T) {
@@ -21,6 +22,17 @@ func TestAFenceEndsAfterItsPeriodOfRunningTime(t *testing.T) {
 		f.tick(now)
 	}
 	if f.has(boot) {
+		t.Error("the boot is still fenced")
+	}
+}
+
+func TestASealFencesTheEarlierBootsOfItsMembers(t *testing.T) {
+	m := Member{fences: fences{latest: []wire.Boot{{Node: 1, Incarnation: 7}}, latestLeft: maxFenceTick}}
+	if !m.Fenced(1, 6) || m.Fenced(1, 7) || m.Fenced(1, 8) || m.Fenced(2, 6) {
+		t.Error("only an earlier boot of the same node is to be fenced")
+	}
+	m.fences.tick(maxFenceTick)
+	if m.Fenced(1, 6) {
 		t.Error("the boot is still fenced")
 	}
 }

@@ -145,6 +145,7 @@ func (m *Member) install(now int64, r *ring.Map) error {
 	m.FullSyncer.Install(now, own)
 	m.Collector.Install(now, own)
 	m.Retirer.Install(own)
+	m.Sealer.Install(own)
 	m.Leaver.Install(now, own)
 	m.Mover.Install(now, r)
 	m.HomeMover.Install(now, r)

@@ -55,6 +55,7 @@ type Config struct {
 	FullSync handoff.FullSyncConfig
 	GC       antientropy.GCConfig
 	Retire   antientropy.RetireConfig
+	Seal     antientropy.SealConfig
 	Leave    handoff.LeaveConfig
 	Frames   FramesConfig
 	Clock    ClockConfig
@@ -74,6 +75,9 @@ type Config struct {
 	// Combined, if set, is told of each batch that StartCombined starts.
 	Combined func(now int64, token uint64, ops []wire.Op)
 
+	// ForcedRenewal, if set, is told when a fault makes a replica take a new actor ID.
+	ForcedRenewal func(p ring.Partition)
+
 	Installed func(was, now *ring.Map)        // a new ring map was installed; was is nil at startup
 	Removed   func(now *ring.Map)             // a newer map does not list this member; called once
 	Malformed func(from ring.NodeID, e error) // a peer's ring map or agreement message is invalid
@@ -90,6 +94,7 @@ type Member struct {
 	FullSyncer *handoff.FullSyncer
 	Collector  *antientropy.Collector
 	Retirer    *antientropy.Retirer
+	Sealer     *antientropy.Sealer
 	Leaver     *handoff.Leaver
 	Mover      *handoff.Mover
 	HomeMover  *handoff.HomeMover
@@ -144,8 +149,9 @@ func New(cfg Config, store Store) *Member {
 		ringMap: m.SiteMap, isUp: m.Connected, peers: map[ring.NodeID]wire.DiskSpace{},
 		rooms: map[ring.NodeID]int64{},
 	}
-	m.store = &notifyingStore{Store: store, disk: &m.Disks}
-	store = backgroundStore{m.store, wire.SpaceScarce}
+	m.store = &notifyingStore{Store: store, disk: &m.Disks, forced: cfg.ForcedRenewal}
+	background := backgroundStore{m.store, wire.SpaceScarce}
+	store = background
 	freeing := backgroundStore{m.store, wire.SpaceExhausted}
 	m.transfers = transfers{travel: cfg.Travel, receiving: cfg.Receiving}
 	m.Frames.jobs, m.Frames.reminders = &m.Jobs, &m.reminders
@@ -172,7 +178,10 @@ func New(cfg Config, store Store) *Member {
 	m.Collector = antientropy.NewCollector(cfg.GC, freeing, m.Syncer)
 	m.Collector.Leads = func(p ring.Partition) bool { return m.Coord.Election.Announces(p) }
 	m.Syncer.Leads = func(p ring.Partition) bool { return m.Coord.Election.Leads(p) }
-	m.Retirer = antientropy.NewRetirer(cfg.Retire, store, m.Syncer.PeerClocks(), m.Collector.Blocking, m.Keeper.Held)
+	m.Retirer = antientropy.NewRetirer(cfg.Retire, store, m.Syncer.PeerClocks(), m.Collector.Blocking, m.hasUnstored)
+	m.Sealer = antientropy.NewSealer(cfg.Seal, sealingStore{background}, m.Syncer.PeerClocks(), m.hasUnstored)
+	m.Sealer.Blocking = m.Collector.Blocking
+	m.Sealer.Writing = func(p ring.Partition) bool { return m.Coord.Writing(p) }
 	m.Leaver = handoff.NewLeaver(cfg.Leave, store, m.Syncer.PeerClocks(), m.Comparer.Compared)
 	m.Mover = handoff.NewMover(cfg.Self, cfg.Span, cfg.Settle, store, m.Syncer, m.Leaver)
 	m.HomeMover = handoff.NewHomeMover(cfg.Self, cfg.Span, store, m.Syncer)
@@ -182,6 +191,11 @@ func New(cfg Config, store Store) *Member {
 	m.ListParts()
 	m.NewCoordinator(cfg.Coord, m.Syncer.InSync)
 	return m
+}
+
+// hasUnstored reports whether this node may hold a write of an ended actor that no replica's clock shows.
+func (m *Member) hasUnstored(p ring.Partition) bool {
+	return m.Keeper.Held(p) || m.Coord.ProposesAsEndedActor(p)
 }
 
 // fetchCorruptRows requests corrupt rows from learners, unless a retired replica is still to be compared.
@@ -196,7 +210,7 @@ func (m *Member) fetchCorruptRows(p ring.Partition, keys []wire.KeyDigest) {
 
 // ListParts sets the list of state machines, in calling order, from the Member's current fields.
 func (m *Member) ListParts() {
-	m.parts = []wire.Part{m.Syncer, m.Comparer, m.Keeper, m.FullSyncer, m.Collector, m.Retirer, m.Leaver}
+	m.parts = []wire.Part{m.Syncer, m.Comparer, m.Keeper, m.FullSyncer, m.Collector, m.Retirer, m.Sealer, m.Leaver}
 	if m.Strong != nil {
 		m.parts = append(m.parts, m.Strong)
 	}
@@ -212,6 +226,7 @@ func (m *Member) NewCoordinator(cfg coord.Config, inSync func(ring.Partition) bo
 	m.SetCoordinator(coord.New(cfg, m.store, inSync))
 	m.Coord.View.ReadFirstUnless(m.Syncer.Current)
 	m.Coord.Eval.FirstLaneIf(m.Syncer.Succession.SoleFirst)
+	m.Coord.Eval.SealWith(m.Sealer.Settled)
 	m.Coord.Buffer.Fetch = m.Syncer.Fetch
 	m.Coord.Buffer.Prepare = func(from ring.NodeID, msg *wire.Message, deliver func(now int64)) {
 		m.Arrivals.prepare(from, msg, nil, deliver)
@@ -229,6 +244,7 @@ func (c *Config) distribute() {
 	c.Sync.Deadline = c.Coord.Timeout
 	c.Coord.Self, c.Sync.Self, c.Compare.Self, c.Handoff.Self, c.FullSync.Self = c.Self, c.Self, c.Self, c.Self, c.Self
 	c.GC.Self, c.Retire.Self, c.Leave.Self = c.Self, c.Self, c.Self
+	c.Seal.Self, c.Seal.Incarnation = c.Self, c.Retire.Incarnation
 	r, w := cmp.Or(c.R, ring.Majority), cmp.Or(c.W, ring.Majority) // until there is a map
 	c.Coord.R, c.Coord.W = cmp.Or(c.Coord.R, r), cmp.Or(c.Coord.W, w)
 	c.Sync.R, c.Sync.W = cmp.Or(c.Sync.R, r), cmp.Or(c.Sync.W, w)
@@ -251,6 +267,7 @@ func (m *Member) Up(now int64, peer ring.NodeID, boot causal.Actor, level ring.L
 	m.Roster.up(peer)
 	m.Coord.Levels.Set(peer, min(level, Level(m.cfg.Level, m.maps.ring))) // both ends must agree on what they use
 	m.Retirer.Connected(peer, boot)
+	m.Sealer.Connected(peer, boot)
 	m.Coord.Grants.Connected(peer, boot)
 	m.Coord.Up(peer)
 	for _, part := range m.parts {
@@ -288,7 +305,7 @@ func (m *Member) Connected(peer ring.NodeID) bool { return m.Roster.connected[pe
 func (m *Member) Step(now int64, from ring.NodeID, items []wire.Message) {
 	m.Coord.Step(now, from, items)
 	m.eachPart(func(_ int, part wire.Part) { part.Step(now, from, items) })
-	m.fences.add(m.Retirer.Fenced())
+	m.raiseFences()
 	answered := false
 	for i := range items {
 		if items[i].Kind == wire.MsgSynced {
@@ -355,7 +372,7 @@ func (m *Member) Tick(now int64) {
 	}
 	m.followSites(now)
 	m.fences.tick(now)
-	m.fences.add(m.Retirer.Fenced())
+	m.raiseFences()
 	m.perform(now, m.maps.agree.Tick(now))
 	if now-m.Clock.checked >= checkEvery {
 		m.checkClock(now)

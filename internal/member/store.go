@@ -20,6 +20,7 @@ type notifyingStore struct {
 		WatchesAbsence(key []byte) bool
 	}
 	renewals interface{ Renewed(p ring.Partition) }
+	forced   func(p ring.Partition) // see Config.ForcedRenewal
 	disk     *Disks
 	watch    watchedRows
 }
@@ -66,6 +67,13 @@ func (s *notifyingStore) AdoptClock(p ring.Partition, c *causal.Clock) {
 }
 
 func (s *notifyingStore) Renew(p ring.Partition) error {
+	if s.forced != nil {
+		s.forced(p)
+	}
+	return s.renew(p)
+}
+
+func (s *notifyingStore) renew(p ring.Partition) error {
 	err := s.Store.Renew(p)
 	if err == nil {
 		s.renewals.Renewed(p)
@@ -106,3 +114,8 @@ type backgroundStore struct {
 }
 
 func (s backgroundStore) Full() bool { return s.disk.own >= s.from }
+
+// sealingStore is the store of the Sealer, for which a new actor ID is routine.
+type sealingStore struct{ backgroundStore }
+
+func (s sealingStore) Renew(p ring.Partition) error { return s.renew(p) }

@@ -32,6 +32,11 @@ const (
 	retireRows, retirePartitions            = 500, 8
 	retireActors                            = 16
 
+	sealEvery, sealTimeout, sealAge = 1000, 5000, 10_000
+	sealPartitions, sealSurveys     = 8, 8
+	sealActors, sealRenewEvery      = 8, 20
+	sealPatience                    = 30_000
+
 	fullSyncRetry, fullSyncRepeat   = 1000, 2000
 	fullSyncsAtOnce, fullSyncRows   = 8, 256
 	fullSyncBytes, fullSyncTickRows = 256 << 10, 1024
@@ -94,6 +99,10 @@ func memberConfig(e env, span ring.Span, incarnation causal.Actor, nameOf func(r
 		Retire: antientropy.RetireConfig{
 			Incarnation: incarnation, Every: retireEvery, After: retireAfter, Timeout: retireTimeout,
 			Rows: retireRows, Partitions: retirePartitions, Actors: retireActors,
+		},
+		Seal: antientropy.SealConfig{
+			Every: sealEvery, Partitions: sealPartitions, Surveys: sealSurveys, Timeout: sealTimeout,
+			RenewEvery: sealRenewEvery, Patience: sealPatience, Actors: sealActors, Age: max(sealAge, 2*timeout),
 		},
 		Strong: strong.Config{
 			Timeout: strongTimeouts * timeout, Copy: e.copied.forStrong(), Notify: strongLogger(e.log, nameOf),

@@ -71,6 +71,7 @@ func (s *Status) addRepair(x *Status) {
 	addCounters(&s.Handoff, &x.Handoff)
 	addCounters(&s.GC, &x.GC)
 	addCounters(&s.Close, &x.Close)
+	addCounters(&s.Seal, &x.Seal)
 	addCounters(&s.FullSync, &x.FullSync)
 	for _, t := range x.HintsFor {
 		i := slices.IndexFunc(s.HintsFor, func(own HintTarget) bool { return own.Name == t.Name })

@@ -98,6 +98,7 @@ type Status struct {
 	GC         antientropy.GCStats
 	GCWaiting  int // dead rows that cannot be garbage-collected yet
 	Close      antientropy.RetireStats
+	Seal       antientropy.SealStats
 	FullSync   FullSyncStatus
 
 	Relay                             pubsub.Stats // messages between nodes

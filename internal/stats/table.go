@@ -356,6 +356,8 @@ var generalMetrics = []metric{
 		func(s *Status) any { return s.GC.Collected }},
 	{"repair", "repair_closed_actors", counter, "Actor IDs that were retired.",
 		func(s *Status) any { return s.Close.Retired }},
+	{"repair", "repair_seals", counter, "Times that this node sealed the old actor IDs of a partition.",
+		func(s *Status) any { return s.Seal.Sealed }},
 	{"repair", "replica_keys", gauge, "Live keys in this node's replicas. Other owners count the same keys.",
 		func(s *Status) any { return s.OwnKeys }},
 	{"repair", "rows", gauge, "Stored rows, including tombstones.", func(s *Status) any { return s.Rows }},

@@ -55,6 +55,13 @@ func (t *Tally) Join(b []byte, by uint64) (rest []byte, ok bool) {
 }
 
 func (t *Tally) take(x cell) {
+	switch {
+	case x.life == foldedLife:
+		t.takeFolded(x)
+		return
+	case x.life < t.horizon():
+		return
+	}
 	for i := range t.cells {
 		if have := &t.cells[i]; have.life == x.life && have.begun == x.begun {
 			if x.steps > have.steps {

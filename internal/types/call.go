@@ -20,6 +20,9 @@ type Snapshot struct {
 	Lane  Lane          // the stream IDs that it may generate
 	Used  Use           // access statistics, for commands that need them; see Code.ReadsUse
 
+	Sealed  causal.Actor // the horizon of Clock: the row reflects every write of the actors below it
+	Horizon causal.Actor // a horizon up to Sealed, below which writes may fold what they keep for each actor
+
 	Ticket func(key []byte) uint64 // Absences.Ticket of the coordinator; only Watch and Group.Unless need it
 	// Adoptions counts the times that the replica has learned of dots without their keys; it too is only for those.
 	Adoptions uint64

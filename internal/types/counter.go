@@ -127,8 +127,9 @@ func (c *Call) add(by tally.Amount, v *causal.Version) {
 	t, expiry := c.rowCounts(), int64(0)
 	expiry, t.Until = c.newestExpiry()
 	if v == nil {
-		t.End()
+		t.EndAll(uint64(c.Sealed))
 	}
+	t.Fold(uint64(c.Horizon))
 	if v == nil && c.Rules.hasTTLRegisters() {
 		t.Until = deletedAt(c.Row.Versions)
 	}
@@ -289,18 +290,34 @@ func (c *Call) counted(v *causal.Version) *causal.Version {
 
 // over makes v record the increments in the versions that it replaces. If there are none, v is unchanged.
 func (c *Call) over(v *causal.Version, gone []causal.Version) {
-	if !slices.ContainsFunc(gone, func(x causal.Version) bool { return x.Counts() }) {
+	if versionsWithCounts(gone) == 0 {
 		return
+	}
+	stays := func(x causal.Version) bool {
+		return x.Counts() && !slices.ContainsFunc(gone, func(y causal.Version) bool { return y.Dot == x.Dot })
 	}
 	t := &c.tally
 	t.Reset()
 	joinCounts(t, gone)
-	t.End()
+	if slices.ContainsFunc(c.Row.Versions, stays) {
+		t.End()
+	} else {
+		t.EndAll(uint64(c.Sealed))
+	}
 	t.Until = 0
 	v.Payload = c.draft.prefixed(t.Encode(), v.Payload)
 	if v.Kind == causal.KindString {
 		v.Kind = causal.KindOverCounts
 	}
+}
+
+func versionsWithCounts(versions []causal.Version) (n int) {
+	for i := range versions {
+		if versions[i].Counts() {
+			n++
+		}
+	}
+	return n
 }
 
 // siblings counts the concurrent values of a row. Increments are part of the visible value, not a sibling of it, and

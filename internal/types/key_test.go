@@ -23,6 +23,7 @@ type store struct {
 
 	absences  Absences
 	adoptions uint64
+	settled   causal.Actor // see Snapshot.Horizon
 
 	large bool // store every collection in the large representation
 }
@@ -51,7 +52,7 @@ func (s *store) try(name, key string, args ...string) *Call {
 	c.Code = cmd.For(append([][]byte{[]byte(name), c.Key}, c.Args...)).Code
 	c.Snapshot = Snapshot{
 		Row: s.rows[key], Now: s.now, HLC: s.hlc, Last: causal.Dot{Actor: s.r.ActorID, Seq: s.r.Seq}, Clock: &s.r.Clock,
-		Ticket: s.absences.Ticket, Adoptions: s.adoptions,
+		Ticket: s.absences.Ticket, Adoptions: s.adoptions, Sealed: s.r.Clock.Horizon(), Horizon: s.settled,
 	}
 	c.Run()
 	return c
@@ -80,6 +81,7 @@ func (s *store) keep(c *Call) {
 	s.r.Mark(c.Dots)
 	s.absences.Written(c.Key)
 	row := c.After
+	row.Vector = row.Vector.Sealed(s.settled)
 	if s.large {
 		row = row.Settled().ToLarge(1)
 	}

@@ -153,17 +153,22 @@ func (c *Call) contents() (values []causal.Version) {
 		return nil
 	}
 	c.flat()
-	if slices.ContainsFunc(c.Row.Versions, func(v causal.Version) bool { return v.Counts() }) &&
-		shown.Kind == causal.KindString {
+	counted := versionsWithCounts(c.Row.Versions) > 0
+	if counted && shown.Kind == causal.KindString {
 		values = c.plainValues()
 		slices.Reverse(values)
 		return values
 	}
 	values = make([]causal.Version, 0, len(c.Row.Versions))
 	for _, v := range byHLC(causal.FoldFieldTTLs(c.Row.Versions, c.Now)) {
-		if c.Row.Live(&v, c.Now) {
+		if c.Row.Live(&v, c.Now) && (!counted || v.Kind.Element()) {
 			values = append(values, v)
 		}
+	}
+	if counted { // the cells of a counter are valid only in their own partition
+		isElement := func(v causal.Version) bool { return v.Kind.Element() }
+		others := slices.DeleteFunc(slices.Clone(c.Row.Versions), isElement)
+		values = byHLC(append(values, savedStrings(causal.Row{Versions: others}, c.Now)...))
 	}
 	return values
 }

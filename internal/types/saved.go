@@ -85,7 +85,7 @@ func savedVersions(row causal.Row, now int64) []causal.Version {
 	}
 	older := func(a, b causal.Version) int { return a.Compare(&b) }
 	slices.SortFunc(elements, older)
-	saved, strings := causal.FoldIncrements(elements), savedStrings(causal.Row{Versions: others}, now)
+	saved, strings := unfoldStream(causal.FoldIncrements(elements)), savedStrings(causal.Row{Versions: others}, now)
 	saved = append(saved, strings...)
 	if len(strings) > 0 {
 		slices.SortFunc(saved, older)

@@ -18,7 +18,7 @@ func (s *store) together(f func(*Space)) *Space {
 	for range 10 {
 		space.Begin(ring.SlotOf([]byte("{k}")), Snapshot{
 			Now: s.now, HLC: s.hlc, Last: causal.Dot{Actor: s.r.ActorID, Seq: s.r.Seq}, Clock: &s.r.Clock,
-			Ticket: s.absences.Ticket, Adoptions: s.adoptions,
+			Ticket: s.absences.Ticket, Adoptions: s.adoptions, Sealed: s.r.Clock.Horizon(), Horizon: s.settled,
 		})
 		for _, key := range keys {
 			space.AddRow(key, s.rows[string(key)])
@@ -44,6 +44,7 @@ func (s *store) store(space *Space) {
 		s.r.Mark(change.Dots)
 		s.absences.Written(change.Key)
 		row := change.After
+		row.Vector = row.Vector.Sealed(s.settled)
 		if s.large {
 			row = row.Settled().ToLarge(1)
 		}

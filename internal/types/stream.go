@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"iter"
 	"math"
+	"slices"
 	"strconv"
 
 	"shoal/internal/causal"
@@ -52,6 +53,13 @@ func (id streamID) compare(o streamID) int {
 
 func (id streamID) max(o streamID) streamID {
 	if id.compare(o) < 0 {
+		return o
+	}
+	return id
+}
+
+func (id streamID) min(o streamID) streamID {
+	if id.compare(o) > 0 {
 		return o
 	}
 	return id
@@ -169,6 +177,7 @@ func (s *stream) keep() {
 }
 
 func (s *stream) keepHead() {
+	s.fold()
 	own := binary.BigEndian.AppendUint64([]byte{streamHead}, s.actorID())
 	for _, name := range s.heads {
 		if !bytes.Equal(name, own) {
@@ -216,6 +225,9 @@ func (s *stream) between(from, to streamID, backwards bool) iter.Seq[entry] {
 
 // find returns the entries with an ID. There are several if both sides of a network partition issued it.
 func (s *stream) find(id streamID) (list []entry) {
+	if s.folded.actorID != 0 && id.compare(s.folded.id) <= 0 {
+		return slices.Collect(s.between(id, id, false))
+	}
 	for _, m := range s.actors {
 		name := entryName(id, m.actorID)
 		if fields, ok := s.get(name); ok {

@@ -44,15 +44,18 @@ func (c *cursor) deliveredOf(actorID uint64) streamID {
 	return c.given.of(actorID).id.max(c.given.of(everyActor).id)
 }
 
-// delivered reports whether an entry counts as delivered.
-func (c *cursor) delivered(x entry) bool { return x.id.compare(c.deliveredOf(x.actorID)) <= 0 }
-
 type group struct {
 	cursor
 	s       *stream
 	name    []byte
 	prefix  []byte   // the prefix of its elements' names
 	cursors [][]byte // names of the cursors that were merged
+}
+
+// delivered reports whether an entry counts as delivered. Two folded entries may share the last delivered ID, so a mark
+// decides there.
+func (g *group) delivered(x entry) bool {
+	return x.id.compare(g.deliveredOf(x.actorID)) <= 0 || g.s.isFolded(x.actorID, x.id) && x.id.compare(g.last) < 0
 }
 
 func groupPrefix(name []byte) []byte {
@@ -116,10 +119,11 @@ func (g *group) join(b []byte) {
 	read, size := binary.Varint(b[8+streamIDBytes:])
 	var given marks
 	given.join(b[8+streamIDBytes+size:])
+	theirs, own := g.s.progress(given, last, g.last), g.s.progress(g.given, g.last, last)
 	switch order := last.compare(g.last); {
-	case !given.reaches(g.given) && !g.given.reaches(given): // each has counted entries that the other has not
+	case !theirs.reaches(own) && !own.reaches(theirs): // each has counted entries that the other has not
 		g.read = readUnknown
-	case order > 0, order == 0 && read > g.read && given.reaches(g.given):
+	case order > 0, order == 0 && read > g.read && theirs.reaches(own):
 		g.read = read
 	}
 	g.last = g.last.max(last)
@@ -150,6 +154,11 @@ func (g *group) skip(to streamID) {
 		}
 		g.given.raise(mark{actorID: m.actorID, id: m.id})
 	}
+	if g.s.folded.actorID != 0 {
+		for _, x := range g.s.find(to) {
+			g.given.raise(mark{actorID: x.actorID, id: to})
+		}
+	}
 }
 
 // keep writes the cursor. The caller must close the stream.
@@ -160,6 +169,7 @@ func (g *group) keep() {
 			g.s.drop(name)
 		}
 	}
+	g.given = g.s.unfolded(g.given, g.last)
 	b := g.last.append(binary.BigEndian.AppendUint64(nil, g.begun))
 	g.s.put(own, g.given.append(binary.AppendVarint(b, g.read)))
 }
@@ -168,6 +178,9 @@ func (g *group) keep() {
 func (g *group) fresh(most int64) (list []entry) {
 	first, _ := g.s.edge(false)
 	from := lastStreamID
+	if g.s.folded.actorID != 0 && g.s.folded.id.compare(g.last) >= 0 {
+		from, _ = g.last.previous()
+	}
 	for _, m := range g.s.actors {
 		if m.id.compare(g.deliveredOf(m.actorID)) <= 0 || m.id.compare(first.id) < 0 {
 			continue

@@ -12,10 +12,12 @@ type past struct {
 	last    streamID // the largest ID issued, which is never reused
 	deleted streamID // the largest id that XDEL removed
 	actors  marks    // per actor, the last ID that it issued and how many
+	folded  mark     // the same for all sealed actors: see stream_fold.go
 }
 
 // added returns the number of entries ever added.
 func (h *past) added() (n uint64) {
+	n = h.folded.n
 	for _, m := range h.actors {
 		n += m.n
 	}
@@ -36,17 +38,27 @@ func (s *stream) recount(n uint64) {
 		for i := range s.actors {
 			s.actors[i].n = 0
 		}
+		s.folded.n = 0
 		for x := range s.between(streamID{}, lastStreamID, false) {
-			s.actors.raise(mark{actorID: x.actorID, n: s.actors.of(x.actorID).n + 1})
+			if s.isFolded(x.actorID, x.id) {
+				s.folded.n++
+			} else {
+				s.actors.raise(mark{actorID: x.actorID, n: s.actors.of(x.actorID).n + 1})
+			}
 		}
 	}
 	missing := n - min(n, s.added())
 	s.actors.raise(mark{actorID: s.actorID(), n: s.actors.of(s.actorID()).n + missing})
 }
 
+// append encodes the two IDs and the marks. A folded mark comes first, after everyActor.
 func (h *past) append(b []byte) []byte {
 	b = slices.Grow(b, 2*streamIDBytes+len(h.actors)*(leastMark-1+binary.MaxVarintLen64))
-	return h.actors.append(h.deleted.append(h.last.append(b)))
+	b = h.deleted.append(h.last.append(b))
+	if h.folded.actorID != 0 {
+		b = h.folded.append(binary.BigEndian.AppendUint64(b, everyActor))
+	}
+	return h.actors.append(b)
 }
 
 // join merges a head that another coordinator wrote.
@@ -55,7 +67,14 @@ func (h *past) join(b []byte) {
 		return // unreachable for a well-formed element
 	}
 	h.last, h.deleted = h.last.max(readStreamID(b)), h.deleted.max(readStreamID(b[streamIDBytes:]))
-	h.actors.join(b[2*streamIDBytes:])
+	b = b[2*streamIDBytes:]
+	if len(b) >= 8 && binary.BigEndian.Uint64(b) == everyActor {
+		var folded mark
+		folded, b, _ = cutMark(b[8:])
+		h.joinFolded(folded)
+	}
+	h.actors.join(b)
+	h.dropFolded()
 }
 
 // marks tracks progress through the entries of each actor, sorted by actor. One actor's IDs increase, so a single ID
@@ -100,20 +119,31 @@ func (l marks) reaches(other marks) bool {
 
 func (l marks) append(b []byte) []byte {
 	for _, m := range l {
-		b = binary.AppendUvarint(m.id.append(binary.BigEndian.AppendUint64(b, m.actorID)), m.n)
+		b = m.append(b)
 	}
 	return b
 }
 
+func (m mark) append(b []byte) []byte {
+	return binary.AppendUvarint(m.id.append(binary.BigEndian.AppendUint64(b, m.actorID)), m.n)
+}
+
 func (l *marks) join(b []byte) {
-	for len(b) >= leastMark {
-		n, size := binary.Uvarint(b[leastMark-1:])
-		if size <= 0 {
-			return // unreachable for a well-formed element
-		}
-		l.raise(mark{binary.BigEndian.Uint64(b), readStreamID(b[8:]), n})
-		b = b[leastMark-1+size:]
+	for m, rest, ok := cutMark(b); ok; m, rest, ok = cutMark(rest) {
+		l.raise(m)
 	}
+}
+
+// cutMark reads a mark from the front of b, if there is one.
+func cutMark(b []byte) (m mark, rest []byte, ok bool) {
+	if len(b) < leastMark {
+		return m, nil, false
+	}
+	n, size := binary.Uvarint(b[leastMark-1:])
+	if size <= 0 {
+		return m, nil, false
+	}
+	return mark{binary.BigEndian.Uint64(b), readStreamID(b[8:]), n}, b[leastMark-1+size:], true
 }
 
 // extent holds the values from which Redis computes a group's progress.

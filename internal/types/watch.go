@@ -179,7 +179,7 @@ func (m Mark) stillIs(later Mark) bool {
 
 // follows reports whether all writes that a vector covers came before the mark.
 func (m Mark) follows(v causal.Vector) bool {
-	return !slices.ContainsFunc(v, func(d causal.Dot) bool { return !m.Vector.Covers(d) && !m.Past.Covers(d) })
+	return !slices.ContainsFunc(v.Dots(), func(d causal.Dot) bool { return !m.Vector.Covers(d) && !m.Past.Covers(d) })
 }
 
 // MarksAbsence reports whether an encoded mark is that of a missing key.

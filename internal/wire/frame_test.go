@@ -145,6 +145,11 @@ func oneOfEach() []Message {
 		{Kind: MsgSync, ID: 4, Flags: FlagClockOnly, Partition: 1, ActorID: 7, Clock: clock,
 			Repair: &Repair{Durable: clock}},
 		{Kind: MsgOp, ID: 1, Op: &Op{Code: types.Named("get"), Key: []byte("k"), AtHome: true}},
+		{Kind: MsgHorizon, ID: 28, Digest: 3, Partition: 1, ActorID: 9, Repair: &Repair{
+			Boots: []Boot{{Node: 5, Incarnation: 6}},
+		}},
+		{Kind: MsgBelowHorizon, ID: 28, Partition: 1, ActorID: 9, Clock: clock},
+		{Kind: MsgBelowHorizon, ID: 29, Partition: 1, ActorID: 9, Flags: FlagRefused},
 	}
 }
 

@@ -131,6 +131,10 @@ const (
 	// is sent to another site or with FlagRelayed, at feature level 4: ID, Partition, Slot, Digest (the size of the
 	// rows), Blob (AppendKeyVectors); with FlagFlushed, Clock.
 	MsgFollows
+	// MsgHorizon surveys the actors below a horizon, at feature level 4: ID, Digest (the ring epoch), Partition,
+	// ActorID (the horizon), Repair.Boots. It fences the earlier boots.
+	MsgHorizon
+	MsgBelowHorizon // its answer: ID, Partition, ActorID (the horizon), Clock (the dots below it), FlagRefused
 	itemKinds
 )
 
@@ -328,7 +332,7 @@ type Message struct {
 	Rows      []KeyRow
 	Blob      []byte
 	Compare   *Compare // MsgSums, MsgKeys, MsgHashed, MsgFetch, MsgList, MsgListed: never nil
-	Repair    *Repair  // MsgSync, MsgSynced, MsgAdvert, MsgFullSynced, MsgActor: never nil when decoded
+	Repair    *Repair  // MsgSync, MsgSynced, MsgAdvert, MsgFullSynced and the surveys: never nil when decoded
 }
 
 // RowSize returns the approximate size of the message's rows in bytes.

@@ -95,7 +95,8 @@ func (msg *Message) appendBody(b []byte) []byte {
 		b = msg.Result.Append(b)
 	case MsgSums, MsgKeys, MsgHashed, MsgFetch, MsgFetched, MsgList, MsgListed:
 		b = msg.appendCompare(b)
-	case MsgDurable, MsgAdvert, MsgFullSync, MsgFullSynced, MsgActor, MsgActorKnown, MsgRetireActor:
+	case MsgDurable, MsgAdvert, MsgFullSync, MsgFullSynced, MsgActor, MsgActorKnown, MsgRetireActor, MsgHorizon,
+		MsgBelowHorizon:
 		b = msg.appendRepair(b)
 	}
 	return b
@@ -291,7 +292,8 @@ func (r *reader) body(msg *Message) {
 		r.result(msg.Result)
 	case MsgSums, MsgKeys, MsgHashed, MsgFetch, MsgFetched, MsgList, MsgListed:
 		r.compare(msg)
-	case MsgDurable, MsgAdvert, MsgFullSync, MsgFullSynced, MsgActor, MsgActorKnown, MsgRetireActor:
+	case MsgDurable, MsgAdvert, MsgFullSync, MsgFullSynced, MsgActor, MsgActorKnown, MsgRetireActor, MsgHorizon,
+		MsgBelowHorizon:
 		r.repair(msg)
 	default:
 		if r.err == nil {

@@ -29,7 +29,7 @@ func (msg *Message) appendRepair(b []byte) []byte {
 		b = msg.Watermark.Append(b)
 		b = msg.appendEntries(b)
 		b = msg.appendRows(b)
-	case MsgActor:
+	case MsgActor, MsgHorizon:
 		b = binary.AppendUvarint(b, msg.Digest)
 		b = binary.BigEndian.AppendUint64(b, uint64(msg.ActorID))
 		b = binary.AppendUvarint(b, uint64(len(msg.Repair.Boots)))
@@ -37,7 +37,7 @@ func (msg *Message) appendRepair(b []byte) []byte {
 			b = binary.BigEndian.AppendUint64(b, uint64(x.Node))
 			b = binary.BigEndian.AppendUint64(b, uint64(x.Incarnation))
 		}
-	case MsgActorKnown, MsgRetireActor:
+	case MsgActorKnown, MsgRetireActor, MsgBelowHorizon:
 		b = binary.BigEndian.AppendUint64(b, uint64(msg.ActorID))
 		if msg.Has(FlagRefused) {
 			return b
@@ -68,12 +68,12 @@ func (r *reader) repair(msg *Message) {
 		msg.Watermark = r.vector()
 		r.entries(msg)
 		r.rows(msg)
-	case MsgActor:
+	case MsgActor, MsgHorizon:
 		msg.Digest, msg.ActorID, msg.Repair = r.uvarint(), causal.Actor(r.uint64()), &Repair{}
 		for range r.count(16) {
 			msg.Repair.Boots = append(msg.Repair.Boots, Boot{ring.NodeID(r.uint64()), causal.Actor(r.uint64())})
 		}
-	case MsgActorKnown, MsgRetireActor:
+	case MsgActorKnown, MsgRetireActor, MsgBelowHorizon:
 		msg.ActorID = causal.Actor(r.uint64())
 		if msg.Has(FlagRefused) {
 			return

@@ -100,6 +100,7 @@ var routings = [itemKinds]Routing{
 	MsgActorKnown: ByPartition, MsgRetireActor: ByPartition, MsgList: ByPartition, MsgListed: ByPartition,
 	MsgReadAll: ByPartition, MsgWriteAll: ByPartition, MsgHintAll: ByPartition, MsgAwait: ByPartition,
 	MsgTurn: ByPartition, MsgLeave: ByPartition, MsgLacks: ByPartition, MsgUsed: ByPartition, MsgFollows: ByPartition,
+	MsgHorizon: ByPartition, MsgBelowHorizon: ByPartition,
 
 	MsgInvalid: ByID, MsgResult: ByID, MsgAck: ByID, MsgRow: ByID, MsgClock: ByID, MsgWritten: ByID, MsgRowAll: ByID,
 	MsgLargeAnswer: ByID, MsgUnsupported: ByID, MsgLock: ByID, MsgLocked: ByID, MsgUnlock: ByID, MsgFsynced: ByID,

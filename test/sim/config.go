@@ -1,5 +1,7 @@
 package sim
 
+import "shoal/antientropy"
+
 // Config is the shape of one world. Times are in ms.
 type Config struct {
 	n, r, w     int
@@ -91,6 +93,9 @@ type Config struct {
 	noChecks    bool // every read asks for its row
 	latest      bool // the workload's guarantee needs levelOn and the election
 	later       bool // a node runs a later version of the program: see laterFrame
+
+	seal     antientropy.SealConfig
+	renewals int // the usual time between two new actor IDs, at most; 0: only faults cause them
 
 	siteShape
 }

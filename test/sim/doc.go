@@ -63,7 +63,8 @@
 //
 // Adding 10^15 to any of these seeds adds an operator who keeps changing the preferred node (prefer.go), and adding
 // twice that, one who changes N (resize.go). Three times that gives the world sites, and four times that, sites with
-// congested links (sites.go).
+// congested links (sites.go). Adding 10^16 to any seed makes owners take new actor IDs often, and seal the old ones
+// (sealing.go).
 //
 // Cluster bootstrap has a separate simulation, in which nodes with empty data directories form a cluster while they
 // crash, lose their data and are partitioned (bootstrap.go).

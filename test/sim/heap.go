@@ -44,6 +44,7 @@ const (
 	evCall    // an input only: a client calls into its node
 	evPrefer  // an operator changes the preferred node
 	evSite    // an operator changes the sites
+	evRenew   // an owner takes a new actor ID
 )
 
 // asksNode reports whether the node itself handles the event, which it cannot while it is paused.

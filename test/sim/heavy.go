@@ -46,7 +46,7 @@ func (n *node) deferHeavy(from ring.NodeID, in *input) bool {
 	n.Arrivals.Receive(from, in.frame, func(now int64, msgs []wire.Message, err error) {
 		if err != nil {
 			n.w.fail("frame: node %d cannot decode a heavy frame of node %d: %v", n.index, peer, err)
-		} else if !n.Fenced(boot) {
+		} else if !n.Fenced(from, boot) {
 			n.traceItems(peer, msgs)
 			n.Step(now, from, msgs)
 		}

@@ -162,6 +162,7 @@ func (n *node) mangleIn(peer int, msg *wire.Message) {
 	n.mangleFarIn(peer, msg)
 	n.ignoreOtherSites(peer, msg)
 	n.takeNoTurns(peer, msg)
+	mangleSealIn(msg)
 	switch {
 	case (bug(RemoteCandidateIgnored) || bug(IncumbentNotAwaited)) && msg.Kind == wire.MsgBallot:
 		n.falsifyBallot(peer, msg)
@@ -371,7 +372,8 @@ func (n *node) gone(now int64, peer int) {
 	if bug(NoGracePeriod) {
 		n.Coord.Down(now-n.w.cfg.timeout, id) // as if it had been gone for long
 	}
-	for _, part := range []wire.Part{n.Syncer, n.Comparer, n.Keeper, n.FullSyncer, n.Collector, n.Retirer, n.Leaver} {
+	for _, part := range []wire.Part{n.Syncer, n.Comparer, n.Keeper, n.FullSyncer, n.Collector, n.Retirer, n.Sealer,
+		n.Leaver} {
 		part.Down(now, id)
 	}
 }

@@ -196,6 +196,7 @@ func (n *node) settings() member.Config {
 			Incarnation: n.actor, Every: w.cfg.retireAfter / 4, After: w.cfg.retireAfter, Timeout: 1000, Rows: 2,
 			Partitions: 2, Actors: 3,
 		},
+		Seal: w.cfg.seal,
 		Frames: member.FramesConfig{
 			Bytes: w.cfg.frameBytes(), Postpone: w.cfg.postpone > 0, Emit: n.emit, Filter: n.outgoing,
 		},
@@ -445,7 +446,7 @@ func (n *node) frame(now int64, in *input) {
 		return
 	}
 	from := n.known[in.peer]
-	if n.Fenced(in.actor) && !bug(RetireWithoutFence) && !bug(FenceForgotten) {
+	if n.Fenced(from, in.actor) && !bug(RetireWithoutFence) && !bug(FenceForgotten) {
 		return
 	}
 	if in.sent >= n.heard[in.peer] {

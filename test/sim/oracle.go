@@ -114,9 +114,10 @@ type oracle struct {
 	byDot      map[causal.Dot]*fact
 	byValue    map[string][]*fact
 	// beside holds, by context, the facts that rows held besides the listed siblings when that context was made.
-	beside map[string]set
-	hiding map[string][]causal.Vector // by key: the vectors of the rows in beside
-	maps   map[uint64][]byte
+	beside   map[string]set
+	horizons map[ring.Partition]causal.Actor // the highest so far
+	hiding   map[string][]causal.Vector      // by key: the vectors of the rows in beside
+	maps     map[uint64][]byte
 
 	numbers      map[string]bool   // keys with increments, of which a plain read returns no single version
 	counterBegan map[string]uint64 // by key: the HLC of the newest increment that found no value
@@ -125,7 +126,7 @@ type oracle struct {
 func newOracle(w *World) *oracle {
 	return &oracle{
 		w: w, byDot: map[causal.Dot]*fact{}, endings: map[string]*fact{}, byValue: map[string][]*fact{},
-		beside: map[string]set{}, hiding: map[string][]causal.Vector{},
+		beside: map[string]set{}, hiding: map[string][]causal.Vector{}, horizons: map[ring.Partition]causal.Actor{},
 		expires: map[string][]*fact{}, ttlCleared: map[string]uint64{}, evictions: map[string][]*fact{},
 		maps: map[uint64][]byte{}, numbers: map[string]bool{}, counterBegan: map[string]uint64{},
 	}
@@ -434,7 +435,10 @@ func (o *oracle) names(c causal.Row) string {
 		s += " "
 	}
 	s += "|"
-	for _, d := range c.Vector {
+	if h := c.Vector.Horizon(); h != 0 {
+		s += " <" + o.name(causal.Dot{Actor: h})
+	}
+	for _, d := range c.Vector.Dots() {
 		s += " " + o.name(d)
 	}
 	return s + "}"

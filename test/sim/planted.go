@@ -169,6 +169,10 @@ const (
 	HomeMovesUnsynced       // the home site moves before the new one has its writes
 	HomeMovesUnderLocks     // the home site moves while transactions of other nodes hold its locks
 	ContextCoversCopies     // VSET and VDEL remove a value that their context has not seen, if its TTL was changed
+
+	// The following bug needs sealing.
+
+	SealedWithoutDots // a horizon is raised although another member has dots below it
 	bugs
 )
 
@@ -328,6 +332,7 @@ var bugNames = [bugs]string{
 	"home site moves without a sync",
 	"home site moves under the locks of transactions",
 	"a context covers every TTL change",
+	"sealed without another member's dots",
 }
 
 func (b Bug) String() string { return bugNames[b] }

@@ -134,6 +134,8 @@ var searchAbove = map[Bug]uint64{
 	GCIgnoresSite:    siteSeeds,
 
 	HomeMovesUnderLocks: siteSeeds,
+
+	SealedWithoutDots: sealingSeeds + 300,
 }
 
 // manyBootstraps searches for the planted bugs of bootstrap.

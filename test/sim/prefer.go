@@ -14,7 +14,7 @@ import (
 // seeds below it keep their histories.
 const preferenceSeeds = 1000 * workloadSeeds
 
-func hasPreferences(seed uint64) bool { return seed/preferenceSeeds == 1 }
+func hasPreferences(seed uint64) bool { return variantOf(seed) == 1 }
 
 // shapePreferences draws how often the preference changes: from several times per handover to once or twice in a run.
 func (c *Config) shapePreferences(r *random) {

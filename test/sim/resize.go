@@ -8,7 +8,7 @@ import "shoal/ring"
 // resizeSeeds is added to a seed, of the default clients or of a workload, to give its world such an operator.
 const resizeSeeds = 2 * preferenceSeeds
 
-func hasResizes(seed uint64) bool { return seed/preferenceSeeds == 2 }
+func hasResizes(seed uint64) bool { return variantOf(seed) == 2 }
 
 // resizeDraws bounds the search for a world with ring changes, which some workloads never have.
 const resizeDraws = 200

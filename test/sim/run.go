@@ -48,6 +48,9 @@ func (w *World) run() {
 	w.planSiteMove()
 	w.loadEnds = w.now + w.cfg.load
 	w.planFull()
+	if w.cfg.renewals > 0 {
+		w.renewActor()
+	}
 	for i, c := range w.clients {
 		if len(c.keys) > 0 || w.pairs != nil {
 			w.push(event{at: w.now + int64(w.rand.below(50)), kind: evClient, node: i})
@@ -56,7 +59,8 @@ func (w *World) run() {
 	w.advance(w.loadEnds)
 	w.heal()
 	w.advance(w.now + 2*w.cfg.timeout)
-	if n := w.finalStats().again; n > 0 && !w.cfg.faults && !w.cfg.fulls && w.cfg.moves == 0 && w.cfg.sites == 0 {
+	steady := !w.cfg.faults && !w.cfg.fulls && w.cfg.moves == 0 && w.cfg.sites == 0 && w.cfg.renewals == 0
+	if n := w.finalStats().again; n > 0 && steady {
 		w.fail("costly without a fault: %d SETs were written twice", n)
 	}
 	w.settleHome()

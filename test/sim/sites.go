@@ -18,9 +18,9 @@ const siteSeeds = 3 * preferenceSeeds
 // congestedSeeds is added instead for sites whose links are congested.
 const congestedSeeds = 4 * preferenceSeeds
 
-func hasSites(seed uint64) bool { return seed/preferenceSeeds == 3 || isCongested(seed) }
+func hasSites(seed uint64) bool { return variantOf(seed) == 3 || isCongested(seed) }
 
-func isCongested(seed uint64) bool { return seed/preferenceSeeds == 4 }
+func isCongested(seed uint64) bool { return variantOf(seed) == 4 }
 
 // siteShape is the part of a Config about sites. The zero value means none.
 type siteShape struct {

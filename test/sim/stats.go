@@ -24,6 +24,7 @@ func (s *Stats) list() []*int {
 		&s.forced, &s.leased, &s.beside, &s.alone, &s.later, &s.scripts, &s.blocked, &s.scans, &s.combined, &s.commits,
 		&s.moved, &s.buried, &s.patches, &s.reclaimed, &s.evicted, &s.shed, &s.preferences, &s.resizes,
 		&s.shipped, &s.appended, &s.checked, &s.siteCuts, &s.homeMoves, &s.crossed, &s.sentHome,
+		&s.sealed, &s.sealedWrites,
 	}
 }
 
@@ -45,7 +46,8 @@ func (s *Stats) String() string {
 		"%d scripts, %d blocked clients, %d complete scans, %d combined operations, %d commits after WATCH, "+
 		"%d elements moved between slots, %d copies buried, %d patches stored, %d fields reclaimed, %d keys evicted, "+
 		"%d rows shed, %d nodes preferred, %d changes of N, %d copies shipped (%d appended), %d reads checked, "+
-		"%d sites cut off, %d moves of the home site, %d copies sent to other sites, %d operations sent home",
+		"%d sites cut off, %d moves of the home site, %d copies sent to other sites, %d operations sent home, "+
+		"%d horizons raised, %d writes that raised that of a row",
 		s.Seeds, s.ops, s.ok, s.uncertain, s.acked, s.flushed, s.siblings, s.kills, s.losses, s.refused, s.cuts,
 		s.collected, s.forgotten, s.joins, s.repaired, s.sloppy, s.readFirst, s.pulledKeys, s.frames, s.events, s.left,
 		s.exchanges, s.vanished, s.corrupted, s.restoredRows, s.sloppyWrites, s.hinted, s.replayed, s.trims, s.retired,
@@ -53,7 +55,7 @@ func (s *Stats) String() string {
 		s.vetoes, s.changes, s.taken, s.dropped, s.gone, s.forced, s.pairs, s.alone, s.leased, s.later, s.beside,
 		s.scripts, s.blocked, s.scans, s.combined, s.commits, s.moved, s.buried, s.patches, s.reclaimed,
 		s.evicted, s.shed, s.preferences, s.resizes, s.shipped, s.appended, s.checked,
-		s.siteCuts, s.homeMoves, s.crossed, s.sentHome)
+		s.siteCuts, s.homeMoves, s.crossed, s.sentHome, s.sealed, s.sealedWrites)
 }
 
 func (w *World) finalStats() Stats {
@@ -96,6 +98,7 @@ func (w *World) finalStats() Stats {
 		s.restoredRows += int(n.Comparer.Stats.Repaired)
 		s.surveys += int(n.Retirer.Stats.Surveys)
 		s.retired += int(n.Retirer.Stats.Retired)
+		s.sealed += int(n.Sealer.Stats.Sealed)
 		s.fullSyncRows += int(n.FullSyncer.Stats.Rows)
 	}
 	return s

@@ -348,6 +348,9 @@ func (d *disk) Put(ref wire.Ref, row causal.Row, dots []causal.Dot) {
 	row = mangleEvictions(&r.Replica, row, dots)
 	row = d.mangleContext(ref, row, dots)
 	before := r.View(r.rows[string(ref.Key)])
+	if row.Vector.Horizon() > before.Vector.Horizon() && len(dots) > 0 && dots[0].Actor == r.ActorID {
+		d.w.stats.sealedWrites++
+	}
 	wrote, differs := row.DeltaTo(r.rows[string(ref.Key)].ToLarge(1))
 	if !differs {
 		wrote = causal.Row{}
@@ -392,6 +395,7 @@ func (d *disk) Flush(p ring.Partition, dot causal.Dot, dropped *causal.Clock) {
 }
 
 func (d *disk) AdoptClock(p ring.Partition, c *causal.Clock) {
+	d.w.oracle.checkSealed(d, p, c)
 	clock := c.Clone()
 	d.do(change{kind: changeAdopt, partition: p, clock: &clock})
 }

@@ -232,7 +232,7 @@ func (o *oracle) sameVectors(key string) bool {
 		if values == 0 {
 			return true // the versions are equal, so no owner has a value
 		}
-		vector := slices.DeleteFunc(slices.Clone(row.Vector), func(d causal.Dot) bool {
+		vector := slices.DeleteFunc(slices.Clone(row.Vector.Dots()), func(d causal.Dot) bool {
 			return watermark.Covers(d) || r.Flushed.Base(d.Actor) >= d.Seq
 		})
 		if i == 0 {
@@ -258,7 +258,12 @@ func (o *oracle) checkRestored(d *disk, r *replica, key string, before, after ca
 		if f.forgotten && !after.Versions[i].Live(o.w.now+epochMs-skewBound) {
 			continue
 		}
+		// A later write may have seen it only through a flush that has yet to arrive. The source then holds both.
+		unflushed := o.flushed(f) && !r.Flushed.Contains(dot)
 		for _, g := range o.facts {
+			if unflushed && after.Find(g.dot) != nil {
+				continue
+			}
 			// The dot of a voided proposal is in the clocks, but its version was stored nowhere and replaced nothing.
 			if g.seen.has(f.n) && (g.key == key || g.flush) && !g.void && !g.voided && r.Clock.Contains(g.dot) {
 				o.w.fail("revived: node %d puts back %s of key %s (%s), and had processed %s, which had seen it: %s",

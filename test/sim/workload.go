@@ -60,10 +60,7 @@ const workloadSeeds = 1_000_000_000_000
 
 // workloadOf returns the workload that a seed runs, or nil for the default clients.
 func workloadOf(seed uint64) *workloadKind {
-	if hasPreferences(seed) || hasResizes(seed) || hasSites(seed) {
-		seed %= preferenceSeeds
-	}
-	if i := seed / workloadSeeds; i > 0 && i <= uint64(len(workloadKinds)) {
+	if i := seed % preferenceSeeds / workloadSeeds; i > 0 && i <= uint64(len(workloadKinds)) {
 		return &workloadKinds[i-1]
 	}
 	return nil

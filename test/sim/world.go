@@ -77,6 +77,7 @@ type Stats struct {
 	buried                                                          int // copies of removed values
 	patches, reclaimed, evicted, shed, preferences, resizes         int
 	shipped, appended, checked                                      int
+	sealed, sealedWrites                                            int
 	siteCuts, homeMoves, crossed, sentHome                          int
 	leased, beside, alone, later                                    int
 }
@@ -143,6 +144,9 @@ func configureSeed(seed uint64, r *random) Config {
 	}
 	if hasPreferences(seed) {
 		c.shapePreferences(r.apart(96))
+	}
+	if hasSealing(seed) {
+		c.shapeSealing(r.apart(93), workload)
 	}
 	return c
 }
@@ -265,8 +269,14 @@ func (w *World) bootstrap() {
 
 func (w *World) newActorID(node int) causal.Actor {
 	n := w.nodes[node]
+	var horizon causal.Actor
+	for _, r := range n.disk.live {
+		if r != nil {
+			horizon = max(horizon, r.Clock.Horizon())
+		}
+	}
 	for {
-		a := causal.NewActor(n.now(), w.rand.next())
+		a := causal.NewActor(n.now(), w.rand.next()).AtLeast(horizon)
 		if _, used := w.actors[a]; !used {
 			w.actors[a] = actorOrigin{node, len(w.actors)}
 			return a
@@ -406,6 +416,8 @@ func (w *World) dispatch(e *event) {
 		w.ambush(n, w.nodes[e.peer])
 	case evVanish:
 		w.vanish()
+	case evRenew:
+		w.renewActor()
 	case evTrim:
 		w.trim()
 	case evBackup:

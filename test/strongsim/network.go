@@ -143,7 +143,7 @@ func (n *node) send(receiver ring.NodeID, _ ring.Span, frame []byte) {
 // receive passes a frame to the member. For quick, see member.Member.OnHeader.
 func (n *node) receive(now int64, from ring.NodeID, boot causal.Actor, frame []byte, quick bool) {
 	m := n.member
-	if m.Fenced(boot) {
+	if m.Fenced(from, boot) {
 		return
 	}
 	header, msgs, err := wire.DecodeFrame(frame)

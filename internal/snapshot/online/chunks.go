@@ -49,7 +49,7 @@ func (c *chunker) encodeRow() error {
 	}
 	db, key := ring.DatabaseOf(stored)
 	if !c.rows.strong.Has(db) && !c.rows.clock.CoversVector(row.Vector) {
-		c.uncovered = c.uncovered.Join(row.Vector)
+		c.uncovered = c.uncovered.Join(row.Vector.Dots())
 	}
 	if unreadable := causal.Try(func() { c.saved, err = types.SaveRow(c.saved[:0], row, c.at) }); unreadable != nil {
 		err = unreadable
