@@ -44,4 +44,5 @@ for ((i = 0; i < restarts; i++)); do
 	await_settled 20 "$port" $nodes
 	for command in "${commands[@]}"; do send 1 "$command"; done
 done
+sleep 40 # until the ended actors are sealed
 measure "$restarts"
