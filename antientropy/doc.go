@@ -1,4 +1,4 @@
-// Package antientropy makes replicas converge in the background, without client requests. It has four pure state
+// Package antientropy makes replicas converge in the background, without client requests. It has five pure state
 // machines, each in the files that start with the name in parentheses:
 //
 //   - Syncer (sync) fetches from every other owner the writes that the local clock lacks. Between owners that are in
@@ -12,7 +12,7 @@
 // coordinator. Between a destination D and a source S:
 //
 //	D -> S  sync{id, actor ID, clock, durable clock}
-//	S       c := current clock
+//	S       answers "behind" if D's clock does not cover its GC watermark; otherwise c := current clock
 //	S -> D  answer{id, actor ID, durable clock, log entries that D's clock lacks, their rows as read after c,
 //	        and, if nothing was omitted for size, c and S's GC watermark}
 //	D       merges the rows (Replica.Admit) and marks the listed dots. If the answer has c, and the clock

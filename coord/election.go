@@ -17,9 +17,16 @@ import (
 //   - Any other owner votes for a connected candidate, and keeps that vote until the candidate withdraws or
 //     disconnects, or returns to it after a candidacy of its own. So a third owner stops the two ends of a broken link
 //     from both being elected.
-//   - A candidate is elected when every connected owner has seen that it runs, and none votes for another node.
-//   - A candidate withdraws only after its writes and locks have ended. Its successor's quorum reads then see all of
-//     them.
+//   - An owner that only hears of a candidate through another owner abstains, and forwards through that owner. So votes
+//     cannot keep a dead node alive.
+//   - A candidate is elected when every connected owner has seen that it runs, and none votes for another node. A vote
+//     from before the candidacy may be out of date.
+//   - For half a deadline after a start or a pause, a candidate also needs a majority of the owners. The missing ones
+//     are probably up, and one of them coordinates.
+//   - A candidate that must give way accepts no new writes or locks, and withdraws only after its own have
+//     ended. Its successor's quorum reads then see all of them.
+//   - Until then it serves counts and the reads of transactions, and also flushes while it has locks. The successor
+//     forwards these requests to it: the handover waits for transactions, so they must not wait for the handover.
 //
 // The election only avoids conflicts; no acknowledged write depends on it. Where it has no result, requests go to
 // View.preferred: with a connected owner of an earlier release, without a fit owner, or after electionPatience.
