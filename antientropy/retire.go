@@ -61,22 +61,22 @@ type RetireStats struct {
 //
 // A Retirer is not safe for concurrent use.
 type Retirer struct {
-	cfg       RetireConfig
-	store     RetireStore
-	peers     *PeerClocks
-	blocking  func(ring.Partition) causal.Vector
-	hintsHeld func(ring.Partition) bool
-	ring      *ring.Map
-	roll      rollCall
-	suspects  [][]suspect // by partition
-	next      int
-	nextPass  int64 // when the next pass over the partitions starts
-	survey    *survey
-	jobs      []*scanJob
-	nextID    uint64
-	fenced    []causal.Actor
-	out       []Out
-	Stats     RetireStats
+	cfg         RetireConfig
+	store       RetireStore
+	peers       *PeerClocks
+	blocking    func(ring.Partition) causal.Vector
+	hasUnstored func(ring.Partition) bool
+	ring        *ring.Map
+	roll        rollCall
+	suspects    [][]suspect // by partition
+	next        int
+	nextPass    int64 // when the next pass over the partitions starts
+	survey      *survey
+	jobs        []*scanJob
+	nextID      uint64
+	fenced      []causal.Actor
+	out         []Out
+	Stats       RetireStats
 }
 
 // suspect is an actor that blocks garbage collection or log trimming.
@@ -102,14 +102,14 @@ type surveyedActor struct {
 }
 
 // NewRetirer returns a Retirer without a ring map. peers comes from the Syncer. blocking returns the dots that rows
-// awaiting garbage collection lack (Collector.Blocking). hintsHeld reports whether this node holds a hint for a
-// partition, or an open proposal of an ended actor; nil means never.
+// awaiting garbage collection lack (Collector.Blocking). hasUnstored reports whether this node holds a write that no
+// replica's clock shows: a hint for the partition, or an open proposal of an ended actor.
 func NewRetirer(
 	cfg RetireConfig, store RetireStore, peers *PeerClocks, blocking func(ring.Partition) causal.Vector,
-	hintsHeld func(ring.Partition) bool,
+	hasUnstored func(ring.Partition) bool,
 ) *Retirer {
 	return &Retirer{
-		cfg: cfg, store: store, peers: peers, blocking: blocking, hintsHeld: hintsHeld,
+		cfg: cfg, store: store, peers: peers, blocking: blocking, hasUnstored: hasUnstored,
 		roll: newRollCall(cfg.Self, cfg.Incarnation),
 	}
 }

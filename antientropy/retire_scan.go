@@ -34,7 +34,7 @@ func (m *Retirer) onActor(from ring.NodeID, msg *wire.Message) {
 	if !slices.ContainsFunc(msg.Repair.Boots, func(b wire.Boot) bool { return b.Incarnation == msg.ActorID }) {
 		m.fenced = append(m.fenced, msg.ActorID)
 	} // otherwise the actor's process is still running and only took a new actor ID, so none of its dots are lost
-	if m.hintsHeld != nil && m.hintsHeld(msg.Partition) {
+	if m.hasUnstored(msg.Partition) {
 		answer.Flags, answer.Clock = wire.FlagShared, &causal.Clock{}
 		m.send(from, answer)
 		return

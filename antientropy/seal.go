@@ -63,7 +63,7 @@ type Sealer struct {
 	cfg         SealConfig
 	store       SealStore
 	peers       *PeerClocks
-	hintsHeld   func(ring.Partition) bool
+	hasUnstored func(ring.Partition) bool
 	ring        *ring.Map
 	roll        rollCall
 	drift       int64
@@ -89,9 +89,9 @@ type sealSurvey struct {
 }
 
 // NewSealer returns a Sealer without a ring map. For the arguments, see NewRetirer.
-func NewSealer(cfg SealConfig, store SealStore, peers *PeerClocks, hintsHeld func(ring.Partition) bool) *Sealer {
+func NewSealer(cfg SealConfig, store SealStore, peers *PeerClocks, hasUnstored func(ring.Partition) bool) *Sealer {
 	return &Sealer{
-		cfg: cfg, store: store, peers: peers, hintsHeld: hintsHeld, roll: newRollCall(cfg.Self, cfg.Incarnation),
+		cfg: cfg, store: store, peers: peers, hasUnstored: hasUnstored, roll: newRollCall(cfg.Self, cfg.Incarnation),
 	}
 }
 
@@ -281,7 +281,7 @@ func (m *Sealer) onHorizon(now int64, from ring.NodeID, msg *wire.Message) {
 	rep := m.store.Replica(msg.Partition)
 	switch {
 	case m.ring.Epoch != msg.Digest, !m.roll.allConnected(m.ring), !m.roll.matches(msg.Repair.Boots),
-		msg.ActorID > m.aged(now), m.hintsHeld(msg.Partition), rep != nil && rep.Syncing:
+		msg.ActorID > m.aged(now), m.hasUnstored(msg.Partition), rep != nil && rep.Syncing:
 		answer.Flags = wire.FlagRefused
 	case rep != nil && rep.ActorID < msg.ActorID:
 		m.wantRenewal(msg.Partition, now+m.cfg.Patience)
