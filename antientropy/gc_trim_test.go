@@ -1,6 +1,7 @@
 package antientropy
 
 import (
+	"math"
 	"testing"
 
 	"shoal/internal/causal"
@@ -95,5 +96,30 @@ func TestTheCollectorStaysBusyWithABacklog(t *testing.T) {
 		if r.Busy() {
 			t.Fatal("busy with what waits for others")
 		}
+	}
+}
+
+// A row with a horizon does not list the dots that it has deleted. If the watermark stayed below them until the next
+// trim, an owner that still holds one of those versions would not be sent into a full sync, and would keep it.
+func TestCollectingASealedRowRaisesTheWatermarkOverItsSealedDots(t *testing.T) {
+	x := newGCWorld(t, 100)
+	deleted := causal.Dot{Actor: 3, Seq: 1}
+	for _, s := range x.stores {
+		s.replica.Clock.Add(deleted)
+		s.replica.Clock.Union(new(causal.Seal(deleted.Actor + 1)))
+	}
+	x.put("k", causal.Version{Kind: causal.KindTombstone})
+	first := x.gcStores[0]
+	row := first.rows["k"]
+	row.Vector = row.Vector.Join(causal.Vector{{Seq: uint64(deleted.Actor + 1)}})
+	first.rows["k"] = row
+	for i := range x.collectors[0].partitions {
+		x.collectors[0].partitions[i].trim = math.MaxInt64
+	}
+	x.pass(25)
+	x.sync()
+	x.pass(50)
+	if w := first.replica.Watermark; first.collects != 1 || first.trims != 0 || !w.Covers(deleted) || w.Horizon() != 0 {
+		t.Errorf("GC watermark %v after %d collections and %d trims", w, first.collects, first.trims)
 	}
 }

@@ -3,8 +3,10 @@ package member
 import (
 	"testing"
 
+	"shoal/antientropy"
 	"shoal/internal/causal"
 	"shoal/internal/wire"
+	"shoal/ring"
 )
 
 func TestAFenceEndsAfterItsPeriodOfRunningTime(t *testing.T) {
@@ -25,6 +27,35 @@ func TestAFenceEndsAfterItsPeriodOfRunningTime(t *testing.T) {
 		t.Error("the boot is still fenced")
 	}
 }
+
+// A write of an earlier boot that arrived after the answer would be covered by a horizon that has not seen it.
+func TestAnsweringASurveyOfAHorizonRaisesTheFence(t *testing.T) {
+	b := newFixture(t).withThreeMembers(t)
+	b.Sealer = antientropy.NewSealer(antientropy.SealConfig{Self: self}, noReplicas{}, nil,
+		func(ring.Partition) bool { return false })
+	b.Sealer.Install(b.maps.ring)
+	b.parts = []wire.Part{b.Sealer}
+	boots := []wire.Boot{{Node: peer, Incarnation: 7}, {Node: other, Incarnation: 9}}
+	for _, boot := range boots {
+		b.Sealer.Connected(boot.Node, boot.Incarnation)
+		b.Sealer.Up(b.now, boot.Node)
+	}
+	b.Sealer.Drift(1_800_000_000_000)
+	if b.Fenced(other, 8) {
+		t.Fatal("a boot is fenced before the survey")
+	}
+	b.Step(b.now, peer, []wire.Message{
+		{Kind: wire.MsgHorizon, ActorID: 5, Digest: b.maps.ring.Epoch, Repair: &wire.Repair{Boots: boots}},
+	})
+	if !b.Fenced(other, 8) || b.Fenced(other, 9) {
+		t.Errorf("the fences are %+v", b.fences)
+	}
+}
+
+// noReplicas is the store of a member that owns nothing.
+type noReplicas struct{ antientropy.SealStore }
+
+func (noReplicas) Replica(ring.Partition) *causal.Replica { return nil }
 
 func TestASealFencesTheEarlierBootsOfItsMembers(t *testing.T) {
 	m := Member{fences: fences{latest: []wire.Boot{{Node: 1, Incarnation: 7}}, latestLeft: maxFenceTick}}
