@@ -18,12 +18,7 @@ func TestSeedsWithPreferences(t *testing.T) {
 	if *onlyWorkload == "" {
 		run("default", 0, *seeds/10)
 	}
-	for _, k := range workloadKinds {
-		switch *onlyWorkload {
-		case "":
-			run(k.name, seedBase(k.name), max(2, *seeds/workloadShare/5))
-		case k.name:
-			run(k.name, seedBase(k.name), *seeds)
-		}
+	for name, count := range selectedWorkloads(max(2, *seeds/workloadShare/5)) {
+		run(name, seedBase(name), count)
 	}
 }

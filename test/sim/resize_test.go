@@ -20,12 +20,7 @@ func TestSeedsWithResizes(t *testing.T) {
 			t.Error("N was never changed")
 		}
 	}
-	for _, k := range workloadKinds {
-		switch *onlyWorkload {
-		case "":
-			run(k.name, seedBase(k.name), max(2, *seeds/workloadShare/10))
-		case k.name:
-			run(k.name, seedBase(k.name), *seeds)
-		}
+	for name, count := range selectedWorkloads(max(2, *seeds/workloadShare/10)) {
+		run(name, seedBase(name), count)
 	}
 }

@@ -22,13 +22,8 @@ func TestSeedsWithSealing(t *testing.T) {
 		run("sites", siteSeeds, *seeds/50)
 		run("resizes", resizeSeeds, *seeds/100)
 	}
-	for _, k := range workloadKinds {
-		switch *onlyWorkload {
-		case "":
-			run(k.name, seedBase(k.name), max(2, *seeds/workloadShare/5))
-		case k.name:
-			run(k.name, seedBase(k.name), *seeds)
-		}
+	for name, count := range selectedWorkloads(max(2, *seeds/workloadShare/5)) {
+		run(name, seedBase(name), count)
 	}
 }
 

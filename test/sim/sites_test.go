@@ -19,13 +19,8 @@ func TestSeedsWithSites(t *testing.T) {
 			t.Error("the sites were not exercised")
 		}
 	}
-	for _, k := range workloadKinds {
-		switch *onlyWorkload {
-		case "":
-			run(k.name, seedBase(k.name), max(2, *seeds/workloadShare/10))
-		case k.name:
-			run(k.name, seedBase(k.name), *seeds)
-		}
+	for name, count := range selectedWorkloads(max(2, *seeds/workloadShare/10)) {
+		run(name, seedBase(name), count)
 	}
 }
 
@@ -44,13 +39,8 @@ func TestSeedsWithCongestedSites(t *testing.T) {
 			t.Error("no command was sent home")
 		}
 	}
-	for _, k := range workloadKinds {
-		switch *onlyWorkload {
-		case "":
-			run(k.name, seedBase(k.name), max(1, *seeds/workloadShare/20))
-		case k.name:
-			run(k.name, seedBase(k.name), *seeds)
-		}
+	for name, count := range selectedWorkloads(max(1, *seeds/workloadShare/20)) {
+		run(name, seedBase(name), count)
 	}
 }
 

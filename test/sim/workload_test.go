@@ -2,6 +2,7 @@ package sim
 
 import (
 	"flag"
+	"iter"
 	"slices"
 	"testing"
 
@@ -44,19 +45,29 @@ func TestSeedsOfWorkloads(t *testing.T) {
 	if *onlyWorkload != "" && exercised[*onlyWorkload] == nil {
 		t.Fatalf("-workload %s: no such workload", *onlyWorkload)
 	}
-	for _, k := range workloadKinds {
-		count := max(4, *seeds/workloadShare)
-		if *onlyWorkload == k.name {
-			count = *seeds
-		} else if *onlyWorkload != "" {
-			continue
-		}
-		t.Run(k.name, func(t *testing.T) {
-			total := runSeeds(t, seedBase(k.name)+*fromSeed, count, func(uint64) bool { return true })
-			if count >= 20 && exercised[k.name](&total) == 0 && !t.Failed() {
+	for name, count := range selectedWorkloads(max(4, *seeds/workloadShare)) {
+		t.Run(name, func(t *testing.T) {
+			total := runSeeds(t, seedBase(name)+*fromSeed, count, func(uint64) bool { return true })
+			if count >= 20 && exercised[name](&total) == 0 && !t.Failed() {
 				t.Error("the workload never exercised its feature")
 			}
 		})
+	}
+}
+
+// selectedWorkloads yields the name of each workload to run, and its number of seeds: all workloads with the given
+// number, or only that of -workload with all of -seeds.
+func selectedWorkloads(each int) iter.Seq2[string, int] {
+	return func(yield func(string, int) bool) {
+		for _, k := range workloadKinds {
+			if *onlyWorkload == k.name {
+				yield(k.name, *seeds)
+				return
+			}
+			if *onlyWorkload == "" && !yield(k.name, each) {
+				return
+			}
+		}
 	}
 }
 
