@@ -58,6 +58,12 @@ func (u rollingUpgrade) run(old, next string) error {
 	if err := writeAll(first, u.data.late); err != nil {
 		return err
 	}
+	aged := agedKeys{nodes: u.nodes, scenario: u.scenario}
+	if !u.scenario.standalone {
+		if err := aged.restartOften(old); err != nil {
+			return err
+		}
+	}
 	for _, p := range []pass{
 		{number: 0, program: next, level: held, flags: []string{"--feature-level", fmt.Sprint(held)}},
 		{number: 1, program: old, level: held, earlyReady: true},
@@ -65,6 +71,11 @@ func (u rollingUpgrade) run(old, next string) error {
 	} {
 		if err := u.passUnderLoad(p); err != nil {
 			return fmt.Errorf("pass %d, to %s: %w", p.number+1, p.program, err)
+		}
+	}
+	if !u.scenario.standalone {
+		if err := aged.verifySealed(); err != nil {
+			return err
 		}
 	}
 	if err := u.data.verifyWrites(first); err != nil {
