@@ -11,7 +11,8 @@ import (
 
 // The errors with which a long-running script is stopped.
 var (
-	ErrScriptTime   = errors.New("the script exceeded script-time-limit, and its writes were discarded")
+	ErrScriptTime = errors.New("the script exceeded script-time-limit, and its writes were discarded: " +
+		"raise lua-time-limit for longer scripts")
 	ErrScriptKilled = script.Refusal("Script killed by user with SCRIPT KILL... Its writes were discarded.")
 )
 
