@@ -189,7 +189,7 @@ func (c *Call) clientContext() (ctx causal.Context, ok bool) {
 		return ctx, false
 	}
 	c.ReadsState = ahead(ctx, c.Clock)
-	if unresolved(ctx, c.Row, c.Clock) {
+	if c.lacksAny(ctx.Dots) { // no vector can say that a single dot was superseded
 		c.fail(errContextNews)
 		return ctx, false
 	}
@@ -238,10 +238,9 @@ func ahead(ctx causal.Context, clock *causal.Clock) bool {
 	return slices.ContainsFunc(ctx.Vector, unknown) || slices.ContainsFunc(ctx.Dots, unknown)
 }
 
-// unresolved reports whether the context names a single dot that this replica has neither in the row nor processed:
-// no vector can say that it was superseded, so the write must wait until the dot is known here.
-func unresolved(ctx causal.Context, row causal.Row, clock *causal.Clock) bool {
-	return slices.ContainsFunc(ctx.Dots, func(d causal.Dot) bool { return !row.Vector.Covers(d) && !clock.Contains(d) })
+// lacksAny reports whether one of the dots is neither in the row nor processed by this replica.
+func (c *Call) lacksAny(dots []causal.Dot) bool {
+	return slices.ContainsFunc(dots, func(d causal.Dot) bool { return !c.Row.Vector.Covers(d) && !c.Clock.Contains(d) })
 }
 
 // contextAfter returns what the writer of dot has now seen. If no sibling remains, the row's vector covers only that
