@@ -9,6 +9,18 @@ type Context struct {
 	Dots   []Dot // sorted, none covered by Vector
 }
 
+// ContextWithLastDots returns a context that covers the same dots as v, but has each actor's last one as a single dot.
+func ContextWithLastDots(v Vector) Context {
+	last := v.Dots()
+	x := Context{Vector: slices.Clone(v[:len(v)-len(last)]), Dots: slices.Clone(last)}
+	for _, d := range last {
+		if d.Seq > 1 {
+			x.Vector = append(x.Vector, Dot{d.Actor, d.Seq - 1})
+		}
+	}
+	return x
+}
+
 // Covers reports whether the client had seen the dot.
 func (x Context) Covers(d Dot) bool { return x.Vector.Covers(d) || slices.Contains(x.Dots, d) }
 

@@ -23,3 +23,19 @@ func TestManyDotsAreDiscardedInOneGo(t *testing.T) {
 		}
 	}
 }
+
+func TestAContextWithLastDotsCoversWhatItsVectorDoes(t *testing.T) {
+	for _, v := range []Vector{nil, {{5, 1}}, {{5, 1}, {6, 3}}, {{horizonActor, 4}, {5, 1}, {6, 3}}} {
+		x, err := DecodeContext(ContextWithLastDots(v).Append(nil))
+		if err != nil || len(x.Dots) != len(v.Dots()) {
+			t.Fatalf("%v: %v, %v", v, x, err)
+		}
+		for a := range Actor(7) {
+			for seq := range uint64(4) {
+				if d := (Dot{a + 1, seq + 1}); x.Covers(d) != v.Covers(d) {
+					t.Errorf("%v and %v differ in %v", v, x, d)
+				}
+			}
+		}
+	}
+}

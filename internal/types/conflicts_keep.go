@@ -39,6 +39,10 @@ func keepRival(c *Call) {
 		return
 	}
 	r.seen, c.ReadsState = seen, true
+	if c.lacksWritesOf(seen) {
+		c.fail(errContextNews)
+		return
+	}
 	c.int(0)
 	for x := range c.Row.Conflicts(c.Now) {
 		i := slices.IndexFunc(x.Rivals, func(v causal.Version) bool { return rivalID(&v) == string(c.Args[1]) })

@@ -68,7 +68,7 @@ func vget(c *Call) {
 // replySiblings replies with the values and a context that covers the row. The context is valid only for the name
 // sealed.
 func (c *Call) replySiblings(sealed []byte, live []causal.Version) {
-	b := appendBulk(appendArray(nil, 2), c.Rules.Signer.seal(sealed, c.Row.Context()))
+	b := appendBulk(appendArray(nil, 2), c.Rules.Signer.seal(sealed, contextOf(c.Row)))
 	b = appendArray(b, len(live))
 	for i := range live {
 		v := &live[i]
@@ -77,6 +77,15 @@ func (c *Call) replySiblings(sealed []byte, live []causal.Version) {
 		b = appendInt(b, int64(v.HLC>>16))
 	}
 	c.Reply = Reply{Form: Raw, Value: b}
+}
+
+// contextOf returns the context that a client gets for a row. A write cancels only the counts that its replica holds,
+// so a counter's context has single dots, which make the write wait for them.
+func contextOf(row causal.Row) causal.Context {
+	if versionsWithCounts(row.Versions) > 0 {
+		return causal.ContextWithLastDots(row.Vector)
+	}
+	return row.Context()
 }
 
 // without returns the versions of row that are not in left.
@@ -165,7 +174,7 @@ func vdel(c *Call) {
 	}
 	c.ReadsState = true
 	if keepsLargeValue(c.Row, ctx) { // it is the only sibling
-		c.int(0)
+		c.deletedNothing(ctx)
 		return
 	}
 	left, ok := c.discard(ctx)
@@ -173,13 +182,24 @@ func vdel(c *Call) {
 		return
 	}
 	gone := c.siblings(c.Row) - c.siblings(left)
-	if gone > 0 {
-		v := c.version(causal.KindTombstone)
-		c.over(&v, without(c.Row, left))
-		c.After = left.Add(v)
-		c.event(GenericEvents, "del")
+	if gone == 0 {
+		c.deletedNothing(ctx)
+		return
 	}
+	v := c.version(causal.KindTombstone)
+	c.over(&v, without(c.Row, left))
+	c.After = left.Add(v)
+	c.event(GenericEvents, "del")
 	c.int(int64(gone))
+}
+
+// deletedNothing answers a VDEL that writes no tombstone, and so would not remove a value that is still to arrive.
+func (c *Call) deletedNothing(ctx causal.Context) {
+	if c.lacksWritesOf(ctx) {
+		c.fail(errContextNews)
+		return
+	}
+	c.int(0)
 }
 
 // clientContext verifies the client's context, the first argument.
@@ -238,6 +258,12 @@ func ahead(ctx causal.Context, clock *causal.Clock) bool {
 	return slices.ContainsFunc(ctx.Vector, unknown) || slices.ContainsFunc(ctx.Dots, unknown)
 }
 
+// lacksWritesOf reports whether a write that the context covers has not arrived. A command must then be refused, unless
+// it gives the row the context's vector, which removes that write when it comes.
+func (c *Call) lacksWritesOf(ctx causal.Context) bool {
+	return c.lacksAny(ctx.Dots) || c.lacksAny(ctx.Vector.Dots())
+}
+
 // lacksAny reports whether one of the dots is neither in the row nor processed by this replica.
 func (c *Call) lacksAny(dots []causal.Dot) bool {
 	return slices.ContainsFunc(dots, func(d causal.Dot) bool { return !c.Row.Vector.Covers(d) && !c.Clock.Contains(d) })
@@ -248,7 +274,7 @@ func (c *Call) lacksAny(dots []causal.Dot) bool {
 // individual dots are superseded by the new one and can be omitted.
 func contextAfter(ctx causal.Context, after causal.Row, dot causal.Dot) causal.Context {
 	if len(after.Versions) == 1 {
-		return after.Context()
+		return contextOf(after)
 	}
 	return causal.Context{Vector: ctx.Vector}.With(dot)
 }

@@ -163,9 +163,7 @@ func (c *Call) seenOf(name []byte) (ctx causal.Context, list []causal.Version, o
 	if list, ok = c.fieldVersions(name); !ok {
 		return ctx, nil, false
 	}
-	// A string's write removes the values that are still to arrive by taking the context's vector. Here that would remove
-	// the other fields too.
-	if c.lacksAny(ctx.Dots) || c.lacksAny(ctx.Vector.Dots()) {
+	if c.lacksWritesOf(ctx) { // its vector would remove those of other fields too
 		c.fail(errContextNews)
 		return ctx, nil, false
 	}

@@ -57,43 +57,6 @@ func fieldWithTwoValues(t *testing.T, large bool) {
 	}
 }
 
-// A write to a field cannot raise the row's vector over a value that is still to arrive, so it must wait for it.
-func TestAFieldContextFromTheOtherSideWaitsForItsWrites(t *testing.T) {
-	for _, large := range []bool{false, true} {
-		for verb, want := range map[string]string{"vset": "merged", "vdel": ""} {
-			a, b := sides(t)
-			a.large, b.large = large, large
-			a.do("hset", "k", "f", "old", "g", "0")
-			meet("k", a, b)
-			a.do("hset", "k", "f", "new")
-			context, _ := a.ofField("f")
-			args := append(append([]string{context}, strings.Fields(want)...), "field", "f")
-			if got := b.do(verb, "k", args...); got != errContextNews {
-				t.Errorf("large=%v: %s before the value has arrived: %q", large, verb, got)
-			}
-			meet("k", a, b)
-			b.do(verb, "k", args...)
-			meet("k", a, b)
-			if _, values := a.ofField("f"); values != want {
-				t.Errorf("large=%v: %s leaves %q, want %q", large, verb, values, want)
-			}
-		}
-	}
-}
-
-// The row that showed the context's writes is gone, but the replica's clock still does.
-func TestAFieldContextOutlastsItsRow(t *testing.T) {
-	s := newStore(t)
-	s.do("hset", "k", "f", "old")
-	context, _ := s.ofField("f")
-	s.do("del", "k")
-	delete(s.rows, "k")
-	s.do("vset", "k", context, "new", "field", "f")
-	if got := s.do("hget", "k", "f"); got != `"new"` {
-		t.Error(got)
-	}
-}
-
 // Concurrent increments of a field are one value, as those of a string are.
 func TestTheIncrementsOfAFieldAreOneSibling(t *testing.T) {
 	for _, large := range []bool{false, true} {

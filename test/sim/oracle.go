@@ -196,13 +196,17 @@ func (o *oracle) contextSeen(key string, context []byte, listed []types.Sibling)
 	if len(context) <= 16 {
 		return s
 	}
-	unsealed := context[:len(context)-16]
-	hidden, stored := o.beside[key+"\x00"+string(unsealed)]
+	ctx, err := causal.DecodeContext(context[:len(context)-16])
+	if err != nil {
+		return s
+	}
+	vector := ctx.Vector.Join(ctx.Dots) // those of a counter
+	hidden, stored := o.beside[contextName(key, causal.Context{Vector: vector})]
 	s.join(hidden)
-	if ctx, err := causal.DecodeContext(unsealed); !stored && err == nil && o.w.cfg.fulls {
+	if !stored && o.w.cfg.fulls {
 		// A node whose disk is full answers the merge of several owners' rows, which no disk has held.
 		for _, part := range o.hiding[key] {
-			if ctx.Vector.CoversAll(part) {
+			if vector.CoversAll(part) {
 				s.join(o.beside[contextName(key, causal.Context{Vector: part})])
 			}
 		}
