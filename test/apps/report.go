@@ -74,7 +74,20 @@ func (r *Report) Stranded() map[string]int {
 	return counts
 }
 
-// Table prints a line for each application.
+// Table prints a line for each application. The first six of these columns are the anomalies:
+//
+//   - lost: acknowledged jobs that never ran, apart from those that are held.
+//   - run twice: jobs that ran, or are still stored, more often than their own failed calls explain.
+//   - number twice: numbers from INCR, including BullMQ's job IDs, that two jobs were given.
+//   - wrong totals: wrong sums of all accounts, read in a MULTI. A lasting one counts when it appears and as the final
+//     total.
+//   - stale: replies of the counter that are older than one that was given before their call began.
+//   - refused but applied: jobs and increments that exist although their error promised that nothing was written.
+//   - excused: jobs that a failed call explains, by the rules of the package comment.
+//   - longest gap: the longest time without an acknowledged job or transfer through a node that was neither stopped nor
+//     isolated. It includes the clients' own pauses, so measure it with one application and a high rate.
+//   - errors: failed calls by error prefix. "no reply" means that the connection broke or timed out, and "abandoned"
+//     that an RQ worker ended at an error between claiming a job and running it.
 func (r *Report) Table(out io.Writer) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "application\tacknowledged\tlost\trun twice\tnumber twice\twrong totals\tstale\t"+

@@ -10,5 +10,9 @@
 //	...
 //	err = nodes[0].Restart(ctx)
 //
-// Shell scripts source launch.sh in this directory instead.
+// A Group reserves its ports, from 12000 to 14999 and 10000 higher, against all other groups on the machine. Suites can
+// therefore run side by side, and a node that is down finds its ports free when it restarts.
+//
+// Shell scripts source launch.sh in this directory instead. They use the fixed ports that they document, and test/chaos
+// those from its --port on.
 package launch

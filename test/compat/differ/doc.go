@@ -25,6 +25,21 @@
 // state permits, and uncertain.go finds out what a request with an unknown outcome did. watch.go, blocking.go and
 // tracking.go check what one client's steps do to the others. At the end, all keys are compared through every node.
 //
+// With sites, all clients use one of two sites: the home site, or the other one. In the other one, the keys have no
+// rule, all have the rule home, all have local, or each of these cases covers a third of them. If commands run in both
+// sites, scripts declare all their keys and list none, as the guarantee of docs/sites.md requires. The state applies to
+// either site, and at the end the second site must return Redis's contents too.
+//
+// On one machine, a copy nearly always crosses between the sites before the next command. So the soak also runs two
+// builds that leave out every copy: one fetches all rows, and one sends the small ones with home commands, as on a
+// congested link. These runs permit an abort if a watched key was missing, and so do merging seeds with sites and paged
+// values. The bound on needless aborts applies, and a build that always aborts in that case must fail.
+//
+// A seed determines the steps, but not the timing of the nodes. A new option changes no other draw. Consecutive seeds
+// share a cluster, except after a failure or corruption. A failure prints the steps that concern its keys, and the
+// commands that repeat it, alone and after the same seeds. If a request gets no reply, the nodes' logs end with the
+// stacks of their goroutines, and NAME.state has each node's clients and INFO.
+//
 // # Live imports
 //
 //	go run ./test/compat/differ import --redis redis-server --runs 20 [--cluster] [--standalone]
