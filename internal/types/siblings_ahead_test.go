@@ -31,6 +31,25 @@ func TestVDELDoesNotIgnoreAStringThatHasNotArrived(t *testing.T) {
 	}
 }
 
+// VDEL leaves a large value in place unless the context covers all of it, and then writes no tombstone.
+func TestVDELBesideALargeValueDoesNotIgnoreAStringThatHasNotArrived(t *testing.T) {
+	a, b := sides(t)
+	b.large = true
+	a.do("set", "k", "v")
+	b.do("hset", "k", "f", "1")
+	if !b.rows["k"].Large() {
+		t.Fatal("the hash is not large")
+	}
+	context := a.context()
+	if got := b.do("vdel", "k", context); got != errContextNews {
+		t.Errorf("before the string has arrived: %q", got)
+	}
+	meet("k", a, b)
+	if got := b.do("vdel", "k", context) + b.do("siblings", "k") + b.do("hget", "k", "f"); got != `11"1"` {
+		t.Error(got)
+	}
+}
+
 // A write cancels only the increments that its replica has. The actor's next count would bring the others back.
 func TestTheContextOfACounterWaitsForItsIncrements(t *testing.T) {
 	for name, read := range map[string]func(a *store) (context string){
@@ -104,25 +123,29 @@ func TestAFieldContextOutlastsItsRow(t *testing.T) {
 }
 
 func TestKeepWaitsForTheRivalsThatItsContextHasSeen(t *testing.T) {
-	for _, write := range []string{"set", "hset f"} {
+	for _, x := range []struct {
+		write string
+		large bool
+	}{{"set", false}, {"hset f", false}, {"hset f", true}} {
 		a, b := sides(t)
-		a.onKey(write + " 1")
-		b.onKey(write + " 2")
+		a.large, b.large = x.large, x.large
+		a.onKey(x.write + " 1")
+		b.onKey(x.write + " 2")
 		meet("k", a, b)
 		_, early, _ := b.conflictsOf()
 		third := newStore(t)
 		third.r.ActorID = 0xc
-		third.onKey(write + " 3")
+		third.onKey(x.write + " 3")
 		meet("k", a, third)
 		context, _, _ := a.conflictsOf()
 		keep := func() string { return b.keepRival(context, early[0].Rivals[0].ID, "value", "123") }
 		if got := keep(); got != errContextNews {
-			t.Errorf("%s: before a rival has arrived: %q", write, got)
+			t.Errorf("%+v: before a rival has arrived: %q", x, got)
 		}
 		meet("k", a, b)
 		got := keep()
 		if _, _, left := b.conflictsOf(); got != "1" || left != "" {
-			t.Errorf("%s: KEEP answers %s and leaves %q", write, got, left)
+			t.Errorf("%+v: KEEP answers %s and leaves %q", x, got, left)
 		}
 	}
 }
