@@ -204,12 +204,15 @@ func collectionRivals(row Row, shown *Version, now int64) (rivals []Version) {
 		}
 		switch i := slices.IndexFunc(rivals, func(x Version) bool { return x.Kind == v.Kind }); {
 		case i < 0:
-			rivals = append(rivals, Version{Kind: v.Kind, HLC: v.HLC, Expiry: v.Expiry})
-		case v.HLC > rivals[i].HLC:
-			rivals[i].HLC, rivals[i].Expiry = v.HLC, v.Expiry
+			rivals = append(rivals, v)
+		case v.Compare(&rivals[i]) > 0:
+			rivals[i] = v
 		}
 	}
-	slices.SortStableFunc(rivals, func(a, b Version) int { return b.Compare(&a) })
+	slices.SortFunc(rivals, func(a, b Version) int { return b.Compare(&a) }) // the dots break ties, as for reads
+	for i, v := range rivals {
+		rivals[i] = Version{Kind: v.Kind, HLC: v.HLC, Expiry: v.Expiry}
+	}
 	return rivals
 }
 

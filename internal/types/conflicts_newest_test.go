@@ -60,11 +60,12 @@ func healings(groups []uint) (all [][]uint) {
 	return all
 }
 
-// split is a key that several sides of a network partition write, one after the other.
+// split is a key that several sides of a network partition write.
 type split struct {
 	before string
 	writes []string // by side
 	large  bool
+	tied   bool // the writes have one timestamp
 }
 
 // heal plays the writes and the stages. With resolve set, two owners apply the policy at once after each stage.
@@ -91,7 +92,9 @@ func (x split) heal(t *testing.T, stages []uint, resolve bool) []*store {
 		exchange(sides)
 	}
 	for i, write := range x.writes {
-		wait()
+		if i == 0 || !x.tied {
+			wait()
+		}
 		sides[i].say(write)
 	}
 	for n, stage := range stages {
@@ -145,6 +148,7 @@ var concurrentWrites = []struct {
 	{"zadd k 1 a 2 b; expire k 500", []string{"zadd k 1%d a", "zincrby k 1%d a", "zrem k a", "expire k 60%d", "del k"}},
 	{"rpush k a b", []string{"lset k 0 x%d", "lset k 1 y%d", "lpop k", "rpush k z%d"}},
 	{"", []string{"set k v%d", "set k %d", "incr k", "hset k f %d", "hset k g %d", "sadd k a"}},
+	{"", []string{"zadd k %d a", "rpush k %d", "hset k f %d g %d", "sadd k a b"}},
 }
 
 func TestNewestDoesNotDependOnTheOrderOfHealing(t *testing.T) {
@@ -156,9 +160,11 @@ func TestNewestDoesNotDependOnTheOrderOfHealing(t *testing.T) {
 			for side, i := range chosen {
 				x.writes = append(x.writes, strings.ReplaceAll(kind.writes[i], "%d", fmt.Sprint(side+2)))
 			}
-			x.checkEveryHealing(t)
-			x.large = true
-			x.checkEveryHealing(t)
+			for _, x.large = range []bool{false, true} {
+				for _, x.tied = range []bool{false, true} {
+					x.checkEveryHealing(t)
+				}
+			}
 		}
 		for i := range n * n * n {
 			check(i%n, i/n%n, i/n/n)
