@@ -143,8 +143,24 @@ func mergeVersions(e *elements, siblingVersions [][]causal.Version) {
 	}
 }
 
-// storedElement returns an element of a small collection as the command found it.
+// storedElement returns an element as the command found it.
 func storedElement(e *elements, name []byte) causal.Merged {
+	return causal.MergeElement(e.versionsOf(name))
+}
+
+// hasSiblings reports whether some element had concurrent versions when the command began.
+func (e *elements) hasSiblings() bool {
+	if e.large {
+		return e.call.Row.Elements.Versions() > e.call.Row.Elements.Len()
+	}
+	return e.anySiblings
+}
+
+// versionsOf returns the versions that an element had when the command began.
+func (e *elements) versionsOf(name []byte) []causal.Version {
+	if e.large {
+		return e.call.Row.Elements.VersionsOf(name)
+	}
 	list := e.call.Rules.Arena.Versions(1)
 	for i := range e.call.Row.Versions {
 		if v := &e.call.Row.Versions[i]; v.Kind == e.kind && v.Live(e.call.Now) {
@@ -153,7 +169,7 @@ func storedElement(e *elements, name []byte) causal.Merged {
 			}
 		}
 	}
-	return causal.MergeElement(list)
+	return list
 }
 
 // read is open for commands whose reply or effect depends on the contents. It sets ReadsState.

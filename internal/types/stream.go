@@ -18,8 +18,8 @@ import (
 //	streamGroup  group, part of it ...   see stream_group.go
 //
 // actor is the actor ID of the coordinator that wrote the element. The same entry ID from both sides of a network
-// partition therefore yields two entries, and neither side overwrites the other's head. The stream's metadata is the
-// maximum over all heads.
+// partition therefore yields two entries, and neither side overwrites the other's head. RENAME and COPY keep the names,
+// so a head can have concurrent versions all the same. The stream's metadata is the maximum over all of them.
 const (
 	streamHead  = 'h'
 	streamEntry = 'e'
@@ -142,7 +142,24 @@ func (c *Call) stream(look bool) (s *stream, ok bool) {
 		s.heads = append(s.heads, name)
 		s.join(value)
 	}
+	if s.hasSiblings() || len(s.heads) > 1 {
+		s.joinConcurrentHeads()
+	}
 	return s, true
+}
+
+// joinConcurrentHeads merges the versions of the heads that are not visible. Heads that come from different keys have
+// counted different entries under one actor ID, so the maximum of their counts can be too low.
+func (s *stream) joinConcurrentHeads() {
+	for _, name := range s.heads {
+		for _, v := range s.versionsOf(name) {
+			_, value := v.Element()
+			s.join(value)
+		}
+	}
+	if length := uint64(s.length()); length > s.added() {
+		s.recount(length)
+	}
 }
 
 // exists reports whether there is a stream, which may be empty.

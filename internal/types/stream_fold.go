@@ -22,10 +22,11 @@ func (h *past) isFolded(actorID uint64, id streamID) bool {
 func (h *past) joinFolded(m mark) {
 	switch {
 	case m.actorID > h.folded.actorID:
-		h.folded = m
+		h.folded.actorID, h.folded.n = m.actorID, m.n
 	case m.actorID == h.folded.actorID:
-		h.folded.id, h.folded.n = h.folded.id.max(m.id), max(h.folded.n, m.n)
+		h.folded.n = max(h.folded.n, m.n)
 	}
+	h.folded.id = h.folded.id.max(m.id) // a head that came from another key may have a lower horizon and a higher ID
 }
 
 // dropFolded removes the marks that the folded mark stands for.
