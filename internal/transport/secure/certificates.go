@@ -46,6 +46,21 @@ type loaded struct {
 	clients, members *tls.Config
 }
 
+// checkReplaces refuses to replace a certificate that is valid now with one that is not.
+func (l *loaded) checkReplaces(old *loaded, now time.Time) error {
+	if l.validAt(now) || !old.validAt(now) {
+		return nil
+	}
+	return fmt.Errorf("the new certificate is valid only from %s until %s",
+		l.leaf().NotBefore.Format(time.RFC3339), l.leaf().NotAfter.Format(time.RFC3339))
+}
+
+func (l *loaded) validAt(now time.Time) bool {
+	return !now.Before(l.leaf().NotBefore) && !now.After(l.leaf().NotAfter)
+}
+
+func (l *loaded) leaf() *x509.Certificate { return l.clients.Certificates[0].Leaf }
+
 // Open loads the files.
 func Open(files Files, ask Clients, log *slog.Logger) (*Certificates, error) {
 	if files.Cert == "" || files.Key == "" {
@@ -78,14 +93,14 @@ func (c *Certificates) Files() Files { return c.files }
 func (c *Certificates) Clients() Clients { return c.ask }
 
 // Until returns when the node's certificate expires. It checks for changed files as a handshake does.
-func (c *Certificates) Until() time.Time { return c.current().clients.Certificates[0].Leaf.NotAfter }
+func (c *Certificates) Until() time.Time { return c.current().leaf().NotAfter }
 
 // ForClients returns the server's configuration for client connections. It follows changes of the files.
 func (c *Certificates) ForClients() *tls.Config { return c.forClients }
 
 // Covers reports whether the node's certificate is valid for a host.
 func (c *Certificates) Covers(host string) bool {
-	return c.current().clients.Certificates[0].Leaf.VerifyHostname(host) == nil
+	return c.current().leaf().VerifyHostname(host) == nil
 }
 
 // current returns the current contents, reloading the files if they have changed.
@@ -103,6 +118,9 @@ func (c *Certificates) current() *loaded {
 	}
 	c.seen = seen
 	l, err := c.load()
+	if err == nil {
+		err = l.checkReplaces(c.now.Load(), c.at)
+	}
 	if err != nil {
 		if changed || err.Error() != c.failure {
 			c.log.Error("cannot load the changed TLS certificates; keeping the old ones", "err", err)
@@ -112,8 +130,7 @@ func (c *Certificates) current() *loaded {
 	}
 	c.failure = ""
 	c.now.Store(l)
-	c.log.Info("TLS certificates reloaded",
-		"cert", c.files.Cert, "valid_until", l.clients.Certificates[0].Leaf.NotAfter)
+	c.log.Info("TLS certificates reloaded", "cert", c.files.Cert, "valid_until", l.leaf().NotAfter)
 	return l
 }
 

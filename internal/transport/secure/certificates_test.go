@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -64,6 +65,37 @@ func TestRenewedCertificatesAreUsedAndBrokenOnesAreNot(t *testing.T) {
 	if strings.Count(log.String(), "keeping the old ones") != 2 {
 		t.Errorf("a lost file is not told of: %s", &log)
 	}
+}
+
+func TestAValidCertificateIsNotReplacedByOneThatIsNot(t *testing.T) {
+	current := issue(t)
+	past := FilesIn(t.TempDir())
+	synctest.Test(t, func(t *testing.T) { // its clock begins in the year 2000
+		if _, err := Issue(filepath.Dir(past.Cert), "localhost"); err != nil {
+			t.Fatal(err)
+		}
+		if replaces(t, past, current) {
+			t.Error("a certificate that is not valid yet is used")
+		}
+	})
+	if replaces(t, current, past) {
+		t.Error("an expired certificate is used")
+	}
+	if !replaces(t, past, current) {
+		t.Error("an expired certificate is kept")
+	}
+}
+
+// replaces reports whether a node that has loaded some files takes the contents of others in their place.
+func replaces(t *testing.T, old, next Files) bool {
+	t.Helper()
+	c, err := Open(old, Clients{}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	before := c.current()
+	c.files, c.at = next, time.Time{}
+	return c.current() != before
 }
 
 func TestUnusableCertificatesAreRefusedWithTheReason(t *testing.T) {
