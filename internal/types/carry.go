@@ -78,10 +78,23 @@ func (c *Call) place() {
 		}
 		c.Conditional = true
 	}
-	c.overwrite(row.Versions)
+	c.overwrite(withOwnPositions(c, row.Versions))
 	e := eventOf(c.Args[1])
 	c.event(e.Class, e.Name)
 	c.int(1)
+}
+
+// withOwnPositions gives the items of a list that was computed in a Space of copies the positions of this coordinator.
+// That Space has no actor ID and no clock, so all its lists have the same positions. Its versions have no timestamps.
+func withOwnPositions(c *Call, values []causal.Version) []causal.Version {
+	if values[0].Kind != causal.KindList || values[0].HLC != 0 {
+		return values
+	}
+	items := make([][]byte, len(values))
+	for i := range values {
+		_, items[i] = values[i].Element()
+	}
+	return c.listOf(items)
 }
 
 func (c *Call) leave() {

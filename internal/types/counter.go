@@ -262,8 +262,9 @@ func (c *Call) counted(v *causal.Version) *causal.Version {
 	v.Expiry, _ = c.newestExpiry()
 	if text != nil {
 		v.Payload = causal.PlainText(text)
-		// A string keeps its own TTL, whatever was set for a sibling or a count. Only a count can outlast it.
-		if end := lastCopyExpiry(c.Row, text); countLives {
+		// A string keeps its own TTL, whatever was set for a sibling or a count. Only a count that adds to it can
+		// outlast it.
+		if end := lastCopyExpiry(c.Row, text); countLives && causal.IsNumber(v.Payload) {
 			v.Expiry = laterExpiry(v.Expiry, end)
 		} else {
 			v.Expiry = end

@@ -44,6 +44,7 @@ type element struct {
 	version     int32 // index in the row's versions; -1: none
 	state       elementState
 	hasSiblings bool // the element has several versions
+	last        bool // it was written with putLast
 }
 
 // addition is the increment that a command applies to a numeric element; see causal.Count.
@@ -315,6 +316,15 @@ func (e *elements) put(name, value []byte) (added bool) {
 	return added
 }
 
+// putLast is put for an element that describes those that the command has put before. It is newer than they are, so a
+// TTL that covers only the older elements of a collection never removes it and leaves them.
+func (e *elements) putLast(name, value []byte) {
+	e.put(name, value)
+	if !e.large {
+		e.list[e.at(name)].last = true
+	}
+}
+
 // putSum is put for the result of an increment. It records the amount, so that concurrent increments, such as those on
 // the other side of a network partition, all count. A field keeps its TTL. A command may call it at most once.
 func (e *elements) putSum(name, value []byte, by tally.Amount) {
@@ -368,13 +378,9 @@ func (e *elements) close() {
 // tombstone. Concurrent versions of an element remain siblings until the element is written again.
 func (c *Call) rewrite(e *elements) {
 	rows := c.Row.Versions
-	fresh := c.Rules.Arena.Versions(1)
-	for i := range e.list {
-		if x := &e.list[i]; x.state == elementPut || x.state == elementRetimed {
-			v := c.version(e.kind)
-			v.Payload, v.Expiry = newPayload(e, i, v), e.expiry
-			fresh = append(fresh, v)
-		}
+	fresh := appendWritten(c.Rules.Arena.Versions(1), e, false)
+	if e.kind == causal.KindStream { // no other type uses putLast
+		fresh = appendWritten(fresh, e, true)
 	}
 	kept := c.Rules.Arena.Versions(len(rows) + len(fresh) + 1)
 	var memory []causal.Version
@@ -411,6 +417,18 @@ func (c *Call) rewrite(e *elements) {
 		fresh = append(fresh, t)
 	}
 	c.compose(kept, fresh)
+}
+
+// appendWritten appends a new version for each element that was written with putLast, or else for each other one.
+func appendWritten(fresh []causal.Version, e *elements, last bool) []causal.Version {
+	for i := range e.list {
+		if x := &e.list[i]; x.last == last && (x.state == elementPut || x.state == elementRetimed) {
+			v := e.call.version(e.kind)
+			v.Payload, v.Expiry = newPayload(e, i, v), e.expiry
+			fresh = append(fresh, v)
+		}
+	}
+	return fresh
 }
 
 // dropUncovered removes the values of other types from kept if a removal of elements would make one of them visible.

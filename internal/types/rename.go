@@ -146,31 +146,25 @@ func (s *Space) free(key []byte) (is bool) {
 }
 
 // contents returns the live versions of the row in write order, or nil if the key does not exist. Increments become
-// part of the newest string, and the TTLs of hash fields become part of their values.
-func (c *Call) contents() (values []causal.Version) {
+// part of the strings, and the TTLs of hash fields become part of their values.
+func (c *Call) contents() []causal.Version {
 	shown := c.shown()
 	if shown == nil {
 		return nil
 	}
+	kind := shown.Kind
 	c.flat()
-	counted := versionsWithCounts(c.Row.Versions) > 0
-	if counted && shown.Kind == causal.KindString {
-		values = c.plainValues()
-		slices.Reverse(values)
-		return values
-	}
-	values = make([]causal.Version, 0, len(c.Row.Versions))
-	for _, v := range byHLC(causal.FoldFieldTTLs(c.Row.Versions, c.Now)) {
-		if c.Row.Live(&v, c.Now) && (!counted || v.Kind.Element()) {
+	values := make([]causal.Version, 0, len(c.Row.Versions))
+	var others []causal.Version
+	for _, v := range causal.FoldFieldTTLs(c.Row.Versions, c.Now) {
+		if !v.Kind.Element() {
+			others = append(others, v)
+		} else if v.Live(c.Now) {
 			values = append(values, v)
 		}
 	}
-	if counted { // the cells of a counter are valid only in their own partition
-		isElement := func(v causal.Version) bool { return v.Kind.Element() }
-		others := slices.DeleteFunc(slices.Clone(c.Row.Versions), isElement)
-		values = byHLC(append(values, savedStrings(causal.Row{Versions: others}, c.Now)...))
-	}
-	return values
+	values = append(values, plainStrings(causal.Row{Versions: others}, c.Now)...)
+	return withKindLast(byHLC(values), kind)
 }
 
 // overwriteWith overwrites the key with the contents of another key.

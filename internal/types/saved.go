@@ -85,7 +85,7 @@ func savedVersions(row causal.Row, now int64) []causal.Version {
 	}
 	older := func(a, b causal.Version) int { return a.Compare(&b) }
 	slices.SortFunc(elements, older)
-	saved, strings := unfoldStream(causal.FoldIncrements(elements)), savedStrings(causal.Row{Versions: others}, now)
+	saved, strings := unfoldStream(causal.FoldIncrements(elements)), plainStrings(causal.Row{Versions: others}, now)
 	saved = append(saved, strings...)
 	if len(strings) > 0 {
 		slices.SortFunc(saved, older)
@@ -94,34 +94,15 @@ func savedVersions(row causal.Row, now int64) []causal.Version {
 }
 
 // withKindLast makes the collection of a kind the newest value. A hash can be visible by the change of a field's TTL,
-// which a saved row has no version for.
+// which has no version in a saved row or in the contents of a key.
 func withKindLast(saved []causal.Version, k causal.Kind) []causal.Version {
 	if !k.Element() || len(saved) == 0 || saved[len(saved)-1].Kind == k {
 		return saved
 	}
 	shown := slices.DeleteFunc(slices.Clone(saved), func(v causal.Version) bool { return v.Kind != k })
+	shown[len(shown)-1].HLC = saved[len(saved)-1].HLC + 1
 	hidden := slices.DeleteFunc(saved, func(v causal.Version) bool { return v.Kind == k })
 	return append(hidden, shown...)
-}
-
-// savedStrings returns the siblings of a row without elements, as VGET shows them.
-func savedStrings(row causal.Row, now int64) []causal.Version {
-	c := Call{Snapshot: Snapshot{Row: row, Now: now}}
-	return c.plainValues()
-}
-
-// plainValues is values, with each as a plain string.
-func (c *Call) plainValues() []causal.Version {
-	shown := c.current()
-	if shown == nil {
-		return nil
-	}
-	newest, values := *shown, c.values()
-	for i := range values {
-		values[i].Kind = causal.KindString
-	}
-	values[0] = newest
-	return values
 }
 
 // loadRow decodes a saved row. The versions have no dots or timestamps, and may alias b.

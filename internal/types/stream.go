@@ -201,7 +201,7 @@ func (s *stream) keepHead() {
 			s.drop(name)
 		}
 	}
-	s.put(own, s.append(nil))
+	s.putLast(own, s.append(nil))
 }
 
 // actorID returns the coordinator's actor ID.

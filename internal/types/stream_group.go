@@ -171,7 +171,7 @@ func (g *group) keep() {
 	}
 	g.given = g.s.unfolded(g.given, g.last)
 	b := g.last.append(binary.BigEndian.AppendUint64(nil, g.begun))
-	g.s.put(own, g.given.append(binary.AppendVarint(b, g.read)))
+	g.s.putLast(own, g.given.append(binary.AppendVarint(b, g.read)))
 }
 
 // fresh returns the first entries, up to most, that were not delivered to the group.
