@@ -8,8 +8,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"shoal/test/bubble"
 )
 
 func issue(t *testing.T) Files {
@@ -70,7 +71,7 @@ func TestRenewedCertificatesAreUsedAndBrokenOnesAreNot(t *testing.T) {
 func TestAValidCertificateIsNotReplacedByOneThatIsNot(t *testing.T) {
 	current := issue(t)
 	past := FilesIn(t.TempDir())
-	synctest.Test(t, func(t *testing.T) { // its clock begins in the year 2000
+	bubble.Test(t, func(t *testing.T) { // its clock begins in the year 2000
 		if _, err := Issue(filepath.Dir(past.Cert), "localhost"); err != nil {
 			t.Fatal(err)
 		}
