@@ -173,7 +173,11 @@ func transferValue(c *Conn, x transfer) wire.Result {
 }
 
 func transferLocked(c *Conn, x transfer) wire.Result {
-	r := c.execOnKey(types.Fetch, x.from, types.WithCounts)
+	var fetch [][]byte
+	if x.removeEvent != "" {
+		fetch = append(fetch, types.WithCounts)
+	}
+	r := c.execOnKey(types.Fetch, x.from, fetch...)
 	if r.Status != wire.OK {
 		return r
 	}

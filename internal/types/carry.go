@@ -21,13 +21,18 @@ const (
 // ErrContents says that a reply of Fetch is corrupt.
 const ErrContents = "ERR the serialized value of the key cannot be decoded"
 
-// WithCounts is the argument that makes Fetch include a counter's increments; see FetchedCounts.
+// WithCounts is the argument of Fetch for a value that moves. The reply then includes a counter's increments (see
+// FetchedCounts), and elements keep theirs. A copy must have none: see copyKey.
 var WithCounts = []byte("counts")
 
 func (c *Call) fetch() {
 	values := c.contents()
 	if values == nil {
 		return
+	}
+	moves := len(c.Args) > 0
+	if !moves {
+		values = causal.FoldIncrements(values)
 	}
 	context := c.Row.Context().Append(nil)
 	row := causal.Row{Versions: causal.CloneVersions(values)}
@@ -38,7 +43,7 @@ func (c *Call) fetch() {
 	var b []byte
 	seen := causal.Version{Kind: causal.KindTombstone}
 	c.over(&seen, c.Row.Versions)
-	if len(seen.Payload) > 0 && len(c.Args) > 0 {
+	if len(seen.Payload) > 0 && moves {
 		b = append(binary.AppendUvarint([]byte{0}, uint64(len(seen.Payload))), seen.Payload...)
 	}
 	b = append(binary.AppendUvarint(b, uint64(len(context))), context...)

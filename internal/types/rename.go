@@ -88,7 +88,8 @@ func copyKey(s *Space, args [][]byte) Reply {
 	case s.mustWaitFor(args[0]):
 		return replyTooLong
 	}
-	values := s.contents(args[0])
+	// If both keys continued one record of increments, a later merge of the two would count only one continuation.
+	values := causal.FoldIncrements(s.contents(args[0]))
 	s.On(args[1], func(c *Call) {
 		if replace {
 			c.overwriteWith(values, "copy_to")

@@ -27,7 +27,7 @@ func (s *store) rivalValues() (values []string) {
 	return values
 }
 
-// fetched returns the contents of a key, as Place takes them.
+// fetched returns the contents of a key for a copy, as Place takes them.
 func (s *store) fetched(key string) string {
 	c := &s.call
 	s.try("exists", key)
@@ -49,7 +49,7 @@ func (s *store) place(contents string) {
 // carriers each return a store to which the key k of another was carried.
 var carriers = map[string]func(t *testing.T, from *store) *store{
 	"a backup": restoredFromBackup,
-	"RENAME across slots": func(t *testing.T, from *store) *store {
+	"COPY across slots": func(t *testing.T, from *store) *store {
 		to := newStore(t)
 		to.now, to.large = from.now, from.large
 		to.place(from.fetched("k"))
@@ -118,6 +118,39 @@ func TestACarriedSiblingShowsWithItsIncrementsOnceTheNewestHasExpired(t *testing
 			}
 		}
 	}
+}
+
+func TestIncrementsOfACopyAndOfItsSourceAreNotTakenForEachOther(t *testing.T) {
+	for _, increment := range []string{"hincrby %s f %d", "zincrby %s %d f"} {
+		for _, acrossSlots := range []bool{false, true} {
+			a, b := sides(t)
+			a.say(fmt.Sprintf(increment, "{k}source", 1))
+			if acrossSlots {
+				a.place(a.fetched("{k}source"))
+			} else {
+				a.say(copySource)
+			}
+			a.say(fmt.Sprintf(increment, "{k}source", 600))
+			a.say(fmt.Sprintf(increment, "k", 30))
+			meet("k", a, b)
+			a.say(renameSource)
+			b.say(fmt.Sprintf(increment, "k", 4000))
+			meet("k", a, b)
+			if got := fmt.Sprint(a.rivalValues()); got != "[4031 601]" {
+				t.Errorf("%s, across slots %v: the rivals are %s", increment, acrossSlots, got)
+			}
+		}
+	}
+}
+
+func TestIncrementsAddUpIfBothSidesRenameTheirKey(t *testing.T) {
+	a, b := sides(t)
+	a.say("hincrby {k}source f 1")
+	meet("{k}source", a, b)
+	a.say("hincrby {k}source f 20; " + renameSource)
+	b.say("hincrby {k}source f 300; " + renameSource)
+	meet("k", a, b)
+	a.onKey(`hget f => "321"`)
 }
 
 func TestListsThatAreSortedAcrossSlotsConcurrentlyKeepAllItems(t *testing.T) {

@@ -2,6 +2,7 @@ package types
 
 import (
 	"bytes"
+	"slices"
 
 	"shoal/internal/causal"
 	"shoal/internal/rdb"
@@ -37,11 +38,14 @@ func CollapseSaved(saved []byte) (row []byte, collapsed bool, err error) {
 	}
 	c := callOnSaved(versions)
 	shown := *c.shown()
-	if collapsed = hiddenVersions(versions, shown.Kind) > 0; !collapsed && shown.Kind.Element() {
+	collapsed = hiddenVersions(versions, shown.Kind) > 0
+	hasOtherTTL := func(v causal.Version) bool { return v.Expiry != shown.Expiry }
+	if collapsed || !shown.Kind.Element() {
+		value := dumpedValue(c, &shown)
+		versions, _ = c.restored(&value) // no element occurs twice in it
+	} else if !slices.ContainsFunc(versions, hasOtherTTL) {
 		return saved, false, nil
 	}
-	value := dumpedValue(c, &shown)
-	versions, _ = c.restored(&value) // no element occurs twice in it
 	for i := range versions {
 		versions[i].Expiry = shown.Expiry
 	}

@@ -258,3 +258,19 @@ func TestACollapsedRowHasOnlyWhatReadsShow(t *testing.T) {
 		})
 	}
 }
+
+func TestACollapsedCollectionHasOneTTL(t *testing.T) {
+	x := split{before: "sadd k a", writes: []string{"sadd k b", "expire k 10; del k", "sadd k c"}}
+	source := x.heal(t, []uint{0b111}, false)[0]
+	saved, _ := SaveRow(nil, source.rows["k"], source.now)
+	row, collapsed, err := CollapseSaved(saved)
+	if err != nil || collapsed {
+		t.Fatalf("collapsed is %v, and the error %v", collapsed, err)
+	}
+	s := newStore(t)
+	s.do("vrestore", "k", string(row))
+	s.now += 20_000
+	s.onKey("ttl => -1; scard => 2")
+	source.now += 20_000
+	source.onKey("scard => 1")
+}
