@@ -28,7 +28,7 @@ func (r *Replica) Voids(row, in Row) bool {
 }
 
 // newestVoid returns the HLC up to which the versions of in that look void may have replaced others. It is unlimited
-// for an element, which keeps its HLC when its key is renamed, and for a value that cannot have been collected.
+// for an element, which may be written again with its old HLC, and for a value that cannot have been collected.
 func (r *Replica) newestVoid(row, in Row) (hlc uint64, some bool) {
 	for i := range in.Versions {
 		v := &in.Versions[i]

@@ -169,6 +169,10 @@ var merges = map[string]struct {
 		before: "xadd k 1-1 f a; xgroup|create k g 0", left: "xgroup|destroy k g", right: readNew,
 		look: "xpending k g", want: "[1 1-1 1-1 [[x 1]]]",
 	},
+	"streams: DEL and XREADGROUP": {
+		before: "xadd k 0-* f a; xgroup|create k g 0", left: "del k", right: readNew,
+		look: "xadd k 0-* f b; xadd k 0-* f c; " + readNew, want: "[k:[[0-2 [f c]]]]",
+	},
 	"streams: XGROUP SETID and XREADGROUP": {
 		before: "xadd k 1-1 f a; xgroup|create k g 0; " + readNew, left: "xgroup|setid k g 0",
 		right: "xadd k 3-1 f b; " + readNew,

@@ -174,11 +174,9 @@ func (c *Call) overwriteWith(values []causal.Version, event string) {
 	c.event(GenericEvents, event)
 }
 
-// overwrite replaces all versions that the coordinator holds with values. An element keeps its HLC, if it has one,
-// unless the old row has a TTL version, which applies to older elements, or a sibling string would then be newer.
+// overwrite replaces all versions that the coordinator holds with values, which are ordered from oldest to newest. They
+// get new timestamps. With their old ones, they would lose to earlier concurrent writes and TTLs of this key.
 func (c *Call) overwrite(values []causal.Version) {
-	keep := causal.NewestTTL(c.Row.Versions) == nil &&
-		!slices.ContainsFunc(values, func(v causal.Version) bool { return !v.Kind.Element() })
 	fresh := make([]causal.Version, 0, len(values)+2)
 	c.Dots = causal.ReserveDots(c.Dots, len(values))
 	if slices.ContainsFunc(c.Row.Versions, func(v causal.Version) bool { return v.Counts() }) {
@@ -189,18 +187,12 @@ func (c *Call) overwrite(values []causal.Version) {
 	for i := range values {
 		v := c.version(values[i].Kind)
 		v.Payload, v.Expiry = values[i].Payload, values[i].Expiry
-		if keep && values[i].HLC != 0 {
-			v.HLC = values[i].HLC
-		}
 		fresh = append(fresh, v)
 	}
 	expiry := carriedTTL(values)
 	if expiry == 0 || !opensTTL(c) {
 		c.compose(nil, fresh)
 	} else {
-		for i := range fresh { // the timestamps of another key may be ahead
-			c.Stamp = max(c.Stamp, fresh[i].HLC)
-		}
 		c.compose(nil, append(fresh, c.collectionTTLVersion(expiry)))
 		c.After.ApplyNewestTTL()
 	}

@@ -120,6 +120,31 @@ func TestACarriedSiblingShowsWithItsIncrementsOnceTheNewestHasExpired(t *testing
 	}
 }
 
+func TestARenamedCollectionIsAsNewAsItsRename(t *testing.T) {
+	for _, x := range []struct{ source, concurrent, reads string }{
+		{"sadd {k}source a", "sadd k b; expire k 2", "scard => 1; ttl => -1"},
+		{"rpush {k}source a b", "rpush k c; expire k 2; del k", "lrange 0 -1 => [a b]"},
+		{"xadd {k}source 1 f v", "xadd k 2 f v; expire k 2", "xlen => 1"},
+		{"hset {k}source f draft", "hset k f earlier", `hget f => "draft"`},
+		{"hset {k}source f draft", "hsetex k ex 2 fields 1 f earlier", `hget f => "draft"`},
+		{"zadd {k}source 1 a", "set k earlier", "type => zset"},
+	} {
+		for _, replace := range []string{renameSource, copySource} {
+			for _, large := range []bool{false, true} {
+				a, b := sides(t)
+				a.large, b.large = large, large
+				a.say(x.source)
+				b.now += 1000
+				b.say(x.concurrent)
+				a.now += 5000
+				a.say(replace)
+				meet("k", a, b)
+				a.onKey(x.reads)
+			}
+		}
+	}
+}
+
 func TestIncrementsOfACopyAndOfItsSourceAreNotTakenForEachOther(t *testing.T) {
 	for _, increment := range []string{"hincrby %s f %d", "zincrby %s %d f"} {
 		for _, acrossSlots := range []bool{false, true} {
