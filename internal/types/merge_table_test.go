@@ -171,7 +171,7 @@ var merges = map[string]struct {
 	},
 	"streams: DEL and XREADGROUP": {
 		before: "xadd k 0-* f a; xgroup|create k g 0", left: "del k", right: readNew,
-		look: "xadd k 0-* f b; xadd k 0-* f c; " + readNew, want: "[k:[[0-2 [f c]]]]",
+		look: "xinfo|groups k", want: "[[name:g consumers:1 pending:1 last-delivered-id:0-1 entries-read:1 lag:0]]",
 	},
 	"streams: XGROUP SETID and XREADGROUP": {
 		before: "xadd k 1-1 f a; xgroup|create k g 0; " + readNew, left: "xgroup|setid k g 0",
