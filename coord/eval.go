@@ -47,6 +47,9 @@ func (e *Evaluator) snapshot(now int64, op *wire.Op) types.Snapshot {
 	s := types.Snapshot{Now: now, HLC: e.hlc, Last: causal.Dot{Actor: rep.ActorID, Seq: rep.Seq}, Clock: &rep.Clock}
 	s.Lane, s.Ticket, s.Adoptions = e.lane(op.Partition), e.ticket, e.adoptions[op.Partition]
 	s.Sealed, s.Horizon = e.horizons(op.Partition, rep)
+	if op.Code.Write() && e.runner.Rules.Level >= ring.Level4 {
+		s.Flushed = rep.UnstableFlushes(s.Horizon)
+	}
 	if e.expiryReported != nil {
 		s.ExpiryReported = e.expiryReported(op.Partition)
 	}

@@ -78,6 +78,9 @@ func (f *flusher) progress(p *operation) step {
 		return p.finish(f.view.unavailable(p.op, p.owners))
 	}
 	p.flush.dot = rep.Next()
+	if f.ring.Level() >= ring.Level4 { // see causal.Replica.UnstableFlushes
+		p.flush.clock.Add(p.flush.dot)
+	}
 	f.store.Flush(part, p.flush.dot, &p.flush.clock)
 	f.crossing.sendFlush(part, &p.flush)
 	return p.replicate(wire.Result{}, rowSet{})

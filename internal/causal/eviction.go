@@ -60,6 +60,25 @@ func (c Row) Evicts(other Row) bool {
 	return own > 0 && own > generationIn(other, c)
 }
 
+// UnstableFlushes returns the vector that a new row must cover, or nil if there is none.
+//
+// A flush removes evictions too, and their rows. An owner that lacks the flush would take the key's next write for one
+// that is concurrent with its eviction, and drop it. So new rows cover the flushed dots until every owner has the
+// flush, whose own dot is one of them. horizon is one that the replica may give its rows, or 0.
+func (r *Replica) UnstableFlushes(horizon Actor) Vector {
+	if r.Flushed.IsZero() {
+		return nil
+	}
+	recent := r.Flushed.from(horizon)
+	if recent.isWithin(r.Watermark) {
+		return nil
+	}
+	if horizon == 0 {
+		return recent.Bases()
+	}
+	return recent.Bases().Join(Vector{{horizonActor, uint64(horizon)}})
+}
+
 // joinOverEvicted is join for flat rows of which c evicts the other.
 //
 // A value that is dropped although c has not seen it makes the row one to Bury. An owner that gets the value without

@@ -92,11 +92,26 @@ func (c *Clock) HasGaps() bool {
 
 // Unsealed returns the clock's actors from its horizon on, in ascending order.
 func (c *Clock) Unsealed() (actors []Actor) {
-	recent := Clock{entries: c.entries, past: c.past[len(c.past.Below(c.horizon)):]}
+	recent := c.from(c.horizon)
 	for e := range recent.Entries() {
-		if e.Actor >= c.horizon {
-			actors = append(actors, e.Actor)
-		}
+		actors = append(actors, e.Actor)
 	}
 	return actors
+}
+
+// from returns the dots of the actors from an actor ID on. The result shares the clock's memory, and is only read.
+func (c *Clock) from(a Actor) Clock {
+	c.settle()
+	start, _ := c.find(a)
+	return Clock{entries: c.entries[start:], past: c.past[len(c.past.Below(a)):]}
+}
+
+// isWithin reports whether a vector covers all dots of the clock.
+func (c *Clock) isWithin(v Vector) bool {
+	for e := range c.Entries() {
+		if last := (Dot{e.Actor, c.Max(e.Actor)}); last.Seq > 0 && !v.Covers(last) {
+			return false
+		}
+	}
+	return true
 }

@@ -23,6 +23,8 @@ type Snapshot struct {
 	Sealed  causal.Actor // the horizon of Clock: the row reflects every write of the actors below it
 	Horizon causal.Actor // a horizon up to Sealed, below which writes may fold what they keep for each actor
 
+	Flushed causal.Vector // what the first write of a key must cover: see causal.Replica.UnstableFlushes
+
 	Ticket func(key []byte) uint64 // Absences.Ticket of the coordinator; only Watch and Group.Unless need it
 	// Adoptions counts the times that the replica has learned of dots without their keys; it too is only for those.
 	Adoptions uint64
@@ -156,6 +158,9 @@ func finishWrite(c *Call) {
 	flagReplacements(c)
 	c.keepTTLVersion()
 	keepEvictions(c)
+	if c.Flushed != nil && c.Row.Empty() {
+		c.After.Vector = c.After.Vector.Join(c.Flushed)
+	}
 }
 
 // inPlace reports whether an operation has the InPlace property. cmd is its command, or nil if it is not in the table.

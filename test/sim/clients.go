@@ -176,17 +176,26 @@ func (op *operation) shown() string {
 	return fmt.Sprintf("%.60q", op.args)
 }
 
+// mayFlush reports whether the world has flushes, and none is under way.
+func (w *World) mayFlush() bool {
+	return w.cfg.flushes && (w.flushing == nil || w.now > w.flushing.begun+3*w.cfg.timeout)
+}
+
+// newFlush creates a flush of the partition of one of the keys.
+func (w *World) newFlush(keys []string) *operation {
+	w.flushing = w.newOp(wire.OpFlush, "")
+	w.flushing.partition = w.partition(keys[w.rand.below(len(keys))])
+	return w.flushing
+}
+
 // draw makes one to three operations on different keys.
 func (w *World) draw(c *client) []*operation {
 	if w.workload != nil {
 		return w.workload.draw(c)
 	}
 	r := w.rand
-	if w.cfg.flushes && (w.flushing == nil || w.now > w.flushing.begun+3*w.cfg.timeout) && r.percent(12) {
-		op := w.newOp(wire.OpFlush, "")
-		op.partition = w.partition(c.keys[r.below(len(c.keys))])
-		w.flushing = op
-		return []*operation{op}
+	if w.mayFlush() && r.percent(12) {
+		return []*operation{w.newFlush(c.keys)}
 	}
 	if w.pairs != nil && (len(c.keys) == 0 || r.percent(70)) {
 		return w.pairs.draw(c)

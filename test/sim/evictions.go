@@ -38,6 +38,7 @@ func shapeEvictions(c *Config, r *random) bool {
 		c.strict = false
 	}
 	c.focusOnRivals(r)
+	c.flushes = c.keys == 3
 	return !c.force
 }
 
@@ -80,6 +81,8 @@ func (x *evictions) draw(*client) []*operation {
 		if op := w.evictionAt(owners[w.rand.below(len(owners))], key); op != nil {
 			return []*operation{op}
 		}
+	case n < 35 && w.mayFlush():
+		return []*operation{w.newFlush(w.keys)}
 	case n < 50: // a pause, so that evictions are cleared and collected between the writes
 	case n < 52:
 		return []*operation{w.newCommand("del", key)}
@@ -151,7 +154,7 @@ func (o *oracle) noteHeritage(d *disk, r *replica, f *fact, v *causal.Version, b
 		}
 	}
 	for _, g := range o.evictions[f.key] {
-		if r.Clock.Contains(g.dot) || before.Vector.Covers(g.dot) {
+		if r.Clock.Contains(g.dot) || before.Vector.Covers(g.dot) || before.Empty() && isFlushedWithoutGap(r, g.dot) {
 			f.knew.add(g.n)
 		}
 	}
@@ -163,6 +166,9 @@ func (o *oracle) noteHeritage(d *disk, r *replica, f *fact, v *causal.Version, b
 		o.evictions[f.key] = append(o.evictions[f.key], f)
 	}
 }
+
+// isFlushedWithoutGap reports whether flushes have dropped a dot and all earlier ones of its actor.
+func isFlushedWithoutGap(r *replica, d causal.Dot) bool { return r.Flushed.Base(d.Actor) >= d.Seq }
 
 // evicts reports whether the eviction g may drop a fact.
 func evicts(g, f *fact) bool {

@@ -157,6 +157,33 @@ func recreatedAfterOneCollection(t testing.TB) {
 	s.wantOnly(first, first)
 }
 
+// A flush removes an eviction from the owners that get it. The third owner still holds the eviction when the next value
+// of the key arrives, and gets the flush only later.
+func TestAFlushedEvictionSparesLaterWrites(t *testing.T) {
+	s := &split{history: newHistory(t, func(c *Config) {
+		c.strict, c.w, c.r, c.contexts, c.flushes, c.every = false, 2, 2, false, true, 5000
+	})}
+	evictor, writer, other := s.owner(0), s.owner(1), s.owner(2)
+	s.run(evictor, "hset", "old", "1")
+	s.evict(evictor)
+	s.advance(s.now + 50)
+	s.part(evictor, writer, 2000)
+	s.part(evictor, other, 2000)
+	s.advance(s.now + 1000)
+	s.do(writer, wire.OpFlush)
+	s.advance(s.now + 100)
+	s.nodes[writer].disk.sweepFlushed()
+	s.nodes[other].disk.sweepFlushed()
+	written := s.finish(writer, s.newCommand("hset", s.keys[0], "new", "1"))
+	late := s.nodes[evictor].disk.live[0]
+	merged := late.Admit(late.rows[s.keys[0]], s.nodes[writer].disk.live[0].rows[s.keys[0]])
+	if !late.rows[s.keys[0]].HasEviction() || merged.Row.Visible(0) == nil {
+		t.Errorf("%s becomes %s", s.oracle.names(late.rows[s.keys[0]]), s.oracle.names(merged.Row))
+	}
+	s.wait(30_000)
+	s.wantOnly(written.id, written.id)
+}
+
 func TestOwnersAgreeAfterAFlushedEviction(t *testing.T) { flushedEviction(t) }
 
 // One owner drops a write because of an eviction. The others get a flush of that eviction first.

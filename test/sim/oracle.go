@@ -358,7 +358,7 @@ func (o *oracle) flush(d *disk, p ring.Partition, dot causal.Dot, dropped *causa
 // checkDropped checks that a flush drops only versions that it had seen, wherever it arrives.
 func (o *oracle) checkDropped(d *disk, f *fact, dropped *causal.Clock) {
 	for _, x := range o.facts {
-		if dropped.Contains(x.dot) && !f.seen.has(x.n) {
+		if x != f && dropped.Contains(x.dot) && !f.seen.has(x.n) {
 			o.w.fail("flush drops the unseen: %s (%s) on node %d, flush %s of op %d had not seen it",
 				o.name(x.dot), x.value, d.node, o.name(f.dot), f.op.id)
 		}
