@@ -229,10 +229,22 @@ func openRequest(syncs [][]peerSync, from ring.NodeID, msg *wire.Message) *peerS
 	return nil
 }
 
+// takeFlushes stores the new flushes of an answer. They come before its rows: if a row's vector removed a flushed TTL
+// version first, the elements that survive the flush would keep that TTL.
+func (m *Syncer) takeFlushes(rep *causal.Replica, msg *wire.Message) {
+	for i := range msg.Entries {
+		if e := &msg.Entries[i]; e.Dropped != nil && !rep.Clock.Contains(e.Dot) {
+			m.Stats.DotsTaken++
+			m.store.Flush(msg.Partition, e.Dot, e.Dropped)
+		}
+	}
+}
+
 // apply merges the rows, then marks the listed dots that no row contained, which were superseded. left holds the keys
 // whose rows could not be merged. missing reports that some of them are deltas whose predecessors are absent.
 func (m *Syncer) apply(rep *causal.Replica, msg *wire.Message) (left map[string]bool, missing bool) {
 	p := msg.Partition
+	m.takeFlushes(rep, msg)
 	left = map[string]bool{} // the dots of these keys must not be marked
 	rows, early := msg.Rows, []wire.KeyRow(nil)
 	for len(rows) > 0 {
@@ -275,10 +287,6 @@ func (m *Syncer) apply(rep *causal.Replica, msg *wire.Message) (left map[string]
 			continue
 		}
 		m.Stats.DotsTaken++
-		if e.Dropped != nil {
-			m.store.Flush(p, e.Dot, e.Dropped)
-			continue
-		}
 		m.store.Mark(e.In(p), []causal.Dot{e.Dot})
 	}
 	return left, missing

@@ -210,3 +210,10 @@ func flushedEviction(t testing.TB) {
 	}
 	s.holds()
 }
+
+// In this history, one sync brings a flush and a row whose vector covers a TTL version that the flush drops.
+func TestASyncAppliesAFlushBeforeItsRows(t *testing.T) {
+	if failure, _, _ := Run(seedBase("evictions")+1436, nil); failure != nil {
+		t.Error(failure)
+	}
+}
