@@ -100,6 +100,9 @@ func withKindLast(saved []causal.Version, k causal.Kind) []causal.Version {
 		return saved
 	}
 	shown := slices.DeleteFunc(slices.Clone(saved), func(v causal.Version) bool { return v.Kind != k })
+	if len(shown) == 0 {
+		return saved
+	}
 	shown[len(shown)-1].HLC = saved[len(saved)-1].HLC + 1
 	hidden := slices.DeleteFunc(saved, func(v causal.Version) bool { return v.Kind == k })
 	return append(hidden, shown...)
