@@ -173,11 +173,11 @@ func transferValue(c *Conn, x transfer) wire.Result {
 }
 
 func transferLocked(c *Conn, x transfer) wire.Result {
-	var fetch [][]byte
+	purpose := types.ForCopy
 	if x.removeEvent != "" {
-		fetch = append(fetch, types.WithCounts)
+		purpose = types.WithCounts
 	}
-	r := c.execOnKey(types.Fetch, x.from, fetch...)
+	r := c.execOnKey(types.Fetch, x.from, purpose)
 	if r.Status != wire.OK {
 		return r
 	}

@@ -1,6 +1,7 @@
 package types
 
 import (
+	"bytes"
 	"encoding/binary"
 	"slices"
 
@@ -21,16 +22,21 @@ const (
 // ErrContents says that a reply of Fetch is corrupt.
 const ErrContents = "ERR the serialized value of the key cannot be decoded"
 
-// WithCounts is the argument of Fetch for a value that moves. The reply then includes a counter's increments (see
-// FetchedCounts), and elements keep theirs. A copy must have none: see copyKey.
-var WithCounts = []byte("counts")
+// A Fetch that is followed by Place has one of these arguments: see CarriesHeavy.
+var (
+	// WithCounts is for a value that moves. The reply includes a counter's increments (see FetchedCounts), and
+	// elements keep theirs.
+	WithCounts = []byte("counts")
+	// ForCopy is for a value that stays. The reply has no increments: see copyKey.
+	ForCopy = []byte("copy")
+)
 
 func (c *Call) fetch() {
 	values := c.contents()
 	if values == nil {
 		return
 	}
-	moves := len(c.Args) > 0
+	moves := len(c.Args) > 0 && bytes.Equal(c.Args[0], WithCounts)
 	if !moves {
 		values = causal.FoldIncrements(values)
 	}

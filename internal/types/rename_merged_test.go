@@ -31,7 +31,7 @@ func (s *store) rivalValues() (values []string) {
 func (s *store) fetched(key string) string {
 	c := &s.call
 	s.try("exists", key)
-	c.Code = Fetch
+	c.Code, c.Args = Fetch, [][]byte{ForCopy}
 	c.Run()
 	contents, _, _ := Fetched(c.Reply.Value)
 	return string(contents)
