@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/cespare/xxhash/v2"
+
 	"shoal/internal/tally"
 )
 
@@ -20,7 +22,8 @@ import (
 
 // Increment is what one command adds to an element.
 type Increment struct {
-	By tally.Amount
+	Key []byte
+	By  tally.Amount
 	// Folds allows forgetting old cells. It needs feature level 3, because earlier releases would count them again.
 	Folds bool
 }
@@ -33,7 +36,7 @@ func Count(had []byte, last Dot, inc Increment, v Version) []byte {
 	if len(had) >= baseBytes {
 		t, last = tally.DecodeRolling(had[baseBytes:]), baseOf(had)
 	}
-	t.Add(inc.By, uint64(v.Dot.Actor), v.HLC)
+	t.Add(inc.By, cellOwner(v.Dot.Actor, inc.Key), v.HLC)
 	if inc.Folds {
 		t.Fold(v.HLC)
 	} else if t.Overfull() {
@@ -42,6 +45,10 @@ func Count(had []byte, last Dot, inc Increment, v Version) []byte {
 	b := binary.BigEndian.AppendUint64(make([]byte, 0, 64), uint64(last.Actor))
 	return append(binary.BigEndian.AppendUint64(b, last.Seq), t.Encode()...)
 }
+
+// cellOwner returns the ID under which an actor adds to the elements of a key. A concurrent RENAME can leave a record
+// under two keys. If the actor continued its cell in both, a merge of the two would count only one continuation.
+func cellOwner(a Actor, key []byte) uint64 { return uint64(a) ^ xxhash.Sum64(key) }
 
 const baseBytes = 16
 

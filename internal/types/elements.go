@@ -328,7 +328,7 @@ func (e *elements) putLast(name, value []byte) {
 // putSum is put for the result of an increment. It records the amount, so that concurrent increments, such as those on
 // the other side of a network partition, all count. A field keeps its TTL. A command may call it at most once.
 func (e *elements) putSum(name, value []byte, by tally.Amount) {
-	inc := causal.Increment{By: by, Folds: e.call.Rules.Level >= ring.Level3}
+	inc := causal.Increment{Key: e.call.Key, By: by, Folds: e.call.Rules.Level >= ring.Level3}
 	if e.large {
 		had, v := e.big.Elements.MergedAt(name), e.nextVersion()
 		putLarge(e, name, v, had.SumRecord(inc, v, e.call.Now), value)

@@ -88,7 +88,7 @@ func copyKey(s *Space, args [][]byte) Reply {
 	case s.mustWaitFor(args[0]):
 		return replyTooLong
 	}
-	// If both keys continued one record of increments, a later merge of the two would count only one continuation.
+	// A copy starts from plain sums. If the two keys merge later, they are rivals and do not share increments.
 	values := causal.FoldIncrements(s.contents(args[0]))
 	s.On(args[1], func(c *Call) {
 		if replace {

@@ -208,7 +208,9 @@ func TestFoldedSumsOfAllVersionsAreRead(t *testing.T) {
 			if err != nil {
 				s.t.Fatal(err)
 			}
-			a.rows["k"] = row
+			for _, owner := range s.stores { // their own versions have the same dots in today's form
+				owner.rows["k"] = row.Flat()
+			}
 			s.shows(12)
 		}
 	})
