@@ -5,6 +5,7 @@ import (
 
 	"shoal/internal/causal"
 	"shoal/internal/wire"
+	"shoal/ring"
 )
 
 // The rows of a message are stored atomically, and one of them may be a reason to refuse all. So each row is merged and
@@ -63,6 +64,12 @@ func (r *responder) stageMerge(rep *causal.Replica, ref wire.Ref, row, in causal
 	}
 	r.stage(ref, &a)
 	return a
+}
+
+// mayEvictWrongly reports whether the merge of an incoming row must be left to a sync. A replica that is not in sync
+// may come from an old copy of its data directory, with an eviction that the owners have collected since.
+func (r *responder) mayEvictWrongly(p ring.Partition, row, in causal.Row) bool {
+	return !r.inSync(p) && row.EvictsUnseen(in)
 }
 
 // stageVote accepts a row of an actor's conditional write if nothing in the local row is concurrent with it, and

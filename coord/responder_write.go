@@ -39,7 +39,7 @@ func (r *responder) storeCopy(from ring.NodeID, it *wire.Message) {
 			if r.crossing.hasCrossed(from, it.ID) { // no other owner in this site gets it
 				r.crossing.passOn(it, wire.FlagMayDepend)
 			}
-		case it.Has(wire.FlagMayDepend) && rep.Voids(own, *in):
+		case it.Has(wire.FlagMayDepend) && rep.Voids(own, *in), r.mayEvictWrongly(it.Partition, own, *in):
 			result.refusal = wire.FlagRefused
 		case !vote && r.bufferDelta(from, it, own, 0):
 			return

@@ -56,8 +56,7 @@ func (m *Keeper) keep(now int64, msg *wire.Message) bool {
 		m.Stats.Unreadable++
 		return false
 	}
-	// The owners may have cleared and collected this eviction. A later write has then not seen it, and must survive.
-	if have.Evicts(msg.Row) && !have.Vector.CoversAll(msg.Row.Vector) {
+	if have.EvictsUnseen(msg.Row) {
 		return false
 	}
 	row := causal.Merge(have, msg.Row)
