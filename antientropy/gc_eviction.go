@@ -48,7 +48,7 @@ func (m *Collector) hasAllConcurrent(now int64, p ring.Partition, rep *causal.Re
 		return false
 	}
 	all := !slices.ContainsFunc(m.syncer.syncs[p], func(e peerSync) bool {
-		return e.retired && !e.drained && m.syncer.PeerHasRetired(e.peer, p)
+		return e.retired && !e.drained && m.syncer.PeerHasRetired(e.peer, p) && !m.ring.Lost(e.peer)
 	})
 	// Hints may hold the lost writes of an actor that no owner has heard of. That actor has a successor, so one survey
 	// after each new actor ID finds them. The number before that ID stands in for the unknown one.

@@ -104,6 +104,9 @@ func TestAnEvictedStreamTakesItsGroupsAlong(t *testing.T) {
 	}
 }
 
+// A node announces a retired replica, and loses its disk before the coordinator has synced from it.
+func TestAnEvictionDoesNotWaitForALostNode(t *testing.T) { report(t, 20*workloadSeeds+518244, 60) }
+
 func TestAnEvictionWaitsForHints(t *testing.T) { hintBesideEviction(t) }
 
 // A field exists only in a hint, and its actor in no owner's clock. The hint arrives long after the eviction.
