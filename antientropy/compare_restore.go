@@ -37,7 +37,7 @@ func (m *Comparer) restoration(
 	return &restoration{
 		rep: rep, key: r.Key, row: row, in: r.Row, unreadable: err != nil, theirs: theirs, at: x.at,
 		watermark: x.watermark, expired: types.ExpiryTime(m.ring.Imports(), r.Key, now+m.drift-skewMargin),
-		clockOff: m.clockOff, retired: m.isRetired(x.partition),
+		clockOff: m.clockOff, retired: x.of != nil && x.of.retired,
 	}
 }
 
@@ -45,9 +45,10 @@ func (r *restoration) compute() {
 	row, in := r.row.Flat().Unpacked(), r.in.Flat().Unpacked()
 	r.differs = Fingerprint(r.rep, r.key, row, r.at, r.watermark) != Fingerprint(r.rep, r.key, in, r.at, r.watermark)
 	r.counts = r.differs && (!r.retired || lacks(in, row)) // otherwise it was merely written after the replica retired
-	// The owners collect garbage without a retired replica. An eviction that it still has would drop their later
-	// writes, and its row would then delete those at the owners.
-	if r.retired && !r.unreadable {
+	// The local eviction may be one that the owners have collected. If it is not, the other replica takes it and drops
+	// its own versions.
+	if row.EvictsUnseen(in) {
+		r.waits = true
 		return
 	}
 	// The row's vector deletes omitted versions on every replica, so only a node with a correct clock may omit expired

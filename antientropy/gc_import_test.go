@@ -43,8 +43,7 @@ func TestAnImportRestoresAnExpiredVersion(t *testing.T) {
 	x.put("k", causal.Version{Kind: causal.KindString, Expiry: 5})
 	rep, in := x.stores[0].Replica(0), &wire.KeyRow{Key: []byte("k"), Row: x.stores[0].rows["k"]}
 	for imports, versions := range map[ring.DatabaseSet]int{ring.OneDatabase(0): 1, ring.OneDatabase(1): 0} {
-		m := newCompareWorld(t, 1, nil).comparers[0]
-		m.ring = x.collectors[0].ring.AtLevel(ring.Level3).WithImports(0, imports)
+		m := &Comparer{ring: x.collectors[0].ring.AtLevel(ring.Level3).WithImports(0, imports)}
 		m.active = &exchange{}
 		r := m.restoration(100_000, rep, in, causal.Row{}, nil, &rep.Clock)
 		if got := len(unexpired(rep, r.row, r.in, r.expired).Versions); got != versions {
