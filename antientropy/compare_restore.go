@@ -45,9 +45,8 @@ func (r *restoration) compute() {
 	row, in := r.row.Flat().Unpacked(), r.in.Flat().Unpacked()
 	r.differs = Fingerprint(r.rep, r.key, row, r.at, r.watermark) != Fingerprint(r.rep, r.key, in, r.at, r.watermark)
 	r.counts = r.differs && (!r.retired || lacks(in, row)) // otherwise it was merely written after the replica retired
-	// The local eviction may be one that the owners have collected. If it is not, the other replica takes it and drops
-	// its own versions.
-	if row.EvictsUnseen(in) {
+	// The local row may be outdated. If it is not, the other replica merges it, and this one takes the result later.
+	if row.AltersUnseen(in) {
 		r.waits = true
 		return
 	}

@@ -5,7 +5,6 @@ import (
 
 	"shoal/internal/causal"
 	"shoal/internal/wire"
-	"shoal/ring"
 )
 
 // A node with a full disk keeps serving reads but stores nothing: it coordinates no write and accepts no copy. Its
@@ -23,7 +22,8 @@ func (r *reader) merge(p *operation, it *wire.Message) step {
 		return stepWait
 	}
 	rep := r.replicaOf(p.op.Partition)
-	if rep == nil {
+	// A replica that is not in sync may have outdated rows, and no answer would remove them; see View.serves.
+	if rep == nil || !r.inSync(p.op.Partition) && !p.wrote() {
 		return p.yield()
 	}
 	p.noteFlushes(it)
@@ -32,8 +32,6 @@ func (r *reader) merge(p *operation, it *wire.Message) step {
 	switch {
 	case err != nil || own.len() != in.len():
 		return p.finish(status(wire.ClusterDown))
-	case r.mayEvictAnyWrongly(p.op.Partition, own, in):
-		return p.yield()
 	case p.found.overlay != nil || r.store.Full():
 		return r.overlay(rep, p, own, it)
 	}
@@ -54,16 +52,6 @@ func (r *reader) merge(p *operation, it *wire.Message) step {
 		r.Stats.ReadRepairs++
 	}
 	return stepWait
-}
-
-// mayEvictAnyWrongly is responder.mayEvictWrongly for the rows of an answer.
-func (r *reader) mayEvictAnyWrongly(p ring.Partition, own, in rowSet) bool {
-	for i := range own.len() {
-		if r.responder.mayEvictWrongly(p, *own.at(i), *in.at(i)) {
-			return true
-		}
-	}
-	return false
 }
 
 // overlay merges an answer without storing the result, which lasts as long as the operation. rows are those that the

@@ -66,10 +66,10 @@ func (r *responder) stageMerge(rep *causal.Replica, ref wire.Ref, row, in causal
 	return a
 }
 
-// mayEvictWrongly reports whether the merge of an incoming row must be left to a sync. A replica that is not in sync
-// may come from an old copy of its data directory, with an eviction that the owners have collected since.
-func (r *responder) mayEvictWrongly(p ring.Partition, row, in causal.Row) bool {
-	return !r.inSync(p) && row.EvictsUnseen(in)
+// leavesToSync reports whether an incoming row must not be merged now. A replica that is not in sync may come from an
+// old copy of its data directory, and only a sync shows which of its rows are outdated.
+func (r *responder) leavesToSync(p ring.Partition, row, in causal.Row) bool {
+	return !r.inSync(p) && row.AltersUnseen(in)
 }
 
 // stageVote accepts a row of an actor's conditional write if nothing in the local row is concurrent with it, and

@@ -33,13 +33,15 @@ func (r *responder) storeCopy(from ring.NodeID, it *wire.Message) {
 	for i := 0; i < rows.len() && result.refusal == 0; i++ {
 		ref, in := rows.ref(it.Ref(), i), rows.at(i)
 		switch own, err := r.store.Look(ref); {
-		case err != nil:
-			r.Stats.Unreadable++
+		case err != nil || r.leavesToSync(it.Partition, own, *in):
+			if err != nil {
+				r.Stats.Unreadable++
+			}
 			result.refusal = wire.FlagRefused
 			if r.crossing.hasCrossed(from, it.ID) { // no other owner in this site gets it
 				r.crossing.passOn(it, wire.FlagMayDepend)
 			}
-		case it.Has(wire.FlagMayDepend) && rep.Voids(own, *in), r.mayEvictWrongly(it.Partition, own, *in):
+		case it.Has(wire.FlagMayDepend) && rep.Voids(own, *in):
 			result.refusal = wire.FlagRefused
 		case !vote && r.bufferDelta(from, it, own, 0):
 			return

@@ -56,7 +56,7 @@ func (m *Keeper) keep(now int64, msg *wire.Message) bool {
 		m.Stats.Unreadable++
 		return false
 	}
-	if have.EvictsUnseen(msg.Row) {
+	if have.AltersUnseen(msg.Row) { // the hint may be outdated
 		return false
 	}
 	row := causal.Merge(have, msg.Row)

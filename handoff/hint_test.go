@@ -449,3 +449,25 @@ func TestALateAnswerEndsWithItsConnection(t *testing.T) {
 		t.Fatal("the hint was deleted on the word of an earlier connection")
 	}
 }
+
+// The owners may have deleted the key and collected the hint's TTL version. It must not reach them through the deadline
+// of a later element.
+func TestAHintGivesNoTTLToAWriteThatHasNotSeenIt(t *testing.T) {
+	x := newWorld(t, nil)
+	ttl := causal.Version{Dot: causal.Dot{Actor: 1, Seq: 1}, HLC: 1}
+	ttl.AsTTL(1<<42, causal.ReachOpen)
+	old := causal.Row{}.Add(ttl)
+	field := causal.Version{
+		Dot: causal.Dot{Actor: 2, Seq: 1}, Kind: causal.KindHash, HLC: 2,
+		Payload: causal.ElementPayload([]byte("f"), []byte("1")),
+	}
+	if !x.hint(d, hintItem("k", old)) {
+		t.Fatal("the TTL version is refused")
+	}
+	if x.hint(d, hintItem("k", causal.Row{}.Add(field))) {
+		t.Errorf("the hint is now %+v", x.stores[d].hints["k"])
+	}
+	if !x.hint(d, hintItem("k", old.Add(field))) {
+		t.Error("a write that has seen the TTL version is refused")
+	}
+}

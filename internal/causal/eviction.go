@@ -60,13 +60,6 @@ func (c Row) Evicts(other Row) bool {
 	return own > 0 && own > generationIn(other, c)
 }
 
-// EvictsUnseen reports whether a merge with c drops a row that has writes which c has not seen. A copy of the row that
-// garbage collection did not wait for must not be merged then: the owners may have cleared and collected its eviction
-// before those writes.
-func (c Row) EvictsUnseen(other Row) bool {
-	return c.Evicts(other) && !c.Vector.CoversAll(other.Vector)
-}
-
 // UnstableFlushes returns the vector that a new row must cover, or nil if there is none.
 //
 // A flush removes evictions too, and their rows. An owner that lacks the flush would take the key's next write for one
