@@ -212,6 +212,10 @@ func TestFoldedSumsOfAllVersionsAreRead(t *testing.T) {
 				owner.rows["k"] = row.Flat()
 			}
 			s.shows(12)
+			s.play("a write") // so that today's form meets the stored one
+			s.send(0, 1)
+			s.send(1, 0)
+			s.shows(13)
 		}
 	})
 }
