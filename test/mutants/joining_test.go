@@ -21,4 +21,9 @@ var joiningMutants = []mutant{
 		"\t\tfetchCatalog(n.tasks.Ctx, n.catalog, peers, m, n.book.others(m))\n", "",
 		"./test/cluster/membership", "TestAnEmptyNodeHasTheLibrariesBeforeItServes",
 	},
+	{
+		"a node leaves before it has handed over its replicas", "handoff/move.go",
+		"x.State == ring.Leaving && len(m.leaver.RetiredReplicas()) == 0 &&", "x.State == ring.Leaving &&",
+		"./test/sim", "TestSeeds -moving=100 -seeds=200",
+	},
 }

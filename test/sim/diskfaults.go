@@ -47,7 +47,7 @@ func (w *World) loseDisk(n *node) bool {
 func (w *World) renewIdentity(n *node) {
 	n.id = ring.NodeID(w.rand.uint64() | 1)
 	n.member.ID = n.id
-	n.disk, n.backup, n.delivered = w.newDisk(n.index), nil, nil
+	n.disk, n.backup, n.delivered, n.drained = w.newDisk(n.index), nil, nil, nil
 	n.disk.replaces = true
 }
 
@@ -118,6 +118,12 @@ func (w *World) restore(n *node) bool {
 	w.stats.restored++
 	n.delivered = maps.Clone(left.hints())
 	maps.DeleteFunc(n.delivered, func(key string, _ causal.Row) bool { return !n.disk.live.hints()[key].Empty() })
+	n.drained = map[int]causal.Clock{}
+	for p, r := range left[:w.cfg.q] {
+		if r != nil && n.disk.live[p] == nil {
+			n.drained[p] = r.Clock.Clone()
+		}
+	}
 	w.trace("RESTORED backup of node %d", n.index)
 	w.stop(n, left)
 	n.lostTail = true

@@ -211,7 +211,7 @@ func (w *World) exitRemoved(n *node) {
 func (w *World) endFormerMember(n *node) {
 	w.trace("OUT node %d", n.index)
 	for p, r := range n.disk.live[:w.cfg.q] {
-		if r != nil {
+		if old, restored := n.drained[p]; r != nil && !(restored && old.Covers(&r.Clock)) {
 			w.fail("gone with data: node %d is no member any more and holds a replica of partition %d", n.index, p)
 		}
 	}

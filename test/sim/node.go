@@ -54,6 +54,7 @@ type node struct {
 	emptyBuffer coord.CausalBuffer      // as it is after a boot, for a planted bug
 	backup      state                   // an earlier copy of the synced state; nil: none
 	delivered   map[string]causal.Row   // by key: delivered hints that a backup has restored
+	drained     map[int]causal.Clock    // by partition: the clocks of deleted replicas that a backup has restored
 	job         func()                  // that has begun; nil: none
 	beforeJob   map[string]causal.Row   // by key, for a planted bug: see staleRow
 	inJob       bool                    // a job is beginning or finishing, for that bug
