@@ -1,9 +1,14 @@
 package membership
 
 import (
+	"errors"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/redis/go-redis/v9"
 
 	"shoal/internal/node"
 	. "shoal/test/cluster"
@@ -53,5 +58,42 @@ func TestANodeIsReadyAgainWhenItsLeaveIsCancelled(t *testing.T) {
 		Want(t, n3.Client(), "OK", "RING", "LEAVE", "n3")
 		Want(t, n3.Client(), "OK", "RING", "WEIGHT", "n3", 1)
 		n3.AwaitReadyz(10 * time.Second)
+	})
+}
+
+// The other nodes disconnect a node as soon as they know that it has left. A pop that it had forwarded would lose its
+// reply, and so its job.
+func TestALeavingNodeFinishesItsClientsCommands(t *testing.T) {
+	MergingAndStrong(t, func(t *testing.T, w *World, strong bool) {
+		n1, n2, n3 := w.Three()
+		if strong {
+			w.MakeStrong(1, n1, n2, n3)
+		}
+		w.Net.SetLatency(func(_, _ string) time.Duration { return 5 * time.Millisecond })
+		var taken atomic.Int64
+		var workers sync.WaitGroup
+		for range 4 {
+			c := n3.Client(Database(1), NoRetries)
+			workers.Go(func() {
+				var err error
+				for err == nil || errors.Is(err, redis.Nil) {
+					if err = c.BRPop(Background, time.Second, "jobs").Err(); err == nil {
+						taken.Add(1)
+					}
+				}
+				if strings.HasPrefix(err.Error(), "UNCERTAIN") {
+					t.Errorf("a worker gets %v", err)
+				}
+			})
+		}
+		Want(t, n1.Client(), "OK", "RING", "LEAVE", "n3")
+		producer, pushed := n1.Client(Database(1)), int64(0)
+		for len(n3.Life.Node.Failed()) == 0 {
+			Do(t, producer, "LPUSH", "jobs", pushed, pushed+1)
+			pushed += 2
+		}
+		n3.EndsWith(node.ErrLeft)
+		workers.Wait()
+		Want(t, producer, pushed-taken.Load(), "LLEN", "jobs")
 	})
 }
