@@ -79,6 +79,7 @@ type peerSync struct {
 	sentAt     int64 // when the request was first sent
 	synced     bool  // a sync has completed under the replica's current actor ID
 	peerInSync bool  // and the peer's replica was in sync at the time
+	cannotVote bool  // it was not in sync at the latest one
 	idle       uint  // syncs since the last one that brought data, at most maxIdleShift
 	// drained means that everything the peer has is here, whether or not it serves its replica position, or that it
 	// reported having no replica.
@@ -185,6 +186,16 @@ func (m *Syncer) Current(p ring.Partition) bool {
 	}
 	m.isCurrent[p] = true
 	return true
+}
+
+// PeerCannotVote reports whether a connected owner in this site was not in sync when this node last synced from it.
+func (m *Syncer) PeerCannotVote(p ring.Partition) bool {
+	for i := 0; int(p) < len(m.syncs) && i < len(m.syncs[p]); i++ {
+		if e := &m.syncs[p][i]; e.cannotVote && !e.retired && !e.far && m.up[e.peer] {
+			return true
+		}
+	}
+	return false
 }
 
 // InSyncCount returns how many of this node's replicas are in sync, and their total number.

@@ -173,7 +173,7 @@ func (m *Syncer) completed(e *peerSync, rep *causal.Replica, flags wire.Flags) {
 	e.remote.clock, e.remote.overdue, e.remote.completeAt = nil, false, e.sentAt
 	m.Succession.ruleOut(e.partition, e.peer)
 	if flags&wire.FlagLearner == 0 { // otherwise another node still serves the peer's replica position
-		e.synced = true
+		e.synced, e.cannotVote = true, flags&wire.FlagInSync == 0
 		if m.tooEarly(e) {
 			e.due = min(e.due, m.booted+m.cfg.Deadline)
 		} else if flags&wire.FlagInSync != 0 {

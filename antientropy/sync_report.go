@@ -161,7 +161,7 @@ func (m *Syncer) syncWith(p ring.Partition, peer ring.NodeID) *peerSync {
 // needless reports whether a sync that is due can be left out, because it would change nothing.
 func (m *Syncer) needless(e *peerSync) bool {
 	if !e.inStep || e.wanted || e.id != 0 || e.more || e.wantRows || e.lostRows || e.retired || e.noReplica ||
-		e.remote.clock != nil {
+		e.cannotVote || e.remote.clock != nil {
 		return false
 	}
 	p := e.partition

@@ -54,7 +54,7 @@ func (d *decider) voteAgain(p *operation) step {
 	if p.group == nil { // evaluating it again accounts for its other dots
 		overwritten = rows.one.Find(a.dot) == nil
 	}
-	if overwritten || !d.view.canVote(p.op.Partition, p.owners) || !d.sites.decides(p.op, &p.origin, p.group) {
+	if overwritten || !d.canVote(p) || !d.sites.decides(p.op, &p.origin, p.group) {
 		return p.finish(status(wire.Uncertain))
 	}
 	if p.group == nil && !a.mixed {

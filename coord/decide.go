@@ -89,7 +89,7 @@ func (d *decider) write(p *operation) step {
 		if next := d.remote.withoutVote(p, !c.Removes()); next != stepDecide {
 			return next
 		}
-	case c.Conditional && d.view.canVote(p.op.Partition, p.owners):
+	case c.Conditional && d.canVote(p):
 		return d.propose(p, c)
 	case c.Conditional && (d.cfg.Strict || !c.Removes()):
 		return p.finish(d.view.unavailable(p.op, p.owners))
@@ -100,6 +100,11 @@ func (d *decider) write(p *operation) step {
 		return stepAnswered
 	}
 	return p.replicate(res, rows)
+}
+
+// canVote is View.canVote after the operation's read round, if it had one.
+func (d *decider) canVote(p *operation) bool {
+	return d.view.canVote(p.op.Partition, p.owners, p.read.notInSync())
 }
 
 // confirm returns a result once R owners hold the rows it is based on. Otherwise a later read could miss the value if

@@ -96,7 +96,7 @@ func (e *Evaluator) groupRows(p *operation, all bool) (_ rowSet, err error) {
 // startGroup chooses the first step of a group. A lease shows what the barrier would.
 func (d *decider) startGroup(p *operation) step {
 	part := p.op.Partition
-	if !d.view.mayBeStale(part, p.owners) && d.leases.use(part) {
+	if !d.view.mayBeStale(part, p.owners) && !d.view.doubtsVoters(part) && d.leases.use(part) {
 		d.Stats.LeaseReads++
 		p.group.current = true
 		return stepDecide
@@ -136,7 +136,7 @@ func (d *decider) decideGroup(p *operation) step {
 		return stepHeld
 	}
 	if p.op.Code.Write() {
-		canVote := d.view.canVote(p.op.Partition, p.owners)
+		canVote := d.canVote(p)
 		if (s.Conditional || s.Compares) && !d.sites.decides(p.op, &p.origin, g) {
 			canVote = false
 			if next := d.remote.withoutVote(p, s.Compares || s.NeedsMajority()); next != stepDecide {

@@ -72,6 +72,8 @@ type Config struct {
 	NoChecks   bool                  // act like a release in which every read asks for its row; see checker
 	// IsFar, if set, reports whether an actor ID is known to be that of a replica in another site.
 	IsFar func(p ring.Partition, a causal.Actor) bool
+	// PeerCannotVote, if set, reports whether a connected owner's replica was recently not in sync.
+	PeerCannotVote func(p ring.Partition) bool
 	// Congested, if set, reports whether so much waits to be sent to a peer in another site that copies are left out.
 	Congested func(peer ring.NodeID) bool
 	// OfferBytes bounds the rows of a home command that are sent unasked; see follower.offer and confirmer.sendRows.

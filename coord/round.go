@@ -107,6 +107,9 @@ func (r *readRound) answer(at int, inSync bool) {
 func (r *readRound) untried(at int) bool { return !(r.asked | r.answered | r.refused).has(at) }
 func (r *readRound) reached() bool       { return r.inSync.count() >= r.need }
 
+// notInSync returns the owners that have answered, but count toward no quorum.
+func (r *readRound) notInSync() ownerSet { return r.answered &^ r.inSync }
+
 // missing is how many more owners must be asked, assuming that all open requests succeed.
 func (r *readRound) missing() int { return r.need - r.inSync.count() - r.asked.count() }
 

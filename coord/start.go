@@ -57,11 +57,11 @@ func (m *Machine) startWrite(op *wire.Op, o origin, owners []ring.NodeID) {
 	}
 	c := m.Eval.run(m.wall(), op, row)
 	// A mixed write could not be evaluated again after a lost vote.
-	if replicated && c.Mixed || c.Conditional && !m.sites.decides(op, &o, nil) {
+	if replicated && c.Mixed || c.Conditional && (!m.sites.decides(op, &o, nil) || m.View.doubtsVoters(op.Partition)) {
 		m.readFirst(op, o, row, c)
 		return
 	}
-	vote := replicated && c.Conditional && m.View.canVote(op.Partition, owners)
+	vote := replicated && c.Conditional && m.View.canVote(op.Partition, owners, 0)
 	if replicated && c.ReadsState && !vote { // a vote reveals what a quorum read would
 		if !m.Leases.use(op.Partition) || len(c.Dots) == 0 && !m.Leases.replicated(op.Partition, op.Key, &row) {
 			m.readFirst(op, o, row, c)

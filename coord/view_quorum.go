@@ -23,13 +23,22 @@ func (v *View) voteQuorum(owners []ring.NodeID) int {
 	return max(quorum(v.cfg.R, owners), quorum(v.cfg.W, owners), len(owners)/2+1)
 }
 
-// canVote reports whether enough owners can be expected to vote.
-func (v *View) canVote(p ring.Partition, owners []ring.NodeID) bool {
-	n := v.writable(p, owners)
-	if !v.inSync(p) {
-		n-- // see responder.vote
+// canVote reports whether enough owners can be expected to vote. Those that are not in sync cannot (see
+// responder.vote); notInSync holds the peers that have just said so.
+func (v *View) canVote(p ring.Partition, owners []ring.NodeID, notInSync ownerSet) bool {
+	n := 0
+	for i, o := range owners {
+		if v.live(o, p) && v.hasSpace(o) && !notInSync.has(i) && (o != v.cfg.Self || v.inSync(p)) {
+			n++
+		}
 	}
 	return n >= v.voteQuorum(owners)
+}
+
+// doubtsVoters reports whether only a read round can show that enough owners will vote. A write that is stored and then
+// finds too few of them ends as uncertain, although it has taken effect.
+func (v *View) doubtsVoters(p ring.Partition) bool {
+	return v.cfg.PeerCannotVote != nil && v.cfg.PeerCannotVote(p)
 }
 
 // fallbacksOf is a partition's fallbacks, in order.

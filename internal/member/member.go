@@ -219,7 +219,7 @@ func (m *Member) ListParts() {
 
 // NewCoordinator creates the coordinator. For inSync, see coord.New.
 func (m *Member) NewCoordinator(cfg coord.Config, inSync func(ring.Partition) bool) {
-	cfg.Others, cfg.IsFar = m.Syncer, m.Syncer.IsFar
+	cfg.Others, cfg.IsFar, cfg.PeerCannotVote = m.Syncer, m.Syncer.IsFar, m.Syncer.PeerCannotVote
 	if cfg.Entries != nil {
 		cfg.Entries = notifyingEntries{cfg.Entries, m.store}
 	}

@@ -139,7 +139,7 @@ backup:
   podAnnotations: {}
   # For: kubectl create job --from=cronjob/shoal-restore JOB. The job gets the --s3- flags of extraArgs above.
   restore:
-    # The backup, as the job shoal-backup-list names it. Default: the newest complete one.
+    # The backup, as the job shoal-backup-list names it. Default: the newest finished one, even if it is partial.
     name: ""
     # More flags of `shoal restore`, such as --replace or --match=cart:*.
     extraArgs: []
