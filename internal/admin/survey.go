@@ -259,8 +259,24 @@ func (s *survey) reasons() []string {
 		lines = append(lines, fmt.Sprintf("%s cannot leave while it does not answer: start it or, if its machine is "+
 			"off for good, run shoal ring forget %[1]s --switched-off", x.Name))
 	}
+	for _, x := range s.silentAwaited() {
+		lines = append(lines, fmt.Sprintf("replicas that are not in sync may wait for %s, and a key without one in "+
+			"sync is unavailable: start it or, if its machine is off for good, run shoal ring forget %[1]s "+
+			"--switched-off", x.Name))
+	}
 	slices.Sort(lines)
 	return lines
+}
+
+// silentAwaited returns the members that do not answer, while another in their site has replicas that are not in sync.
+// After a power failure or a restore, those need every other owner.
+func (s *survey) silentAwaited() []ring.Member {
+	return slices.DeleteFunc(byName(s.ring.Members), func(x ring.Member) bool {
+		waits := func(other ring.Member) bool { // a node that is merely not ready reports one such replica
+			return s.answers(other.ID) && s.of[other.ID].Lacking > 1 && s.ring.Near(other.ID, x.ID)
+		}
+		return x.State != ring.Staying || s.answers(x.ID) || !slices.ContainsFunc(s.ring.Members, waits)
+	})
 }
 
 // nameOf is a member's name, or its ID if the ring map does not list it.

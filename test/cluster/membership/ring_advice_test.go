@@ -159,3 +159,23 @@ func TestTheProgressCountsStrongDatabasesWithoutAMajority(t *testing.T) {
 		WantText(t, nodes[0].Client(), "databases_without_majority:16", "RING", "PROGRESS")
 	})
 }
+
+// The two that return may have lost writes that only the third still has, so they serve nothing without the operator.
+func TestTheAdviceAfterAPowerFailureWorks(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		n1, n2, n3 := w.Three()
+		n1.FillKeys(20)
+		time.Sleep(3 * time.Second)
+		PowerCut(0, n1, n2, n3)
+		n1.Up()
+		n2.Up()
+		time.Sleep(10 * time.Second)
+		c := n1.Client(NoRetries)
+		WantError(t, c, "NOREPLICAS", "SET", "k1", "new")
+		WantText(t, c, "run shoal ring forget n3 --switched-off", "RING", "STATUS")
+		Want(t, c, "OK", "RING", "FORGET", "n3", "SWITCHED-OFF")
+		w.AwaitSettled(n1)
+		Want(t, c, "OK", "SET", "k1", "new")
+		Want(t, c, 20, "DBSIZE")
+	})
+}
