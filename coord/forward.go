@@ -39,13 +39,20 @@ func (f *forwarder) start(p *operation) step {
 	return stepWait
 }
 
-// flagsOf returns the flags of a request that is not handed over; see answerWithRow.
+// flagsOf returns the flags of a request that is not handed over; see answerWithRow. An owner that is to give up its
+// position does not offer to store the second copy: it may have retired when the row arrives.
 func (f *forwarder) flagsOf(op *wire.Op) wire.Flags {
 	if op.Code.Write() && op.Code.Keyed() && f.canServe(op) && !f.view.skewed[f.cfg.Self] &&
-		f.cfg.HasRoomFor(op.Size()) {
+		f.cfg.HasRoomFor(op.Size()) && f.keepsPosition(op.Partition) {
 		return wire.FlagShared
 	}
 	return 0
+}
+
+// keepsPosition reports whether no planned move takes a partition away from this owner.
+func (f *forwarder) keepsPosition(p ring.Partition) bool {
+	next := f.ring.NextOf(p)
+	return next == nil || slices.Contains(next, f.cfg.Self)
 }
 
 // canServe reports whether this node is an in-sync owner, with free space if the operation writes.

@@ -128,3 +128,22 @@ func TestAPatchMayAnswerAForwarderThatIsNoLongerAnOwner(t *testing.T) {
 	x.wait(3000)
 	x.ends(id, wire.Uncertain)
 }
+
+// A retired replica takes no delta, so the coordinator must not count on the owner that is about to become one.
+func TestAPopSucceedsWhileItsForwarderGivesUpItsPosition(t *testing.T) {
+	x := filled(t, "rpush")
+	planned := *x.machines[b].ring
+	planned.Epoch++
+	planned.Next = [][]ring.NodeID{{x.ids[a], x.ids[c]}}
+	x.machines[b].Install(x.now, &planned)
+	x.held[[2]int{b, a}] = true
+	id := x.begin(b, op("rpop"))
+
+	moved := planned
+	moved.Epoch++
+	moved.Owners, moved.Next = planned.Next, nil
+	x.machines[b].Install(x.now, &moved)
+	clear(x.held)
+	x.wait(3000)
+	x.ends(id, wire.OK)
+}

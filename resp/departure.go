@@ -3,7 +3,6 @@ package resp
 import (
 	"fmt"
 	"slices"
-	"sync"
 	"sync/atomic"
 
 	"shoal/ring"
@@ -17,8 +16,6 @@ type departure struct {
 	led      []bool                 // by partition: this node has been its preferred coordinator
 	leaving  atomic.Pointer[[]bool] // led when the node began to leave; nil if it is not leaving
 	draining atomic.Bool
-
-	dismissal sync.Once
 }
 
 // routing is the evidence, since the node began to leave, that a client routes commands by slot.
@@ -57,17 +54,6 @@ func (s *Server) Follow(m *ring.Map, draining bool) {
 		d.leaving.Store(new(slices.Clone(d.led)))
 	} else if self.State != ring.Leaving {
 		d.leaving.Store(nil)
-	}
-}
-
-// Dismiss begins to end the connections as Close does, without blocking. It reports whether all have ended.
-func (s *Server) Dismiss() (gone bool) {
-	s.departure.dismissal.Do(func() { go s.beginDrain() })
-	select {
-	case <-s.clients.empty:
-		return true
-	default:
-		return false
 	}
 }
 

@@ -216,9 +216,6 @@ func (t *attempt) backoff() int64 {
 
 // won announces a value that a majority has accepted. A member that misses the announcement learns the map as it would
 // any newer map.
-//
-// A leaving node does not announce its own removal here. The others would disconnect it at once, and its clients'
-// commands would lose their replies. It sends them the map when those commands have ended.
 func (a *Agreement) won() {
 	next, err := a.current.decodeNext(a.attempt.value)
 	if invariant.Enabled {
@@ -229,10 +226,8 @@ func (a *Agreement) won() {
 		return
 	}
 	msg := AgreeMsg{Kind: AgreeDecided, Epoch: next.Epoch, Value: a.attempt.value}
-	self, _ := a.current.Member(a.self)
-	leaves := self.State == Leaving && !next.Knows(a.self)
 	for _, m := range a.current.Members {
-		if m.ID != a.self && !leaves {
+		if m.ID != a.self {
 			a.send(m.ID, msg)
 		}
 	}

@@ -60,8 +60,6 @@ type Clients interface {
 	SetDiskShort(short bool)
 	// Follow is given the ring map, which may be nil, and whether the node is about to leave.
 	Follow(m *ring.Map, draining bool)
-	// Dismiss lets each connection end after its running commands, and reports whether all have ended.
-	Dismiss() (gone bool)
 
 	// Tracks reports whether any client caches keys. Changed and ChangedAll invalidate them.
 	Tracks() bool

@@ -69,7 +69,6 @@ type service struct {
 	closed  bool   // no more ticks will end
 	// leftKnownBy holds the members that know that this node has left the cluster; nil until it has.
 	leftKnownBy   map[ring.NodeID]bool
-	servesUntil   int64 // how long a node that has left waits for its clients' commands
 	homeReachedAt int64 // see followTakeover
 	// takeover mirrors coord.Machine.Takeover. Unlike the other fields, it may be read without the lock.
 	takeover atomic.Pointer[string]

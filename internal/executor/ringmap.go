@@ -57,8 +57,7 @@ func (x *Executor) onRemoved(m *ring.Map) {
 		x.tasks.Fail(member.RemovalError(m, self))
 		return
 	}
-	x.service.leftKnownBy = map[ring.NodeID]bool{}
-	x.service.servesUntil = x.clock.Now() + handoverTimeouts*x.opts.Timeout.Milliseconds()
+	x.service.refusal, x.service.leftKnownBy = "this node has left the cluster", map[ring.NodeID]bool{}
 	x.nodeLog.Info("the ring map no longer lists this node", "epoch", m.Epoch)
 }
 
@@ -69,7 +68,6 @@ var ErrLeft = errors.New("the node has left the cluster: the other nodes have it
 // proposeMove proposes a higher feature level, new Raft groups or the next step of moving partitions, if the member has
 // one of them, and stops a node that has left.
 func (x *Executor) proposeMove(now int64) {
-	x.dismissClients(now)
 	if x.span.IsFirst() {
 		x.followLeaving(now)
 	} else {
@@ -94,20 +92,10 @@ func (x *Executor) hasHints() bool {
 	return hints > 0
 }
 
-// dismissClients ends the service of a node that has left, once its clients' running commands have had their replies.
-func (x *Executor) dismissClients(now int64) {
-	s := &x.service
-	if s.leftKnownBy != nil && s.refusal == "" && (x.clients.Dismiss() || now >= s.servesUntil) {
-		s.refusal = "this node has left the cluster"
-	}
-}
-
-// followLeaving tells the other members that this node has left, once it serves no clients, and then stops it.
 func (x *Executor) followLeaving(now int64) {
 	knownBy := x.service.leftKnownBy
-	knows := func(id ring.NodeID) bool { return knownBy[id] }
 	x.clients.Follow(x.member.SiteMap(), x.member.Moves.Draining())
-	if knownBy != nil && x.service.refusal != "" && x.member.MayExit(now, knows) {
+	if knownBy != nil && x.member.MayExit(now, func(id ring.NodeID) bool { return knownBy[id] }) {
 		x.tasks.Fail(ErrLeft)
 	}
 }
