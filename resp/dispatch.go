@@ -300,6 +300,9 @@ func (s *Server) resolve(c *Conn, args [][]byte) (*Command, string) {
 			return cmd, moved
 		}
 	}
+	if s.dismisses(c, cmd) {
+		return cmd, errDismissed
+	}
 	if c.importer.id != 0 {
 		if text := refuseEndedImport(c, cmd, args); text != "" {
 			return cmd, text

@@ -160,6 +160,7 @@ type Server struct {
 	monitors     monitors
 	pause        pauseGate
 	departure    departure
+	dismissal    atomic.Pointer[dismissal] // nil: clients are served
 	sites        siteCache
 	topologies   [2]atomic.Pointer[topology] // cached, for clients without TLS and with it
 	changed      changed

@@ -60,6 +60,8 @@ type Clients interface {
 	SetDiskShort(short bool)
 	// Follow is given the ring map, which may be nil, and whether the node is about to leave.
 	Follow(m *ring.Map, draining bool)
+	// Dismiss says whether clients must be turned away, and reports whether they are and their commands have ended.
+	Dismiss(closing bool) (idle bool)
 
 	// Tracks reports whether any client caches keys. Changed and ChangedAll invalidate them.
 	Tracks() bool

@@ -95,6 +95,8 @@ func (x *Executor) hasHints() bool {
 func (x *Executor) followLeaving(now int64) {
 	knownBy := x.service.leftKnownBy
 	x.clients.Follow(x.member.SiteMap(), x.member.Moves.Draining())
+	idle := x.clients.Dismiss(x.member.Moves.Closing())
+	x.member.Moves.SetServing(!idle)
 	if knownBy != nil && x.member.MayExit(now, func(id ring.NodeID) bool { return knownBy[id] }) {
 		x.tasks.Fail(ErrLeft)
 	}

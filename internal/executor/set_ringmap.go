@@ -102,6 +102,13 @@ func (s *Set) HasLeft() (left bool) {
 	return left
 }
 
+// Closing is member.Moves.Closing.
+func (s *Set) Closing() (closing bool) {
+	x := s.first()
+	x.locked(func() { closing = x.member.Moves.Closing() })
+	return closing
+}
+
 // ConfirmLeft records that a member knows that this node has left. It requires HasLeft.
 func (s *Set) ConfirmLeft(id ring.NodeID) {
 	x := s.first()

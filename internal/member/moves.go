@@ -1,6 +1,8 @@
 package member
 
 import (
+	"cmp"
+
 	"shoal/handoff"
 	"shoal/internal/wire"
 	"shoal/ring"
@@ -11,6 +13,7 @@ type MovesConfig struct {
 	Every    int64 // minimum interval between proposals; jitter adds up to as much again
 	Drain    int64 // how long an empty member stays, so that clients notice; doubled while operations run
 	Notice   int64 // how long a member stays at least once it is leaving, so that load balancers notice
+	Dismiss  int64 // how long it then waits at most for its clients' running commands
 	Announce int64 // interval at which a removed member resends the new map to the remaining ones
 }
 
@@ -24,6 +27,8 @@ type Moves struct {
 	empty    int64     // since when the member has held no data; 0: it holds some
 	leaving  int64     // since when it has been leaving, or has run if that is shorter; 0: it is not
 	drained  bool      // it has been empty at some time while leaving
+	closing  int64     // since when it has taken no new commands; 0: it takes them
+	serving  bool      // see SetServing
 	removal  *ring.Map // the newest map that does not list the member
 	sentAt   int64     // when that map was last sent to the remaining members
 }
@@ -66,6 +71,10 @@ func (x *Moves) next(now int64, p planner, c moveConditions, busy func() bool) (
 		if now < x.leaving+cfg.Notice || now < x.empty+cfg.Drain || c.operations && now < x.empty+2*cfg.Drain {
 			return nil, ""
 		}
+		x.closing = cmp.Or(x.closing, now)
+		if x.serving && now < x.closing+cfg.Dismiss {
+			return nil, ""
+		}
 	}
 	x.proposed = now
 	p.PauseUntil(now + cfg.Every + int64(x.random()%uint64(cfg.Every)))
@@ -75,7 +84,7 @@ func (x *Moves) next(now int64, p planner, c moveConditions, busy func() bool) (
 // install notes the member's state in a new map.
 func (x *Moves) install(now int64, state ring.MemberState) {
 	if state != ring.Leaving {
-		x.leaving, x.drained = 0, false
+		x.leaving, x.drained, x.closing = 0, false, 0
 	} else if x.leaving == 0 {
 		x.leaving = now
 	}
@@ -86,6 +95,14 @@ func (x *Moves) Removal() *ring.Map { return x.removal }
 
 // Draining reports whether the member is empty and about to leave, or has left.
 func (x *Moves) Draining() bool { return x.drained || x.removal != nil }
+
+// Closing reports whether the member must take no new commands, because it is about to propose its removal. From then
+// on any other proposer may complete that, and the members disconnect it at once. A command that it had forwarded would
+// lose its reply.
+func (x *Moves) Closing() bool { return x.closing != 0 }
+
+// SetServing records whether clients' commands may be running. The proposal of the removal waits until none is.
+func (x *Moves) SetServing(serving bool) { x.serving = serving }
 
 // onRemoved records a map that does not list the member, and reports whether it is the first.
 func (x *Moves) onRemoved(r *ring.Map) (first bool) {

@@ -59,6 +59,7 @@ const (
 	leaveRows      = 512
 	drainFor       = 3000 // a leaving node without data stays this long, or twice that while it has operations
 	leaveNotice    = 6000 // and it stays this long after it has turned unready: two probes of the chart, and a margin
+	dismissFor     = 3000 // and then it waits at most this long for its clients' running commands
 	announceLeave  = 500  // between two messages of a leaving node to those that stay
 	awayAfter      = 5000 // long enough that a node which has just joined or is restarting is not away
 	diskSpaceAfter = 3000 // a full disk must have had free space for this long before it takes writes
@@ -108,9 +109,11 @@ func memberConfig(e env, span ring.Span, incarnation causal.Actor, nameOf func(r
 			Timeout: strongTimeouts * timeout, Copy: e.copied.forStrong(), Notify: strongLogger(e.log, nameOf),
 			StableLeader: o.Sentinel.Port != 0,
 		},
-		Frames:     member.FramesConfig{Bytes: frameBytes, Headroom: tcp.HeaderSize, Postpone: o.Postpone > 0},
-		Leave:      handoff.LeaveConfig{Every: leaveEvery, Grace: timeout, TickRows: leaveRows},
-		Moves:      member.MovesConfig{Every: moveEvery, Drain: drainFor, Notice: leaveNotice, Announce: announceLeave},
+		Frames: member.FramesConfig{Bytes: frameBytes, Headroom: tcp.HeaderSize, Postpone: o.Postpone > 0},
+		Leave:  handoff.LeaveConfig{Every: leaveEvery, Grace: timeout, TickRows: leaveRows},
+		Moves: member.MovesConfig{
+			Every: moveEvery, Drain: drainFor, Notice: leaveNotice, Dismiss: dismissFor, Announce: announceLeave,
+		},
 		SpaceAfter: diskSpaceAfter, AwayAfter: awayAfter, Random: e.world.Random,
 		Malformed: func(from ring.NodeID, err error) {
 			e.log.Error("a peer sent a malformed message about the ring map", "peer", nameOf(from), "err", err)

@@ -111,6 +111,9 @@ func (p *prober) act(sought ring.NodeID, f discovery.Findings) (err error) {
 	switch {
 	case f.Refusal != "":
 		err = errors.New(f.Refusal)
+		if Removed(err) && p.members.executors.Closing() { // another node completed its proposal, and the map was lost
+			err = ErrLeft
+		}
 	case f.Duplicate != nil:
 		err = p.opts.duplicateOf(f.Duplicate.Peer)
 	case f.Forced != nil:

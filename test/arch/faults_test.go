@@ -36,7 +36,7 @@ var boundaries = map[string][]string{
 		"internal/snapshot/online/owner.go", "internal/tool/migrate/load/writer.go",
 		"internal/tool/migrate/compare/batch.go", "internal/tool/migrate/compare/verify.go",
 		"resp/blocked.go", "resp/pause.go", "resp/server.go", "resp/socket_ahead.go", "resp/tracking_remote.go",
-		"resp/outbox.go", "resp/kill.go", "resp/departure.go",
+		"resp/outbox.go", "resp/kill.go", "resp/dismissal.go",
 	},
 }
 

@@ -2,6 +2,8 @@ package membership
 
 import (
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -62,38 +64,83 @@ func TestANodeIsReadyAgainWhenItsLeaveIsCancelled(t *testing.T) {
 }
 
 // The other nodes disconnect a node as soon as they know that it has left. A pop that it had forwarded would lose its
-// reply, and so its job.
+// reply, and so its job. Nodes that leave together may complete each other's proposals. The pops of a long queue are
+// replicated as deltas, which a replica cannot take once it has retired.
 func TestALeavingNodeFinishesItsClientsCommands(t *testing.T) {
 	MergingAndStrong(t, func(t *testing.T, w *World, strong bool) {
-		n1, n2, n3 := w.Three()
+		all := w.Five()
+		w.AwaitSettled(all[0])
 		if strong {
-			w.MakeStrong(1, n1, n2, n3)
+			w.MakeStrong(1, all...)
 		}
-		w.Net.SetLatency(func(_, _ string) time.Duration { return 5 * time.Millisecond })
+		producer, pushed := all[0].Client(Database(1)), int64(0)
+		queues := []string{"short", "long:a", "long:b", "long:c"}
+		for _, queue := range queues[1:] {
+			Check(t, producer.LPush(Background, queue, slices.Repeat([]string{"job"}, 2000)).Err())
+			pushed += 2000
+		}
+		w.Net.SetLatency(func(_, _ string) time.Duration { return 40 * time.Millisecond })
 		var taken atomic.Int64
 		var workers sync.WaitGroup
-		for range 4 {
-			c := n3.Client(Database(1), NoRetries)
-			workers.Go(func() {
-				var err error
-				for err == nil || errors.Is(err, redis.Nil) {
-					if err = c.BRPop(Background, time.Second, "jobs").Err(); err == nil {
-						taken.Add(1)
-					}
-				}
-				if strings.HasPrefix(err.Error(), "UNCERTAIN") {
-					t.Errorf("a worker gets %v", err)
-				}
-			})
+		leaving := all[2:]
+		for _, m := range leaving {
+			c := m.Client(Database(1), NoRetries)
+			for _, queue := range queues {
+				workers.Go(func() { taken.Add(popUntilRefused(t, c, queue)) })
+			}
+			Want(t, all[0].Client(), "OK", "RING", "LEAVE", m.Name)
 		}
-		Want(t, n1.Client(), "OK", "RING", "LEAVE", "n3")
-		producer, pushed := n1.Client(Database(1)), int64(0)
-		for len(n3.Life.Node.Failed()) == 0 {
-			Do(t, producer, "LPUSH", "jobs", pushed, pushed+1)
-			pushed += 2
+		stays := func(m *Machine) bool { return len(m.Life.Node.Failed()) == 0 }
+		for ; slices.ContainsFunc(leaving, stays); pushed += 3 {
+			Do(t, producer, "LPUSH", "short", 1, 2, 3)
 		}
-		n3.EndsWith(node.ErrLeft)
+		for _, m := range leaving {
+			m.EndsWith(node.ErrLeft)
+		}
 		workers.Wait()
-		Want(t, producer, pushed-taken.Load(), "LLEN", "jobs")
+		left := int64(0)
+		for _, queue := range queues {
+			left += Do(t, producer, "LLEN", queue).(int64)
+		}
+		if left+taken.Load() != pushed {
+			t.Errorf("of %d jobs, %d are taken and %d are left", pushed, taken.Load(), left)
+		}
+	})
+}
+
+// popUntilRefused takes jobs until its node serves it no more, and returns how many it got.
+func popUntilRefused(t *testing.T, c *redis.Client, queue string) (taken int64) {
+	for {
+		switch err := c.BRPop(Background, time.Second, queue).Err(); {
+		case err == nil:
+			taken++
+		case redis.HasErrorPrefix(err, "UNCERTAIN"):
+			t.Errorf("a worker gets %v", err)
+			return taken
+		case !errors.Is(err, redis.Nil):
+			return taken
+		}
+	}
+}
+
+// A client that does not read its reply keeps the node in the state in which it turns clients away.
+func TestANodeServesAgainWhenItsLeaveIsCancelledAtTheEnd(t *testing.T) {
+	const leaving = "CLUSTERDOWN the node is leaving"
+	InBubble(t, func(t *testing.T, w *World) {
+		n1, _, n3 := w.Three()
+		Do(t, n1.Client(), "SET", "large", RandomValue(8<<20))
+		Want(t, n1.Client(), "OK", "RING", "LEAVE", "n3")
+		time.Sleep(4 * time.Second)
+		n3.Line().Send("GET large")
+		w.Eventually(20*time.Second, "n3 turns clients away", func() string {
+			if err := n3.Client(NoRetries).Get(Background, "k").Err(); !redis.HasErrorPrefix(err, leaving) {
+				return fmt.Sprint("it answers ", err)
+			}
+			return ""
+		})
+		time.Sleep(time.Second)
+		Want(t, n3.Client(), "OK", "RING", "WEIGHT", "n3", 1)
+		n3.AwaitReadyz(10 * time.Second)
+		Becomes(w, n3.Client(), "OK", "SET", "k", "v")
 	})
 }
