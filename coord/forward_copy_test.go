@@ -129,21 +129,25 @@ func TestAPatchMayAnswerAForwarderThatIsNoLongerAnOwner(t *testing.T) {
 	x.ends(id, wire.Uncertain)
 }
 
-// A retired replica takes no delta, so the coordinator must not count on the owner that is about to become one.
-func TestAPopSucceedsWhileItsForwarderGivesUpItsPosition(t *testing.T) {
+// A retired replica takes no copy of another write, and so lacks the predecessor of the delta that it would get.
+func TestAPushSucceedsWhileItsForwarderGivesUpItsPosition(t *testing.T) {
 	x := filled(t, "rpush")
 	planned := *x.machines[b].ring
 	planned.Epoch++
 	planned.Next = [][]ring.NodeID{{x.ids[a], x.ids[c]}}
 	x.machines[b].Install(x.now, &planned)
-	x.held[[2]int{b, a}] = true
-	id := x.begin(b, op("rpop"))
+	for _, at := range []int{a, b} {
+		x.token++
+		x.machines[at].Exec(x.now, x.token, []wire.Op{op("rpush", "job")})
+	}
 
 	moved := planned
 	moved.Epoch++
 	moved.Owners, moved.Next = planned.Next, nil
+	replica := x.stores[b].Replica(0)
+	replica.Syncing, replica.Learner = true, causal.LearnerRetired
 	x.machines[b].Install(x.now, &moved)
-	clear(x.held)
+	x.settle()
 	x.wait(3000)
-	x.ends(id, wire.OK)
+	x.ends(x.token, wire.OK)
 }

@@ -65,7 +65,7 @@ func TestANodeIsReadyAgainWhenItsLeaveIsCancelled(t *testing.T) {
 
 // The other nodes disconnect a node as soon as they know that it has left. A pop that it had forwarded would lose its
 // reply, and so its job. Nodes that leave together may complete each other's proposals. The pops of a long queue are
-// replicated as deltas, which a replica cannot take once it has retired.
+// replicated as deltas, whose predecessors a retired replica lacks.
 func TestALeavingNodeFinishesItsClientsCommands(t *testing.T) {
 	MergingAndStrong(t, func(t *testing.T, w *World, strong bool) {
 		all := w.Five()
