@@ -203,6 +203,8 @@ func (n *node) mangleIn(peer int, msg *wire.Message) {
 		n.hideGaps(peer, msg)
 	case bug(RetireUnchecked) && msg.Kind == wire.MsgRetireActor:
 		msg.Clock = &causal.Clock{}
+	case bug(StaleReplicaVotes) && msg.Kind == wire.MsgRow: // or the coordinator would not ask for the vote
+		msg.Flags |= wire.FlagInSync
 	case bug(StaleReplicaVotes) && msg.Kind == wire.MsgWrite && msg.Has(wire.FlagConditional):
 		if r := n.disk.live[msg.Partition]; r != nil && !n.Syncer.InSync(msg.Partition) &&
 			msg.Row.Vector.CoversAll(r.rows[string(msg.Key)].Vector) {
