@@ -104,20 +104,36 @@ const outrunAfter = 16 * maxMissing
 
 // outrun reports whether an owner has so many writes that this node's retired replica lacks that it would restore
 // nothing from that replica: see settled. A comparison would scan the partition again and again for keys that were
-// merely written since. A sole owner is never ahead in this sense, because it may take a last copy: see lastCopyAt.
+// merely written since.
 func (m *Comparer) outrun(p ring.Partition, owner ring.NodeID) bool {
+	return m.ahead(p, owner) > outrunAfter
+}
+
+// ahead counts an owner's durable writes that this node's replica lacks. A sole owner is never ahead in this sense,
+// because it may take a last copy: see lastCopyAt.
+func (m *Comparer) ahead(p ring.Partition, owner ring.NodeID) (writes uint64) {
 	if m.DurableAt == nil || len(m.ring.OwnersOf(p)) == 1 {
-		return false
+		return 0
 	}
 	rep, theirs := m.store.Replica(p), m.DurableAt(p, owner)
 	if rep == nil || theirs == nil {
+		return 0
+	}
+	for e := range theirs.Entries() {
+		writes += e.Base - min(e.Base, rep.Clock.Max(e.Actor))
+	}
+	return writes
+}
+
+// presumesNewer reports whether a retired replica takes a key that an owner has in another state for one that was
+// written since, without fetching it. It does so for a heavy collection while the owner takes writes. Each side would
+// otherwise fetch every busy collection in each exchange, which stalls the clients and restores nothing: see settled.
+func (m *Comparer) presumesNewer(x *exchange, d wire.KeyDigest) bool {
+	if x.of == nil || !x.of.retired || m.ahead(x.partition, x.peer) == 0 {
 		return false
 	}
-	ahead := uint64(0)
-	for e := range theirs.Entries() {
-		ahead += e.Base - min(e.Base, rep.Clock.Max(e.Actor))
-	}
-	return ahead > outrunAfter
+	row, err := m.store.Look(d.In(x.partition))
+	return err == nil && m.cfg.HeavyFrom.Heavy(row)
 }
 
 func (x *pair) enough() bool {

@@ -188,7 +188,11 @@ func (m *Comparer) progress(now int64) {
 		})
 	case complete:
 		x.batch = m.fitting(x.own, len(theirs))
-		differing(ours, theirs, func(a, _ wire.KeyDigest) { m.suspect(x, a) })
+		differing(ours, theirs, func(a, b wire.KeyDigest) {
+			if b.Digest == 0 || !m.presumesNewer(x, a) {
+				m.suspect(x, a)
+			}
+		})
 	default:
 		x.narrow()
 	}

@@ -59,7 +59,13 @@ type offer struct {
 	owners    []lacking
 	had       causal.Clock // the replica's clock when the scan started
 	all       bool         // so far, no owner lacks anything
+	early     bool         // heavy collections are not sent yet; see heavyGraces
 }
+
+// heavyGraces is how many times Grace a replica has been retired before it offers heavy collections. At first it seems
+// that the owners lack the last writes to every busy key, only because they have yet to fsync and report them. Sending
+// each such collection in full would stall their clients.
+const heavyGraces = 20
 
 type lacking struct {
 	owner ring.NodeID
@@ -135,6 +141,7 @@ func (m *Leaver) Tick(now int64) {
 		if now >= m.since[p]+m.cfg.Grace &&
 			!slices.ContainsFunc(m.offers, func(o *offer) bool { return o.partition == p }) {
 			if o := m.begin(p); o != nil {
+				o.early = now < m.since[p]+heavyGraces*m.cfg.Grace
 				m.offers = append(m.offers, o)
 			}
 		}
@@ -254,8 +261,8 @@ func (m *Leaver) scan(o *offer, limit int) int {
 				o.all = o.all && !l.keys[string(key)]
 				continue
 			}
-			if !has {
-				o.all = false
+			o.all = o.all && has
+			if !has && !(o.early && m.cfg.HeavyFrom.Heavy(row)) {
 				m.out = append(m.out, wire.Out{To: l.owner, Msg: wire.Message{
 					Kind: wire.MsgWrite, Partition: o.partition, Slot: s, Key: slices.Clone(key), ActorID: rep.ActorID,
 					Row: causal.Keep(row),

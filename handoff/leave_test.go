@@ -8,6 +8,7 @@ import (
 
 	"shoal/antientropy"
 	"shoal/internal/causal"
+	"shoal/internal/wire"
 	"shoal/ring"
 )
 
@@ -112,5 +113,22 @@ func TestACopyThatComesAfterTheWalkIsNotDeleted(t *testing.T) {
 	}
 	if s.dropped || len(s.leaver.Outs()) == 0 {
 		t.Errorf("deleted: %v, with %d offers", s.dropped, len(s.leaver.Outs()))
+	}
+}
+
+func TestAHeavyCollectionIsOfferedOnlyIfTheOwnerKeepsLackingIt(t *testing.T) {
+	const grace = 100
+	s := newFormer(t, 0)
+	s.leaver.cfg.Grace, s.leaver.cfg.HeavyFrom = grace, 1
+	field := causal.Version{
+		Dot: s.replica.Next(), Kind: causal.KindHash, Payload: causal.ElementPayload([]byte("f"), []byte("1")),
+	}
+	s.Put(wire.Ref{Key: []byte("k")}, causal.Row{}.Add(field).ToLarge(1), []causal.Dot{field.Dot})
+	now := int64(1)
+	for ; len(s.leaver.Outs()) == 0 && now < 2*heavyGraces*grace; now++ {
+		s.leaver.Tick(now)
+	}
+	if s.dropped || now < heavyGraces*grace || len(s.leaver.Outs()) == 0 {
+		t.Errorf("after %d ms: deleted: %v, with %d offers", now, s.dropped, len(s.leaver.Outs()))
 	}
 }
