@@ -44,6 +44,8 @@ type Agreement struct {
 	attempt *attempt // nil when not proposing
 	checkAt int64    // when to check whether the accepted value is a recovery; 0: not planned
 
+	yieldUntil int64 // see Yields
+
 	out AgreeEffects // effects of the current call
 }
 
@@ -86,7 +88,7 @@ func (a *Agreement) Install(m *Map) AgreeEffects {
 	return AgreeEffects{}
 }
 
-// Step handles a message from another node. Messages from non-members and about other epochs change no state.
+// Step handles a message from another node. Messages from non-members and about other epochs change no vote.
 func (a *Agreement) Step(now int64, from NodeID, msg AgreeMsg) AgreeEffects {
 	if a.current == nil || from == a.self || !msg.wellFormed() {
 		return AgreeEffects{}
@@ -94,6 +96,7 @@ func (a *Agreement) Step(now int64, from NodeID, msg AgreeMsg) AgreeEffects {
 	if _, member := a.current.Member(from); !member {
 		return AgreeEffects{}
 	}
+	a.noteUrgency(now, &msg)
 	if msg.Epoch == a.current.Epoch+1 {
 		a.receive(now, from, &msg)
 	} else if msg.Epoch == a.current.Epoch && (msg.Kind == AgreePrepare || msg.Kind == AgreeAccept) {

@@ -145,7 +145,11 @@ func (w *world) propose(n *testNode) {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	effects, err := n.machine.Propose(w.now, next)
+	propose := n.machine.Propose
+	if w.joins%3 == 0 {
+		propose = n.machine.ProposeUrgent
+	}
+	effects, err := propose(w.now, next)
 	if err != nil {
 		return
 	}

@@ -45,6 +45,11 @@ type promise struct {
 // unless it replaces a Raft group: see agreeRecovery. Proposing the same map again has no effect. The error is ErrBusy
 // or ErrNotMember, or wraps ErrBadSuccessor.
 func (a *Agreement) Propose(now int64, next *Map) (AgreeEffects, error) {
+	return a.propose(now, next, 0)
+}
+
+// propose is Propose with ballots above a round.
+func (a *Agreement) propose(now int64, next *Map, above uint64) (AgreeEffects, error) {
 	if !a.isAcceptor() {
 		return AgreeEffects{}, ErrNotMember
 	}
@@ -58,7 +63,7 @@ func (a *Agreement) Propose(now int64, next *Map) (AgreeEffects, error) {
 	if a.attempt != nil || a.decided != nil {
 		return AgreeEffects{}, ErrBusy
 	}
-	a.attempt = &attempt{proposal: proposal}
+	a.attempt = &attempt{proposal: proposal, highest: above}
 	if a.current.replacesGeneration(next) {
 		a.attempt.endAt = now + agreeRecovery
 	}

@@ -127,8 +127,8 @@ func (x *Executor) followNotices(now int64, m *mail) {
 	if m.ring != nil {
 		x.member.Adopt(now, m.ring)
 	}
-	if m.proposal != nil && x.member.Map() != nil && m.proposal.Epoch == x.member.Map().Epoch+1 {
-		_ = x.member.Propose(now, m.proposal) // its sender repeats it
+	if m.proposal != nil {
+		x.member.ProposePassed(now, m.proposal)
 	}
 	if m.locks != nil {
 		x.member.Coord.KeepLocks(now, m.locks)

@@ -29,7 +29,7 @@ func (s *Set) Adopt(m *ring.Map) {
 	}
 }
 
-// Propose proposes the successor of a ring map. plan runs under the lock.
+// Propose proposes the successor of a ring map, ahead of moves. plan runs under the lock.
 func (s *Set) Propose(m *ring.Map, plan admin.Planner) (err error) {
 	x := s.first()
 	x.tick(func(now int64) {
@@ -41,7 +41,7 @@ func (s *Set) Propose(m *ring.Map, plan admin.Planner) (err error) {
 		if next, err = plan(m, func(id ring.NodeID) bool { return x.member.Roster.Away(now, id) }); err != nil {
 			return
 		}
-		if err = x.member.Propose(now, next); err != nil {
+		if err = x.member.ProposeUrgent(now, next); err != nil {
 			err = fmt.Errorf("another change of the ring map is in progress: %w", err)
 		}
 	})

@@ -211,6 +211,22 @@ func (m *Member) perform(now int64, e ring.AgreeEffects) {
 
 // Propose starts the agreement on the next ring map.
 func (m *Member) Propose(now int64, next *ring.Map) error {
+	return m.propose(now, next, m.maps.agree.Propose)
+}
+
+// ProposeUrgent is Propose for a change that somebody waits for, which goes ahead of moves.
+func (m *Member) ProposeUrgent(now int64, next *ring.Map) error {
+	return m.propose(now, next, m.maps.agree.ProposeUrgent)
+}
+
+// ProposePassed proposes a map from Config.PassProposal, if that is possible now. Otherwise its sender repeats it.
+func (m *Member) ProposePassed(now int64, next *ring.Map) {
+	if r := m.maps.ring; r != nil && next.Epoch == r.Epoch+1 && !m.maps.agree.Yields(now) {
+		_ = m.Propose(now, next)
+	}
+}
+
+func (m *Member) propose(now int64, next *ring.Map, begin func(int64, *ring.Map) (ring.AgreeEffects, error)) error {
 	if now < m.maps.quietUntil {
 		return ring.ErrBusy
 	}
@@ -218,7 +234,7 @@ func (m *Member) Propose(now int64, next *ring.Map) error {
 		m.cfg.PassProposal(next)
 		return nil
 	}
-	e, err := m.maps.agree.Propose(now, next)
+	e, err := begin(now, next)
 	if err == nil {
 		m.perform(now, e)
 	}

@@ -135,6 +135,9 @@ func (m *Member) NextMove(now int64, busy func() bool) (*ring.Map, handoff.Step)
 	if next := m.HomeMover.Next(m.Coord.StillDecides); next != nil && m.speaksForNode(handedOver) {
 		return next, handoff.HandOverHome
 	}
+	if m.maps.agree.Yields(now) {
+		return nil, ""
+	}
 	if m.Moves.short {
 		return m.nextPlan(now), replenish
 	}

@@ -99,11 +99,7 @@ func (x *executor) spread(m *ring.Map) {
 }
 
 func (x *executor) takeProposal(next *ring.Map) {
-	x.mail(func() {
-		if next.Epoch == x.Map().Epoch+1 {
-			_ = x.Propose(x.w.now, next) // its sender repeats it
-		}
-	})
+	x.mail(func() { x.ProposePassed(x.w.now, next) })
 }
 
 func (x *executor) hasHints() bool {

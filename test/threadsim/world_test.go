@@ -249,7 +249,7 @@ func (w *world) changeRing(x *executor) {
 		}
 	}
 	if err == nil && !x.removed {
-		_ = x.Propose(w.now, next) // an error means that another change is in progress
+		_ = x.ProposeUrgent(w.now, next) // an error means that another change is in progress
 	}
 }
 
