@@ -178,3 +178,20 @@ func TestAGrantOutlivesTheMap(t *testing.T) {
 		t.Fatal("the lease lasts longer than the promise")
 	}
 }
+
+// An owner can fall out of sync without disconnecting, in a full sync, so its grant remains. The lease then does not
+// show that it will refuse to vote.
+func TestAGroupUnderALeaseIsRefusedWithoutVoters(t *testing.T) {
+	x := newLeasing(t)
+	x.down(c)
+	x.inSync[b] = false
+	x.machines[a].cfg.PeerCannotVote = func(ring.Partition) bool { return true }
+	if !x.machines[a].Leases.Hold(0) {
+		t.Fatal("the first owner has no lease")
+	}
+	id := x.begin(a, groupOp(nil, "setnx {k}a one", "setnx {k}b one"))
+	x.wait(2000)
+	x.ends(id, wire.NoReplicas)
+	x.inSync[b] = true
+	x.group(a, "nil nil", "get {k}a", "get {k}b")
+}
