@@ -101,3 +101,40 @@ func TestAReportOfAMissedWriteEndsTheBackoff(t *testing.T) {
 		t.Error("the write is still missing two intervals later")
 	}
 }
+
+// Only a sync shows that a peer is in sync again. Until then, each conditional write begins with a read round.
+func TestAPeerThatCannotVoteIsAskedAgainAlthoughItIsInStep(t *testing.T) {
+	x := newOwners(t, 3, 2, true, nil)
+	takesReports := func(ring.NodeID) bool { return true }
+	for _, m := range x.syncers {
+		m.TakesReports = takesReports
+	}
+	x.connect(0, 1)
+	x.connect(0, 2)
+	x.settle()
+
+	m := x.syncers[0]
+	m.Down(x.now, x.ids[1]) // it loses power, and then needs both other owners
+	restarted := New(x.syncers[1].cfg, x.stores[1])
+	restarted.TakesReports = takesReports
+	restarted.Install(x.now, m.ring, func(ring.Partition) bool { return false })
+	x.syncers[1] = restarted
+	x.connect(0, 1)
+	for range 4 {
+		x.nextReport()
+	}
+	if !m.PeerCannotVote(0) {
+		t.Fatal("a peer that is not in sync is expected to vote")
+	}
+
+	x.connect(1, 2)
+	for end := x.now + 2*m.cfg.Every<<maxIdleShift; x.now < end; {
+		x.nextReport()
+	}
+	if !restarted.InSync(0) {
+		t.Fatal("the peer is not in sync")
+	}
+	if m.PeerCannotVote(0) {
+		t.Error("the peer is in sync, but is not expected to vote")
+	}
+}
