@@ -29,14 +29,7 @@ func (s *Server) Dismiss(closing bool) (idle bool) {
 
 // endAll lets the connections of applications end after their running commands, and waits for that.
 func (d *dismissal) endAll(conns []*Conn) {
-	var ending []*Conn
-	for _, c := range conns {
-		if !isOperators(c.calls.last.Load()) {
-			c.socket.drain()
-			c.unblock(clientGone)
-			ending = append(ending, c)
-		}
-	}
+	ending, _ := endApplications(conns)
 	for _, c := range ending {
 		<-c.ended
 	}
