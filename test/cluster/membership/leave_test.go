@@ -144,3 +144,26 @@ func TestANodeServesAgainWhenItsLeaveIsCancelledAtTheEnd(t *testing.T) {
 		Becomes(w, n3.Client(), "OK", "SET", "k", "v")
 	})
 }
+
+// awaitDismissal removes a node, and returns when it has begun to turn its clients away.
+func awaitDismissal(t *testing.T, m *Machine) {
+	t.Helper()
+	idle := m.Line()
+	idle.Want("PING", "+PONG")
+	Want(t, m.Client(), "OK", "RING", "LEAVE", m.Name)
+	idle.Expect(time.Minute, "closed")
+}
+
+// The others may have decided its removal, and would then disconnect it in the middle of a command.
+func TestALeavingNodeWithoutAMajorityKeepsRefusingClients(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		n1, n2, n3 := w.Three()
+		awaitDismissal(t, n3)
+		w.Net.CutBoth(n3.IP, n1.IP)
+		w.Net.CutBoth(n3.IP, n2.IP)
+		time.Sleep(time.Minute)
+		WantError(t, n3.Client(NoRetries), "CLUSTERDOWN the node is leaving", "GET", "k")
+		w.Net.HealAll()
+		n3.EndsWith(node.ErrLeft)
+	})
+}
