@@ -82,10 +82,8 @@ func (o *Operator) parseChange(m *ring.Map, args []string) (s change, err error)
 	}
 	switch args[0] {
 	case "cancel":
-		return change{
-			plan: func(m *ring.Map, _ func(ring.NodeID) bool) (*ring.Map, error) { return m.Cancelled(), nil },
-			done: func(m *ring.Map) bool { return !m.Cancellable() }, // each new map cancels one leave
-		}, nil
+		c := &canceller{began: m.Epoch}
+		return change{plan: c.plan, done: c.done}, nil
 	case "commit":
 		return change{
 			plan: func(m *ring.Map, away func(ring.NodeID) bool) (*ring.Map, error) { return m.Planned(away), nil },

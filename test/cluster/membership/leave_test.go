@@ -167,3 +167,37 @@ func TestALeavingNodeWithoutAMajorityKeepsRefusingClients(t *testing.T) {
 		n3.EndsWith(node.ErrLeft)
 	})
 }
+
+// The cancellation comes before the node's proposal, competes with it, or follows its decision.
+func TestACancellationInTheLastMomentHoldsOrFails(t *testing.T) {
+	for delay := time.Duration(0); delay <= time.Second; delay += 100 * time.Millisecond {
+		t.Run(delay.String(), func(t *testing.T) {
+			InBubble(t, func(t *testing.T, w *World) {
+				n1, _, n3 := w.Three()
+				operator := n1.Line()
+				w.Net.SetLatency(func(from, to string) time.Duration {
+					if from == Inside || to == Inside {
+						return 0
+					}
+					return 40 * time.Millisecond
+				})
+				awaitDismissal(t, n3)
+				time.Sleep(delay)
+				reply := operator.Ask("RING CANCEL")
+				if reply.Failed() {
+					overtaken := strings.Contains(reply.Text, "too late to keep n3")
+					if !overtaken && !strings.Contains(reply.Text, "nothing to cancel") {
+						t.Errorf("RING CANCEL answers %s", reply)
+					}
+					n3.EndsWith(node.ErrLeft)
+					return
+				}
+				time.Sleep(10 * time.Second)
+				if len(n3.Life.Node.Failed()) > 0 {
+					t.Fatalf("RING CANCEL answers %s, but n3 exits", reply)
+				}
+				Want(t, n3.Client(NoRetries), "OK", "SET", "k", "v")
+			})
+		})
+	}
+}
