@@ -59,6 +59,9 @@ func (x *blockedRetry) registration() (stored types.Wait, ops []wire.Op) {
 func (x *blockedRetry) run(index int) wire.Result {
 	key := x.what.Keys[index]
 	own := execMultiKey(x.c, x.cmd, x.call(x.what.RetryArgs(key)))
+	if x.what.PassesOver && types.WrongType(own.Err) {
+		return x.popPastOtherTypes()
+	}
 	if x.what.Kind != causal.KindStream || x.what.Joint || own.Status != wire.OK || own.Missed() {
 		return own
 	}
@@ -70,4 +73,17 @@ func (x *blockedRetry) run(index int) wire.Result {
 		return r
 	}
 	return own
+}
+
+// popPastOtherTypes pops from the first key that has elements of the right type. A turn runs some time after the write
+// that caused it, so it can meet a value that it would not have met in Redis: one that was written later, or that
+// another blocked client is about to take.
+func (x *blockedRetry) popPastOtherTypes() wire.Result {
+	for _, key := range x.what.Keys {
+		r := execMultiKey(x.c, x.cmd, x.call(x.what.OneKey(key)))
+		if !r.Missed() && !types.WrongType(r.Err) {
+			return r
+		}
+	}
+	return wire.Reply(types.TimedOut)
 }

@@ -19,12 +19,14 @@ type blockedClient struct {
 	indexes []int          // of the keys that it waits for here, among all its keys
 	ops     []wire.Op      // for each key; nil: it has keys in other executors, and runs the operations itself
 	out     [1]wire.Result // of the operation that is running
+	key     int            // the index, among all its keys, of the one whose turn that operation uses
 	running bool
 	leaving bool
 	turns   chan wire.Turn
 	begun   *atomic.Int32 // the client's turns, in all executors, that have begun and not missed
 	last    wire.Turn     // sent to the client once the tick's frames have left
 
+	passesOver  bool        // see types.Wait
 	interrupted func() bool // the client is about to leave, and must not take an element
 }
 
@@ -72,7 +74,7 @@ func (b *blockedClients) runTurns(now int64) bool {
 		}
 		v := batchPool.Get().(*batch)
 		v.out, v.left, v.blocked = c.out[:], 1, c
-		c.running = true
+		c.running, c.key = true, c.indexes[t.Key]
 		b.member.Exec(now, b.batches.add(v), c.ops[t.Key:t.Key+1])
 	}
 	return len(turns) > 0
@@ -92,10 +94,18 @@ func (b *blockedClients) collectFinished() {
 	b.batches.turnsDone = b.batches.turnsDone[:0]
 }
 
-// finishTurn serves a client, or has it wait on if its operation found nothing.
+// finishTurn serves a client, or has it wait on if its operation found nothing. If that met a key of another type, the
+// client uses the turn itself, to try its keys one by one.
 func (b *blockedClients) finishTurn(now int64, c *blockedClient) {
 	r := c.out[0]
 	c.running, c.out[0] = false, wire.Result{}
+	if c.passesOver && types.WrongType(r.Err) {
+		if !c.leaving {
+			c.turns <- wire.Turn{Key: c.key, ClientRuns: true}
+			return
+		}
+		r = wire.Reply(types.TimedOut)
+	}
 	if (r.Missed() || r.Refused()) && !c.leaving {
 		c.begun.Add(-1)
 		b.waiters.Missed(now, c.id, r.Refused())

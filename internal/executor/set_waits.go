@@ -43,6 +43,7 @@ func (s *Set) Wait(what types.Wait, ops []wire.Op, interrupted func() bool) *Wai
 		own := what
 		p := &waitingPart{x, blockedClient{
 			ops: ops, indexes: indexes[i], turns: w.turns, begun: &w.begun, interrupted: interrupted,
+			passesOver: what.PassesOver,
 		}}
 		if len(indexes[i]) < len(what.Keys) {
 			own.Keys, p.client.ops = nil, nil

@@ -22,6 +22,9 @@ type Wait struct {
 	AllKeys [][]byte
 	// Joint makes every retry use AllKeys. The caller sets it if they are one operation.
 	Joint bool
+	// PassesOver says that a key which gets another type during the wait counts as empty. A move does not, because its
+	// WRONGTYPE may be about the destination.
+	PassesOver bool
 
 	again func(key []byte) [][]byte
 }
@@ -33,6 +36,9 @@ func (w *Wait) RetryArgs(key []byte) [][]byte {
 	}
 	return w.again(key)
 }
+
+// OneKey returns the command's arguments, after the name, for running it on one of its keys alone.
+func (w *Wait) OneKey(key []byte) [][]byte { return w.again(key) }
 
 // IsEmptyReply reports whether a reply says that there was nothing to take.
 func IsEmptyReply(f Form, value []byte) bool {
@@ -77,7 +83,7 @@ func waitsForKeys(k causal.Kind) func(args [][]byte, _ []byte) Wait {
 		keys, last := args[:len(args)-1], args[len(args)-1]
 		ms, _ := parseTimeout(last)
 		again := func(key []byte) [][]byte { return [][]byte{key, last} }
-		return Wait{Kind: k, Keys: keys, Timeout: ms, AllKeys: args, again: again}
+		return Wait{Kind: k, Keys: keys, Timeout: ms, AllKeys: args, PassesOver: true, again: again}
 	}
 }
 
@@ -86,9 +92,8 @@ func waitsForCounted(k causal.Kind) func(args [][]byte, _ []byte) Wait {
 	return func(args [][]byte, _ []byte) Wait {
 		ms, _ := parseTimeout(args[0])
 		keys, argsFor := SplitTake(args[1:])
-		return Wait{Kind: k, Keys: keys, Timeout: ms, AllKeys: args, again: func(key []byte) [][]byte {
-			return append([][]byte{args[0]}, argsFor(key)...)
-		}}
+		again := func(key []byte) [][]byte { return append([][]byte{args[0]}, argsFor(key)...) }
+		return Wait{Kind: k, Keys: keys, Timeout: ms, AllKeys: args, PassesOver: true, again: again}
 	}
 }
 

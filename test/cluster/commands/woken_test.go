@@ -177,3 +177,61 @@ func TestBlockedPopsEmptyTheirKeysInOrder(t *testing.T) {
 		}
 	})
 }
+
+// Redis serves BZPOPMIN first, so BLPOP never meets the sorted set. Here their turns run on different nodes.
+func TestABlockedPopPassesOverAKeyOfAnotherType(t *testing.T) {
+	InBothModes(t, func(t *testing.T, w *World, mode func(*node.Options)) {
+		n1, n2, n3 := w.Three(mode)
+		w.AwaitReadiness(n1, n2, n3)
+		w.Net.SetLatency(func(_, _ string) time.Duration { return 5 * time.Millisecond })
+		for i, m := range w.All {
+			high, mid, low := "{q}high"+m.Name, "{q}mid"+m.Name, "{q}low"+m.Name
+			keys := high + " " + mid + " " + low
+			lists, sets, producer := m.Line(), w.All[(i+1)%3].Line(), n2.Line()
+			served := func(key, item string) string { return fmt.Sprintf("*[$%q $%q]", key, item) }
+
+			lists.Send("BLPOP " + keys + " 0")
+			sets.Send("BZPOPMIN " + keys + " 0")
+			time.Sleep(100 * time.Millisecond)
+			for _, command := range []string{
+				"MULTI", "ZADD " + high + " 1 x", "RPUSH " + low + " b", "RPUSH " + mid + " a", "EXEC",
+			} {
+				producer.Ask(command)
+			}
+			lists.Expect(time.Second, served(mid, "a"))
+			sets.Expect(time.Second, fmt.Sprintf(`*[$%q $"x" $"1"]`, high))
+		}
+	})
+}
+
+// The client has a turn, but its key is a sorted set by the time that its command runs.
+func TestABlockedPopKeepsWaitingIfItsKeyChangesType(t *testing.T) {
+	InBothModes(t, func(t *testing.T, w *World, mode func(*node.Options)) {
+		n1, n2, n3 := w.Three(mode)
+		w.AwaitReadiness(n1, n2, n3)
+		for _, m := range w.All {
+			w.Net.SetLatency(func(from, to string) time.Duration {
+				if from == m.IP && to != Inside {
+					return 100 * time.Millisecond
+				}
+				return 0
+			})
+			for _, other := range w.All {
+				key := m.Name + other.Name
+				waiter, producer := m.Line(), other.Line()
+				waiter.Send("BLPOP " + key + " 0")
+				time.Sleep(time.Second)
+				producer.Ask("RPUSH " + key + " first")
+				taken := producer.Ask("LPOP " + key)
+				producer.Ask("ZADD " + key + " 1 x")
+				if taken.Text != "first" {
+					continue // the blocked client was faster
+				}
+				waiter.Expect(time.Second, "nothing")
+				producer.Ask("DEL " + key)
+				producer.Ask("RPUSH " + key + " second")
+				waiter.Expect(time.Second, fmt.Sprintf(`*[$%q $"second"]`, key))
+			}
+		}
+	})
+}

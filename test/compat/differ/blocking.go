@@ -225,7 +225,7 @@ func (t *trial) compareBlocked() error {
 }
 
 // popPastOtherTypes repeats a blocking pop on Redis without the keys that got another type during the wait. Redis
-// checks all keys again when one is ready, and shoal only that one.
+// checks all keys again when one is ready, and shoal passes over those.
 func (t *trial) popPastOtherTypes(c *client, pop call) (resptest.Reply, error) {
 	wanted, args := poppedType(pop), slices.Clone(pop.args)
 	for i, arg := range args {
