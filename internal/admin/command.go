@@ -82,7 +82,7 @@ func (o *Operator) parseChange(m *ring.Map, args []string) (s change, err error)
 	}
 	switch args[0] {
 	case "cancel":
-		c := &canceller{began: m.Epoch}
+		c := newCanceller(m)
 		return change{plan: c.plan, done: c.done}, nil
 	case "commit":
 		return change{

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/redis/go-redis/v9"
@@ -183,10 +184,14 @@ func TestACancellationInTheLastMomentHoldsOrFails(t *testing.T) {
 				})
 				awaitDismissal(t, n3)
 				time.Sleep(delay)
+				synctest.Wait()
+				if n1.Status().Members == 2 {
+					Want(t, n1.Client(), "OK", "RING", "CANCEL") // as on any settled ring
+					return
+				}
 				reply := operator.Ask("RING CANCEL")
 				if reply.Failed() {
-					overtaken := strings.Contains(reply.Text, "too late to keep n3")
-					if !overtaken && !strings.Contains(reply.Text, "nothing to cancel") {
+					if !strings.Contains(reply.Text, "too late to keep n3") {
 						t.Errorf("RING CANCEL answers %s", reply)
 					}
 					n3.EndsWith(node.ErrLeft)
