@@ -79,65 +79,10 @@ type pair struct {
 	differed   int           // keys that differed in that exchange
 	unreadable []string      // keys that the peer could not read since the last exchange started
 	retired    bool          // this node's replica is retired: see Compared
+	since      int64         // when the pair was formed
 	exchanges  int           // finished exchanges
 	incomplete bool          // the last exchange left some keys out
 	lostRows   bool          // see compare_loss.go
-}
-
-// retiredExchanges bounds how often a retired replica is compared with an owner that keeps differing. They may never
-// match: the owner fetches what it lacks after an exchange, but meanwhile takes writes and garbage-collects rows that
-// the retired replica still has.
-const retiredExchanges = 3
-
-// Compared reports whether an owner has had the chance to fetch what only this node's retired replica has. A partial
-// replica cannot be compared, and counts as done. So does one that the owner has outrun.
-func (m *Comparer) Compared(p ring.Partition, owner ring.NodeID) bool {
-	if rep := m.store.Replica(p); rep != nil && (rep.Partial() || m.outrun(p, owner)) {
-		return true
-	}
-	i := slices.IndexFunc(m.pairs, func(x pair) bool { return x.partition == p && x.peer == owner && x.retired })
-	return i >= 0 && m.pairs[i].enough()
-}
-
-// outrunAfter is the number of writes by which an owner outruns a retired replica.
-const outrunAfter = 16 * maxMissing
-
-// outrun reports whether an owner has so many writes that this node's retired replica lacks that it would restore
-// nothing from that replica: see settled. A comparison would scan the partition again and again for keys that were
-// merely written since.
-func (m *Comparer) outrun(p ring.Partition, owner ring.NodeID) bool {
-	return m.ahead(p, owner) > outrunAfter
-}
-
-// ahead counts an owner's durable writes that this node's replica lacks. A sole owner is never ahead in this sense,
-// because it may take a last copy: see lastCopyAt.
-func (m *Comparer) ahead(p ring.Partition, owner ring.NodeID) (writes uint64) {
-	if m.DurableAt == nil || len(m.ring.OwnersOf(p)) == 1 {
-		return 0
-	}
-	rep, theirs := m.store.Replica(p), m.DurableAt(p, owner)
-	if rep == nil || theirs == nil {
-		return 0
-	}
-	for e := range theirs.Entries() {
-		writes += e.Base - min(e.Base, rep.Clock.Max(e.Actor))
-	}
-	return writes
-}
-
-// presumesNewer reports whether a retired replica takes a key that an owner has in another state for one that was
-// written since, without fetching it. It does so for a heavy collection while the owner takes writes. Each side would
-// otherwise fetch every busy collection in each exchange, which stalls the clients and restores nothing: see settled.
-func (m *Comparer) presumesNewer(x *exchange, d wire.KeyDigest) bool {
-	if x.of == nil || !x.of.retired || m.ahead(x.partition, x.peer) == 0 {
-		return false
-	}
-	row, err := m.store.Look(d.In(x.partition))
-	return err == nil && m.cfg.HeavyFrom.Heavy(row)
-}
-
-func (x *pair) enough() bool {
-	return x.exchanges > 0 && x.differed == 0 && !x.incomplete || x.exchanges >= retiredExchanges
 }
 
 const never = math.MaxInt64
@@ -218,7 +163,7 @@ func (m *Comparer) Install(now int64, r *ring.Map) {
 			if o == m.cfg.Self {
 				continue
 			}
-			x := pair{partition: p, peer: o, due: first, retired: retired}
+			x := pair{partition: p, peer: o, due: first, retired: retired, since: now}
 			if retired {
 				x.due = now
 			}

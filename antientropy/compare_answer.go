@@ -66,7 +66,7 @@ func (m *Comparer) onHashRequest(from ring.NodeID, msg *wire.Message) {
 	leaves := slices.Clone(msg.Compare.Leaves)
 	slices.SortFunc(leaves, compareLeaves)
 	h := m.hashing(from, msg.Partition, sum, false, leaves, msg.Compare.At, msg.Watermark.Join(rep.Watermark))
-	h.tombstones = msg.Has(wire.FlagTombstones)
+	h.tombstones, h.heavyByKey = msg.Has(wire.FlagTombstones), msg.Has(wire.FlagHeavyByKey)
 	m.jobs = append(m.jobs, job{from: from, span: msg.Span, id: msg.ID, hashing: h})
 }
 

@@ -80,6 +80,8 @@ func (m *Comparer) begin(now int64) {
 			m.wake = min(m.wake, x.due)
 		case m.replicaOf(x.partition) == nil, full && !x.retired, x.retired && m.outrun(x.partition, x.peer):
 			m.wake = min(m.wake, now+max(1, m.cfg.Retry))
+		case m.awaitsOwner(now, x):
+			m.wake = min(m.wake, now+max(1, m.cfg.Retry/100))
 		default:
 			m.wake, x.unreadable = now, nil
 			m.active = newExchange(x.partition, x.peer, now+m.drift)
@@ -136,6 +138,9 @@ func (m *Comparer) ask(now int64) {
 	if x.refill != nil {
 		msg.Flags, x.own.tombstones = wire.FlagTombstones, true
 	}
+	if m.skipsHeavy(x) {
+		msg.Flags, x.own.heavyByKey = wire.FlagHeavyByKey, true
+	}
 	m.send(x.peer, msg)
 }
 
@@ -189,7 +194,7 @@ func (m *Comparer) progress(now int64) {
 	case complete:
 		x.batch = m.fitting(x.own, len(theirs))
 		differing(ours, theirs, func(a, b wire.KeyDigest) {
-			if b.Digest == 0 || !m.presumesNewer(x, a) {
+			if !x.own.presumesNewer(a, b) {
 				m.suspect(x, a)
 			}
 		})

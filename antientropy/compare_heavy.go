@@ -10,6 +10,20 @@ import (
 // Hashing or restoring a collection reads all its elements. For a heavy one a job does that, while the scan or the
 // exchange waits.
 
+// skipsHeavy reports whether an exchange compares heavy collections by their keys alone. A retired replica does so with
+// an owner that has taken writes since. Both would otherwise hash and fetch every busy collection in each exchange,
+// which stalls the clients and restores nothing: see settled.
+func (m *Comparer) skipsHeavy(x *exchange) bool {
+	return x.of != nil && x.of.retired && m.ahead(x.partition, x.peer) > 0
+}
+
+// presumesNewer reports whether a key that differs counts as written since this replica retired, and is not fetched. It
+// is a heavy collection on only one side, or the owner runs a release that hashes the elements anyway.
+func (h *hashing) presumesNewer(ours, theirs wire.KeyDigest) bool {
+	heavy := keyDigest(ours.Key)
+	return h.heavyByKey && theirs.Digest != 0 && (ours.Digest == heavy || theirs.Digest == heavy)
+}
+
 // hashHeavy starts the job that hashes the next heavy row of a scan.
 func (m *Comparer) hashHeavy(h *hashing, rep *causal.Replica) {
 	if h.waiting || h.done || len(h.heavy) == 0 || m.Jobs.Full() {

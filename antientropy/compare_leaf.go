@@ -65,6 +65,7 @@ type hashing struct {
 	salt      uint64 // unique to this node, so that a corrupt row matches nothing on any peer
 
 	tombstones bool // rows without a live version count too
+	heavyByKey bool // see Comparer.skipsHeavy
 	intact     bool // the walk has skipped no row
 
 	sums     map[ring.Slot]uint64
@@ -100,21 +101,27 @@ func (h *hashing) row(rep *causal.Replica, slot ring.Slot, key []byte, row causa
 	if leaf, _ := h.leafOf(slot, key); leaf == nil {
 		return
 	}
-	if row, err = h.heavyFrom.Read(row, err); row.Large() {
+	switch row, err = h.heavyFrom.Read(row, err); {
+	case !row.Large():
+		h.add(slot, key, h.fingerprint(rep, key, row), err)
+	case h.heavyByKey && !row.AllExpired(h.at):
+		h.add(slot, key, keyDigest(key), nil)
+	default:
 		h.heavy = append(h.heavy, wire.KeyDigest{Slot: slot, Key: slices.Clone(key)})
-		return
 	}
-	h.add(slot, key, h.fingerprint(rep, key, row), err)
 }
 
 // fingerprint returns the hash of a row, or 0 if the scan omits it.
 func (h *hashing) fingerprint(rep *causal.Replica, key []byte, row causal.Row) uint64 {
 	digest := Fingerprint(rep, key, row, h.at, h.watermark)
 	if digest == 0 && h.tombstones && !row.Empty() {
-		return max(1, xxhash.Sum64(key))
+		return keyDigest(key)
 	}
 	return digest
 }
+
+// keyDigest is the hash of a row of which only the existence counts.
+func keyDigest(key []byte) uint64 { return max(1, xxhash.Sum64(key)) }
 
 // add accounts for a row under one of the leaves, given its fingerprint or its error.
 func (h *hashing) add(slot ring.Slot, key []byte, digest uint64, err error) {

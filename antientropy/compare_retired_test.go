@@ -59,40 +59,109 @@ func TestARetiredReplicaDoesNotWaitForAFullOwner(t *testing.T) {
 	}
 }
 
-// The first owner has written to a heavy collection since the replica retired, and the second has lost it.
-func TestARetiredReplicaFetchesNoBusyHeavyCollection(t *testing.T) {
-	x := newCompareWorld(t, 3, func(c *CompareConfig) { c.Every, c.HeavyFrom = 0, 1 })
-	ref, row := wire.Ref{Slot: slotOf([]byte("k")), Key: []byte("k")}, causal.Row{}
-	addField := func(name string, at ...*hashStore) {
-		v := causal.Version{
-			Dot: x.stores[0].replica.Next(), Kind: causal.KindHash, Payload: causal.ElementPayload([]byte(name), nil),
-		}
-		row = row.Add(v)
-		for _, s := range at {
-			s.Put(ref, row, []causal.Dot{v.Dot})
+// heavyRetirement is a partition with one heavy collection. Its third replica retires.
+type heavyRetirement struct {
+	*compareWorld
+	row      causal.Row
+	reported [2]causal.Clock // the owners' durable clocks
+	fetched  [2]bool         // from each owner, by the retired replica
+}
+
+func newHeavyRetirement(t *testing.T) *heavyRetirement {
+	x := &heavyRetirement{compareWorld: newCompareWorld(t, 3, func(c *CompareConfig) { c.Every, c.HeavyFrom = 0, 1 })}
+	x.addField("old", x.stores...)
+	x.report()
+	x.comparers[2].DurableAt = func(_ ring.Partition, owner ring.NodeID) *causal.Clock {
+		return &x.reported[slices.Index(x.ids, owner)]
+	}
+	x.alter = func(from, to int, msg *wire.Message) {
+		if from == 2 && msg.Kind == wire.MsgFetch {
+			x.fetched[to] = true
 		}
 	}
-	addField("old", x.stores...)
-	addField("new", x.stores[0])
-	delete(x.stores[1].rows, "k")
-	x.stores[1].replica.Mark([]causal.Dot{x.stores[1].replica.Next()})
+	return x
+}
 
+func (x *heavyRetirement) addField(name string, at ...*hashStore) {
+	v := causal.Version{
+		Dot: x.stores[0].replica.Next(), Kind: causal.KindHash, Payload: causal.ElementPayload([]byte(name), nil),
+	}
+	x.row = x.row.Add(v)
+	for _, s := range at {
+		s.Put(wire.Ref{Slot: slotOf([]byte("k")), Key: []byte("k")}, x.row, []causal.Dot{v.Dot})
+	}
+}
+
+func (x *heavyRetirement) report() {
+	for i := range x.reported {
+		x.reported[i] = x.stores[i].replica.Clock.Clone()
+	}
+}
+
+func (x *heavyRetirement) retire() {
 	next := *x.comparers[0].ring
 	next.Epoch++
 	next.Owners = [][]ring.NodeID{x.ids[:2]}
 	x.stores[2].replica.Syncing, x.stores[2].replica.Learner = true, causal.LearnerRetired
-	x.comparers[2].DurableAt = func(_ ring.Partition, owner ring.NodeID) *causal.Clock {
-		return &x.stores[slices.Index(x.ids, owner)].replica.Clock
-	}
 	for _, c := range x.comparers {
 		c.Install(x.now, &next)
 	}
-	fetched := map[int]bool{}
-	x.alter = func(from, to int, msg *wire.Message) {
-		fetched[to] = fetched[to] || from == 2 && msg.Kind == wire.MsgFetch
-	}
+}
+
+func (x *heavyRetirement) finish() {
+	x.t.Helper()
 	x.pass(5000)
-	if fetched[0] || !fetched[1] || !x.comparers[2].Compared(0, x.ids[0]) {
-		t.Errorf("fetched from the owners: %v; compared: %v", fetched, x.comparers[2].Compared(0, x.ids[0]))
+	for _, owner := range x.ids[:2] {
+		if !x.comparers[2].Compared(0, owner) {
+			x.t.Error("the retired replica stays")
+		}
+	}
+}
+
+// The owners' clocks lag, so at first they seem to have taken no write since the replica retired.
+func TestABusyHeavyCollectionIsNeitherHashedNorFetched(t *testing.T) {
+	x := newHeavyRetirement(t)
+	x.addField("last", x.stores...)
+	x.retire()
+	x.addField("new", x.stores[:2]...)
+	x.pass(200)
+	x.report()
+	x.finish()
+	if x.jobs > 0 || x.fetched != [2]bool{} {
+		t.Errorf("%d jobs have run; fetched from the owners: %v", x.jobs, x.fetched)
+	}
+}
+
+// The first owner has written to the collection and ignores the flag, as an earlier release does. The second has lost it.
+func TestARetiredReplicaFetchesNoBusyHeavyCollection(t *testing.T) {
+	x := newHeavyRetirement(t)
+	x.retire()
+	x.addField("new", x.stores[0])
+	delete(x.stores[1].rows, "k")
+	x.stores[1].replica.Mark([]causal.Dot{x.stores[1].replica.Next()})
+	x.report()
+	note := x.alter
+	x.alter = func(from, to int, msg *wire.Message) {
+		if to == 0 && (msg.Kind == wire.MsgSums || msg.Kind == wire.MsgKeys) {
+			msg.Flags &^= wire.FlagHeavyByKey
+		}
+		note(from, to, msg)
+	}
+	x.finish()
+	if x.fetched != [2]bool{false, true} {
+		t.Errorf("fetched from the owners: %v", x.fetched)
+	}
+}
+
+// The owner lacks the last write for good, because its row is corrupt.
+func TestARetiredReplicaRestoresAHeavyCollectionToAnOwnerThatIsBehind(t *testing.T) {
+	x := newHeavyRetirement(t)
+	x.addField("last", x.stores[1:]...)
+	x.stores[0].corrupt["k"] = true
+	x.report()
+	x.retire()
+	x.finish()
+	if !causal.Same(x.stores[0].rows["k"].Flat(), x.row) {
+		t.Errorf("the owner has %v", x.stores[0].rows["k"])
 	}
 }

@@ -57,7 +57,7 @@ type keptWalk struct {
 
 func (w *keptWalk) Next(limit int, fn func(ring.Slot, []byte, causal.Row, error)) bool {
 	for ; limit > 0 && len(w.keys) > 0; limit-- {
-		row, err := w.s.Row(wire.Ref{Key: []byte(w.keys[0])})
+		row, err := w.s.Look(wire.Ref{Key: []byte(w.keys[0])})
 		fn(slotOf([]byte(w.keys[0])), []byte(w.keys[0]), row, err)
 		w.keys = w.keys[1:]
 	}
@@ -78,6 +78,7 @@ type compareWorld struct {
 	comparers []*Comparer
 	stores    []*hashStore
 	wire      int // items delivered
+	jobs      int // that have run
 	alter     func(from, to int, msg *wire.Message)
 }
 
@@ -105,6 +106,7 @@ func newCompareWorld(t *testing.T, n int, change func(*CompareConfig)) *compareW
 			change(&cfg)
 		}
 		c := NewComparer(cfg, s)
+		c.Jobs = &wire.Jobs{}
 		c.Install(x.now, m)
 		x.comparers, x.stores = append(x.comparers, c), append(x.stores, s)
 	}
@@ -123,6 +125,11 @@ func (x *compareWorld) pass(ms int64) {
 	for end := x.now + ms; x.now < end; x.now += 10 {
 		for i, c := range x.comparers {
 			c.Tick(x.now)
+			if run := c.Jobs.Start(); run != nil {
+				x.jobs++
+				run()
+				c.Jobs.Finish(x.now)
+			}
 			out := slices.Clone(c.Outs())
 			c.Reset()
 			for _, o := range out {

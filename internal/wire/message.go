@@ -186,6 +186,10 @@ func DatabaseOfList(flags Flags, from ring.Cursor) int {
 // FlagTombstones on MsgSums and MsgKeys means that rows without a live version count too. It needs feature level 4.
 const FlagTombstones = FlagShared
 
+// FlagHeavyByKey on MsgSums and MsgKeys means that the key of a heavy collection is hashed in place of its elements.
+// Releases before 0.4.0 ignore it.
+const FlagHeavyByKey = FlagUncovered
+
 // FlagIntact on the MsgHashed that answers FlagTombstones means that the sender's scan has skipped no corrupt block.
 const FlagIntact = FlagInSync
 
