@@ -33,6 +33,7 @@ var scenarios = map[string]func(context.Context, *house) error{
 	"rollout":     rollout,
 	"replicas":    changeReplicas,
 	"forget":      forgetSilentNode,
+	"busy-moves":  busyMoves,
 	"haproxy":     behindHAProxy,
 	"standalone":  standaloneWithoutFaults,
 }

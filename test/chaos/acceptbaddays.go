@@ -18,15 +18,19 @@ import (
 // exitRemoved is the exit status of a node that is no longer a member.
 const exitRemoved = 4
 
-// ringCommand runs shoal ring against the first node, as an operator would.
-func (f *fleet) ringCommand(ctx context.Context, args ...string) error {
-	out, err := exec.CommandContext(ctx, f.shoal, append([]string{"ring", "--at", f.nodes[0].Addr}, args...)...).
+// subcommand runs shoal against the first node, as an operator would.
+func (f *fleet) subcommand(ctx context.Context, name string, args ...string) error {
+	out, err := exec.CommandContext(ctx, f.shoal, append([]string{name, "--at", f.nodes[0].Addr}, args...)...).
 		CombinedOutput()
 	if err != nil {
-		return fmt.Errorf("shoal ring %s: %w: %s", strings.Join(args, " "), err, out)
+		return fmt.Errorf("shoal %s %s: %w: %s", name, strings.Join(args, " "), err, out)
 	}
-	f.say("shoal ring %s", strings.Join(args, " "))
+	f.say("shoal %s %s", name, strings.Join(args, " "))
 	return nil
+}
+
+func (f *fleet) ringCommand(ctx context.Context, args ...string) error {
+	return f.subcommand(ctx, "ring", args...)
 }
 
 func (f *fleet) awaitSettledRing(ctx context.Context) error {

@@ -33,7 +33,8 @@
 //     cluster's whole life cycle; locks and rate limiters under faults; and, without the proxy, hostile scripts, a
 //     thousand subscribers, the cost of locks and counters compared with SET, and a fully loaded --standalone cluster
 //     that runs long scripts and replaces its leader. The scenario haproxy runs deploy/haproxy/haproxy.cfg
-//     under faults, replicas changes N under faults, and forget removes a silent node that returns later.
+//     under faults, replicas changes N under faults, forget removes a silent node that returns later, and busy-moves
+//     removes replicas, a node and a site while workers use long queues.
 //
 // In the last nine, nodes reach each other through a proxy in this program. Each node advertises its proxy address,
 // and the proxy identifies the dialing node from the kernel's socket table, so it can cut each direction of each link.

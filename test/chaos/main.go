@@ -33,6 +33,7 @@ const usage = `usage:
   chaos sites    --shoal BIN [--port N] [--dir DIR] [--for 60s] [--seed N] [--only TEXT] [--limit 5m]
   chaos endurance --shoal BIN [--port N] [--dir DIR] [--for 60s] [--stretch 20s] [--seed N] [--pause 6ms] [--chart FILE]
   chaos accept NAME --shoal BIN [--port N] [--dir DIR] [--keys N] [--away 60s] [--from BIN] [--pause 6ms] [--limit 20m]
+                 [--threads 1] [--only TEXT]
                  NAME: %[1]s`
 
 // options are the flags of both commands.
@@ -57,6 +58,7 @@ type options struct {
 	strict    bool          // nodes run with --strict
 	keys      int           // of an acceptance scenario; 0: as many as it is meant for
 	away      time.Duration // that a node of it is down, or a cut lasts
+	threads   string        // of each node of busy-moves
 	chart     string        // SVG file that endurance writes
 
 	appList    string // applications, separated by commas
@@ -114,6 +116,7 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 		"no sloppy quorums, so that the registers of five nodes are judged strictly")
 	flags.IntVar(&o.keys, "keys", 0, "keys of an acceptance scenario; default: what it is meant for")
 	flags.DurationVar(&o.away, "away", time.Minute, "how long a node of it is down, or a cut lasts")
+	flags.StringVar(&o.threads, "threads", "1", "threads of each node of busy-moves")
 	flags.StringVar(&o.chart, "chart", "", "SVG file for the chart of endurance")
 	flags.StringVar(&o.appList, "apps", "", "applications that apps, standalone or sentinel runs; default: all")
 	flags.StringVar(&o.appFault, "fault", "link", "kind of fault that apps injects")
