@@ -27,6 +27,7 @@ type exchange struct {
 	batch  int           // leaves per request
 	own    *hashing      // local result for the open request; nil while fetching rows
 	theirs *wire.Message // the peer's answer to it
+	unsure bool          // see awaitsOwner
 
 	fetch      []wire.KeyDigest // keys whose rows are still to be fetched
 	asking     int              // how many of them the open request covers
@@ -80,8 +81,6 @@ func (m *Comparer) begin(now int64) {
 			m.wake = min(m.wake, x.due)
 		case m.replicaOf(x.partition) == nil, full && !x.retired, x.retired && m.outrun(x.partition, x.peer):
 			m.wake = min(m.wake, now+max(1, m.cfg.Retry))
-		case m.awaitsOwner(now, x):
-			m.wake = min(m.wake, now+max(1, m.cfg.Retry/100))
 		default:
 			m.wake, x.unreadable = now, nil
 			m.active = newExchange(x.partition, x.peer, now+m.drift)
@@ -138,7 +137,8 @@ func (m *Comparer) ask(now int64) {
 	if x.refill != nil {
 		msg.Flags, x.own.tombstones = wire.FlagTombstones, true
 	}
-	if m.skipsHeavy(x) {
+	x.unsure = m.awaitsOwner(now, x)
+	if x.unsure || m.ownerIsAhead(x) {
 		msg.Flags, x.own.heavyByKey = wire.FlagHeavyByKey, true
 	}
 	m.send(x.peer, msg)
@@ -173,6 +173,10 @@ func (m *Comparer) onHashed(now int64, from ring.NodeID, msg *wire.Message) {
 func (m *Comparer) progress(now int64) {
 	x := m.active
 	if x == nil || x.own == nil || !x.own.done || x.theirs == nil {
+		return
+	}
+	if x.unsure && x.own.metHeavy {
+		m.abandon(now)
 		return
 	}
 	if h := x.watermark.Join(x.theirs.Watermark); !slices.Equal(h, x.watermark) && x.restarts < 3 {

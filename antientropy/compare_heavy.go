@@ -10,11 +10,21 @@ import (
 // Hashing or restoring a collection reads all its elements. For a heavy one a job does that, while the scan or the
 // exchange waits.
 
-// skipsHeavy reports whether an exchange compares heavy collections by their keys alone. A retired replica does so with
-// an owner that has taken writes since. Both would otherwise hash and fetch every busy collection in each exchange,
-// which stalls the clients and restores nothing: see settled.
-func (m *Comparer) skipsHeavy(x *exchange) bool {
+// ownerIsAhead reports whether an exchange is that of a retired replica with an owner that has taken writes since. It
+// then compares heavy collections by their keys alone. Both sides would otherwise hash and fetch every busy collection
+// in each exchange, which stalls the clients and restores nothing: see settled.
+func (m *Comparer) ownerIsAhead(x *exchange) bool {
 	return x.of != nil && x.of.retired && m.ahead(x.partition, x.peer) > 0
+}
+
+// awaitsOwner reports whether the owner's durable clock is too old to show that it is ahead. An exchange that meets a
+// heavy collection is then put off. That ends after Retry, because a corrupt row may hold the owner back.
+func (m *Comparer) awaitsOwner(now int64, x *exchange) bool {
+	if x.of == nil || !x.of.retired || m.DurableAt == nil || now >= x.of.since+m.cfg.Retry || m.ownerIsAhead(x) {
+		return false
+	}
+	theirs := m.DurableAt(x.partition, x.peer)
+	return theirs == nil || !theirs.Covers(&m.store.Replica(x.partition).Clock)
 }
 
 // presumesNewer reports whether a key that differs counts as written since this replica retired, and is not fetched. It

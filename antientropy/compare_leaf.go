@@ -65,7 +65,8 @@ type hashing struct {
 	salt      uint64 // unique to this node, so that a corrupt row matches nothing on any peer
 
 	tombstones bool // rows without a live version count too
-	heavyByKey bool // see Comparer.skipsHeavy
+	heavyByKey bool // see Comparer.ownerIsAhead
+	metHeavy   bool // a row was hashed in that way
 	intact     bool // the walk has skipped no row
 
 	sums     map[ring.Slot]uint64
@@ -106,6 +107,7 @@ func (h *hashing) row(rep *causal.Replica, slot ring.Slot, key []byte, row causa
 		h.add(slot, key, h.fingerprint(rep, key, row), err)
 	case h.heavyByKey && !row.AllExpired(h.at):
 		h.add(slot, key, keyDigest(key), nil)
+		h.metHeavy = true
 	default:
 		h.heavy = append(h.heavy, wire.KeyDigest{Slot: slot, Key: slices.Clone(key)})
 	}

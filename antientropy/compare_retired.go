@@ -50,13 +50,3 @@ func (m *Comparer) ahead(p ring.Partition, owner ring.NodeID) (writes uint64) {
 func (x *pair) enough() bool {
 	return x.exchanges > 0 && x.differed == 0 && !x.incomplete || x.exchanges >= retiredExchanges
 }
-
-// awaitsOwner reports whether the comparison of a retired replica waits for the owner's durable clock to cover it. An
-// older clock does not show whether the owner is ahead. The wait ends, because a corrupt row may hold the owner back.
-func (m *Comparer) awaitsOwner(now int64, x *pair) bool {
-	if !x.retired || m.DurableAt == nil || now >= x.since+m.cfg.Retry {
-		return false
-	}
-	theirs := m.DurableAt(x.partition, x.peer)
-	return theirs == nil || !theirs.Covers(&m.store.Replica(x.partition).Clock)
-}
