@@ -132,7 +132,8 @@ func TestABusyHeavyCollectionIsNeitherHashedNorFetched(t *testing.T) {
 	}
 }
 
-// The first owner has written to the collection and ignores the flag, as an earlier release does. The second has lost it.
+// The first owner has written to the collection and ignores the flag, as an earlier release does. The second has
+// lost it.
 func TestARetiredReplicaFetchesNoBusyHeavyCollection(t *testing.T) {
 	x := newHeavyRetirement(t)
 	x.retire()

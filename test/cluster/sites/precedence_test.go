@@ -9,7 +9,7 @@ import (
 	. "shoal/test/cluster"
 )
 
-// The nodes of the other site hear of each of their own decisions first, and each of their threads has moves to propose.
+// The nodes of the other site hear of each of their own decisions first, and each of their threads proposes moves.
 func TestAnOperatorsChangeDoesNotWaitForMovingPartitions(t *testing.T) {
 	InTwoSites(t, func(t *testing.T, x *WAN) {
 		at := x.Sites["eu"][0]
