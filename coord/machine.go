@@ -42,8 +42,8 @@ type Store interface {
 	// Count is the number of live keys in a partition, CountSlot in a slot.
 	Count(p ring.Partition, now int64) int64
 	CountSlot(s ring.Slot, now int64) int64
-	// CountDatabase describes a database other than 0, which lives in the given partition: its live keys, how many of
-	// them have a TTL, and the sum of those TTLs in ms.
+	// CountDatabase describes what a partition holds of a database: its live keys, how many of them have a TTL,
+	// and the sum of those TTLs in ms.
 	CountDatabase(p ring.Partition, db int, now int64) (keys, expires, left int64)
 }
 

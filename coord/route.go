@@ -105,6 +105,8 @@ func (m *Machine) coordinate(op *wire.Op, o origin) {
 		m.reroute(op, o, stepYield, 0)
 	case isCount(op) && m.cfg.Miscounted(op.Partition):
 		m.deliver(o, wire.Result{Status: wire.TryAgain, Err: errMiscounted})
+	case op.CountsSharded():
+		m.deliver(o, wire.DatabaseSize(m.store.CountDatabase(op.Partition, 0, now)))
 	case op.Code == wire.OpCount:
 		m.deliver(o, wire.Result{Form: types.Int, Int: m.store.Count(op.Partition, now)})
 	case op.Code == wire.OpCountSlot:

@@ -4,45 +4,65 @@ import (
 	"cmp"
 
 	"shoal/internal/strong"
+	"shoal/internal/types"
 	"shoal/internal/wire"
 	"shoal/ring"
 )
 
-// countDatabases returns how many keys the partitions hold of each database other than 0, each from its first live
-// owner. A strong database has keys there only while it switches.
-func (b *backend) countDatabases() (out []wire.Result) {
-	ops, raft := make([]wire.Op, len(otherDatabases)), b.Ring().RaftDatabases()
-	for i, db := range otherDatabases {
-		ops[i] = (wire.Op{Code: wire.OpCountDatabase, Slot: ring.SlotOfDatabase(db)})
-		if raft.Has(db) {
-			ops[i].Side = wire.MergingSide
-		}
+// DBSize counts the live keys of a database.
+func (b *backend) DBSize(db int) (keys int64, _ wire.Result) {
+	if db > 0 || b.Ring().IsStandalone() {
+		return b.countDatabase(db, wire.AnySide)
 	}
-	out = make([]wire.Result, len(ops))
-	b.Exec(ops, out)
-	return out
+	counts, res := b.countSharded()
+	for _, n := range counts {
+		keys += n
+	}
+	return keys, res
 }
 
-// DBSize counts the live keys of a database. For a merging database 0, that is all keys of the partitions minus those
-// of the other databases.
-func (b *backend) DBSize(db int) (int64, wire.Result) {
-	if db > 0 || b.Ring().IsStandalone() {
-		out := make([]wire.Result, 1)
-		b.Exec([]wire.Op{{Code: wire.OpCountDatabase, Slot: ring.SlotOfDatabase(db)}}, out)
-		keys, _, _ := out[0].DatabaseSize()
-		return keys, out[0]
-	}
-	out, res := b.everyPartition(wire.Op{Code: wire.OpCount})
-	out = append(out, b.countDatabases()...)
-	keys := int64(0)
-	for i := range out {
-		if out[i].Status != wire.OK {
-			return 0, out[i]
+func (b *backend) countDatabase(db int, side wire.Side) (int64, wire.Result) {
+	out := make([]wire.Result, 1)
+	b.Exec([]wire.Op{{Code: wire.OpCountDatabase, Slot: ring.SlotOfDatabase(db), Side: side}}, out)
+	keys, _, _ := out[0].DatabaseSize()
+	return keys, out[0]
+}
+
+// countSharded returns the live keys of a merging database 0 in each partition.
+func (b *backend) countSharded() ([]int64, wire.Result) {
+	out, res := b.everyPartition(wire.CountSharded())
+	counts := make([]int64, len(out))
+	for p, r := range out {
+		counts[p], _, _ = r.DatabaseSize()
+		if r.Status == wire.OK && r.Form == types.Int {
+			counts[p], r = b.withoutOtherDatabases(ring.Partition(p), r.Int)
 		}
-		other, _, _ := out[i].DatabaseSize()
-		keys += out[i].Int - other
+		if r.Status != wire.OK {
+			return nil, r
+		}
 	}
-	return max(0, keys), res // the counts were taken at different times
+	return counts, res
+}
+
+// withoutOtherDatabases corrects an earlier release's count of a partition. The result is exact only while the other
+// databases keep their sizes. A strong database has keys in the partition only while it switches.
+func (b *backend) withoutOtherDatabases(p ring.Partition, keys int64) (int64, wire.Result) {
+	m := b.Ring()
+	for db := 1; db < ring.Databases; db++ {
+		if m.Home(db) != p {
+			continue
+		}
+		side := wire.AnySide
+		if m.RaftDatabases().Has(db) {
+			side = wire.MergingSide
+		}
+		other, r := b.countDatabase(db, side)
+		if r.Status != wire.OK {
+			return 0, r
+		}
+		keys -= other
+	}
+	return max(0, keys), wire.Result{}
 }
 
 // FewestVoters implements resp.Voters. A node without a replica does not know the voters, and counts the owners.
@@ -56,10 +76,3 @@ func (b *backend) FewestVoters(dbs ring.DatabaseSet) (n int) {
 	}
 	return n
 }
-
-var otherDatabases = func() (list []int) {
-	for db := 1; db < ring.Databases; db++ {
-		list = append(list, db)
-	}
-	return list
-}()

@@ -117,20 +117,10 @@ func (b *backend) Sample(db int) (resp.Page, wire.Result) {
 		}
 		return b.sampleSlot(slot)
 	}
-	counts, res := b.everyPartition(wire.Op{Code: wire.OpCount})
-	for i, r := range b.countDatabases() {
-		if m := b.Ring(); res.Status == wire.OK && r.Status == wire.OK {
-			keys, _, _ := r.DatabaseSize()
-			p := m.PartitionOfSlot(ring.SlotOfDatabase(otherDatabases[i]))
-			counts[p].Int = max(0, counts[p].Int-keys)
-		}
-	}
+	counts, res := b.countSharded()
 	total := int64(0)
-	for i := range counts {
-		if counts[i].Status != wire.OK {
-			return resp.Page{}, counts[i]
-		}
-		total += counts[i].Int
+	for _, n := range counts {
+		total += n
 	}
 	if total == 0 || res.Status != wire.OK {
 		return resp.Page{}, res
@@ -138,8 +128,8 @@ func (b *backend) Sample(db int) (resp.Page, wire.Result) {
 	m := b.Ring()
 	draw := func() ring.Cursor {
 		at, p := int64(b.world.Random()%uint64(total)), 0
-		for ; at >= counts[p].Int; p++ {
-			at -= counts[p].Int
+		for ; at >= counts[p]; p++ {
+			at -= counts[p]
 		}
 		return m.CursorIn(ring.Partition(p), b.world.Random())
 	}

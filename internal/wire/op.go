@@ -9,7 +9,7 @@ import (
 // never renumber.
 const (
 	OpInvalid   types.Code = iota
-	OpCount                                   // live keys in Op.Partition (Op.Key nil)
+	OpCount                                   // live keys in Op.Partition (Op.Key nil); see CountSharded
 	OpCountSlot                               // live keys in Op.Slot
 	OpFlush                = types.Writes | 3 // drop everything in Op.Partition (range tombstone)
 

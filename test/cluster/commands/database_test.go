@@ -83,6 +83,28 @@ func TestScanSkipsOnlyOtherDatabases(t *testing.T) {
 	})
 }
 
+func TestDBSizeIgnoresWritesToOtherDatabases(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		n1, n2, n3 := w.Three(WithThreads(4))
+		fill(t, n1.Client(), 100, "key:%d", "v")
+		var writers sync.WaitGroup
+		defer writers.Wait()
+		for db := 1; db < 16; db++ {
+			c := n2.Client(Database(db))
+			writers.Go(func() {
+				for range 100 {
+					c.MSet(Background, "a", 1, "b", 2)
+					c.Del(Background, "a", "b")
+				}
+			})
+		}
+		clients := Clients(n1, n2, n3)
+		for i := range 200 {
+			Want(t, clients[i%3], 100, "DBSIZE")
+		}
+	})
+}
+
 // A subscriber to a database's events sees its keys under their own names.
 func TestKeyspaceEventsPerDatabase(t *testing.T) {
 	InBubble(t, func(t *testing.T, w *World) {
