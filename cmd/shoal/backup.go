@@ -95,11 +95,16 @@ func (r *backupRun) run(c *cobra.Command, args []string) error {
 		}
 	}
 	if len(cluster.Importing) > 0 {
-		fmt.Fprintf(out, "Warning: an import into database %d has not finished, so the backup has only a part of it. "+
-			"No older backup was removed.\n", cluster.Importing[0])
+		fmt.Fprintln(out, importWarning(cluster, "backup"), "No older backup was removed.")
 		return err
 	}
 	return errors.Join(err, r.prune(ctx, out, b))
+}
+
+// importWarning is for a backup or an export of a cluster that has an unfinished import.
+func importWarning(cluster *backup.Cluster, copyName string) string {
+	return fmt.Sprintf("Warning: an import into database %d has not finished, so the %s has only a part of it.",
+		cluster.Importing[0], copyName)
 }
 
 func (r *backupRun) prune(ctx context.Context, out io.Writer, b *backup.Backup) error {

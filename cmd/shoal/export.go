@@ -107,6 +107,9 @@ func (r *exportRun) export(c *cobra.Command, path string) (backup.Exported, erro
 		return backup.Exported{}, err
 	}
 	defer cluster.Close()
+	if len(cluster.Importing) > 0 {
+		fmt.Fprintln(c.OutOrStdout(), importWarning(cluster, "export"))
+	}
 	return cluster.Export(c.Context(), path, r.options)
 }
 

@@ -148,6 +148,15 @@ func TestABackupDuringAnImportRemovesNoOlderOne(t *testing.T) {
 	}
 }
 
+func TestAnExportDuringAnImportWarns(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1)
+	c.do(0, "SET", "k", 1)
+	c.do(0, "IMPORT", "BEGIN", 2)
+	out := runShoal(t, 0, "export", filepath.Join(t.TempDir(), "dump.rdb"), "--at", c.Addr)
+	requireText(t, out, "an import into database 2 has not finished")
+}
+
 func TestAUsersKeyMayHaveTheImportersPrefix(t *testing.T) {
 	t.Parallel()
 	source, c := startRedis(t, redis74), startCluster(t, 1)
