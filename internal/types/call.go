@@ -138,6 +138,7 @@ func (c *Call) run() {
 		c.visit()
 	case c.Code == Place && len(c.Args) > 0:
 		c.place()
+		c.eventsBefore(&stored)
 	case c.Code == Leave && len(c.Args) > 0:
 		c.leave()
 	default:
