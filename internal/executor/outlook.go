@@ -53,9 +53,10 @@ func (x *Executor) candidates(m *ring.Map) (list []sentinel.Candidate) {
 			continue
 		}
 		stopping := self && x.member.Coord.Election.Resigned()
+		departs := peer.State != ring.Staying || m.IsStandalone() && !slices.Contains(m.FinalOwnersOf(m.Home(0)), peer.ID)
 		list = append(list, sentinel.Candidate{
 			ID: peer.ID, Preferred: m.Prefers(peer.ID),
-			Unfit: stopping || peer.State != ring.Staying || x.member.Coord.View.IsSkewed(peer.ID),
+			Unfit: stopping || departs || x.member.Coord.View.IsSkewed(peer.ID),
 		})
 	}
 	return list

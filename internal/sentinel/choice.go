@@ -22,7 +22,7 @@ type Candidate struct {
 	ID        ring.NodeID
 	Boot      uint64 // its incarnation, which grows with the time of its start; 0: unknown
 	Preferred bool   // by the ring map
-	Unfit     bool   // it is stopping or leaving, or its clock is skewed
+	Unfit     bool   // it is stopping, leaving or giving up database 0, or its clock is skewed
 }
 
 // Master returns the node that clients should use, or 0 if this node is in no position to say. In a merging cluster

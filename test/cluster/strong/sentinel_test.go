@@ -89,6 +89,29 @@ func TestSentinelFailoverBesideABrokenLink(t *testing.T) {
 	}
 }
 
+// A preferred node that the moves take out of database 0 would never become the master.
+func TestSentinelFailoverChoosesANodeThatKeepsDatabase0(t *testing.T) {
+	for joining := 2; joining <= 4; joining++ {
+		InBubble(t, func(t *testing.T, w *World) {
+			w.AwaitReadiness(w.Three(Standalone, WithSentinel))
+			master := w.AgreedMaster(time.Second, w.All...)
+			for i := range joining {
+				w.Machine(fmt.Sprint("n", 4+i), Joining("n1"), Staged, Standalone, WithSentinel).Up()
+			}
+			Want(t, master.Client(), "OK", "RING", "COMMIT")
+			if reply := master.SentinelLine().Ask("SENTINEL FAILOVER mymaster"); reply.Failed() {
+				if !strings.HasPrefix(reply.Text, "NOGOODSLAVE") {
+					t.Errorf("SENTINEL FAILOVER answers %s", reply)
+				}
+				return
+			}
+			w.AwaitSettled(master)
+			time.Sleep(7 * time.Second)
+			WantText(t, master.Client(), "preferred node: "+master.NamedMaster().Name, "RING", "STATUS")
+		})
+	}
+}
+
 func TestACutOffNodeSendsItsClientsAway(t *testing.T) {
 	WithSentinels(t, func(t *testing.T, w *World, master *Machine) {
 		others := Without(w.All, master)
