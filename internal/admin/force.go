@@ -26,7 +26,7 @@ func (o *Operator) force(m *ring.Map, lost []string, planOnly bool) (string, err
 	text := fmt.Sprintf("remaining nodes: %s\npartitions that start empty because no replica is left: %d of %d\n"+
 		"partitions that may lack recent writes: %d\n", Names(next.Members), none, m.Q, few)
 	text += forcedSitesText(m, next)
-	if dbs := o.survey(m).withoutMajority().List(); dbs != nil {
+	if dbs := o.survey(m).needingRecovery(); dbs != nil {
 		text += fmt.Sprintf("strong databases without a majority there, which need shoal strong recover: %s\n",
 			joinNumbers(dbs, ", "))
 	}
@@ -43,6 +43,17 @@ func (o *Operator) force(m *ring.Map, lost []string, planOnly bool) (string, err
 		return "", err
 	}
 	return text, o.Restarter.FollowForced(next)
+}
+
+// needingRecovery returns the strong databases that have no majority once the silent members are gone. A leader does
+// not count, because it takes a moment to notice their loss.
+func (s *survey) needingRecovery() (dbs []int) {
+	for _, db := range s.ring.RaftDatabases().List() {
+		if !s.group(db).canElect() {
+			dbs = append(dbs, db)
+		}
+	}
+	return dbs
 }
 
 // lowestW returns the fewest copies with which any site acknowledges a write.

@@ -111,8 +111,11 @@ func (g group) intactVoters() (n int) {
 }
 
 // hasMajority reports whether the group has a leader, can elect one, or has yet to start.
-func (g group) hasMajority() bool {
-	return g.Generation == 0 || g.leader().Role == strong.Leader || 2*g.intactVoters() > len(g.newest().Voters)
+func (g group) hasMajority() bool { return g.leader().Role == strong.Leader || g.canElect() }
+
+// canElect reports whether the replicas that answer suffice to elect a leader, or the group has yet to start.
+func (g group) canElect() bool {
+	return g.Generation == 0 || 2*g.intactVoters() > len(g.newest().Voters)
 }
 
 func (g group) serving() bool { return g.leader().Serving }

@@ -184,6 +184,17 @@ func TestRecoveryForcesTheRingIfThatHasNoMajorityEither(t *testing.T) {
 	})
 }
 
+func TestRingForceListsADatabaseWhoseLeaderHasNotNoticedTheLoss(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		leader, followers := w.ThreeWithAStrongDatabase()
+		followers[0].Kill()
+		followers[1].Kill()
+		time.Sleep(100 * time.Millisecond)
+		WantText(t, leader.Client(), "which need shoal strong recover: 1\n",
+			"RING", "PLAN", "FORCE", followers[0].Name, followers[1].Name)
+	})
+}
+
 func TestRecoveryForgetsLostOwners(t *testing.T) {
 	InBubble(t, func(t *testing.T, w *World) {
 		n1, n2, n3 := w.Three()
