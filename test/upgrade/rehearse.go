@@ -64,6 +64,9 @@ func (u rollingUpgrade) run(old, next string) error {
 			return err
 		}
 	}
+	if err := u.verifyMixedSizes(next); err != nil {
+		return err
+	}
 	for _, p := range []pass{
 		{number: 0, program: next, level: held, flags: []string{"--feature-level", fmt.Sprint(held)}},
 		{number: 1, program: old, level: held, earlyReady: true},
