@@ -43,7 +43,7 @@ func (x *Executor) outlook() sentinel.Outlook {
 // candidates returns the reachable members that could be the master. Each site of a merging cluster has its own.
 // The lock is held.
 func (x *Executor) candidates(m *ring.Map) (list []sentinel.Candidate) {
-	voters := strong.Voters(m, 0)
+	voters, planned := strong.Voters(m, 0), m.FinalOwnersOf(m.Home(0))
 	for _, peer := range m.Members {
 		self := peer.ID == x.self.ID
 		if !self && x.board.topics.Via(peer.ID) == 0 || m.IsStandalone() && !slices.Contains(voters, peer.ID) {
@@ -53,7 +53,7 @@ func (x *Executor) candidates(m *ring.Map) (list []sentinel.Candidate) {
 			continue
 		}
 		stopping := self && x.member.Coord.Election.Resigned()
-		departs := peer.State != ring.Staying || m.IsStandalone() && !slices.Contains(m.FinalOwnersOf(m.Home(0)), peer.ID)
+		departs := peer.State != ring.Staying || m.IsStandalone() && !slices.Contains(planned, peer.ID)
 		list = append(list, sentinel.Candidate{
 			ID: peer.ID, Preferred: m.Prefers(peer.ID),
 			Unfit: stopping || departs || x.member.Coord.View.IsSkewed(peer.ID),
