@@ -39,7 +39,7 @@ func runBlocking(s *Server, c *Conn, args [][]byte, w *Writer) {
 			waitForKeys(s, c, cmd, args[0], what, &r)
 			c.blockedCall.Store(nil)
 			if r.Status == wire.OK && !r.Missed() {
-				s.tracking.invalidateAfterWait(c, command, args)
+				s.tracking.invalidateAfterReply(c, command, args)
 			}
 		}
 	}

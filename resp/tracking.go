@@ -160,9 +160,9 @@ func (x *trackingTable) recordReads(c *Conn, cmd *Command, args [][]byte) {
 	}
 }
 
-// invalidateAfterWait invalidates the keys of a command that was blocked. Their invalidations may have been sent during
-// the wait, ahead of the reply.
-func (x *trackingTable) invalidateAfterWait(c *Conn, cmd *Command, args [][]byte) {
+// invalidateAfterReply invalidates the keys of a command whose reply may be out of date. A blocked one may have had its
+// invalidations during the wait. One in a transaction may have run before tracking applied to it.
+func (x *trackingTable) invalidateAfterReply(c *Conn, cmd *Command, args [][]byte) {
 	if keys := trackedKeys(c, cmd, args); len(keys) > 0 {
 		x.mu.Lock()
 		defer x.mu.Unlock()

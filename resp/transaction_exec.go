@@ -76,6 +76,7 @@ type queuedCall struct {
 	err     string // the reply, if the command must not run
 	handler bool   // it has no steps: its handler runs when its reply is due
 	end     int
+	tracked bool // its keys were recorded; a handler that starts tracking runs too late for its own segment
 
 	exists      []bool // the reply, if it is SCRIPT EXISTS
 	cachesAgain bool   // it is an EVAL whose script must outlive an earlier SCRIPT FLUSH
@@ -85,7 +86,7 @@ type queuedCall struct {
 func (e *execution) add(s *Server, c *Conn, cmd *Command, args [][]byte, barrier bool) {
 	s.tracking.recordReads(c, cmd, args)
 	e.added++
-	call := queuedCall{cmd: cmd, args: args, handler: cmd.Data == nil || barrier}
+	call := queuedCall{cmd: cmd, args: args, handler: cmd.Data == nil || barrier, tracked: c.tracker.Load().tracks(cmd)}
 	switch call.err = s.access.checkQueued(c, cmd, args); {
 	case call.err != "":
 	case usesReservedKey(c.DB(), cmd, args): // it was queued before SELECT had run
@@ -326,6 +327,9 @@ func (e *execution) reply(s *Server, c *Conn, call *queuedCall, steps []plan.Ste
 			joined.add(e.plan.Result(step))
 		}
 		joined.write(w)
+	}
+	if !call.tracked {
+		s.tracking.invalidateAfterReply(c, call.cmd, call.args)
 	}
 	if w.Errors() != before {
 		call.cmd.stats.Failed.Add(1)

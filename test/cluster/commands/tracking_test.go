@@ -2,6 +2,7 @@ package commands
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -56,6 +57,38 @@ func TestClientSideCaching(t *testing.T) {
 		cachers[2].Ask("PING")
 		if len(cachers[2].Kept) > 0 {
 			t.Error("a value is kept that has expired")
+		}
+	})
+}
+
+func TestTrackingThatBeginsInsideATransactionLeavesNoStaleValue(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		n1, n2, n3 := w.Three()
+		w.MakeStrong(1, n1, n2, n3)
+		for db := range 2 {
+			for _, x := range []struct {
+				commands string
+				told     int
+			}{
+				{"MULTI; CLIENT CACHING YES; GET k; EXEC", 1},
+				{"CLIENT TRACKING OFF; MULTI; CLIENT TRACKING ON; GET k; EXEC", 1},
+				{"MULTI; GET k; CLIENT CACHING YES; EXEC", 0},
+			} {
+				c := n1.Cacher("OPTIN")
+				c.Ask(fmt.Sprint("SELECT ", db))
+				for line := range strings.SplitSeq(x.commands, "; ") {
+					c.Ask(line)
+				}
+				if c.Told > 0 {
+					t.Errorf("database %d, %s: the invalidation precedes the value", db, x.commands)
+				}
+				Do(t, n2.Client(Database(db)), "INCR", "k")
+				time.Sleep(100 * time.Millisecond)
+				c.Ask("PING")
+				if c.Told != x.told {
+					t.Errorf("database %d, %s: %d invalidations, want %d", db, x.commands, c.Told, x.told)
+				}
+			}
 		}
 	})
 }
