@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"shoal/internal/sleep"
 	"shoal/internal/strong"
 	"shoal/ring"
 )
@@ -35,7 +36,7 @@ func (o *Operator) recover(ctx context.Context, m *ring.Map, args []string) (str
 	args, confirmed := cutOption(args, "yes")
 	args, asJSON := cutOption(args, "json")
 	args, vouched := cutSwitchedOff(args, 1)
-	s := o.survey(m)
+	s := o.surveyAfterStepDown(ctx, m)
 	dbs, err := s.toRecover(args)
 	if err != nil {
 		return "", err
@@ -68,6 +69,24 @@ func (o *Operator) recover(ctx context.Context, m *ring.Map, args []string) (str
 		}
 	}
 	return "OK", nil
+}
+
+// A leader that has lost its followers steps down within stepDownWithin.
+const stepDownWithin, stepDownPoll = 3 * time.Second, 200 * time.Millisecond
+
+// surveyAfterStepDown is survey, but first waits for the leaders of which too few voters answer. One that stays has
+// followers that this node cannot reach.
+func (o *Operator) surveyAfterStepDown(ctx context.Context, m *ring.Map) *survey {
+	ctx, cancel := context.WithTimeout(ctx, stepDownWithin)
+	defer cancel()
+	for {
+		last := ctx.Err() != nil
+		s := o.survey(m)
+		if last || slices.Equal(s.needingRecovery(), s.withoutMajority().List()) {
+			return s
+		}
+		sleep.For(ctx, stepDownPoll)
+	}
 }
 
 // toRecover resolves the arguments of STRONG RECOVER.

@@ -195,6 +195,18 @@ func TestRingForceListsADatabaseWhoseLeaderHasNotNoticedTheLoss(t *testing.T) {
 	})
 }
 
+func TestARecoveryJustAfterTheFailureIncludesADatabaseWhoseLeaderSurvives(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		leader, followers := w.ThreeWithAStrongDatabase()
+		followers[0].Kill()
+		followers[1].Kill()
+		time.Sleep(100 * time.Millisecond)
+		if r := planRecovery(t, leader); !slices.Equal(r.Databases, []int{1}) {
+			t.Errorf("the plan is %+v", r)
+		}
+	})
+}
+
 func TestRecoveryForgetsLostOwners(t *testing.T) {
 	InBubble(t, func(t *testing.T, w *World) {
 		n1, n2, n3 := w.Three()
