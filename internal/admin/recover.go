@@ -71,8 +71,8 @@ func (o *Operator) recover(ctx context.Context, m *ring.Map, args []string) (str
 	return "OK", nil
 }
 
-// A leader that has lost its followers steps down within stepDownWithin.
-const stepDownWithin, stepDownPoll = 3 * time.Second, 200 * time.Millisecond
+// A leader that has lost its followers steps down within two seconds, or three with sites.
+const stepDownWithin, stepDownPoll = 3500 * time.Millisecond, 200 * time.Millisecond
 
 // surveyAfterStepDown is survey, but first waits for the leaders of which too few voters answer. One that stays has
 // followers that this node cannot reach.
