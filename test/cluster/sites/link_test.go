@@ -182,7 +182,7 @@ func TestThreadsShareASlowLink(t *testing.T) { fillSlowLink(t, 4) }
 
 func fillSlowLink(t *testing.T, threads int) {
 	InBubble(t, func(t *testing.T, w *World) {
-		const bandwidth, valueSize, writes = 200 << 10, 16 << 10, 1000
+		const bandwidth, valueSize, writes = 200 << 10, 16 << 10, 1250
 		x := w.ThreePerSite(80*time.Millisecond, TwoSites, WithThreads(threads))
 		limitLink(x, bandwidth)
 		us := x.ClientsIn("us")
@@ -193,7 +193,7 @@ func fillSlowLink(t *testing.T, threads int) {
 				if err := us[i%3].Set(Background, NumberedKey(i), RandomValue(valueSize), 0).Err(); err != nil {
 					t.Error(err)
 				}
-				time.Sleep(15 * time.Millisecond)
+				time.Sleep(12 * time.Millisecond)
 			}
 		}()
 		time.Sleep(5 * time.Second) // the speed of the link is unknown at first
