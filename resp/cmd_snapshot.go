@@ -60,12 +60,26 @@ func withSnapshots(run Handler) Handler {
 func runSnapshotInfo(s *Server, c *Conn, _ [][]byte, w *Writer) {
 	info, t := snapshot.Info{Cluster: s.opts.Saver.Cluster.Describe()}, s.topology(c.tls)
 	info.Importing = t.ring.Imports().List()
-	for _, x := range t.members {
-		if host, _ := hostPort(x.Client); t.live[x.ID] && t.port(x) != 0 {
-			info.Addresses = append(info.Addresses, net.JoinHostPort(host, strconv.FormatInt(t.port(x), 10)))
+	info.Addresses = liveAddresses(t, t.members)
+	if t.ring.HasSites() {
+		for _, site := range t.ring.Sites().List {
+			members := t.ring.MembersOf(site.ID)
+			info.Sites = append(info.Sites, snapshot.Site{
+				Name: site.Name, Nodes: len(members), Replicas: site.Replicas, Addresses: liveAddresses(t, members),
+			})
 		}
 	}
 	writeJSON(w, info)
+}
+
+// liveAddresses returns where the topology's kind of client reaches those of some members that are live.
+func liveAddresses(t *topology, members []ring.Member) (addresses []string) {
+	for _, x := range members {
+		if host, _ := hostPort(x.Client); t.live[x.ID] && t.port(x) != 0 {
+			addresses = append(addresses, net.JoinHostPort(host, strconv.FormatInt(t.port(x), 10)))
+		}
+	}
+	return addresses
 }
 
 // runSnapshotOpen is SNAPSHOT OPEN partition [PARTIAL]. It replaces the connection's previous snapshot.

@@ -3,8 +3,17 @@ package snapshot
 // Info is the reply to SNAPSHOT INFO. Its JSON is a wire format.
 type Info struct {
 	Cluster
-	Addresses []string `json:"addresses,omitempty"` // of the live nodes, for clients like the one that asks
+	Addresses []string `json:"addresses,omitempty"` // of the live nodes of this site, for clients like the one that asks
 	Importing []int    `json:"importing,omitempty"` // the databases in import mode
+	Sites     []Site   `json:"sites,omitempty"`     // if the cluster has more than one
+}
+
+// Site describes one site of a cluster.
+type Site struct {
+	Name      string   `json:"name"`
+	Nodes     int      `json:"nodes"`
+	Replicas  int      `json:"replicas"`            // of each key
+	Addresses []string `json:"addresses,omitempty"` // as in Info
 }
 
 // Cluster describes a cluster. Its JSON is a wire format, and part of a backup.

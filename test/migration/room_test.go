@@ -42,3 +42,32 @@ func TestRoomOfACluster(t *testing.T) {
 	_, unchecked := before.Evicted(t.Context())
 	wantOutput(t, fmt.Sprint(unchecked), c.nodes[2].Addr+" does not answer")
 }
+
+func TestAnImportChecksTheRoomOfEverySite(t *testing.T) {
+	t.Parallel()
+	source := startRedis(t, redis74)
+	source.do(0, "DEBUG", "POPULATE", 20_000, "key", 300)
+	c := startCluster(t, 1, "--site", "eu")
+	addSite := func(name, replicas string, args ...string) {
+		c.join(append(args, "--site", name)...)
+		eventually(t, "the node of "+name, func() error {
+			if live := c.info("ring", "ring_live"); live != fmt.Sprint(len(c.nodes)) {
+				return fmt.Errorf("%s nodes are live", live)
+			}
+			return nil
+		})
+		if replicas != "0" {
+			runShoal(t, 0, "site", "add", name, "--replicas", replicas, "--wait", "--at", c.Addr)
+		}
+	}
+	addSite("us", "1", "--maxmemory", "4mb", "--maxmemory-policy", "allkeys-lru")
+	addSite("tie", "0", "--maxmemory", "1mb")
+
+	before := room.Measure(t.Context(), remote.Options{Addr: c.Addr})
+	must(t, before.Unchecked)
+	must(t, before.Fits(3<<20))
+	wantOutput(t, fmt.Sprint(before.Fits(5<<20)), "has room for 4.0 MiB", c.nodes[1].Addr)
+
+	importFile(t, c, 1, saved(source), "but the cluster has room for", "evict keys")
+	importFile(t, c, 1, saved(source)+" --replace", "the nodes have evicted", "The import is incomplete")
+}

@@ -25,7 +25,7 @@ type node struct {
 	site              string // "": the cluster has no sites
 	evicted           int64
 	uptime            int64 // seconds
-	members, replicas int64 // of the cluster, and of each key
+	members, replicas int64 // of the site, and of each key in it
 }
 
 func ask(ctx context.Context, o remote.Options) (node, error) {
@@ -77,5 +77,7 @@ func (n node) free() float64 {
 
 func (n node) evicts() bool { return n.policy != "noeviction" }
 
+func (n node) mayEvict() bool { return n.evicts() && n.limit > 0 }
+
 // isEvicting reports whether the node is above its limit, and about to delete keys for that.
-func (n node) isEvicting() bool { return n.evicts() && n.limit > 0 && n.data > n.limit }
+func (n node) isEvicting() bool { return n.mayEvict() && n.data > n.limit }

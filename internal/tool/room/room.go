@@ -10,6 +10,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"shoal/internal/snapshot"
 	"shoal/internal/tool/remote"
 )
 
@@ -19,23 +20,28 @@ const (
 	evictionPoll = 50 * time.Millisecond
 )
 
+// crossingWait is how long Evicted waits for the writes to reach the other sites.
+const crossingWait = time.Minute
+
 // Reading is the state of a cluster's memory at one moment.
 type Reading struct {
 	// Unchecked says why some or all nodes are missing from the reading. It is nil if none is.
 	Unchecked error
 
+	at    remote.Options
 	nodes []node
 	taken time.Time
 }
 
 // Measure reads the memory of all nodes of the cluster that a node belongs to. It needs the permissions +info and,
-// for the other nodes' addresses, +snapshot|info. Without them it returns what it could learn.
+// for the other nodes' addresses, +snapshot|info. Without them it returns what it could learn. It asks the nodes of all
+// sites, because an eviction in one deletes the key in all.
 func Measure(ctx context.Context, at remote.Options) Reading {
 	first, err := ask(ctx, at)
 	if err != nil {
 		return Reading{Unchecked: err}
 	}
-	r := Reading{nodes: []node{first}}
+	r := Reading{at: at, nodes: []node{first}}
 	if first.members > 1 {
 		r.Unchecked = r.addOthers(ctx, at)
 	}
@@ -51,8 +57,10 @@ func (r *Reading) addOthers(ctx context.Context, at remote.Options) error {
 	if err != nil {
 		return fmt.Errorf("only %s was asked, because it does not name the other nodes (%w)", at.Addr, err)
 	}
+	first := r.nodes[0]
+	addresses, members := holders(info, first)
 	var others []remote.Options
-	for _, addr := range info.Addresses {
+	for _, addr := range addresses {
 		other := at
 		other.Addr = addr
 		others = append(others, other)
@@ -63,13 +71,43 @@ func (r *Reading) addOthers(ctx context.Context, at remote.Options) error {
 		r.nodes = slices.DeleteFunc(r.nodes, func(known node) bool { return known.id == n.id })
 		r.nodes = append(r.nodes, n)
 	}
-	if site := r.nodes[0].site; site != "" {
-		return cmp.Or(err, fmt.Errorf("only the nodes of the site %s were asked", site))
+	for _, site := range info.Sites {
+		r.placeIn(site)
 	}
-	if members := r.nodes[0].members; int64(len(r.nodes)) < members {
+	if first.site != "" && len(info.Sites) == 0 { // an earlier version
+		return cmp.Or(err, fmt.Errorf("only the nodes of the site %s were asked", first.site))
+	}
+	if int64(len(r.nodes)) < members {
 		return cmp.Or(err, fmt.Errorf("only %d of %d nodes are up", len(r.nodes), members))
 	}
 	return nil
+}
+
+// holders returns the addresses of the live nodes that hold data, and how many such nodes there are, live or not.
+func holders(info snapshot.Info, first node) (addresses []string, members int64) {
+	if len(info.Sites) == 0 {
+		return info.Addresses, first.members
+	}
+	for _, site := range info.Sites {
+		if site.Replicas > 0 {
+			addresses = append(addresses, site.Addresses...)
+			members += int64(site.Nodes)
+		}
+	}
+	return addresses, members
+}
+
+// placeIn corrects the share of the data that a site's nodes get, because each site has its own replicas. The nodes
+// of a site without replicas leave the reading.
+func (r *Reading) placeIn(site snapshot.Site) {
+	if site.Replicas == 0 {
+		r.nodes = slices.DeleteFunc(r.nodes, func(n node) bool { return n.site == site.Name })
+	}
+	for i, n := range r.nodes {
+		if n.site == site.Name {
+			r.nodes[i].members, r.nodes[i].replicas = int64(site.Nodes), int64(site.Replicas)
+		}
+	}
 }
 
 // askAll returns the answers of the nodes that give one, and the first failure.
@@ -110,6 +148,7 @@ func size(bytes int64) string { return humanize.IBytes(uint64(bytes)) }
 // Evicted counts the keys that the nodes of the reading have evicted since it was taken, whoever wrote those keys. If
 // unchecked is not nil, it says why there may be more. It does not repeat Unchecked.
 func (r Reading) Evicted(ctx context.Context) (keys int64, unchecked error) {
+	uncrossed := r.awaitCrossing(ctx)
 	elapsed := int64(time.Since(r.taken) / time.Second)
 	answers, unchecked := r.askAfterEviction(ctx)
 	for _, now := range answers {
@@ -126,7 +165,24 @@ func (r Reading) Evicted(ctx context.Context) (keys int64, unchecked error) {
 			keys += now.evicted - r.nodes[i].evicted
 		}
 	}
-	return keys, unchecked
+	return keys, cmp.Or(unchecked, uncrossed)
+}
+
+// awaitCrossing waits until every site has the writes so far, if a site may evict keys to make room for them.
+func (r Reading) awaitCrossing(ctx context.Context) error {
+	if !slices.ContainsFunc(r.nodes, func(n node) bool { return n.site != "" && n.mayEvict() }) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, crossingWait+askTimeout)
+	defer cancel()
+	options := r.at.Redis(0)
+	options.ReadTimeout = crossingWait + askTimeout
+	client := remote.NewClient(options)
+	defer client.Close()
+	if err := client.Do(ctx, "IMPORT", "SETTLE", crossingWait.Milliseconds()).Err(); err != nil {
+		return fmt.Errorf("some keys may not have reached every site yet (%w)", err)
+	}
+	return nil
 }
 
 // askAfterEviction asks the nodes of the reading again, until none has keys left to evict.
