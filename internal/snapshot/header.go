@@ -3,7 +3,7 @@ package snapshot
 // Info is the reply to SNAPSHOT INFO. Its JSON is a wire format.
 type Info struct {
 	Cluster
-	Addresses []string `json:"addresses,omitempty"` // of the live nodes of this site, for clients like the one that asks
+	Addresses []string `json:"addresses,omitempty"` // of the live nodes of this site, for clients like the caller
 	Importing []int    `json:"importing,omitempty"` // the databases in import mode
 	Sites     []Site   `json:"sites,omitempty"`     // if the cluster has more than one
 }
