@@ -150,6 +150,10 @@ func oneOfEach() []Message {
 		}},
 		{Kind: MsgBelowHorizon, ID: 28, Partition: 1, ActorID: 9, Clock: clock},
 		{Kind: MsgBelowHorizon, ID: 29, Partition: 1, ActorID: 9, Flags: FlagRefused},
+		{Kind: MsgOp, ID: 1, Op: new(CountSharded())},
+		{Kind: MsgSums, Flags: FlagHeavyByKey, ID: 17, Partition: 1, Watermark: row.Vector, Compare: &Compare{
+			At: 4, Leaves: []Leaf{{Depth: 1, Slot: 3}},
+		}},
 	}
 }
 
