@@ -14,8 +14,8 @@ var errNoAgreement = errors.New("the members have not agreed to the change")
 
 var (
 	errBusy      = fmt.Errorf("%w, because other changes came first: repeat the command", errNoAgreement)
-	errWithdrawn = fmt.Errorf("%w, and it was withdrawn, because no majority answered: see RING STATUS, and repeat "+
-		"the command", errNoAgreement)
+	errWithdrawn = fmt.Errorf("%w, and it was withdrawn, because no majority accepted it in time: see RING STATUS, "+
+		"and repeat the command", errNoAgreement)
 	errUndecided = fmt.Errorf("%w yet, but it was too late to withdraw it, so it may still take effect when a "+
 		"majority answers again: see RING STATUS", errNoAgreement)
 	errStopping = fmt.Errorf("%w, because this node is stopping or restarting: repeat the command when it is back",
