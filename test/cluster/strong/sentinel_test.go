@@ -91,7 +91,8 @@ func TestSentinelFailoverBesideABrokenLink(t *testing.T) {
 
 // A preferred node that the moves take out of database 0 would never become the master.
 func TestSentinelFailoverChoosesANodeThatKeepsDatabase0(t *testing.T) {
-	for joining := 2; joining <= 4; joining++ {
+	failovers := 0
+	for joining := 1; joining <= 4; joining++ {
 		InBubble(t, func(t *testing.T, w *World) {
 			w.AwaitReadiness(w.Three(Standalone, WithSentinel))
 			master := w.AgreedMaster(time.Second, w.All...)
@@ -105,10 +106,14 @@ func TestSentinelFailoverChoosesANodeThatKeepsDatabase0(t *testing.T) {
 				}
 				return
 			}
+			failovers++
 			w.AwaitSettled(master)
 			time.Sleep(7 * time.Second)
 			WantText(t, master.Client(), "preferred node: "+master.NamedMaster().Name, "RING", "STATUS")
 		})
+	}
+	if failovers == 0 {
+		t.Error("SENTINEL FAILOVER is refused during every move")
 	}
 }
 
