@@ -54,9 +54,10 @@ func (t *tracker) prefixMemory() (bytes int) {
 
 // tracks reports whether the keys of a command must be recorded.
 func (t *tracker) tracks(cmd *Command) bool {
-	mayRead := cmd.Has(FlagReadonly) || cmd.Data != nil && cmd.Data.Help.Group == groupScripting
-	return mayRead && t.tracksNext()
+	return (cmd.Has(FlagReadonly) || runsScript(cmd)) && t.tracksNext()
 }
+
+func runsScript(cmd *Command) bool { return cmd.Data != nil && cmd.Data.Help.Group == groupScripting }
 
 // tracksNext reports whether the client may cache what its current command reads.
 func (t *tracker) tracksNext() bool {
@@ -162,12 +163,17 @@ func (x *trackingTable) recordReads(c *Conn, cmd *Command, args [][]byte) {
 
 // invalidateAfterReply invalidates the keys of a command whose reply may be out of date. A blocked one may have had its
 // invalidations during the wait. One in a transaction may have run before tracking applied to it.
+// Such a script has not reported the keys that it computed, so all keys are invalidated.
 func (x *trackingTable) invalidateAfterReply(c *Conn, cmd *Command, args [][]byte) {
-	if keys := trackedKeys(c, cmd, args); len(keys) > 0 {
-		x.mu.Lock()
-		defer x.mu.Unlock()
-		x.send(c, keys)
+	keys := trackedKeys(c, cmd, args)
+	if runsScript(cmd) && c.tracker.Load().tracksNext() {
+		keys = nil
+	} else if len(keys) == 0 {
+		return
 	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.send(c, keys)
 }
 
 // recordKeys records stored keys that a client is about to read.

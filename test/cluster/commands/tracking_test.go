@@ -89,6 +89,19 @@ func TestTrackingThatBeginsInsideATransactionLeavesNoStaleValue(t *testing.T) {
 					t.Errorf("database %d, %s: %d invalidations, want %d", db, x.commands, c.Told, x.told)
 				}
 			}
+
+			c := n1.Cacher("OPTIN")
+			c.Ask(fmt.Sprint("SELECT ", db))
+			c.Ask("MULTI")
+			c.Ask("CLIENT CACHING YES")
+			c.Ask(`EVAL "return redis.call('GET', 'k')" 1 {k}declared`)
+			c.Kept["k"] = fmt.Sprint(c.Ask("EXEC"))
+			Do(t, n2.Client(Database(db)), "INCR", "k")
+			time.Sleep(100 * time.Millisecond)
+			c.Ask("PING")
+			if value, stale := c.Kept["k"]; stale {
+				t.Errorf("database %d: the cache keeps %s for a key that a script has computed", db, value)
+			}
 		}
 	})
 }
