@@ -163,6 +163,10 @@ func (o *Operator) planRecovery(s *survey, dbs ring.DatabaseSet) (*Recovery, err
 			"other nodes, and affects merging databases as well:\n  %s\n",
 			strings.Join(silent, " "), strings.ReplaceAll(strings.TrimSpace(cost), "\n", "\n  "))
 	} else if blocking != nil {
+		if err := o.checkForgetting(s.ring, blocking); err != nil {
+			return nil, fmt.Errorf("nothing was changed, because %s must be removed first, and %w; then repeat this "+
+				"command", strings.Join(blocking, ", "), err)
+		}
 		r.Forget = blocking
 		r.Text += fmt.Sprintf("RING FORGET removes %s first, because a database needs a majority of its owners. "+
 			"Writes to merging databases that no other node has are lost too.\n", strings.Join(blocking, ", "))
@@ -177,6 +181,20 @@ func (o *Operator) planRecovery(s *survey, dbs ring.DatabaseSet) (*Recovery, err
 			strings.Join(mayReturn, ", "))
 	}
 	return r, nil
+}
+
+// checkForgetting returns the refusal that RING FORGET of some members, one after another, would meet halfway.
+func (o *Operator) checkForgetting(m *ring.Map, names []string) error {
+	for _, name := range names {
+		x, err := named(m, name)
+		if err != nil {
+			return err
+		}
+		if m, err = o.removal(x, ring.Lost).plan(m, o.Membership.Away); err != nil {
+			return plain(err)
+		}
+	}
+	return nil
 }
 
 // checkNoneStarting refuses a recovery while a member is about to answer, because it may have the best replica. The
@@ -250,7 +268,7 @@ func (s *survey) describeLoss(db int) string {
 	g, from := s.group(db), s.survivor(db)
 	if from.Generation == 0 {
 		return fmt.Sprintf("Database %d: no node that answers has a replica. ALL its keys are lost, and it starts "+
-			"empty on %s.\n", db, from.node.Name)
+			"empty.\n", db)
 	}
 	loss := "Acknowledged writes that had not reached " + from.node.Name + " are lost"
 	switch {

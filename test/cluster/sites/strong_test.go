@@ -238,3 +238,28 @@ func TestAStrongDatabaseOutlastsALargeWriteOnTheLink(t *testing.T) {
 		})
 	}
 }
+
+func TestARecoveryThatMustGiveUpTheHomeSiteChangesNothingBeforeThat(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		x := w.ThreePerSite(oceanTrip, TwoSites)
+		join(x, "tie", 1)
+		w.MakeStrong(1, x.All...)
+		at := x.Sites["us"][0]
+		Want(t, at.Client(Database(1)), "OK", "SET", "k", "v")
+		time.Sleep(time.Second)
+		for _, m := range x.Sites["eu"] {
+			m.Stop()
+		}
+		time.Sleep(2 * time.Second)
+		c := at.Client(Patient)
+		for _, last := range []string{"JSON", "YES"} {
+			WantError(t, c, "ERR nothing was changed, because n1, n2, n3 must be removed first, and n3 is the last "+
+				"node of the home site eu", "STRONG", "RECOVER", "ALL", last)
+		}
+		Want(t, c, "OK", "SITE", "REMOVE", "eu", "SWITCHED-OFF")
+		Want(t, c, "OK", "STRONG", "RECOVER", "ALL", "YES")
+		w.AwaitSettled(at)
+		Want(t, at.Client(Database(1)), "v", "GET", "k")
+		Want(t, at.Client(), "OK", "SET", "lock", 1, "NX")
+	})
+}
