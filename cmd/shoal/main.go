@@ -97,8 +97,8 @@ func shoal() *cobra.Command {
 			"Every flag can also be given in the environment: --maxmemory-policy is SHOAL_MAXMEMORY_POLICY. shoal " +
 			"completion --help says how your " +
 			"shell completes them.\n\nExit status: 0, 1 after a failure, 2 when the command, its flags or its file " +
-			"are wrong, 3 when the disk failed, 4 when the node was removed from its cluster. A panic ends the " +
-			"process with SIGABRT.",
+			"are wrong, 3 when the disk failed, 4 when the node was replaced, forgotten or excluded. A panic ends " +
+			"the process with SIGABRT.",
 		Version:       resp.ShoalVersion,
 		SilenceErrors: true,
 		SilenceUsage:  true,
