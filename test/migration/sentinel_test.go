@@ -65,6 +65,69 @@ func TestLiveImportFollowsASentinelsFailover(t *testing.T) {
 	}
 }
 
+func TestACutOverNoticesThatSentinelHasReplacedTheNamedServer(t *testing.T) {
+	for _, when := range []string{"never", "before", "during"} {
+		t.Run(when, func(t *testing.T) {
+			t.Parallel()
+			old, target := startRedis(t, redis74), startCluster(t, 1)
+			promoted := startReplicaOf(t, old)
+			sentinel := startSentinel(t, old)
+			old.do(0, "SET", "early", 1)
+			old.do(0, "WAIT", 1, 0)
+			l := startLiveImport(t, "redis://"+old.Addr, target)
+			l.catchUp(old.client(0), 0)
+			awaitHello(t, old, old)
+			failOver := func() {
+				eventually(t, "the failover", func() error {
+					_, err := sentinel.Ask(t.Context(), "SENTINEL", "FAILOVER", "first")
+					return err
+				})
+				awaitHello(t, old, promoted)
+				promoted.do(0, "SET", "late", 1)
+			}
+			switch when {
+			case "never":
+				if out := l.finishRepairing("--freeze"); strings.Contains(out, "Sentinel") {
+					t.Error(out)
+				}
+				return
+			case "before":
+				failOver()
+			case "during":
+				finish := startShoal(t, "import", "--finish", "--state", l.state)
+				l.await("CONFIG SET", 1)
+				failOver()
+				old.do(0, "CONFIG", "SET", "min-replicas-to-write", 99)
+				if finish.wait() != 1 {
+					t.Fatal(finish.Output())
+				}
+			}
+			eventually(t, "the cut-over", func() error {
+				finish := startShoal(t, "import", "--finish", "--freeze", "--state", l.state)
+				if finish.wait() != 0 {
+					return errors.New(finish.Output())
+				}
+				return nil
+			})
+			requireReply(t, target.instance, 0, "[1 1]", "MGET", "early", "late")
+			requireMinReplicas(t, promoted, "99")
+		})
+	}
+}
+
+// awaitHello waits until a Sentinel announces a master on a server.
+func awaitHello(t *testing.T, on, master *instance) {
+	subscription := on.client(0).Subscribe(t.Context(), "__sentinel__:hello")
+	defer subscription.Close()
+	eventually(t, "the Sentinel's hello", func() error {
+		m, err := subscription.ReceiveMessage(t.Context())
+		if err == nil && !strings.Contains(m.Payload, ",first,"+strings.Replace(master.Addr, ":", ",", 1)+",") {
+			return errors.New(m.Payload)
+		}
+		return err
+	})
+}
+
 // startReplicaOf starts a replica, and waits until it has its primary's data.
 func startReplicaOf(t *testing.T, primary *instance, args ...string) *instance {
 	host, port, _ := strings.Cut(primary.Addr, ":")

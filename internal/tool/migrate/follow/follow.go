@@ -333,13 +333,7 @@ func (i *importer) attempt(ctx context.Context, c *cutover) error {
 			}
 		}
 	}()
-	before, err := i.source.settledMaster(ctx)
-	if err == nil {
-		err = c.verify(ctx)
-	}
-	if err == nil {
-		err = i.source.confirmMaster(ctx, before)
-	}
+	err := i.verifyWithOneMaster(ctx, c)
 	if err == nil {
 		err = i.source.refresh(ctx)
 	}
@@ -355,6 +349,26 @@ func (i *importer) attempt(ctx context.Context, c *cutover) error {
 		}
 	}
 	return err
+}
+
+// verifyWithOneMaster is c.verify, but fails if Sentinel has replaced the master, or does so meanwhile.
+func (i *importer) verifyWithOneMaster(ctx context.Context, c *cutover) error {
+	before, err := i.source.settledMaster(ctx)
+	if err != nil {
+		return err
+	}
+	hellos := i.source.listenForHellos(ctx)
+	defer hellos.close()
+	if err := hellos.awaitDemotion(ctx, i.source, i.display); err != nil {
+		return err
+	}
+	if err := c.verify(ctx); err != nil {
+		return err
+	}
+	if err := hellos.confirm(ctx); err != nil {
+		return err
+	}
+	return i.source.confirmMaster(ctx, before)
 }
 
 // finish hands the verified databases to their clients. c is nil after verifyAgain.
