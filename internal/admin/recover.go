@@ -266,6 +266,10 @@ func (s *survey) blocksGeneration(id ring.NodeID, db int) bool {
 // describeLoss says what a database continues with, and what it may lose.
 func (s *survey) describeLoss(db int) string {
 	g, from := s.group(db), s.survivor(db)
+	if g.Mode == ring.BecomingStrong {
+		return fmt.Sprintf("Database %d is becoming strong, and still has its keys as a merging database. The switch "+
+			"begins again, and copies those.\n", db)
+	}
 	if from.Generation == 0 {
 		return fmt.Sprintf("Database %d: no node that answers has a replica. ALL its keys are lost, and it starts "+
 			"empty.\n", db)

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"strings"
 	"testing"
 
 	"shoal/internal/strong"
@@ -52,6 +53,16 @@ func TestARecoveryPrefersAnIntactReplicaWithTheSameLog(t *testing.T) {
 		})
 		if got := s.survivor(1).node.Name; got != want {
 			t.Errorf("with the last indexes %d and 90, the survivor is %s, want %s", lastOfLost, got, want)
+		}
+	}
+}
+
+func TestARecoveryDuringASwitchToStrongAnnouncesNoLoss(t *testing.T) {
+	for mode, lost := range map[ring.Mode]bool{ring.Strong: true, ring.BecomingStrong: false} {
+		m := threeMembers().AtLevel(ring.Level3).WithModes(ring.Modes{1: {Mode: mode, Generation: 7}})
+		text := newSurvey(m, map[ring.NodeID]*Report{1: {Epoch: m.Epoch}}).describeLoss(1)
+		if strings.Contains(text, "lost") != lost {
+			t.Errorf("%s: %s", mode, text)
 		}
 	}
 }
