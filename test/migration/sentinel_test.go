@@ -65,67 +65,50 @@ func TestLiveImportFollowsASentinelsFailover(t *testing.T) {
 	}
 }
 
-func TestACutOverNoticesThatSentinelHasReplacedTheNamedServer(t *testing.T) {
-	for _, when := range []string{"never", "before", "during"} {
-		t.Run(when, func(t *testing.T) {
+func TestACutOverFailsWhileAReplicaIsASecondPrimary(t *testing.T) {
+	for _, named := range []string{"primary", "replica", "Sentinel"} {
+		t.Run(named, func(t *testing.T) {
 			t.Parallel()
 			old, target := startRedis(t, redis74), startCluster(t, 1)
-			promoted := startReplicaOf(t, old)
-			sentinel := startSentinel(t, old)
+			promoted, stays, gone := startReplicaOf(t, old), startReplicaOf(t, old), startReplicaOf(t, old)
+			addr := map[string]string{"primary": old.Addr, "replica": stays.Addr}[named]
+			if named == "Sentinel" {
+				addr = startSentinel(t, old).Addr
+			}
 			old.do(0, "SET", "early", 1)
-			old.do(0, "WAIT", 1, 0)
-			l := startLiveImport(t, "redis://"+old.Addr, target)
+			old.do(0, "WAIT", 3, 0)
+			l := startLiveImport(t, "redis://"+addr, target)
 			l.catchUp(old.client(0), 0)
-			awaitHello(t, old, old)
-			failOver := func() {
-				eventually(t, "the failover", func() error {
-					_, err := sentinel.Ask(t.Context(), "SENTINEL", "FAILOVER", "first")
-					return err
-				})
-				awaitHello(t, old, promoted)
-				promoted.do(0, "SET", "late", 1)
+
+			promoted.do(0, "ACL", "SETUSER", "default", "-slaveof") // with which Sentinel would undo the promotion
+			promoted.do(0, "REPLICAOF", "NO", "ONE")
+			promoted.do(0, "SET", "late", 1)
+			gone.Kill()
+			for _, how := range []string{"--freeze", "--frozen"} {
+				requireText(t, runShoal(t, 1, "import", "--finish", how, "--state", l.state),
+					"the replica at "+promoted.Addr+" has become a primary")
 			}
-			switch when {
-			case "never":
-				if out := l.finishRepairing("--freeze"); strings.Contains(out, "Sentinel") {
-					t.Error(out)
-				}
+			requireMinReplicas(t, old, "0")
+			if named == "Sentinel" {
 				return
-			case "before":
-				failOver()
-			case "during":
-				finish := startShoal(t, "import", "--finish", "--state", l.state)
-				l.await("CONFIG SET", 1)
-				failOver()
-				old.do(0, "CONFIG", "SET", "min-replicas-to-write", 99)
-				if finish.wait() != 1 {
-					t.Fatal(finish.Output())
-				}
 			}
+
+			host, port, _ := strings.Cut(promoted.Addr, ":")
+			old.do(0, "REPLICAOF", host, port)
+			var out string
 			eventually(t, "the cut-over", func() error {
 				finish := startShoal(t, "import", "--finish", "--freeze", "--state", l.state)
 				if finish.wait() != 0 {
 					return errors.New(finish.Output())
 				}
+				out = finish.Output()
 				return nil
 			})
+			requireText(t, out, "the former replica at "+gone.Addr+" cannot be asked")
 			requireReply(t, target.instance, 0, "[1 1]", "MGET", "early", "late")
 			requireMinReplicas(t, promoted, "99")
 		})
 	}
-}
-
-// awaitHello waits until a Sentinel announces a master on a server.
-func awaitHello(t *testing.T, on, master *instance) {
-	subscription := on.client(0).Subscribe(t.Context(), "__sentinel__:hello")
-	defer subscription.Close()
-	eventually(t, "the Sentinel's hello", func() error {
-		m, err := subscription.ReceiveMessage(t.Context())
-		if err == nil && !strings.Contains(m.Payload, ",first,"+strings.Replace(master.Addr, ":", ",", 1)+",") {
-			return errors.New(m.Payload)
-		}
-		return err
-	})
 }
 
 // startReplicaOf starts a replica, and waits until it has its primary's data.

@@ -61,6 +61,7 @@ type importer struct {
 	libraries *libraries
 	changes   *changes
 	display   *display
+	replicas  knownReplicas
 
 	tolerated int // commands that could not be applied
 }
@@ -270,6 +271,12 @@ func (i *importer) drive(ctx context.Context, f feed, answer io.Writer) (verifie
 		}
 		return err
 	})
+	group.Go(func() error {
+		for ok := true; ok; ok = sleep.For(ctx, topologyInterval) {
+			i.replicas.update(ctx, i.source)
+		}
+		return nil
+	})
 	group.Go(func() (err error) {
 		verifiedBy, err = i.serveRequests(ctx, f, answer)
 		return err
@@ -351,24 +358,20 @@ func (i *importer) attempt(ctx context.Context, c *cutover) error {
 	return err
 }
 
-// verifyWithOneMaster is c.verify, but fails if Sentinel has replaced the master, or does so meanwhile.
+// verifyWithOneMaster is c.verify, but fails if a failover has replaced the master, or does so meanwhile.
 func (i *importer) verifyWithOneMaster(ctx context.Context, c *cutover) error {
 	before, err := i.source.settledMaster(ctx)
 	if err != nil {
 		return err
 	}
-	hellos := i.source.listenForHellos(ctx)
-	defer hellos.close()
-	if err := hellos.awaitDemotion(ctx, i.source, i.display); err != nil {
-		return err
-	}
 	if err := c.verify(ctx); err != nil {
 		return err
 	}
-	if err := hellos.confirm(ctx); err != nil {
+	if err := i.source.confirmMaster(ctx, before); err != nil {
 		return err
 	}
-	return i.source.confirmMaster(ctx, before)
+	c.unasked, err = i.replicas.refusePromotion(ctx, i.source)
+	return err
 }
 
 // finish hands the verified databases to their clients. c is nil after verifyAgain.
@@ -399,6 +402,9 @@ func (i *importer) finish(ctx context.Context, c *cutover) error {
 		for _, failure := range c.unfrozen {
 			i.display.say("Warning: %v. If a failover promotes it, it accepts writes that never reach shoal. Run "+
 				"CONFIG SET %s %d there, or stop it before its primary.", failure, freezeSetting, freezeValue)
+		}
+		for _, failure := range c.unasked {
+			i.display.say("Warning: %v. If a failover has promoted it, shoal lacks its writes.", failure)
 		}
 	}
 	return i.store.removeGenerations()

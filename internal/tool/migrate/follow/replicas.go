@@ -119,6 +119,15 @@ func (s *source) eachReplica(ctx context.Context, visit func(context.Context, st
 // requireHistory fails unless a server has the source's data. Behind address translation, the address that a replica
 // announces may lead the importer to an unrelated server, which must not be frozen.
 func (s *source) requireHistory(ctx context.Context, addr string, histories []string) error {
+	server, err := s.askReplica(ctx, addr)
+	if err == nil && !slices.Contains(histories, server["master_replid"]) {
+		return errors.New("the server at that address does not have the source's replication ID")
+	}
+	return err
+}
+
+// askReplica returns INFO replication of a server that may be down.
+func (s *source) askReplica(ctx context.Context, addr string) (info, error) {
 	o := s.at(addr).Redis(0)
 	o.DialTimeout = replicaTimeout
 	o.ReadTimeout = replicaTimeout
@@ -127,11 +136,5 @@ func (s *source) requireHistory(ctx context.Context, addr string, histories []st
 	client := redis.NewClient(o)
 	defer client.Close()
 	reply := client.InfoMap(ctx, "replication")
-	if err := reply.Err(); err != nil {
-		return err
-	}
-	if !slices.Contains(histories, reply.Item("Replication", "master_replid")) {
-		return errors.New("the server at that address does not have the source's replication ID")
-	}
-	return nil
+	return reply.Val()["Replication"], reply.Err()
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // A Sentinel stands for whichever server it calls the master. For some seconds after a failover, the old master still
-// calls itself one, so only the Sentinel can tell. hello.go covers a source that the user has named itself.
+// calls itself one, so the Sentinel is asked.
 
 func isSentinel(server info) bool {
 	return server["redis_mode"] == "sentinel" || server["server_mode"] == "sentinel"
