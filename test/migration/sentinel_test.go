@@ -65,13 +65,17 @@ func TestLiveImportFollowsASentinelsFailover(t *testing.T) {
 	}
 }
 
-func TestACutOverFailsWhileAReplicaIsASecondPrimary(t *testing.T) {
-	for _, named := range []string{"primary", "replica", "Sentinel"} {
+func TestACutOverFailsWhileTheSourceHasTwoPrimaries(t *testing.T) {
+	for _, named := range []string{"primary", "replica", "promoted", "Sentinel"} {
 		t.Run(named, func(t *testing.T) {
 			t.Parallel()
 			old, target := startRedis(t, redis74), startCluster(t, 1)
 			promoted, stays, gone := startReplicaOf(t, old), startReplicaOf(t, old), startReplicaOf(t, old)
-			addr := map[string]string{"primary": old.Addr, "replica": stays.Addr}[named]
+			addr := map[string]string{"primary": old.Addr, "replica": stays.Addr, "promoted": promoted.Addr}[named]
+			second := promoted
+			if named == "promoted" {
+				second = old
+			}
 			if named == "Sentinel" {
 				addr = startSentinel(t, old).Addr
 			}
@@ -86,7 +90,7 @@ func TestACutOverFailsWhileAReplicaIsASecondPrimary(t *testing.T) {
 			gone.Kill()
 			for _, how := range []string{"--freeze", "--frozen"} {
 				requireText(t, runShoal(t, 1, "import", "--finish", how, "--state", l.state),
-					"the replica at "+promoted.Addr+" has become a primary")
+					"a second primary at "+second.Addr)
 			}
 			requireMinReplicas(t, old, "0")
 			if named == "Sentinel" {
@@ -104,7 +108,7 @@ func TestACutOverFailsWhileAReplicaIsASecondPrimary(t *testing.T) {
 				out = finish.Output()
 				return nil
 			})
-			requireText(t, out, "the former replica at "+gone.Addr+" cannot be asked")
+			requireText(t, out, gone.Addr+" was a server of the source, and cannot be asked")
 			requireReply(t, target.instance, 0, "[1 1]", "MGET", "early", "late")
 			requireMinReplicas(t, promoted, "99")
 		})

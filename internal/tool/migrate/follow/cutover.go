@@ -50,7 +50,7 @@ type cutover struct {
 	frozenAt time.Time    // when the source was last seen to take writes
 	thaw     func() error // set once the importer has frozen the source
 	unfrozen []error      // the replicas that would accept writes after a failover
-	unasked  []error      // the former replicas, which a failover may have promoted
+	unasked  []error      // the source's former servers, which may be primaries
 }
 
 // verify returns nil once the source is frozen and the target equals it.

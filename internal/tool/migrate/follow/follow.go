@@ -61,7 +61,7 @@ type importer struct {
 	libraries *libraries
 	changes   *changes
 	display   *display
-	replicas  knownReplicas
+	known     knownServers
 
 	tolerated int // commands that could not be applied
 }
@@ -273,7 +273,7 @@ func (i *importer) drive(ctx context.Context, f feed, answer io.Writer) (verifie
 	})
 	group.Go(func() error {
 		for ok := true; ok; ok = sleep.For(ctx, topologyInterval) {
-			i.replicas.update(ctx, i.source)
+			i.known.update(ctx, i.source)
 		}
 		return nil
 	})
@@ -370,7 +370,7 @@ func (i *importer) verifyWithOneMaster(ctx context.Context, c *cutover) error {
 	if err := i.source.confirmMaster(ctx, before); err != nil {
 		return err
 	}
-	c.unasked, err = i.replicas.refusePromotion(ctx, i.source)
+	c.unasked, err = i.known.refuseSecondPrimary(ctx, i.source)
 	return err
 }
 
@@ -404,7 +404,7 @@ func (i *importer) finish(ctx context.Context, c *cutover) error {
 				"CONFIG SET %s %d there, or stop it before its primary.", failure, freezeSetting, freezeValue)
 		}
 		for _, failure := range c.unasked {
-			i.display.say("Warning: %v. If a failover has promoted it, shoal lacks its writes.", failure)
+			i.display.say("Warning: %v. If it still runs as a primary, shoal lacks its latest writes.", failure)
 		}
 	}
 	return i.store.removeGenerations()

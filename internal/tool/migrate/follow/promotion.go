@@ -8,29 +8,37 @@ import (
 	"sync"
 )
 
-// A primary that a failover has replaced does not know it, and neither does a Sentinel that is cut off with it. Only
-// the promoted replica can tell. The old primary no longer lists that one, so the importer remembers the replicas.
+// After a promotion there are two primaries, and neither lists the other. A Sentinel that is cut off with the old one
+// knows no better. So the importer remembers the servers of the source, and asks each of them at the cut-over.
 
 // maxRemembered bounds the addresses, and the replication IDs, that the importer remembers.
 const maxRemembered = 256
 
-// knownReplicas holds the latest replicas and replication IDs that a source has had. It is safe for concurrent use.
-type knownReplicas struct {
-	mu  sync.Mutex
-	all replicaSet
+// knownServers holds the latest primaries, replicas and replication IDs that a source has had. It is safe for
+// concurrent use.
+type knownServers struct {
+	mu               sync.Mutex
+	addrs, histories []string
 }
 
-// update adds the present replicas, and returns a copy of all. A Redis Cluster has none, because its nodes agree on
+// update adds the present servers of a source, and returns them. A Redis Cluster has none, because its nodes agree on
 // their primaries.
-func (k *knownReplicas) update(ctx context.Context, s *source) replicaSet {
-	if s.list()[0].Slots != nil {
-		return replicaSet{}
+func (k *knownServers) update(ctx context.Context, s *source) (present []string) {
+	followed := s.list()[0]
+	if followed.Slots != nil {
+		return nil
 	}
-	now, _ := s.replicas(ctx) // a primary that does not answer adds nothing
+	primary, _, _ := s.primary(ctx, followed.Addr) // after a failure, it is the followed server
+	replicas, _ := s.replicas(ctx)                 // a primary that does not answer adds nothing
+	present = replicas.addrs
+	if !slices.Contains(present, primary) {
+		present = append(present, primary)
+	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.all = replicaSet{addrs: withLatest(k.all.addrs, now.addrs), histories: withLatest(k.all.histories, now.histories)}
-	return k.all
+	k.addrs = withLatest(k.addrs, present)
+	k.histories = withLatest(k.histories, replicas.histories)
+	return present
 }
 
 // withLatest returns a new list that ends in the latest entries, and has at most maxRemembered.
@@ -40,39 +48,47 @@ func withLatest(earlier, latest []string) []string {
 	return list[max(0, len(list)-maxRemembered):]
 }
 
-// refusePromotion fails if a replica has become a primary beside the source's. It returns the replicas that have left
-// the source and cannot be asked.
-func (k *knownReplicas) refusePromotion(ctx context.Context, s *source) (silent []error, _ error) {
-	known := k.update(ctx, s)
-	if len(known.addrs) == 0 {
+func (k *knownServers) list() (addrs, histories []string) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.addrs, k.histories
+}
+
+// refuseSecondPrimary fails if a known server is a primary of the source's data, and the followed server does not
+// follow it. It returns the servers that have left the source and cannot be asked.
+func (k *knownServers) refuseSecondPrimary(ctx context.Context, s *source) (silent []error, _ error) {
+	present := k.update(ctx, s)
+	addrs, histories := k.list()
+	if len(addrs) < 2 {
 		return nil, nil
 	}
-	// All servers that follow the source's primary have its replication ID, whatever their addresses are.
+	// A primary and all servers that follow it have one replication ID, whatever their addresses are.
 	followed, err := s.info(ctx, s.list()[0].Addr, "replication")
 	if err != nil {
 		return nil, err
 	}
-	present, _ := s.replicas(ctx) // the freeze reports those of them that do not answer
-	failures, promotions := make([]error, len(known.addrs)), make([]error, len(known.addrs))
+	isSecond := func(server info) bool {
+		own, previous := server["master_replid"], server["master_replid2"]
+		related := slices.Contains(histories, own) || slices.Contains(histories, previous)
+		return server["role"] == "master" && related && own != followed["master_replid"]
+	}
+	failures, refusals := make([]error, len(addrs)), make([]error, len(addrs))
 	var asking sync.WaitGroup
-	for n, addr := range known.addrs {
+	for n, addr := range addrs {
 		asking.Go(func() {
-			server, err := s.askReplica(ctx, addr)
-			switch {
-			case err != nil && !slices.Contains(present.addrs, addr):
-				failures[n] = fmt.Errorf("the former replica at %s cannot be asked (%w)", addr, err)
-			case server["role"] == "master" && server["master_replid"] != followed["master_replid"] &&
-				slices.Contains(known.histories, server["master_replid2"]):
-				promotions[n] = errPromoted(addr)
+			switch server, err := s.askReplica(ctx, addr); {
+			case err != nil && !slices.Contains(present, addr): // the freeze reports the present ones
+				failures[n] = fmt.Errorf("%s was a server of the source, and cannot be asked (%w)", addr, err)
+			case isSecond(server):
+				refusals[n] = errSecondPrimary(addr)
 			}
 		})
 	}
 	asking.Wait()
-	return slices.DeleteFunc(failures, func(err error) bool { return err == nil }), errors.Join(promotions...)
+	return slices.DeleteFunc(failures, func(err error) bool { return err == nil }), errors.Join(refusals...)
 }
 
-func errPromoted(addr string) error {
-	return fmt.Errorf("the replica at %s has become a primary, and may have writes that the source lacks: repeat "+
-		"--finish when one of the two follows the other. If it is no longer a part of the source, restart the importer",
-		addr)
+func errSecondPrimary(addr string) error {
+	return fmt.Errorf("the source has a second primary at %s, whose writes the importer does not get: repeat --finish "+
+		"when one of the two follows the other. If no client uses that server, stop it or restart the importer", addr)
 }
