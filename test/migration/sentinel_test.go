@@ -86,6 +86,9 @@ func TestACutOverFailsWhileTheSourceHasTwoPrimaries(t *testing.T) {
 
 			promoted.do(0, "ACL", "SETUSER", "default", "-slaveof") // with which Sentinel would undo the promotion
 			promoted.do(0, "REPLICAOF", "NO", "ONE")
+			if named == "primary" {
+				promoted.do(0, "DEBUG", "CHANGE-REPL-ID") // as in a restart or a second failover
+			}
 			promoted.do(0, "SET", "late", 1)
 			gone.Kill()
 			for _, how := range []string{"--freeze", "--frozen"} {

@@ -23,21 +23,20 @@ type knownServers struct {
 
 // update adds the present servers of a source, and returns them. A Redis Cluster has none, because its nodes agree on
 // their primaries.
-func (k *knownServers) update(ctx context.Context, s *source) (present []string) {
+func (k *knownServers) update(ctx context.Context, s *source) (present replicaSet) {
 	followed := s.list()[0]
 	if followed.Slots != nil {
-		return nil
+		return replicaSet{}
 	}
 	primary, _, _ := s.primary(ctx, followed.Addr) // after a failure, it is the followed server
-	replicas, _ := s.replicas(ctx)                 // a primary that does not answer adds nothing
-	present = replicas.addrs
-	if !slices.Contains(present, primary) {
-		present = append(present, primary)
+	present, _ = s.replicas(ctx)                   // a primary that does not answer adds nothing
+	if !slices.Contains(present.addrs, primary) {
+		present.addrs = append(present.addrs, primary)
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.addrs = withLatest(k.addrs, present)
-	k.histories = withLatest(k.histories, replicas.histories)
+	k.addrs = withLatest(k.addrs, present.addrs)
+	k.histories = withLatest(k.histories, present.histories)
 	return present
 }
 
@@ -54,8 +53,8 @@ func (k *knownServers) list() (addrs, histories []string) {
 	return k.addrs, k.histories
 }
 
-// refuseSecondPrimary fails if a known server is a primary of the source's data, and the followed server does not
-// follow it. It returns the servers that have left the source and cannot be asked.
+// refuseSecondPrimary fails if a known server is a primary, and the followed server does not follow it. It returns the
+// servers that have left the source and cannot be asked.
 func (k *knownServers) refuseSecondPrimary(ctx context.Context, s *source) (silent []error, _ error) {
 	present := k.update(ctx, s)
 	addrs, histories := k.list()
@@ -67,19 +66,20 @@ func (k *knownServers) refuseSecondPrimary(ctx context.Context, s *source) (sile
 	if err != nil {
 		return nil, err
 	}
-	isSecond := func(server info) bool {
-		own, previous := server["master_replid"], server["master_replid2"]
-		related := slices.Contains(histories, own) || slices.Contains(histories, previous)
-		return server["role"] == "master" && related && own != followed["master_replid"]
+	// Behind address translation, a connected replica's address may lead to an unrelated server. But a replica also
+	// counts as connected for a while after a network partition has led to its promotion.
+	isSecond := func(addr string, server info) bool {
+		unrelated := slices.Contains(present.connected, addr) && !slices.Contains(histories, server["master_replid2"])
+		return server["role"] == "master" && server["master_replid"] != followed["master_replid"] && !unrelated
 	}
 	failures, refusals := make([]error, len(addrs)), make([]error, len(addrs))
 	var asking sync.WaitGroup
 	for n, addr := range addrs {
 		asking.Go(func() {
 			switch server, err := s.askReplica(ctx, addr); {
-			case err != nil && !slices.Contains(present, addr): // the freeze reports the present ones
+			case err != nil && !slices.Contains(present.addrs, addr): // the freeze reports the present ones
 				failures[n] = fmt.Errorf("%s was a server of the source, and cannot be asked (%w)", addr, err)
-			case isSecond(server):
+			case isSecond(addr, server):
 				refusals[n] = errSecondPrimary(addr)
 			}
 		})

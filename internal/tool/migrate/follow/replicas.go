@@ -21,6 +21,7 @@ const replicaTimeout = 3 * time.Second
 // replicaSet holds the servers that may take the place of the source's primaries.
 type replicaSet struct {
 	addrs     []string
+	connected []string // those of addrs that a primary lists
 	histories []string // the primaries' present and previous replication IDs
 }
 
@@ -45,6 +46,7 @@ func (r *replicaSet) addConnected(primary info) {
 			fields[name] = value
 		}
 		r.add(fields["ip"], fields["port"])
+		r.connected = append(r.connected, net.JoinHostPort(fields["ip"], fields["port"]))
 	}
 }
 
