@@ -194,6 +194,16 @@ func TestTheFreezeCoversTheReplicasOfARedisCluster(t *testing.T) {
 	requireMinReplicas(t, replica, "99")
 }
 
+func TestAPrimaryThatIsShortOfReplicasIsNotTakenForFrozen(t *testing.T) {
+	t.Parallel()
+	primary := startRedis(t, redis74)
+	l := startLiveImport(t, "redis://"+primary.Addr, startCluster(t, 1))
+	l.catchUp(primary.client(0), 0)
+	primary.do(0, "CONFIG", "SET", "min-replicas-to-write", 2)
+	l.finishRepairing("--freeze")
+	requireMinReplicas(t, primary, "99")
+}
+
 func TestAFreezeByHandNamesTheReplicas(t *testing.T) {
 	t.Parallel()
 	primary := startRedis(t, redis74)

@@ -21,7 +21,8 @@ const (
 	freezeValue   = 99
 )
 
-// frozen reports whether all primaries refuse writes, and the followed servers have all that they accepted.
+// frozen reports whether all primaries refuse writes, and the followed servers have all that they accepted. A lower
+// setting than freezeValue does not count, because it refuses writes only until a replica returns.
 func (s *source) frozen(ctx context.Context) (bool, error) {
 	for _, shard := range s.list() {
 		addr, _, err := s.primary(ctx, shard.Addr)
@@ -34,7 +35,7 @@ func (s *source) frozen(ctx context.Context) (bool, error) {
 		}
 		primary, err := s.info(ctx, addr, "replication")
 		_, enforced := primary["min_slaves_good_slaves"]
-		if err != nil || !enforced || info(setting).number(freezeSetting) <= primary.number("connected_slaves") {
+		if err != nil || !enforced || info(setting).number(freezeSetting) < freezeValue {
 			return false, err
 		}
 	}
@@ -141,7 +142,7 @@ func (f *freezer) thaw(ctx context.Context) (failures error) {
 func (s *source) freezeSettings(ctx context.Context, addr string) (info, error) {
 	setting, err := s.client(addr).ConfigGet(ctx, "min-replicas-*").Result()
 	if err == nil && setting["min-replicas-max-lag"] == "0" {
-		err = errors.New("min-replicas-max-lag is 0, which turns " + freezeSetting + " off")
+		err = errors.New("min-replicas-max-lag is 0, which turns " + freezeSetting + " off: set it to 10")
 	}
 	return setting, err
 }

@@ -90,5 +90,6 @@ func (k *knownServers) refuseSecondPrimary(ctx context.Context, s *source) (sile
 
 func errSecondPrimary(addr string) error {
 	return fmt.Errorf("the source has a second primary at %s, whose writes the importer does not get: repeat --finish "+
-		"when one of the two follows the other. If no client uses that server, stop it or restart the importer", addr)
+		"when one of the two follows the other. If no client has written to that server, stop it, or restart the "+
+		"importer, which then no longer checks it", addr)
 }
