@@ -178,20 +178,40 @@ func TestTheFreezeCoversASentinelsReplicas(t *testing.T) {
 func TestTheFreezeCoversTheReplicasOfARedisCluster(t *testing.T) {
 	t.Parallel()
 	shards, client := startRedisCluster(t, redis74)
-	_, bus, _ := strings.Cut(freeAddress(t), ":")
-	replica := startRedis(t, redis74, "--cluster-enabled", "yes", "--cluster-port", bus)
-	host, port, _ := strings.Cut(replica.Addr, ":")
-	shards[2].do(0, "CLUSTER", "MEET", host, port, bus)
-	eventually(t, "the replica to join", func() error {
-		return replica.client(0).Do(t.Context(), "CLUSTER", "REPLICATE", shards[2].do(0, "CLUSTER", "MYID")).Err()
-	})
-	awaitLink(t, replica)
+	replica := startClusterReplicaOf(t, redis74, shards[2])
 	l := startLiveImport(t, "redis://"+shards[0].Addr, startCluster(t, 1))
 	l.catchUp(client, 0)
 	if out := l.finishRepairing("--freeze"); strings.Contains(out, "Warning") {
 		t.Error(out)
 	}
 	requireMinReplicas(t, replica, "99")
+}
+
+func TestACutOverFailsWhileAShardHasTwoPrimaries(t *testing.T) {
+	t.Parallel()
+	shards, client := startRedisCluster(t, valkey) // which can drop all packets
+	replica := startClusterReplicaOf(t, valkey, shards[2])
+	l := startLiveImport(t, "redis://"+shards[0].Addr, startCluster(t, 1))
+	l.catchUp(client, 0)
+	for _, shard := range shards {
+		shard.do(0, "DEBUG", "DROP-CLUSTER-PACKET-FILTER", -2)
+	}
+	replica.do(0, "CLUSTER", "FAILOVER", "TAKEOVER")
+	requireText(t, runShoal(t, 1, "import", "--finish", "--freeze", "--state", l.state),
+		"a second primary at "+replica.Addr)
+}
+
+// startClusterReplicaOf adds a replica to a shard of a Redis Cluster, and waits until it has the shard's data.
+func startClusterReplicaOf(t *testing.T, p program, shard *instance) *instance {
+	_, bus, _ := strings.Cut(freeAddress(t), ":")
+	replica := startRedis(t, p, "--cluster-enabled", "yes", "--cluster-port", bus)
+	host, port, _ := strings.Cut(replica.Addr, ":")
+	shard.do(0, "CLUSTER", "MEET", host, port, bus)
+	eventually(t, "the replica to join", func() error {
+		return replica.client(0).Do(t.Context(), "CLUSTER", "REPLICATE", shard.do(0, "CLUSTER", "MYID")).Err()
+	})
+	awaitLink(t, replica)
+	return replica
 }
 
 func TestAPrimaryThatIsShortOfReplicasIsNotTakenForFrozen(t *testing.T) {

@@ -8,11 +8,11 @@ import (
 	"sync"
 )
 
-// After a promotion there are two primaries, and neither lists the other. A Sentinel that is cut off with the old one
-// knows no better. So the importer remembers the servers of the source, and asks each of them at the cut-over.
+// After a promotion there are two primaries, and neither lists the other. A Sentinel or a cluster node that is
+// cut off knows no better. So the importer remembers the source's servers, and asks each of them at the cut-over.
 
 // maxRemembered bounds the addresses, and the replication IDs, that the importer remembers.
-const maxRemembered = 256
+const maxRemembered = 4096
 
 // knownServers holds the latest primaries, replicas and replication IDs that a source has had. It is safe for
 // concurrent use.
@@ -21,17 +21,14 @@ type knownServers struct {
 	addrs, histories []string
 }
 
-// update adds the present servers of a source, and returns them. A Redis Cluster has none, because its nodes agree on
-// their primaries.
-func (k *knownServers) update(ctx context.Context, s *source) (present replicaSet) {
-	followed := s.list()[0]
-	if followed.Slots != nil {
-		return replicaSet{}
-	}
-	primary, _, _ := s.primary(ctx, followed.Addr) // after a failure, it is the followed server
-	present, _ = s.replicas(ctx)                   // a primary that does not answer adds nothing
-	if !slices.Contains(present.addrs, primary) {
-		present.addrs = append(present.addrs, primary)
+// update adds the present servers of a source, and returns them.
+func (k *knownServers) update(ctx context.Context, s *source) replicaSet {
+	present, _ := s.replicas(ctx) // a primary that does not answer adds nothing
+	for _, followed := range s.list() {
+		primary, _, _ := s.primary(ctx, followed.Addr) // after a failure, it is the followed server
+		if !slices.Contains(present.addrs, primary) {
+			present.addrs = append(present.addrs, primary)
+		}
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -53,16 +50,12 @@ func (k *knownServers) list() (addrs, histories []string) {
 	return k.addrs, k.histories
 }
 
-// refuseSecondPrimary fails if a known server is a primary, and the followed server does not follow it. It returns the
+// refuseSecondPrimary fails if a known server is a primary, and no followed server follows it. It returns the
 // servers that have left the source and cannot be asked.
 func (k *knownServers) refuseSecondPrimary(ctx context.Context, s *source) (silent []error, _ error) {
 	present := k.update(ctx, s)
 	addrs, histories := k.list()
-	if len(addrs) < 2 {
-		return nil, nil
-	}
-	// A primary and all servers that follow it have one replication ID, whatever their addresses are.
-	followed, err := s.info(ctx, s.list()[0].Addr, "replication")
+	followed, err := s.followedHistories(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +63,7 @@ func (k *knownServers) refuseSecondPrimary(ctx context.Context, s *source) (sile
 	// counts as connected for a while after a network partition has led to its promotion.
 	isSecond := func(addr string, server info) bool {
 		unrelated := slices.Contains(present.connected, addr) && !slices.Contains(histories, server["master_replid2"])
-		return server["role"] == "master" && server["master_replid"] != followed["master_replid"] && !unrelated
+		return server["role"] == "master" && !slices.Contains(followed, server["master_replid"]) && !unrelated
 	}
 	failures, refusals := make([]error, len(addrs)), make([]error, len(addrs))
 	var asking sync.WaitGroup
@@ -86,6 +79,19 @@ func (k *knownServers) refuseSecondPrimary(ctx context.Context, s *source) (sile
 	}
 	asking.Wait()
 	return slices.DeleteFunc(failures, func(err error) bool { return err == nil }), errors.Join(refusals...)
+}
+
+// followedHistories returns the replication IDs of the followed servers. A primary and all servers that follow it have
+// the same one, whatever their addresses are.
+func (s *source) followedHistories(ctx context.Context) (histories []string, _ error) {
+	for _, followed := range s.list() {
+		server, err := s.info(ctx, followed.Addr, "replication")
+		if err != nil {
+			return nil, err
+		}
+		histories = append(histories, server["master_replid"])
+	}
+	return histories, nil
 }
 
 func errSecondPrimary(addr string) error {
