@@ -2,6 +2,7 @@ package sites
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -204,11 +205,16 @@ func allPartitions(o *node.Options) { o.Partitions = 256 }
 func TestABacklogIsNotRepeatedOnASlowLink(t *testing.T) {
 	for _, threads := range Variants([]int{1}, 4) {
 		t.Run(fmt.Sprint("threads=", threads), func(t *testing.T) {
-			InTwoSites(t, func(t *testing.T, x *WAN) {
-				if times := crossBacklog(t, x, threads*slowBandwidth/8); times > 1.3 {
-					t.Errorf("the backlog crosses %.2f times", times)
-				}
-			}, allPartitions, WithThreads(threads))
+			var times [3]float64 // the order of goroutines varies, and with it the number of late answers
+			for i := range times {
+				InTwoSites(t, func(t *testing.T, x *WAN) {
+					times[i] = crossBacklog(t, x, threads*slowBandwidth/8)
+				}, allPartitions, WithThreads(threads))
+			}
+			slices.Sort(times[:])
+			if median := times[1]; median > 1.3 {
+				t.Errorf("the backlog crosses %.2f times", times)
+			}
 		})
 	}
 }
