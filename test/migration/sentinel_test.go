@@ -239,6 +239,17 @@ func TestAFreezeByHandNamesTheReplicas(t *testing.T) {
 	requireText(t, finish.Output(), "the replica at "+replica.Addr+" is not frozen")
 }
 
+func TestACutOverWithoutAFreezeWarnsOfASilentReplica(t *testing.T) {
+	t.Parallel()
+	primary := startRedis(t, redis74)
+	replica := startReplicaOf(t, primary)
+	l := startLiveImport(t, "redis://"+primary.Addr, startCluster(t, 1))
+	l.catchUp(primary.client(0), 0)
+	replica.do(0, "ACL", "SETUSER", "default", "-info") // the primary still lists it
+	requireText(t, runShoal(t, 0, "import", "--finish", "--frozen", "--state", l.state),
+		replica.Addr+" is a server of the source, and cannot be asked")
+}
+
 func TestTheFreezeReachesThePrimaryOfAChainOfReplicas(t *testing.T) {
 	t.Parallel()
 	primary := startRedis(t, redis74)

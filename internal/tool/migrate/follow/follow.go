@@ -370,7 +370,8 @@ func (i *importer) verifyWithOneMaster(ctx context.Context, c *cutover) error {
 	if err := i.source.confirmMaster(ctx, before); err != nil {
 		return err
 	}
-	c.unasked, err = i.known.refuseSecondPrimary(ctx, i.source)
+	presentReported := c.request() != Frozen || c.unverified // by the check of the freeze, or by awaitReplicas
+	c.unasked, err = i.known.refuseSecondPrimary(ctx, i.source, presentReported)
 	return err
 }
 

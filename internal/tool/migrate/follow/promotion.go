@@ -51,8 +51,8 @@ func (k *knownServers) list() (addrs, histories []string) {
 }
 
 // refuseSecondPrimary fails if a known server is a primary, and no followed server follows it. It returns the
-// servers that have left the source and cannot be asked.
-func (k *knownServers) refuseSecondPrimary(ctx context.Context, s *source) (silent []error, _ error) {
+// servers that cannot be asked. With formerOnly it leaves out those that the source still has.
+func (k *knownServers) refuseSecondPrimary(ctx context.Context, s *source, formerOnly bool) (silent []error, _ error) {
 	present := k.update(ctx, s)
 	addrs, histories := k.list()
 	followed, err := s.followedHistories(ctx)
@@ -70,8 +70,10 @@ func (k *knownServers) refuseSecondPrimary(ctx context.Context, s *source) (sile
 	for n, addr := range addrs {
 		asking.Go(func() {
 			switch server, err := s.askReplica(ctx, addr); {
-			case err != nil && !slices.Contains(present.addrs, addr): // the freeze reports the present ones
+			case err != nil && !slices.Contains(present.addrs, addr):
 				failures[n] = fmt.Errorf("%s was a server of the source, and cannot be asked (%w)", addr, err)
+			case err != nil && !formerOnly:
+				failures[n] = fmt.Errorf("%s is a server of the source, and cannot be asked (%w)", addr, err)
 			case isSecond(addr, server):
 				refusals[n] = errSecondPrimary(addr)
 			}
