@@ -103,6 +103,9 @@ func (o importOptions) startSources(ctx context.Context, group *launch.Group) (s
 	return shards, nil
 }
 
+// snapshotWorlds is the number of worlds that are played before the importer starts.
+const snapshotWorlds = 2
+
 // importRun is one import.
 type importRun struct {
 	importOptions
@@ -133,13 +136,13 @@ func (r importRun) play(ctx context.Context, dir string) error {
 	world := uint64(0)
 	playWhile := func(going func() bool) error {
 		for ; going(); world++ {
-			if err := r.send(ctx, reference, world, world >= uint64(r.worlds)); err != nil {
+			if err := r.send(ctx, reference, world); err != nil {
 				return err
 			}
 		}
 		return nil
 	}
-	if err := playWhile(func() bool { return world < 2 }); err != nil { // for the snapshot
+	if err := playWhile(func() bool { return world < snapshotWorlds }); err != nil {
 		return err
 	}
 	url := "redis://" + r.sources[0].Addr
@@ -190,11 +193,11 @@ func (r importRun) tool(ctx context.Context, args ...string) error {
 }
 
 // send gives the commands of a world to every shard, which refuses those of another. The replies do not matter.
-func (r importRun) send(ctx context.Context, reference references, world uint64, inCutover bool) error {
+func (r importRun) send(ctx context.Context, reference references, world uint64) error {
 	commands := [][]string{{"select", strconv.Itoa(databaseOf(world))}}
 	for _, p := range newWorld(reference, r.number, world, 1, !r.cluster) {
 		for _, c := range p.commands() {
-			if !inCutover || !slices.ContainsFunc(c.args, mayChangeSilently) {
+			if r.isImported(c.args, world) {
 				commands = append(commands, c.args)
 			}
 		}
@@ -211,6 +214,28 @@ func (r importRun) send(ctx context.Context, reference references, world uint64,
 		}
 	}
 	return nil
+}
+
+// isImported reports whether the manual promises that all effects of a command in that world reach the target.
+func (r importRun) isImported(args []string, world uint64) bool {
+	switch {
+	case world < snapshotWorlds:
+		return true
+	case world < uint64(r.worlds):
+		return !readsPendingEntries(args)
+	}
+	return !slices.ContainsFunc(args, mayChangeSilently)
+}
+
+// readsPendingEntries recognizes an XREADGROUP with an ID other than ">". Redis does not replicate the delivery counts
+// that it raises, and a cut-over does not compare them.
+func readsPendingEntries(args []string) bool {
+	streams := slices.IndexFunc(args, func(word string) bool { return strings.EqualFold(word, "streams") })
+	if streams < 0 || !strings.EqualFold(args[0], "xreadgroup") {
+		return false
+	}
+	keysAndIDs := args[streams+1:]
+	return slices.ContainsFunc(keysAndIDs[len(keysAndIDs)/2:], func(id string) bool { return id != ">" })
 }
 
 // mayChangeSilently recognizes the commands of which Redis does not replicate every effect: it omits a new consumer
