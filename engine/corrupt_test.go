@@ -211,6 +211,7 @@ func TestRunsFollowEachOther(t *testing.T) {
 		{run{deferred: true, boot: ""}, "", true, true},
 		{run{deferred: false, boot: "a"}, "b", true, false},
 		{run{clean: true, tailLost: true, boot: "a"}, "a", false, true},
+		{run{clean: true, deferred: true, ends: logEnds{7, 0, 1 << 40}}, "b", true, false},
 	} {
 		if got := c.last.next(c.boot, c.deferred); got.tailLost != c.lost {
 			t.Errorf("%+v on boot %q: %+v", c.last, c.boot, got)

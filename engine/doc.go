@@ -63,9 +63,9 @@
 //
 // Each log record states how much of the log was durable when it was written. If a record is unreadable and no later
 // one says that it was durable, a crash tore it, and the log is truncated there. That cannot happen after a clean
-// shutdown. Otherwise the disk has lost durable data (lost.go): Open recovers the earlier state, reports it
-// (TailMayBeLost) and keeps the corrupt segments aside. A replica whose clock may claim more than its rows hold starts
-// empty and needs a full sync.
+// shutdown, which also records where the log ends. Otherwise the disk has lost durable data (lost.go): Open recovers
+// the earlier state, reports it (TailMayBeLost) and keeps the corrupt segments aside. A replica whose clock may claim
+// more than its rows hold starts empty and needs a full sync.
 //
 // # Corruption and disk errors
 //

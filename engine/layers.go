@@ -116,6 +116,7 @@ type opening struct {
 	*Store
 	recovery  *wal.Recovery    // what replayLog found
 	afterStop bool             // the last run stopped cleanly
+	stoppedAt uint64           // the sequence at which its log then ended; 0: unknown
 	lacking   map[string]error // rows that cannot be rebuilt from what was read so far, and why
 	saved     *savedCounts     // until the replay reaches their record; nil: none
 	counting  bool             // it has, and counts the records after it

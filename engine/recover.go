@@ -24,6 +24,9 @@ func (s *opening) replayLog() error {
 		return s.replay(segment, rec, rec.Seq > m.Seq)
 	})
 	s.scratch.entry = format.Entry{} // it points into the last segment's bytes
+	if err == nil && s.recovery.Next <= s.stoppedAt {
+		s.recovery.Corrupt = true
+	}
 	return err
 }
 

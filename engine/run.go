@@ -9,6 +9,7 @@ import (
 	"io/fs"
 
 	"shoal/engine/files"
+	"shoal/internal/binread"
 	"shoal/internal/causal"
 	"shoal/ring"
 
@@ -26,7 +27,14 @@ type run struct {
 	stateLost   bool   // even fsynced writes may be lost, and ForgetStateLost has not been called
 	counted     bool   // it kept the saved counts valid; earlier releases clear the flag
 	boot        string // Options.MachineBoot
+
+	// ends has the sequence of each log's last record after a clean stop, from format 4 on. It is stored in the place of
+	// boot, which matters only after a crash.
+	ends logEnds
 }
+
+// logEnds is indexed by store. It is all zeros if the ends are not known.
+type logEnds [ring.MaxSpans]uint64
 
 const (
 	runFile   = "run"
@@ -40,6 +48,7 @@ const (
 	runTailLost
 	runStateLost
 	runCounted
+	runHasEnds
 )
 
 var runSums = crc32.MakeTable(crc32.Castagnoli)
@@ -59,14 +68,21 @@ func (r run) next(boot string, deferred bool) run {
 
 func (r run) append(b []byte) []byte {
 	var flags byte
-	for i, set := range []bool{r.clean, r.deferred, r.tailLost, r.stateLost, r.counted} {
+	hasEnds := r.ends != logEnds{}
+	for i, set := range []bool{r.clean, r.deferred, r.tailLost, r.stateLost, r.counted, hasEnds} {
 		if set {
 			flags |= 1 << i
 		}
 	}
 	b = append(b, byte(max(r.format, runFormat)), flags)
 	b = binary.BigEndian.AppendUint64(b, uint64(r.incarnation))
-	b = append(b, r.boot[:min(len(r.boot), runMax-16)]...)
+	if hasEnds {
+		for _, end := range r.ends {
+			b = binary.AppendUvarint(b, end)
+		}
+	} else {
+		b = append(b, r.boot[:min(len(r.boot), runMax-16)]...)
+	}
 	return binary.BigEndian.AppendUint32(b, crc32.Checksum(b, runSums))
 }
 
@@ -79,7 +95,7 @@ func decodeRun(b []byte) (run, error) {
 		return run{}, fmt.Errorf("engine: file %q has format %d, but this version reads %d",
 			runFile, format, ring.LatestLevel)
 	}
-	return run{
+	r := run{
 		format:      format,
 		clean:       b[1]&runClean != 0,
 		deferred:    b[1]&runDeferred != 0,
@@ -87,8 +103,20 @@ func decodeRun(b []byte) (run, error) {
 		stateLost:   b[1]&runStateLost != 0,
 		counted:     b[1]&runCounted != 0,
 		incarnation: causal.Actor(binary.BigEndian.Uint64(b[2:])),
-		boot:        string(b[10 : len(b)-4]),
-	}, nil
+	}
+	rest := b[10 : len(b)-4]
+	if b[1]&runHasEnds == 0 {
+		r.boot = string(rest)
+		return r, nil
+	}
+	ends := binread.New(rest)
+	for i := range r.ends {
+		r.ends[i] = ends.Uvarint()
+	}
+	if !ends.Done() {
+		return run{}, fmt.Errorf("engine: file %q is %w", runFile, ErrUnreadable)
+	}
+	return r, nil
 }
 
 // readRun returns the previous run. found is false if the file is missing. An unreadable file yields the worst case.

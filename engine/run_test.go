@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"encoding/hex"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -30,5 +31,18 @@ func TestTheFormatIsRaisedDurablyAndNeverLowered(t *testing.T) {
 	must(t, s.Close())
 	if _, err := Open(options); err == nil {
 		t.Fatal("a directory of a later format was opened")
+	}
+}
+
+func TestTheGoldenRunFileWithLogEnds(t *testing.T) {
+	const golden = "0431000000000000000907ac0200000000000000000000000000003353fa99"
+	want := run{format: ring.Level4, incarnation: 9, clean: true, counted: true, ends: logEnds{7, 300}}
+	if got := hex.EncodeToString(want.append(nil)); got != golden {
+		t.Errorf("the file is %s", got)
+	}
+	b, err := hex.DecodeString(golden)
+	must(t, err)
+	if got, err := decodeRun(b); err != nil || got != want {
+		t.Errorf("%+v, %v", got, err)
 	}
 }

@@ -120,9 +120,20 @@ func (s *shared) leave(clean bool) error {
 	s.workspace.Hold(false)
 	err := s.database.Close()
 	if err == nil && !s.unclean.Load() && s.failure() == nil {
-		err = s.run.update(func(r *runState) { r.clean = true })
+		err = s.run.update(s.endCleanly)
 	}
 	return errors.Join(err, s.release())
+}
+
+// endCleanly records a clean stop, and where the logs end. The next run could not otherwise tell that whole records, or
+// the newest segments, are missing.
+func (s *shared) endCleanly(r *runState) {
+	r.clean = true
+	if r.format >= ring.Level4 {
+		for i, l := range s.logs {
+			r.ends[i] = l.Position()
+		}
+	}
 }
 
 // release gives the directory up. No store may have a file open.

@@ -18,6 +18,7 @@ type startup struct {
 	opt       Options
 	last      run  // as the previous run left it
 	afterStop bool // no log can have a torn record
+	ends      logEnds
 	stores    []*opening
 }
 
@@ -109,7 +110,7 @@ func (x *startup) beginRun(logs []storeID) error {
 			last = run{deferred: true, tailLost: true}
 		}
 	}
-	x.last, x.afterStop = last, found && last.clean
+	x.last, x.afterStop, x.ends = last, found && last.clean, last.ends
 	if !last.counted {
 		if err := x.forgetCounts(x.opt.Dir, logs); err != nil {
 			return err
@@ -164,7 +165,7 @@ func (x *startup) divide(count int) {
 	for i, tables := range x.database.Divide(count) {
 		s := newStore(x.opt, storeID{i, count}, x.shared, tables)
 		s.space.disk = x.disk
-		x.stores = append(x.stores, &opening{Store: s, afterStop: x.afterStop})
+		x.stores = append(x.stores, &opening{Store: s, afterStop: x.afterStop, stoppedAt: x.ends[i]})
 		x.logs = append(x.logs, s.wal)
 		x.forms = append(x.forms, forms{s.rows.Pages, s.rowFiles, &tables.Hidden})
 		x.disk.segments += s.wal.SegmentSpace()

@@ -66,7 +66,7 @@ func (x *startup) changeCount() error {
 	if err := x.replaceMarks(from, segment); err != nil {
 		return err
 	}
-	x.afterStop = true
+	x.afterStop, x.ends = true, logEnds{}
 	return x.recoverStores(x.opt.Threads)
 }
 

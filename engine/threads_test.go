@@ -372,6 +372,44 @@ func TestOneCorruptLogCountsForAllStores(t *testing.T) {
 	})
 }
 
+// Nothing in the log shows that its newest records are missing, so a clean stop records where it ends.
+func TestALogThatIsShorterAfterACleanStopIsALoss(t *testing.T) {
+	for _, how := range []string{"cut between records", "emptied", "removed"} {
+		bubble.Test(t, func(t *testing.T) {
+			disk := vfs.NewMem()
+			x := newThreaded(t, disk).create(4)
+			x.close()
+			s := x.open(4).storeOf(8)
+			set(t, s, 8, "first", "value", 0)
+			must(t, s.EndDurably())
+			segment, end := s.wal.Path(s.wal.Segment()), s.wal.End()
+			set(t, s, 8, "second", "value", 0)
+			x.close()
+			switch dir, name := path.Split(segment); how {
+			case "cut between records":
+				must(t, files.Replace(disk, dir, name, content(t, disk, segment)[:end]))
+			case "emptied":
+				must(t, files.Replace(disk, dir, name, nil))
+			case "removed":
+				must(t, disk.Remove(segment))
+			}
+			x.opt.OnlyCopy = true
+			for range 2 {
+				if _, err := OpenDirectory(x.opt); !errors.Is(err, ErrWouldLose) {
+					t.Fatalf("%s: %v", how, err)
+				}
+			}
+			x.opt.OnlyCopy = false
+			if s := x.open(4).storeOf(0); !s.TailMayBeLost() || !s.StateLost() {
+				t.Errorf("%s: the loss is not reported", how)
+			}
+			x.close()
+			x.opt.OnlyCopy = true
+			x.open(2).close() // the loss is not found again
+		})
+	}
+}
+
 func TestOnlyTheRightThreadOfOpensADirectory(t *testing.T) {
 	bubble.Test(t, func(t *testing.T) {
 		disk := vfs.NewCrashableMem()
