@@ -26,13 +26,10 @@ func (s Shortage) commandError() string {
 
 // scriptError returns the error of a script whose flags forbid it to run, or "".
 func (s Shortage) scriptError(f Flags) string {
-	switch {
-	case s == NoShortage || f&(AllowOOM|NoWrites|Compat) != 0:
+	if s == NoShortage || f&(AllowOOM|NoWrites|Compat) != 0 {
 		return ""
-	case s == ShortOfMemory:
-		return "OOM allow-oom flag is not set on the script, can not run it when used memory > 'maxmemory'"
 	}
-	return types.ErrDiskFull
+	return s.commandError()
 }
 
 // forFlags returns the shortage that the commands of a script are subject to.

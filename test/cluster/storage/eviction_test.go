@@ -90,7 +90,7 @@ func TestOnlyExpiringKeysAreEvicted(t *testing.T) {
 			t.Fatalf("without a key to evict: %q", refused)
 		}
 		WantError(t, n2.Client(), refused, "EVAL", "return redis.call('set', KEYS[1], 'v')", 1, "more")
-		WantError(t, n2.Client(), "OOM allow-oom flag is not set ", "EVAL", "#!lua\nreturn 1", 1, "more")
+		WantError(t, n2.Client(), "OOM command not allowed ", "EVAL", "#!lua\nreturn 1", 1, "more")
 		Do(t, n2.Client(), "EVAL", "#!lua flags=allow-oom\nreturn redis.call('set', KEYS[1], 'v')", 1, "more")
 		for i := range 100 {
 			Do(t, n1.Client(), "DEL", fmt.Sprint("lasting", i))
