@@ -5,7 +5,8 @@
 //   - A result is released when an entry of the same term that covers it is committed, or after a ReadIndex round.
 //   - Nothing is acknowledged, to a leader or to a client, before it is fsynced.
 //   - A write that may have reached a leader is sent again only if that leader or the log rules out its effect.
-//   - A replica that has lost durable state never uses its Raft ID again. It rejoins as a learner.
+//   - A replica that has lost durable state never uses its Raft ID again. It rejoins as a learner. So does one whose
+//     committed entries the leader lacks (rollback.go).
 //   - A generation of a group starts as one voter, which stores its state before the ring map names it.
 //   - A replica is deleted only when a majority of the remaining voters knows of its removal.
 //

@@ -95,8 +95,6 @@ func (r *replica) abandonProposals() {
 	r.proposals = nil
 }
 
-var errRolledBack = errors.New("the leader remembers entries that its log no longer has")
-
 // step handles a message of another replica.
 func (r *replica) step(from ring.NodeID, m *pb.Message) {
 	kind, current := m.GetType(), m.GetTerm() >= r.term
@@ -104,8 +102,10 @@ func (r *replica) step(from ring.NodeID, m *pb.Message) {
 	if m.GetTo() != r.id || r.failure != nil || r.storage.joining && !fromLeader {
 		return
 	}
-	if _, last := r.storage.bounds(); kind == pb.MsgHeartbeat && current && m.GetCommit() > last {
-		r.failure = errRolledBack
+	if current {
+		r.failure = r.storage.findRollback(m)
+	}
+	if r.failure != nil || r.lead != nil && m.GetTerm() == r.term && r.disk.acknowledgesUnknown(m) {
 		return
 	}
 	if len(m.Entries) > 0 && !r.hasRoomFor(m.Entries) {

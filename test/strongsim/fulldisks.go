@@ -2,6 +2,7 @@ package strongsim
 
 import (
 	"slices"
+	"strings"
 
 	"shoal/internal/strong"
 	"shoal/internal/wire"
@@ -63,6 +64,8 @@ func (d *disk) Bytes(p ring.Partition) (n int64) {
 // notice logs an event. A replica that is replaced is as if lost, should another one be lost before it is back.
 func (n *node) notice(x strong.Notice) {
 	n.w.log("node %d, database %d: %s (%d)", n.id, x.DB, x.Text, x.Node)
+	diverged := strings.HasSuffix(x.Text, strong.ErrDiverged.Error())
+	require(!diverged || n.w.rolledBack, "node %d reports a rollback that has not happened", n.id)
 	if x.Text == strong.NoticeReplaced {
 		n.w.coverage["full replicas replaced"]++
 		if !n.w.config.oneAtATime { // or else it is back before the next fault

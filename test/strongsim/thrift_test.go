@@ -21,15 +21,19 @@ type steadyGroup struct {
 
 func eachSteadyGroup(t *testing.T, play func(g steadyGroup)) {
 	for _, replicas := range []int{3, 4, 5} {
-		draw := func(random) config {
-			return config{
-				replicas: replicas, nodes: replicas, databases: []int{0}, limits: strong.DefaultLimits, timeout: 2000,
-				frameBytes: 1 << 16, fsyncEvery: 1000, job: 1, mapDelay: 5, families: []int{listFamily},
-			}
+		playSteadyGroup(t, replicas, play)
+	}
+}
+
+func playSteadyGroup(t *testing.T, replicas int, play func(g steadyGroup)) {
+	draw := func(random) config {
+		return config{
+			replicas: replicas, nodes: replicas, databases: []int{0}, limits: strong.DefaultLimits, timeout: 2000,
+			frameBytes: 1 << 16, fsyncEvery: 1000, job: 1, mapDelay: 5, families: []int{listFamily},
 		}
-		if r := runWith(uint64(replicas), nil, draw, func(w *world) { play(newSteadyGroup(w)) }); r.err != nil {
-			t.Errorf("%d replicas: %v", replicas, r.err)
-		}
+	}
+	if r := runWith(uint64(replicas), nil, draw, func(w *world) { play(newSteadyGroup(w)) }); r.err != nil {
+		t.Errorf("%d replicas: %v", replicas, r.err)
 	}
 }
 

@@ -121,6 +121,7 @@ type world struct {
 	stalling   bool  // the last of the single faults is a stalled disk
 	preferring bool  // nothing is wrong, and the preferred node changes
 	corrupted  bool  // a row has been made unreadable
+	rolledBack bool  // a disk has gone back in time, and its node was not told
 	busy       int64 // clients hurry until then
 
 	maps        []*ring.Map // all that were decided, by epoch from 1
