@@ -130,6 +130,8 @@ func (c *sentinelCluster) Failover() error {
 	}
 	successor, ok := o.Successor()
 	switch {
+	case o.Master() == 0 && c.HasMaster(): // an election was in progress
+		return resp.ErrFailingOver
 	case !ok:
 		return resp.ErrNoSuccessor
 	case successor.Preferred:

@@ -73,6 +73,17 @@ func TestSentinelFailover(t *testing.T) {
 	})
 }
 
+func TestSentinelFailoverDuringAnElectionIsInProgress(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		w.AwaitReadiness(w.Three(Standalone, WithSentinel))
+		master := w.AgreedMaster(time.Second, w.All...)
+		line := Without(w.All, master)[0].SentinelLine()
+		master.Kill()
+		time.Sleep(10 * time.Millisecond)
+		line.Want("SENTINEL FAILOVER mymaster", "-INPROG")
+	})
+}
+
 func TestSentinelFailoverBesideABrokenLink(t *testing.T) {
 	for cut := range 2 {
 		WithSentinels(t, func(t *testing.T, w *World, master *Machine) {
