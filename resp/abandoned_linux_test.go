@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"shoal/internal/transport/loop"
+	"shoal/internal/types"
+	"shoal/internal/wire"
 )
 
 func TestAPausedNodeDropsTheRequestsOfClientsThatHaveLeft(t *testing.T) {
@@ -76,5 +78,54 @@ func TestAPausedNodeDropsTheRequestsOfClientsThatHaveLeft(t *testing.T) {
 	patient.wantPrefixes([]cmdCase{{"GET n", `"1100"`}})
 	if n := s.stats.Abandoned.Load(); n != 3 {
 		t.Errorf("%d connections are counted, want 3", n)
+	}
+}
+
+// turnGate is a backend that hands out the check which precedes each turn of a blocked client.
+type turnGate struct {
+	Backend
+	noTurns
+	checks chan func() bool
+}
+
+func (b *turnGate) Wait(_ types.Wait, _ []wire.Op, interrupted func() bool) Waiting {
+	b.checks <- interrupted
+	return b
+}
+
+func TestAPausedNodeGivesNoTurnToABlockedClientThatHasLeft(t *testing.T) {
+	var pause atomic.Bool
+	paused, resume := make(chan struct{}), make(chan struct{})
+	defer close(resume)
+	gate := &turnGate{checks: make(chan func() bool, 1)}
+	s, address := cmdServe(t, newCmdBackend(), func(o *Options) {
+		gate.Backend = o.Backend
+		b := &loopedBackend{Backend: gate}
+		b.loop = loop.New(func() time.Duration {
+			if pause.Swap(false) {
+				close(paused)
+				<-resume
+			}
+			return b.endRound()
+		})
+		t.Cleanup(b.loop.Close)
+		o.Loops, o.Backend = []*loop.Loop{b.loop}, b
+	})
+	c := cmdDial(t, address)
+	if _, err := io.WriteString(c.conn, "BLPOP jobs 0\r\n"); err != nil {
+		t.Fatal(err)
+	}
+	interrupted := <-gate.checks
+	pause.Store(true)
+	s.opts.Loops[0].Kick()
+	<-paused
+	if interrupted() {
+		t.Fatal("a client that is connected gets no turn")
+	}
+	_ = c.conn.Close()
+	for began := time.Now(); !interrupted(); time.Sleep(time.Millisecond) {
+		if time.Since(began) > 30*time.Second {
+			t.Fatal("a client that has disconnected still gets turns")
+		}
 	}
 }

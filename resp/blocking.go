@@ -62,8 +62,9 @@ func waitForKeys(s *Server, c *Conn, cmd *types.Command, name []byte, what types
 	stop := c.socket.watchDisconnect(func() { c.unblock(clientGone) })
 	defer stop()
 	var turns Waiting
+	interrupted := b.checkingConnection(c.socket.task)
 	// The client registers at once, so that clients are served in order.
-	c.atExecutor(func() { turns = c.backend.Wait(stored, ops, b.interrupted.Load) })
+	c.atExecutor(func() { turns = c.backend.Wait(stored, ops, interrupted) })
 	if turns == nil {
 		*r = wire.Result{Status: wire.Failed, Err: "ERR too many clients are blocked on too many keys"}
 		c.endWait(b, byResult)

@@ -1,6 +1,10 @@
 package resp
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+
+	"shoal/internal/transport/loop"
+)
 
 // unblockReason says why a client has stopped waiting.
 type unblockReason uint8
@@ -29,6 +33,17 @@ func (b *blockedWait) interrupt(why unblockReason) {
 	select {
 	case b.interrupts <- why:
 	default: // already interrupted
+	}
+}
+
+// checkingConnection returns a function that reports whether the wait is interrupted. It asks the kernel whether the
+// client has disconnected, because after a pause a turn can come before the event loop reports that. task may be nil.
+func (b *blockedWait) checkingConnection(task *loop.Conn) func() bool {
+	return func() bool {
+		if task != nil && task.Abandoned(0) {
+			b.interrupt(clientGone)
+		}
+		return b.interrupted.Load()
 	}
 }
 
