@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"shoal/internal/node"
+	"shoal/internal/stats"
 	"shoal/internal/transport/secure"
 	"shoal/resp"
 	"shoal/ring"
@@ -124,6 +125,18 @@ func (f *devFlags) checkSites() error {
 	return nil
 }
 
+// describeShape names the home site, and warns if a reused directory holds another cluster than the flags describe.
+func (f *devFlags) describeShape(out io.Writer, first stats.Status) {
+	if f.sites != nil && first.HasSites() {
+		fmt.Fprintf(out, "The home site is %s, and a round trip between sites takes %v.\n", first.Sites.Home, f.delay)
+	}
+	sameSites := f.sites == nil && !first.HasSites() || f.sites != nil && first.Sites.Own == f.sites[0]
+	if first.Members != f.count() || !sameSites {
+		fmt.Fprintf(out, "Warning: the cluster in %s has other members or sites than --nodes and --sites describe, so "+
+			"commands may fail: see shoal status, or use an empty --dir.\n", f.dir)
+	}
+}
+
 func dev(ctx context.Context, f devFlags, stdin io.Reader, stdout, stderr io.Writer) (err error) {
 	if err := f.check(); err != nil {
 		return wrong(err)
@@ -153,9 +166,7 @@ func dev(ctx context.Context, f devFlags, stdin io.Reader, stdout, stderr io.Wri
 		fmt.Fprintf(stdout, "\nConnect to any of them, for example:\n  redis-cli -p %d%s\n  redis-cli%s -p %d%s\n"+
 			"Type cut to simulate a network partition, and heal to end it. Ctrl-C stops the cluster.\n",
 			f.port, how, follow, f.port+f.count()-1, how)
-		if f.sites != nil {
-			fmt.Fprintf(stdout, "The home site is %s, and a round trip between sites takes %v.\n", f.sites[0], f.delay)
-		}
+		f.describeShape(stdout, c.started)
 		if f.sentinelPort != 0 {
 			fmt.Fprintf(stdout, "Sentinel clients find the master %s at ports %d to %d.\n",
 				node.DefaultSentinelName, f.sentinelPort, f.sentinelPort+f.count()-1)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"io"
 	"strings"
 	"testing"
@@ -71,6 +72,25 @@ func TestDevRefusesBadSites(t *testing.T) {
 		f.nodes, f.port = 3, 6379
 		if err := f.check(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: %v, want %s", f, err, want)
+		}
+	}
+}
+
+func TestDevWarnsOfADirectoryThatHoldsAnotherCluster(t *testing.T) {
+	port, dir := launch.PortsForTest(t, 2), t.TempDir()
+	for _, run := range []struct {
+		sites []string
+		warns bool
+	}{{nil, false}, {[]string{"eu", "us"}, true}} {
+		flags := devFlags{nodes: 1, sites: run.sites, port: port, dir: dir, deadline: node.DefaultTimeout}
+		c := newDevCluster(flags, nil, io.Discard, io.Discard)
+		if err := errors.Join(c.start(t.Context()), c.stop()); err != nil {
+			t.Fatal(err)
+		}
+		var said strings.Builder
+		flags.describeShape(&said, c.started)
+		if strings.Contains(said.String(), "Warning") != run.warns || strings.Contains(said.String(), "is eu") {
+			t.Errorf("with the sites %q: %q", run.sites, &said)
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"shoal/internal/node"
+	"shoal/internal/stats"
 	"shoal/internal/transport/secure"
 	"shoal/internal/transport/tcp"
 	"shoal/resp"
@@ -26,7 +27,8 @@ type devCluster struct {
 	nodes   []*devNode
 	network *network
 	stdout  io.Writer
-	failed  chan error // receives the first failure of any node
+	failed  chan error   // receives the first failure of any node
+	started stats.Status // of the first node, at the end of start
 
 	mu      sync.Mutex // held while a node starts or stops, once start has returned
 	stopped bool       // no node may start any more
@@ -149,6 +151,7 @@ func (c *devCluster) start(ctx context.Context) error {
 		}
 		fmt.Fprintf(c.stdout, "%s ready on %s\n", d.options.Name, where)
 	}
+	c.started = c.nodes[0].running.Load().Status()
 	for _, d := range c.nodes {
 		c.supervise(d)
 	}
