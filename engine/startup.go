@@ -40,6 +40,9 @@ func (x *startup) open() error {
 	if err := x.checkThreadOf(count); err != nil {
 		return x.refuse(err)
 	}
+	if err := x.requireLatestCount(count, logs); err != nil {
+		return x.refuse(err)
+	}
 	if err := x.recoverStores(count); err != nil {
 		return err
 	}

@@ -45,6 +45,32 @@ func storedCount(database *sorted.Store, logs []storeID) (int, error) {
 	return mostStores(logs), nil
 }
 
+// requireLatestCount fails if the log of another number of stores continues beyond the marks. Pebble has then lost step
+// 2, because it takes a corrupt record for the end of its manifest, and step 3 would remove the later writes.
+func (x *startup) requireLatestCount(count int, logs []storeID) error {
+	var through uint32
+	for _, id := range storeIDs(count) {
+		m, err := readMark(x.database, id)
+		if err != nil {
+			return err
+		}
+		through = max(through, m.Through)
+	}
+	for _, id := range append(slices.Clone(logs), soleStore) {
+		if id.count == count {
+			continue
+		}
+		switch later, err := wal.HasRecordsAfter(x.fs, id.logPath(x.fs, x.opt.Dir), through); {
+		case err != nil:
+			return err
+		case later:
+			return fmt.Errorf("engine: %w: the manifest lacks the change from %d to %d threads",
+				ErrUnreadable, count, id.count)
+		}
+	}
+	return nil
+}
+
 // changeCount replaces the recovered stores with as many as the options ask for.
 func (x *startup) changeCount() error {
 	from := len(x.stores)

@@ -486,3 +486,56 @@ func TestLogsWithoutTheirMarksAreALoss(t *testing.T) {
 		}
 	})
 }
+
+// Pebble takes a corrupt record for the end of its manifest, and then has the marks of the former number of stores.
+func TestAManifestThatLacksAChangeOfThreadsIsUnreadable(t *testing.T) {
+	for _, change := range [][2]int{{1, 2}, {4, 2}, {2, 1}} {
+		bubble.Test(t, func(t *testing.T) {
+			disk := vfs.NewCrashableMem()
+			x := newThreaded(t, disk).create(8)
+			x.set(0, "early", "value")
+			x.close()
+			x.open(change[0]).close()
+			before := disk.CrashClone(vfs.CrashCloneCfg{})
+			x.open(change[1]).set(0, "late", "value")
+			x.close()
+			must(t, disk.RemoveAll("data/rows"))
+			_, err := vfs.Clone(before, disk, "data/rows", "data/rows")
+			must(t, err)
+			logs := filesIn(t, disk, "data/log")
+			for _, x.opt.Threads = range change {
+				if _, err := OpenDirectory(x.opt); !errors.Is(err, ErrUnreadable) {
+					t.Fatalf("from %d to %d threads: %v", change[0], change[1], err)
+				}
+			}
+			if left := filesIn(t, disk, "data/log"); !slices.Equal(left, logs) {
+				t.Errorf("the logs were %q, and are %q", logs, left)
+			}
+		})
+	}
+}
+
+func TestTablesOutlastAnOpenWithoutTheirManifest(t *testing.T) {
+	for _, prefix := range []string{"marker.manifest.", "marker.format-version.", "MANIFEST-"} {
+		bubble.Test(t, func(t *testing.T) {
+			disk := vfs.NewMem()
+			x := newThreaded(t, disk).create(2)
+			x.fillTiers(1)
+			x.close()
+			names := slices.DeleteFunc(filesIn(t, disk, "data/rows"), func(name string) bool {
+				return !strings.HasPrefix(path.Base(name), prefix)
+			})
+			for _, name := range names {
+				must(t, disk.Rename("data/rows/"+path.Base(name), path.Base(name)))
+			}
+			if _, err := OpenDirectory(x.opt); !errors.Is(err, ErrUnreadable) {
+				t.Fatalf("without %s*: %v", prefix, err)
+			}
+			for _, name := range names {
+				must(t, disk.Rename(path.Base(name), "data/rows/"+path.Base(name)))
+			}
+			x.open(2).check()
+			x.close()
+		})
+	}
+}
