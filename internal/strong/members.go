@@ -22,10 +22,11 @@ type steward struct {
 	links *links
 	since int64
 
-	changing  uint64 // the index of the last change that it has proposed
-	dismissAt int64
-	handover  handover
-	applied   trail
+	changing   uint64 // the index of the last change that it has proposed
+	dismissAt  int64
+	wantsEntry bool // by which a replica finds that it has diverged: see acknowledgesUnknown
+	handover   handover
+	applied    trail
 }
 
 const (
@@ -150,7 +151,7 @@ func (s *steward) tick(fit, busy bool) {
 	case !fit && s.beginHandover(s.owners(s.disk.db)):
 	case !busy && s.grantNewTerm():
 	case !s.settled() && (s.dropLearner() || s.addLearner() || s.changeVoters()):
-	case !state.confirmed:
+	case !state.confirmed || s.wantsEntry:
 		s.confirm(false)
 	case !busy && s.yieldToEarlierOwner():
 	default:
@@ -162,7 +163,7 @@ func (s *steward) tick(fit, busy bool) {
 // committed, so once it is committed in turn, no election needs a removed voter.
 func (s *steward) confirm(open bool) {
 	if s.node.Propose(appendNumbers(nil, uint64(recordConfirm), s.disk.state.confIndex, bit(open))) == nil {
-		s.changing = s.disk.last + 1
+		s.changing, s.wantsEntry = s.disk.last+1, false
 	}
 }
 

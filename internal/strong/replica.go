@@ -105,7 +105,11 @@ func (r *replica) step(from ring.NodeID, m *pb.Message) {
 	if current {
 		r.failure = r.storage.findRollback(m)
 	}
-	if r.failure != nil || r.lead != nil && m.GetTerm() == r.term && r.disk.acknowledgesUnknown(m) {
+	if r.failure != nil {
+		return
+	}
+	if r.lead != nil && m.GetTerm() == r.term && r.disk.acknowledgesUnknown(m) {
+		r.steward.wantsEntry = true
 		return
 	}
 	if len(m.Entries) > 0 && !r.hasRoomFor(m.Entries) {

@@ -68,6 +68,7 @@ func checkReturnAfterRollback(g steadyGroup, sameTerm bool, writes int) {
 		g.do(leader, write)
 	}
 	g.runFor(cutFor + 2000)
+	require(ahead.member.Strong.Stats.ReplicasLost == 1, "the replica that is ahead was not replaced")
 
 	other := g.followers[1-slices.Index(g.followers, leader)]
 	other.stop()
@@ -80,5 +81,4 @@ func checkReturnAfterRollback(g steadyGroup, sameTerm bool, writes int) {
 	leader.start()
 	g.settle()
 	g.do(leader, read)
-	require(ahead.member.Strong.Stats.ReplicasLost == 1, "the replica that is ahead was not replaced")
 }
