@@ -28,8 +28,8 @@ type run struct {
 	counted     bool   // it kept the saved counts valid; earlier releases clear the flag
 	boot        string // Options.MachineBoot
 
-	// ends has the sequence of each log's last record after a clean stop, from format 4 on. It is stored in the place of
-	// boot, which matters only after a crash.
+	// ends has the sequence of each log's last record after a clean stop, from format 4 on. It is stored in the place
+	// of boot, which matters only after a crash.
 	ends logEnds
 }
 

@@ -19,6 +19,7 @@ import (
 	"shoal/test/bubble"
 	"shoal/test/quotafs"
 
+	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 )
@@ -538,4 +539,28 @@ func TestTablesOutlastAnOpenWithoutTheirManifest(t *testing.T) {
 			x.close()
 		})
 	}
+}
+
+// After a start without a checkpoint, the manifest ends in the record that has Pebble's sequence number.
+func TestAManifestWithoutItsSequenceNumberIsUnreadable(t *testing.T) {
+	bubble.Test(t, func(t *testing.T) {
+		disk := vfs.NewMem()
+		x := newThreaded(t, disk).create(2)
+		x.set(0, "key", "value")
+		x.close()
+		x.open(4).close()
+		x.open(4).close()
+		found, err := pebble.Peek("data/rows", disk)
+		must(t, err)
+		name, intact := path.Base(found.ManifestFilename), content(t, disk, found.ManifestFilename)
+		for length := range intact {
+			must(t, files.Replace(disk, "data/rows", name, intact[:length]))
+			if _, err := OpenDirectory(x.opt); !errors.Is(err, ErrUnreadable) {
+				t.Fatalf("with %d of %d bytes: %v", length, len(intact), err)
+			}
+		}
+		must(t, files.Replace(disk, "data/rows", name, intact))
+		x.open(1).check()
+		x.close()
+	})
 }

@@ -4,6 +4,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"runtime"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -123,7 +124,7 @@ func TestAPausedNodeGivesNoTurnToABlockedClientThatHasLeft(t *testing.T) {
 		t.Fatal("a client that is connected gets no turn")
 	}
 	_ = c.conn.Close()
-	for began := time.Now(); !interrupted(); time.Sleep(time.Millisecond) {
+	for began := time.Now(); !interrupted(); runtime.Gosched() {
 		if time.Since(began) > 30*time.Second {
 			t.Fatal("a client that has disconnected still gets turns")
 		}

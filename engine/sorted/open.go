@@ -2,7 +2,6 @@ package sorted
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -10,7 +9,7 @@ import (
 
 // openPebble opens the database, and tells corrupt files from other causes of a failure.
 func (x *Store) openPebble(o *pebble.Options) (*pebble.DB, error) {
-	if err := x.requireManifest(); err != nil {
+	if err := checkManifest(x.fs, x.dir); err != nil {
 		return nil, err
 	}
 	db, err := pebble.Open(x.dir, o)
@@ -27,21 +26,6 @@ func (x *Store) openPebble(o *pebble.Options) (*pebble.DB, error) {
 		}
 	}
 	return nil, err
-}
-
-// requireManifest fails if there are tables, but not the files that describe them. Without its manifest marker, which is
-// an empty file, Pebble would create a new database and delete the tables.
-func (x *Store) requireManifest() error {
-	names, _ := x.fs.List(x.dir) // Pebble reports the error
-	if !slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(name, ".sst") }) {
-		return nil
-	}
-	for _, prefix := range []string{"marker.manifest.", "marker.format-version.", "MANIFEST-"} {
-		if !slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, prefix) }) {
-			return fmt.Errorf("%w: the file %s* is missing", pebble.ErrCorruption, x.fs.PathJoin(x.dir, prefix))
-		}
-	}
-	return nil
 }
 
 // removeOptions removes the files in which Pebble notes its options, and reports whether there were any. They have no
