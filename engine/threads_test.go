@@ -554,7 +554,7 @@ func TestAManifestWithoutItsSequenceNumberIsUnreadable(t *testing.T) {
 		must(t, err)
 		name, intact := path.Base(found.ManifestFilename), content(t, disk, found.ManifestFilename)
 		for length := range intact {
-			must(t, files.Replace(disk, "data/rows", name, intact[:length]))
+			must(t, files.Replace(disk, "data/rows", name, slices.Clone(intact[:length]))) // a write may modify it
 			if _, err := OpenDirectory(x.opt); !errors.Is(err, ErrUnreadable) {
 				t.Fatalf("with %d of %d bytes: %v", length, len(intact), err)
 			}
