@@ -112,6 +112,7 @@ type Comparer struct {
 	clockOff   bool  // see ClockOff
 	jobs       []job
 	suspicions []suspicion
+	rescues    []*rescue // at most one for each partition
 	absences   absences
 	resorted   []string
 	Refills    Refills
@@ -121,6 +122,8 @@ type Comparer struct {
 
 	// DurableAt, if not nil, is Syncer.DurableAt.
 	DurableAt func(p ring.Partition, peer ring.NodeID) *causal.Clock
+	// PeerSyncing, if not nil, reports whether a connected peer's replica is in a full sync.
+	PeerSyncing func(p ring.Partition, peer ring.NodeID) bool
 	// SetLostRows, if not nil, is Syncer.SetLostRows.
 	SetLostRows func(p ring.Partition, peer ring.NodeID, lost bool)
 	// Jobs hashes and restores heavy collections. It must be set if the store has any.
@@ -338,6 +341,7 @@ func (m *Comparer) Tick(now int64) {
 	if x := m.active; x != nil && (now >= x.deadline || x.of != nil && x.of.retired && m.outrun(x.partition, x.peer)) {
 		m.abandon(now)
 	}
+	m.tickRescues(now)
 	m.tickRefills(now)
 	m.work(now)
 }

@@ -50,13 +50,21 @@ func (m *Comparer) replicaOf(p ring.Partition) *causal.Replica {
 	return nil
 }
 
+// replicaFor returns the replica that answers a request, or nil. A last resort also accepts a partial one.
+func (m *Comparer) replicaFor(request *wire.Message) *causal.Replica {
+	if request.Has(wire.FlagLearner) {
+		return m.store.Replica(request.Partition)
+	}
+	return m.replicaOf(request.Partition)
+}
+
 // onHashRequest starts the scan that a request needs. A peer has one request open on each connection.
 func (m *Comparer) onHashRequest(from ring.NodeID, msg *wire.Message) {
 	sum := msg.Kind == wire.MsgSums
-	rep := m.replicaOf(msg.Partition)
 	if !valid(msg.Compare.Leaves, sum) || m.ring == nil || int(msg.Partition) >= m.ring.Q {
 		return
 	}
+	rep := m.replicaFor(msg)
 	opens := sum && msg.Compare.Leaves[0].Depth == 0
 	if rep == nil || opens && m.putsOff(from, msg.Partition) {
 		m.refuseScan(from, msg.ID, msg.Partition)
@@ -121,10 +129,7 @@ func (m *Comparer) onFetch(now int64, from ring.NodeID, msg *wire.Message) {
 	if m.ring == nil || int(msg.Partition) >= m.ring.Q {
 		return
 	}
-	rep := m.replicaOf(msg.Partition)
-	if rep == nil && msg.Has(wire.FlagLearner) {
-		rep = m.store.Replica(msg.Partition)
-	}
+	rep := m.replicaFor(msg)
 	if rep == nil { // an owner may ask a retired replica that has just been deleted
 		m.send(from, wire.Message{Kind: wire.MsgFetched, ID: msg.ID, Partition: msg.Partition, Clock: &causal.Clock{}})
 		return

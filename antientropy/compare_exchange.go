@@ -15,6 +15,7 @@ type exchange struct {
 	peer      ring.NodeID
 	of        *pair   // nil for a refill, and if the exchange only fetches the keys of a suspicion
 	refill    *refill // not nil: only the keys that are unreadable here are fetched
+	rescue    *rescue // not nil: the peer is in a full sync, and has the best copy of the unreadable rows
 	learner   bool    // the suspicion's peer is a learner, which may be partial: see OnCorruptRows
 	id        uint64
 	asked     int64 // when the open request was sent
@@ -112,7 +113,7 @@ func (m *Comparer) ask(now int64) {
 		msg.Kind, msg.Compare.Digests = wire.MsgFetch, x.fetch[:x.asking]
 		if x.of != nil {
 			msg.Flags = wire.FlagShared
-		} else if x.learner {
+		} else if x.learner || x.rescue != nil {
 			msg.Flags = wire.FlagLearner
 		}
 		m.send(x.peer, msg)
@@ -136,6 +137,9 @@ func (m *Comparer) ask(now int64) {
 		leaves, x.at, x.watermark)
 	if x.refill != nil {
 		msg.Flags, x.own.tombstones = wire.FlagTombstones, true
+	}
+	if x.rescue != nil {
+		msg.Flags |= wire.FlagLearner
 	}
 	x.unsure = m.awaitsOwner(now, x)
 	if x.unsure || m.ownerIsAhead(x) {
@@ -252,10 +256,14 @@ func (m *Comparer) suspect(x *exchange, d wire.KeyDigest) {
 // onFetched merges fetched rows.
 func (m *Comparer) onFetched(now int64, from ring.NodeID, msg *wire.Message) {
 	x := m.active
-	if x == nil || x.peer != from || x.id != msg.ID || x.asking == 0 || x.partition != msg.Partition {
+	if x == nil || x.peer != from || x.id != msg.ID || x.partition != msg.Partition {
 		return
 	}
-	if !m.restoreHeavy(now, msg) {
+	if x.rescue != nil && x.rescue.choosing() {
+		m.onOwnerClock(now, x.rescue, msg.Clock)
+		return
+	}
+	if x.asking > 0 && !m.restoreHeavy(now, msg) {
 		m.mergeFetched(now, msg, nil)
 	}
 }
@@ -366,10 +374,14 @@ func (m *Comparer) repair(
 	p := m.active.partition
 	row, err := m.cfg.HeavyFrom.Read(m.store.Look(r.In(p)))
 	// Whatever a sole owner wrote after the other replica retired was only in the corrupt row, and is lost. The retired
-	// replica's row is the best copy there will ever be, and it is about to be deleted.
-	last := errors.Is(err, causal.ErrUnreadable) && m.lastCopyAt(p, m.active.peer)
+	// replica's row is the best copy there will ever be, and it is about to be deleted. The same holds in a rescue,
+	// which takes nothing else from its partial source.
+	rescuing := m.active.rescue != nil
+	last := errors.Is(err, causal.ErrUnreadable) && (rescuing || m.lastCopyAt(p, m.active.peer))
 	if last {
 		settled, theirs = true, &rep.Clock
+	} else if rescuing {
+		settled = false
 	}
 	nothing := len(r.Row.Versions) == 0 && !r.Row.Large()
 	if m.active.learner && (!last || nothing && !m.absences.nobodyHas(m.ring, r.In(p), m.active.peer)) {
@@ -451,8 +463,8 @@ func (m *Comparer) adoptWatermark(x *exchange, rep *causal.Replica) {
 	}
 }
 
-// TakeLastResorts returns and clears the keys whose corrupt rows this node, as their sole owner, replaced with a
-// non-owner's copy. That copy may be older, or empty.
+// TakeLastResorts returns and clears the keys whose corrupt rows this node replaced in a rescue or, as their sole
+// owner, with a non-owner's copy. The new row may be older, or empty.
 func (m *Comparer) TakeLastResorts() []string {
 	keys := m.resorted
 	m.resorted = nil

@@ -45,6 +45,7 @@ type Refills struct {
 
 	list    []*refill
 	givenUp []ring.Partition
+	rescued []ring.Partition
 }
 
 // update brings the refills in line with the store's holes. owned returns a replica that may be refilled, or nil.
@@ -57,11 +58,18 @@ func (x *Refills) update(now int64, owned func(ring.Partition) *causal.Replica) 
 		return f.generation != generation || !slices.Contains(open, f.partition) || owned(f.partition) == nil
 	})
 	for _, p := range open {
-		known := slices.ContainsFunc(x.list, func(f *refill) bool { return f.partition == p })
-		if rep := owned(p); rep != nil && !known {
+		if rep := owned(p); rep != nil && x.of(p) == nil {
 			x.list = append(x.list, &refill{partition: p, generation: generation, had: rep.Clock.Clone(), due: now})
 		}
 	}
+}
+
+// of returns the refill of a partition, or nil.
+func (x *Refills) of(p ring.Partition) *refill {
+	if i := slices.IndexFunc(x.list, func(f *refill) bool { return f.partition == p }); i >= 0 {
+		return x.list[i]
+	}
+	return nil
 }
 
 // close closes the holes of a refill, and reports whether it could.
@@ -77,7 +85,7 @@ func (x *Refills) close(f *refill) bool {
 func (x *Refills) intact(p ring.Partition) bool { return x.Holes == nil || x.Holes.Intact(p) }
 
 // GiveUp closes the holes of partition p, or of all if p < 0, as far as no other owner has rows to offer because all
-// are lost or in a full sync. The keys in those holes are lost.
+// are lost. The keys in those holes are lost.
 func (x *Refills) GiveUp(p int, alone func(ring.Partition) bool) {
 	for _, f := range slices.Clone(x.list) {
 		if (p < 0 || f.partition == ring.Partition(p)) && alone(f.partition) && x.close(f) {
@@ -90,6 +98,13 @@ func (x *Refills) GiveUp(p int, alone func(ring.Partition) bool) {
 func (x *Refills) TakeGivenUp() []ring.Partition {
 	ps := x.givenUp
 	x.givenUp = nil
+	return ps
+}
+
+// TakeRescued returns and clears the partitions whose holes a rescue has closed.
+func (x *Refills) TakeRescued() []ring.Partition {
+	ps := x.rescued
+	x.rescued = nil
 	return ps
 }
 
@@ -132,6 +147,12 @@ func (m *Comparer) endRefill(now int64, x *exchange, answered bool) {
 		return
 	}
 	m.adoptWatermark(x, rep)
+	if x.rescue != nil {
+		if x.peerIntact && m.Refills.close(f) {
+			m.Refills.rescued = append(m.Refills.rescued, f.partition)
+		}
+		return
+	}
 	f.done, f.due = append(f.done, x.peer), now
 	waits := slices.ContainsFunc(m.ring.OwnersOf(f.partition), func(id ring.NodeID) bool {
 		return id != m.cfg.Self && !m.ring.Lost(id) && !slices.Contains(f.done, id)

@@ -78,7 +78,7 @@ func (l *repairLog) report(now int64) {
 	l.reportSiblings(now)
 	l.reportLosses(now)
 	for _, key := range l.member.Comparer.TakeLastResorts() {
-		l.log.Error("a key was corrupt on its only owner, and now has an older value or none; write it again",
+		l.log.Error("a key was corrupt on its only up-to-date owner, and may have an older value or none; check it",
 			"key", key[:min(len(key), keyShown)])
 	}
 	l.reportHoles()
@@ -99,6 +99,10 @@ func (l *repairLog) reportHoles() {
 	for _, p := range l.member.Comparer.Refills.TakeGivenUp() {
 		logGivenUp(l.log, p)
 	}
+	for _, p := range l.member.Comparer.Refills.TakeRescued() {
+		l.log.Error("possible DATA LOSS: the keys of a corrupt block were restored from an owner that was behind this "+
+			"node. Writes to them that no other owner had are lost", "partition", p)
+	}
 	open, _ := l.store.Holes.Open()
 	holed := slices.DeleteFunc(slices.Clone(l.holed), l.store.Holes.Intact)
 	if len(holed) == 0 && len(l.holed) > 0 {
@@ -116,12 +120,10 @@ func (l *repairLog) reportHoles() {
 	}
 }
 
-// hasOnlyCopy reports whether all other owners of a merging partition, if any, are lost or in a full sync.
+// hasOnlyCopy reports whether all other owners of a merging partition, if any, are lost.
 func (l *repairLog) hasOnlyCopy(p ring.Partition) bool {
 	m := l.member.Map()
-	return !slices.ContainsFunc(m.OwnersOf(p), func(id ring.NodeID) bool {
-		return id != l.self.ID && !m.Lost(id) && !l.member.FullSyncer.PeerSyncing(p, id)
-	})
+	return !slices.ContainsFunc(m.OwnersOf(p), func(id ring.NodeID) bool { return id != l.self.ID && !m.Lost(id) })
 }
 
 func logGivenUp(log *slog.Logger, p ring.Partition) {

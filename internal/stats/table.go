@@ -334,7 +334,7 @@ var generalMetrics = []metric{
 		"Rows that anti-entropy skipped because they may be either lost or garbage-collected.",
 		func(s *Status) any { return s.Compare.Doubtful }},
 	{"repair", "repair_last_resorts", counter,
-		"Corrupt rows with no other replica that were reverted or dropped. The log names the keys.",
+		"Corrupt rows with no up-to-date replica, which may have been reverted or dropped. The log names the keys.",
 		func(s *Status) any { return s.Compare.LastResorts }},
 	{"repair", "repair_due", gauge, "Anti-entropy comparisons that are due or in progress.",
 		func(s *Status) any { return s.CompareDue }},

@@ -37,7 +37,8 @@ const (
 	// the same ID, to carry Watermark; earlier releases ignore that.
 	MsgHashed
 	// MsgFetch requests rows: ID, Partition, Digests (the keys, with the requester's hashes). FlagShared: the receiver
-	// should check whether it has lost its own rows.
+	// should check whether it has lost its own rows. FlagLearner, also on MsgSums and MsgKeys: a partial replica
+	// answers too. Releases before 0.4.0 honour it only here.
 	MsgFetch
 	// MsgFetched answers MsgFetch: ID, Partition, Clock (from before the rows were read), Rows (for a prefix of the
 	// keys, in order). FlagRefused: the first key's row is unreadable.

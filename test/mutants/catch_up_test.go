@@ -27,4 +27,19 @@ var catchUpMutants = []mutant{
 		" || slices.ContainsFunc(r.Members, connecting)", " || slices.ContainsFunc(r.Members[:0], connecting)",
 		"./test/cluster/sites", "TestARestartedSiteWaitsForTheOthersToConnect",
 	},
+	{
+		"a corrupt replica and the owners that are behind it wait for each other", "internal/member/member.go",
+		"m.Comparer.Rescue(p, keys)", "",
+		"./test/sim", "TestACorruptRowIsRestoredFromOwnersInAFullSync",
+	},
+	{
+		"a rescue takes the rows of an owner that lacks another's writes", "antientropy/compare_rescue.go",
+		"if r.clocks[i].Covers(&all) {", "if true {",
+		"./test/sim", "TestACorruptRowIsRestoredFromOwnersInAFullSync",
+	},
+	{
+		"CLUSTER REPAIR gives up keys that owners in a full sync still have", "internal/executor/repairlog.go",
+		"id != l.self.ID && !m.Lost(id)", "id != l.self.ID && !m.Lost(id) && !l.member.FullSyncer.PeerSyncing(p, id)",
+		"./test/cluster/storage", "TestACorruptBlockIsRestoredFromOwnersThatAreBehind",
+	},
 }

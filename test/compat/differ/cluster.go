@@ -326,6 +326,19 @@ func (c *cluster) converged() error {
 	return nil
 }
 
+// allInSync fails while a replica does not count toward a quorum. Its digest may agree with the others' by then.
+func (c *cluster) allInSync() error {
+	replicas, err := c.sum("ring_replicas")
+	if err != nil {
+		return err
+	}
+	inSync, err := c.sum("ring_replicas_whole")
+	if err == nil && inSync != replicas {
+		err = fmt.Errorf("%d of %d replicas are in sync", inSync, replicas)
+	}
+	return err
+}
+
 // healthy fails if a node has exited, has panicked, or has raised an alarm.
 func (c *cluster) healthy() error {
 	for _, n := range c.members() {

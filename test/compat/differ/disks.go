@@ -203,7 +203,10 @@ func corruptFile(t *trial, victim *node, r *rand.Rand) (*change, error) {
 				return err
 			}
 			t.pause(holesLoggedWithin)
-			return poll(t.ctx, t.patience/4, victim.hasNoHoles)
+			if err := poll(t.ctx, t.patience/4, victim.hasNoHoles); err != nil {
+				return err
+			}
+			return poll(t.ctx, t.patience/4, t.cluster.allInSync)
 		})
 		if err != nil {
 			return err
