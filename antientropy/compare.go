@@ -120,6 +120,8 @@ type Comparer struct {
 	out        []Out
 	Stats      CompareStats
 
+	rescueTurns map[ring.Partition]int // counts the attempts, so that the sources take turns
+
 	// DurableAt, if not nil, is Syncer.DurableAt.
 	DurableAt func(p ring.Partition, peer ring.NodeID) *causal.Clock
 	// PeerSyncing, if not nil, reports whether a connected peer's replica is in a full sync.
@@ -134,6 +136,7 @@ type Comparer struct {
 func NewComparer(cfg CompareConfig, store Rows) *Comparer {
 	return &Comparer{
 		cfg: cfg, store: store, rows: cfg.TickRows, up: map[ring.NodeID]bool{}, wake: never, clockOff: true,
+		rescueTurns: map[ring.Partition]int{},
 	}
 }
 

@@ -279,7 +279,9 @@ func (m *Comparer) mergeFetched(now int64, msg *wire.Message, planned map[string
 	}
 	settled := m.settled(x.partition, rep, msg.Clock)
 	if msg.Has(wire.FlagRefused) {
-		if !x.learner {
+		if x.rescue != nil {
+			x.incomplete = true
+		} else if !x.learner {
 			m.onUnreadable(now, rep, x.fetch[0], msg.Clock, settled(x.fetch[0].Key))
 		}
 		x.fetch = x.fetch[1:]

@@ -31,6 +31,7 @@ type refill struct {
 	done       []ring.NodeID // the owners that have no row that is unreadable here
 	turn       int           // counts the attempts, so that the owners take turns
 	tries      int           // consecutive attempts without progress
+	rescues    int           // consecutive rescues without progress, while all other owners are in a full sync
 	due        int64
 }
 
@@ -85,10 +86,11 @@ func (x *Refills) close(f *refill) bool {
 func (x *Refills) intact(p ring.Partition) bool { return x.Holes == nil || x.Holes.Intact(p) }
 
 // GiveUp closes the holes of partition p, or of all if p < 0, as far as no other owner has rows to offer because all
-// are lost. The keys in those holes are lost.
+// are lost, or because rescues keep failing. The keys in those holes are lost.
 func (x *Refills) GiveUp(p int, alone func(ring.Partition) bool) {
 	for _, f := range slices.Clone(x.list) {
-		if (p < 0 || f.partition == ring.Partition(p)) && alone(f.partition) && x.close(f) {
+		hopeless := alone(f.partition) || f.rescues > maxTries
+		if (p < 0 || f.partition == ring.Partition(p)) && hopeless && x.close(f) {
 			x.givenUp = append(x.givenUp, f.partition)
 		}
 	}
@@ -117,6 +119,9 @@ func (m *Comparer) tickRefills(now int64) {
 		return m.store.Replica(p)
 	})
 	for _, f := range m.Refills.list {
+		if f.rescues > 0 && len(m.syncingOwners(f.partition)) == 0 {
+			f.rescues = 0
+		}
 		if m.active != nil || now < f.due || m.store.Full() {
 			continue
 		}
@@ -141,7 +146,7 @@ func (m *Comparer) endRefill(now int64, x *exchange, answered bool) {
 	f, rep := x.refill, m.replicaOf(x.partition)
 	f.due, f.tries = now+refillEvery<<f.tries, min(f.tries+1, maxTries)
 	if x.repaired > 0 {
-		f.due, f.tries = now, 0
+		f.due, f.tries, f.rescues = now, 0, 0
 	}
 	if !answered || x.incomplete || rep == nil || !slices.Contains(m.Refills.list, f) {
 		return

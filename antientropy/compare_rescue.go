@@ -11,8 +11,8 @@ import (
 // A replica with a corrupt row or a hole is no source of a full sync, and is normally repaired only from an owner that
 // has caught up with it. If all other owners are in a full sync, each side would wait for the other forever. A rescue
 // breaks that cycle. It asks those owners for their clocks, which no client's write changes during a full sync, and
-// takes the unreadable rows from one whose clock covers the others'. There is one as soon as they have merged each
-// other. Only writes that no other owner has are then lost.
+// takes the unreadable rows from one that has merged the others, so that its clock covers theirs. Writes and deletions
+// that no other owner has are then lost.
 
 // rescue is the state of one attempt. A blocked full sync keeps asking, so a failed attempt is simply dropped.
 type rescue struct {
@@ -25,18 +25,18 @@ type rescue struct {
 // choosing reports whether the rescue still lacks the clock of an owner.
 func (r *rescue) choosing() bool { return len(r.clocks) < len(r.owners) }
 
-// source returns an owner that has processed all that the others have, or 0.
-func (r *rescue) source() ring.NodeID {
+// sources returns the owners that have processed all that the others have.
+func (r *rescue) sources() (owners []ring.NodeID) {
 	var all causal.Clock
 	for i := range r.clocks {
 		all.Union(&r.clocks[i])
 	}
 	for i := range r.clocks {
 		if r.clocks[i].Covers(&all) {
-			return r.owners[i]
+			owners = append(owners, r.owners[i])
 		}
 	}
-	return 0
+	return owners
 }
 
 // syncingOwners returns the other owners that are not lost, provided that all of them are in a full sync.
@@ -92,13 +92,17 @@ func (m *Comparer) continueRescue(now int64, r *rescue) {
 		})
 		return
 	}
-	source := r.source()
-	if source == 0 {
+	sources, f := r.sources(), m.Refills.of(p)
+	if f != nil {
+		f.rescues++
+	}
+	if len(sources) == 0 {
 		return
 	}
-	x := newExchange(p, source, now+m.drift)
-	x.rescue, x.fetch, x.refill, x.peerIntact = r, r.keys, m.Refills.of(p), true
-	if x.refill == nil {
+	m.rescueTurns[p]++ // one of the sources may be corrupt too
+	x := newExchange(p, sources[m.rescueTurns[p]%len(sources)], now+m.drift)
+	x.rescue, x.fetch, x.refill, x.peerIntact = r, r.keys, f, true
+	if f == nil {
 		x.split = nil // there is no hole to search
 	}
 	m.active = x

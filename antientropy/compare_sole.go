@@ -19,7 +19,9 @@ func (m *Comparer) OnCorruptRows(p ring.Partition, keys []wire.KeyDigest) {
 		return
 	}
 	if len(keys) == 0 {
-		m.Refills.GiveUp(int(p), func(p ring.Partition) bool { return len(m.ring.OwnersOf(p)) == 1 })
+		if len(m.ring.OwnersOf(p)) == 1 {
+			m.Refills.GiveUp(int(p), func(ring.Partition) bool { return true })
+		}
 		return
 	}
 	keys = keys[:min(len(keys), m.cfg.MaxRepairs)]

@@ -101,7 +101,7 @@ func (l *repairLog) reportHoles() {
 	}
 	for _, p := range l.member.Comparer.Refills.TakeRescued() {
 		l.log.Error("possible DATA LOSS: the keys of a corrupt block were restored from an owner that was behind this "+
-			"node. Writes to them that no other owner had are lost", "partition", p)
+			"node. Writes and deletions that no other owner had are lost", "partition", p)
 	}
 	open, _ := l.store.Holes.Open()
 	holed := slices.DeleteFunc(slices.Clone(l.holed), l.store.Holes.Intact)

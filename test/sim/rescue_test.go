@@ -22,7 +22,9 @@ func TestACorruptRowIsRestoredFromOwnersInAFullSync(t *testing.T) {
 			for _, at := range []int{stale, fresh} {
 				h.nodes[at].FullSyncer.Behind(h.nodes[at].now(), 0, h.nodes[a].id)
 			}
-			h.lose = func(from, _ int, frame []byte) bool { return from == fresh && h.carries(frame, wire.MsgFullSynced) }
+			h.lose = func(from, _ int, frame []byte) bool {
+				return from == fresh && h.carries(frame, wire.MsgFullSynced)
+			}
 			h.until("the full sync of the owner with the last write ends", func() bool {
 				return !h.nodes[fresh].FullSyncer.Syncing(0)
 			})
