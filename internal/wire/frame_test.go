@@ -154,6 +154,10 @@ func oneOfEach() []Message {
 		{Kind: MsgSums, Flags: FlagHeavyByKey, ID: 17, Partition: 1, Watermark: row.Vector, Compare: &Compare{
 			At: 4, Leaves: []Leaf{{Depth: 1, Slot: 3}},
 		}},
+		{Kind: MsgSums, Flags: FlagTombstones | FlagLearner, ID: 17, Partition: 1, Watermark: row.Vector,
+			Compare: &Compare{At: 4, Leaves: []Leaf{{Depth: 1, Slot: 3}}}},
+		{Kind: MsgKeys, Flags: FlagTombstones | FlagLearner, ID: 18, Partition: 1, Watermark: row.Vector,
+			Compare: &Compare{At: 4, Leaves: []Leaf{{Depth: 1, Slot: 3}}}},
 	}
 }
 

@@ -143,7 +143,6 @@ func TestACorruptBlockLosesNoDeletion(t *testing.T) {
 		w.PageOut(n1, n2, n3)
 		n3.Stop()
 		time.Sleep(3 * time.Second)
-		odd := func(i int) bool { return i%2 == 1 }
 		c, deletions := n1.Client(), []any{"DEL"}
 		for i := 1; i < blockKeys; i += 2 {
 			deletions = append(deletions, blockKey(i))
