@@ -112,7 +112,7 @@ type Comparer struct {
 	clockOff   bool  // see ClockOff
 	jobs       []job
 	suspicions []suspicion
-	rescues    []*rescue // at most one for each partition
+	rescues    []*rescue // at most one for each partition, in the order in which they are due
 	absences   absences
 	resorted   []string
 	Refills    Refills
@@ -120,12 +120,8 @@ type Comparer struct {
 	out        []Out
 	Stats      CompareStats
 
-	rescueTurns map[ring.Partition]int // counts the attempts, so that the sources take turns
-
 	// DurableAt, if not nil, is Syncer.DurableAt.
 	DurableAt func(p ring.Partition, peer ring.NodeID) *causal.Clock
-	// PeerSyncing, if not nil, reports whether a connected peer's replica is in a full sync.
-	PeerSyncing func(p ring.Partition, peer ring.NodeID) bool
 	// SetLostRows, if not nil, is Syncer.SetLostRows.
 	SetLostRows func(p ring.Partition, peer ring.NodeID, lost bool)
 	// Jobs hashes and restores heavy collections. It must be set if the store has any.
@@ -136,7 +132,6 @@ type Comparer struct {
 func NewComparer(cfg CompareConfig, store Rows) *Comparer {
 	return &Comparer{
 		cfg: cfg, store: store, rows: cfg.TickRows, up: map[ring.NodeID]bool{}, wake: never, clockOff: true,
-		rescueTurns: map[ring.Partition]int{},
 	}
 }
 
@@ -159,6 +154,7 @@ func (m *Comparer) Install(now int64, r *ring.Map) {
 		first = now + m.cfg.First
 	}
 	m.ring, m.pairs, m.next, m.absences = r, nil, 0, absences{}
+	m.rescues = nil
 	for i := range r.Q {
 		p := ring.Partition(i)
 		retired := m.isRetired(p)
@@ -196,6 +192,9 @@ func (m *Comparer) resume() {
 	m.jobs = slices.DeleteFunc(m.jobs, withoutReplica)
 	m.suspicions = slices.DeleteFunc(m.suspicions, func(h suspicion) bool { return m.replicaOf(h.partition) == nil })
 	x := m.active
+	if x != nil && x.rescue != nil { // the owners may have changed
+		m.active = nil
+	}
 	if x == nil || x.of == nil {
 		return
 	}
@@ -218,6 +217,7 @@ func (m *Comparer) Up(now int64, peer ring.NodeID) {
 // Down records that a peer disconnected. No state of this connection may carry over to the next.
 func (m *Comparer) Down(now int64, peer ring.NodeID) {
 	m.up[peer] = false
+	m.rescues = nil
 	m.out = slices.DeleteFunc(m.out, func(o Out) bool { return o.To == peer })
 	m.jobs = slices.DeleteFunc(m.jobs, func(j job) bool { return j.from == peer })
 	m.suspicions = slices.DeleteFunc(m.suspicions, func(h suspicion) bool { return h.peer == peer })
@@ -226,7 +226,7 @@ func (m *Comparer) Down(now int64, peer ring.NodeID) {
 			x.unreadable = nil
 		}
 	}
-	if m.active != nil && m.active.peer == peer {
+	if m.active != nil && (m.active.peer == peer || m.active.rescue != nil) {
 		m.abandon(now)
 	}
 }

@@ -15,7 +15,7 @@ type exchange struct {
 	peer      ring.NodeID
 	of        *pair   // nil for a refill, and if the exchange only fetches the keys of a suspicion
 	refill    *refill // not nil: only the keys that are unreadable here are fetched
-	rescue    *rescue // not nil: the peer is in a full sync, and has the best copy of the unreadable rows
+	rescue    *rescue // not nil: the peer may be behind or partial, but has the best copy of the unreadable rows
 	learner   bool    // the suspicion's peer is a learner, which may be partial: see OnCorruptRows
 	id        uint64
 	asked     int64 // when the open request was sent
@@ -280,7 +280,7 @@ func (m *Comparer) mergeFetched(now int64, msg *wire.Message, planned map[string
 	settled := m.settled(x.partition, rep, msg.Clock)
 	if msg.Has(wire.FlagRefused) {
 		if x.rescue != nil {
-			x.incomplete = true
+			x.rescue.keys, x.peerIntact = append(x.rescue.keys, x.fetch[0]), false
 		} else if !x.learner {
 			m.onUnreadable(now, rep, x.fetch[0], msg.Clock, settled(x.fetch[0].Key))
 		}
@@ -355,7 +355,10 @@ func (m *Comparer) onUnreadable(now int64, rep *causal.Replica, d wire.KeyDigest
 		x.incomplete = true
 		return
 	}
-	m.repair(now, rep, &wire.KeyRow{Slot: d.Slot, Key: d.Key}, theirs, settled, nil)
+	if m.repair(now, rep, &wire.KeyRow{Slot: d.Slot, Key: d.Key}, theirs, settled, nil) &&
+		!m.lastCopyAt(x.partition, x.peer) { // repair has noted that case
+		m.noteLastResort(d.Key)
+	}
 }
 
 // forgetUnreadable forgets which owners could not read a key.
@@ -379,7 +382,11 @@ func (m *Comparer) repair(
 	// replica's row is the best copy there will ever be, and it is about to be deleted. The same holds in a rescue,
 	// which takes nothing else from its partial source.
 	rescuing := m.active.rescue != nil
+	if rescuing && err == nil {
+		return false
+	}
 	last := errors.Is(err, causal.ErrUnreadable) && (rescuing || m.lastCopyAt(p, m.active.peer))
+	mayLose := last && !(rescuing && settled)
 	if last {
 		settled, theirs = true, &rep.Clock
 	} else if rescuing {
@@ -432,11 +439,8 @@ func (m *Comparer) repair(
 	m.store.Put(r.In(p), out.Row, out.Fresh)
 	m.Stats.Repaired++
 	m.active.repaired++
-	if last {
-		m.Stats.LastResorts++
-		if len(m.resorted) < m.cfg.MaxRepairs {
-			m.resorted = append(m.resorted, string(r.Key))
-		}
+	if mayLose {
+		m.noteLastResort(r.Key)
 	}
 	m.Stats.Bytes += uint64(r.Row.Size() + len(r.Key))
 	if out.Lost > 0 {
@@ -465,8 +469,16 @@ func (m *Comparer) adoptWatermark(x *exchange, rep *causal.Replica) {
 	}
 }
 
-// TakeLastResorts returns and clears the keys whose corrupt rows this node replaced in a rescue or, as their sole
-// owner, with a non-owner's copy. The new row may be older, or empty.
+// noteLastResort records a key for TakeLastResorts.
+func (m *Comparer) noteLastResort(key []byte) {
+	m.Stats.LastResorts++
+	if len(m.resorted) < m.cfg.MaxRepairs {
+		m.resorted = append(m.resorted, string(key))
+	}
+}
+
+// TakeLastResorts returns and clears the keys whose corrupt rows this node replaced although no other owner could read
+// an up-to-date copy. The new row may be older, or empty.
 func (m *Comparer) TakeLastResorts() []string {
 	keys := m.resorted
 	m.resorted = nil
@@ -493,7 +505,9 @@ func (m *Comparer) lastCopyAt(p ring.Partition, peer ring.NodeID) bool {
 func (m *Comparer) finish(now int64) {
 	x := m.active
 	m.active = nil
-	if x.refill != nil {
+	if x.rescue != nil {
+		m.finishRescue(now, x)
+	} else if x.refill != nil {
 		m.endRefill(now, x, true)
 	}
 	if x.of == nil {
@@ -520,7 +534,7 @@ func (m *Comparer) finish(now int64) {
 func (m *Comparer) abandon(now int64) {
 	x := m.active
 	m.active = nil
-	if x.refill != nil {
+	if x.refill != nil && x.rescue == nil {
 		m.endRefill(now, x, false)
 	}
 	if x.of != nil {

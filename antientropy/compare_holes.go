@@ -31,7 +31,6 @@ type refill struct {
 	done       []ring.NodeID // the owners that have no row that is unreadable here
 	turn       int           // counts the attempts, so that the owners take turns
 	tries      int           // consecutive attempts without progress
-	rescues    int           // consecutive rescues without progress, while all other owners are in a full sync
 	due        int64
 }
 
@@ -44,9 +43,9 @@ type Refills struct {
 	// Holes must be set, along with Comparer.DurableAt, if the store can have any.
 	Holes Holes
 
-	list    []*refill
-	givenUp []ring.Partition
-	rescued []ring.Partition
+	list     []*refill
+	givenUp  []ring.Partition
+	doubtful []ring.Partition
 }
 
 // update brings the refills in line with the store's holes. owned returns a replica that may be refilled, or nil.
@@ -82,15 +81,24 @@ func (x *Refills) close(f *refill) bool {
 	return true
 }
 
+// closeAndReport is close after a refill or rescue. doubtful says that no source was both intact and up to date, so
+// that keys may be lost.
+func (x *Refills) closeAndReport(f *refill, doubtful bool) bool {
+	closed := x.close(f)
+	if closed && doubtful {
+		x.doubtful = append(x.doubtful, f.partition)
+	}
+	return closed
+}
+
 // intact reports whether a walk of the partition skips no row.
 func (x *Refills) intact(p ring.Partition) bool { return x.Holes == nil || x.Holes.Intact(p) }
 
 // GiveUp closes the holes of partition p, or of all if p < 0, as far as no other owner has rows to offer because all
-// are lost, or because rescues keep failing. The keys in those holes are lost.
+// are lost. The keys in those holes are lost.
 func (x *Refills) GiveUp(p int, alone func(ring.Partition) bool) {
 	for _, f := range slices.Clone(x.list) {
-		hopeless := alone(f.partition) || f.rescues > maxTries
-		if (p < 0 || f.partition == ring.Partition(p)) && hopeless && x.close(f) {
+		if (p < 0 || f.partition == ring.Partition(p)) && alone(f.partition) && x.close(f) {
 			x.givenUp = append(x.givenUp, f.partition)
 		}
 	}
@@ -103,10 +111,10 @@ func (x *Refills) TakeGivenUp() []ring.Partition {
 	return ps
 }
 
-// TakeRescued returns and clears the partitions whose holes a rescue has closed.
-func (x *Refills) TakeRescued() []ring.Partition {
-	ps := x.rescued
-	x.rescued = nil
+// TakeDoubtful returns and clears the partitions whose holes were closed without an intact, up-to-date source.
+func (x *Refills) TakeDoubtful() []ring.Partition {
+	ps := x.doubtful
+	x.doubtful = nil
 	return ps
 }
 
@@ -119,9 +127,6 @@ func (m *Comparer) tickRefills(now int64) {
 		return m.store.Replica(p)
 	})
 	for _, f := range m.Refills.list {
-		if f.rescues > 0 && len(m.syncingOwners(f.partition)) == 0 {
-			f.rescues = 0
-		}
 		if m.active != nil || now < f.due || m.store.Full() {
 			continue
 		}
@@ -146,23 +151,17 @@ func (m *Comparer) endRefill(now int64, x *exchange, answered bool) {
 	f, rep := x.refill, m.replicaOf(x.partition)
 	f.due, f.tries = now+refillEvery<<f.tries, min(f.tries+1, maxTries)
 	if x.repaired > 0 {
-		f.due, f.tries, f.rescues = now, 0, 0
+		f.due, f.tries = now, 0
 	}
 	if !answered || x.incomplete || rep == nil || !slices.Contains(m.Refills.list, f) {
 		return
 	}
 	m.adoptWatermark(x, rep)
-	if x.rescue != nil {
-		if x.peerIntact && m.Refills.close(f) {
-			m.Refills.rescued = append(m.Refills.rescued, f.partition)
-		}
-		return
-	}
 	f.done, f.due = append(f.done, x.peer), now
 	waits := slices.ContainsFunc(m.ring.OwnersOf(f.partition), func(id ring.NodeID) bool {
 		return id != m.cfg.Self && !m.ring.Lost(id) && !slices.Contains(f.done, id)
 	})
-	if (x.peerIntact || !waits) && !m.Refills.close(f) {
+	if (x.peerIntact || !waits) && !m.Refills.closeAndReport(f, !x.peerIntact) {
 		f.done, f.due = nil, now+refillEvery
 	}
 }

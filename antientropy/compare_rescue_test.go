@@ -25,35 +25,29 @@ func (h *oneHole) Close(ring.Partition, uint64) error {
 	return nil
 }
 
-// Both sources have holes too. They take turns, and only an operator may give the keys up, after several attempts.
-func TestAnOperatorCanGiveUpAHoleAfterRescuesHaveFailed(t *testing.T) {
+// Both sources have holes too, so each may have keys that the other lacks.
+func TestARescueClosesAHoleOnlyAfterItsLastCorruptSource(t *testing.T) {
 	x := newCompareWorld(t, 3, nil)
 	m, hole := x.comparers[0], new(oneHole)
 	m.Refills.Holes = hole
 	m.Refills.update(x.now, m.store.Replica)
-	m.PeerSyncing = func(ring.Partition, ring.NodeID) bool { return true }
-	notAlone := func(ring.Partition) bool { return false }
-	var sources []ring.NodeID
-	for attempt := range maxTries + 1 {
-		m.Refills.GiveUp(-1, notAlone)
-		if hole.closed {
-			t.Fatalf("the hole is closed after %d attempts", attempt)
+	m.Rescue(x.now, 0, nil)
+	m.tickRescues(x.now + m.cfg.Retry - 1)
+	if m.active != nil {
+		t.Fatal("the rescue does not wait")
+	}
+	m.tickRescues(x.now + m.cfg.Retry)
+	for m.active.rescue.choosing() {
+		m.onFetched(x.now, m.active.peer, &wire.Message{ID: m.active.id, Clock: &m.store.Replica(0).Clock})
+	}
+	for _, source := range x.ids[1:] {
+		if hole.closed || m.active.peer != source {
+			t.Fatalf("the source is %v, want %v, and the hole is closed: %v", m.active.peer, source, hole.closed)
 		}
-		m.Rescue(0, nil)
-		m.tickRescues(x.now)
-		for m.active.rescue.choosing() {
-			m.onFetched(x.now, m.active.peer, &wire.Message{ID: m.active.id, Clock: &m.store.Replica(0).Clock})
-		}
-		sources = append(sources, m.active.peer)
 		m.active.peerIntact = false
 		m.finish(x.now)
-		m.OnCorruptRows(0, nil)
 	}
-	if hole.closed || len(slices.Compact(sources)) != maxTries+1 {
-		t.Fatalf("the sources were %v, and the hole is closed: %v", sources, hole.closed)
-	}
-	m.Refills.GiveUp(-1, notAlone)
-	if !hole.closed {
-		t.Error("the operator cannot give up the hole")
+	if reported := m.Refills.TakeDoubtful(); !hole.closed || !slices.Equal(reported, []ring.Partition{0}) {
+		t.Errorf("the hole is closed: %v, and the reported partitions are %v", hole.closed, reported)
 	}
 }

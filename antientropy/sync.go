@@ -114,6 +114,8 @@ type Syncer struct {
 	TakesReports func(peer ring.NodeID) bool
 	// Leads reports whether this node coordinates a partition in its site. nil: it never does.
 	Leads func(p ring.Partition) bool
+	// OnCorruptRows, if not nil, is called with the rows that could not be read for a peer's sync.
+	OnCorruptRows func(now int64, p ring.Partition, keys []wire.KeyDigest)
 
 	cfg        Config
 	store      Store
@@ -422,7 +424,7 @@ func (m *Syncer) Step(now int64, from ring.NodeID, msgs []wire.Message) {
 		}
 		switch msgs[i].Kind {
 		case wire.MsgSync:
-			m.onSync(from, &msgs[i])
+			m.onSync(now, from, &msgs[i])
 		case wire.MsgSynced:
 			m.quietUntil = 0
 			m.onSynced(now, from, &msgs[i])

@@ -21,9 +21,9 @@ type sent struct {
 	taken      causal.Vector // vector of the row that the requester got from an earlier answer
 }
 
-// buildAnswer adds log entries and rows to answer, and reports whether it is complete. limit is in bytes. For room, see
-// Inflow.Room.
-func (m *Syncer) buildAnswer(msg, answer *wire.Message, limit, room int) bool {
+// buildAnswer adds log entries and rows to answer, and reports whether it is complete, and which rows it could not
+// read. limit is in bytes. For room, see Inflow.Room.
+func (m *Syncer) buildAnswer(msg, answer *wire.Message, limit, room int) (_ bool, corrupt []wire.KeyDigest) {
 	complete, names, rows := true, 0, 0 // names and rows count bytes
 	seen := map[string]*sent{}          // by key
 	for i := range msg.Rows {
@@ -45,12 +45,16 @@ func (m *Syncer) buildAnswer(msg, answer *wire.Message, limit, room int) bool {
 				x = new(sent)
 				seen[string(e.Key)] = x
 			}
+			known := x.unreadable
 			if row, some := x.more(m.store, m.cfg.HeavyFrom, msg, &e); some {
 				answer.Rows = append(answer.Rows, wire.KeyRow{Slot: e.Slot, Key: e.Key, Row: row})
 				rows += row.Size()
 			}
 			if x.unreadable { // the requester must not mark the dots of a row that it did not get
 				m.Stats.Unreadable++
+				if !known && len(corrupt) < m.cfg.MaxEntries {
+					corrupt = append(corrupt, wire.KeyDigest{Slot: e.Slot, Key: slices.Clone(e.Key)})
+				}
 				complete = false
 				return true
 			}
@@ -61,9 +65,9 @@ func (m *Syncer) buildAnswer(msg, answer *wire.Message, limit, room int) bool {
 	})
 	if err != nil {
 		m.Stats.Unreadable++
-		return false
+		return false, corrupt
 	}
-	return complete
+	return complete, corrupt
 }
 
 func (x *sent) has(d causal.Dot) bool { return x.row || x.covered.Covers(d) || x.taken.Covers(d) }

@@ -10,7 +10,7 @@ import (
 )
 
 // onSync answers a request with what the requester lacks.
-func (m *Syncer) onSync(from ring.NodeID, msg *wire.Message) {
+func (m *Syncer) onSync(now int64, from ring.NodeID, msg *wire.Message) {
 	if m.ring == nil || int(msg.Partition) >= m.ring.Q {
 		return
 	}
@@ -46,7 +46,10 @@ func (m *Syncer) onSync(from ring.NodeID, msg *wire.Message) {
 	if msg.Has(wire.FlagLearner) {
 		room = m.inflow.Room(from, msg.Partition, &clock)
 	}
-	complete := m.buildAnswer(msg, &answer, m.answerLimit(from), room)
+	complete, corrupt := m.buildAnswer(msg, &answer, m.answerLimit(from), room)
+	if len(corrupt) > 0 && m.OnCorruptRows != nil {
+		m.OnCorruptRows(now, msg.Partition, corrupt)
+	}
 	if complete {
 		answer.Flags, answer.Clock, answer.Watermark = wire.FlagComplete, &clock, rep.Watermark
 	}

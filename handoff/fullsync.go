@@ -133,7 +133,7 @@ type FullSyncer struct {
 
 	// OnCorruptRows, if not nil, is called with the rows that could not be read for a peer's full sync. See
 	// antientropy.Comparer.OnCorruptRows.
-	OnCorruptRows func(p ring.Partition, keys []wire.KeyDigest)
+	OnCorruptRows func(now int64, p ring.Partition, keys []wire.KeyDigest)
 }
 
 // NewFullSyncer returns a FullSyncer without a ring map. It takes lagging replicas from syncer, and restarts syncer for
@@ -287,7 +287,7 @@ func (m *FullSyncer) Step(now int64, from ring.NodeID, msgs []wire.Message) {
 	for i := range msgs {
 		switch msg := &msgs[i]; msg.Kind {
 		case wire.MsgFullSync:
-			m.onRequest(from, msg)
+			m.onRequest(now, from, msg)
 		case wire.MsgFullSynced:
 			m.onRange(now, from, msg)
 		case wire.MsgLargeAnswer:

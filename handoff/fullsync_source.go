@@ -12,14 +12,14 @@ import (
 
 // onRequest answers with the next range of a replica, whatever its state. The clock, GC watermark and flushes are
 // captured together, before the first row is read.
-func (m *FullSyncer) onRequest(from ring.NodeID, msg *wire.Message) {
+func (m *FullSyncer) onRequest(now int64, from ring.NodeID, msg *wire.Message) {
 	answer := wire.Message{
 		Kind: wire.MsgFullSynced, Flags: wire.FlagRefused, ID: msg.ID, Digest: msg.Digest, Partition: msg.Partition,
 		Repair: &wire.Repair{},
 	}
 	if rep := m.replicaOf(msg.Partition); rep == nil && m.ring != nil {
 		answer.Flags |= wire.FlagNoReplica
-	} else if rep != nil && m.buildAnswer(rep, msg, &answer, m.inflow.Room(from, msg.Partition, &rep.Clock)) {
+	} else if rep != nil && m.buildAnswer(now, rep, msg, &answer, m.inflow.Room(from, msg.Partition, &rep.Clock)) {
 		answer.Flags &^= wire.FlagRefused
 	}
 	m.out = append(m.out, wire.Out{To: from, Msg: answer})
@@ -34,7 +34,7 @@ func (m *FullSyncer) replicaOf(p ring.Partition) *causal.Replica {
 
 // buildAnswer adds a range to answer and reports whether all of it was readable. A range with a gap would make the
 // requester drop rows that are still intact there. For room, see antientropy.Inflow.Room.
-func (m *FullSyncer) buildAnswer(rep *causal.Replica, msg, answer *wire.Message, room int) bool {
+func (m *FullSyncer) buildAnswer(now int64, rep *causal.Replica, msg, answer *wire.Message, room int) bool {
 	p := msg.Partition
 	clock, flushed := rep.Clock.Clone(), rep.Flushed.Clone()
 	answer.ActorID, answer.Clock, answer.Repair.Flushed, answer.Watermark = rep.ActorID, &clock, &flushed, rep.Watermark
@@ -60,7 +60,7 @@ func (m *FullSyncer) buildAnswer(rep *causal.Replica, msg, answer *wire.Message,
 		}
 	}
 	if (len(corrupt) > 0 || errors.Is(err, causal.ErrHole)) && m.OnCorruptRows != nil {
-		m.OnCorruptRows(p, corrupt)
+		m.OnCorruptRows(now, p, corrupt)
 	}
 	if err != nil || len(corrupt) > 0 {
 		m.Stats.Unreadable++

@@ -35,6 +35,33 @@ func (c *Clock) Within(v Vector) (out Clock) {
 	return out
 }
 
+// Common returns the dots that are in both clocks, without a horizon.
+func (c *Clock) Common(o *Clock) (out Clock) {
+	o.settle()
+	for mine := range c.Entries() {
+		theirs := o.of(mine.Actor)
+		for x, y := mine.runs(), theirs.runs(); len(x) > 0 && len(y) > 0; {
+			if both := (Range{max(x[0].From, y[0].From), min(x[0].To, y[0].To)}); both.From <= both.To {
+				out.AddRange(mine.Actor, both)
+			}
+			if x[0].To < y[0].To {
+				x = x[1:]
+			} else {
+				y = y[1:]
+			}
+		}
+	}
+	return out
+}
+
+// runs returns all of the entry's sequence numbers. The result is only read.
+func (e *Entry) runs() []Range {
+	if e.Base == 0 {
+		return e.Above
+	}
+	return append([]Range{{1, e.Base}}, e.Above...)
+}
+
 // Len returns the number of dots in the clock.
 func (c *Clock) Len() (n uint64) {
 	for e := range c.Entries() {

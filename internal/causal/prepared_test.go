@@ -109,7 +109,7 @@ func TestAdmittingAPreparedMergeCostsTheSameAtAnySize(t *testing.T) {
 	}
 }
 
-func TestClockOfAndMeetsAgreeWithSingleDots(t *testing.T) {
+func TestClockOfMeetsAndCommonAgreeWithSingleDots(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	draw := func() (dots []Dot, c Clock) {
 		for range r.IntN(4) {
@@ -125,10 +125,16 @@ func TestClockOfAndMeetsAgreeWithSingleDots(t *testing.T) {
 	for range 2000 {
 		dots, want := draw()
 		_, other := draw()
-		got, common := ClockOf(dots), false
+		got, both := ClockOf(dots), Clock{}
 		for _, d := range dots {
-			common = common || other.Contains(d)
+			if other.Contains(d) {
+				both.Add(d)
+			}
 		}
+		if c := got.Common(&other); !c.Equal(&both) {
+			t.Fatalf("%v and %v have %v in common, want %v", got, other, c, both)
+		}
+		common := !both.IsZero()
 		if !got.Equal(&want) || got.Meets(&other) != common || other.Meets(&got) != common {
 			t.Fatalf("%v gives %v; it meets %v: %v", dots, got, other, common)
 		}

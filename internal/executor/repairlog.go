@@ -77,9 +77,10 @@ func (s *fullSyncSeries) observe(now int64, syncing int, counters handoff.FullSy
 func (l *repairLog) report(now int64) {
 	l.reportSiblings(now)
 	l.reportLosses(now)
-	for _, key := range l.member.Comparer.TakeLastResorts() {
-		l.log.Error("a key was corrupt on its only up-to-date owner, and may have an older value or none; check it",
-			"key", key[:min(len(key), keyShown)])
+	for _, stored := range l.member.Comparer.TakeLastResorts() {
+		db, key := ring.DatabaseOf([]byte(stored))
+		l.log.Error("possible DATA LOSS: a key was corrupt on every up-to-date owner, and now has an older value or "+
+			"none; check it", "db", db, "key", string(key[:min(len(key), keyShown)]))
 	}
 	l.reportHoles()
 	counters, progress := l.member.FullSyncer.Stats, l.member.FullSyncer.Progress()
@@ -99,9 +100,9 @@ func (l *repairLog) reportHoles() {
 	for _, p := range l.member.Comparer.Refills.TakeGivenUp() {
 		logGivenUp(l.log, p)
 	}
-	for _, p := range l.member.Comparer.Refills.TakeRescued() {
-		l.log.Error("possible DATA LOSS: the keys of a corrupt block were restored from an owner that was behind this "+
-			"node. Writes and deletions that no other owner had are lost", "partition", p)
+	for _, p := range l.member.Comparer.Refills.TakeDoubtful() {
+		l.log.Error("possible DATA LOSS: the keys of a corrupt block were restored from owners that were behind or "+
+			"corrupt too. Writes and deletions of which no owner had an intact copy are lost", "partition", p)
 	}
 	open, _ := l.store.Holes.Open()
 	holed := slices.DeleteFunc(slices.Clone(l.holed), l.store.Holes.Intact)

@@ -29,13 +29,28 @@ var catchUpMutants = []mutant{
 	},
 	{
 		"a corrupt replica and the owners that are behind it wait for each other", "internal/member/member.go",
-		"m.Comparer.Rescue(p, keys)", "",
+		"m.Comparer.Rescue(now, p, keys)", "",
 		"./test/sim", "TestACorruptRowIsRestoredFromOwnersInAFullSync",
 	},
 	{
 		"a rescue takes the rows of an owner that lacks another's writes", "antientropy/compare_rescue.go",
-		"if r.clocks[i].Covers(&all) {", "if true {",
+		"return c.Covers(&obtainable)", "return c.Covers(&obtainable) || true",
 		"./test/sim", "TestACorruptRowIsRestoredFromOwnersInAFullSync",
+	},
+	{
+		"a corrupt row with the last copy of a write blocks the other owners' syncs", "internal/member/member.go",
+		"m.Syncer.OnCorruptRows = m.Comparer.Rescue", "",
+		"./test/sim", "TestACorruptRowWithTheLastCopyOfAWriteIsGivenUp",
+	},
+	{
+		"a rescue does not wait for a node that may hold a hint", "antientropy/compare_rescue.go",
+		" || !m.allConnected()", "",
+		"./test/sim", "TestARescueWaitsForAllMembers",
+	},
+	{
+		"a key that is corrupt on all owners is deleted silently", "antientropy/compare_exchange.go",
+		"m.noteLastResort(d.Key)", "",
+		"./test/cluster/storage", "TestAKeyThatIsCorruptOnAllOwnersIsReported",
 	},
 	{
 		"CLUSTER REPAIR gives up keys that owners in a full sync still have", "internal/executor/repairlog.go",

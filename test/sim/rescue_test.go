@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"testing"
 
 	"shoal/internal/types"
@@ -37,4 +38,64 @@ func TestACorruptRowIsRestoredFromOwnersInAFullSync(t *testing.T) {
 			h.holds()
 		}
 	}
+}
+
+// corruptLastCopy writes the first key on some owners only, and corrupts it there.
+func (h *history) corruptLastCopy(holders ...int) {
+	h.lose = func(from, to int, _ []byte) bool {
+		return slices.Contains(holders, from) != slices.Contains(holders, to)
+	}
+	h.do(holders[0], opSet)
+	for _, at := range holders {
+		h.corruptAt(at, h.keys[0])
+	}
+	h.advance(h.now + 100)
+	h.lose = nil
+}
+
+// wantGivenUp checks that the first key is absent on all owners, and that their clocks agree.
+func (h *history) wantGivenUp() {
+	h.t.Helper()
+	for _, n := range h.ownersOf(h.keys[0]) {
+		d := n.disk.live[0]
+		row := d.rows[h.keys[0]]
+		if d.corrupted[h.keys[0]] || len(row.Versions) > 0 {
+			h.t.Errorf("node %d holds %s, corrupt: %v", n.index, h.oracle.names(row), d.corrupted[h.keys[0]])
+		}
+		if !d.Clock.Equal(&h.nodes[h.owner(0)].disk.live[0].Clock) {
+			h.t.Errorf("the sync of node %d is blocked", n.index)
+		}
+	}
+}
+
+// The other owners can never get that write, so a repair must not wait until they have it.
+func TestACorruptRowWithTheLastCopyOfAWriteIsGivenUp(t *testing.T) {
+	for copies := 1; copies <= 2; copies++ {
+		h := mover(t, func(c *Config) { c.members, c.w, c.compares, c.keys = 3, copies, 300, 2 })
+		h.corruptLastCopy([]int{h.owner(0), h.owner(1)}[:copies]...)
+		h.advance(h.now + 5000)
+		h.wantGivenUp()
+		var reported []string
+		for _, n := range h.nodes {
+			reported = append(reported, n.Comparer.TakeLastResorts()...)
+		}
+		if !slices.Equal(slices.Compact(reported), h.keys[:1]) {
+			t.Errorf("with %d copies, the reported keys are %q", copies, reported)
+		}
+	}
+}
+
+// A member that is no owner may hold the write as a hint.
+func TestARescueWaitsForAllMembers(t *testing.T) {
+	h := mover(t, func(c *Config) { c.start, c.w, c.compares, c.keys = 4, 1, 300, 2 })
+	a := h.owner(0)
+	other := slices.IndexFunc(h.nodes, func(n *node) bool { return !slices.Contains(h.ownersOf(h.keys[0]), n) })
+	h.part(a, other, 6000)
+	h.corruptLastCopy(a)
+	h.advance(h.now + 3000)
+	if !h.corrupted(h.keys[0]) {
+		t.Fatal("the row was replaced while a member was disconnected")
+	}
+	h.advance(h.now + 10_000)
+	h.wantGivenUp()
 }

@@ -6,13 +6,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	. "shoal/test/cluster"
 )
 
 // loneKeys is the number of keys that only one node has. Their log entries fill many blocks.
 const loneKeys = 2000
 
-const rescued = "restored from an owner that was behind"
+const rescued = "restored from owners that were behind"
 
 func loneKey(i int) string { return "{b}lone" + Opaque(-1-i) }
 
@@ -35,18 +37,26 @@ func loseLogEntries(m *Machine) {
 	for i := range loneKeys {
 		Do(m.W.T, c, "SET", loneKey(i), "v")
 	}
+	stopPagedOut(m)
+	flipEverywhere(m, loneKey(loneKeys / 2)[12:28])
+}
+
+// stopPagedOut is World.PageOut for a part of a cluster, which it leaves stopped.
+func stopPagedOut(machines ...*Machine) {
+	t, c := machines[0].W.T, machines[0].Client()
 	for range 80 {
-		Do(m.W.T, c, "SET", "filler", strings.Repeat("x", 256<<10))
+		Do(t, c, "SET", "filler", strings.Repeat("x", 256<<10))
 		time.Sleep(50 * time.Millisecond)
 	}
-	if threads := m.Opts.Threads; threads > 1 { // see PageOut
+	for _, m := range machines {
 		m.Stop()
-		m.Opts.Threads = 1
-		Check(m.W.T, m.Start())
-		m.Opts.Threads = threads
+		if threads := m.Opts.Threads; threads > 1 {
+			m.Opts.Threads = 1
+			Check(t, m.Start())
+			m.Stop()
+			m.Opts.Threads = threads
+		}
 	}
-	m.Stop()
-	flipEverywhere(m, loneKey(loneKeys / 2)[12:28])
 }
 
 func startAll(w *World) {
@@ -178,31 +188,93 @@ func TestACorruptPageIsRestoredFromOwnersThatAreBehind(t *testing.T) {
 	}
 }
 
-// The owners in a site take their full syncs in turns, so they are never all in one, and no rescue starts. Both sites
-// must keep serving, and the manual's remedy must end the full syncs.
-func TestEmptyingACorruptOwnerEndsTheFullSyncsOfSites(t *testing.T) {
+// The owners in a site take their full syncs in turns, so some keep serving while they wait for the rescue.
+func TestACorruptBlockIsRestoredFromOwnersInTwoSites(t *testing.T) {
 	InTwoSites(t, func(t *testing.T, x *WAN) {
-		n1, n2 := x.All[0], x.All[1]
+		n1 := x.All[0]
 		fillBlocks(t, n1.Client())
 		x.PageOut(x.All...)
-		for _, m := range x.All[1:] {
+		for _, m := range x.All[1:5] {
 			m.Stop()
 		}
+		deleteOddKeys(n1)
+		time.Sleep(10 * time.Second) // n6 syncs from the other site
+		x.All[5].Stop()
 		loseLogEntries(n1)
 		flipEverywhere(n1, Opaque(100)[8:24])
 		startAll(x.World)
-		awaitLog(x.World, time.Minute, n2, "full sync started")
-		time.Sleep(10 * time.Second)
-		Everywhere(t, Clients(x.All...), Opaque(3000), "GET", blockKey(3000))
-		n1.RestartEmpty()
-		x.InSync(2*time.Minute, x.All...)
-		c := n2.Client()
-		for i := range loneKeys { // an unfinished full sync may have copied some
-			Do(t, c, "DEL", loneKey(i))
-		}
-		x.Digests(Clients(x.All...), blockKeys+1, time.Minute) // with the filler
-		wantBlocks(t, n1.Client(), none)
+		awaitLog(x.World, time.Minute, n1, rescued)
+		time.Sleep(time.Minute) // a replica that waits for its turn counts as in sync
+		wantRescuedBlocks(n1, x.All[1])
 	}, LeastMemory, WriteAlone)
+}
+
+// G1, G6. The only copies of a write are corrupt, but the log still names it, so nobody starts a full sync. The key
+// must get its older value, with a report, although its partition keeps taking writes.
+func TestAKeyWhoseLastWriteIsCorruptGetsItsOlderValue(t *testing.T) {
+	for name, loseSecondCopy := range map[string]func(m *Machine, mark string){
+		"the second copy is corrupt": flipEverywhere,
+		"the second disk is lost":    func(m *Machine, _ string) { m.Disk = vfs.NewCrashableMem() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			InBubble(t, func(t *testing.T, w *World) {
+				n1, n2, n3 := w.Three(LeastMemory)
+				Want(t, n1.Client(Database(1)), "OK", "SET", "k", "old")
+				time.Sleep(time.Second)
+				n3.Stop()
+				Want(t, n1.Client(Database(1)), "OK", "SET", "k", Opaque(1))
+				stopPagedOut(n1, n2)
+				flipEverywhere(n1, Opaque(1)[8:24])
+				loseSecondCopy(n2, Opaque(1)[8:24])
+				startAll(w)
+				c := n3.Client(Database(1))
+				for i := range 1500 {
+					c.Set(Background, "busy", i, 0) // it fails while the nodes start
+					time.Sleep(20 * time.Millisecond)
+				}
+				if !strings.Contains(w.Logs.String(), `check it" db=1 key=k`) {
+					t.Error("no log names the key")
+				}
+				w.InSync(time.Minute, n1, n2, n3)
+				for _, m := range w.All {
+					Want(t, m.Client(Database(1)), "old", "GET", "k")
+				}
+				Want(t, c, 1, "DEL", "k")
+				w.Digests(Clients(w.All...), 2, time.Minute) // busy and the filler
+			})
+		})
+	}
+}
+
+// G1. A key of which no owner has an intact copy is deleted, so that it can be written again, but never silently.
+func TestAKeyThatIsCorruptOnAllOwnersIsReported(t *testing.T) {
+	for report, elements := range map[string]int{"key=k": PagedElements, "or corrupt too": 1} {
+		InBubble(t, func(t *testing.T, w *World) {
+			n1, n2, n3 := w.Three(LeastMemory)
+			args := []any{"HSET", "k"}
+			for i := range elements {
+				args = append(args, HashField(i)...)
+			}
+			Do(t, n1.Client(), args...)
+			w.PageOut(n1, n2, n3)
+			for i, m := range w.All {
+				m.Stop()
+				flipEverywhere(m, Opaque((1 + i) * elements / 4)[8:24])
+			}
+			startAll(w)
+			for _, m := range w.All {
+				m.Ready(time.Minute)
+				Do(t, m.Client(), "CLUSTER", "REPAIR")
+			}
+			w.Digests(Clients(w.All...), 1, time.Minute) // the filler
+			Becomes(w, n1.Client(), "0", "EXISTS", "k")
+			time.Sleep(time.Second)
+			if logs := w.Logs.String(); !strings.Contains(logs, "DATA LOSS") || !strings.Contains(logs, report) {
+				t.Errorf("the loss of a hash of %d fields is not reported", elements)
+			}
+			Want(t, n2.Client(), 1, "HSET", "k", "f", "v")
+		})
+	}
 }
 
 // flipEverywhere flips a bit in each place where a stopped node's tables have some bytes.
