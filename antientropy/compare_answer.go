@@ -1,6 +1,7 @@
 package antientropy
 
 import (
+	"errors"
 	"slices"
 
 	"shoal/internal/causal"
@@ -142,6 +143,9 @@ func (m *Comparer) onFetch(now int64, from ring.NodeID, msg *wire.Message) {
 		row, err := m.cfg.HeavyFrom.Read(m.store.Look(d.In(msg.Partition)))
 		if err != nil && i > 0 {
 			break // the peer requests it again, as the first key
+		}
+		if err != nil && msg.Has(wire.FlagLearner) && !errors.Is(err, causal.ErrUnreadable) {
+			break // the row may be intact, so a last resort must not pass it over
 		}
 		key := slices.Clone(d.Key)
 		if err != nil {

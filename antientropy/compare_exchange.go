@@ -15,7 +15,7 @@ type exchange struct {
 	peer      ring.NodeID
 	of        *pair   // nil for a refill, and if the exchange only fetches the keys of a suspicion
 	refill    *refill // not nil: only the keys that are unreadable here are fetched
-	rescue    *rescue // not nil: the peer may be behind or partial, but has the best copy of the unreadable rows
+	rescue    *rescue // not nil: the exchange is a step of it, and the peer may be behind or partial
 	learner   bool    // the suspicion's peer is a learner, which may be partial: see OnCorruptRows
 	id        uint64
 	asked     int64 // when the open request was sent
@@ -249,7 +249,11 @@ func (m *Comparer) suspect(x *exchange, d wire.KeyDigest) {
 			return
 		}
 		x.found[name] = true
-		x.fetch = append(x.fetch, d)
+		if x.rescue != nil { // it has yet to choose its source
+			x.rescue.keys = append(x.rescue.keys, d)
+		} else {
+			x.fetch = append(x.fetch, d)
+		}
 	}
 }
 
@@ -260,7 +264,7 @@ func (m *Comparer) onFetched(now int64, from ring.NodeID, msg *wire.Message) {
 		return
 	}
 	if x.rescue != nil && x.rescue.choosing() {
-		m.onOwnerClock(now, x.rescue, msg.Clock)
+		m.onOwnerClock(now, x, msg.Clock)
 		return
 	}
 	if x.asking > 0 && !m.restoreHeavy(now, msg) {
@@ -280,7 +284,7 @@ func (m *Comparer) mergeFetched(now int64, msg *wire.Message, planned map[string
 	settled := m.settled(x.partition, rep, msg.Clock)
 	if msg.Has(wire.FlagRefused) {
 		if x.rescue != nil {
-			x.rescue.keys, x.peerIntact = append(x.rescue.keys, x.fetch[0]), false
+			m.onRescueRefused(now, rep, x.fetch[0])
 		} else if !x.learner {
 			m.onUnreadable(now, rep, x.fetch[0], msg.Clock, settled(x.fetch[0].Key))
 		}
@@ -506,7 +510,7 @@ func (m *Comparer) finish(now int64) {
 	x := m.active
 	m.active = nil
 	if x.rescue != nil {
-		m.finishRescue(now, x)
+		m.finishRescueExchange(now, x)
 	} else if x.refill != nil {
 		m.endRefill(now, x, true)
 	}

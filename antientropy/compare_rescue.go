@@ -9,9 +9,12 @@ import (
 )
 
 // An unreadable row is normally repaired only from an owner that has all of its writes. If the row held the last copy
-// of a write, no owner can get that far, and their syncs from this replica never complete. A rescue breaks that cycle.
-// It takes the rows from an owner that has as much of this replica's clock as all other owners together. The rows that
-// this source cannot read come from the best of the remaining owners. Writes that no owner can read are then lost.
+// of a write, no owner can get that far, and their syncs from this replica never complete. A rescue breaks that cycle:
+//
+//  1. If there are holes, it compares the partition with each other owner, to learn the keys in them.
+//  2. It asks each of those owners for its clock.
+//  3. It fetches the rows from an owner that lacks no write to them that another has. The rows that this source cannot
+//     read come from the best of the remaining owners, and so on. Writes that no owner can read are lost.
 //
 // A hint or a retired replica may still deliver such a write, so all members must have been connected for a while.
 
@@ -19,42 +22,35 @@ import (
 type rescue struct {
 	partition ring.Partition
 	due       int64
-	keys      []wire.KeyDigest // the unreadable rows that are known by name, and that no source has supplied yet
-	had       causal.Clock     // the replica's clock when the attempt began
+	keys      []wire.KeyDigest // the unreadable rows that no source has answered for
+	found     map[string]bool  // all keys that were ever in keys
 	owners    []ring.NodeID    // all others that are not lost and have not been a source yet
-	clocks    []causal.Clock   // of the first owners, as far as they have answered
-	doubtful  bool             // a source was behind the holes, or could not read all of its rows
+
+	holes      *refill       // nil if there are none
+	compared   int           // how many of the owners step 1 is done with
+	intact     []ring.NodeID // those of them whose scans skipped no row
+	incomplete bool          // the holes must stay open, because some keys were left out
+	lossless   bool          // an intact owner has all that the holes held
+
+	clocks []causal.Clock // of the first owners, as far as they have answered
 }
 
-// choosing reports whether the rescue still lacks the clock of an owner.
-func (r *rescue) choosing() bool { return len(r.clocks) < len(r.owners) }
+// listing reports whether the rescue is in step 1.
+func (r *rescue) listing() bool { return r.holes != nil && r.compared < len(r.owners) }
 
-// takeSource removes and returns an owner that lacks no write of this replica that another has, or 0. Later writes do
-// not matter, because an unreadable row accepts none.
-func (r *rescue) takeSource() (source ring.NodeID, clock causal.Clock) {
-	var all causal.Clock
-	for i := range r.clocks {
-		all.Union(&r.clocks[i])
-	}
-	obtainable := all.Common(&r.had)
-	i := slices.IndexFunc(r.clocks, func(c causal.Clock) bool { return c.Covers(&obtainable) })
-	if i < 0 {
-		return 0, clock
-	}
-	source, clock = r.owners[i], r.clocks[i]
-	r.owners, r.clocks = slices.Delete(r.owners, i, i+1), slices.Delete(r.clocks, i, i+1)
-	return source, clock
-}
+// choosing reports whether the rescue is in step 2.
+func (r *rescue) choosing() bool { return !r.listing() && len(r.clocks) < len(r.owners) }
 
 // Rescue records that a peer's sync from this node is blocked by the unreadable rows of these keys, or by holes. They
 // are rescued if they are still unreadable after CompareConfig.Retry.
 func (m *Comparer) Rescue(now int64, p ring.Partition, keys []wire.KeyDigest) {
+	running := m.active != nil && m.active.rescue != nil && m.active.partition == p
 	queued := slices.ContainsFunc(m.rescues, func(r *rescue) bool { return r.partition == p })
-	if queued || m.replicaOf(p) == nil || !m.allConnected() {
+	if running || queued || m.replicaOf(p) == nil || !m.allConnected() {
 		return
 	}
-	keys = keys[:min(len(keys), m.cfg.MaxRepairs)]
-	m.rescues = append(m.rescues, &rescue{partition: p, due: now + m.cfg.Retry, keys: keys})
+	keys = slices.Clone(keys[:min(len(keys), m.cfg.MaxRepairs)])
+	m.rescues = append(m.rescues, &rescue{partition: p, due: now + m.cfg.Retry, keys: keys, found: map[string]bool{}})
 }
 
 // allConnected reports whether every other member is connected or lost.
@@ -71,29 +67,35 @@ func (m *Comparer) tickRescues(now int64) {
 	}
 	r := m.rescues[0]
 	m.rescues = slices.Delete(m.rescues, 0, 1)
-	p, rep := r.partition, m.replicaOf(r.partition)
-	if rep == nil || m.isRetired(p) {
-		return
-	}
+	p := r.partition
 	r.keys = slices.DeleteFunc(r.keys, func(d wire.KeyDigest) bool {
 		_, err := m.cfg.HeavyFrom.Read(m.store.Look(d.In(p)))
 		return err == nil
 	})
-	r.had = rep.Clock.Clone()
+	for _, d := range r.keys {
+		r.found[string(d.Key)] = true
+	}
+	r.holes = m.Refills.of(p)
 	r.owners = slices.DeleteFunc(slices.Clone(m.ring.OwnersOf(p)), func(id ring.NodeID) bool {
 		return id == m.cfg.Self || m.ring.Lost(id)
 	})
-	m.continueRescue(now, r)
+	if len(r.owners) > 0 && !m.isRetired(p) && (len(r.keys) > 0 || r.holes != nil) {
+		m.continueRescue(now, r)
+	}
 }
 
-// continueRescue asks the next owner for its clock, or else begins to fetch the rows from the next source.
+// continueRescue begins the next exchange of a rescue, or ends it.
 func (m *Comparer) continueRescue(now int64, r *rescue) {
 	m.active = nil
-	p, f := r.partition, m.Refills.of(r.partition)
-	if len(r.keys) == 0 && f == nil {
-		return
-	}
-	if r.choosing() {
+	p, rep := r.partition, m.replicaOf(r.partition)
+	switch {
+	case rep == nil || r.holes != m.Refills.of(p):
+	case r.listing():
+		x := newExchange(p, r.owners[r.compared], now+m.drift)
+		x.rescue, x.refill, x.found, x.peerIntact = r, r.holes, r.found, true
+		m.active = x
+		m.ask(now)
+	case r.choosing():
 		m.nextID++
 		m.active = &exchange{
 			partition: p, peer: r.owners[len(r.clocks)], rescue: r, id: m.nextID, deadline: now + m.cfg.Timeout,
@@ -101,44 +103,75 @@ func (m *Comparer) continueRescue(now int64, r *rescue) {
 		m.send(m.active.peer, wire.Message{
 			Kind: wire.MsgFetch, ID: m.nextID, Partition: p, Flags: wire.FlagLearner, Compare: &wire.Compare{},
 		})
-		return
+	case len(r.keys) > 0:
+		i := m.bestSource(r, rep)
+		if i < 0 { // the owners have yet to sync with each other
+			return
+		}
+		m.active = &exchange{partition: p, peer: r.owners[i], rescue: r, at: now + m.drift, fetch: r.keys}
+		r.keys, r.owners, r.clocks = nil, slices.Delete(r.owners, i, i+1), slices.Delete(r.clocks, i, i+1)
+		m.ask(now)
+	case r.holes != nil && !r.incomplete:
+		m.Refills.closeAndReport(r.holes, !r.lossless)
 	}
-	source, clock := r.takeSource()
-	if source == 0 {
-		return
-	}
-	x := newExchange(p, source, now+m.drift)
-	x.rescue, x.fetch, x.refill, x.peerIntact = r, r.keys, f, true
-	r.keys = nil
-	if f == nil {
-		x.split = nil // there is no hole to search
-	} else if !clock.Covers(&f.had) {
-		r.doubtful = true
-	}
-	m.active = x
-	m.ask(now)
 }
 
-// onOwnerClock takes the answer to a request of continueRescue.
-func (m *Comparer) onOwnerClock(now int64, r *rescue, clock *causal.Clock) {
+// bestSource returns the index of an owner that lacks no write to the remaining keys that both this replica and
+// another owner have processed, or -1. Other writes do not matter: they still arrive by sync.
+func (m *Comparer) bestSource(r *rescue, rep *causal.Replica) int {
+	var all causal.Clock
+	for i := range r.clocks {
+		all.Union(&r.clocks[i])
+	}
+	obtainable := all.Common(&rep.Clock)
+	wanted := map[string]bool{}
+	for _, d := range r.keys {
+		wanted[string(d.Key)] = true
+	}
+	return slices.IndexFunc(r.clocks, func(theirs causal.Clock) bool {
+		known, left := theirs.Clone(), maxMissing
+		// After an error, the dots that the log has not named count as writes to the wanted keys.
+		_ = m.store.Log(r.partition, &theirs, func(e wire.LogEntry) bool {
+			if e.Dropped == nil && !wanted[string(e.Key)] {
+				known.Add(e.Dot)
+			}
+			left--
+			return left > 0
+		})
+		return known.Covers(&obtainable)
+	})
+}
+
+// onOwnerClock takes the answer to a request of step 2.
+func (m *Comparer) onOwnerClock(now int64, x *exchange, clock *causal.Clock) {
+	r := x.rescue
 	r.clocks = append(r.clocks, clock.Clone())
+	if slices.Contains(r.intact, x.peer) && clock.Covers(&r.holes.had) {
+		r.lossless = true
+	}
 	m.continueRescue(now, r)
 }
 
-// finishRescue handles the end of the exchange with one source. It closes the holes if that source was intact or the
-// last one, and turns to the next source for what is left.
-func (m *Comparer) finishRescue(now int64, x *exchange) {
-	r, rep := x.rescue, m.replicaOf(x.partition)
-	if x.incomplete || rep == nil || x.refill != m.Refills.of(x.partition) {
+// onRescueRefused leaves a row that the source cannot read to the next one. After the last, the row is given up.
+func (m *Comparer) onRescueRefused(now int64, rep *causal.Replica, d wire.KeyDigest) {
+	if r := m.active.rescue; len(r.owners) > 0 {
+		r.keys = append(r.keys, d)
 		return
 	}
-	if f := x.refill; f != nil {
-		m.adoptWatermark(x, rep)
-		r.doubtful = r.doubtful || !x.peerIntact
-		if x.peerIntact || len(r.owners) == 0 {
-			m.Refills.closeAndReport(f, r.doubtful)
-			return
+	m.repair(now, rep, &wire.KeyRow{Slot: d.Slot, Key: d.Key}, &rep.Clock, false, nil)
+}
+
+// finishRescueExchange handles the end of an exchange of step 1 or 3.
+func (m *Comparer) finishRescueExchange(now int64, x *exchange) {
+	r := x.rescue
+	r.incomplete = r.incomplete || x.incomplete
+	if x.refill != nil {
+		r.compared++
+		if x.peerIntact {
+			r.intact = append(r.intact, x.peer)
 		}
+		// A peer's watermark is the only trace of the deletions that it has collected.
+		m.adoptWatermark(x, m.replicaOf(x.partition))
 	}
 	m.continueRescue(now, r)
 }

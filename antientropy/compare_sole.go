@@ -12,8 +12,8 @@ import (
 // copy. If none has the row, the row is lost. Giving it up makes the key usable again, and lets the partition gain more
 // owners.
 
-// OnCorruptRows records that a learner's full sync from this node is blocked, because the rows of these keys are
-// corrupt, or without keys, because the partition has holes.
+// OnCorruptRows records that a learner's sync from this node is blocked, because the rows of these keys are corrupt,
+// or without keys, because the partition has holes.
 func (m *Comparer) OnCorruptRows(p ring.Partition, keys []wire.KeyDigest) {
 	if m.replicaOf(p) == nil {
 		return

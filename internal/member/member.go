@@ -175,7 +175,7 @@ func New(cfg Config, store Store) *Member {
 	m.Keeper.Exhausted = freeing.Full
 	m.FullSyncer = handoff.NewFullSyncer(cfg.FullSync, store, m.Syncer)
 	m.FullSyncer.OnCorruptRows = m.fetchCorruptRows
-	m.Syncer.OnCorruptRows = m.Comparer.Rescue
+	m.Syncer.OnCorruptRows = m.fetchCorruptRows
 	m.Collector = antientropy.NewCollector(cfg.GC, freeing, m.Syncer)
 	m.Collector.Leads = func(p ring.Partition) bool { return m.Coord.Election.Announces(p) }
 	m.Syncer.Leads = func(p ring.Partition) bool { return m.Coord.Election.Leads(p) }
@@ -199,8 +199,8 @@ func (m *Member) hasUnstored(p ring.Partition) bool {
 	return m.Keeper.Held(p) || m.Coord.ProposesAsEndedActor(p)
 }
 
-// fetchCorruptRows requests corrupt rows that block a full sync from the other owners, and from learners unless a
-// retired replica is still to be compared.
+// fetchCorruptRows requests corrupt rows that block a sync from the other owners, and from learners unless a retired
+// replica is still to be compared.
 func (m *Member) fetchCorruptRows(now int64, p ring.Partition, keys []wire.KeyDigest) {
 	m.Comparer.Rescue(now, p, keys)
 	r := m.maps.ring

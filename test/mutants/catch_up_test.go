@@ -34,13 +34,28 @@ var catchUpMutants = []mutant{
 	},
 	{
 		"a rescue takes the rows of an owner that lacks another's writes", "antientropy/compare_rescue.go",
-		"return c.Covers(&obtainable)", "return c.Covers(&obtainable) || true",
+		"return known.Covers(&obtainable)", "return known.Covers(&obtainable) || true",
 		"./test/sim", "TestACorruptRowIsRestoredFromOwnersInAFullSync",
 	},
 	{
 		"a corrupt row with the last copy of a write blocks the other owners' syncs", "internal/member/member.go",
-		"m.Syncer.OnCorruptRows = m.Comparer.Rescue", "",
+		"m.Syncer.OnCorruptRows = m.fetchCorruptRows", "",
 		"./test/sim", "TestACorruptRowWithTheLastCopyOfAWriteIsGivenUp",
+	},
+	{
+		"rescues wait for writes to other keys", "antientropy/compare_rescue.go",
+		"known.Add(e.Dot)", "",
+		"./test/sim", "TestThreeRescuesDoNotWaitForEachOther",
+	},
+	{
+		"a row that every source of a rescue refuses stays corrupt", "antientropy/compare_rescue.go",
+		"m.repair(now, rep, &wire.KeyRow{Slot: d.Slot, Key: d.Key}, &rep.Clock, false, nil)", "",
+		"./test/sim", "TestAKeyWithADifferentCorruptWriteOnEachOwnerIsGivenUp",
+	},
+	{
+		"a sole owner's corrupt row blocks the incremental sync of a learner", "internal/member/member.go",
+		"m.Syncer.OnCorruptRows = m.fetchCorruptRows", "m.Syncer.OnCorruptRows = m.Comparer.Rescue",
+		"./test/sim", "TestAClusterOfOneGrowsAlthoughALateWriteIsCorrupt",
 	},
 	{
 		"a rescue does not wait for a node that may hold a hint", "antientropy/compare_rescue.go",

@@ -99,3 +99,57 @@ func TestARescueWaitsForAllMembers(t *testing.T) {
 	h.advance(h.now + 10_000)
 	h.wantGivenUp()
 }
+
+// Each owner has the last copy of a write to the key, and can read none, so each refuses the others' rescues.
+func TestAKeyWithADifferentCorruptWriteOnEachOwnerIsGivenUp(t *testing.T) {
+	h := mover(t, func(c *Config) { c.members, c.r, c.w, c.compares, c.keys = 3, 1, 1, 300, 2 })
+	h.writeAloneAndCorrupt(h.keys[0], h.keys[0], h.keys[0])
+	h.advance(h.now + 5000)
+	h.wantGivenUp()
+}
+
+// Each owner lacks a write that it cannot accept, so none has all that the other two have in common.
+func TestThreeRescuesDoNotWaitForEachOther(t *testing.T) {
+	h := mover(t, func(c *Config) { c.members, c.r, c.w, c.compares, c.keys = 3, 1, 1, 300, 3 })
+	h.writeAloneAndCorrupt(h.keys...)
+	h.lose = func(_, _ int, frame []byte) bool { return h.carries(frame, wire.MsgFetched) }
+	var values []string
+	for i, key := range h.keys {
+		h.separate(1500, i) // so that the key's coordinator can read its row
+		h.advance(h.now + 1000)
+		values = append(values, h.doKey((i+1)%3, opSet, key).value)
+		h.advance(h.now + 2000)
+	}
+	h.lose = nil
+	h.advance(h.now + 8000)
+	for i, key := range h.keys {
+		if r := h.doKey(i, opGet, key).result; h.corrupted(key) || string(r.Value) != values[i] {
+			t.Errorf("%s is %q instead of %q, corrupt: %v", key, r.Value, values[i], h.corrupted(key))
+		}
+	}
+}
+
+// writeAloneAndCorrupt lets each node write one of the keys while it is cut off, and corrupts its row.
+func (h *history) writeAloneAndCorrupt(keys ...string) {
+	for at := range keys {
+		h.part(at, (at+1)%len(keys), 1500)
+	}
+	h.advance(h.now + 100)
+	for at, key := range keys {
+		h.doKey(at, opSet, key)
+		h.corruptAt(at, key)
+	}
+}
+
+// The learner has finished its full sync, so only its incremental sync meets the corrupt row.
+func TestAClusterOfOneGrowsAlthoughALateWriteIsCorrupt(t *testing.T) {
+	h := mover(t, func(c *Config) { compared(c); c.members, c.start = 2, 1 })
+	h.nodes[1].Mover.PauseUntil(1 << 60)
+	h.joins(0, 1)
+	h.advance(h.now + 1000)
+	h.corruptLastCopy(0)
+	h.advance(h.now + 5000)
+	if h.corrupted(h.keys[0]) || !h.nodes[1].disk.live[0].Clock.Covers(&h.nodes[0].disk.live[0].Clock) {
+		t.Error("the learner's sync is blocked")
+	}
+}
