@@ -250,7 +250,8 @@ func (m *Comparer) suspect(x *exchange, d wire.KeyDigest) {
 		}
 		x.found[name] = true
 		if x.rescue != nil { // it has yet to choose its source
-			x.rescue.keys = append(x.rescue.keys, d)
+			w := x.rescue.last()
+			w.keys = append(w.keys, d)
 		} else {
 			x.fetch = append(x.fetch, d)
 		}

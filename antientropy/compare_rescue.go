@@ -13,8 +13,8 @@ import (
 //
 //  1. If there are holes, it compares the partition with each other owner, to learn the keys in them.
 //  2. It asks each of those owners for its clock.
-//  3. It fetches the rows from an owner that lacks no write to them that another has. The rows that this source cannot
-//     read come from the best of the remaining owners, and so on. Writes that no owner can read are lost.
+//  3. It fetches each row from an owner that lacks no write to it that another has. A row that this source cannot
+//     read comes from the best of the remaining owners, and so on. Writes that no owner can read are lost.
 //
 // A hint or a retired replica may still deliver such a write, so all members must have been connected for a while.
 
@@ -22,24 +22,28 @@ import (
 type rescue struct {
 	partition ring.Partition
 	due       int64
-	keys      []wire.KeyDigest // the unreadable rows that no source has answered for
-	found     map[string]bool  // all keys that were ever in keys
-	owners    []ring.NodeID    // all others that are not lost and have not been a source yet
+	owners    []ring.NodeID // all others that are not lost
+	answered  int           // how many of them step 2 is done with
+
+	// wanted is a stack of the rows that no source has answered for. The last entry collects those that the current
+	// exchange finds in the holes, or that its source refuses.
+	wanted []wanted
+	found  map[string]bool // all keys that were ever wanted
 
 	holes      *refill       // nil if there are none
 	compared   int           // how many of the owners step 1 is done with
 	intact     []ring.NodeID // those of them whose scans skipped no row
 	incomplete bool          // the holes must stay open, because some keys were left out
 	lossless   bool          // an intact owner has all that the holes held
-
-	clocks []causal.Clock // of the first owners, as far as they have answered
 }
+
+func (r *rescue) last() *wanted { return &r.wanted[len(r.wanted)-1] }
 
 // listing reports whether the rescue is in step 1.
 func (r *rescue) listing() bool { return r.holes != nil && r.compared < len(r.owners) }
 
 // choosing reports whether the rescue is in step 2.
-func (r *rescue) choosing() bool { return !r.listing() && len(r.clocks) < len(r.owners) }
+func (r *rescue) choosing() bool { return !r.listing() && r.answered < len(r.owners) }
 
 // Rescue records that a peer's sync from this node is blocked by the unreadable rows of these keys, or by holes. They
 // are rescued if they are still unreadable after CompareConfig.Retry.
@@ -50,7 +54,9 @@ func (m *Comparer) Rescue(now int64, p ring.Partition, keys []wire.KeyDigest) {
 		return
 	}
 	keys = slices.Clone(keys[:min(len(keys), m.cfg.MaxRepairs)])
-	m.rescues = append(m.rescues, &rescue{partition: p, due: now + m.cfg.Retry, keys: keys, found: map[string]bool{}})
+	m.rescues = append(m.rescues, &rescue{
+		partition: p, due: now + m.cfg.Retry, wanted: []wanted{{keys: keys}}, found: map[string]bool{},
+	})
 }
 
 // allConnected reports whether every other member is connected or lost.
@@ -67,19 +73,19 @@ func (m *Comparer) tickRescues(now int64) {
 	}
 	r := m.rescues[0]
 	m.rescues = slices.Delete(m.rescues, 0, 1)
-	p := r.partition
-	r.keys = slices.DeleteFunc(r.keys, func(d wire.KeyDigest) bool {
+	p, w := r.partition, r.last()
+	w.keys = slices.DeleteFunc(w.keys, func(d wire.KeyDigest) bool {
 		_, err := m.cfg.HeavyFrom.Read(m.store.Look(d.In(p)))
 		return err == nil
 	})
-	for _, d := range r.keys {
+	for _, d := range w.keys {
 		r.found[string(d.Key)] = true
 	}
 	r.holes = m.Refills.of(p)
 	r.owners = slices.DeleteFunc(slices.Clone(m.ring.OwnersOf(p)), func(id ring.NodeID) bool {
 		return id == m.cfg.Self || m.ring.Lost(id)
 	})
-	if len(r.owners) > 0 && !m.isRetired(p) && (len(r.keys) > 0 || r.holes != nil) {
+	if len(r.owners) > 0 && !m.isRetired(p) && (len(w.keys) > 0 || r.holes != nil) {
 		m.continueRescue(now, r)
 	}
 }
@@ -87,9 +93,9 @@ func (m *Comparer) tickRescues(now int64) {
 // continueRescue begins the next exchange of a rescue, or ends it.
 func (m *Comparer) continueRescue(now int64, r *rescue) {
 	m.active = nil
-	p, rep := r.partition, m.replicaOf(r.partition)
+	p := r.partition
 	switch {
-	case rep == nil || r.holes != m.Refills.of(p):
+	case m.replicaOf(p) == nil || r.holes != m.Refills.of(p):
 	case r.listing():
 		x := newExchange(p, r.owners[r.compared], now+m.drift)
 		x.rescue, x.refill, x.found, x.peerIntact = r, r.holes, r.found, true
@@ -98,54 +104,44 @@ func (m *Comparer) continueRescue(now int64, r *rescue) {
 	case r.choosing():
 		m.nextID++
 		m.active = &exchange{
-			partition: p, peer: r.owners[len(r.clocks)], rescue: r, id: m.nextID, deadline: now + m.cfg.Timeout,
+			partition: p, peer: r.owners[r.answered], rescue: r, id: m.nextID, deadline: now + m.cfg.Timeout,
 		}
 		m.send(m.active.peer, wire.Message{
 			Kind: wire.MsgFetch, ID: m.nextID, Partition: p, Flags: wire.FlagLearner, Compare: &wire.Compare{},
 		})
-	case len(r.keys) > 0:
-		i := m.bestSource(r, rep)
-		if i < 0 { // the owners have yet to sync with each other
-			return
-		}
-		m.active = &exchange{partition: p, peer: r.owners[i], rescue: r, at: now + m.drift, fetch: r.keys}
-		r.keys, r.owners, r.clocks = nil, slices.Delete(r.owners, i, i+1), slices.Delete(r.clocks, i, i+1)
-		m.ask(now)
+	case m.fetchWanted(now, r):
 	case r.holes != nil && !r.incomplete:
 		m.Refills.closeAndReport(r.holes, !r.lossless)
 	}
 }
 
-// bestSource returns the index of an owner that lacks no write to the remaining keys that both this replica and
-// another owner have processed, or -1. Other writes do not matter: they still arrive by sync.
-func (m *Comparer) bestSource(r *rescue, rep *causal.Replica) int {
-	var all causal.Clock
-	for i := range r.clocks {
-		all.Union(&r.clocks[i])
+// fetchWanted requests some of the wanted rows from their best source, and reports whether any were left.
+func (m *Comparer) fetchWanted(now int64, r *rescue) bool {
+	for len(r.wanted) > 0 {
+		w := *r.last()
+		r.wanted = r.wanted[:len(r.wanted)-1]
+		if len(w.keys) == 0 {
+			continue
+		}
+		i, best, rest := m.chooseSource(r.partition, w)
+		if len(best) == 0 {
+			r.incomplete = true
+			continue
+		}
+		others := slices.Concat(w.sources[:i], w.sources[i+1:])
+		r.wanted = append(r.wanted, wanted{rest, w.sources}, wanted{nil, others})
+		m.active = &exchange{partition: r.partition, peer: w.sources[i].id, rescue: r, at: now + m.drift, fetch: best}
+		m.ask(now)
+		return true
 	}
-	obtainable := all.Common(&rep.Clock)
-	wanted := map[string]bool{}
-	for _, d := range r.keys {
-		wanted[string(d.Key)] = true
-	}
-	return slices.IndexFunc(r.clocks, func(theirs causal.Clock) bool {
-		known, left := theirs.Clone(), maxMissing
-		// After an error, the dots that the log has not named count as writes to the wanted keys.
-		_ = m.store.Log(r.partition, &theirs, func(e wire.LogEntry) bool {
-			if e.Dropped == nil && !wanted[string(e.Key)] {
-				known.Add(e.Dot)
-			}
-			left--
-			return left > 0
-		})
-		return known.Covers(&obtainable)
-	})
+	return false
 }
 
 // onOwnerClock takes the answer to a request of step 2.
 func (m *Comparer) onOwnerClock(now int64, x *exchange, clock *causal.Clock) {
-	r := x.rescue
-	r.clocks = append(r.clocks, clock.Clone())
+	r, w := x.rescue, x.rescue.last()
+	r.answered++
+	w.sources = append(w.sources, source{x.peer, clock.Clone()})
 	if slices.Contains(r.intact, x.peer) && clock.Covers(&r.holes.had) {
 		r.lossless = true
 	}
@@ -154,8 +150,8 @@ func (m *Comparer) onOwnerClock(now int64, x *exchange, clock *causal.Clock) {
 
 // onRescueRefused leaves a row that the source cannot read to the next one. After the last, the row is given up.
 func (m *Comparer) onRescueRefused(now int64, rep *causal.Replica, d wire.KeyDigest) {
-	if r := m.active.rescue; len(r.owners) > 0 {
-		r.keys = append(r.keys, d)
+	if w := m.active.rescue.last(); len(w.sources) > 0 {
+		w.keys = append(w.keys, d)
 		return
 	}
 	m.repair(now, rep, &wire.KeyRow{Slot: d.Slot, Key: d.Key}, &rep.Clock, false, nil)

@@ -33,8 +33,8 @@ var catchUpMutants = []mutant{
 		"./test/sim", "TestACorruptRowIsRestoredFromOwnersInAFullSync",
 	},
 	{
-		"a rescue takes the rows of an owner that lacks another's writes", "antientropy/compare_rescue.go",
-		"return known.Covers(&obtainable)", "return known.Covers(&obtainable) || true",
+		"a rescue takes the rows of an owner that lacks another's writes", "antientropy/compare_sources.go",
+		"return !behind[string(d.Key)]", "return !behind[string(d.Key)] || true",
 		"./test/sim", "TestACorruptRowIsRestoredFromOwnersInAFullSync",
 	},
 	{
@@ -43,8 +43,8 @@ var catchUpMutants = []mutant{
 		"./test/sim", "TestACorruptRowWithTheLastCopyOfAWriteIsGivenUp",
 	},
 	{
-		"rescues wait for writes to other keys", "antientropy/compare_rescue.go",
-		"known.Add(e.Dot)", "",
+		"rescues wait for writes to other keys", "antientropy/compare_sources.go",
+		"named.Add(e.Dot)", "",
 		"./test/sim", "TestThreeRescuesDoNotWaitForEachOther",
 	},
 	{
@@ -56,6 +56,11 @@ var catchUpMutants = []mutant{
 		"a sole owner's corrupt row blocks the incremental sync of a learner", "internal/member/member.go",
 		"m.Syncer.OnCorruptRows = m.fetchCorruptRows", "m.Syncer.OnCorruptRows = m.Comparer.Rescue",
 		"./test/sim", "TestAClusterOfOneGrowsAlthoughALateWriteIsCorrupt",
+	},
+	{
+		"a rescue needs one source for all of its keys", "antientropy/compare_sources.go",
+		"if !known || ", "if !known || len(behind) > 0 && len(w.keys) > 1 || ",
+		"./test/cluster/storage", "TestARescueChoosesASourceForEachKey",
 	},
 	{
 		"a rescue does not wait for a node that may hold a hint", "antientropy/compare_rescue.go",

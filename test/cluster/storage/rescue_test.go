@@ -246,6 +246,38 @@ func TestAKeyWhoseLastWriteIsCorruptGetsItsOlderValue(t *testing.T) {
 	}
 }
 
+// Each key's last write is corrupt on the two owners that have it. No owner is the best source for all keys of another.
+func TestARescueChoosesASourceForEachKey(t *testing.T) {
+	InBubble(t, func(t *testing.T, w *World) {
+		n1, _, _ := w.Three(LeastMemory)
+		keys := []string{"{t}a", "{t}m", "{t}z"}
+		for _, key := range keys {
+			Want(t, n1.Client(), "OK", "SET", key, "old")
+		}
+		time.Sleep(time.Second)
+		stopPagedOut(w.All...)
+		for i, key := range keys {
+			pair := Without(w.All, w.All[i])
+			for _, m := range pair {
+				Check(t, m.Start())
+			}
+			time.Sleep(5 * time.Second)
+			Want(t, pair[0].Client(), "OK", "SET", key, Opaque(i)+strings.Repeat(Opaque(-1), 600))
+			stopPagedOut(pair...)
+			for _, m := range pair {
+				flipEverywhere(m, Opaque(i)[8:24])
+			}
+		}
+		startAll(w)
+		time.Sleep(time.Second)
+		w.InSync(time.Minute, w.All...)
+		for _, key := range keys {
+			Becomes(w, n1.Client(), "old", "GET", key)
+		}
+		w.Digests(Clients(w.All...), 4, time.Minute) // with the filler
+	})
+}
+
 // G1. A key of which no owner has an intact copy is deleted, so that it can be written again, but never silently.
 func TestAKeyThatIsCorruptOnAllOwnersIsReported(t *testing.T) {
 	for report, elements := range map[string]int{"key=k": PagedElements, "or corrupt too": 1} {
