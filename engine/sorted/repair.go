@@ -146,12 +146,15 @@ func (m *tableRepair) removeFlaw(path string) (found bool, _ error) {
 // listTables returns Pebble's tables, ordered by their first names.
 func (x *Store) listTables() (all []table, _ error) {
 	levels, err := x.DB.SSTables()
-	for _, t := range slices.Concat(levels...) {
-		bounds := Span{t.Smallest.UserKey, t.Largest.UserKey}
-		if !t.Largest.IsExclusiveSentinel() {
-			bounds.To = successor(bounds.To)
+	for level, tables := range levels {
+		for _, t := range tables {
+			bounds := Span{t.Smallest.UserKey, t.Largest.UserKey}
+			if !t.Largest.IsExclusiveSentinel() {
+				bounds.To = successor(bounds.To)
+			}
+			path := x.fs.PathJoin(x.dir, t.BackingSSTNum.String()+".sst")
+			all = append(all, table{path: path, bounds: bounds, level: level, newest: t.LargestSeqNum})
 		}
-		all = append(all, table{x.fs.PathJoin(x.dir, t.BackingSSTNum.String()+".sst"), bounds})
 	}
 	slices.SortFunc(all, func(a, b table) int { return bytes.Compare(a.bounds.From, b.bounds.From) })
 	return all, err
@@ -289,8 +292,9 @@ func (c *nameCursor) advance() (err error) {
 
 // knownNames yields, in order and once each, the names of a span that occur in an intact block of any table. It opens a
 // table only when it reaches it.
-func (m *tableRepair) knownNames(waiting []table, span Span) iter.Seq2[[]byte, error] {
+func (m *tableRepair) knownNames(all []table, span Span) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
+		waiting := all
 		open := []*nameCursor{m.besideFlaws(span)}
 		defer func() {
 			for _, c := range open {
@@ -306,7 +310,7 @@ func (m *tableRepair) knownNames(waiting []table, span Span) iter.Seq2[[]byte, e
 			}
 			switch {
 			case len(waiting) > 0 && (least == nil || bytes.Compare(waiting[0].bounds.From, least.name) <= 0):
-				least = m.cursorIn(waiting[0], span)
+				least = m.cursorIn(waiting[0], all, span)
 				open, waiting = append(open, least), waiting[1:]
 			case least == nil:
 				return
@@ -344,12 +348,18 @@ func (m *tableRepair) besideFlaws(span Span) *nameCursor {
 	return c
 }
 
-// cursorIn returns a cursor before the first name of a table in a span, which widen has returned.
-func (m *tableRepair) cursorIn(t table, span Span) *nameCursor {
+// cursorIn returns a cursor before the first name of a table in a span, which widen has returned. It omits the
+// names below a table that cannot be opened: they are lost, and a read that fails is a thousand times slower.
+func (m *tableRepair) cursorIn(t table, all []table, span Span) *nameCursor {
 	intact := Spans{t.bounds}.Within(span)
 	for _, f := range m.flaws[t.path] {
 		if !f.nameless {
 			intact = intact.Without(f.extent)
+		}
+	}
+	for _, o := range all {
+		if flaws := m.flaws[o.path]; len(flaws) > 0 && flaws[0].total && o.above(t) {
+			intact = intact.Without(o.bounds)
 		}
 	}
 	c := new(nameCursor)
@@ -364,15 +374,29 @@ type probe struct {
 	span  Span
 	it    *pebble.Iterator // nil before the first read, and after an error
 	value []byte
+
+	prefersGet bool // the other way has failed last, and would probably fail for the next name too
 }
 
 // read returns the value of a name, which is valid until the next call, or nil if there is none.
 func (p *probe) read(name []byte) ([]byte, error) {
-	value, err := p.seek(name)
-	if !IsCorrupt(err) {
-		return value, err
+	value, err := p.readPreferred(name)
+	if IsCorrupt(err) {
+		p.close()
+		p.prefersGet = !p.prefersGet
+		value, err = p.readPreferred(name)
 	}
-	p.close()
+	return value, err
+}
+
+func (p *probe) readPreferred(name []byte) ([]byte, error) {
+	if p.prefersGet {
+		return p.get(name)
+	}
+	return p.seek(name)
+}
+
+func (p *probe) get(name []byte) ([]byte, error) {
 	value, closer, err := p.x.get(p.x.DB, name)
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil, nil

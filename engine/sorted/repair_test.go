@@ -139,3 +139,69 @@ func flipBit(fs vfs.FS, path string, r *rand.Rand) error {
 	_, err = f.WriteAt([]byte{content.String()[at] ^ 1}, int64(at))
 	return err
 }
+
+// Pebble tries to open such a table again for every read, so a repair must not try to read the rows below it.
+func TestATableThatCannotBeOpenedIsRemovedWithFewFailedReads(t *testing.T) {
+	check := func(err error) {
+		if err != nil {
+			t.Helper()
+			t.Fatal(err)
+		}
+	}
+	fs := files.New(vfs.NewMem(), "ballast", check)
+	check(files.MakeDirs(fs, ".", "rows", "spill"))
+	x := New(fs, "rows", "spill", slog.New(slog.DiscardHandler), check)
+	check(x.Open(1<<20, 0))
+	const rows, from, to = 3000, 1000, 2000 // the corrupt table has a third of the range
+	name := func(i int) []byte { return fmt.Appendf([]byte{format.SpaceData}, "%04d", i) }
+	write := func(from, to, step int) {
+		tables := x.NewTables(anyRoom, nil)
+		for i := from; i <= to; i += step {
+			value := append(make([]byte, format.SealSize), byte(step))
+			format.Seal(name(i), value)
+			tables.Set(name(i), value)
+		}
+		check(tables.Ingest())
+	}
+	write(0, rows, 1)
+	check(x.DB.Compact(context.Background(), allNames.From, allNames.To, false))
+	x.compactions.pause(true)
+	write(from, to, 2)
+	all, err := x.listTables()
+	check(err)
+	path := all[slices.IndexFunc(all, func(t table) bool { return slices.Equal(t.bounds.From, name(from)) })].path
+	write(0, rows, 5)
+	check(x.Close())
+	check(corruptFooter(fs, path))
+
+	x = New(fs, "rows", "spill", slog.New(slog.DiscardHandler), check)
+	check(x.Open(1<<20, 0))
+	defer x.Close()
+	x.EnableRepair()
+	x.Suspect(path)
+	check(x.Repair(anyRoom, nil))
+	if failed := x.Corruption.Total(); failed > 50 {
+		t.Errorf("%d reads have failed", failed)
+	}
+	for i := range rows {
+		found, hidden := false, from <= i && i <= to
+		_ = x.Read(name(i), func([]byte) { found = true }) // found shows the result
+		if found != (!hidden || i%5 == 0) || x.Holes.Spans().Has(name(i)) != hidden {
+			t.Fatalf("row %d is found: %v, and the holes are %q", i, found, x.Holes.Spans())
+		}
+	}
+}
+
+func corruptFooter(fs vfs.FS, path string) error {
+	f, err := fs.OpenReadWrite(path, vfs.WriteCategoryUnspecified)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteAt([]byte("none"), info.Size()-4)
+	return err
+}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"iter"
 
+	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/sstable/block"
 	"github.com/cockroachdb/pebble/v2/sstable/colblk"
@@ -22,6 +23,13 @@ type tableFiles struct {
 type table struct {
 	path   string
 	bounds Span
+	level  int
+	newest pebble.SeqNum
+}
+
+// above reports whether Pebble reads t before o, for a name that is within the bounds of both.
+func (t table) above(o table) bool {
+	return t.level < o.level || t.level == o.level && t.newest > o.newest
 }
 
 // flaw is a corrupt part of a file.
@@ -31,6 +39,7 @@ type flaw struct {
 	intact [][]byte // the names in extent that the file may have in intact blocks
 
 	nameless bool // the part is no data block, so the file's names can still be read
+	total    bool // the file cannot be opened, so every read that reaches it fails
 }
 
 // allNames is above and below every keyspace.
@@ -56,12 +65,13 @@ func (f tableFiles) open(path string) (*sstable.Reader, error) {
 func (f tableFiles) flaws(path string) ([]flaw, error) {
 	r, err := f.open(path)
 	var found []flaw
-	if err == nil {
+	opened := err == nil
+	if opened {
 		found, err = flawsOf(r)
 		_ = r.Close() // it was only read
 	}
 	if IsCorrupt(err) {
-		return []flaw{{extent: allNames, lost: allNames}}, nil
+		return []flaw{{extent: allNames, lost: allNames, total: !opened}}, nil
 	}
 	return found, err
 }
