@@ -81,6 +81,12 @@ func (endState) run(t *trial) error {
 			return err
 		}
 	}
+	// A blocked command is repeated now and then, so it may have met the change. Such a reply belongs to this state.
+	if t.blocked != nil && t.clients[t.blocked.client].shoal.HasInput() {
+		if err := t.unblock(); err != nil {
+			return err
+		}
+	}
 	t.change, t.cluster.changedAt = nil, time.Now()
 	return nil
 }
