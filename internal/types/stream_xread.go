@@ -260,6 +260,10 @@ func (r *xreadOptions) give(c *Call, i int, b []byte) []byte {
 	list := g.fresh(r.most)
 	if len(list) == 0 {
 		g.searched(nil, r.most)
+		// A blocked client also looks again without a cause. A write would undo a concurrent deletion of its group.
+		if _, exists := g.consumer(r.consumer); exists && r.woken {
+			return nil
+		}
 		if g.polled(r.consumer) {
 			s.close()
 		}

@@ -80,3 +80,19 @@ func TestAClientThatIsLoggedOutBeforeItWaitsTakesNoElement(t *testing.T) {
 		admin.Want("LPOP jobs", `$"a"`)
 	})
 }
+
+// A blocked consumer looks at its stream again when it begins to wait, and every ten seconds. That happens in the home
+// site, concurrently with a local DEL, and must not revive the group.
+func TestAWaitingConsumerDoesNotUndoTheDeletionOfItsStream(t *testing.T) {
+	InTwoSites(t, func(t *testing.T, x *WAN) {
+		worker, admin := x.Sites["us"][0].Line(), x.Sites["us"][1].Line()
+		admin.Want("XGROUP CREATE jobs workers 0 MKSTREAM", "+OK")
+		worker.Send("XREADGROUP GROUP workers anna BLOCK 0 STREAMS jobs >")
+		time.Sleep(x.RoundTrip + x.RoundTrip/4)
+		admin.Want("DEL jobs", ":1")
+		worker.Expect(time.Second,
+			"-NOGROUP No such key 'jobs' or consumer group 'workers' in XREADGROUP with GROUP option")
+		time.Sleep(time.Second)
+		Everywhere(t, Clients(x.All...), 0, "EXISTS", "jobs")
+	})
+}
