@@ -49,6 +49,8 @@ type block struct {
 	client int
 	call   call
 	waited bool // Redis did not answer at once
+
+	released bool // CLIENT UNBLOCK may have ended the wait in shoal
 }
 
 func (b block) unit() unit { return unit{calls: []call{b.call}} }
@@ -178,25 +180,29 @@ func (t *trial) unblock() error {
 	if _, err := ask(t.oracle, "client", "unblock", c.redisID); err != nil {
 		return err
 	}
-	t.unblockShoal(c)
+	t.blocked.released = t.unblockShoal(c)
 	return t.compareBlocked()
 }
 
 // unblockShoal repeats CLIENT UNBLOCK for a moment, because the command may be between two waits. If the client was
-// served or its node has failed, its reply shows that.
-func (t *trial) unblockShoal(c *client) {
+// served or its node has failed, its reply shows that. It reports whether it may have ended the wait.
+func (t *trial) unblockShoal(c *client) bool {
 	for end := time.Now().Add(t.patience); time.Now().Before(end); t.pause(time.Millisecond) {
 		reply, err := c.node.ask(t.database, "client", "unblock", c.shoalID)
-		if err != nil || reply.Text == "1" || c.shoal.HasInput() {
-			return
+		if err != nil || reply.Text == "1" {
+			return true
+		}
+		if c.shoal.HasInput() {
+			break
 		}
 	}
+	return false
 }
 
 // compareBlocked reads the replies to the blocking command.
 func (t *trial) compareBlocked() error {
 	c, u := t.clients[t.blocked.client], t.blocked.unit()
-	waited := t.blocked.waited
+	waited, released := t.blocked.waited, t.blocked.released
 	theirs, err := c.redis.Receive()
 	if err != nil {
 		return fmt.Errorf("redis-server: %w", err)
@@ -213,6 +219,9 @@ func (t *trial) compareBlocked() error {
 	}
 	if err != nil {
 		return failf("blocked client", u.keys(), "Redis answered %s with %s, and shoal did not: %v", u, theirs, err)
+	}
+	if isNull(ours) && !released {
+		return failf("blocked client", u.keys(), "%s timed out in shoal, although it has no timeout", u)
 	}
 	if waited && strings.HasPrefix(theirs.Text, "WRONGTYPE") && !ours.Failed() {
 		if theirs, err = t.popPastOtherTypes(c, u.calls[0]); err != nil {
