@@ -33,11 +33,7 @@ func TestNeedlessAbortsAreFoundOnACongestedLinkAndWithHeavyValues(t *testing.T) 
 	} {
 		t.Run(name, func(t *testing.T) {
 			changed := overlayOf(t, "resp/plan/absent.go", "k.Version = home[i].Value", "")
-			var output strings.Builder
-			err := runProduct(t, changed, io.MultiWriter(&output, t.Output()), args)
-			if err == nil || !strings.Contains(output.String(), "transactions were aborted needlessly") {
-				t.Fatalf("the comparison returned %v", err)
-			}
+			wantFinding(t, changed, args, "transactions were aborted needlessly")
 		})
 	}
 }
@@ -54,19 +50,33 @@ func TestTheProductFindsWaitsThatEndEarly(t *testing.T) {
 				"*r = " + bug.result + "\nturns.Leave()\nreturn byResult\n"
 			changed := overlayOf(t, "resp/blocking.go", "case <-late:", early+"case <-late:")
 			args := []string{"--only", "sites=none,features=blocking,state=" + bug.state, "--seeds", "20"}
-			var output strings.Builder
-			err := runProduct(t, changed, io.MultiWriter(&output, t.Output()), args)
-			if err == nil || !strings.Contains(output.String(), bug.finding) {
-				t.Fatalf("the comparison returned %v", err)
-			}
+			wantFinding(t, changed, args, bug.finding)
 		})
 	}
+}
+
+// Beside a corrupt node, the comparison excuses a missing quorum only if another node has begun a full sync.
+func TestTheProductFindsNeedlessRefusalsAfterCorruption(t *testing.T) {
+	const count = "l.Stats.Unreadable++\n"
+	changed := overlayOf(t, "coord/local.go", count+"\treturn", count+"return status(wire.NoReplicas)\nreturn")
+	args := []string{"--only", "sites=none,mode=db0,mode=db1,state=corrupt", "--seeds", "40"}
+	wantFinding(t, changed, args, "error NOREPLICAS: this state does not permit")
 }
 
 // awayFromHome are options of the product test. Nothing is evicted, because on a congested link the other site would
 // choose by its outdated rows.
 const awayFromHome = "mode=db0,mode=db1,state=healthy,sites=away,sites=mixed-rules,features=watch,features=multi," +
 	"features=scripts,features=pipelines,features=blocking,features=tracking,features=ttls"
+
+// wantFinding expects the comparison of a changed program to fail with some text.
+func wantFinding(t *testing.T, changed string, args []string, finding string) {
+	t.Helper()
+	var output strings.Builder
+	err := runProduct(t, changed, io.MultiWriter(&output, t.Output()), args)
+	if err == nil || !strings.Contains(output.String(), finding) {
+		t.Fatalf("the comparison returned %v, and did not report %q", err, finding)
+	}
+}
 
 // runProduct compares a changed program with Redis.
 func runProduct(t *testing.T, changed string, output io.Writer, args []string) error {

@@ -353,8 +353,10 @@ func (c *cluster) healthy() error {
 }
 
 // sum adds up an INFO field over the running nodes.
-func (c *cluster) sum(field string) (total int, _ error) {
-	for _, n := range c.running() {
+func (c *cluster) sum(field string) (int, error) { return sumOver(c.running(), field) }
+
+func sumOver(nodes []*node, field string) (total int, _ error) {
+	for _, n := range nodes {
 		info, err := n.ask(0, "info")
 		if err != nil {
 			return 0, err

@@ -58,6 +58,7 @@ func TestChoosingAnOptionKeepsTheOtherDraws(t *testing.T) {
 func TestErrorsCountOnlyInTheStatesThatPermitThem(t *testing.T) {
 	const forbidden = outcome(-1)
 	full, restart := &change{refusesData: true}, &change{errors: inFlight}
+	repairing := func(fullSync bool) *change { return &change{mayLackQuorum: func() bool { return fullSync }} }
 	for _, x := range []struct {
 		change         *change
 		command, reply string
@@ -71,6 +72,8 @@ func TestErrorsCountOnlyInTheStatesThatPermitThem(t *testing.T) {
 		{restart, "set s0{a} v", "-TRYAGAIN", refused},
 		{restart, "set s0{a} v", "-CLUSTERDOWN", forbidden},
 		{restart, "set s0{a} v", "-MISCONF", forbidden},
+		{repairing(false), "set s0{a} v", "-NOREPLICAS", forbidden},
+		{repairing(true), "set s0{a} v", "-NOREPLICAS", refused},
 		{full, "set s0{a} v", "-MISCONF", refused},
 		{full, "mset s0{a} v s0{b} v", "-MISCONF", unknown},
 		{full, "del s0{a}", "-MISCONF", forbidden},

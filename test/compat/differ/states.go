@@ -21,6 +21,8 @@ type change struct {
 	end         func() error // restores the cluster
 	verify      func() error // further checks, once the cluster has settled
 
+	mayLackQuorum func() bool // reports whether -NOREPLICAS and -CLUSTERDOWN are permitted by now; nil: never
+
 	done chan struct{} // closed when beside has returned
 	err  error         // of beside
 }
@@ -110,6 +112,8 @@ func (t *trial) permits(prefix string, calls []call) bool {
 	case t.change == nil:
 	case prefix == "MISCONF":
 		permitted = t.change.refusesData && grows
+	case prefix == "NOREPLICAS" || prefix == "CLUSTERDOWN":
+		permitted = t.change.mayLackQuorum != nil && t.change.mayLackQuorum()
 	default:
 		permitted = slices.Contains(t.change.errors, prefix)
 	}
