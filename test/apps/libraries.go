@@ -38,7 +38,10 @@ func (b *bullMQ) finish(ctx context.Context) (verdict, error) {
 	// BullMQ fails a job without running it if two uncertain claims in a row have made it stall.
 	left, err := storedJobs(jobOf, c.LRange(ctx, prefix+"wait", 0, -1), c.LRange(ctx, prefix+"active", 0, -1),
 		c.ZRange(ctx, prefix+"failed", 0, -1))
-	return queueOutcome{calls: b.sorted(), left: left, likeBullMQ: true}.judge(), err
+	if err != nil {
+		return verdict{}, err
+	}
+	return queueOutcome{calls: b.sorted(), left: left, likeBullMQ: true}.judge(), nil
 }
 
 type rq struct{ driver }
@@ -59,13 +62,16 @@ func (q *rq) finish(ctx context.Context) (verdict, error) {
 	c, calls := q.clients[0], q.sorted()
 	left, err := storedJobs(jobOf, c.LRange(ctx, "rq:queue:jobs:intermediate", 0, -1),
 		c.ZRange(ctx, "rq:wip:jobs", 0, -1), c.ZRange(ctx, "rq:failed:jobs", 0, -1))
+	if err != nil {
+		return verdict{}, err
+	}
 	ran := map[int]bool{}
 	for _, c := range calls {
 		ran[c.job] = ran[c.job] || c.op == opClaim && c.err == nil
 	}
 	slices.Sort(left)
 	left = slices.DeleteFunc(slices.Compact(left), func(job int) bool { return ran[job] })
-	return queueOutcome{calls: calls, left: left}.judge(), err
+	return queueOutcome{calls: calls, left: left}.judge(), nil
 }
 
 type sidekiq struct{ driver }
@@ -80,8 +86,11 @@ func (s *sidekiq) finish(ctx context.Context) (verdict, error) {
 		return verdict{}, err
 	}
 	n, err := s.clients[0].LLen(ctx, waiting).Result()
-	if n > 0 {
-		err = errors.New("its workers did not empty the queue")
+	if err != nil {
+		return verdict{}, err
 	}
-	return queueOutcome{calls: s.sorted(), pops: true}.judge(), err
+	if n > 0 {
+		return verdict{}, errors.New("its workers did not empty the queue")
+	}
+	return queueOutcome{calls: s.sorted(), pops: true}.judge(), nil
 }

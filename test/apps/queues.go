@@ -5,6 +5,7 @@ package apps
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -77,14 +78,17 @@ func (a *queueApp) finish(ctx context.Context) (verdict, error) {
 	a.stopWorkers()
 	left, err := storedJobs(func(element string) (int, error) { return a.queue.jobOf(ctx, c, element) },
 		c.LRange(ctx, waiting, 0, -1), c.LRange(ctx, processing, 0, -1))
-	return queueOutcome{calls: a.sorted(), left: left}.judge(), err
+	if err != nil {
+		return verdict{}, err
+	}
+	return queueOutcome{calls: a.sorted(), left: left}.judge(), nil
 }
 
 // storedJobs returns the jobs of all elements in the replies. It skips those whose payload no longer exists.
 func storedJobs(jobOf func(element string) (int, error), replies ...*redis.StringSliceCmd) (jobs []int, _ error) {
 	for _, reply := range replies {
 		if err := reply.Err(); err != nil {
-			return nil, err
+			return nil, fmt.Errorf("reading the stored jobs: %w", err)
 		}
 		for _, element := range reply.Val() {
 			if job, err := jobOf(element); err == nil {
