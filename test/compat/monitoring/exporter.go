@@ -51,7 +51,8 @@ func (v *verdict) exporter(w *watcher, did work) {
 		{"min(redis_memory_used_rss_bytes)", 1 << 20, atLeast},
 		{"min(redis_memory_used_peak_bytes)", 1 << 20, atLeast},
 		{"min(redis_total_system_memory_bytes)", 100 << 20, atLeast},
-		{"max(redis_mem_fragmentation_ratio)", 1.5, func(got, most float64) bool { return got >= 1 && got < most }},
+		// A garbage collection moves the ratio of so small a heap. Resident memory divided by it would be about 50.
+		{"max(redis_mem_fragmentation_ratio)", 10, func(got, most float64) bool { return got >= 1 && got < most }},
 		{"min(redis_cpu_user_seconds_total)", 0.001, atLeast},
 		{"min(redis_cluster_state)", 1, exactly},
 		{"min(redis_cluster_slots_ok)", 16384, exactly},
