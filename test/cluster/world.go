@@ -85,8 +85,11 @@ func InBubble(t *testing.T, test func(t *testing.T, w *World)) {
 }
 
 func (w *World) end() {
+	if w.Logs.full() {
+		w.T.Errorf("the nodes logged %d lines or more", maxLogLines)
+	}
 	if w.T.Failed() {
-		w.T.Log(w.Logs.String())
+		w.T.Log(w.Logs.excerpt())
 	}
 	w.Net.HealAll()
 	for _, f := range w.Calls {
