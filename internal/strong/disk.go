@@ -166,29 +166,36 @@ func (d *disk) replace(h header, s state) {
 	})
 }
 
-// dropUnreadable deletes the rows that cannot be read, and returns their number. done is false if it must be repeated.
-func (d *disk) dropUnreadable() (dropped int, done bool) {
+// dropUnreadable deletes the rows that a snapshot could not send, and passes their keys to dropped. It returns false if
+// it must be repeated.
+func (d *disk) dropUnreadable(dropped func(key []byte)) (done bool) {
 	if d.closeHoles != nil && !d.closeHoles(d.rows()) {
-		return 0, false
+		return false
 	}
+	const beforeAnyExpiry = 0 // a snapshot also has the expired rows
 	for from := ring.Cursor(0); !done; {
 		var keys [][]byte
-		next, end, err := d.store.List(d.rows(), from, types.MaxPageRows, types.MaxPageBytes, d.wall(),
-			func(_ ring.Cursor, key []byte, kind causal.Kind) {
-				if kind == causal.KindTombstone {
-					keys = append(keys, slices.Clone(key))
-				}
-			})
-		for _, key := range keys {
+		next, end, err := d.store.List(d.rows(), from, types.MaxPageRows, types.MaxPageBytes, beforeAnyExpiry,
+			func(_ ring.Cursor, key []byte, _ causal.Kind) { keys = append(keys, slices.Clone(key)) })
+		for _, key := range slices.DeleteFunc(keys, d.isReadable) {
 			d.store.Delete(d.ref(key))
+			dropped(key)
 		}
-		dropped += len(keys)
 		if err == nil && !end && next == from {
-			return dropped, false
+			return false
 		}
 		from, done = next, end || err != nil
 	}
-	return dropped, true
+	return true
+}
+
+// isReadable reads a row with all of its pages, and reports whether that finds no corruption.
+func (d *disk) isReadable(key []byte) bool {
+	row, err := d.store.Look(d.ref(key))
+	if err == nil && row.Paged() {
+		err = causal.Try(func() { row.Flat() })
+	}
+	return !errors.Is(err, causal.ErrUnreadable)
 }
 
 // startGeneration makes the stored rows, or an empty spare partition, those of a new generation with one voter.

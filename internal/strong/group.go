@@ -16,6 +16,8 @@ type group struct {
 	unfoundedSince int64  // when the map began to lack a generation
 	fsync          uint64 // that makes a new generation's state durable
 	mandate        mandate
+	recovered      uint64 // the generation that the last recovery of this process has started
+	repeats        int    // of the operator's last recovery: see mustRepeatRecovery
 }
 
 // foundStagger is the time, in ms, that each owner leaves to the one before it for starting the first generation.
@@ -76,6 +78,10 @@ func (g *group) review() {
 		g.unfoundedSince = 0
 	}
 	switch {
+	case g.mustRepeatRecovery():
+		if g.recover() == nil {
+			g.repeats++
+		}
 	case g.replica != nil || g.candidate():
 	case mode.Generation == 0:
 		if d.exists {

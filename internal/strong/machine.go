@@ -357,5 +357,6 @@ func (m *Machine) Recover(now int64, db int) error {
 		return errors.New("the database is not strong")
 	}
 	m.env.touch(db)
+	m.groups[db].repeats = 0
 	return m.groups[db].recover()
 }

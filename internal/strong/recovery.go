@@ -9,7 +9,7 @@ import (
 )
 
 // A recovery replaces a generation, and so discards whatever the other replicas have. A node decides that by itself
-// only if there can be no other replica, and acts on an operator's decision only while its grounds are fresh.
+// only if no other replica can have a vote, and acts on an operator's decision only while its grounds are fresh.
 
 // recoverWithin is the time, in ms, for which a node proposes the generation that a recovery has started.
 const recoverWithin = 10_000
@@ -71,20 +71,48 @@ func (g *group) recover() error {
 	if a.omitted > 0 {
 		g.warn(d.db, "recovery deletes the keys of %d logged changes that cannot be applied", a.omitted)
 	}
-	if d.damaged {
-		dropped, done := d.dropUnreadable()
-		if dropped > 0 {
-			g.warn(d.db, "recovery deletes %d unreadable keys", dropped)
-		}
-		if !done {
-			return errStoreBusy
-		}
+	if d.damaged && !g.giveUpUnreadable() {
+		return errStoreBusy
 	}
 	d.startGeneration(replaces)
+	g.recovered = d.generation
 	g.fsync, g.mandate = g.fsyncs.request(), mandate{g.now + recoverWithin, g.ring}
 	g.effects.Unsettled |= ring.OneDatabase(d.db)
 	g.warn(d.db, "recovering from this node's rows; acknowledged writes that it lacks are lost")
 	return nil
+}
+
+// giveUpUnreadable deletes the unreadable rows and logs their keys. It returns false if it must be repeated.
+func (g *group) giveUpUnreadable() (done bool) {
+	const keysLogged, bytesLogged = 100, 200
+	db, dropped := g.disk.db, 0
+	done = g.disk.dropUnreadable(func(stored []byte) {
+		dropped++
+		if dropped <= keysLogged {
+			_, key := ring.DatabaseOf(stored)
+			g.warn(db, "DATA LOSS: recovery deletes the unreadable key %q. Restore it from a backup",
+				key[:min(len(key), bytesLogged)])
+		}
+	})
+	if dropped > keysLogged {
+		g.warn(db, "DATA LOSS: recovery deletes %d more unreadable keys", dropped-keysLogged)
+	}
+	return done
+}
+
+// maxRepeats is how often a node repeats an operator's recovery.
+const maxRepeats = 10
+
+// mustRepeatRecovery reports whether a recovered replica has met a corrupt row before it had a second voter. Only a
+// replica that is known to be damaged is read in full, so its recovery may have missed that row. The wait leaves the
+// store time to remove the corrupt block.
+func (g *group) mustRepeatRecovery() bool {
+	d := g.disk
+	if !d.lost || !d.damaged || d.generation != g.recovered || d.generation != g.modes[d.db].Generation {
+		return false
+	}
+	onlyVoter := slices.Equal(d.state.conf.Voters, []uint64{d.replica}) && len(d.state.conf.VotersOutgoing) == 0
+	return onlyVoter && g.now >= g.mandate.until && g.repeats < maxRepeats
 }
 
 // decidingVoters returns the half of a joint configuration on which an election depends: the outgoing voters if only

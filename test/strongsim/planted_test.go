@@ -134,7 +134,7 @@ var plantedBugs = []plantedBug{
 		{"evaluate.go", "e.removeDue(l.now)", "if !BUG { RIGHT }"},
 	}},
 	{"recover without deleting unreadable rows", []edit{
-		{"recovery.go", "if d.damaged {", "if d.damaged && !BUG {"},
+		{"recovery.go", "d.damaged && !g.giveUpUnreadable()", "!BUG && RIGHT"},
 	}},
 	{"take an entry for applied that a corrupt row has stopped halfway", []edit{
 		{"apply.go", "if (fault != nil || errors.Is(err, causal.ErrUnreadable)) &&",
