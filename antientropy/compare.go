@@ -113,6 +113,7 @@ type Comparer struct {
 	jobs       []job
 	suspicions []suspicion
 	rescues    []*rescue // at most one for each partition, in the order in which they are due
+	purges     []*purge  // at most one for each partition
 	absences   absences
 	resorted   []string
 	Refills    Refills
@@ -247,12 +248,12 @@ func (m *Comparer) Repair(now int64, p int) int {
 
 // Busy reports whether the next Ticks have work to do.
 func (m *Comparer) Busy(now int64) bool {
-	return m.active != nil || len(m.jobs) > 0 || len(m.suspicions) > 0 || now >= m.wake
+	return m.active != nil || len(m.jobs) > 0 || len(m.suspicions) > 0 || len(m.purges) > 0 || now >= m.wake
 }
 
 // Due returns the number of comparisons that are due or running, including those with unreachable owners.
 func (m *Comparer) Due(now int64) int {
-	n := len(m.suspicions) + len(m.Refills.list)
+	n := len(m.suspicions) + len(m.Refills.list) + len(m.purges)
 	if x := m.active; x != nil && x.of == nil && x.refill == nil { // an exchange with a pair is counted below
 		n++
 	}
@@ -346,6 +347,7 @@ func (m *Comparer) Tick(now int64) {
 	}
 	m.tickRescues(now)
 	m.tickRefills(now)
+	m.tickPurges(now)
 	m.work(now)
 }
 

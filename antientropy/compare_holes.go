@@ -94,9 +94,9 @@ func (x *Refills) closeAndReport(f *refill, doubtful bool) bool {
 // intact reports whether a walk of the partition skips no row.
 func (x *Refills) intact(p ring.Partition) bool { return x.Holes == nil || x.Holes.Intact(p) }
 
-// GiveUp closes the holes of partition p, or of all if p < 0, as far as no other owner has rows to offer because all
+// giveUp closes the holes of partition p, or of all if p < 0, as far as no other owner has rows to offer because all
 // are lost. The keys in those holes are lost.
-func (x *Refills) GiveUp(p int, alone func(ring.Partition) bool) {
+func (x *Refills) giveUp(p int, alone func(ring.Partition) bool) {
 	for _, f := range slices.Clone(x.list) {
 		if (p < 0 || f.partition == ring.Partition(p)) && alone(f.partition) && x.close(f) {
 			x.givenUp = append(x.givenUp, f.partition)
@@ -104,7 +104,7 @@ func (x *Refills) GiveUp(p int, alone func(ring.Partition) bool) {
 	}
 }
 
-// TakeGivenUp returns and clears the partitions whose holes GiveUp has closed.
+// TakeGivenUp returns and clears the partitions whose holes giveUp has closed.
 func (x *Refills) TakeGivenUp() []ring.Partition {
 	ps := x.givenUp
 	x.givenUp = nil

@@ -20,7 +20,7 @@ func (m *Comparer) OnCorruptRows(p ring.Partition, keys []wire.KeyDigest) {
 	}
 	if len(keys) == 0 {
 		if len(m.ring.OwnersOf(p)) == 1 {
-			m.Refills.GiveUp(int(p), func(ring.Partition) bool { return true })
+			m.Refills.giveUp(int(p), func(ring.Partition) bool { return true })
 		}
 		return
 	}

@@ -18,12 +18,12 @@ func (s *Set) Divergences() (list []antientropy.Divergence) {
 	return list
 }
 
-// Repair compares a partition with its other owners now, and gives up the corrupt blocks that none of them can restore;
-// see antientropy.Comparer.Repair.
+// Repair compares a partition with its other owners now, and gives up what is corrupt if it has none; see
+// antientropy.Comparer.Repair and GiveUp.
 func (s *Set) Repair(partition int) (started int) {
 	for _, x := range s.all {
 		x.tick(func(now int64) {
-			x.member.Comparer.Refills.GiveUp(partition, x.repairs.hasOnlyCopy)
+			x.member.Comparer.GiveUp(partition, x.repairs.hasOnlyCopy)
 			started += x.member.Comparer.Repair(now, partition)
 		})
 	}

@@ -182,7 +182,12 @@ func (l *repairLog) repairCorrupt() {
 			continue
 		}
 		l.repaired[p] = now
-		l.log.Error("found corrupt rows; repairing the partition from its other owners", "partition", p)
+		if l.hasOnlyCopy(p) {
+			l.log.Error("found corrupt rows, and no other owner can restore them. CLUSTER REPAIR gives up the keys "+
+				"that stay unreadable, so that they can be written again", "partition", p)
+		} else {
+			l.log.Error("found corrupt rows; repairing the partition from its other owners", "partition", p)
+		}
 		l.member.Comparer.Repair(now, int(p))
 	}
 }
