@@ -6,6 +6,7 @@ import (
 
 	"shoal/handoff"
 	"shoal/internal/member"
+	"shoal/internal/strong"
 	"shoal/ring"
 )
 
@@ -44,7 +45,7 @@ func newRepairLog(e env, m *member.Member, s *store, observer Observer) repairLo
 		}
 		err := s.Holes.Close(p, generation)
 		if err == nil {
-			logGivenUp(e.log, p)
+			logGivenUp(e.log.With("database", strong.DatabaseOf(m.Map().Q, p)), p)
 		}
 		return err == nil
 	})

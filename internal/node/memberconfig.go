@@ -170,6 +170,9 @@ func strongLogger(log *slog.Logger, nameOf func(ring.NodeID) string) func(strong
 		if n.Node != 0 {
 			log = log.With("peer", nameOf(n.Node))
 		}
+		if n.Key != "" {
+			log = log.With("key", n.Key)
+		}
 		if n.Warning {
 			log.Warn("strong database: " + n.Text)
 		} else {

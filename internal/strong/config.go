@@ -59,6 +59,7 @@ type Notice struct {
 	Warning bool // data or redundancy may have been lost
 	Text    string
 	Node    ring.NodeID // that the event is about; 0: none
+	Key     string      // the beginning of the key that it is about, if any
 }
 
 // Health is what a node knows about itself. An unfit node hands its databases to other leaders.

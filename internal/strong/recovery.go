@@ -90,8 +90,10 @@ func (g *group) giveUpUnreadable() (done bool) {
 		dropped++
 		if dropped <= keysLogged {
 			_, key := ring.DatabaseOf(stored)
-			g.warn(db, "DATA LOSS: recovery deletes the unreadable key %q. Restore it from a backup",
-				key[:min(len(key), bytesLogged)])
+			g.notify(Notice{
+				DB: db, Warning: true, Text: "DATA LOSS: recovery deletes an unreadable key. Restore it from a backup",
+				Key: string(key[:min(len(key), bytesLogged)]),
+			})
 		}
 	})
 	if dropped > keysLogged {

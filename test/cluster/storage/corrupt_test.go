@@ -236,7 +236,7 @@ func TestTheOnlyStrongReplicaGivesUpACorruptBlock(t *testing.T) {
 		w.AwaitStrongLeader(0, 1, n1)
 		awaitLog(w, time.Minute, n1, "has made keys unreadable")
 		_ = n1.Client(NoRetries).Get(Background, blockKey(100)).Err() // it meets the hole
-		awaitLog(w, time.Minute, n1, "DATA LOSS")
+		awaitLog(w, time.Minute, n1, `Restore them from a backup" database=0`)
 		w.AwaitStrongLeader(0, 1, n1)
 		if keys, err := n1.Client().Keys(Background, "{b}*").Result(); len(keys) < blockKeys-100 {
 			t.Errorf("%d keys are left: %v", len(keys), err)

@@ -29,7 +29,7 @@ func wantGivenUp(w *World, m *Machine) {
 	for i := range 2 {
 		w.Eventually(2*time.Minute, "the loss of "+hashKey(i)+" is logged", func() string {
 			for line := range strings.Lines(w.Logs.String()) {
-				if strings.Contains(line, "DATA LOSS") && strings.Contains(line, hashKey(i)) {
+				if strings.Contains(line, "DATA LOSS") && strings.Contains(line, " key="+hashKey(i)) {
 					return ""
 				}
 			}
